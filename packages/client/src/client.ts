@@ -148,6 +148,8 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     usage: (target: string, query: { rangeMs?: number; stepMs?: number; until?: string; website?: string } = {}) =>
       ask('getUsage', { of: target, query }),
     jobs: call('listJobs'),
+    jobSettings: call('getJobSettings'),
+    changeJob: call('changeJob'),
     /** Resolves once the run is recorded. `jobs` shows its result. */
     runJob: call('runJob'),
     /** Lists the ACME certificates of one target or of all. */

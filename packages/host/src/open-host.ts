@@ -38,6 +38,7 @@ import { dispatchProjects } from './projects/dispatch.ts';
 import { projectDriver } from './projects/driver.ts';
 import { tryEngine } from './projects/engine-trial.ts';
 import { createProjectBuilds } from './projects/images.ts';
+import { withProjectJobs } from './projects/jobs.ts';
 import { createProjects } from './projects/projects.ts';
 import { projectReading } from './projects/reading.ts';
 import { createRegionHost } from './region/region.ts';
@@ -152,10 +153,10 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
   const onLinux =
     linuxPrograms &&
     dispatchLinuxDrivers(dispatch.choose(linuxPrograms, { ...projectData.driver(linuxPrograms), exec: watched.exec }));
+  const ownWorkload = { ...services.workload, ...companionsOf(workload), capabilities: workload.capabilities };
   return {
-    ...programs,
+    ...withProjectJobs({ ...programs, workload: ownWorkload }, () => dispatch.opened()?.driver),
     channel: services.channel,
-    workload: { ...services.workload, ...companionsOf(workload), capabilities: workload.capabilities },
     containers: watched.containers,
     release,
     provideTools,

@@ -251,6 +251,7 @@ export function createEngine(
       }));
       await takeUp(core, loaded);
 
+      ports.boundJobs?.subscribe(() => actors.forEach((actor) => jobs.lookAt(actor)));
       releases.start();
       trust.start(actors.keys());
       stops.start();

@@ -37,7 +37,10 @@ export interface CompanionPort {
    * from `sealed` is killed. Nothing starts in an activation that has ended or does not hold the lease (I1).
    */
   startCompanion(request: CompanionRequest): Promise<Outcome<CompanionRun>>;
-  /** Asks these companions and jobs to exit, and kills them after `graceMs`. Everything else keeps running. */
+  /**
+   * Asks these companions and jobs, and every job of the binding, to exit. Kills them after `graceMs`. Everything else
+   * keeps running.
+   */
   stopCompanions(activation: string, names: readonly string[], graceMs: number): Promise<Outcome<'stopped'>>;
   /** The runs of those `names` that were ever started in the activation, by this daemon or an earlier one. */
   companions(target: string, activation: string, names: readonly string[]): Promise<Evidence<readonly CompanionRun[]>>;

@@ -5,7 +5,7 @@ import { targetOf } from '../model/replica-name.ts';
 import type { ChannelPort } from './channel-port.ts';
 import type { FreezePort } from './freeze-port.ts';
 import type { HomePort } from './home-port.ts';
-import type { JobPort } from './job-port.ts';
+import type { BoundJobsPort, JobPort } from './job-port.ts';
 import type { LeasePort } from './lease-port.ts';
 import type { Helper, LinkPort } from './link-port.ts';
 import type { MachineLink } from './machine-link.ts';
@@ -87,6 +87,8 @@ export interface FleetPorts {
   readonly policies?: PolicyPort | undefined;
   /** If omitted, a policy's `[trust]` is ignored. */
   readonly trust?: TrustPort | undefined;
+  /** If omitted, only plans have jobs. */
+  readonly boundJobs?: BoundJobsPort | undefined;
   /** If omitted, no target sleeps. */
   readonly sleep?: SleepPort | undefined;
   /** If omitted, only the newest releases are retained. */
@@ -136,6 +138,7 @@ export function fleetPortsOf(ports: FleetPorts | EnginePorts, machine: string): 
     home,
     probe,
     fullDisk: ports.fullDisk,
+    boundJobs: ports.boundJobs,
     sleep: ports.sleep,
     watch: ports.watch,
     secrets: ports.secrets,

@@ -1,3 +1,4 @@
+import type { BoundJob } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
 import type { Exit, LaunchRequest } from './workload-port.ts';
 
@@ -10,7 +11,19 @@ export interface JobProcess {
 }
 
 /** `launch` is the target's launch contract, with the job's program substituted. */
-export type JobRequest = Omit<LaunchRequest, 'requestId' | 'start'> & { readonly job: string };
+export type JobRequest = Omit<LaunchRequest, 'requestId' | 'start'> & {
+  readonly job: string;
+  /** Set for a job of the binding: what it runs in, and the `attempt` that `ended` will name. */
+  readonly bound?: { readonly processType: string; readonly attempt: string };
+};
+
+/** The jobs that bindings define, from a local copy. They change without a deployment. */
+export interface BoundJobsPort {
+  /** `undefined` if the target's plan defines its jobs. `null` if its binding cannot be read (I10). */
+  of(target: string): readonly BoundJob[] | null | undefined;
+  /** The listener is called when a binding may have changed. */
+  subscribe(listener: () => void): void;
+}
 
 export interface JobEnd {
   /** `null` if this daemon did not see the job exit, or the job never started. */
@@ -32,4 +45,6 @@ export interface JobPort {
   ended(process: JobProcess): Promise<JobEnd>;
   /** Asks the job to exit, and kills it after `graceMs`. Throws if the job may still be running. */
   stop(process: JobProcess, graceMs: number): Promise<void>;
+  /** Refuses if the target's jobs cannot come from its binding on this machine. Omitted by an older agent. */
+  acceptsBound?(target: string): Promise<Outcome<'accepted'>>;
 }

@@ -19,20 +19,10 @@ export async function jobList(environment: Environment, target: string, options:
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const { client, style } = opened.value;
-  const listed = await client.jobs(target);
-  const advice = listed.ok && listed.value.jobs.length === 0 ? await adviceForProject(opened.value, target) : null;
-  return show(opened.value, Promise.resolve(listed), (value) =>
-    advice === null ? renderJobs(value, environment.nowMs(), style) : [advice],
-  );
-}
-
-/** Advice for a Compose project, which has no recipe that could declare a job. `null` for any other service. */
-async function adviceForProject({ client }: Context, target: string): Promise<string | null> {
-  const status = await client.status(target);
-  if (!status.ok || status.value.targets[0]?.project === undefined) return null;
-  return (
-    'A Compose project has no jobs. For a schedule, add a container that runs cron. ' +
-    `To run a command now: idunn exec ${target} CONTAINER -- COMMAND`
+  // The daemon refuses the settings of a service whose recipe has its jobs, and to a tenant.
+  const settings = opened.value.json ? null : await client.jobSettings(target);
+  return show(opened.value, client.jobs(target), (value) =>
+    renderJobs(value, environment.nowMs(), style, settings?.ok ? settings.value.jobs : null),
   );
 }
 
@@ -48,14 +38,7 @@ export async function jobRun(
   const { client, json } = opened.value;
 
   const submitted = await client.runJob({ target, job, ...(reason === undefined ? {} : { reason }) });
-  if (!submitted.ok) {
-    const remedy = submitted.refusal.code === 'job-unknown' ? await adviceForProject(opened.value, target) : null;
-    return refuse(
-      environment,
-      json,
-      remedy === null ? withSuggestion(submitted.refusal) : { ...submitted.refusal, remedy },
-    );
-  }
+  if (!submitted.ok) return refuse(environment, json, withSuggestion(submitted.refusal));
 
   const say = (text: string): void => printLines(environment.out, json ? [] : [text]);
   say(`${job} is recorded as ${submitted.value.run}; idunn logs ${target} --process ${job} -f shows its output.`);

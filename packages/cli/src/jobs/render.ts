@@ -1,20 +1,32 @@
-import type { JobStatus, Jobs } from '@idunn/client';
+import type { JobSettingsList, JobStatus, Jobs } from '@idunn/client';
+import { shellLine } from '@idunn/install/shell';
 import { ago, dateTimeOf, runEnd } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
 import { table } from '../render/table.ts';
 
-export function renderJobs({ target, jobs }: Jobs, nowMs: number, style: Style): string[] {
-  if (jobs.length === 0) return [`${target} has no jobs; a recipe declares them with [[job]].`];
-  const head = ['job', 'schedule', 'next', 'last'].map((word) => style.dim(word));
+type BoundJobs = JobSettingsList['jobs'];
+
+/** `bound` has the settings of the jobs, if the service's binding defines them. */
+export function renderJobs({ target, jobs }: Jobs, nowMs: number, style: Style, bound: BoundJobs | null = null) {
+  if (jobs.length === 0 && bound === null) return [`${target} has no jobs; a recipe declares them with [[job]].`];
+  if (jobs.length === 0) {
+    const command = `idunn job add ${target} NAME --schedule CRON --in CONTAINER -- COMMAND`;
+    return [`${target} has no jobs. To add one: ${command}`];
+  }
+  const head = ['job', 'schedule', 'next', 'last', ...(bound ? ['runs'] : [])].map((word) => style.dim(word));
   const rows = jobs.map((one) => [
     style.bold(one.job),
     `${one.schedule} (${one.timeZone})`,
     nextText(one, nowMs),
     lastText(one, nowMs, style),
+    ...(bound ?? []).filter(({ job }) => job === one.job).map(commandText),
   ]);
   return table([head, ...rows]);
 }
+
+const commandText = ({ service, command = 'its own command' }: BoundJobs[number]): string =>
+  printable(`in ${service}: ${typeof command === 'string' ? command : shellLine(command)}`);
 
 /** One line of a target's status. */
 export const jobLine = (job: JobStatus, nowMs: number, style: Style): string =>

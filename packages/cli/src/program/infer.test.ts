@@ -62,6 +62,7 @@ test('the service goes where the @ is, and a line without one stays as typed', a
     ],
     ['domain add @ a.example.org', 'domain remove @ https://a.example.org/', 'domain add other a.example.org'],
     ['job run @ nightly', 'job run shop', 'job run other nightly', 'scale @ 3', 'scale 3 4', 'scale other'],
+    ['job add @ nightly --schedule x -- php artisan', 'job add other nightly --schedule x -- php', 'job remove @ a'],
     ['postgres shell -- other', 'postgres shell @ -- -At', 'exec -- other ls'],
     ['exec @ -- bin/x -l', 'exec other -- ls', 'exec other ls', 'exec Other -- ls', 'exec -- shop ls', 'logs -- other'],
     ['restore @ --from /elsewhere/a.tar.gz', 'restore a.tar.gz', 'restore --fleet --from a', 'backup --fleet /f'],

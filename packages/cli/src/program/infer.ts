@@ -49,7 +49,10 @@ export async function withService(
   const typed = readWords(command, tail);
   if (typed === null || words.slice(0, end).some((word) => /^(?:-h|--help|--version|--whole-fleet)$/.test(word)))
     return argv;
-  const { operands, options } = typed;
+  const { options } = typed;
+  // What follows `--` in `job add` is the job's command, and so names neither the service nor the job.
+  const commandWords = name === 'idunn job add' && tail.includes('--') ? tail.length - tail.indexOf('--') - 1 : 0;
+  const operands = typed.operands.slice(0, typed.operands.length - commandWords);
   if (Object.keys(options).some((option) => WITHOUT_SERVICE.test(`${name} --${option}`))) return argv;
   if (/^idunn (?:backup|restore)$/.test(name) && 'fleet' in options) return argv;
 

@@ -5,6 +5,9 @@ const SPAN = /^(\d{1,5})([smhd])$/;
 export const isMoment = (text: string): boolean =>
   SPAN.test(text) || (/^\d{4}-\d{2}-\d{2}/.test(text) && !Number.isNaN(Date.parse(text)));
 
+/** The milliseconds of a duration such as `30m`, or `null` for any other text. */
+export const spanMs = (text: string): number | null => (SPAN.test(text) ? instantMs(text, 0) : null);
+
 /** Converts such a text to wall-clock milliseconds. The text must already be validated. */
 export function instantMs(text: string, nowMs: number): number {
   const [, count, unit] = SPAN.exec(text) ?? [];

@@ -13,6 +13,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['secret set', 'secret import', 'secret list', 'secret rotate', 'secret remove', 'secret keygen'],
     ['env set', 'env unset', 'env list', 'maintenance on', 'maintenance off', 'webhook', 'edit'],
     ['domain add', 'domain list', 'domain remove', 'domain allow', 'password set', 'password remove'],
+    ['job add', 'job remove'],
     ['preview up', 'preview list', 'preview reset', 'preview down'],
     ['ladder add', 'ladder promote', 'ladder copy', 'ladder show', 'ladder graph', 'ladder check'],
     ['scale', 'open', 'session list', 'session end', 'graph'],

@@ -4,6 +4,7 @@ import { environmentName, relativePath, secretName } from '../document/fields.ts
 import { list, MEBIBYTE, REPLICA_LIMIT } from '../document/limits.ts';
 import { dailySchedule } from '../schedule/schedule.ts';
 import { cpuMillis } from './build-tables.ts';
+import { jobsTable } from './jobs.ts';
 import { websiteAddress } from './route.ts';
 
 const GRANT_LIMIT = 512;
@@ -59,6 +60,7 @@ export const composeTable = z.strictObject({
   website: website.optional(),
   health: healthPath.optional(),
   websites: z.record(composeName, furtherWebsite).optional(),
+  jobs: jobsTable(composeName).optional(),
   limits: z.record(composeName, containerLimits).optional(),
   replicas: z.record(composeName, z.int().min(1).max(REPLICA_LIMIT)).optional(),
   grants: z

@@ -14,7 +14,6 @@ const OF_RECIPE: readonly Feature[] = [
   'socket',
   'release-command',
   'companions',
-  'jobs',
   'command-probe',
   'embedded',
   'no-image',

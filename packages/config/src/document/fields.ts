@@ -138,6 +138,14 @@ export const cronExpression = z
 /** The field `time_zone`. The default is not the machine's zone, so that a plan means the same everywhere. */
 export const timeZone = z.string().refine(isTimeZone, 'an IANA time zone such as "Europe/Oslo"').default('UTC');
 
+/** When a job runs, and for how long. */
+export const jobTiming = {
+  schedule: cronExpression,
+  time_zone: timeZone,
+  overlap: z.enum(['skip', 'queue', 'replace']).default('skip'),
+  timeout_ms: durationMs(7 * 24 * HOUR_MS).default(HOUR_MS),
+};
+
 /** The name of a slot, which supplies an argument or environment value that is not a literal. */
 export const slotName = z
   .string()

@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { boundJobsOf } from '../binding/jobs.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import { isSecretReference } from '../binding/secrets.ts';
 import { isStaticBinding } from '../binding/static.ts';
@@ -29,6 +30,8 @@ export function needsOfBinding(fleet: Fleet, bound: BindingDocument, node: strin
   const referenced = Object.values(environment).flatMap((value) => (isSecretReference(value) ? value.secret : []));
   const isStored = (name: string): boolean => (secret[name]?.file ?? secret[name]?.command) === undefined;
   const secretFeatures: Feature[] = [...referenced, ...Object.keys(secret)].some(isStored) ? ['stored-secret'] : [];
+  // No release holds the command of a binding's job, so an agent treats it as an `exec`.
+  const jobFeatures: Feature[] = boundJobsOf(binding)?.length ? ['exec'] : [];
   const site = isStaticBinding(binding) ? sitePlaces(fleet, { ...binding, node }) : null;
   const keyPairs = boundWebsites(binding).flatMap(({ tls }) => (tls === undefined ? [] : [tls, ...tls.more]));
   const paths = [
@@ -42,7 +45,7 @@ export function needsOfBinding(fleet: Fleet, bound: BindingDocument, node: strin
   ];
   return {
     target,
-    features: [...featuresOfBinding(bound), ...secretFeatures],
+    features: [...featuresOfBinding(bound), ...secretFeatures, ...jobFeatures],
     programs: [...interpreters, ...programs],
     paths: paths.filter((path) => path !== undefined),
     grants: compose?.grants ?? [],

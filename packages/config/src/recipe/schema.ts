@@ -6,13 +6,13 @@ import { z } from 'zod';
 import {
   absolutePath,
   contractName,
-  cronExpression,
   digest,
   durationMs,
   environmentName,
   HOUR_MS,
   hostName,
   id,
+  jobTiming,
   launchWord,
   port,
   positive,
@@ -21,7 +21,6 @@ import {
   relativePathOrRoot,
   secretName,
   target,
-  timeZone,
   word,
 } from '../document/fields.ts';
 import { LIST_LIMIT, list, MEBIBYTE } from '../document/limits.ts';
@@ -160,12 +159,7 @@ const companion = service
 const COMPANION_LIMIT = 16;
 
 /** A program that runs on a schedule, inside the service's activation. */
-const job = companion.omit({ becomes: true, settle_ms: true, rehearse: true }).extend({
-  schedule: cronExpression,
-  time_zone: timeZone,
-  overlap: z.enum(['skip', 'queue', 'replace']).default('skip'),
-  timeout_ms: durationMs(7 * 24 * HOUR_MS).default(HOUR_MS),
-});
+const job = companion.omit({ becomes: true, settle_ms: true, rehearse: true }).extend(jobTiming);
 const JOB_LIMIT = 32;
 
 const freshness = durationMs(HOUR_MS).default(300_000);

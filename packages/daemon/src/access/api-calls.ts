@@ -10,6 +10,7 @@ import {
 import {
   type AnyPlan,
   type Binding,
+  boundJobsOf,
   explicitWaits,
   type Fleet,
   fleetOn,
@@ -204,7 +205,8 @@ export function apiParts(
       if (isStaticPlan(plan)) return [];
       const bound = context.fleet.last.fleet.bindings.get(plan.target);
       const { schedule } = backupSettings(plan.target, bound?.binding);
-      return upcoming(plan.launch.jobs ?? [], schedule, context.machine.clock.wallMs());
+      const jobs = plan.launch.jobs ?? (bound && boundJobsOf(bound.binding)) ?? [];
+      return upcoming(jobs, schedule, context.machine.clock.wallMs());
     },
     warningsOf(plan) {
       const bound = context.fleet.last.fleet.bindings.get(plan.target);

@@ -15,6 +15,7 @@ import {
 import { chooseObserver } from '@idunn/drivers';
 import { createTrustJudge, uidOf } from '@idunn/release';
 import type { Rehearsed } from '../apps/adopt/rehearsed.ts';
+import { boundJobsPort, homelessJobsWarning } from '../apps/jobs/bound-jobs.ts';
 import { untriedSecretsWarning } from '../apps/variables/previous.ts';
 import { rolledBackWarning } from '../apps/variables/rolled-back.ts';
 import { probeExternal } from '../deploy/graph/probe.ts';
@@ -101,7 +102,11 @@ export async function wireEngine(
       },
       ...ports,
       secrets: context.secrets.previous,
-      planWarning: (...asked) => rolledBackWarning(context, ...asked),
+      boundJobs: boundJobsPort(fleet),
+      async planWarning(plan, ...rest) {
+        const ofJobs = homelessJobsWarning(fleet.last.fleet.bindings.get(plan.target)?.binding, plan);
+        return [await rolledBackWarning(context, plan, ...rest), ofJobs].filter(Boolean).join('\n') || null;
+      },
       possibleCause: (plan, deployment) => untriedSecretsWarning(context, plan, deployment),
       observerFor: (target) => (target === OBSERVER_TARGET ? own : choose(target)),
       links: {

@@ -10,6 +10,8 @@ export const LABEL = {
   target: 'idunn.compose.target',
   /** This label is set only on a copy. */
   copy: 'idunn.compose.copy',
+  /** This label is set only on a container that was made for one run of a job. It has the job's name. */
+  job: 'idunn.compose.job',
   /** Compose sets these two labels itself. */
   project: 'com.docker.compose.project',
   service: 'com.docker.compose.service',
@@ -63,6 +65,10 @@ export function serviceIn(labels: Readonly<Record<string, string>> | null | unde
     suffix,
   };
 }
+
+/** Recognizes a job's container. An image could set the job's label, but Compose itself sets the other. */
+export const isOfJob = (labels: Readonly<Record<string, string>> | null | undefined): boolean =>
+  labels?.[LABEL.job] !== undefined && labels['com.docker.compose.oneoff'] === 'True';
 
 /** The driver's own durable files about a target. They are in no backup. The directory exists for every project. */
 export const projectDirectory = ({ directories }: Pick<Machine, 'directories'>, target: string): string =>

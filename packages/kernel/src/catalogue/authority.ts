@@ -178,8 +178,8 @@ export const authorityErrors = entries({
     remedy: 'Read idunn logs SERVICE. This closes with the next run that succeeds; idunn job run starts one now.',
   }),
   'job-unknown': userFinal({
-    reason: 'The live release has no such job.',
-    remedy: 'Run idunn job list with the service, or declare the job in the recipe and run idunn up.',
+    reason: 'The service has no such job.',
+    remedy: 'Run idunn job list with the service. It shows its jobs, or how to add one.',
   }),
   'job-busy': userRetryable({
     reason: 'A run of this job is under way or waits to start.',

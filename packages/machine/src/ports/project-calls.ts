@@ -60,6 +60,7 @@ const order = typed<ProjectOrder>(
     entrances: byName(
       object({ ownPort: publishedPort.shape.listen.exactOptional(), isProtected: z.boolean() }),
     ).exactOptional(),
+    jobServices: compose.shape.jobServices,
   } satisfies ShapeOf<ProjectOrder>),
 );
 

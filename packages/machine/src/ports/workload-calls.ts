@@ -217,10 +217,18 @@ export const channel: CallRows<CarriedChannel> = {
 
 export const jobs: CallRows<JobPort> = {
   start: {
-    args: z.tuple([object({ ...is.program, job: name })]),
+    args: z.tuple([
+      object({ ...is.program, job: name, bound: object({ processType: name, attempt: name }).exactOptional() }),
+    ]),
     answer: done('started'),
-    about: ofProgram,
+    about: (request) => ({ ...ofProgram(request), runsCommand: request.bound !== undefined }),
     turn: 'holds',
+  },
+  acceptsBound: {
+    args: z.tuple([name]),
+    answer: done('accepted'),
+    about: (target) => ({ target, runsCommand: true }),
+    optional: true,
   },
   runs: { args: z.tuple([job]), answer: z.boolean(), about: ofJob, turn: 'waits' },
   ended: {

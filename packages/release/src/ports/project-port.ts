@@ -47,6 +47,8 @@ export interface ProjectOrder extends ProjectFiles {
   readonly isStaging?: true;
   /** If set, a published port without a grant stays closed instead of causing a refusal. */
   readonly closesOtherPorts?: true;
+  /** The services in which the binding's jobs run. */
+  readonly jobServices?: readonly string[];
   /** The variables that are not secret. */
   readonly environment: Readonly<Record<string, string>>;
   readonly secrets: readonly SecretGrant[];

@@ -1,5 +1,6 @@
 import {
   type Binding,
+  boundJobsOf,
   type ComposeBinding,
   compileSecrets,
   isSecretReference,
@@ -20,12 +21,14 @@ export function projectOrder(binding: Binding, compose: ComposeBinding): Project
     ...(limits.some((one) => one.memory_bytes !== undefined) ? (['memory'] as const) : []),
     ...(limits.some((one) => one.cpu_millis !== undefined) ? (['CPU'] as const) : []),
   ];
+  const jobServices = [...new Set(boundJobsOf(binding)?.map(({ processType }) => processType))].toSorted();
   return {
     target,
     files,
     ...(dockerfile !== undefined && { dockerfile }),
     ...(compose.servers && { servers: compose.servers }),
     profiles,
+    ...(jobServices.length > 0 && { jobServices }),
     untracked: Object.fromEntries(
       Object.entries(untracked).map(([path, file]) => [path, 'secret' in file ? file : { variables: file }]),
     ),

@@ -241,6 +241,8 @@ const processes = {
   }),
   sendTerminalInput: post('/v1/targets/:target/terminals/:run', 'Send input to it', 'terminalInput', 'inputTaken'),
   listJobs: get('/v1/targets/:target/jobs', 'Scheduled jobs', 'jobs'),
+  getJobSettings: get('/v1/targets/:target/job-settings', 'The jobs that a binding defines', 'jobSettingsList'),
+  changeJob: post('/v1/targets/:target/job-settings', 'Add, change or remove a job', 'changeJobRequest', 'jobChange'),
   runJob: post('/v1/job-runs', 'Run a job now', 'jobRunRequest', 'jobRun'),
 };
 

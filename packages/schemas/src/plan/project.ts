@@ -30,6 +30,11 @@ export const projectFiles = z.object({
   /** The servers that `idunn add` has added. Set only if the project is just a Dockerfile. */
   servers: z.exactOptional(z.array(projectServer)),
   profiles: z.array(z.string()),
+  /**
+   * The services that get a container only for a job of the binding: those with `replicas: 0`, and those of other
+   * profiles.
+   */
+  jobServices: z.exactOptional(z.array(z.string())),
   untracked: z.record(z.string(), untrackedFile),
 });
 

@@ -6,6 +6,7 @@ import { wait } from '../steps/decision.ts';
 import { companionKey } from '../steps/effect-keys.ts';
 import { isGone, planOf } from '../steps/evidence.ts';
 import { ask, attempt, bestEffort, type Fallible, fail, repeat, retryAfter, together } from '../steps/steps.ts';
+import { mayHaveJoined } from './kept.ts';
 import { currentLaunch, type HandoverContext } from './progress.ts';
 
 /** Polling interval for a companion while it settles. */
@@ -23,8 +24,9 @@ export function* stopCompanions(h: HandoverContext): Fallible {
   const graceMs = h.kind === 'deployment' ? plan.deadlines.stopMs : plan.deadlines.relinquishMs;
   for (const { document, plan: digest } of handover.predecessors) {
     const { activation } = document;
-    const names = joinedNames(planOf(e, digest).launch);
-    if (names.length === 0 || isGone(e, activation) || activation === handover.successor.launch.id) continue;
+    const old = planOf(e, digest);
+    const names = joinedNames(old.launch);
+    if (!mayHaveJoined(old) || isGone(e, activation) || activation === handover.successor.launch.id) continue;
     const effect = { kind: 'stop-companions', activation, names, graceMs } as const;
     yield* bestEffort(e, effect, `the further processes of ${activation} to end`);
   }

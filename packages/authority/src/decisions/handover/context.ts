@@ -1,5 +1,5 @@
 // Builds the context of a handover, with its deadline.
-import { joinedNames, longestSettleMs } from '@idunn/config';
+import { longestSettleMs } from '@idunn/config';
 import type { Phase } from '../../model/phase.ts';
 import { phaseRow } from '../../model/phase-table.ts';
 import type { Handover } from '../../records/handover.ts';
@@ -10,6 +10,7 @@ import { limitMs } from '../migration/choose.ts';
 import { isExpired } from '../operator/withdrawing.ts';
 import { deadlineMs } from '../steps/deadline.ts';
 import { can, type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { mayHaveJoined } from './kept.ts';
 import { type HandoverContext, planFor, progressOf, type UntimedHandover } from './progress.ts';
 import { quiesceMs } from './quiesce.ts';
 
@@ -61,7 +62,7 @@ export const podsEndMs = ({ e, plan }: Pick<HandoverContext, 'e' | 'plan'>): num
 
 /** Time added to a deadline for old companions and jobs to exit, and for new companions to settle. */
 function companionsMs({ e, handover, plan: { launch, deadlines } }: UntimedHandover): number {
-  const stops = handover.predecessors.some(({ plan }) => joinedNames(planOf(e, plan).launch).length > 0);
+  const stops = handover.predecessors.some(({ plan }) => mayHaveJoined(planOf(e, plan)));
   const startMs = launch.companions === undefined ? 0 : deadlines.startMs + longestSettleMs(launch.companions);
   return (stops ? deadlines.stopMs : 0) + startMs;
 }

@@ -1,6 +1,6 @@
 // With the trait `keepsUnchanged`, processes belong to the target, and may outlast the activation that started them.
 
-import { codeVersionOfPlan, type Plan, traitsOf } from '@idunn/config';
+import { codeVersionOfPlan, joinedNames, type Plan, traitsOf } from '@idunn/config';
 import { fencedMigration } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
@@ -11,6 +11,9 @@ import { type RetryOptions, repeat, retryForever, type Steps } from '../steps/st
 import type { HandoverContext } from './progress.ts';
 
 export const keepsUnchanged = (plan: Plan): boolean => traitsOf(plan.state).keepsUnchanged;
+
+/** Whether companions or jobs may run beside the main process. Kept processes get their jobs from the binding. */
+export const mayHaveJoined = (plan: Plan): boolean => joinedNames(plan.launch).length > 0 || keepsUnchanged(plan);
 
 /** Tells a stop which build comes next, so that the stop spares the processes which that build leaves unchanged. */
 export const keptFor = (e: DeployEvidence, { plan, release }: Deployable): NextBuild =>

@@ -16,6 +16,9 @@ const CORRECTION_MS = 3 * 3_600_000;
 const RETRY_DELAY_MS = 1_000;
 const SCHEDULE = { actor: 'schedule', tenant: 'local' } as const;
 
+/** A job of the plan, or with `processType` one of the binding. */
+export type ScheduledJob = PlannedJob & { readonly processType?: string };
+
 /** The admitted launch, while it runs and no transaction owns its target. */
 export interface JobHost {
   readonly activation: string;
@@ -23,7 +26,7 @@ export interface JobHost {
   /** Set if the service arrived from another machine. Its data is complete up to this time. */
   readonly dataUntilMs?: number | undefined;
   readonly jobsElsewhere?: JobProgress | undefined;
-  readonly jobs: readonly PlannedJob[];
+  readonly jobs: readonly ScheduledJob[];
 }
 
 export interface JobsEvidence {
@@ -42,22 +45,22 @@ export type JobsDecision =
       readonly kind: 'persist';
       readonly states: readonly JobState[];
       readonly history: readonly HistoryDraft[];
-      readonly starts: PlannedJob | null;
+      readonly starts: ScheduledJob | null;
     }
   | { readonly kind: 'rest'; readonly wakeInMs: number | null };
 
 /** A change to one job. A `next` of `null` removes the job from the record. */
-type Step = { readonly next: JobState | null; readonly entry?: HistoryDraft; readonly starts?: PlannedJob };
+type Step = { readonly next: JobState | null; readonly entry?: HistoryDraft; readonly starts?: ScheduledJob };
 
 /** The next change to one target's jobs, or the time until the next change is due. */
 export function decideJobs(e: JobsEvidence): JobsDecision {
   const added = (e.host?.jobs ?? []).filter(({ id }) => e.states.every(({ job }) => job !== id));
   const { host } = e;
   if (host !== null && added.length > 0) {
-    const initialState = (job: PlannedJob): JobState => ({
+    const initialState = (job: ScheduledJob): JobState => ({
       job: job.id,
       schedule: job.schedule,
-      handledUntilMs: handledElsewhereMs(host, job) ?? host.admittedAtMs,
+      handledUntilMs: handledElsewhereMs(host, job) ?? definedAtMs(host, job, e.now),
       waiting: null,
       running: null,
       recent: [],
@@ -91,20 +94,30 @@ function decideRunningJob(
   const end = e.ends.get(state.job);
   if (end !== undefined) return conclude(state, running, end, planned, e);
   if (running.stopping !== null) return Number.POSITIVE_INFINITY;
+  if (isRemoved(running, planned, e)) return { next: { ...state, running: { ...running, stopping: 'replaced' } } };
   const leftMs = running.timeoutMs - (sinceMs(running.since, e.now) ?? e.now.wallMs - running.since.wallMs);
   const dueInMs = planned?.overlap === 'replace' ? untilDue(state, e.now) : Number.POSITIVE_INFINITY;
   if (leftMs > 0 && dueInMs > 0) return Math.min(leftMs, dueInMs);
   return { next: { ...state, running: { ...running, stopping: leftMs > 0 ? 'replaced' : 'timed-out' } } };
 }
 
+/** Whether the job was removed from the binding during this run. A plan's job goes only with its activation. */
+const isRemoved = ({ activation }: RunningRun, planned: PlannedJob | undefined, { host }: JobsEvidence): boolean =>
+  planned === undefined && host?.activation === activation;
+
+/** From when a new or changed job counts: from its plan's admission, or from now if the binding defines it. */
+const definedAtMs = ({ admittedAtMs }: JobHost, { processType }: ScheduledJob, now: Moment): number =>
+  processType === undefined ? admittedAtMs : now.wallMs;
+
 function conclude(
   before: JobState,
   running: RunningRun,
   end: RunEnd,
   planned: PlannedJob | undefined,
-  { target, now }: JobsEvidence,
+  e: JobsEvidence,
 ): Step {
-  const { state, ended } = afterEnd(before, running, end);
+  const { target, now } = e;
+  const { state, ended } = afterEnd(before, running, end, isRemoved(running, planned, e));
   // A scheduled time that passed during the run is dropped only with `overlap = "skip"`, and only if the run finished.
   // Otherwise it stays due.
   const skipped = planned?.overlap === 'skip' && !isUnfinished(ended) && untilDue(state, end.at) <= 0;
@@ -121,7 +134,7 @@ function conclude(
 /** Returns the change to a job that is not running, or the milliseconds until a change is due. */
 function decideIdleJob(
   state: JobState,
-  planned: PlannedJob | undefined,
+  planned: ScheduledJob | undefined,
   { host, now, freshRun }: JobsEvidence,
 ): Step | number {
   if (host === null) return Number.POSITIVE_INFINITY;
@@ -137,9 +150,10 @@ function decideIdleJob(
   }
 
   if (schedule.cron !== state.schedule.cron || schedule.timeZone !== state.schedule.timeZone) {
-    // The old schedule applies until the admission. The new schedule does not apply retroactively.
-    const missed = dueTime(state.schedule, state.handledUntilMs, host.admittedAtMs) === null ? null : scheduled;
-    const handledUntilMs = Math.max(state.handledUntilMs, host.admittedAtMs);
+    // The old schedule applies until the change. The new schedule does not apply retroactively.
+    const changedAtMs = definedAtMs(host, planned, now);
+    const missed = dueTime(state.schedule, state.handledUntilMs, changedAtMs) === null ? null : scheduled;
+    const handledUntilMs = Math.max(state.handledUntilMs, changedAtMs);
     return { next: { ...state, schedule, handledUntilMs, waiting: state.waiting ?? missed } };
   }
   if (state.handledUntilMs > now.wallMs + CORRECTION_MS) return { next: { ...state, handledUntilMs: now.wallMs } };

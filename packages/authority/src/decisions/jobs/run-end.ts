@@ -17,9 +17,10 @@ export function afterEnd(
   state: JobState,
   running: RunningRun,
   end: RunEnd,
+  isRemoved = false,
 ): { readonly state: JobState; readonly ended: EndedRun } {
   const { run, attempt, since } = running;
-  const judged = judge(running, end);
+  const judged = judge(running, end, isRemoved);
   const isDurationKnown = since.bootId === end.at.bootId && judged.outcome !== 'unknown' && end.isLate !== true;
   const ended: EndedRun = {
     run,
@@ -44,13 +45,18 @@ export function afterEnd(
 
 export const isUnfinished = ({ outcome }: EndedRun): boolean => outcome === 'cut-off' || outcome === 'unknown';
 
-function judge({ stopping, since, timeoutMs }: RunningRun, end: RunEnd): Pick<EndedRun, 'outcome' | 'detail'> {
+function judge(
+  { stopping, since, timeoutMs }: RunningRun,
+  end: RunEnd,
+  isRemoved: boolean,
+): Pick<EndedRun, 'outcome' | 'detail'> {
   if (stopping === 'timed-out')
     return {
       outcome: stopping,
-      detail: `it passed its limit of ${timeoutMs} ms (timeout_ms of the job in the recipe)`,
+      detail: `it passed its limit of ${timeoutMs} ms (timeout_ms of the job)`,
     };
-  if (stopping === 'replaced') return { outcome: stopping, detail: 'its next time came' };
+  if (stopping === 'replaced')
+    return { outcome: stopping, detail: isRemoved ? 'the job was removed' : 'its next time came' };
   if ('refusal' in end) {
     const { code, reason } = end.refusal;
     return { outcome: code === 'join-closed' ? 'cut-off' : 'failed', detail: `${code}: ${reason}`.slice(0, 1_024) };

@@ -1,5 +1,6 @@
-import { companionLaunch, type Plan, type PlannedJob } from '@idunn/config';
+import { companionLaunch, type Plan } from '@idunn/config';
 import { moment, type Refusal } from '@idunn/kernel';
+import type { ScheduledJob } from '../../decisions/jobs/jobs.ts';
 import type { RunEnd } from '../../decisions/jobs/run-end.ts';
 import type { MachineEvidence } from '../../model/machine-evidence.ts';
 import { machineFor } from '../../ports/engine-ports.ts';
@@ -27,6 +28,8 @@ interface Attempt {
   seenOn: MachineEvidence | undefined | null;
 }
 
+const attemptOf = ({ run, attempt }: RunningRun): string => `${run}.${attempt}`;
+
 /** Starts, awaits and stops the processes of a target's jobs, as their record requires. */
 export class JobProcesses {
   readonly #core: EngineCore;
@@ -43,16 +46,19 @@ export class JobProcesses {
   }
 
   /** Called once, right after the intent was written. An intent found in the record is only awaited, never started. */
-  start(planned: PlannedJob, running: RunningRun, { document, release }: Admitted, { launch, state }: Plan): void {
+  start(planned: ScheduledJob, running: RunningRun, { document, release }: Admitted, plan: Plan): void {
     const { target, standing } = this.#actor;
-    const job = planned.id;
+    const [{ id: job, processType }, { state }] = [planned, plan];
     const begin = async (): Attempt['begun'] => {
       // A transaction may have taken the target while the intent was written.
       if (standing?.document.activation !== document.activation) return { exit: null, isCutOff: true };
       const gone = (await this.#core.states?.whyNot(target, state)) ?? null;
       if (gone !== null) return { refusal: gone };
+      const bound = processType === undefined ? undefined : { processType, attempt: attemptOf(running) };
+      // The driver may read the secrets anew for a job of the binding. It gets the values that the version runs with.
+      const { launch } = (bound && (await this.#core.ports.secrets?.planFor(plan, document.activation))) ?? plan;
       const request = { target, job, activation: document, release, state, launch: companionLaunch(launch, planned) };
-      const started = await this.#port().start(request);
+      const started = await this.#port().start({ ...request, ...(bound && { bound }) });
       return started.ok ? null : { refusal: started.refusal };
     };
     const lost = (fault: unknown): null => {
@@ -104,12 +110,12 @@ export class JobProcesses {
   async #takeEnd(attempt: Attempt): Promise<void> {
     const end = (await attempt.begun) ?? (await this.#port().ended(attempt.process));
     const machine = this.#core.machines?.of(this.#actor.target)?.evidence;
-    const isLate = machine !== undefined && machine !== attempt.seenOn;
+    const isLate = machine !== attempt.seenOn;
     attempt.end ??= { ...end, at: moment(this.#core.ports.clock), isLate };
   }
 
   #await(job: string, running: RunningRun, begun: Attempt['begun'], seenOn: Attempt['seenOn']): Attempt {
-    const process = { activation: running.activation, job, attempt: `${running.run}.${running.attempt}` };
+    const process = { activation: running.activation, job, attempt: attemptOf(running) };
     const attempt: Attempt = { process, begun, isStopping: false, end: null, seenOn };
     this.#attempts.set(job, attempt);
     void this.#retry(job, attempt, () => this.#takeEnd(attempt).then(this.#onEnd));

@@ -1,4 +1,4 @@
-import type { Plan } from '@idunn/config';
+import type { BoundJob, Plan } from '@idunn/config';
 import { type HistoryDraft, moment, type Outcome, ok, type RequiredRecord, StoreFault } from '@idunn/kernel';
 import { type AskedRun, askRun } from '../../decisions/jobs/ask-run.ts';
 import { decideJobs, type JobHost } from '../../decisions/jobs/jobs.ts';
@@ -85,8 +85,8 @@ export class JobRunner {
       const ends = await this.#processes.follow(states, machine);
       const admitted = this.#actor.standing;
       const plan = admitted === null ? null : await library.plan(admitted.plan);
-      const host =
-        admitted === null || plan === null ? null : hostOf(admitted, plan, this.#actor.record?.value.arrival);
+      const jobs = plan && jobsOf(plan, ports.boundJobs?.of(target));
+      const host = admitted && jobs && hostOf(admitted, jobs, this.#actor.record?.value.arrival);
       const now = moment(ports.clock);
       const decision = decideJobs({ target, now, freshRun: ports.ids.fresh('run'), states, host, ends });
       if (decision.kind === 'rest') {
@@ -140,13 +140,19 @@ export class JobRunner {
   }
 }
 
+/** `null` while the jobs are unknown. None then starts, and none is forgotten (I10). */
+function jobsOf({ launch }: Plan, bound: readonly BoundJob[] | null | undefined): JobHost['jobs'] | null {
+  if (launch.jobs !== undefined || bound === undefined) return launch.jobs ?? [];
+  return bound?.map((job) => ({ ...job, program: launch.program })) ?? null;
+}
+
 const hostOf = (
   { document, admittedAt, transaction }: Admitted,
-  { launch }: Plan,
+  jobs: JobHost['jobs'],
   arrival: TargetRecord['arrival'],
 ): JobHost => ({
   activation: document.activation,
   admittedAtMs: admittedAt.wallMs,
   ...(arrival?.transaction === transaction && { dataUntilMs: arrival.dataUntilMs, jobsElsewhere: arrival.jobs }),
-  jobs: launch.jobs ?? [],
+  jobs,
 });

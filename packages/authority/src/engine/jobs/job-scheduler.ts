@@ -1,4 +1,4 @@
-import { nextTime } from '@idunn/config';
+import { type BoundJob, nextTime } from '@idunn/config';
 import { moment, type Outcome } from '@idunn/kernel';
 import { askRun } from '../../decisions/jobs/ask-run.ts';
 import { isFurther } from '../../model/replica-name.ts';
@@ -30,13 +30,16 @@ export class JobScheduler {
     if (actor === undefined || isFurther(actor.target)) return;
     const { target } = actor;
     const admitted = actor.record?.value.admitted ?? null;
-    const hasJobs = admitted !== null && this.#core.library.currentPlan(admitted.plan)?.launch.jobs !== undefined;
+    const bound = this.#core.ports.boundJobs?.of(target) ?? [];
+    const hasJobs =
+      admitted !== null && (this.#core.library.currentPlan(admitted.plan)?.launch.jobs ?? bound).length > 0;
     if (!hasJobs && !this.#recorded.has(target)) return;
     this.#recorded.add(target);
     const entry = this.#runners.get(actor) ?? { runner: new JobRunner(this.#core, actor), seen: '' };
     this.#runners.set(actor, entry);
     const sinceMs = this.#core.machines?.of(target)?.evidence.sinceMs;
-    const seen = `${actor.record?.value.instance} ${admitted?.plan} ${actor.standing?.document.activation} ${sinceMs}`;
+    const launched = [actor.record?.value.instance, admitted?.plan, actor.standing?.document.activation];
+    const seen = JSON.stringify([launched, sinceMs, bound]);
     if (seen !== entry.seen) entry.runner.wake(admitted === null);
     entry.seen = seen;
   }
@@ -62,15 +65,30 @@ export class JobScheduler {
   }
 
   async views(actor: TargetActor | undefined): Promise<readonly JobView[]> {
-    if (actor === undefined || !this.#recorded.has(actor.target)) return [];
-    const stored = await this.#core.journal.read('jobs', actor.target);
+    if (actor === undefined) return [];
+    const { journal, ports } = this.#core;
+    const stored = this.#recorded.has(actor.target) ? await journal.read('jobs', actor.target) : null;
+    const [recorded, bound, nowMs] = [
+      stored?.value.jobs ?? [],
+      ports.boundJobs?.of(actor.target),
+      ports.clock.wallMs(),
+    ];
     const isUp = (actor.record?.value.admitted ?? null) !== null;
-    return (stored?.value.jobs ?? []).map((state) => viewOf(state, isUp, this.#core.ports.clock.wallMs()));
+    return (bound?.map((job) => stateOf(job, recorded, nowMs)) ?? recorded).map((state) => viewOf(state, isUp, nowMs));
   }
 
   async stop(): Promise<void> {
     await Promise.all([...this.#runners.values()].map(({ runner }) => runner.stop()));
   }
+}
+
+/** A bound job as its record will have it. The record follows the binding only while the target runs. */
+function stateOf({ id, schedule }: BoundJob, recorded: readonly JobState[], nowMs: number): JobState {
+  const fresh = { job: id, schedule, handledUntilMs: nowMs };
+  const state = recorded.find(({ job }) => job === id);
+  if (state === undefined) return { ...fresh, waiting: null, running: null, recent: [], failure: null };
+  const isSame = state.schedule.cron === schedule.cron && state.schedule.timeZone === schedule.timeZone;
+  return isSame ? state : { ...state, ...fresh };
 }
 
 const iso = (wallMs: number): string => new Date(wallMs).toISOString();

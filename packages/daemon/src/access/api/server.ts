@@ -6,6 +6,7 @@ import { type FastifyBaseLogger, type FastifyInstance, fastify, LogController } 
 import { domainRoutes } from '../../apps/domains/routes.ts';
 import { execRoutes } from '../../apps/exec/routes.ts';
 import { terminalRoutes } from '../../apps/exec/terminal-routes.ts';
+import { jobSettingsRoutes } from '../../apps/jobs/routes.ts';
 import { linkRoutes } from '../../apps/links/routes.ts';
 import { newServiceRoutes } from '../../apps/new-service/routes.ts';
 import { previewRoutes } from '../../apps/previews/routes.ts';
@@ -241,6 +242,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   secretsRoutes(server, parts, knows, knowsAtHome);
   variablesRoutes(server, parts, knowsAtHome);
   projectBindingRoutes(server, parts, knowsAtHome);
+  jobSettingsRoutes(server, parts, knowsAtHome);
   domainRoutes(server, parts, knowsAtHome);
   linkRoutes(server, parts, knowsAtHome);
   settingsRoutes(server, parts, knowsAtHome);

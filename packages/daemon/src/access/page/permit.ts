@@ -127,6 +127,10 @@ export const ROUTES: Readonly<Record<string, PageRole | ((request: Routed) => Re
     'POST /v1/targets/:target/secrets': only('secrets reason', pathSteward),
     'POST /v1/targets/:target/secrets/remove': only('name reason', pathSteward),
     'POST /v1/job-runs': bodySteward,
+    // A job is a command in a container, so it needs the role of the terminal. `apps/jobs/settings.ts` then refuses one
+    // that would reach the machine. A command may hold a token, so reading it needs that role too.
+    'GET /v1/targets/:target/job-settings': 'operate',
+    'POST /v1/targets/:target/job-settings': only('job settings reason'),
     'POST /v1/backups': (request) => ('to' in request.body ? null : bodySteward(request)),
     'POST /v1/backups/verify': only('target file', roleForBackup),
     'POST /v1/backups/try': only('target file', roleForBackup),

@@ -8,14 +8,16 @@ import type { SettingsDeps } from './save.ts';
 /** A binding has at most 256 KiB, and JSON makes it longer. */
 const BODY_LIMIT_BYTES = 1_048_576;
 
+export function settingsDeps(parts: ApiParts, signal: AbortSignal): SettingsDeps {
+  if (parts.drafting === undefined) throw new TypeError('this API has no drivers');
+  return { ...parts.domains, drivers: parts.drafting.drivers, parts, signal };
+}
+
 export function settingsRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
   const serve = serving(server, parts);
   const large = { knows, bodyLimit: BODY_LIMIT_BYTES };
   const turns = new Turns();
-  function depsWith(signal: AbortSignal): SettingsDeps {
-    if (parts.drafting === undefined) throw new TypeError('this API has no drivers');
-    return { ...parts.domains, drivers: parts.drafting.drivers, parts, signal };
-  }
+  const depsWith = (signal: AbortSignal): SettingsDeps => settingsDeps(parts, signal);
   serve('getSettings', { knows }, async ({ params, signal, request }) =>
     (await import('./view.ts')).readSettings(depsWith(signal), params.target, whyNoBucketForm(request)),
   );

@@ -103,7 +103,7 @@ function adapted(
     node,
     source: extended('source', 'push push_max_bytes poll deploy_on_push'),
     runner,
-    compose: extended('compose', '', {
+    compose: extended('compose', 'jobs', {
       grants: binding.compose && [
         ...binding.compose.grants.filter((one) => HARMLESS_GRANT.test(one)),
         // The file may call such a network external, and would not start without one.

@@ -1,6 +1,7 @@
 import { createWorkloadDriver, type WorkloadDriver } from '../../runtime/activations/driver.ts';
 import type { WorkloadDriverOptions } from '../../runtime/activations/options.ts';
 import type { ComposeContext } from '../context.ts';
+import { ProjectJobs } from '../jobs/project-jobs.ts';
 import type { ActivationHost } from './context.ts';
 import { ActivationNotes } from './notes.ts';
 import { createProjectSupervisor, type ProjectHandle, type ProjectSupervisor } from './supervisor.ts';
@@ -8,6 +9,7 @@ import { createProjectSupervisor, type ProjectHandle, type ProjectSupervisor } f
 export type ProjectDriver = WorkloadDriver<ProjectHandle> &
   Pick<ProjectSupervisor, 'grant' | 'stopKept' | 'awaited' | 'isBeingStopped' | 'serveCanary'> & {
     readonly notes: ActivationNotes;
+    readonly jobs: ProjectJobs;
   };
 
 /** The workload driver of Compose projects. Its activations have their directories beside those of programs. */
@@ -22,15 +24,25 @@ export async function openProjectDriver(
   // No container sees its activation's directory. No activation needs a port, because containers have their own
   // network.
   const driver = createWorkloadDriver({ ...options, remoteDirectory: '/' }, supervisor);
+  const jobs = new ProjectJobs(compose, notes);
+  await jobs.load();
   return {
     ...driver,
     notes,
+    jobs,
     grant: supervisor.grant,
-    stopKept: supervisor.stopKept,
+    // Containers outlive an activation, so no stop of containers proves that its jobs have ended.
+    stopKept: async (target, graceMs, next) =>
+      (await jobs.endOrphans(target, graceMs)) ?? supervisor.stopKept(target, graceMs, next),
     serveCanary: supervisor.serveCanary,
     awaited: supervisor.awaited,
     isBeingStopped: supervisor.isBeingStopped,
-    stop: (...request) => supervisor.stop(...request),
+    stop: (handle, graceMs, next) =>
+      jobs.stopping(handle.activation, graceMs, () => supervisor.stop(handle, graceMs, next)),
+    close() {
+      jobs.close();
+      driver.close();
+    },
     async mint(request) {
       const { activation, expected, launch, state, health } = request;
       if (state === null) throw new TypeError('a project has a state');

@@ -1,5 +1,5 @@
 // The daemon's side of a copy: it runs the copier's steps, and tells the operator what they mean.
-import { type Outcome, ok, Turns } from '@idunn/kernel';
+import { type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere } from '@idunn/kernel/state-files';
 import type { ReleaseProgress } from '@idunn/release';
@@ -11,7 +11,7 @@ import { FREEZE_BUDGET_MS, freezeLimitMs, planFreeze } from './budget.ts';
 import type { Freezable } from './freezer.ts';
 import { type CopiedPass, type CopierAnswer, type CopierStep, type MirrorPaths, runDataCopier } from './orders.ts';
 import { notCopied } from './refusals.ts';
-import { runningContainers, withThaw } from './thaw.ts';
+import { betweenFreezes, runningContainers, withThaw } from './thaw.ts';
 
 /** The time limit of each step, as for every backup. */
 const STEP_LIMIT_MS = 6 * 3_600_000;
@@ -21,9 +21,6 @@ const FREEZES_LIMIT = 2;
  * The assumed duration of a snapshot's freeze. Nothing was measured, and the router holds requests meanwhile anyway.
  */
 const SNAPSHOT_EXPECTED_MS = 15_000;
-
-/** Allows one freeze of a project at a time. Otherwise the first to end would thaw the containers during the other. */
-const freezes = new Turns();
 
 export interface ProjectCopyRequest extends MirrorPaths {
   readonly target: string;
@@ -124,7 +121,7 @@ export class ProjectDataCopy {
       const before = await runningContainers(context, target, project);
       const containers = before.ok ? before.value : [];
       const run = () => withThaw(context, target, containers, () => this.#run(step, containers));
-      const copied = this.#copied(await freezes.take(`${context.fleet} ${target}`, run));
+      const copied = this.#copied(await betweenFreezes(context, target, run));
       if (!copied.ok) return copied;
       frozenMs += copied.value.frozenMs;
       const after = await runningContainers(context, target, project);

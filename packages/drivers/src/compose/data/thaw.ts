@@ -1,7 +1,7 @@
 // Makes sure that no container stays frozen (C3). The daemon notes the containers before each freeze, so that it or the
 // next daemon can thaw them.
 import { join } from 'node:path';
-import { type Outcome, ok, parseJsonOrNull } from '@idunn/kernel';
+import { type Outcome, ok, parseJsonOrNull, Turns } from '@idunn/kernel';
 import { makeDirectory, namesIn, placePrivate, readIfThere, unlinkIfThere } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { LABEL, projectName, serviceIn } from '../names.ts';
@@ -33,6 +33,15 @@ export async function runningContainers(
   }
   return ok(containers);
 }
+
+const freezes = new Turns();
+
+/**
+ * Runs `work` while no other freeze of the project is under way. Of two freezes, the first to end would thaw the
+ * containers during the other. And Docker starts no command in a frozen container.
+ */
+export const betweenFreezes = <T>({ fleet }: Machine, target: string, work: () => Promise<T>): Promise<T> =>
+  freezes.take(`${fleet} ${target}`, work);
 
 /** Runs work that may freeze the containers. They are thawed afterwards, however it has ended. */
 export async function withThaw<T>(

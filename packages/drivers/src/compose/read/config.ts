@@ -18,6 +18,7 @@ import { templateIn } from './coolify/in-tree.ts';
 import { TEMPLATE_ENV_FILE } from './coolify/override.ts';
 import { templateEnvFile } from './coolify/variables.ts';
 import { editedEnvFile, envFileOf } from './env-file.ts';
+import { withJobServices } from './job-services.ts';
 import { errorIn } from './messages.ts';
 import { type ReadingContext, runSandboxed } from './sandboxed.ts';
 import { withServerContainer } from './servers.ts';
@@ -45,7 +46,20 @@ export interface ConfigRequest {
 /** Compose reads `.env` beside the first compose file. */
 export const dotEnvOf = ({ files }: Pick<ProjectFiles, 'files'>): string => join(dirname(files[0] ?? ''), '.env');
 
+/** Runs `docker compose config`. The resolved model also gets the services that only a job names. */
 export async function runConfig(
+  context: ReadingContext,
+  request: ConfigRequest,
+  options: readonly string[],
+  signal: AbortSignal,
+): Promise<Outcome<ProgramEnd>> {
+  const ended = await runOnce(context, request, options, signal);
+  if (!ended.ok || options !== AS_JSON || request.substitute !== undefined) return ended;
+  const readService = (name: string) => runOnce(context, request, [...AS_JSON, name], signal);
+  return withJobServices(ended.value, request.project.jobServices ?? [], readService);
+}
+
+async function runOnce(
   context: ReadingContext,
   { target, tree, project, values, substitute }: ConfigRequest,
   options: readonly string[],

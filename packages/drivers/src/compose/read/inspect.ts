@@ -80,6 +80,7 @@ export async function inspectProject(
       ...chosen.value,
       ...(order.servers && { servers: order.servers }),
       profiles,
+      ...(order.jobServices && { jobServices: order.jobServices }),
       untracked: { ...Object.fromEntries([...madeFiles].map((path) => [path, madeEnvFile])), ...untracked },
     },
     values: {

@@ -1,6 +1,6 @@
 // Extracts from a Compose model the facts that go into a plan. Pure.
 
-import type { ProjectContract, ProjectOutline, PublishedPort } from '@idunn/config';
+import type { ProjectContract, ProjectFiles, ProjectOutline, PublishedPort } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refused } from '@idunn/kernel';
 import { hostsOverlap, type ProjectOrder } from '@idunn/release';
 import { type ComposeModel, type ModelService, unescaped } from '../model.ts';
@@ -79,7 +79,7 @@ export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt
   return ok({
     contract: {
       driver: 'compose',
-      ...reading.project,
+      ...withOnlyIdleJobServices(reading.project, written),
       grants: used,
       website: website.value,
       ...(order.websites && { websites: order.websites }),
@@ -139,6 +139,13 @@ export function closedPorts(
 ): GrantJudgement['missing'] {
   if (closesOtherPorts !== true) return [];
   return judgeFor(order, model, website, trackedAt).missing.filter(({ grant }) => grant.startsWith('port:'));
+}
+
+/** A job in a service that runs anyway leaves no trace in the plan, so that adding it needs no deployment. */
+function withOnlyIdleJobServices({ jobServices = [], ...files }: ProjectFiles, model: ComposeModel): ProjectFiles {
+  const started = servicesOf(model).map(({ name }) => name);
+  const idle = jobServices.filter((name) => Object.hasOwn(model.services, name) && !started.includes(name));
+  return idle.length === 0 ? files : { ...files, jobServices: idle };
 }
 
 /** The services that get a container. */

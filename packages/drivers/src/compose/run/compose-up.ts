@@ -77,15 +77,33 @@ export async function writeModel(
   project: RunnableProject,
   addresses: Addresses,
 ): Promise<void> {
+  const logging = await defaultLogging(context, project);
+  await makeDirectory(project.placement.privateDirectory);
+  await placePrivate(modelFile(project), JSON.stringify(modelForCompose(project.model, addresses, logging)));
+}
+
+/** The `logging` of a service that has none. `null` leaves it to Docker. */
+export async function defaultLogging(context: ComposeContext, project: RunnableProject): Promise<object | null> {
   if (!logDrivers.has(context.engine)) {
     const info = await readJson(context, { method: 'GET', path: '/info' }, z.object({ LoggingDriver: z.string() }));
     if (info.ok) logDrivers.set(context.engine, info.value.LoggingDriver);
   }
   const { logBytes, logFiles } = project.launch.limits;
   const options = { 'max-size': String(logBytes), 'max-file': String(Math.max(2, logFiles)) };
-  const logging = logDrivers.get(context.engine) === 'json-file' ? { driver: 'json-file', options } : null;
-  await makeDirectory(project.placement.privateDirectory);
-  await placePrivate(modelFile(project), JSON.stringify(modelForCompose(project.model, addresses, logging)));
+  return logDrivers.get(context.engine) === 'json-file' ? { driver: 'json-file', options } : null;
+}
+
+/** The last lines of Compose's errors, without those about its progress. */
+export function composeError(stderr: string): readonly string[] {
+  const lines = stderr.replaceAll(FILE_VARIABLE_PREFIX, '').split('\n');
+  return lines.filter((line) => !PROGRESS.test(line)).slice(-QUOTED_LINES);
+}
+
+/** The environment from which Compose takes the secrets and configs that come from variables. */
+export function variablesForCompose({ model, variables }: RunnableProject): Readonly<Record<string, string>> {
+  const names = fileVariablesOf(model);
+  const used = Object.entries(variables).filter(([name]) => names.includes(name));
+  return Object.fromEntries(used.map(([name, value]) => [FILE_VARIABLE_PREFIX + name, value]));
 }
 
 /**
@@ -99,16 +117,14 @@ export async function composeUp(
   signal: AbortSignal,
   spared: readonly { readonly service: string }[] = [],
 ): Promise<Outcome<'started'>> {
-  const { placement, model, redact } = project;
+  const { placement, redact } = project;
   const safe = await checkMounts(
     placement,
     mountsInData(project, services).map(({ path }) => path),
   );
   if (!safe.ok) return safe;
 
-  const fileVariableNames = fileVariablesOf(model);
-  const fileVariables = Object.entries(project.variables).filter(([name]) => fileVariableNames.includes(name));
-  const variables = Object.fromEntries(fileVariables.map(([name, value]) => [FILE_VARIABLE_PREFIX + name, value]));
+  const variables = variablesForCompose(project);
   // With `--compatibility`, `_` separates the parts of a container's name. With `-`, two targets could clash.
   const projectOptions = ['--compatibility', '--project-name', placement.name, '--file', modelFile(project)];
   const scale = services.flatMap((name) => {
@@ -139,8 +155,7 @@ export async function composeUp(
 
   const [keptHook = '', id] = KEPT_HOOK.exec(ended.value.stderr) ?? [];
   const hookLines = id === undefined ? [] : await lastLines(context, { id, hasTerminal: false }, HOOK_LINES, redact);
-  const lines = redact(ended.value.stderr).replace(keptHook, '').replaceAll(FILE_VARIABLE_PREFIX, '').split('\n');
-  const output = lines.filter((line) => !PROGRESS.test(line)).slice(-QUOTED_LINES);
+  const output = composeError(redact(ended.value.stderr).replace(keptHook, ''));
   const reason = `Compose could not start ${services.join(', ')}: ${output.join(' ').trim() || 'it was interrupted'}`;
   return refused(
     refusal('compose-container-failed', reason, { detail: { services, lastLines: [...hookLines, ...output] } }),

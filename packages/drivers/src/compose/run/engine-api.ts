@@ -3,7 +3,7 @@ import { type Outcome, ok, parseJsonOrNull } from '@idunn/kernel';
 import { z } from 'zod';
 import { type Call, call, readFrames, textOf } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
-import { isOfBuild, LABEL, serviceIn } from '../names.ts';
+import { isOfBuild, isOfJob, LABEL, serviceIn } from '../names.ts';
 
 export type WithEngine = Pick<ComposeContext, 'engine'>;
 
@@ -71,9 +71,14 @@ export const readJson = <T>({ engine }: WithEngine, request: Call, schema: z.Zod
 export const send = ({ engine }: WithEngine, request: Call): Promise<Outcome<string>> =>
   call(engine.socket, request, textOf);
 
-export const labelFilter = (wantedLabels: Readonly<Record<string, string>>): { readonly filters: string } => ({
-  filters: JSON.stringify({ label: Object.entries(wantedLabels).map(([name, value]) => `${name}=${value}`) }),
-});
+/** The labels in `present` may have any value. */
+export function labelFilter(
+  wantedLabels: Readonly<Record<string, string>>,
+  present: readonly string[] = [],
+): { readonly filters: string } {
+  const exact = Object.entries(wantedLabels).map(([name, value]) => `${name}=${value}`);
+  return { filters: JSON.stringify({ label: [...exact, ...present] }) };
+}
 
 /** Reads one container. Returns `null` if it does not exist. */
 export function inspectContainer({ engine }: WithEngine, id: string): Promise<Outcome<ProjectContainer | null>> {
@@ -87,8 +92,8 @@ export function inspectContainer({ engine }: WithEngine, id: string): Promise<Ou
 export const isExtra = ({ labels }: Pick<ProjectContainer, 'labels'>): boolean => serviceIn(labels).suffix !== '';
 
 /**
- * The chosen containers of a placement, running or not. By default those are all but the extra ones. Those of one
- * service are in the order of their numbers.
+ * The chosen containers of a placement, running or not. By default those are all but the extra ones. A job's
+ * container is never chosen. Those of one service are in the order of their numbers.
  */
 export async function containersOf(
   context: WithEngine,
@@ -96,14 +101,15 @@ export async function containersOf(
   isChosen = (container: ProjectContainer): boolean => !isExtra(container),
 ): Promise<Outcome<readonly ProjectContainer[]>> {
   const listed = await containersWith(context, { [LABEL.project]: placement });
-  return listed.ok ? ok(listed.value.filter(isChosen)) : listed;
+  return listed.ok ? ok(listed.value.filter((one) => !isOfJob(one.labels) && isChosen(one))) : listed;
 }
 
 export async function containersWith(
   context: WithEngine,
   wantedLabels: Readonly<Record<string, string>>,
+  present: readonly string[] = [],
 ): Promise<Outcome<readonly ProjectContainer[]>> {
-  const query = { all: 'true', ...labelFilter(wantedLabels) };
+  const query = { all: 'true', ...labelFilter(wantedLabels, present) };
   const listed = await readJson(context, { method: 'GET', path: '/containers/json', query }, listSchema);
   if (!listed.ok) return listed;
 

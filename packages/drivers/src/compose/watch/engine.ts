@@ -4,7 +4,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import { z } from 'zod';
 import { type Call, call, textOf } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
-import { type ContainerOwner, isOfBuild, LABEL, projectName, serviceIn } from '../names.ts';
+import { type ContainerOwner, isOfBuild, isOfJob, LABEL, projectName, serviceIn } from '../names.ts';
 
 export type Engine = Pick<ComposeContext, 'engine' | 'fleet'>;
 
@@ -66,7 +66,8 @@ export async function liveContainers(context: Engine, target: string): Promise<O
   const containers: InspectedContainer[] = [];
   for (const result of await Promise.all(listed.value.map(({ Id }) => inspect(context, Id)))) {
     if (!result.ok) return result;
-    if (result.value !== null && !isOfBuild(result.value.Name)) containers.push(result.value);
+    const found = result.value;
+    if (found !== null && !isOfBuild(found.Name) && !isOfJob(found.Config.Labels)) containers.push(found);
   }
   const keyOf = (one: InspectedContainer): string => `${ownerOf(one)} ${numberOf(one)}`;
   const byNumber = new Intl.Collator('en', { numeric: true }).compare;

@@ -3,7 +3,7 @@ import { CRASH_LOOP } from '@idunn/authority';
 import { parseJsonOrNull } from '@idunn/kernel';
 import { z } from 'zod';
 import { call } from '../../runtime/containers/http.ts';
-import { isOfBuild, LABEL, projectName } from '../names.ts';
+import { isOfBuild, isOfJob, LABEL, projectName } from '../names.ts';
 import type { Engine } from './engine.ts';
 import type { ContainerNote } from './notes.ts';
 
@@ -38,7 +38,7 @@ export async function followEvents(
       const labels = event?.Actor.Attributes ?? {};
       const target = labels[LABEL.target] ?? '';
       if (event === undefined || labels[LABEL.project] !== projectName(context, target)) continue;
-      if (isOfBuild(`/${labels['name']}`)) continue;
+      if (isOfBuild(`/${labels['name']}`) || isOfJob(labels)) continue;
       const exitCode = Number(labels['exitCode'] ?? 0);
       listener.hear({ target, id: event.Actor.ID, action: event.Action, atMs: event.time * 1_000, exitCode });
     }

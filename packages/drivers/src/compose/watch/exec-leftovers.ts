@@ -1,42 +1,71 @@
-// Kills the processes that a terminal has left in a container. Docker leaves a shell's jobs running when the shell
-// ends, and gives them no control group of their own.
+// Finds and kills the processes that a terminal or a job has started in a container. Docker leaves them running when
+// the command ends, and gives them no control group of their own.
 import { isErrno } from '@idunn/kernel';
 import { kernelFile } from '@idunn/system';
-import { processIds, readEnvironment } from '@idunn/system/linux/proc';
+import { hasOtherThreads, processIds, readEnvironment, readStat } from '@idunn/system/linux/proc';
+import { closureOf } from '../run/services.ts';
 
 /** This variable carries the command's id. Even a process that leaves the terminal's session inherits it. */
 export const TERMINAL_VARIABLE = 'IDUNN_TERMINAL';
 /** The search is repeated up to this often, because a process may fork between being found and being killed. */
 const SEARCHES_LIMIT = 20;
 
-interface TerminalProcesses {
+export interface ExecProcesses {
+  /** The variable that has the value `run` in the command's environment. */
+  readonly variable: string;
   readonly run: string;
   readonly container: string;
-  /** The shell's pid, which is the id of its session. `null` if that number may have been reused. */
+  /** The command's pid, which is the id of its session. `null` if that is unknown. */
   readonly session: number | null;
+  /** The command has ended, so a process with its pid is another one. */
+  readonly isLeaderGone?: boolean;
 }
 
-/** Kills the processes of a container that were started in one terminal. */
-export async function killLeftovers(terminal: TerminalProcesses): Promise<void> {
-  const killed = new Set<number>();
-  for (let searches = 0; searches < SEARCHES_LIMIT; searches += 1) {
-    const before = killed.size;
-    for (const pid of processIds()) {
-      if (killed.has(pid) || !(await belongsTo(terminal, pid))) continue;
-      killed.add(pid);
-      try {
-        process.kill(pid, 'SIGKILL');
-      } catch (error) {
-        if (!isErrno(error, 'ESRCH', 'EPERM')) throw error;
-      }
-    }
-    if (killed.size === before) return;
+export function signalProcess(pid: number, signal: NodeJS.Signals): void {
+  try {
+    process.kill(pid, signal);
+  } catch (error) {
+    if (!isErrno(error, 'ESRCH', 'EPERM')) throw error;
   }
 }
 
-async function belongsTo({ run, container, session }: TerminalProcesses, pid: number): Promise<boolean> {
-  if (container === '' || !kernelFile(`/proc/${pid}/cgroup`).includes(container)) return false;
+/** Kills the processes of a container that were started by one command. */
+export async function killLeftovers(exec: ExecProcesses): Promise<void> {
+  const killed = new Set<number>();
+  for (let searches = 0; searches < SEARCHES_LIMIT; searches += 1) {
+    const found = (await findLeftovers(exec)).filter((pid) => !killed.has(pid));
+    if (found.length === 0) return;
+    for (const pid of found) {
+      killed.add(pid);
+      signalProcess(pid, 'SIGKILL');
+    }
+  }
+}
+
+/** The living processes that have the command's session or variable, and their descendants. */
+export async function findLeftovers(exec: ExecProcesses): Promise<readonly number[]> {
+  const parents = processesIn(exec.container);
+  const session = exec.isLeaderGone === true && parents.has(exec.session ?? 0) ? null : exec.session;
+  const marked: number[] = [];
+  for (const pid of parents.keys()) if (await isMarked({ ...exec, session }, pid)) marked.push(pid);
+  const childrenOf = (pid: string): string[] =>
+    [...parents].flatMap(([child, parent]) => (String(parent) === pid ? String(child) : []));
+  return [...closureOf(marked.map(String), childrenOf)].map(Number);
+}
+
+/** The parent of each process in a container. Zombies are left out, because many images never reap them. */
+function processesIn(container: string): ReadonlyMap<number, number> {
+  const parents = new Map<number, number>();
+  for (const pid of container === '' ? [] : processIds()) {
+    const stat = kernelFile(`/proc/${pid}/cgroup`).includes(container) ? readStat(pid) : null;
+    if (stat?.kind === 'seen' && (stat.value.state !== 'Z' || hasOtherThreads(pid)))
+      parents.set(pid, stat.value.parent);
+  }
+  return parents;
+}
+
+async function isMarked({ variable, run, session }: ExecProcesses, pid: number): Promise<boolean> {
   if (Number(/^NSsid:\s+(\d+)/m.exec(kernelFile(`/proc/${pid}/status`))?.[1]) === session) return true;
-  const variable = await readEnvironment(pid, TERMINAL_VARIABLE);
-  return variable !== 'unreadable' && variable.value === run;
+  const found = await readEnvironment(pid, variable);
+  return found !== 'unreadable' && found.value === run;
 }

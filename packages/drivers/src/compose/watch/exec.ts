@@ -24,9 +24,9 @@ const GRACE_MS = 2_000;
  */
 const POLLING = { times: 100, ms: 50 };
 /** The exit codes of a command that was stopped with its container. */
-const KILLED: ReadonlySet<number | null> = new Set([137, 143, null]);
+export const KILLED: ReadonlySet<number | null> = new Set([137, 143, null]);
 
-const execState = z.object({
+export const execState = z.object({
   Running: z.boolean(),
   ExitCode: z.int().nullable(),
   Pid: z.int(),
@@ -88,7 +88,13 @@ export async function startProjectExec(context: ComposeContext, orders: ExecOrde
   const ended = done.then(async (): Promise<ExecEnd> => {
     const state = await pollState(context, exec, ({ Running }) => !Running);
     const exitCode = state?.ExitCode ?? null;
-    if (terminal !== null) await killLeftovers({ run, container: chosen.value.Id, session: state?.Pid || null });
+    if (terminal !== null)
+      await killLeftovers({
+        variable: TERMINAL_VARIABLE,
+        run,
+        container: chosen.value.Id,
+        session: state?.Pid || null,
+      });
     if (cause === null && KILLED.has(exitCode) && (await hasStopped(context, chosen.value.Id))) {
       ending.resolve((cause = 'service-stopped'));
     }
@@ -124,7 +130,8 @@ export async function clearProjectExec(context: ComposeContext, run: string): Pr
     const state = await pollState(context, exec, () => true);
     await signalExec(context, exec, 'SIGKILL');
     const session = state?.Running && state.Pid > 0 ? state.Pid : null;
-    if (state !== null) await killLeftovers({ run, container: state.ContainerID, session });
+    if (state !== null)
+      await killLeftovers({ variable: TERMINAL_VARIABLE, run, container: state.ContainerID, session });
   }
   await unlinkIfThere(ticket);
 }
@@ -134,7 +141,7 @@ export const exitCodeOf = async (context: ComposeContext, exec: string): Promise
   (await pollState(context, exec, ({ Running }) => !Running))?.ExitCode ?? null;
 
 /** Polls the command's state until `isWanted` accepts it. Returns `null` if Docker reports no such state in time. */
-async function pollState(context: ComposeContext, exec: string, isWanted: (state: ExecState) => boolean) {
+export async function pollState(context: ComposeContext, exec: string, isWanted: (state: ExecState) => boolean) {
   for (let attemptsLeft = POLLING.times; attemptsLeft > 0; attemptsLeft -= 1) {
     const state = await readJson(context, { method: 'GET', path: `/exec/${exec}/json` }, execState);
     if (!state.ok || state.value === null) return null;
@@ -160,7 +167,7 @@ async function signalExec(context: ComposeContext, exec: string, name: NodeJS.Si
 }
 
 /** Docker reports a command's end before that of its container, so this also looks at the container's process. */
-async function hasStopped(context: ComposeContext, id: string): Promise<boolean> {
+export async function hasStopped(context: ComposeContext, id: string): Promise<boolean> {
   const inspected = await inspect(context, id);
   if (!inspected.ok) return false;
   return inspected.value === null || kernelFile(`/proc/${inspected.value.State.Pid}/cmdline`) === '';

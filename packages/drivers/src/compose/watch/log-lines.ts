@@ -26,11 +26,14 @@ export const sinceOf = (atNs: bigint): string =>
 export class LineDecoder {
   /** The stream of a container with a terminal has no frames. */
   readonly #isFramed: boolean;
+  /** The output of an `exec` has no timestamps. Its lines get the time 0. */
+  readonly #isStamped: boolean;
   #bytes = Buffer.alloc(0);
   #held = '';
   #lastNs = 0n;
 
-  constructor(isFramed: boolean) {
+  constructor(isFramed: boolean, isStamped = true) {
+    this.#isStamped = isStamped;
     this.#isFramed = isFramed;
   }
 
@@ -62,7 +65,7 @@ export class LineDecoder {
   }
 
   #lineOf(line: string): ContainerLine {
-    const [stamp, seconds, fraction = '', zone] = STAMP.exec(line) ?? [];
+    const [stamp, seconds, fraction = '', zone] = (this.#isStamped ? STAMP.exec(line) : null) ?? [];
     const secondMs = Date.parse(`${seconds}${zone}`);
     if (!Number.isNaN(secondMs)) this.#lastNs = nanosecondsOf(secondMs) + BigInt(fraction.padEnd(9, '0'));
     const bytes = (stamp === undefined ? line : line.replaceAll(stamp, '')).replace(/\r$/, '');

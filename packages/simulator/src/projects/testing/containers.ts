@@ -4,6 +4,7 @@ import type { Process } from '../../world/process.ts';
 import type { SimulatedProject } from '../../world/project-plan.ts';
 import { say } from '../../world/say.ts';
 import type { World } from '../../world/world.ts';
+import { SimulatedJobs } from './jobs.ts';
 
 /** The `worker` differs in each release, and the `database` in none. Both write for as long as they run. */
 const SERVICES = ['database', 'worker'] as const;
@@ -24,6 +25,7 @@ interface Container {
 export class SimulatedContainers {
   readonly #world: World;
   readonly #mayOverlap: boolean;
+  readonly jobs: SimulatedJobs;
   #containers: readonly Container[] = [];
   /** The last launch whose gate was opened. */
   #owner: Process | null = null;
@@ -39,6 +41,7 @@ export class SimulatedContainers {
   constructor(world: World, { isShareable, trial }: SimulatedProject) {
     this.#mayOverlap = isShareable === true && trial === undefined;
     this.#world = world;
+    this.jobs = new SimulatedJobs(world, this.violations);
   }
 
   get running(): readonly Service[] {
@@ -86,6 +89,7 @@ export class SimulatedContainers {
   #startMissing({ id }: Process): void {
     const launch = this.launches.get(id);
     if (launch === undefined) return;
+    this.jobs.expectNone('another launch started its containers');
     for (const service of SERVICES) {
       const configuration = configurationOf(service, launch.release);
       const others = this.#living().filter((one) => one.service === service);
@@ -113,6 +117,7 @@ export class SimulatedContainers {
   }
 
   backUp(file: string, overlaps: boolean): void {
+    if (!overlaps) this.jobs.expectNone('the snapshot was taken');
     if (!overlaps && this.running.includes('worker'))
       this.violations.push('C1: a changed container ran on after the snapshot');
     if (!this.#ranAfter.has(file)) this.#ranAfter.set(file, this.running);
@@ -120,6 +125,7 @@ export class SimulatedContainers {
 
   restore(file: string): void {
     this.restores += 1;
+    this.jobs.expectNone('the data was replaced');
     if (this.running.length > 0) this.violations.push(`I1: the data was replaced under ${this.running.join()}`);
     if (this.further.length > 0) this.violations.push('I1: the data was replaced under a further replica');
     const writers = this.#ranAfter.get(file) ?? [];

@@ -24,7 +24,7 @@ export function projectRun(
   const hosts: Broken['hosts'] = (ports, world, life) => {
     made ??= { world, project, containers: new SimulatedContainers(world, project) };
     old ??= project.takeOver && new SimulatedOldProject(made);
-    const own = withContainers(made, life, { ...ports, ...broken.ports?.(ports) });
+    const own = made.containers.jobs.around(life, withContainers(made, life, { ...ports, ...broken.ports?.(ports) }));
     const local = old?.around(life, own) ?? own;
     return { ...local, on: () => local, machineOf: () => 'local' };
   };

@@ -1,36 +1,80 @@
-import type { JobRun, JobStatus } from '@idunn/client';
-import { useState } from 'react';
+import type { JobChange, JobRun, JobSettingsList, JobStatus } from '@idunn/client';
+import { type ReactNode, useState } from 'react';
 import { Link } from 'wouter';
-import { post } from '../../api.ts';
+import { post, useAnswer } from '../../api.ts';
 import { Section, useSubmit } from '../../components/form.tsx';
-import { Ago, counted, Refusal } from '../../components/index.ts';
+import { Ago, counted, Duration, Prose, Refusal } from '../../components/index.ts';
 import { mayOperate, useSession } from '../../session.ts';
 import { LogView } from '../logs/log-view.tsx';
 import { serviceLink, type TabProps, Tag } from '../service/bits.tsx';
+import { commandText } from './command.ts';
+import { EditJob, RemoveJob, type SavedJob } from './dialogs.tsx';
 import { scheduleText } from './schedule.ts';
 
 const TONES: Readonly<Record<string, string>> = { running: 'good', succeeded: 'good', ended: 'bad', failed: 'bad' };
 const State = ({ of }: { readonly of: string }) => <Tag tone={TONES[of] ?? 'warn'}>{of.replace('-', ' ')}</Tag>;
 
-export function Jobs({ status: { target, admitted, jobs = [] } }: TabProps) {
+export function Jobs({ status: { target, admitted, jobs = [], project }, version }: TabProps) {
   const workers = admitted?.companions ?? [];
-  if (workers.length + jobs.length === 0) return null;
+  const [dialog, setDialog] = useState<ReactNode>(null);
+  const [changes, setChanges] = useState<readonly JobChange[]>([]);
+  // Only a binding's jobs can be changed here. A recipe's are part of its commit.
+  const path = mayOperate(useSession()) && project ? `/v1/targets/${target}/job-settings` : null;
+  const answer = useAnswer<JobSettingsList>(path, `${version} ${changes.length} ${jobs.length}`);
+  const list = answer?.ok ? answer.value : null;
+  if (workers.length + jobs.length === 0 && list === null) return null;
+
+  const props = list && {
+    list,
+    onDone: (change: JobChange) => setChanges((earlier) => [change, ...earlier]),
+    onClose: () => setDialog(null),
+  };
+  const button = (label: string, opened: ReactNode) => (
+    <button type="button" className="small" onClick={() => setDialog(opened)}>
+      {label}
+    </button>
+  );
+  const mayEdit = props !== null && list?.lockedOnPage === null;
   return (
-    <Section title="Workers and jobs">
+    <Section
+      title={workers.length === 0 && project ? 'Scheduled jobs' : 'Workers and jobs'}
+      hint={jobs.length === 0 && list && 'Run a command in a container at set times, as cron does.'}
+      action={mayEdit && button('Add a job', <EditJob {...props} />)}
+    >
+      {changes[0] && <p role="status">{changes[0].notes.join(' ')}</p>}
+      {list?.lockedOnPage && (
+        <p className="muted">
+          <Prose text={list.lockedOnPage} />
+        </p>
+      )}
       {workers.map(({ name, state, restarts, detail }) => (
         <p key={name}>
           <Link href={serviceLink(target, { tab: 'log', process: name })}>{name}</Link> <State of={state} />{' '}
           {restarts > 0 && `${counted(restarts, 'restart')}.`} {detail}
         </p>
       ))}
-      {jobs.map((job) => (
-        <Job key={job.job} target={target} {...job} />
-      ))}
+      {jobs.map((status) => {
+        const saved = list?.jobs.find(({ job }) => job === status.job);
+        return (
+          <Job key={status.job} target={target} saved={saved} {...status}>
+            {saved && mayEdit && button('Edit', <EditJob {...props} saved={saved} />)}
+            {saved && props && button('Remove', <RemoveJob {...props} job={saved.job} />)}
+          </Job>
+        );
+      })}
+      {dialog}
     </Section>
   );
 }
 
-function Job({ target, job, schedule, timeZone, nextAt, current, recent }: JobStatus & { readonly target: string }) {
+interface JobProps extends JobStatus {
+  readonly target: string;
+  readonly saved: SavedJob | undefined;
+  /** Further buttons. */
+  readonly children: ReactNode;
+}
+
+function Job({ target, job, schedule, timeZone, nextAt, current, recent, saved, children }: JobProps) {
   const { isPending, refusal, submit } = useSubmit();
   const [run, setRun] = useState<string | null>(null);
   const [last] = recent;
@@ -55,12 +99,26 @@ function Job({ target, job, schedule, timeZone, nextAt, current, recent }: JobSt
             Runs {scheduleText(schedule, timeZone)}, next {nextAt ? <Ago at={nextAt} /> : 'once the service is up'}
           </p>
         </div>
-        {mayOperate(useSession(), target) && (
-          <button type="button" className="small" disabled={isPending || current !== null} onClick={() => void start()}>
-            Run now
-          </button>
-        )}
+        <div className="row">
+          {mayOperate(useSession(), target) && (
+            <button
+              type="button"
+              className="small"
+              disabled={isPending || current !== null}
+              onClick={() => void start()}
+            >
+              Run now
+            </button>
+          )}
+          {children}
+        </div>
       </div>
+      {saved && (
+        <p className="muted">
+          In {saved.service}: {saved.command ? <code>{commandText(saved.command)}</code> : 'its own command'}
+        </p>
+      )}
+      {recent.length > 1 && <Runs recent={recent} />}
       {refusal && <Refusal refusal={refusal} />}
       {since && (
         <LogView
@@ -73,3 +131,20 @@ function Job({ target, job, schedule, timeZone, nextAt, current, recent }: JobSt
     </div>
   );
 }
+
+const Runs = ({ recent }: Pick<JobStatus, 'recent'>) => (
+  <details>
+    <summary>Last runs</summary>
+    {recent.map(({ run, attempt, outcome, startedAt, durationMs, detail }) => (
+      <p key={`${run} ${attempt}`}>
+        <State of={outcome} /> <Ago at={startedAt} />
+        {durationMs !== null && (
+          <>
+            , took <Duration ms={durationMs} />
+          </>
+        )}
+        {outcome !== 'succeeded' && `: ${detail}`}
+      </p>
+    ))}
+  </details>
+);

@@ -1,0 +1,18 @@
+import type { JobSettings } from '@idunn/client';
+
+type Command = JobSettings['command'];
+
+/** As in a Dockerfile, a list in JSON is a program with its arguments. Any other text is a shell line. */
+export function commandIn(text: string): Command {
+  const line = text.trim();
+  try {
+    const words: unknown = JSON.parse(line);
+    if (Array.isArray(words) && words.every((word) => typeof word === 'string')) return words;
+  } catch {
+    // Few shell lines are JSON.
+  }
+  return line === '' ? undefined : line;
+}
+
+export const commandText = (command: Command = ''): string =>
+  typeof command === 'string' ? command : `[${command.map((word) => JSON.stringify(word)).join(', ')}]`;
