@@ -1,5 +1,5 @@
 import type { PlanAnswer, Preview, TargetStatus, TransactionAnswer } from '@idunn/schemas';
-import { SERVERS, type ServerKind, traitsOf } from '@idunn/schemas/traits';
+import { SERVERS, type ServerKind, traitsOf, snapshotFindings } from '@idunn/schemas/traits';
 import { bytes, duration } from './format.ts';
 
 export type MigrationEffect = NonNullable<Preview['migration']>;
@@ -43,7 +43,7 @@ const firstFew = (items: readonly string[], separator: string): string =>
 type Findings = NonNullable<NonNullable<TransactionAnswer['migration']>['database']>;
 
 /** The findings of a Compose project's rehearsal, as labelled lines. */
-function projectRows(findings: Findings, { replaced, notes, hasOldSurvived }: NonNullable<Findings['containers']>) {
+function snapshotRows(findings: Findings, { replaced, notes, hasOldSurvived }: NonNullable<Findings['containers']>) {
   const { untried, copiedBytes, copyMs, leftOut, changesState, breaksOld } = findings;
   const rows: [string, string][] = [
     ['containers', replaced.length === 0 ? 'none changed' : `changed: ${firstFew(replaced, ', ')}`],
@@ -78,8 +78,8 @@ function pauseRows({
 export function findingRows(migration: NonNullable<TransactionAnswer['migration']>): [string, string][] {
   const { database, overlap, commandSkipped } = migration;
   if (database === undefined) return [];
-  if (database.containers !== undefined)
-    return [...projectRows(database, database.containers), ...pauseRows(migration)];
+  const findings = snapshotFindings(migration);
+  if (findings !== undefined) return [...snapshotRows(database, findings), ...pauseRows(migration)];
 
   const { copiedBytes, copyMs, leftOut, migrationMs, changesState, changes, unshared } = database;
   const breaksOld = unshared === undefined ? database.breaksOld : [...database.breaksOld, unshared];

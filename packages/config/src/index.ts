@@ -300,6 +300,7 @@ export { unservedWebsiteWarnings } from './project/current-websites.ts';
 export { hasWebsite } from './project/health.ts';
 export { withCurrentNetworks } from './project/links.ts';
 export { idleLimitWarnings, outlineIn } from './project/outline.ts';
+export { takeOverWords } from './project/take-over-words.ts';
 export { checkProjectBinding, compileProjectPlan } from './project/plan.ts';
 export { healthOfWebsite, type ProjectWebsite, projectWebsites } from './project/probed-websites.ts';
 export { clientCommand, type ProjectServer, passwordVariableOf, serverContainer } from './project/servers.ts';
@@ -324,6 +325,17 @@ export {
   type ServerKind,
   serverStoreOf,
   traitsOf,
+  asksForSnapshot,
+  imagesMarkOfLaunch,
+  MAIN_PROCESS,
+  type ProcessType,
+  processTypesOf,
+  SNAPSHOT_WORDS,
+  type StepKind,
+  snapshotFindings,
+  snapshotStep,
+  stepWords,
+  transitionSteps,
   versionBeside,
   withoutServer,
 } from './traits.ts';

@@ -1,5 +1,5 @@
 import type { Digest } from '@idunn/kernel';
-import type { IncarnationStatus, JobStatus, TargetStatus } from '@idunn/schemas';
+import type { IncarnationStatus, JobStatus, TargetStatus, AddedByDaemon } from '@idunn/schemas';
 import type { PodSetReport } from '../ports/pod-port.ts';
 import type { CompanionEnd } from '../records/continuity.ts';
 import type { WaitNote } from './actor/wait-note.ts';
@@ -7,33 +7,6 @@ import type { RolloutView } from './rollout/rollouts-api.ts';
 import type { EngineView } from './views/view.ts';
 
 export type { WaitNote };
-
-/** The fields of a target's status that the daemon adds. */
-type AddedByDaemon =
-  | 'health'
-  | 'commitSubject'
-  | 'partOf'
-  | 'isShared'
-  | 'server'
-  | 'parts'
-  | 'previewOf'
-  | 'stagingOf'
-  | 'allowsPreviews'
-  | 'hasNoRepository'
-  | 'machine'
-  | 'move'
-  | 'adoption'
-  | 'maintenance'
-  | 'poll'
-  | 'followedTags'
-  | 'symptom'
-  | 'lastHour'
-  | 'writes'
-  | 'project'
-  | 'watch'
-  | 'attended'
-  | 'dependencies'
-  | 'runsAs';
 
 /** One target, as `idunn.status/v1` carries it. */
 export interface TargetView

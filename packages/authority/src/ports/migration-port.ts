@@ -75,7 +75,7 @@ export interface MigrationGrant extends StateChange, Omit<BackupVersion, 'revisi
   readonly keepsSchema: boolean;
   /** The commit that the data belongs to, for the backup's manifest. Without it, the plan's commit is recorded. */
   readonly revision?: string;
-  /** For a Compose project, the release of `revision`. The backup's manifest names the images of this release. */
+  /** For a snapshot, the release of `revision`. The backup's manifest names the images of this release. */
   readonly servedRelease?: Digest;
 }
 
@@ -118,7 +118,7 @@ export interface MigrationRehearsal extends ReplayedStart {
 }
 
 /**
- * The steps of taking over a project that runs outside Idunn. `free-ports` stops the containers that use the route's
+ * The steps of taking over containers that run outside Idunn. `free-ports` stops the containers that use the route's
  * ports. `copy` stops the others, and finishes copying the data. `check` changes nothing. `return` deletes the copy,
  * and restarts the stopped containers.
  */
@@ -158,6 +158,6 @@ export interface MigrationPort {
   whyUnshared?(plan: Plan, signal: AbortSignal): Promise<string | null>;
   /** Drops what `backUp` has kept for a quick undo. The backup stays. */
   discardUndo?(grant: MigrationGrant): Promise<Outcome<'discarded'>>;
-  /** One step of taking over the project that the rehearsal named as `movesFrom`. Safe to repeat. */
+  /** One step of taking over the program that the rehearsal named as `movesFrom`. Safe to repeat. */
   moveIn?(request: MoveInRequest, signal: AbortSignal): Promise<Outcome<MoveInReport>>;
 }

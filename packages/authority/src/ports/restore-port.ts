@@ -38,7 +38,7 @@ export interface VerifiedBackup extends BackupVersion {
   readonly epoch: number;
   /** The backup holds the files of a database server that was running during the copy. */
   readonly unverified?: true;
-  /** For each service of a project, the image that ran on the data: its `REPOSITORY@DIGEST`, or else its id. */
+  /** For each process type with a container, the image that ran on the data: its `REPOSITORY@DIGEST`, or else its id. */
   readonly images?: Readonly<Record<string, string>>;
   /** Warnings about its databases. */
   readonly warnings?: readonly string[];
@@ -57,7 +57,7 @@ export interface ReplaceRequest extends RestoreRequest {
   readonly askedAtMs: number;
   /** The version of the old state. If omitted, the saved copy of the old state names the plan's commit. */
   readonly replaced?: BackupVersion;
-  /** The release that a project's old state belongs to. The saved copy of that state names this release's images. */
+  /** The release that the old state belongs to. The saved copy of that state names this release's images. */
   readonly servedRelease?: Digest;
   /** Where to save the copy of the old state. If omitted, the machine uses its own directory for the target. */
   readonly backupRoot?: string;

@@ -4,7 +4,7 @@ import { epochSchema, momentSchema, nameSchema } from './fields.ts';
 /** The maximum number of commits in each list of a data version. */
 export const COMMITS_LIMIT = 32;
 
-/** For a Compose project, each commit in this record also has the mark of its images: see `codeVersionOf`. */
+/** Each commit in this record also has the mark of its images, if its plan has one: see `codeVersionOf`. */
 const commits = z.array(nameSchema).max(COMMITS_LIMIT).readonly();
 
 const versionShape = {
@@ -27,7 +27,7 @@ const dataVersionSchema = z.strictObject({
     .strictObject({
       transaction: nameSchema,
       ...versionShape,
-      /** The images of a project's backup, by service. */
+      /** The images of a snapshot's backup, by process type. */
       images: z.record(z.string(), z.string()).exactOptional(),
       /** The transaction that deploys `revision` afterwards. */
       deployment: nameSchema.exactOptional(),

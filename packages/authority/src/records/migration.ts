@@ -61,7 +61,7 @@ export const databaseFindingsSchema = z.strictObject({
   unshared: z.string().max(1_000).exactOptional(),
   /** Why nothing could be tried on the copy, so that the other findings say nothing. */
   untried: z.string().max(1_000).exactOptional(),
-  /** Only for a project of containers. `leftOut` then names containers, and `changes` what was written. */
+  /** Only for a snapshot step. `leftOut` then names containers, and `changes` what was written. */
   containers: z
     .strictObject({
       replaced: findings,
@@ -136,7 +136,7 @@ export const onlyReindexes = (database?: {
   readonly containers?: { readonly upgrades?: readonly { readonly from: number; readonly to: number }[] };
 }): boolean => database?.containers?.upgrades?.every(({ from, to }) => from === to) === true;
 
-/** The project outside Idunn whose data and ports this first deployment takes over. */
+/** The program outside Idunn whose data and ports this first deployment takes over. */
 export const movesFrom = (migration: Pick<Migration, 'database'> | undefined): string | undefined =>
   migration?.database?.containers?.movesFrom;
 

@@ -30,7 +30,7 @@ export const deployableSchema = z.strictObject({
   release: digestSchema,
   build: digestSchema,
   revision: nameSchema,
-  /** Only for a Compose project: the `imagesMark` of its plan. */
+  /** The plan's `imagesMark`, if one commit can run with different images. */
   imagesMark: nameSchema.exactOptional(),
 });
 export type Deployable = z.infer<typeof deployableSchema>;
@@ -76,8 +76,8 @@ export const deployableOf = (whole: Deployable): Deployable => ({
   ...imagesMarkOf(whole),
 });
 
-export const imagesMarkOf = (of: Pick<Deployable, 'imagesMark'> | null): Pick<Deployable, 'imagesMark'> =>
-  of?.imagesMark === undefined ? {} : { imagesMark: of.imagesMark };
+export const imagesMarkOf = (of: { readonly imagesMark?: string | undefined }): Pick<Deployable, 'imagesMark'> =>
+  of.imagesMark === undefined ? {} : { imagesMark: of.imagesMark };
 
 export const replicaOf = (
   subject: Deployable,

@@ -23,7 +23,7 @@ export const upRequestSchema = z.strictObject({
   newState: z.exactOptional(z.literal(true)),
   /** The migration runs although Idunn could not undo it. */
   withoutUndo: z.exactOptional(z.literal(true)),
-  /** A Compose project's PostgreSQL may be dumped, and loaded into a newer major version. */
+  /** The PostgreSQL in a container of the service may be dumped, and loaded into a newer major version. */
   upgradeDatabase: z.exactOptional(z.literal(true)),
   ...allowance,
 });

@@ -1,5 +1,6 @@
 // Describes a deployment's migration, and what it did to the data.
 
+import { snapshotFindings, stepWords } from '@idunn/schemas/traits';
 import type { OutcomeEvent } from '@idunn/client';
 import { findingRows, SKIPPED_COMMAND, UNMANAGED_DATA } from '@idunn/client/database-words';
 import { trialIn } from '@idunn/client/steps';
@@ -13,20 +14,20 @@ function changeText({ kind, from, to, releaseCommand }: Migration): string {
   return kind === 'fresh-root' ? `fresh root of ${to} in place of ${from}` : from === to ? to : `${from} to ${to}`;
 }
 
-function projectText({ database, expectedGapMs, backup, step, overlap }: Migration): string {
+function snapshotText({ database, expectedGapMs, backup, step, overlap }: Migration): string {
   const rehearsed = `rehearsed, ${overlap ? 'no pause' : `expected gap ${duration(expectedGapMs ?? 0)}`}`;
   const snapshot = backup === null ? [] : [`${step === 'restored' ? 'restored the ' : ''}snapshot ${backup}`];
   return [database?.untried === undefined ? rehearsed : 'not rehearsed', ...snapshot].join(', ');
 }
 
-/** The label before `migrationText`. A Compose project gets `data`, because Idunn knows of no migration in it. */
-export const migrationLabel = ({ database }: Migration, otherwise: string = 'migration'): string =>
-  database?.containers === undefined ? otherwise : 'data';
+/** The label before `migrationText`. A snapshot step gets `data`, because Idunn knows of no migration in it. */
+export const migrationLabel = (migration: Migration, otherwise: string = 'migration'): string =>
+  snapshotFindings(migration) === undefined ? otherwise : 'data';
 
 /** A migration in one line, for `status` and `inspect`. */
 export function migrationText(migration: Migration): string {
   if (migration.commandSkipped) return 'the release command changed nothing on a copy, and was skipped';
-  if (migration.database?.containers !== undefined) return printable(projectText(migration));
+  if (snapshotFindings(migration) !== undefined) return printable(snapshotText(migration));
   const { step, reversible, expectedGapMs, tookMs, backup } = migration;
   const parts = [
     reversible ? step : `${step}, irreversible`,
@@ -51,14 +52,13 @@ export function migrationOutcome(event: OutcomeEvent, hasRun: boolean = false): 
 
 /** These lines do not say whether the backup was restored, because the refusal says that after a failure. */
 function databaseLines(migration: Migration): string[] {
-  const { backup, database } = migration;
-  const label = database?.containers === undefined ? 'backup' : 'snapshot';
+  const [{ backup }, label] = [migration, stepWords(migration).backup];
   const rows = [...findingRows(migration), ...(backup === null ? [] : [[label, backup] as const])];
   return rows.map(([name, text]) => `  ${name.padEnd(13)}${text}`);
 }
 
 function movedLines({ migration, outcome }: OutcomeEvent): string[] {
-  const from = migration?.database?.containers?.movesFrom;
+  const from = snapshotFindings(migration)?.movesFrom;
   if (from === undefined || outcome !== 'admitted') return [];
   return [
     `The old project ${from} is stopped, and no boot starts it. Its volumes keep the data up to now.`,

@@ -90,11 +90,11 @@ function currentLines(progress: TransactionProgress, nowMs: number, frame: numbe
 
   const step = isCleaningUp || rollout !== undefined ? undefined : stage?.step;
   const stepLines = step === undefined ? [] : [`    ${style.dim(stepText(step))}`];
-  // Omit the wait during a project's rehearsal, which reports its own steps and may not migrate anything.
-  const isProjectRehearsal = stageHistory.trial !== undefined && stage?.name === 'rehearsal';
+  // Omit the wait during a snapshot step's rehearsal, which reports its own steps and may not migrate anything.
+  const isSnapshotRehearsal = stageHistory.trial !== undefined && stage?.name === 'rehearsal';
   const below = [
     ...(rollout === undefined ? [] : [stageText(rollout), ...stageLines(rollout, style)]),
-    ...(isWindowWait(wait) || isProjectRehearsal || lost !== null ? [] : waitLines(wait, nowMs, style)),
+    ...(isWindowWait(wait) || isSnapshotRehearsal || lost !== null ? [] : waitLines(wait, nowMs, style)),
     ...renderWait({ wait: null, lost }, style).map((line) => line.trimStart()),
   ];
   return [...[head, ...stepLines].map((line) => fit(line, columns - 1)), ...below.map((line) => `    ${line}`)];

@@ -1,3 +1,4 @@
+import { snapshotFindings } from '@idunn/schemas/traits';
 import {
   type Answer,
   type CommandRequest,
@@ -46,9 +47,10 @@ export async function run(
   let hasWarned = false;
   let isFirstOfProject = false;
   const onOutcome: FollowOptions['onOutcome'] = (event) => {
-    hasWarned = event.migration?.database?.containers !== undefined && event.warnings !== undefined;
+    const findings = snapshotFindings(event.migration);
+    hasWarned = findings !== undefined && event.warnings !== undefined;
     isFirstOfProject =
-      trialIn(event.migration) === 'no data' || event.migration?.database?.containers?.movesFrom !== undefined;
+      trialIn(event.migration) === 'no data' || findings?.movesFrom !== undefined;
     options.onOutcome?.(event);
   };
   const accepted = { request: body, target, transaction };

@@ -1,3 +1,4 @@
+import { snapshotFindings } from '@idunn/schemas/traits';
 import { hasMark, MARKS, type MarkName, startsWithMark, type WaitCode, waitFacts } from '@idunn/kernel/messages';
 import type { EventAnswer, OutcomeEvent, WaitNoteAnswer } from '@idunn/schemas';
 import { replayIn } from './step-text.ts';
@@ -81,7 +82,7 @@ export function stageAt(
   phase: string,
   wait: WaitNoteAnswer | null,
   migrates: boolean,
-  isProject: boolean = false,
+  takesSnapshot: boolean = false,
 ): StageName | undefined {
   const { code } = waitFacts(wait);
   if (phase === 'sealed' && isRehearsal(code)) return 'rehearsal';
@@ -89,14 +90,14 @@ export function stageAt(
   if (code === 'drain') return 'slow requests';
   const isBeforeStart = STAGE_OF_PHASE[phase] === 'start' && phase !== 'write-lease-granted';
   if (!isBeforeStart || isLaunch(code)) return STAGE_OF_PHASE[phase];
-  return isProject ? 'snapshot' : migrates ? 'migrate' : 'start';
+  return takesSnapshot ? 'snapshot' : migrates ? 'migrate' : 'start';
 }
 
-/** Reads from the findings whether a Compose project was rehearsed. Returns `undefined` for any other service. */
+/** Reads from the findings whether a snapshot step was rehearsed. Returns `undefined` for any other step. */
 export function trialIn(
   migration: Pick<NonNullable<OutcomeEvent['migration']>, 'database'> | undefined,
 ): StageHistory['trial'] {
-  if (migration?.database?.containers === undefined) return undefined;
+  if (migration?.database === undefined || snapshotFindings(migration) === undefined) return undefined;
   if (startsWithMark(migration.database.untried, 'noData')) return 'no data';
   return migration.database.untried === undefined ? 'tried' : 'not tried';
 }
@@ -122,11 +123,11 @@ export function advance(
 ): StageHistory {
   const waitCode = waitFacts(wait).code;
   const skipsCommand = phases.some(({ note }) => hasMark(note, 'commandSkipped'));
-  // The findings come only with the outcome. Until then, progress events show whether a project is rehearsed.
+  // The findings come only with the outcome. Until then, progress events show whether a snapshot step is rehearsed.
   const reportedTrial = trialOfEvent(event);
   const trial = before.trial === 'no data' ? before.trial : (reportedTrial ?? before.trial);
   const hasData = trial !== 'no data';
-  const isProject = trial !== undefined && hasData;
+  const takesSnapshot = trial !== undefined && hasData;
   const migrates = hasData && !skipsCommand && (before.migrates || waitCode === 'migration-rehearsal');
 
   const stages = [...before.stages];
@@ -147,12 +148,12 @@ export function advance(
     // Requests that were replayed during the rehearsal may cause no wait, so infer their stage from the note.
     if (replayIn([note]) !== null) enter('real requests', atMs);
     const isSkipped = STAGE_OF_PHASE[phase] === 'build' && SKIP_MARKS.some((mark) => startsWithMark(note, mark));
-    if (!isSkipped) enter(stageAt(phase, null, migrates, isProject), atMs);
+    if (!isSkipped) enter(stageAt(phase, null, migrates, takesSnapshot), atMs);
   }
 
   const phase = phases.at(-1)?.phase ?? '';
   if (wait !== null && (isRehearsal(waitCode) || isLaunch(waitCode) || waitCode === 'replay' || waitCode === 'drain')) {
-    enter(stageAt(phase, wait, migrates, isProject), Date.parse(wait.since));
+    enter(stageAt(phase, wait, migrates, takesSnapshot), Date.parse(wait.since));
   }
   if (wait !== null && phase === 'warming' && isRollout(waitCode)) enter('roll out', Date.parse(wait.since));
   if (event !== null && reportedTrial !== undefined) enter('rehearsal', Date.parse(event.at));

@@ -6,7 +6,7 @@ import type { Binding } from '../binding/schema.ts';
 import { runtimeHas } from '../combinations/runtimes.ts';
 import { faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
-import type { PlannedMigration, TransitionContract } from '../model/migration.ts';
+import type { PlannedMigration } from '../model/migration.ts';
 import type { Plan } from '../model/plan.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import { migrationProgram, migrationsAsked, programsAsked, type Recipe } from '../recipe/schema.ts';
@@ -103,16 +103,4 @@ export function compileTransition(recipe: Recipe, binding: Binding, host: HostFa
   const command = recipe.release_command === undefined ? {} : ({ releaseCommand: true, ...skips } as const);
   const undo = binding.state.require_undo === true ? ({ requiresUndo: true } as const) : {};
   return { transition: { kind, migrations, ...every, ...command, ...undo, permitsIrreversible: cut === 'permit' } };
-}
-
-/** The transition of a plan that asks only for a rehearsal and a snapshot before each release. */
-export function snapshotTransition(schema: string, { state }: Binding): TransitionContract {
-  const step = { from: [schema], to: schema, run: null, reversible: true, timeoutMs: BACKUP_ONLY.timeout_ms };
-  return {
-    kind: state?.transition ?? 'none',
-    migrations: [step],
-    everyRelease: 0,
-    ...(state?.require_undo === true && { requiresUndo: true }),
-    permitsIrreversible: state?.irreversible_cut === 'permit',
-  };
 }

@@ -1,4 +1,6 @@
 // Compiles the plan of a Compose project from its binding, and from the outline of what Compose has read.
+import type { TransitionContract } from '../model/migration.ts';
+import { snapshotStep } from '../traits.ts';
 import type { Outcome } from '@idunn/kernel';
 import { isClusterBinding } from '../binding/in-cluster.ts';
 import type { BindingDocument } from '../binding/parse.ts';
@@ -17,7 +19,6 @@ import { plannedSecrets, withCommandSecrets } from '../plan/secrets.ts';
 import { checkUnusedServerSettings } from '../plan/server-store.ts';
 import { checkSharedWriters } from '../plan/shared-writers.ts';
 import { compileBoundState } from '../plan/state.ts';
-import { snapshotTransition } from '../plan/transition.ts';
 import { checkServerUse } from '../servers/plan.ts';
 import { projectBuild } from './build.ts';
 import { projectHealth, protocolOf } from './health.ts';
@@ -25,6 +26,8 @@ import { projectLaunch, variablesOf } from './launch.ts';
 
 /** The time that the container engine gets to remove the containers once they have stopped. */
 const REMOVAL_MS = 60_000;
+/** The time that a deployment's start gets beyond its deadline, because its containers may migrate the data. */
+const MIGRATING_START_MS = 600_000;
 
 /** The faults of a project's binding that show without its compose file. */
 export function checkProjectBinding({
@@ -75,6 +78,14 @@ export function compileProjectPlan(inputs: BoundInputs, outline: ProjectOutline)
   const replicated = withReplicas(bound, plan);
   return replicated.ok ? withGraph(replicated.value, inputs) : replicated;
 }
+
+/** Each release is rehearsed on a copy, and then gets a snapshot. The containers run their own migrations. */
+const snapshotTransition = (schema: string, { state }: Binding): TransitionContract => ({
+  kind: state?.transition ?? 'none',
+  ...snapshotStep(schema, MIGRATING_START_MS),
+  ...(state?.require_undo === true && { requiresUndo: true }),
+  permitsIrreversible: state?.irreversible_cut === 'permit',
+});
 
 /** One store holds all volumes and mounted paths. Only the end of every container fences it. */
 function projectState(binding: Binding, outline: ProjectOutline): StateContract {

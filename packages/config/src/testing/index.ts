@@ -22,4 +22,4 @@ export {
   STATIC_RECIPE,
   valueOf,
 } from './documents.ts';
-export { OUTLINE } from './project.ts';
+export { keepingUnchanged, OUTLINE } from './project.ts';

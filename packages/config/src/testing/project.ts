@@ -1,3 +1,4 @@
+import type { StateContract } from '../model/plan.ts';
 import type { ProjectOutline } from '../model/project-outline.ts';
 
 /** What Compose might read in a project of one built container. */
@@ -18,3 +19,9 @@ export const OUTLINE: ProjectOutline = {
   graceMs: 90_000,
   warnings: [],
 };
+
+/** The state with the trait `keepsUnchanged`. */
+export const keepingUnchanged = (state: StateContract): StateContract => ({
+  ...state,
+  project: { volumes: [], unprotected: [] },
+});

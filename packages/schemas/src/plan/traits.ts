@@ -1,12 +1,5 @@
 import { SERVER_STORE_KINDS, type ServerKind } from '@idunn/kernel/server-kinds';
-import type {
-  ContainerContract,
-  KubernetesContract,
-  NomadContract,
-  ProjectContract,
-  StateContract,
-  SystemdSettings,
-} from './types.ts';
+import type { StateContract } from './types.ts';
 
 /** What a decision may ask about a state. It is derived on use, and never stored. */
 export interface StateTraits {
@@ -39,11 +32,19 @@ export interface StateTraits {
   readonly keepsUnchanged: boolean;
   /** Clients may reach the program while its route is held, so it may have served before it is proven (P6). */
   readonly bypassesRoute: boolean;
+  /** The binding lets two builds write to the same files: for the whole service, or where a rehearsal allows it. */
+  readonly permitsSharedWriters: boolean;
+  /** The files belong to the users of containers, so a backup keeps their owners, modes, links and pipes exactly. */
+  readonly keepsFileOwners: boolean;
+  /** The root also holds a plain copy of the data, from which snapshots are packed later. It must go with the service. */
+  readonly hasPlainCopy: boolean;
+  /** The writable paths and volumes outside the stores. No backup holds them. */
+  readonly unprotected: readonly string[];
 }
 
 type MaybeState = StateContract | null | undefined;
 
-/** Without a state, every trait is false. */
+/** Without a state, every trait is false or empty. */
 export function traitsOf(state: MaybeState): StateTraits {
   const [postgres, server] = [state?.postgres, serverStoreOf(state)];
   const [shared, project] = [state?.sharedWriters, state?.project];
@@ -59,6 +60,10 @@ export function traitsOf(state: MaybeState): StateTraits {
     backsUpEveryRelease: (server ?? shared)?.backupOnDeploy === true || project !== undefined,
     keepsUnchanged: project !== undefined,
     bypassesRoute: project?.bypassesRoute === true,
+    permitsSharedWriters: (shared ?? project?.sharedWriters) !== undefined,
+    keepsFileOwners: project !== undefined,
+    hasPlainCopy: project !== undefined,
+    unprotected: project?.unprotected ?? [],
   };
 }
 
@@ -93,14 +98,9 @@ export function withoutServer(state: StateContract): StateContract {
   return inRoot;
 }
 
-type OtherManager = Pick<SystemdSettings | ContainerContract | NomadContract | KubernetesContract, 'driver'>;
-
-/** The outline of a launch's Compose project; `null` for any other launch. */
-export const projectOf = (
-  launch: { readonly manager?: ProjectContract | OtherManager } | undefined,
-): ProjectContract | null => (launch?.manager?.driver === 'compose' ? launch.manager : null);
-
 /** The path of the artifact that holds a built image's layers. */
 export const IMAGE_LAYERS_PATH = '.idunn-layers';
 
 export { codeVersionOf, commitOfVersion, markOfVersion, versionBeside } from './code-version.ts';
+export * from './process-types.ts';
+export * from './steps.ts';

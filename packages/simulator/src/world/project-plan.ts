@@ -1,4 +1,4 @@
-import type { Plan } from '@idunn/config';
+import { type Plan, snapshotStep } from '@idunn/config';
 
 /** A Compose project. The target's process stands for the website's container. */
 export interface SimulatedProject {
@@ -16,13 +16,12 @@ export interface SimulatedProject {
 export function withProject(plan: Plan, project: SimulatedProject | undefined, ref: string): Plan {
   const { state } = plan;
   if (project === undefined || state === null) return plan;
-  const step = { from: [state.schema], to: state.schema, run: null, reversible: true, timeoutMs: 500 };
   const bypasses = project.bypassesRoute && { bypassesRoute: project.bypassesRoute };
   const replicas = project.replicas?.[ref];
   return {
     ...plan,
     ...(replicas !== undefined && { replicas }),
     state: { ...state, project: { volumes: [], unprotected: [], ...bypasses } },
-    transition: { kind: 'none', migrations: [step], everyRelease: 0, permitsIrreversible: false },
+    transition: { kind: 'none', ...snapshotStep(state.schema, 500), permitsIrreversible: false },
   };
 }

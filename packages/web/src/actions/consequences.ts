@@ -2,7 +2,7 @@
 import type { AnyPlanAnswer, PlanAnswer } from '@idunn/client';
 import { backupText } from '@idunn/client/database-words';
 import { namespaceOf } from '@idunn/client/words';
-import { traitsOf } from '@idunn/schemas/traits';
+import { traitsOf, asksForSnapshot } from '@idunn/schemas/traits';
 
 export const RERUNS_MIGRATION = 'With new settings, the app’s migration command runs again, as in a deployment.';
 
@@ -41,7 +41,7 @@ export function stateChanges({ transition, stateChange, state }: PlanAnswer): St
   const { kind, from, to, migrations } = migration;
   if (kind === 'fresh-root')
     return [{ text: `The data of ${from} is set aside; ${to} begins empty.`, isIrreversible: false }];
-  if (traitsOf(state).keepsUnchanged)
+  if (asksForSnapshot({ state, transition }))
     return [{ text: 'A snapshot of all volumes is taken before the new containers start.', isIrreversible: false }];
 
   return migrations.flatMap((index) => {

@@ -24,7 +24,7 @@ function replayEffect(
   if (request.kind !== 'up' || admitted === null || can(e).replays !== true) return null;
   const [livePlan, plan] = [planOf(e, admitted.plan), planOf(e, subject.plan)];
   // A restart with changed settings arrives as an `up` of the live commit and images, and gets no replay either. But a
-  // project is rehearsed for that anyway, and a wrong password often breaks only the pages that use the database.
+  // snapshot step rehearses it anyway, and a wrong password often breaks only the pages that use the database.
   const changesSettings = request.ref === pinnedRef(livePlan) && subject.imagesMark === admitted.imagesMark;
   // A plan holds no secret's value. If it differs only in the binding's text, a secret may still have changed.
   const changesDomains = digestJson(plan.route) !== digestJson(livePlan.route) && differsOnlyInDomains(livePlan, plan);

@@ -44,8 +44,8 @@ export function* passContracts(
 }
 
 /**
- * The reasons why the database may break the candidate. Idunn cannot compare a Compose project's schemas, so for a
- * rollback it uses the record of which version failed in a deployment's rehearsal.
+ * The reasons why the database may break the candidate. A snapshot step compares no schemas, so for a
+ * rollback Idunn uses the record of which version failed in a deployment's rehearsal.
  */
 function databaseBreaks(
   { request, migration }: TransactionRecord,

@@ -83,7 +83,7 @@ export const handoverStandsAlone = (
 
 /**
  * True if Idunn can prove that the whole process tree has exited: it has a control group, its binding declares a single
- * process, or it is a Compose project, whose containers Docker reports as ended (I10).
+ * process, or it has the trait `keepsUnchanged`, whose driver reports each container's end (I10).
  */
 export const endIsProvable = (e: DeployEvidence, { plan, handle }: Pick<Replica, 'plan' | 'handle'>): boolean =>
   provesAllProcessesGone(handle) ||

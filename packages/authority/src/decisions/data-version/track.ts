@@ -1,6 +1,6 @@
 // Follows the version of a target's data through the decisions that change it.
 
-import { codeVersionOf, codeVersionOfPlan, type Plan, projectOf } from '@idunn/config';
+import { codeVersionOf, codeVersionOfPlan, type Plan, processTypesOf } from '@idunn/config';
 import { canonicalJson } from '@idunn/kernel';
 import { isFurther } from '../../model/replica-name.ts';
 import { COMMITS_LIMIT, type DataVersion, type DataVersionRecord } from '../../records/data-version.ts';
@@ -145,8 +145,9 @@ function afterRestart(version: DataVersion, plan: Plan): DataVersion {
   const commit = codeVersionOfPlan(plan);
   if (!version.lacks.includes(commit)) return version;
   if (!migratesInDeployment(plan)) return { ...withMigrations(version, commit), revision: commit };
-  // A project without a one-off container may migrate at its start, or in a container that a restart skips. Idunn
+  // Containers without a one-off among them may migrate at their start, or in a container that a restart skips. Idunn
   // cannot tell which, so `migratedBy` becomes unknown.
-  const isInDoubt = projectOf(plan.launch)?.services.some(({ isOneOff }) => isOneOff) === false;
+  const containers = processTypesOf(plan.launch).filter(({ hasContainer }) => hasContainer);
+  const isInDoubt = containers.length > 0 && containers.every(({ role }) => role !== 'one-off');
   return isInDoubt ? { ...version, revision: commit, migratedBy: [] } : version;
 }

@@ -1,6 +1,6 @@
 // Reads the version of a target's data.
 
-import { codeVersionOf, codeVersionOfPlan, type Plan, traitsOf } from '@idunn/config';
+import { codeVersionOf, codeVersionOfPlan, type Plan, transitionSteps } from '@idunn/config';
 import { canonicalJson } from '@idunn/kernel';
 import type { BackupVersion } from '../../ports/restore-port.ts';
 import { COMMITS_LIMIT, type DataVersion, type DataVersionRecord } from '../../records/data-version.ts';
@@ -78,8 +78,8 @@ export const isBeingRestored = (records: DataRecords): boolean =>
   recordedVersion(records).restore?.transaction === records.target.takenBy;
 
 /** Whether the build has migrations that only a deployment runs. Any other build migrates when it starts, or never. */
-export const migratesInDeployment = ({ state, transition }: Plan): boolean =>
-  traitsOf(state).keepsUnchanged || transition?.migrations.some(({ run }) => run !== null) === true;
+export const migratesInDeployment = (plan: Plan): boolean =>
+  transitionSteps(plan).some(({ kind }) => kind !== 'start');
 
 /** Whether the data was restored, and this build has yet to be deployed on the restored data. */
 export function needsDeployment({ revision, migratedBy, lacks }: DataVersion, plan: Plan): boolean {

@@ -1,3 +1,4 @@
+import { keepingUnchanged } from '@idunn/config/testing';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Plan } from '@idunn/config';
@@ -10,11 +11,11 @@ import { keptAfterAbort, keptInHandover, oneOffsOf } from './kept.ts';
 import { type HandoverContext } from './progress.ts';
 
 const state = NEW.plan.state ?? assert.fail();
-const PROJECT: Plan = { ...NEW.plan, state: { ...state, project: { volumes: [], unprotected: [] } } };
+const KEEPING: Plan = { ...NEW.plan, state: keepingUnchanged(state) };
 const KEPT = { next: { plan: NEW.subject.plan, release: NEW.subject.release } };
 const KEEPING: Migration = { ...MIGRATION, keepsUnchanged: true };
 
-function context(more: Partial<TransactionRecord>, plan = PROJECT): HandoverContext {
+function context(more: Partial<TransactionRecord>, plan = KEEPING): HandoverContext {
   const e = evidence({ plans: { [OLD.subject.plan]: OLD.plan, [NEW.subject.plan]: plan } });
   return handoverContext({ ...transaction(HANDOVER), ...more }, e, HANDOVER, HANDOVER.passage);
 }

@@ -1,3 +1,4 @@
+import { keepingUnchanged } from '@idunn/config/testing';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Plan } from '@idunn/config';
@@ -9,10 +10,10 @@ import { handoverContext } from './context.ts';
 import { startReportOf } from './start-report.ts';
 
 const state = NEW.plan.state ?? assert.fail();
-const PROJECT: Plan = { ...NEW.plan, state: { ...state, project: { volumes: [], unprotected: [] } } };
+const KEEPING: Plan = { ...NEW.plan, state: keepingUnchanged(state) };
 const STALLED = `${MARKS.stalled}web exited with code 3`;
 
-function reportOf(more: Partial<Presence>, plan = PROJECT) {
+function reportOf(more: Partial<Presence>, plan = KEEPING) {
   const presence = { activation: CANDIDATE.id, state: 'warming', epoch: 5, detail: STALLED, ...more } as Presence;
   const e = evidence({
     plans: { [OLD.subject.plan]: OLD.plan, [NEW.subject.plan]: plan },
@@ -22,7 +23,7 @@ function reportOf(more: Partial<Presence>, plan = PROJECT) {
   return startReportOf(handoverContext(transaction(HANDOVER), e, HANDOVER, HANDOVER.passage));
 }
 
-test('only a project that is still starting under its grant can say that it has stalled', () => {
+test('only a service that keeps its processes and is still starting under its grant can say that it has stalled', () => {
   assert.deepEqual(reportOf({}), { text: STALLED, isStalled: true });
   assert.equal(reportOf({ detail: `db fails its health check: ${STALLED}` })?.isStalled, false);
   assert.equal(reportOf({ epoch: null }), null);

@@ -1,4 +1,4 @@
-// Reads what the start of a Compose project waits for. Its host says so in the presence.
+// Reads what the start of several containers waits for. Their host says so in the presence.
 
 import { startsWithMark } from '@idunn/kernel/messages';
 import { slotOf } from '../steps/evidence.ts';
@@ -11,7 +11,7 @@ export interface StartStatus {
   readonly isStalled: boolean;
 }
 
-/** `null` unless the successor is a project that has the lease, and is still starting. */
+/** `null` unless the successor has the trait `keepsUnchanged` and the lease, and is still starting. */
 export function startReportOf({ e, plan, handover, progress }: HandoverContext): StartStatus | null {
   const { id } = handover.successor.launch;
   const { presence } = slotOf(e, id);

@@ -1,4 +1,4 @@
-import { type Plan, type PlannedMigration, type TransitionContract, traitsOf } from '@idunn/config';
+import { type Plan, type PlannedMigration, type TransitionContract, traitsOf, type StepKind, SNAPSHOT_WORDS, snapshotFindings, transitionSteps } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { Migration } from '../../records/migration.ts';
 
@@ -136,8 +136,12 @@ export function noPath({ target, state, transition }: Plan, from: string): Refus
   });
 }
 
-export const stepsOf = (plan: Plan, { migrations }: Pick<Migration, 'migrations'>): readonly PlannedMigration[] =>
-  migrations.flatMap((index) => plan.transition?.migrations[index] ?? []);
+type Step = PlannedMigration & { readonly kind: StepKind };
+
+export function stepsOf(plan: Plan, { migrations }: Pick<Migration, 'migrations'>): readonly Step[] {
+  const steps = transitionSteps(plan);
+  return migrations.flatMap((index) => steps[index] ?? []);
+}
 
 /**
  * True for a program that migrates between two schemas, because it is written to run only once. Every-release steps and
@@ -153,32 +157,33 @@ export const keepsSchema = (plan: Plan, { kind, from, to, migrations }: Migratio
 export const runsNothing = (plan: Plan, migration: Migration): boolean =>
   traitsOf(plan.state).comparesEveryRelease &&
   migration.kind === 'migrate' &&
-  migration.database?.containers?.upgrades === undefined &&
-  stepsOf(plan, migration).every(({ run }) => run === null);
+  snapshotFindings(migration)?.upgrades === undefined &&
+  stepsOf(plan, migration).every(({ kind }) => kind !== 'program');
 
-/** True if the service does a part of the migration itself, after its grant. */
+/** True if the service may change the data's schema itself, after its grant. After a snapshot, any release may. */
 export const migratesAtStart = (plan: Plan, migration: Migration): boolean =>
-  stepsOf(plan, migration).some(({ run }) => run === null);
+  stepsOf(plan, migration).some(({ kind }) => kind !== 'program');
 
 /** The schema of the state once the programs have run, and before the service starts. */
 export function schemaAfterRun(plan: Plan, migration: Migration): string {
   const steps = stepsOf(plan, migration);
-  const firstServiceStep = steps.findIndex(({ run }) => run === null);
+  const firstServiceStep = steps.findIndex(({ kind }) => kind !== 'program');
   return firstServiceStep === -1 ? migration.to : (steps[firstServiceStep - 1]?.to ?? migration.from);
 }
 
 /** Sums the time limits of the migration programs (`run`), or of the service's own migrations (`start`). */
 export const limitMs = (plan: Plan, migration: Migration, part: 'run' | 'start'): number =>
   stepsOf(plan, migration).reduce(
-    (sum, step) => sum + ((step.run === null) === (part === 'start') ? step.timeoutMs : 0),
+    (sum, step) => sum + ((step.kind === 'program') === (part === 'run') ? step.timeoutMs : 0),
     0,
   );
 
-/** The name of a Compose project's migration in messages. The operator has declared no migration for a project. */
-export const PROJECT_CHANGE = 'the deployment';
+/** The name of the snapshot step in messages. The operator has declared no migration for it. */
+export const SNAPSHOT_CHANGE = `the ${SNAPSHOT_WORDS.change}`;
 
-export function named({ kind, from, to, releaseCommand, database }: Migration): string {
-  if (database?.containers !== undefined) return PROJECT_CHANGE;
+export function named(migration: Migration): string {
+  if (snapshotFindings(migration) !== undefined) return SNAPSHOT_CHANGE;
+  const { kind, from, to, releaseCommand } = migration;
   if (releaseCommand === true) return 'the release command';
   if (kind === 'fresh-root') return `the fresh root of ${to} in place of ${from}`;
   return from === to ? `the migration of ${to}` : `the migration from ${from} to ${to}`;

@@ -41,7 +41,7 @@ export function withoutCommand(rehearsed: Migration, database: DatabaseFindings 
 }
 
 /**
- * Whether a project's old website may keep serving during the handover. No setting permits that, so the rehearsal must
+ * Whether the old website may keep serving during a snapshot's handover. No setting permits that, so the rehearsal must
  * have shown that the old website survives, or that the data does not change.
  */
 const mayKeepServing = (plans: readonly Plan[], { containers, changesState }: DatabaseFindings): boolean =>

@@ -16,7 +16,7 @@ function afterFailure(more: Partial<Migration>, mayHaveServed: boolean): string 
   return result?.outcome ?? state.phase;
 }
 
-test('C5: the old project returns only if no client can have written to the new one', () => {
+test('C5: the old program returns only if no client can have written to the new one', () => {
   assert.equal(afterFailure({}, true), 'returning');
   assert.equal(afterFailure({ served: true }, false), 'returning');
   assert.equal(afterFailure({ served: true }, true), 'operator-required');

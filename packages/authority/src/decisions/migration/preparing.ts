@@ -1,11 +1,4 @@
-import {
-  codeVersionOf,
-  codeVersionOfPlan,
-  type Plan,
-  type StateContract,
-  serverStoreOf,
-  traitsOf,
-} from '@idunn/config';
+import { codeVersionOf, codeVersionOfPlan, type Plan, type StateContract, serverStoreOf, traitsOf, asksForSnapshot } from '@idunn/config';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import type { LeaseRow } from '../../ports/lease-port.ts';
@@ -27,7 +20,7 @@ import { deadlineMs, isPast, nextLookMs, outOfTime, plannedUntilMs } from '../st
 import { type Decision, persist, wait } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, failOn, outcomeOf, repeat } from '../steps/steps.ts';
-import { chooseMigration, keepsSchema, limitMs, named, PROJECT_CHANGE, unmarked } from './choose.ts';
+import { chooseMigration, keepsSchema, limitMs, named, SNAPSHOT_CHANGE, unmarked } from './choose.ts';
 import { whyForeign, whyUnfit } from './cut.ts';
 import { incumbentOn, isSkippable, withFindings, withoutCommand } from './findings.ts';
 import { whyUpdateUntried } from './image-update.ts';
@@ -199,7 +192,7 @@ export function* rehearseMigration(
   const rehearsalMs =
     (asks.replay ? 2 : 1) * limitMs(plan, migration, 'run') + limitMs(plan, migration, 'start') + moreMs;
   const untilMs = sealMs === null ? null : sealMs + rehearsalMs;
-  const change = traitsOf(plan.state).keepsUnchanged ? PROJECT_CHANGE : named(migration);
+  const change = asksForSnapshot(plan) ? SNAPSHOT_CHANGE : named(migration);
   if (isPast(e, untilMs)) yield fail(outOfTime(`The rehearsal of ${change} did not end in time.`, plan, 'sealMs'));
 
   const what = `the rehearsal of ${change} on a copy of the state`;
@@ -209,7 +202,7 @@ export function* rehearseMigration(
   const fullEffect = {
     ...effect,
     ...asks,
-    ...(traitsOf(plan.state).keepsUnchanged && flagsForProject(tx, e)),
+    ...(asksForSnapshot(plan) && flagsForSnapshot(tx, e)),
     ...(incumbent && { incumbent }),
     ...(maySkip && { isSkippable: maySkip }),
   };
@@ -227,7 +220,7 @@ export function* rehearseMigration(
   yield persist(tx.state, { migration: next, ...(database && { clock: 'restart' }), ...changes });
 }
 
-function flagsForProject(
+function flagsForSnapshot(
   tx: TransactionRecord,
   e: DeployEvidence,
 ): Pick<StateChange, 'newState' | 'isIncumbentBehind' | 'upgradeDatabase'> {

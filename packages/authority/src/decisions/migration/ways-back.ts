@@ -1,6 +1,6 @@
 // Adds to refusals what happened to the data, and the commands that lead back to earlier code or data.
 
-import { codeVersionOf, versionBeside } from '@idunn/config';
+import { codeVersionOf, versionBeside, stepWords } from '@idunn/config';
 import { type Digest, type Refusal, refusal } from '@idunn/kernel';
 import { MARKS, startsWithMark } from '@idunn/kernel/messages';
 import { type Migration, movesFrom } from '../../records/migration.ts';
@@ -36,8 +36,7 @@ function withDatabase(why: Refusal, target: string, migration: Migration, outcom
   if (startsWithMark(database?.untried, 'noData'))
     return withNote('The volumes keep what the containers have written.');
 
-  const keeps = database?.containers === undefined ? 'the database keeps' : 'the volumes keep';
-  const keptNote = `Nothing was restored, so ${keeps} whatever this deployment has changed.`;
+  const keptNote = `Nothing was restored, so ${stepWords(migration).storeKeeps} whatever this deployment has changed.`;
   if (backup === null) return withNote(`${keptNote} No backup was taken, as the rehearsal changed nothing.`);
   // List the rehearsal's changes only after a successful run, because a failed run reports its own.
   const changes = mayHaveStarted && database?.changes.length ? ` On the copy: ${database.changes.join(', ')}.` : '';

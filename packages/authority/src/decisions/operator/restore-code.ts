@@ -73,7 +73,7 @@ export function deploymentAfter(tx: TransactionRecord, e: DeployEvidence): Persi
 export const goesBack = ({ id, request }: TransactionRecord, version?: DataVersion): boolean =>
   request.kind === 'rollback' || request.kind === 'restore' || version?.restore?.deployment === id;
 
-/** Until a project has served on restored data, a deployment of the backup's commit takes the backup's images. */
+/** Until a build has served on restored data, a deployment of the backup's commit takes the backup's images. */
 export function restoredImages(tx: TransactionRecord, e: DeployEvidence): { readonly choices?: BuildChoices } {
   const { revision: version, images, deployment } = recordedVersion(e).restore ?? {};
   const { down, restoredAt } = e.target;

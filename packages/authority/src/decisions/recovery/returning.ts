@@ -65,7 +65,7 @@ function* returnToNobody(tx: TransactionRecord, e: DeployEvidence, state: Return
   yield* stopKeptAfter(e, plan, state.candidate.launch.id);
   // The next arrival adopts the rows as they are, so a failed arrival tries to revoke the lease once and does not wait.
   if (tx.request.kind !== 'arrive' || isRevocable(e, state)) yield* revokeLease(e, state, plan);
-  // After a failed take-over, the old Compose project has its port again, so no route may be published there.
+  // After a failed take-over, the old program has its port again, so no route may be published there.
   const isPortReturned = movesFrom(tx.migration) !== undefined && tx.migration?.step === 'restored';
   if (plan.route !== null && !isPortReturned) yield* emptyRoute(e, state);
   return persist({ ...state, settled: true, stuck: null }, { target: { takenBy: null } });

@@ -1,3 +1,4 @@
+import { snapshotFindings } from '@idunn/config';
 import type { EngineApi } from '@idunn/authority';
 import type { MigrationEffect } from '@idunn/client/database-words';
 
@@ -11,8 +12,8 @@ export async function migrationOf(
   if (migration === undefined || migration.commandSkipped) return null;
   const { from, to, step, database, overlap, expectedGapMs } = migration;
   const breaks = (database?.breaksOld.length ?? 0) > 0;
-  // A project's writes are not known to be a migration, unless they break the old version.
-  if (database?.containers !== undefined && !breaks) return null;
+  // The writes before a snapshot are not known to be a migration, unless they break the old version.
+  if (snapshotFindings(migration) !== undefined && !breaks) return null;
   // Only in a database server, or with shared writers, does Idunn see whether a release command has changed the schema.
   const mayChange = database === undefined ? step !== 'planned' : database.changes.length > 0 || breaks;
   if (from === to && !mayChange) return null;

@@ -1,5 +1,6 @@
 // Decides what stands in the way of an automatic rollback, such as another cause of the errors or a migration. Pure.
 
+import { snapshotFindings } from '@idunn/config';
 import { onlyReindexes } from '@idunn/authority';
 import type { DeepReadonly, TargetStatus } from '@idunn/client';
 import type { Refusal } from '@idunn/kernel';
@@ -90,8 +91,8 @@ export function dataChangeOf({ hasState, deployed }: WayBack): Blame['data'] {
     if (isBeforeRestore) return 'unknown';
     if (from !== to || (database?.breaksOld.length ?? 0) > 0) return 'migrated';
     if (database?.changes.length === 0) return 'unchanged';
-    // A Compose project lists every write to a volume, and most of them are no migration.
-    return database === undefined || database.containers !== undefined ? 'unknown' : 'migrated';
+    // A snapshot step lists every write to a volume, and most of them are no migration.
+    return database === undefined || snapshotFindings(migration ?? undefined) !== undefined ? 'unknown' : 'migrated';
   });
   return (['migrated', 'unknown'] as const).find((change) => changes.includes(change)) ?? 'unchanged';
 }

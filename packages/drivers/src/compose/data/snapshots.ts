@@ -1,5 +1,5 @@
-// Takes a project's snapshot during a deployment. The project's containers run their own migrations, so Idunn's
-// migration step runs nothing except a PostgreSQL upgrade.
+// Carries out the snapshot step of a project's deployment. The containers run their own migrations, so the step runs
+// nothing except a PostgreSQL upgrade.
 
 import { join } from 'node:path';
 import type { MigrationBackup, MigrationEnd, MigrationGrant, MigrationRehearsal, StateChange } from '@idunn/authority';

@@ -1,3 +1,4 @@
+import { stepWords } from '@idunn/schemas/traits';
 import type { RefusalAnswer, TransactionAnswer, WaitNoteAnswer } from '@idunn/client';
 import { mayHaveRun, UNMANAGED_DATA } from '@idunn/client/database-words';
 import { type DeploymentStep, likelyCause, ordinaryWait, stepsOf, visitorsOf, warningsOf } from '@idunn/client/steps';
@@ -38,7 +39,7 @@ export function Deployment({ id, isAlone, isExplained, isOfSettings, children, d
   const { target, result, waitingOn } = tx;
   const steps = STARTS_CODE.test(tx.kind) ? stepsOf(tx, log, isOfSettings) : [];
   const visitors = tx.kind === 'continuity' ? null : visitorsOf(tx, steps);
-  const isProject = result?.migration?.database?.containers !== undefined;
+  const words = stepWords(result?.migration);
   const remedy = remedyFor(target, result?.refusal?.remedy ?? '');
   const advice = adviceFor(result?.refusal?.code ?? '', remedy);
   const doing = waitingOn && ordinaryWait(waitingOn);
@@ -59,10 +60,10 @@ export function Deployment({ id, isAlone, isExplained, isOfSettings, children, d
           <Sign tone={visitors.isSpared ? 'good' : 'warn'} />
           {visitors.text}{' '}
           {result?.migration?.step === 'restored' &&
-            `The data is back as it was before the ${isProject ? 'deployment' : 'migration'}. `}
+            `The data is back as it was before the ${words.change}. `}
           {/^(?:migrated|proven)$/.test(result?.migration?.step ?? '') &&
             !result?.migration?.commandSkipped &&
-            (isProject ? 'The data keeps what the new version wrote. ' : 'The data stays migrated. ')}
+            `${words.notUndone} `}
           {!result?.migration?.database && mayHaveRun(tx.phases) && UNMANAGED_DATA}
         </p>
       )}
