@@ -31,10 +31,10 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
     'drivers/runtime/attendant/driver.ts': 1,
     'drivers/runtime/channel/driver.ts': 2,
     'drivers/traffic/proxies/dispatch.ts': 1,
-    'host/projects/dispatch.ts': 2,
+    'host/projects/dispatch.ts': 1,
     'config/binding/static.ts': 1,
     'config/plan/managers/kubernetes.ts': 1,
-    'schemas/plan/traits.ts': 1,
+    'schemas/plan/process-types.ts': 1,
   },
   'reads or checks a setting of that driver': {
     'agent/grants.ts': 1,

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { projectOf, withCommandSecrets } from '@idunn/config';
+import { takeOverOf, withCommandSecrets } from '@idunn/config';
 import { type Refusal, refusal, unknown } from '@idunn/kernel';
 import type { CallSubject } from '@idunn/machine';
 import type { HostPort } from '@idunn/release';
@@ -44,7 +44,7 @@ export function createAuthorizer(
 
     // The take-over is read from the call or its plan, never from a bare launch, so that a restart needs no take-over
     // grant.
-    const takeOver = call.takeOver ?? projectOf(plan?.launch)?.takeOver;
+    const takeOver = call.takeOver ?? takeOverOf(plan?.launch);
     const needs = needsOf(
       startsWork
         ? { ...(plan ?? call), takeOver, migrates: method.startsWith('migration.') }

@@ -11,13 +11,13 @@ import { type AgentEnrolment, type AgentHome, nameOf } from './home.ts';
 import { logPages } from './log-pages.ts';
 import { powersOfFeature } from './powers.ts';
 import { presenceListeners } from './presence.ts';
-import { projectPorts } from './projects.ts';
+import { projectPorts } from './projects/setup.ts';
+import { migrationsWithinGrants, stopsWithinGrants } from './projects/withdrawn.ts';
 import { receiveSecrets } from './secrets.ts';
 import { setupPort } from './setup.ts';
 import { frozenSource } from './source.ts';
 import { toolPorts } from './tools.ts';
 import { createTransfers, type TransferHost } from './transfers.ts';
-import { migrationsWithinGrants, stopsWithinGrants } from './withdrawn.ts';
 
 interface Standing {
   readonly enrolment: AgentEnrolment;

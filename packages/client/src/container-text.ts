@@ -1,7 +1,23 @@
-import type { BackupAnswer, ContainerStatus, ProjectStatus, WebsiteStatus } from '@idunn/schemas';
+import type { BackupAnswer, ContainerStatus, ProjectStatus, TargetStatus, WebsiteStatus } from '@idunn/schemas';
 import type { DeepReadonly } from '@idunn/schemas/answer';
 
 type Container = DeepReadonly<ContainerStatus>;
+type Status = DeepReadonly<TargetStatus>;
+
+/** The containers that a status lists. A service whose processes run beside its main program has none. */
+export const containersIn = (status: Pick<Status, 'project'> | undefined): readonly Container[] =>
+  status?.project?.containers ?? [];
+
+/** The names by which logs can be chosen: one for each process type. */
+export function processNamesIn(status: Pick<Status, 'project' | 'lease' | 'admitted' | 'jobs'>): readonly string[] {
+  const { project, lease, admitted, jobs = [] } = status;
+  const processes = project?.containers.map(({ service }) => service) ?? [
+    'main',
+    ...(lease ? ['migration'] : []),
+    ...(admitted?.companions ?? []).map(({ name }) => name),
+  ];
+  return [...new Set([...processes, ...jobs.map(({ job }) => job)])];
+}
 
 /** A container's state and health in a few words, as in `running, healthy`. */
 export function containerState({ state, health, exitCode, isOneOff }: Container): string {

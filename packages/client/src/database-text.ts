@@ -1,5 +1,5 @@
 import type { PlanAnswer, Preview, TargetStatus, TransactionAnswer } from '@idunn/schemas';
-import { SERVERS, type ServerKind, traitsOf, snapshotFindings } from '@idunn/schemas/traits';
+import { SERVERS, type ServerKind, snapshotFindings, traitsOf } from '@idunn/schemas/traits';
 import { bytes, duration } from './format.ts';
 
 export type MigrationEffect = NonNullable<Preview['migration']>;

@@ -39,7 +39,7 @@ export {
   placesOfPlan,
   type TargetPlace,
 } from './combinations/places.ts';
-export { runtimeHas } from './combinations/runtimes.ts';
+export { launchHas, runtimeHas } from './combinations/runtimes.ts';
 export { behaviourChanges } from './compatibility/changes.ts';
 export { inputWarnings } from './compatibility/warnings.ts';
 export { faultAt, isFault, parseDocument } from './document/document.ts';
@@ -246,7 +246,6 @@ export { launchValue } from './plan/launch.ts';
 export { checkLinks, commonNetworks } from './plan/links.ts';
 export { inLocalContainer, podContractOf } from './plan/managers/kubernetes.ts';
 export { checkBindingForAgent, checkPlanForAgent, featuresOfBinding } from './plan/other-machine.ts';
-export { codeVersionOfPlan, registryPinsOf, withPinsOf } from './plan/pinned-images.ts';
 export { isPublicRegistry } from './plan/preview-build.ts';
 export { whyNotReplicated } from './plan/replicas.ts';
 export { compileRoute } from './plan/route.ts';
@@ -299,11 +298,12 @@ export {
 export { unservedWebsiteWarnings } from './project/current-websites.ts';
 export { hasWebsite } from './project/health.ts';
 export { withCurrentNetworks } from './project/links.ts';
-export { idleLimitWarnings, outlineIn } from './project/outline.ts';
-export { takeOverWords } from './project/take-over-words.ts';
+export { boundGrants, idleLimitWarnings, outlineIn } from './project/outline.ts';
+export { codeVersionOfPlan, registryPinsOf, tagUpdatedSince, withPinsOf } from './project/pinned-images.ts';
 export { checkProjectBinding, compileProjectPlan } from './project/plan.ts';
 export { healthOfWebsite, type ProjectWebsite, projectWebsites } from './project/probed-websites.ts';
 export { clientCommand, type ProjectServer, passwordVariableOf, serverContainer } from './project/servers.ts';
+export { takeOverWords } from './project/take-over-words.ts';
 export { canServeInternal } from './proxies/check.ts';
 export { parseRecipe, type RecipeDocument } from './recipe/parse.ts';
 export { IMAGE_LAYERS, programsAsked, type Recipe } from './recipe/schema.ts';
@@ -317,24 +317,27 @@ export { whyOtherMajor } from './servers/plan.ts';
 export { SERVER_LOGIN } from './servers/program.ts';
 export { serverSource } from './servers/source.ts';
 export {
+  asksForSnapshot,
   codeVersionOf,
   commitOfVersion,
-  isServerKind,
-  markOfVersion,
-  projectOf,
-  type ServerKind,
-  serverStoreOf,
-  traitsOf,
-  asksForSnapshot,
+  containerGrantsOf,
+  containersOf,
   imagesMarkOfLaunch,
+  isServerKind,
   MAIN_PROCESS,
+  markOfVersion,
   type ProcessType,
   processTypesOf,
+  projectOf,
+  type ServerKind,
   SNAPSHOT_WORDS,
   type StepKind,
+  serverStoreOf,
   snapshotFindings,
   snapshotStep,
   stepWords,
+  takeOverOf,
+  traitsOf,
   transitionSteps,
   versionBeside,
   withoutServer,

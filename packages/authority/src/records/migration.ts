@@ -1,3 +1,4 @@
+import { snapshotFindings } from '@idunn/config/traits';
 import { z } from 'zod';
 import { digestSchema, epochSchema, nameSchema, refusalSchema } from './fields.ts';
 
@@ -134,11 +135,11 @@ export const breaksIncumbent = ({ database }: Migration): boolean => (database?.
 /** Whether a migration converts data only by rebuilding indexes. A rollback can rebuild them for the old version. */
 export const onlyReindexes = (database?: {
   readonly containers?: { readonly upgrades?: readonly { readonly from: number; readonly to: number }[] };
-}): boolean => database?.containers?.upgrades?.every(({ from, to }) => from === to) === true;
+}): boolean => snapshotFindings({ database })?.upgrades?.every(({ from, to }) => from === to) === true;
 
 /** The program outside Idunn whose data and ports this first deployment takes over. */
 export const movesFrom = (migration: Pick<Migration, 'database'> | undefined): string | undefined =>
-  migration?.database?.containers?.movesFrom;
+  snapshotFindings(migration)?.movesFrom;
 
 export function migrationView(migration: Migration | undefined): { readonly migration?: MigrationView } {
   if (migration === undefined) return {};

@@ -6,12 +6,12 @@ import { IMAGE_LAYERS_PATH, projectOf, serverStoreOf, traitsOf } from '@idunn/sc
 import { warningLines } from '../follow/outcome.ts';
 import { openRequestsOf } from '../follow/requests.ts';
 import { graphRows } from '../graph/render.ts';
+import { projectRows, websitePlanRows } from '../project/plan-rows.ts';
 import { bytes, duration, plural, short } from '../render/format.ts';
 import type { Style } from '../render/style.ts';
 import { table } from '../render/table.ts';
 import { policyRows } from '../rollouts/render.ts';
 import { credentialOf, secretOf } from '../secrets/render.ts';
-import { projectRows, websitePlanRows } from './render-project.ts';
 
 /** The origin of a commit that was pushed with `--from`. */
 export const PUSHED = 'idunn:pushed';

@@ -19,12 +19,12 @@ import { reject, rejectTried, run } from '../follow/submit.ts';
 import type { LinkOptions } from '../links/options.ts';
 import { grantForDeployment } from '../machines/grant.ts';
 import { type EnteredProject, enterProject, LACKS_ANSWERS } from '../project/enter.ts';
+import { movedImages } from '../project/moved-images.ts';
 import type { NameMeaning } from '../project/name-meaning.ts';
 import type { ProjectOptions } from '../project/options.ts';
 import { dialogueOf } from '../project/questions.ts';
 import { offerToKeepBack } from '../variables/keep-back.ts';
 import type { ArtifactWord } from './artifact-option.ts';
-import { movedImages } from './moved-images.ts';
 import { refToDeploy } from './ref.ts';
 import { suggestSharing } from './suggest-sharing.ts';
 

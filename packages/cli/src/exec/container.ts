@@ -1,4 +1,5 @@
 import type { RefusalAnswer } from '@idunn/client';
+import { containersIn } from '@idunn/client/words';
 import { type Context, withSuggestion } from '../context.ts';
 
 export interface ExecWords {
@@ -6,13 +7,11 @@ export interface ExecWords {
   readonly command: string[];
 }
 
-async function projectOf({ client }: Pick<Context, 'client'>, target: string) {
+/** The containers of a service. The list is empty if it has none, or if its status cannot be read. */
+export async function containersOf({ client }: Pick<Context, 'client'>, target: string) {
   const status = await client.status(target);
-  return status.ok ? status.value.targets.find((view) => view.target === target)?.project : undefined;
+  return containersIn(status.ok ? status.value.targets.find((view) => view.target === target) : undefined);
 }
-
-export const isProject = async (context: Pick<Context, 'client'>, target: string): Promise<boolean> =>
-  (await projectOf(context, target)) !== undefined;
 
 /**
  * Splits a container's name off the command. As with `docker compose exec`, the word after the service may name a
@@ -27,10 +26,10 @@ export async function withContainer(
   const [first, ...rest] = words;
   if (container !== undefined || first === undefined || words.length <= afterDashes)
     return { container, command: words };
-  const project = await projectOf({ client }, target);
-  const isKnown = project?.containers.some(({ name, service }) => first === name || first === service) === true;
+  const containers = await containersOf({ client }, target);
+  const isKnown = containers.some(({ name, service }) => first === name || first === service);
   // A lone word before `--` can only be meant as a container, so a misspelt one is refused with the right names.
-  const isMeant = project !== undefined && afterDashes > 0 && rest.length === afterDashes;
+  const isMeant = containers.length > 0 && afterDashes > 0 && rest.length === afterDashes;
   return isKnown || isMeant ? { container: first, command: rest } : { container, command: words };
 }
 
@@ -45,7 +44,7 @@ export async function withContainerSuggestion(
   const status = await client.status();
   const lines = (status.ok ? status.value.targets : [])
     .filter(({ previewOf }) => previewOf === undefined)
-    .filter(({ project }) => project?.containers.some(({ name, service }) => word === name || word === service))
+    .filter((view) => containersIn(view).some(({ name, service }) => word === name || word === service))
     .map(({ target }) => `idunn ${command} ${target} ${word}`);
   if (lines.length === 0) return withSuggestion(refusal);
   return { ...refusal, remedy: `${word} is a container. Name its project first: ${lines.join(' or ')}` };

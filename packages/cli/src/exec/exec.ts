@@ -5,7 +5,7 @@ import type { Environment } from '../edge/environment.ts';
 import { lendStreams, windowSize, writeBytes } from '../edge/standard-streams.ts';
 import { EXIT } from '../exit.ts';
 import { printJson } from '../render/print.ts';
-import { isProject, withContainer, withContainerSuggestion } from './container.ts';
+import { containersOf, withContainer, withContainerSuggestion } from './container.ts';
 
 export interface ExecOptions extends CommonOptions {
   readonly withLease?: boolean;
@@ -62,9 +62,10 @@ export async function execute(
     const access = withLease
       ? 'writable until the next deployment or restart'
       : 'read-only; --with-lease lets you write';
-    const beside = (await isProject(opened.value, target))
-      ? `A shell in ${container ?? 'a container'} of ${target}; it may write. It ends when the container does.\n`
-      : `A shell beside ${target}; ${state}. It ends when that process does.\n`;
+    const beside =
+      (await containersOf(opened.value, target)).length > 0
+        ? `A shell in ${container ?? 'a container'} of ${target}; it may write. It ends when the container does.\n`
+        : `A shell beside ${target}; ${state}. It ends when that process does.\n`;
     environment.err.write(shell ? `The database of ${target}, ${access}.\n` : beside);
   }
 

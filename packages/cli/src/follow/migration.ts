@@ -1,9 +1,9 @@
 // Describes a deployment's migration, and what it did to the data.
 
-import { snapshotFindings, stepWords } from '@idunn/schemas/traits';
 import type { OutcomeEvent } from '@idunn/client';
 import { findingRows, SKIPPED_COMMAND, UNMANAGED_DATA } from '@idunn/client/database-words';
 import { trialIn } from '@idunn/client/steps';
+import { snapshotFindings, stepWords } from '@idunn/schemas/traits';
 import { duration } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 

@@ -1,4 +1,3 @@
-import { snapshotFindings } from '@idunn/schemas/traits';
 import {
   type Answer,
   type CommandRequest,
@@ -8,6 +7,7 @@ import {
 } from '@idunn/client';
 import { trialIn } from '@idunn/client/steps';
 import { pause } from '@idunn/kernel';
+import { snapshotFindings } from '@idunn/schemas/traits';
 import { awaitCertificates } from '../certificates/certificate.ts';
 import { type Context, refuse, withSuggestion } from '../context.ts';
 import { leftOut } from '../deploy/left-out.ts';
@@ -49,8 +49,7 @@ export async function run(
   const onOutcome: FollowOptions['onOutcome'] = (event) => {
     const findings = snapshotFindings(event.migration);
     hasWarned = findings !== undefined && event.warnings !== undefined;
-    isFirstOfProject =
-      trialIn(event.migration) === 'no data' || findings?.movesFrom !== undefined;
+    isFirstOfProject = trialIn(event.migration) === 'no data' || findings?.movesFrom !== undefined;
     options.onOutcome?.(event);
   };
   const accepted = { request: body, target, transaction };

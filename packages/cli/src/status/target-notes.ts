@@ -19,9 +19,7 @@ export function maintenanceLines({ target, maintenance }: TargetStatus, nowMs: n
 export function serverLines(status: TargetStatus): string[] {
   const server = serverStoreOf(status);
   if (server !== undefined) return [`${SERVERS[server.kind].title} ${server.database}: ${writersText(server)}`];
-  return status.files === undefined || status.project !== undefined
-    ? []
-    : [`data: ${fileWritersText(status.files.sharedWriters)}`];
+  return status.files === undefined ? [] : [`data: ${fileWritersText(status.files.sharedWriters)}`];
 }
 
 export function lastHourLines({ lastHour, lease, static: site }: TargetStatus): string[] {

@@ -1,6 +1,6 @@
-import { snapshotFindings } from '@idunn/schemas/traits';
 import { hasMark, MARKS, type MarkName, startsWithMark, type WaitCode, waitFacts } from '@idunn/kernel/messages';
 import type { EventAnswer, OutcomeEvent, WaitNoteAnswer } from '@idunn/schemas';
+import { snapshotFindings } from '@idunn/schemas/traits';
 import { replayIn } from './step-text.ts';
 
 /** The user-facing stages, in the order in which a deployment can pass through them. */

@@ -7,8 +7,8 @@ import type { BuildChoices } from '../model/build-choices.ts';
 import type { ArtifactSpec } from '../model/plan.ts';
 import type { PrebuiltArtifact } from '../model/prebuilt.ts';
 import type { AnyPlan } from '../model/site.ts';
+import { withPinnedImages } from '../project/pinned-images.ts';
 import { layersArtifact } from './dockerfile.ts';
-import { withPinnedImages } from './pinned-images.ts';
 
 /** Returns a refusal if the binding does not allow the supplied artifacts. Called before anything is fetched (F1). */
 export function whyNotAdmitted(

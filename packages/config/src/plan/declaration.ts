@@ -1,4 +1,5 @@
 // Checks and collects what a service declares about others: dependencies, ordering and conflicts.
+
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { faultAt } from '../document/document.ts';
@@ -7,6 +8,7 @@ import type { Path } from '../document/path.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { type Declaration, fixedAt, reachedAt } from '../model/graph.ts';
 import { openingsOf } from '../model/openings.ts';
+import { boundGrants } from '../project/outline.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
 import { linksOf } from './links.ts';
@@ -110,7 +112,7 @@ export function declarationOf(fleet: Fleet, recipe: Relations, binding: Binding)
     target,
     capabilities: recipe.capability,
     address: addressOfBinding(binding),
-    ...openingsOf(binding.compose?.grants),
+    ...openingsOf(boundGrants(binding)),
     dependencies: [
       ...fleetDependencies.map(({ kind, capability, schema, provider }) => {
         const providers = providersOf(fleet, capability).filter(

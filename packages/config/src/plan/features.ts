@@ -5,6 +5,7 @@ import type { HealthContract, LaunchContract, Plan } from '../model/plan.ts';
 import type { StaticPlan } from '../model/site.ts';
 import { acmeNamesOf } from '../model/websites.ts';
 import { PUSHED_ORIGIN } from '../names/origin.ts';
+import { traitsOf } from '../traits.ts';
 import { plannedSecrets, withCommandSecrets } from './secrets.ts';
 
 /** A plan, or the parts of it that one call to an agent carries. */
@@ -40,7 +41,7 @@ export function featuresOfPlan(parts: PlanParts): readonly Feature[] {
     // A recipe may list migrations that its binding does not permit. Those never run.
     migration: transition !== undefined && (transition.kind !== 'none' || transition.everyRelease !== undefined),
     ...Object.fromEntries(SERVER_STORE_KINDS.map((kind) => [kind, state?.[kind] !== undefined])),
-    'shared-writers': (state?.project ?? state)?.sharedWriters !== undefined,
+    'shared-writers': traitsOf(state).permitsSharedWriters,
     'stored-secret': secrets.some((secret) => 'storedFor' in secret),
     route: Boolean(route),
     acme: acmeNamesOf(route).length > 0,

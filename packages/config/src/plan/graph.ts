@@ -9,7 +9,7 @@ import { refusedFaults } from '../document/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { isLoopback, OWN_NODE, type PlannedDependency } from '../model/graph.ts';
 import type { Plan, SecretGrant } from '../model/plan.ts';
-import { projectOf } from '../model/project.ts';
+import { containerGrantsOf, containersOf } from '../traits.ts';
 import { addressOfBinding, declarationOf, externalOf, isRelated, isSameScope, NO_RELATIONS } from './declaration.ts';
 import { type Documents, fillDependencies } from './dependency-slots.ts';
 import { admitsLink, checkLinks, linksOf, publishedAddress, withLinks, withOpenings } from './links.ts';
@@ -61,7 +61,7 @@ export function withGraph(plan: Plan, inputs: GraphInputs): Outcome<Plan> {
   for (const { candidates, ...need } of linksOf(binding)) {
     const provider = candidates[0] ?? '';
     const theirs = fleet.bindings.get(provider)?.binding;
-    const opened = withOpenings({ ...need, provider }, { binding, provider: theirs }, projectOf(plan.launch)?.grants);
+    const opened = withOpenings({ ...need, provider }, { binding, provider: theirs }, containerGrantsOf(plan.launch));
     const bound = bindDependency(fleet, binding, opened);
     if (bound.address === undefined && need.link?.port !== undefined) {
       const needed = whyOutOfReach(binding, theirs, 'address');
@@ -70,7 +70,7 @@ export function withGraph(plan: Plan, inputs: GraphInputs): Outcome<Plan> {
         refusal('provider-missing', `${plan.target} cannot reach ${provider}, to which it links.`, { remedy }),
       );
     }
-    if (bound.address && projectOf(plan.launch)?.services.some(({ name }) => name === need.capability)) {
+    if (bound.address && containersOf(plan.launch).some(({ name }) => name === need.capability)) {
       const reason = `${plan.target} has a container ${need.capability}, and a link of that name.`;
       return refused(refusal('compose-invalid', reason, { remedy: 'Give the link another name.' }));
     }

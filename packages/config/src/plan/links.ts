@@ -20,6 +20,7 @@ import {
 import { networkOpening, portOpening, publishedPortsIn, sharedNetworksIn } from '../model/openings.ts';
 import type { Plan, ProgramLink, SecretGrant } from '../model/plan.ts';
 import { withProviders } from '../project/links.ts';
+import { boundGrants } from '../project/outline.ts';
 import { traitsOf } from '../traits.ts';
 import { type Documents, hasSlot } from './dependency-slots.ts';
 
@@ -38,7 +39,7 @@ export const linksOf = ({ link = {}, target }: Binding): readonly OpenDependency
 
 /** The networks that the grants of both bindings share. */
 export const commonNetworks = (one: Binding, other: Binding | undefined): readonly string[] =>
-  sharedNetworksIn(one.compose?.grants).filter((name) => sharedNetworksIn(other?.compose?.grants).includes(name));
+  sharedNetworksIn(boundGrants(one)).filter((name) => sharedNetworksIn(boundGrants(other)).includes(name));
 
 /** Adds to a link the provider's openings that it needs. `used` are the grants that the dependent's release uses. */
 export function withOpenings(

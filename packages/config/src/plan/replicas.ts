@@ -8,7 +8,6 @@ import { refusedFaults } from '../document/fault.ts';
 import { REPLICA_LIMIT } from '../document/limits.ts';
 import { hasOwnUser } from '../model/own-user.ts';
 import type { Plan } from '../model/plan.ts';
-import { projectOf } from '../model/project.ts';
 import { serverStoreOf, traitsOf } from '../traits.ts';
 import { podContractOf } from './managers/kubernetes.ts';
 import { lacksSharedWriters } from './shared-writers.ts';
@@ -22,9 +21,11 @@ const reasonAt = (place: TargetPlace): string =>
     : 'only the built-in router spreads requests over replicas';
 
 /** Checks the number of replicas and adds it to the plan. The field is omitted for one replica, to keep the digest. */
-export function withReplicas({ binding, document }: BindingDocument, plan: Plan): Outcome<Plan> {
-  const project = projectOf(plan.launch);
-  const replicas = project === null ? binding.replicas : Math.max(1, ...Object.values(project.replicas ?? {}));
+export function withReplicas(
+  { binding, document }: BindingDocument,
+  plan: Plan,
+  replicas: number = binding.replicas,
+): Outcome<Plan> {
   const why = whyNotReplicated(plan, replicas);
   if (why === null) return ok(replicas === 1 ? plan : { ...plan, replicas });
   const fault = faultAt(document, ['replicas'], 'replicas-unsupported', `replicas: ${why}`);

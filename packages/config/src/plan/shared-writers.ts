@@ -55,7 +55,9 @@ export function lacksSharedWriters(plan: Plan): boolean {
  */
 export function writersOfFiles(plan: Plan): { readonly sharedWriters: boolean; readonly canShare: boolean } | null {
   const { state, rehearsal, rollout, transition, launch } = plan;
-  if (state === null || state.stores.length === 0 || rehearsal === null || state.project !== undefined) return null;
+  if (state === null || state.stores.length === 0 || rehearsal === null) return null;
+  // With `keepsUnchanged`, each rehearsal decides that anew.
+  if (traitsOf(state).keepsUnchanged) return null;
   const server = serverStoreOf(state)?.kind;
   const isRuledOut =
     rollout.strategy === 'stop-then-start' ||

@@ -11,10 +11,9 @@ import type { Path } from '../document/path.ts';
 import { type Fleet, fleetOn } from '../fleet/fleet.ts';
 import type { SecretGrant } from '../model/plan.ts';
 import { type Plan, programsOf } from '../model/plan.ts';
-import { projectOf } from '../model/project.ts';
 import { type AnyPlan, isStaticPlan, type StaticPlan } from '../model/site.ts';
 import { withdrawnFrom } from '../project/outline.ts';
-import { serverStoreOf } from '../traits.ts';
+import { containerGrantsOf, serverStoreOf, traitsOf } from '../traits.ts';
 import { checkComponent } from './component.ts';
 import { stillGrantsCredential, stillGrantsDependency } from './graph.ts';
 import type { HostFacts } from './host-facts.ts';
@@ -139,14 +138,13 @@ const secretSourceText = (secret: SecretGrant): string =>
   'file' in secret ? secret.file : 'command' in secret ? secret.command.join(' ') : 'the stored secrets';
 
 function projectGrants({ launch }: Plan, binding: Binding): readonly Grant[] {
-  const project = projectOf(launch);
-  const withdrawn = project === null ? [] : withdrawnFrom(project, binding);
+  const withdrawn = withdrawnFrom(containerGrantsOf(launch), binding);
   return [[['compose', 'grants'], withdrawn.length === 0, `needs ${withdrawn.join(', ')}`]];
 }
 
 const sharingGrant = ({ state }: Plan, binding: Binding): Grant => [
   ['state', 'shared_writers'],
-  (state?.project ?? state)?.sharedWriters === undefined || binding.state?.shared_writers === true,
+  !traitsOf(state).permitsSharedWriters || binding.state?.shared_writers === true,
   'may write to its files beside another build',
 ];
 

@@ -1,6 +1,5 @@
 // Compares a project's outline, or the one in an earlier plan, with today's binding.
 import type { Binding } from '../binding/schema.ts';
-import type { ProjectContract } from '../model/plan.ts';
 import { projectOf } from '../model/project.ts';
 import type { ProjectOutline } from '../model/project-outline.ts';
 import type { AnyPlan } from '../model/site.ts';
@@ -19,8 +18,11 @@ export function outlineIn(plan: AnyPlan): ProjectOutline | undefined {
     : { contract, state, covers: {}, graceMs: 0, warnings: [] };
 }
 
+/** What the binding lets containers reach on the machine. It is empty for a service without `[compose]`. */
+export const boundGrants = (binding: Binding | undefined): readonly string[] => binding?.compose?.grants ?? [];
+
 /** The grants that an earlier plan uses, and that the binding no longer has (I11). */
-export const withdrawnFrom = ({ grants }: ProjectContract, { compose }: Binding): readonly string[] =>
+export const withdrawnFrom = (grants: readonly string[], { compose }: Binding): readonly string[] =>
   grants.filter((grant) => !compose?.grants.includes(grant) && !compose?.grants.includes(widerThan(grant)));
 
 /** The wider grant that includes this one: writing a path includes reading it, and every address includes loopback. */

@@ -1,13 +1,13 @@
 // Compiles the plan of a Compose project from its binding, and from the outline of what Compose has read.
-import type { TransitionContract } from '../model/migration.ts';
-import { snapshotStep } from '../traits.ts';
+
 import type { Outcome } from '@idunn/kernel';
 import { isClusterBinding } from '../binding/in-cluster.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { type ConfigFault, refusedFaults } from '../document/fault.ts';
+import type { TransitionContract } from '../model/migration.ts';
 import type { PhaseDeadlines, Plan, StateContract } from '../model/plan.ts';
-import { PROJECT_STORE } from '../model/project.ts';
+import { PROJECT_STORE, projectOf } from '../model/project.ts';
 import type { ProjectOutline } from '../model/project-outline.ts';
 import { type BoundInputs, compileBound, compileBoundService, compileRehearsal, unaskedIn } from '../plan/bound.ts';
 import { checkHost } from '../plan/check-host.ts';
@@ -20,6 +20,7 @@ import { checkUnusedServerSettings } from '../plan/server-store.ts';
 import { checkSharedWriters } from '../plan/shared-writers.ts';
 import { compileBoundState } from '../plan/state.ts';
 import { checkServerUse } from '../servers/plan.ts';
+import { snapshotStep } from '../traits.ts';
 import { projectBuild } from './build.ts';
 import { projectHealth, protocolOf } from './health.ts';
 import { projectLaunch, variablesOf } from './launch.ts';
@@ -75,7 +76,8 @@ export function compileProjectPlan(inputs: BoundInputs, outline: ProjectOutline)
     deadlines: withStopDeadlines(common.deadlines, bound, outline),
     ...unaskedIn({ variables: variablesOf(binding), processes: [], secrets }, binding),
   };
-  const replicated = withReplicas(bound, plan);
+  // The engine runs as many replicas as the website with the most containers needs.
+  const replicated = withReplicas(bound, plan, Math.max(1, ...Object.values(projectOf(launch)?.replicas ?? {})));
   return replicated.ok ? withGraph(replicated.value, inputs) : replicated;
 }
 

@@ -1,19 +1,15 @@
 import { howToKeep, refusedWrite } from '@idunn/client/words';
-import { projectOf } from '@idunn/config';
-import type { Host, LocalHost } from '@idunn/host';
-import { type Timers, within } from '@idunn/kernel';
+import type { Host } from '@idunn/host';
+import { type Timers } from '@idunn/kernel';
 import type { ApiParts } from '../access/api/deps.ts';
 import type { ReadTarget } from '../access/api/status.ts';
-import type { DaemonContext } from '../core/context.ts';
-import { servedLast } from '../deploy/verify/dossier.ts';
-import { volumeNotes } from './project-writes.ts';
 
 const LOG_LINES = 200;
 const DOCTOR_TARGETS = 50;
 /** The longest that `status` waits for a slow container engine or machine. */
-const LOOK_MS = 3_000;
+export const LOOK_MS = 3_000;
 
-type WriteNote = { readonly detail: string; readonly remedy: string };
+export type WriteNote = { readonly detail: string; readonly remedy: string };
 
 /** What a service writes outside its stores, or fails to. It looks only when someone asks. */
 export function writeNotes(
@@ -28,18 +24,6 @@ export function writeNotes(
       .then(resolve, () => resolve([]))
       .finally(cancel);
   });
-}
-
-/** Like `writeNotes`, for a Compose project; `null` for any other service. */
-export async function projectWriteNotes(
-  { store, machine }: DaemonContext,
-  containers: LocalHost['containers'],
-  target: string,
-): Promise<readonly WriteNote[] | null> {
-  const project = containers.has(target) ? projectOf((await servedLast(store, target))?.plan.launch) : null;
-  if (project === null) return null;
-  const writes = await within(machine.timers, LOOK_MS, containers.writes(target));
-  return writes === 'late' ? [] : volumeNotes(target, writes, project.dockerfile !== undefined);
 }
 
 async function look({ workload, upkeep }: Host, target: string, activation?: string): Promise<WriteNote[]> {

@@ -1,10 +1,11 @@
 // The lines of `doctor` on what a server in production should have. They are never `bad`: somebody who only tries Idunn
 // out needs none of it.
+
 import type { DoctorCheck } from '@idunn/client';
 import { websiteProtection } from '@idunn/client/words';
 import { type Binding, boundWebsites, type Fleet, isStaticBinding } from '@idunn/config';
-import { MARKS } from '@idunn/kernel/messages';
 import { addressesAt } from '../apps/domains/address.ts';
+import { runtimeSettingsOf } from '../apps/settings/runtime.ts';
 import { backupSettings, scheduledSettings } from '../data/backups/settings.ts';
 import { isCovered } from '../data/offsite/settings.ts';
 
@@ -69,16 +70,11 @@ export function productionChecks(
   }
 
   function limits(check: string): DoctorCheck {
-    const lacking = bindings.filter(
-      (one) => !isStaticBinding(one) && !(one.limits.memory_bytes ?? one.compose?.limits),
-    );
-    const first = lacking[0]?.target;
+    const lacking = bindings.filter((one) => !isStaticBinding(one) && !runtimeSettingsOf(one).hasLimits(one));
+    const [first] = lacking;
     if (first === undefined) return good(check, 'no service lacks one');
     const detail = `none for ${named(lacking.map(({ target }) => target))}: one leak can take all memory`;
-    if (lacking[0]?.compose)
-      return note(check, detail, `Unless its compose file has limits, set them ${MARKS.underSettings}.`);
-    const line = 'a line such as memory_bytes = 536_870_912 (512 MiB)';
-    return note(check, detail, `Add ${line} to [limits] with idunn edit ${first}.`);
+    return note(check, detail, runtimeSettingsOf(first).howToLimit(first.target));
   }
 
   const failing = incidents.filter(({ code }) => OF_A_SERVICE.has(code));

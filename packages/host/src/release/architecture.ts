@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type AnyPlan, namedBuild, packagedOf, podContractOf, projectOf, type SealedRelease } from '@idunn/config';
+import { type AnyPlan, launchHas, namedBuild, packagedOf, podContractOf, type SealedRelease } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
 import { heldPackage, type ReleasePort, releaseDirectory, wrongArchitecture } from '@idunn/release';
 
@@ -25,7 +25,7 @@ export const fromImageName = (architecture: string): string => (architecture ===
  */
 export async function architecturesOf(plan: AnyPlan, release: SealedRelease, root: string): Promise<string[]> {
   const { launch, artifacts } = plan;
-  if (launch === undefined || projectOf(launch) !== null) return [];
+  if (launch === undefined || launchHas(launch, 'keeps-images')) return [];
   const image = launch.program.kind === 'image' ? packagedOf(launch.program) : null;
   if (image !== null) {
     const { readImageArchive } = await import('@idunn/drivers/containers');

@@ -1,4 +1,4 @@
-import { type AnyPlan, containerOf, inLocalContainer, podContractOf, projectOf } from '@idunn/config';
+import { type AnyPlan, containerOf, inLocalContainer, launchHas, podContractOf } from '@idunn/config';
 import { type Digest, type Outcome, ok, refused } from '@idunn/kernel';
 import type { ReleasePort } from '@idunn/release';
 import type { Containers } from '../runtime/containers.ts';
@@ -14,7 +14,7 @@ export const withImages = <Port extends ReleasePort>(containers: Containers, por
     // A cluster's image is needed on this machine only for rehearsals, and so only if the service has a state.
     if (plan.launch === undefined || (isInPods && plan.state === null)) return sealed;
     const { program } = plan.launch;
-    if (!sealed.ok || program.kind !== 'image' || projectOf(plan.launch) !== null) return sealed;
+    if (!sealed.ok || program.kind !== 'image' || launchHas(plan.launch, 'keeps-images')) return sealed;
 
     progress({ step: 'image', text: typeof program.image === 'string' ? program.image : program.image.artifact });
     const fetched = await (await containers.images()).ensure(

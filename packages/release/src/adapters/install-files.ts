@@ -5,10 +5,9 @@ import {
   type ArtifactFile,
   hasOwnUser,
   IMAGE_LAYERS,
-  podContractOf,
+  launchHas,
   type SealedRelease,
 } from '@idunn/config';
-import { projectOf } from '@idunn/config/model/project';
 import { type Digest, ON_WINDOWS } from '@idunn/kernel';
 import { DATABASE_NAME } from '@idunn/kernel/ownership';
 import type { LayersOrigin } from '../ports/stage-port.ts';
@@ -61,10 +60,7 @@ export function isWorthSharing(files: ReadonlyMap<string, Pick<ArtifactFile, 'by
  * release's own files.
  */
 export const mayShareFiles = ({ launch }: AnyPlan): boolean =>
-  process.geteuid?.() !== 0 ||
-  launch === undefined ||
-  hasOwnUser(launch) ||
-  (podContractOf(launch) ?? projectOf(launch)) !== null;
+  process.geteuid?.() !== 0 || launch === undefined || hasOwnUser(launch) || launchHas(launch, 'hides-release');
 
 interface Installation {
   readonly root: string;

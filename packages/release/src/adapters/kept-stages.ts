@@ -3,8 +3,7 @@
 
 import { mkdir, readFile, realpath, rename, rmdir, statfs, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { AnyPlan } from '@idunn/config';
-import { projectOf } from '@idunn/config/model/project';
+import { type AnyPlan, launchHas } from '@idunn/config';
 import { type Clock, type Digest, digestBytes, digestJson, freeRoomAt } from '@idunn/kernel';
 import { KEPT } from '../cache/directory-names.ts';
 import type { StageId } from '../ports/source-port.ts';
@@ -94,7 +93,7 @@ export function createKeptStages({ cache, stages, clock }: KeptStagesOptions) {
       if (Object.values(FILE_SYSTEMS).every((supported) => supported !== type)) return undefined;
       const spare = await takeOver(plan, stage).catch(diskErrorAsNull);
       const tree = await realpath(stagePaths(stages, stage).tree);
-      const buildsOnlyImages = projectOf(plan.launch) !== null || plan.steps[0]?.dockerfile !== undefined;
+      const buildsOnlyImages = launchHas(plan.launch, 'keeps-images') || plan.steps[0]?.dockerfile !== undefined;
       const files = new StageFiles(tree, spare, clock.wallMs(), buildsOnlyImages);
       building.set(plan.target, { stage, files });
       return files;

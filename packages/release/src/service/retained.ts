@@ -4,6 +4,7 @@ import {
   faultsRefusal,
   type HostFacts,
   hostQuestions,
+  imagesMarkOfLaunch,
   isFromGit,
   PUSHED_ORIGIN,
   pinnedRef,
@@ -12,7 +13,6 @@ import {
   withCurrentNetworks,
   withdrawnGrants,
 } from '@idunn/config';
-import { projectOf } from '@idunn/config/model/project';
 import { type Outcome, type Refusal, refusal, refused } from '@idunn/kernel';
 import { hasOnlyAdditions, hasSharedDamage, type Planned, type PlanOrder } from '../ports/release-port.ts';
 import type { SourceRequest } from '../ports/source-port.ts';
@@ -79,8 +79,8 @@ export async function checkRetained(
 async function howToRebuild(ports: ReleaseServicePorts, plan: AnyPlan): Promise<string> {
   const { target, launch } = plan;
   const command = `idunn up ${target} --ref ${pinnedRef(plan)}`;
-  const mark = projectOf(launch)?.imagesMark;
-  if (mark === undefined || mark === projectOf((await ports.served(target))?.plan.launch)?.imagesMark) return command;
+  const mark = imagesMarkOfLaunch(launch);
+  if (mark === undefined || mark === imagesMarkOfLaunch((await ports.served(target))?.plan.launch)) return command;
   const withData = `For the earlier images with their data, run: idunn restore ${target} --with-code`;
   return `${command} ; that takes today’s image of each tag. ${withData}`;
 }

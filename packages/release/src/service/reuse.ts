@@ -4,9 +4,9 @@ import {
   awaitsCarriedBuild,
   differsOnlyInDomains,
   differsOnlyInVariables,
+  launchHas,
   onlyEntersRegion,
 } from '@idunn/config';
-import { projectOf } from '@idunn/config/model/project';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import type { LastBuild } from '../cache/last-build.ts';
@@ -61,9 +61,8 @@ export async function reuseBuild(
   if (plan.steps.length === 0) return ok({ carried: null });
   const rollbackRelease = plan.filesFrom && (await ports.releases.verify(plan.filesFrom));
   if (rollbackRelease?.ok) return placeBuild(rollbackRelease.value.build, reusedNote('this is a rollback'));
-  // A Compose project is built again, because its images also depend on its variables, its Git history and Docker.
-  // Docker's own cache knows what has changed.
-  if (projectOf(plan.launch) !== null) return ok({ carried: null });
+  // Such images also depend on the variables, the Git history and Docker. Docker's own cache knows what has changed.
+  if (launchHas(plan.launch, 'keeps-images')) return ok({ carried: null });
 
   const served = await ports.served(plan.target);
   const onlyDomainsDiffer = differsOnlyInDomains(plan, served?.plan);

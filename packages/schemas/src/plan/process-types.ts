@@ -3,7 +3,6 @@
 import type {
   ContainerContract,
   KubernetesContract,
-  LaunchContract,
   NomadContract,
   ProjectContract,
   SystemdSettings,
@@ -20,7 +19,10 @@ export interface ProcessType {
   /** The binding's limits that apply to it. */
   readonly limits: { readonly memoryBytes: number | null; readonly cpuMillis: number | null };
   /** The ports that it publishes beside the route. */
-  readonly ports: readonly { readonly port: number; readonly listen: { readonly host: string; readonly port: number } }[];
+  readonly ports: readonly {
+    readonly port: number;
+    readonly listen: { readonly host: string; readonly port: number };
+  }[];
 }
 
 /** The name of a recipe's main program in logs. */
@@ -29,18 +31,27 @@ export const MAIN_PROCESS = 'main';
 type OtherManager = Pick<SystemdSettings | ContainerContract | NomadContract | KubernetesContract, 'driver'>;
 type Managed = { readonly manager?: ProjectContract | OtherManager };
 
+type Limits = { readonly memoryBytes: number | null; readonly cpuMillis?: number | null };
+
+/** The part of a launch that says which processes it has. */
+interface Launch extends Managed {
+  readonly limits: Limits;
+  readonly companions?: readonly { readonly name: string }[];
+  readonly jobs?: readonly { readonly id: string }[];
+}
+
 /** The outline of a launch's Compose project; `null` for any other launch. */
 export const projectOf = (launch: Managed | undefined): ProjectContract | null =>
   launch?.manager?.driver === 'compose' ? launch.manager : null;
 
 /** A static release has no launch, and so no process. */
-export function processTypesOf(launch: LaunchContract | undefined): readonly ProcessType[] {
+export function processTypesOf(launch: Launch | undefined): readonly ProcessType[] {
   if (launch === undefined) return [];
   const project = projectOf(launch);
   return project === null ? ofRecipe(launch) : ofProject(project);
 }
 
-function ofRecipe({ limits: { memoryBytes, cpuMillis = null }, companions = [], jobs = [] }: LaunchContract): ProcessType[] {
+function ofRecipe({ limits: { memoryBytes, cpuMillis = null }, companions = [], jobs = [] }: Launch): ProcessType[] {
   const shared = { hasContainer: false, image: null, limits: { memoryBytes, cpuMillis }, ports: [] };
   return [
     { ...shared, name: MAIN_PROCESS, role: 'main' },
@@ -58,6 +69,16 @@ const ofProject = ({ services, website, limits, ports }: ProjectContract): Proce
     limits: limits?.[name] ?? { memoryBytes: null, cpuMillis: null },
     ports: ports.filter(({ service }) => service === name),
   }));
+
+/** The process types that have containers of their own. */
+export const containersOf = (launch: Launch | undefined): readonly ProcessType[] =>
+  processTypesOf(launch).filter(({ hasContainer }) => hasContainer);
+
+/** The binding's grants that the containers use, such as `host-path:/srv/media` (I11). */
+export const containerGrantsOf = (launch: Managed | undefined): readonly string[] => projectOf(launch)?.grants ?? [];
+
+/** The name of what runs outside Idunn, and gives its data and ports to the first deployment. */
+export const takeOverOf = (launch: Managed | undefined): string | undefined => projectOf(launch)?.takeOver;
 
 /** Tells apart runs of one commit with different images. `undefined` if the commit alone decides what runs. */
 export const imagesMarkOfLaunch = (launch: Managed | undefined): string | undefined => projectOf(launch)?.imagesMark;

@@ -1,5 +1,6 @@
 import { writeSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
+import { traitsOf } from '@idunn/config/traits';
 import { messageOf, type Outcome, ok } from '@idunn/kernel';
 import { packExact } from '../exact/pack.ts';
 import { packExactParts } from '../exact/pack-parts.ts';
@@ -27,7 +28,7 @@ async function follow(orders: ArchiverOrders): Promise<Outcome<ArchiverResult<Ar
     case 'pack-exact-parts':
       return ok(await packExactParts(orders));
     case 'unpack':
-      return (orders.state.project === undefined ? unpack : unpackExact)(
+      return (traitsOf(orders.state).keepsFileOwners ? unpackExact : unpack)(
         orders.file,
         orders.to,
         orders.state,

@@ -1,7 +1,7 @@
 import { mkdir, realpath, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { OwnerClaim, Replaced, ReplaceRequest } from '@idunn/authority';
-import { hasOwnUser } from '@idunn/config';
+import { hasOwnUser, traitsOf } from '@idunn/config';
 import { isErrno, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { outputOf } from '@idunn/kernel/programs';
@@ -105,8 +105,8 @@ export class Restorer {
     // The old files are about to be deleted, so their backup may rely only on parts that this restore has verified.
     const shared = sharedIn(dirname(oldFile), plan);
     const parts = holdsAllParts(request.file, shared) && { shared };
-    // The old data of a Compose project is only moved aside, and packed once the project serves again.
-    if (state.project === undefined && !isThere(takenAs(oldFile)))
+    // With a plain copy, the old data is only moved aside, and packed once the service runs again.
+    if (!traitsOf(state).hasPlainCopy && !isThere(takenAs(oldFile)))
       await takeBackup(this.#deps, { ...old, ...parts }, signal);
     signal.throwIfAborted();
     const immovable = whyImmovable(replacedPartOf(plan, request));

@@ -1,5 +1,5 @@
 // The rules for a backup that came from a browser. It may hold only what the service itself could have written. Pure.
-import { PROJECT_STORE, type StateContract } from '@idunn/config';
+import { PROJECT_STORE, type StateContract, traitsOf } from '@idunn/config';
 import type { Metadata } from '../exact/metadata.ts';
 import { type ArchiveEntry, STATE } from './manifest.ts';
 
@@ -12,12 +12,12 @@ const HARMLESS_ATTRIBUTE = /^(?:user\.|system\.posix_acl_)/;
 const SET_ID_BITS = 0o6000;
 
 /** Whether an entry is a link or a pipe in a place where Idunn would follow it. */
-export function isMisplaced({ path, type, linkname }: ArchiveEntry, { stores, project }: StateContract): boolean {
+export function isMisplaced({ path, type, linkname }: ArchiveEntry, state: StateContract): boolean {
   if (type === 'file' || type === 'directory') return false;
   const isOfService = (place: string): boolean =>
-    project === undefined
-      ? stores.some((store) => store.kind === 'files' && place.startsWith(`${store.path}/`))
-      : OF_CONTAINERS.test(place);
+    traitsOf(state).keepsFileOwners
+      ? OF_CONTAINERS.test(place)
+      : state.stores.some((store) => store.kind === 'files' && place.startsWith(`${store.path}/`));
   return !isOfService(path) || (type === 'link' && !isOfService(linkname?.slice(STATE.length + 1) ?? ''));
 }
 

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { VerifiedBackup } from '@idunn/authority';
-import { containerOf, type Plan, PROJECT_STORE, type StateStore } from '@idunn/config';
+import { containerOf, type Plan, PROJECT_STORE, type StateStore, traitsOf } from '@idunn/config';
 import { type Outcome, ok, refused } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
 import { isThere } from '@idunn/kernel/state-files';
@@ -16,8 +16,8 @@ import { snapshotRoot } from './root-snapshot.ts';
 /** The SQLite databases and the files in a state root. They are one store, because either may lie inside the other. */
 export const rootStore: StorePort = {
   exists: ({ root, stores }) => stores.some(({ path }) => existsSync(join(root, path))),
-  // A Compose project's root also holds a copy of its data.
-  bytes: ({ root, project }, signal) => diskUsage(project ? join(root, PROJECT_STORE.path) : root, signal),
+  bytes: (state, signal) =>
+    diskUsage(traitsOf(state).hasPlainCopy ? join(state.root, PROJECT_STORE.path) : state.root, signal),
   check: async (state, work, size) => whyImmovable(state) ?? whyNoRoomBeside(state, work, size),
   snapshot: snapshotRoot,
   async load({ plan, unpacked, manifest }, backup, context) {

@@ -2,7 +2,7 @@
 import type { AnyPlanAnswer, PlanAnswer } from '@idunn/client';
 import { backupText } from '@idunn/client/database-words';
 import { namespaceOf } from '@idunn/client/words';
-import { traitsOf, asksForSnapshot } from '@idunn/schemas/traits';
+import { asksForSnapshot, traitsOf } from '@idunn/schemas/traits';
 
 export const RERUNS_MIGRATION = 'With new settings, the app’s migration command runs again, as in a deployment.';
 

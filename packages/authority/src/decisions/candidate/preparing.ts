@@ -1,7 +1,15 @@
 // The first phases of a deployment: `planned`, `materialized` and `sealed`. They turn a ref into a built and rehearsed
 // release.
 
-import { type AnyPlan, awaitsCarriedBuild, type BuildChoices, traitsOf, whyIncomplete, withRehearsalTime, imagesMarkOfLaunch } from '@idunn/config';
+import {
+  type AnyPlan,
+  awaitsCarriedBuild,
+  type BuildChoices,
+  imagesMarkOfLaunch,
+  traitsOf,
+  whyIncomplete,
+  withRehearsalTime,
+} from '@idunn/config';
 import { catalogue, type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import { deriveExpected, incarnationKey } from '@idunn/readiness';
@@ -334,7 +342,12 @@ function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed
   return persist(
     {
       ...state,
-      subject: deployableOf({ ...release, ...imagesMarkOf({ imagesMark: imagesMarkOfLaunch(plan.launch) }), plan: state.plan, incarnation }),
+      subject: deployableOf({
+        ...release,
+        ...imagesMarkOf({ imagesMark: imagesMarkOfLaunch(plan.launch) }),
+        plan: state.plan,
+        incarnation,
+      }),
     },
     { foreignMs: stepsMs, extra: [{ kind: 'incarnation', id: incarnation, value }], target, ...warnings },
   );

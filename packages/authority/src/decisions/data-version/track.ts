@@ -1,6 +1,6 @@
 // Follows the version of a target's data through the decisions that change it.
 
-import { codeVersionOf, codeVersionOfPlan, type Plan, processTypesOf } from '@idunn/config';
+import { codeVersionOf, codeVersionOfPlan, containersOf, type Plan } from '@idunn/config';
 import { canonicalJson } from '@idunn/kernel';
 import { isFurther } from '../../model/replica-name.ts';
 import { COMMITS_LIMIT, type DataVersion, type DataVersionRecord } from '../../records/data-version.ts';
@@ -147,7 +147,7 @@ function afterRestart(version: DataVersion, plan: Plan): DataVersion {
   if (!migratesInDeployment(plan)) return { ...withMigrations(version, commit), revision: commit };
   // Containers without a one-off among them may migrate at their start, or in a container that a restart skips. Idunn
   // cannot tell which, so `migratedBy` becomes unknown.
-  const containers = processTypesOf(plan.launch).filter(({ hasContainer }) => hasContainer);
+  const containers = containersOf(plan.launch);
   const isInDoubt = containers.length > 0 && containers.every(({ role }) => role !== 'one-off');
   return isInDoubt ? { ...version, revision: commit, migratedBy: [] } : version;
 }

@@ -78,8 +78,7 @@ export const isBeingRestored = (records: DataRecords): boolean =>
   recordedVersion(records).restore?.transaction === records.target.takenBy;
 
 /** Whether the build has migrations that only a deployment runs. Any other build migrates when it starts, or never. */
-export const migratesInDeployment = (plan: Plan): boolean =>
-  transitionSteps(plan).some(({ kind }) => kind !== 'start');
+export const migratesInDeployment = (plan: Plan): boolean => transitionSteps(plan).some(({ kind }) => kind !== 'start');
 
 /** Whether the data was restored, and this build has yet to be deployed on the restored data. */
 export function needsDeployment({ revision, migratedBy, lacks }: DataVersion, plan: Plan): boolean {

@@ -1,7 +1,7 @@
-import { keepingUnchanged } from '@idunn/config/testing';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Plan } from '@idunn/config';
+import { keepingUnchanged } from '@idunn/config/testing';
 import type { Migration } from '../../records/migration.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { evidence, HANDOVER, NEW, OLD, transaction } from '../../testing/samples.ts';
@@ -11,11 +11,11 @@ import { keptAfterAbort, keptInHandover, oneOffsOf } from './kept.ts';
 import { type HandoverContext } from './progress.ts';
 
 const state = NEW.plan.state ?? assert.fail();
-const KEEPING: Plan = { ...NEW.plan, state: keepingUnchanged(state) };
+const PLAN: Plan = { ...NEW.plan, state: keepingUnchanged(state) };
 const KEPT = { next: { plan: NEW.subject.plan, release: NEW.subject.release } };
 const KEEPING: Migration = { ...MIGRATION, keepsUnchanged: true };
 
-function context(more: Partial<TransactionRecord>, plan = KEEPING): HandoverContext {
+function context(more: Partial<TransactionRecord>, plan = PLAN): HandoverContext {
   const e = evidence({ plans: { [OLD.subject.plan]: OLD.plan, [NEW.subject.plan]: plan } });
   return handoverContext({ ...transaction(HANDOVER), ...more }, e, HANDOVER, HANDOVER.passage);
 }

@@ -1,7 +1,7 @@
-import { keepingUnchanged } from '@idunn/config/testing';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Plan } from '@idunn/config';
+import { keepingUnchanged } from '@idunn/config/testing';
 import { seen } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import type { Presence } from '@idunn/readiness';

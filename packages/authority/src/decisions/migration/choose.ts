@@ -1,4 +1,13 @@
-import { type Plan, type PlannedMigration, type TransitionContract, traitsOf, type StepKind, SNAPSHOT_WORDS, snapshotFindings, transitionSteps } from '@idunn/config';
+import {
+  type Plan,
+  type PlannedMigration,
+  SNAPSHOT_WORDS,
+  type StepKind,
+  snapshotFindings,
+  type TransitionContract,
+  traitsOf,
+  transitionSteps,
+} from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { Migration } from '../../records/migration.ts';
 

@@ -1,4 +1,4 @@
-import type { Plan } from '@idunn/config';
+import { type Plan, snapshotFindings } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
 import { grantIdOf, type MigrationEnd } from '../../ports/migration-port.ts';
 import type { Migration } from '../../records/migration.ts';
@@ -15,7 +15,7 @@ import { keepsSchema, named } from './choose.ts';
 export function grantFor(tx: TransactionRecord, subject: Deployable, plan: Plan, migration: Migration): MigrationAsks {
   const { from, migrations, epoch, overlap, withoutBackup } = migration;
   if (epoch === undefined) throw new Error('a migration is granted only by its intent');
-  const upgrades = migration.database?.containers?.upgrades?.map(({ service }) => service);
+  const upgrades = snapshotFindings(migration)?.upgrades?.map(({ service }) => service);
   const grant = {
     subject,
     from,

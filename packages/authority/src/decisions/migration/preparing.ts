@@ -1,4 +1,12 @@
-import { codeVersionOf, codeVersionOfPlan, type Plan, type StateContract, serverStoreOf, traitsOf, asksForSnapshot } from '@idunn/config';
+import {
+  asksForSnapshot,
+  codeVersionOf,
+  codeVersionOfPlan,
+  type Plan,
+  type StateContract,
+  serverStoreOf,
+  traitsOf,
+} from '@idunn/config';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import type { LeaseRow } from '../../ports/lease-port.ts';

@@ -1,6 +1,6 @@
 // Adds to refusals what happened to the data, and the commands that lead back to earlier code or data.
 
-import { codeVersionOf, versionBeside, stepWords } from '@idunn/config';
+import { codeVersionOf, stepWords, versionBeside } from '@idunn/config';
 import { type Digest, type Refusal, refusal } from '@idunn/kernel';
 import { MARKS, startsWithMark } from '@idunn/kernel/messages';
 import { type Migration, movesFrom } from '../../records/migration.ts';

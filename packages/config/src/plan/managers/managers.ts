@@ -17,8 +17,7 @@ const PLANNINGS: Partial<Record<Binding['workload']['driver'], ManagerPlanning>>
   kubernetes: kubernetesPlanning,
 };
 
-export const isManaged = ({ workload, compose }: Binding): boolean =>
-  PLANNINGS[workload.driver] !== undefined || compose !== undefined;
+export const isManaged = ({ workload }: Binding): boolean => runtimeHas(workload, 'manages-processes');
 
 /** Reports what the recipe or the binding asks for, but the binding's process manager cannot do. */
 export function checkManager(inputs: ManagerInputs): readonly ConfigFault[] {

@@ -4,11 +4,11 @@ import { type TargetView, WHOLE_FLEET } from '@idunn/authority';
 import type { DeepReadonly, FleetAnswer, FleetStatus, Status, TargetStatus } from '@idunn/client';
 import type { Outcome } from '@idunn/kernel';
 import { sharedRead } from '@idunn/kernel/ownership';
-import { healthWith, isSettled, troubleOf } from '../../apps/project-views.ts';
 import { OBSERVER_TARGET } from '../../core/context.ts';
 import { openBatches } from '../../deploy/batches/view.ts';
 import { withDependencies } from '../../deploy/graph/view.ts';
 import { isInUse } from '../../hosts/machines/checks.ts';
+import { healthWith, isSettled, troubleOf } from '../../projects/status.ts';
 import type { ApiParts } from './deps.ts';
 import { targetStatusOf } from './views.ts';
 

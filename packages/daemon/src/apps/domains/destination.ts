@@ -5,8 +5,9 @@ import {
   type Binding,
   type BindingWebsite,
   boundWebsites,
+  containersOf,
   pinnedRef,
-  projectOf,
+  projectWebsites,
   serviceOf,
 } from '@idunn/config';
 import { portsOf } from '@idunn/init';
@@ -28,7 +29,7 @@ const invalid = (reason: string, remedy: string): Outcome<never> =>
 
 /** Where a website leads. A binding need not name the first website's service or port, but the live plan may. */
 export function destinationOf({ key, to }: BindingWebsite, live: AnyPlan | undefined): string | undefined {
-  const planned = key === null && live ? projectOf(live.launch)?.website : null;
+  const planned = key === null && projectWebsites(live?.launch).find(({ name }) => name === undefined);
   if (!planned || (to !== undefined && to !== planned.service)) return to;
   return planned.port === null ? planned.service : `${planned.service}:${planned.port}`;
 }
@@ -43,7 +44,7 @@ export async function findDestination(
   const leadingTo = (to: string): Outcome<WebsiteDestination> =>
     ok({ to, typed, isOf: (website) => destinationOf(website, live) === to });
   const [, service = typed, port] = /^(.+):(\d+)$/.exec(typed ?? '') ?? [];
-  const running = (live && projectOf(live.launch)?.services.map(({ name }) => name)) ?? [];
+  const running = containersOf(live?.launch).map(({ name }) => name);
   if (port !== undefined && running.includes(service ?? '')) return leadingTo(`${service}:${Number(port)}`);
 
   const ofService = boundWebsites(binding).filter((one) => serviceOf(destinationOf(one, live) ?? '') === typed);

@@ -6,7 +6,7 @@ import {
   type BindingDocument,
   boundWebsites,
   compileRoute,
-  projectOf,
+  containersOf,
   type Website,
   websitesOf,
 } from '@idunn/config';
@@ -30,8 +30,8 @@ export function protectionOf(saved: Protected, live: Protected): Pick<DomainList
 }
 
 /** The services to which a website can lead. */
-export const containersOf = (plan: AnyPlan | undefined): string[] =>
-  (plan && projectOf(plan.launch)?.services.flatMap(({ name, isOneOff }) => (isOneOff ? [] : name))) ?? [];
+export const possibleWebsites = (plan: AnyPlan | undefined): string[] =>
+  containersOf(plan?.launch).flatMap(({ name, role }) => (role === 'one-off' ? [] : name));
 
 export function listWebsites(bound: BindingDocument, plan: AnyPlan | undefined): NonNullable<DomainList['websites']> {
   const route = compileRoute(bound, undefined);

@@ -17,7 +17,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ApiParts } from '../../access/api/deps.ts';
 import { readRecord } from '../../core/records.ts';
 import { checkDns, type DnsCheck, machineAddresses, provesAddress, recordFor, serverAddressOf } from './dns.ts';
-import { containersOf, listWebsites, protectionOf, stateOf } from './list-websites.ts';
+import { listWebsites, possibleWebsites, protectionOf, stateOf } from './list-websites.ts';
 
 export type DomainDeps = ApiParts['domains'] & { readonly parts: ApiParts; readonly signal: AbortSignal };
 
@@ -110,7 +110,7 @@ export async function listDomains(deps: DomainDeps, target: string): Promise<Out
     target,
     domains: await Promise.all(domains),
     ...protectionOf(saved, live),
-    ...(binding.compose && { websites: listWebsites(bound.value, plan), containers: containersOf(plan) }),
+    ...(binding.compose && { websites: listWebsites(bound.value, plan), containers: possibleWebsites(plan) }),
     hasAuthority: directory !== null,
     dnsRecord: record,
     ...(server && { server }),

@@ -2,7 +2,14 @@
 
 import { urlOf } from '@idunn/authority';
 import type { WebsiteStatus } from '@idunn/client';
-import { type AnyPlan, freeWebsiteName, projectOf, type RouteContract, type Website, websitesOf } from '@idunn/config';
+import {
+  type AnyPlan,
+  freeWebsiteName,
+  projectWebsites,
+  type RouteContract,
+  type Website,
+  websitesOf,
+} from '@idunn/config';
 
 /** The URL of each path of a website, under each name that does not redirect. */
 export function urlsOf(website: Website, protocol: RouteContract['protocol'] = 'http'): string[] {
@@ -14,9 +21,8 @@ export function urlsOf(website: Website, protocol: RouteContract['protocol'] = '
 
 /** The websites of a plan, in the order of `websitesOf`. */
 export function websiteViews({ target, route, launch }: AnyPlan): WebsiteStatus[] {
-  const project = projectOf(launch);
   return websitesOf(route).map((site) => {
-    const container = site.website === undefined ? project?.website : project?.websites?.[site.website];
+    const container = projectWebsites(launch).find(({ name }) => name === site.website);
     const to = container ? [container.service, container.port ?? []].flat().join(':') : null;
     return {
       name: site.website ?? freeWebsiteName(to ?? target, route?.websites?.map(({ name }) => name) ?? []),

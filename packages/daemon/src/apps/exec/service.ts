@@ -1,12 +1,11 @@
 import type { EngineApi, Requester } from '@idunn/authority';
 import type { ExecInput, ExecRequest } from '@idunn/client';
-import { projectOf } from '@idunn/config';
 import type { ExecCause, Host, LocalHost, RunningExec } from '@idunn/host';
 import { type Ids, messageOf, type Outcome, ok, type Refusal, refusal, refused, SERVERS } from '@idunn/kernel';
 import { OBSERVER_TARGET } from '../../core/context.ts';
 import type { Dossier } from '../../deploy/verify/dossier.ts';
 import { asRefused } from '../../hosts/machines/refusals.ts';
-import { databaseCommand, requestedClients } from './project-database.ts';
+import { chooseProcess, requestedClients } from './choose-process.ts';
 import type { ExecRegistry } from './registry.ts';
 import { whyNoTerminal } from './terminal-reach.ts';
 
@@ -83,26 +82,11 @@ export function createExecService(deps: ExecDeps): ExecService {
     if (terminalRefusal !== null) return refused(terminalRefusal);
 
     const { launch, state, machine } = dossier.plan;
-    const project = projectOf(launch);
-    if (request.container !== undefined && project === null) {
-      const remedy = 'Run the command again without a container’s name.';
-      return refused(refusal('container-unknown', `${target} is no Compose project.`, { remedy }));
-    }
-    const kinds = requestedClients(request);
-    const [kind] = kinds;
-    const inProject = project !== null && kind !== undefined ? databaseCommand(project, kind, request) : null;
-    if (inProject?.ok === false) return inProject;
-    if (request.dump && inProject === null) {
-      const remedy = `Run idunn backup ${target}, whose backup holds a dump.`;
-      return refused(refusal('request-invalid', '--dump is for a database in a Compose project.', { remedy }));
-    }
-    const container = inProject?.value.container ?? request.container ?? project?.website?.service;
+    const chosen = chooseProcess(dossier.plan, request);
+    if (!chosen.ok) return chosen;
+    const { container, client } = chosen.value;
     const containerField = container === undefined ? {} : { container };
-    const missingKind = kinds.find((requested) => state?.[requested] === undefined);
-    if (project === null && missingKind !== undefined) {
-      const { notUsedCode, title } = SERVERS[missingKind];
-      return refused(refusal(notUsedCode, `The live release of ${target} has no ${title} store.`));
-    }
+    const [kind] = requestedClients(request);
 
     const { exec, upkeep } = hosts.on(machine);
     if (exec === undefined) return refused(refusal('agent-too-old', `The agent of ${machine} cannot run commands.`));
@@ -133,7 +117,7 @@ export function createExecService(deps: ExecDeps): ExecService {
       ...containerField,
     };
     // To the host, `psql` means the client of whichever server the state has.
-    const databaseFields = inProject?.value ?? (kind && { psql: true as const });
+    const databaseFields = client ? { command: client } : kind && { psql: true as const };
     const started = await exec.start({ ...hostRequest, ...databaseFields }).catch((fault: unknown) => {
       onFault(fault);
       return refused(refusal('exec-not-started', messageOf(fault)));

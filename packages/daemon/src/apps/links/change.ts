@@ -1,13 +1,20 @@
 // Adds and removes a service's links, and shares its networks. Repeating a request changes nothing.
 import { isDeepStrictEqual } from 'node:util';
 import type { Requester } from '@idunn/authority';
-import { type Binding, type BindingDocument, checkLinks, refusedFaults, sharedNetworksIn } from '@idunn/config';
+import {
+  type Binding,
+  type BindingDocument,
+  boundGrants,
+  checkLinks,
+  refusedFaults,
+  sharedNetworksIn,
+} from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ChangeLinksRequest, LinkChange } from '@idunn/schemas';
+import { impliedLinks, networksToShare, shareWithOthers } from '../../projects/shared-networks.ts';
 import { applyEdit, parseEdited } from '../domains/apply.ts';
 import { type DomainDeps, readBound } from '../domains/list.ts';
 import { grantLogins } from './logins.ts';
-import { impliedLinks, networksToShare, shareWithOthers } from './share.ts';
 import { type BoundLink, linkTo, withLink, withSharedNetworks } from './text.ts';
 
 type NamedLink = readonly [name: string, link: BoundLink];
@@ -35,7 +42,7 @@ export async function changeLinks(
     )
     .filter(([name, link]) => !isDeepStrictEqual({ ...binding.link?.[name], wait: 0 }, { ...link, wait: 0 }));
   const removed = remove.filter((name) => binding.link?.[name] !== undefined);
-  const newlyShared = share.filter((name) => !sharedNetworksIn(binding.compose?.grants).includes(name));
+  const newlyShared = share.filter((name) => !sharedNetworksIn(boundGrants(binding)).includes(name));
   const text = [...removed.map((name) => [name, null] as const), ...added].reduce(
     (edited, [name, link]) => withLink(edited, name, link),
     withSharedNetworks(bound.value, share),

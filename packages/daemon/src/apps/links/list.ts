@@ -1,4 +1,4 @@
-import { type Binding, commonNetworks, pinnedRef, sharedNetworksIn } from '@idunn/config';
+import { type Binding, boundGrants, commonNetworks, pinnedRef, sharedNetworksIn } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { CommonName, LinkList } from '@idunn/schemas';
 import { othersThan } from '../domains/apply.ts';
@@ -19,7 +19,7 @@ export async function listLinks(deps: DomainDeps, target: string): Promise<Outco
   if (!bound.ok) return bound;
   const { binding } = bound.value;
   const others = othersThan(deps, target).map((other) => other.binding);
-  const shared = sharedNetworksIn(binding.compose?.grants).map((name) => {
+  const shared = sharedNetworksIn(boundGrants(binding)).map((name) => {
     const members = others.filter((one) => one.node === binding.node && commonNetworks(binding, one).includes(name));
     return { name, isShared: true, projects: members.map((one) => one.target) };
   });

@@ -1,12 +1,12 @@
 // Edits the links and the shared networks in the text of a binding. Pure.
-import { type Binding, type BindingDocument, publishedPortsIn, sharedNetworkGrant } from '@idunn/config';
+import { type Binding, type BindingDocument, boundGrants, publishedPortsIn, sharedNetworkGrant } from '@idunn/config';
 import { tomlOf, withSetting } from '@idunn/config/toml';
 
 export type BoundLink = NonNullable<Binding['link']>[string];
 
 /** A port that a project publishes is reached as it is. Any other port only stands for the service's route. */
 export function linkTo(service: string, port: number | undefined, provider: Binding | undefined): BoundLink {
-  const isPublished = publishedPortsIn(provider?.compose?.grants).some((one) => one.port === port);
+  const isPublished = publishedPortsIn(boundGrants(provider)).some((one) => one.port === port);
   return { service, ...(port !== undefined && { port }), ...(isPublished && { published_port: port }) };
 }
 
@@ -20,7 +20,7 @@ export function withLink(text: string, name: string, link: BoundLink | null): st
 }
 
 export function withSharedNetworks({ binding, document }: BindingDocument, networks: readonly string[]): string {
-  const granted = binding.compose?.grants ?? [];
+  const granted = boundGrants(binding);
   const all = [...new Set([...granted, ...networks.map(sharedNetworkGrant)])];
   return all.length === granted.length ? document.text : withSetting(document.text, 'compose', 'grants', tomlOf(all));
 }

@@ -6,8 +6,8 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { DaemonContext } from '../../core/context.ts';
 import { readRecord, readServicePlan } from '../../core/records.ts';
 import { BackupKeeper } from '../../data/backups/manager.ts';
+import { projectScrub } from '../../projects/previews.ts';
 import type { PreviewDeps } from './deps.ts';
-import { projectScrub } from './project.ts';
 
 const SEED_LIMIT_MS = 3_600_000;
 const OUTPUT_CHARACTERS = 16_384;

@@ -6,6 +6,7 @@ import { type Outcome, ok, refusal, refused, risingId } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { checkCommand } from '../../access/api/ending-routes.ts';
 import { migrationOf } from '../../deploy/forge/migration.ts';
+import { projectNotes } from '../../projects/previews.ts';
 import { removeCertificates } from '../certificates/removal.ts';
 import { resultOf } from '../new-service/add.ts';
 import type { GeneratedBinding } from './bindings.ts';
@@ -15,7 +16,6 @@ import { grant, type PreviewedService, revoke } from './grant.ts';
 import type { Effects, PreviewJournal } from './lifecycle.ts';
 import { chooseMembers } from './members.ts';
 import { branchOf, titleOf } from './names.ts';
-import { projectNotes } from './project.ts';
 import type { PreviewMember, PreviewRecord } from './record.ts';
 
 export interface PreviewWork {

@@ -1,8 +1,8 @@
 // What a preview gets in place of the generated values and the addresses of a Coolify template. Pure.
 import { addressVariableOf, type Binding, generatedFormOf } from '@idunn/config';
+import { isContainerUrl } from '../../projects/previews.ts';
 import { signedToken, valueInForm } from '../generated-secrets.ts';
 import { settingOf } from '../variables/settings.ts';
-import { isContainerUrl } from './project.ts';
 
 type Variables = Binding['environment'];
 

@@ -31,7 +31,7 @@ export async function namesOfDataSecrets(
 ): Promise<readonly string[]> {
   const binding = fleet.last.fleet.bindings.get(target)?.binding;
   const plan = await recordedPlan(store, target);
-  const hasData = Boolean(plan?.state ?? binding?.state ?? binding?.compose);
+  const hasData = Boolean(plan?.state ?? binding?.state);
   if (!hasData || binding?.preview_of !== undefined) return [];
   const needed = withCommandSecrets([
     ...(binding === undefined ? [] : secretsOfService(binding)),

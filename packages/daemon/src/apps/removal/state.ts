@@ -95,9 +95,10 @@ export async function stateToLock(
   isRestoredElsewhere: boolean,
 ): Promise<StateContract | null> {
   const state = deletablePart(await recordedState(store, target), isRestoredElsewhere)?.state;
-  if (state === undefined || !(traitsOf(state).hasServer || state.project)) return null;
+  const { hasServer, hasPlainCopy } = traitsOf(state);
+  if (state === undefined || !(hasServer || hasPlainCopy)) return null;
   const claim = await host.lease.readClaim(state);
-  if (claim.kind === 'unknown' && !state.project)
+  if (claim.kind === 'unknown' && hasServer)
     log.warn({ part: 'removal' }, `roles of ${target} may stay open: ${claim.because}`);
   const isOwn = claim.kind === 'seen' && claim.value.fleet === fleet.last.fleet.id && claim.value.target === target;
   return isOwn ? state : null;

@@ -2,13 +2,13 @@ import type { Requester } from '@idunn/authority';
 import type { ChangeSettingsRequest, SettingsSection } from '@idunn/client';
 import { type Binding, type BindingDocument, faultsOf, pinnedRef } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { whyUnknown } from '../../projects/replicas.ts';
 import { parseEdited } from '../domains/apply.ts';
 import { readBound, readLive } from '../domains/list.ts';
 import { withStoredSecrets } from '../secrets.ts';
 import { withCanaryPolicy } from './canary.ts';
 import { notesFor } from './notes.ts';
 import { preparePreviews } from './previews.ts';
-import { whyUnknown } from './replicas.ts';
 import { withRepository } from './repository.ts';
 import {
   changedKeys,

@@ -1,11 +1,13 @@
 // Says what a change of settings will do, before it is saved. Pure.
+
 import type { ChangeSettingsRequest } from '@idunn/client';
 import { bytes, dateTimeOf, plural } from '@idunn/client/words';
 import { type Binding, type Fleet, nextTime } from '@idunn/config';
 import { machineReach } from '../../access/page/machine-reach.ts';
 import { backupSettings, scheduledSettings } from '../../data/backups/settings.ts';
+import { replicaNotes } from '../../projects/replicas.ts';
 import { canaryNotes } from './canary.ts';
-import { replicaNotes } from './replicas.ts';
+import { runtimeSettingsOf } from './runtime.ts';
 
 export const branchName = (ref: string): string => ref.replace(/^refs\/heads\//, '');
 
@@ -36,22 +38,22 @@ function previewNotes({ previews }: Binding): string[] {
   ];
 }
 
-function limitNotes({ target, compose }: Binding, limits: NonNullable<ChangeSettingsRequest['limits']>): string[] {
+function limitNotes(binding: Binding, limits: NonNullable<ChangeSettingsRequest['limits']>): string[] {
+  const { target } = binding;
   const notes = limits.flatMap(({ container, memoryBytes, cpuMillis }) => [
     ...(memoryBytes ? [`If ${container ?? target} needs over ${bytes(memoryBytes)} of memory, it is killed.`] : []),
     ...(cpuMillis ? [`${container ?? target} gets at most ${plural(cpuMillis / 1_000, 'CPU core')}.`] : []),
   ]);
-  if (compose) return [...notes, 'Where you set no limit, that of the compose file applies.'];
-  return notes.length > 0 ? notes : ['Idunn sets no limit on memory or CPU.'];
+  return runtimeSettingsOf(binding).withUnlimited(notes);
 }
 
-function healthNotes({ compose, health, continuity }: Binding): string[] {
-  const path = compose?.health ?? health?.path;
-  if (path === undefined)
-    return [compose ? 'The path / must answer without a server error.' : 'The app’s own check applies.'];
-  const hungMs = continuity.failed_after_ms;
+function healthNotes(binding: Binding): string[] {
+  const runtime = runtimeSettingsOf(binding);
+  const path = runtime.healthPathOf(binding);
+  if (path === undefined) return [runtime.defaultCheck];
+  const hungMs = binding.continuity.failed_after_ms;
   return [
-    `A version goes live only if ${path} answers with the status ${compose ? '200 to 399' : '200 or 204'}.`,
+    `A version goes live only if ${path} answers with the status ${runtime.goodStatuses}.`,
     ...(hungMs ? [`If it fails for ${hungMs / 1_000} seconds later on, Idunn restarts the app.`] : []),
   ];
 }

@@ -2,15 +2,13 @@
 import type { ChangeSettingsRequest } from '@idunn/client';
 import { type Binding, type BindingDocument, parseBinding } from '@idunn/config';
 import { tomlOf, withoutTable, withoutTopLevel, withSetting, withTopLevel } from '@idunn/config/toml';
-import { changedText, HUNG_AFTER_MS } from '../project-binding/text.ts';
+import { changedReplicas } from '../../projects/replicas.ts';
 import { settingOf } from '../variables/settings.ts';
 import { canaryPolicyOf } from './canary.ts';
-import { changedReplicas } from './replicas.ts';
-import { changedKeys } from './save.ts';
+import { type Keys, nonEmpty, withKeys } from './keys.ts';
+import { runtimeSettingsOf } from './runtime.ts';
 
 type Request = Omit<ChangeSettingsRequest, 'digest'>;
-/** `undefined` and `null` remove a key. */
-type Keys = Readonly<Record<string, unknown>>;
 
 export const plainVariables = (environment: Binding['environment']): Record<string, string> =>
   Object.fromEntries(
@@ -20,39 +18,24 @@ export const plainVariables = (environment: Binding['environment']): Record<stri
     }),
   );
 
-const nonEmpty = <T extends object>(items: T): T | undefined => (Object.keys(items).length > 0 ? items : undefined);
-
 export function editedText(bound: BindingDocument, request: Request): string {
   const { binding, document } = bound;
   const { deployOnPush, previews, limits, replicas, canary, healthPath, backups, compress } = request;
-  let text = binding.compose && healthPath ? changedText(bound, { health: healthPath }, undefined) : document.text;
+  const runtime = runtimeSettingsOf(binding);
+  let text = healthPath === undefined ? document.text : runtime.withHealthPath(bound, healthPath);
   function set(table: string, keys: Keys): void {
-    for (const [key, value = null] of Object.entries(keys)) {
-      const before: unknown = Object(document.value[table])[key] ?? null;
-      if (changedKeys({ value: before }, { value }).length === 0) continue;
-      text = withSetting(text, table, key, value === null ? null : tomlOf(value));
-    }
+    text = withKeys(text, document, table, keys);
   }
 
   if (deployOnPush === true) set('source', { deploy_on_push: true });
   if (deployOnPush === false) set('source', { deploy_on_push: null, poll: null });
   if (previews === null) text = withoutTable(text, 'previews');
   if (previews) set('previews', previewKeys(bound, previews));
-  if (limits && binding.compose) set('compose', { limits: containerLimits(limits) });
-  else if (limits) set('limits', { memory_bytes: limits[0]?.memoryBytes, cpu_millis: limits[0]?.cpuMillis });
+  if (limits) set(...runtime.limitKeys(limits));
   if (replicas) set('compose', { replicas: changedReplicas(binding, replicas) });
   if (canary === null) text = withoutTopLevel(text, 'policy');
   if (canary && binding.policy === undefined)
     text = withTopLevel(text, 'policy', tomlOf(canaryPolicyOf(binding.target)));
-  if (healthPath !== undefined && !binding.compose) {
-    if (healthPath) set('health', { path: healthPath });
-    else text = withoutTable(text, 'health');
-  } else if (healthPath === null && binding.compose?.health !== undefined) {
-    set('compose', { health: null });
-    // This timeout was written with the health path, so remove both. Otherwise an error on `/`, the default path, would
-    // restart the project's databases.
-    if (binding.continuity.failed_after_ms === HUNG_AFTER_MS) set('continuity', { failed_after_ms: null });
-  }
 
   if (backups) {
     const zone = backups.cron === null || backups.timeZone === 'UTC' ? null : backups.timeZone;
@@ -63,17 +46,6 @@ export function editedText(bound: BindingDocument, request: Request): string {
   }
   if (compress !== undefined) set('route', { compress: compress || null });
   return text;
-}
-
-function containerLimits(limits: NonNullable<Request['limits']>): Keys | undefined {
-  const entries = limits.flatMap(({ container, memoryBytes, cpuMillis }) => {
-    const keys = {
-      ...(memoryBytes !== null && { memory_bytes: memoryBytes }),
-      ...(cpuMillis !== null && { cpu_millis: cpuMillis }),
-    };
-    return nonEmpty(keys) ? [[container ?? '', keys] as const] : [];
-  });
-  return nonEmpty(Object.fromEntries(entries));
 }
 
 function previewKeys({ binding, document }: BindingDocument, form: NonNullable<Request['previews']>): Keys {

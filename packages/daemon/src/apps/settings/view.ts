@@ -1,14 +1,23 @@
 // Reads a service's current settings for the forms of the dashboard.
 
 import type { ServiceSettings } from '@idunn/client';
-import { type AnyPlan, type Binding, isStaticPlan, PUSHED_ORIGIN, projectOf } from '@idunn/config';
+import {
+  type AnyPlan,
+  type Binding,
+  containersOf,
+  isStaticPlan,
+  MAIN_PROCESS,
+  PUSHED_ORIGIN,
+  processTypesOf,
+} from '@idunn/config';
 import { digestBytes, type Outcome, ok } from '@idunn/kernel';
 import { backupSettings, scheduledSettings } from '../../data/backups/settings.ts';
 import { isCovered } from '../../data/offsite/settings.ts';
 import { builtLast } from '../../deploy/verify/dossier.ts';
+import { savedReplicas } from '../../projects/replicas.ts';
 import { readBound, readLive } from '../domains/list.ts';
 import { branchName } from './notes.ts';
-import { savedReplicas } from './replicas.ts';
+import { runtimeSettingsOf } from './runtime.ts';
 import type { SettingsDeps } from './save.ts';
 import { lockedSections, sectionsOf } from './sections.ts';
 import { plainVariables } from './text.ts';
@@ -21,11 +30,14 @@ export async function readSettings(
   const bound = await readBound(deps, target);
   if (!bound.ok) return bound;
   const { binding, document } = bound.value;
-  const { source, compose } = binding;
+  const [{ source }, runtime] = [binding, runtimeSettingsOf(binding)];
   const { fleet } = deps.context.fleet.last;
   const { plan } = await readLive(deps, target);
   const lastPlan = plan ?? (await builtLast(deps.context.store, target))?.plan;
-  const limits = savedLimits(binding, projectOf(lastPlan?.launch)?.services.map(({ name }) => name) ?? []);
+  const limits = runtime.limitsOf(
+    binding,
+    containersOf(lastPlan?.launch).map(({ name }) => name),
+  );
   const backup = backupSettings(target, binding);
   const { schedule, keep, isImplied } = scheduledSettings(backup, fleet, target);
   const { offsite } = fleet;
@@ -44,7 +56,7 @@ export async function readSettings(
     hasAuthority: fleet.acme !== undefined,
     limits,
     replicas: savedReplicas(binding, lastPlan),
-    healthPath: compose?.health ?? binding.health?.path ?? null,
+    healthPath: runtime.healthPathOf(binding) ?? null,
     live: liveSettings(plan, limits),
     backups: { cron: backup.schedule?.cron ?? null, timeZone: backup.schedule?.timeZone ?? 'UTC', keep },
     impliedSchedule: isImplied ? schedule : null,
@@ -53,15 +65,7 @@ export async function readSettings(
       : null,
     compress: binding.route?.compress === true,
     isAgentTooOld: deps.drivers.routeSettings.onOlderAgent.has(target),
-    grants: compose?.grants ?? null,
-  });
-}
-
-function savedLimits({ compose, limits }: Binding, containers: readonly string[]): ServiceSettings['limits'] {
-  const names = compose ? [...new Set([...containers, ...Object.keys(compose.limits ?? {})])] : [null];
-  return names.map((container) => {
-    const saved = container === null ? limits : compose?.limits?.[container];
-    return { container, memoryBytes: saved?.memory_bytes ?? null, cpuMillis: saved?.cpu_millis ?? null };
+    grants: runtime.grantsOf(binding),
   });
 }
 
@@ -69,7 +73,7 @@ function liveSettings(plan: AnyPlan | undefined, saved: ServiceSettings['limits'
   if (plan === undefined || isStaticPlan(plan)) return null;
   const { health, launch } = plan;
   const limits = saved.map(({ container }) => {
-    const planned = container === null ? launch.limits : projectOf(launch)?.limits?.[container];
+    const planned = processTypesOf(launch).find(({ name }) => name === (container ?? MAIN_PROCESS))?.limits;
     return { container, memoryBytes: planned?.memoryBytes ?? null, cpuMillis: planned?.cpuMillis ?? null };
   });
   if (health.kind !== 'attended') return { healthPath: health.path, limits };

@@ -1,7 +1,7 @@
 // Brings a commit from one service to another, and a build from one machine to another. Both are safe to repeat.
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type AnyPlan, PROJECT_ARTIFACTS, PUSHED_ORIGIN, projectOf } from '@idunn/config';
+import { type AnyPlan, launchHas, PROJECT_ARTIFACTS, PUSHED_ORIGIN } from '@idunn/config';
 import { type Digest, type Outcome, ok, refused } from '@idunn/kernel';
 import type { PushParts } from '../../access/api/push-routes.ts';
 import { pushParts } from '../../deploy/pushes.ts';
@@ -51,7 +51,7 @@ export async function carryBuild(
   if (plan.machine === to.machine) return ok(null);
   progress(`Copying the build of ${plan.target} from ${shownName(plan.machine)} to ${shownName(to.machine)}`);
   return drivers.hosts.withFiles(plan, release, async (root): Promise<Outcome<unknown>> => {
-    for (const image of projectOf(plan.launch) === null ? [] : await imagesOf(root)) {
+    for (const image of launchHas(plan.launch, 'keeps-images') ? await imagesOf(root) : []) {
       const carried = await carryImage(work, image, plan, to);
       if (!carried.ok) return carried;
     }

@@ -6,10 +6,10 @@ import { type Outcome, ok, refused } from '@idunn/kernel';
 import { partsWithData } from '../../core/fleet/apps.ts';
 import { backupSettings } from '../../data/backups/settings.ts';
 import { builtLast } from '../../deploy/verify/dossier.ts';
+import { projectScrub } from '../../projects/previews.ts';
 import { isProtected } from '../domains/find-website.ts';
 import { resultOf } from '../new-service/add.ts';
 import { bindingFileOf } from '../previews/members.ts';
-import { projectScrub } from '../previews/project.ts';
 import { tooOldOrAway } from './carry.ts';
 import { cannot, membersOf, queue, type StagingCall, type StagingChange, type StagingWork } from './work.ts';
 

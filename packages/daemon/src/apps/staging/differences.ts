@@ -1,4 +1,4 @@
-import { type AnyPlan, projectOf, registryPinsOf } from '@idunn/config';
+import { type AnyPlan, tagUpdatedSince } from '@idunn/config';
 
 export interface PromotionSide {
   /**
@@ -40,13 +40,10 @@ export function whyOtherBuild(
     const reason = `${from} was built with ${tool.name} ${tool.version}, and ${to} has another version.`;
     return { reason, remedy: 'Run idunn up with --update-tools for both.' };
   }
-  const { services = [], pinnedImages = {} } = projectOf(staging.plan.launch) ?? {};
-  const updated = Object.entries(registryPinsOf(production.plan)).find(
-    ([tag, pin]) => services.some(({ image }) => image === tag) && pinnedImages[tag] !== pin,
-  );
+  const updated = tagUpdatedSince(staging.plan, production.plan);
   if (updated === undefined) return null;
   return {
-    reason: `${to} has taken another ${updated[0]} since ${from} was deployed.`,
+    reason: `${to} has taken another ${updated} since ${from} was deployed.`,
     remedy: `Run idunn up ${from}.`,
   };
 }

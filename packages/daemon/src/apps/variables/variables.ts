@@ -81,7 +81,7 @@ export function variableParts(
     const order = { target: binding.target, ref };
     const survey = await projects?.surveyProject(order, AbortSignal.timeout(SURVEY_MS)).catch(asRefused);
     const names = changes.map(({ name }) => name);
-    return (await import('./project.ts')).effectOf(binding, survey?.ok ? survey.value : {}, names);
+    return (await import('../../projects/variables.ts')).effectOf(binding, survey?.ok ? survey.value : {}, names);
   }
 
   const change: VariableParts['change'] = async (target, given, by, isSession = false) => {
@@ -145,7 +145,7 @@ export function variableParts(
     const edited = parseBinding(text, document.file);
     if (!edited.ok) return edited;
     if (binding.compose !== undefined && restored === undefined) {
-      const { editedDotEnv } = await import('./project.ts');
+      const { editedDotEnv } = await import('../../projects/variables.ts');
       // `idunn up` leaves out `deploys` when it stores the variables of another env file, which `.env` must not get.
       values.push(...(await editedDotEnv(context, binding, request.variables, request.deploys !== undefined)));
     }

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import type { EngineApi } from '@idunn/authority';
 import type { BackupAnswer } from '@idunn/client';
-import { nextTime } from '@idunn/config';
+import { nextTime, traitsOf } from '@idunn/config';
 import { type Digest, type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { type BackupFile, isUploadedBackup } from '@idunn/stores';
@@ -147,7 +147,7 @@ export function wireBackups(
       const tried = await trialsByFile(context.store, target, trials.statusOf(target));
       const nextMs = schedule === null ? null : nextTime(schedule, machine.clock.wallMs());
       const nextAt = nextMs === null ? null : new Date(nextMs).toISOString();
-      const unprotected = (await keeper.servedPlan(target))?.state?.project?.unprotected ?? [];
+      const { unprotected } = traitsOf((await keeper.servedPlan(target))?.state);
       return ok({
         schema: 'idunn.backups/v1',
         target,

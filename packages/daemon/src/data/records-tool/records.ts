@@ -23,10 +23,10 @@ import { listRecords, readRecord } from '../../core/records.ts';
 import { MachineRecords } from '../../hosts/machines/records.ts';
 import { MOVE_KIND, moveSchema } from '../../hosts/move/record.ts';
 import { checkSecrets } from '../../monitoring/notify/notifiers.ts';
+import { projectUses } from '../../projects/newer-uses.ts';
 import { openLastSeen } from '../offsite/last-seen.ts';
 import { type MaintenanceContext, scratchIn, withCopy } from './context.ts';
 import { newerUses } from './newer-uses.ts';
-import { projectUses } from './project-uses.ts';
 
 /** Reads the fleet as this version's daemon would. A migration is tried on a copy; nothing of the fleet changes. */
 export async function checkFleet(context: MaintenanceContext): Promise<Outcome<FleetCheck>> {

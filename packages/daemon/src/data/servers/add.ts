@@ -34,9 +34,9 @@ import type { ApiReply } from '../../access/api/serve.ts';
 import { grantBinding, makeStateDirectories, recordGrant, resultOf } from '../../apps/new-service/add.ts';
 import type { DraftDeps } from '../../apps/new-service/draft.ts';
 import { servedLast } from '../../deploy/verify/dossier.ts';
+import { addToProject } from '../../projects/add-server.ts';
 import { prepareOnAgent, serverMachine } from './machine.ts';
 import { whyNotMoved } from './move.ts';
-import { addToProject } from './project.ts';
 import { dataInSqlite } from './sqlite-data.ts';
 
 const FETCH_MS = 60_000;

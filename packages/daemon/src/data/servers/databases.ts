@@ -1,6 +1,6 @@
 // Observes the databases that a service runs: itself if it is a server, or else its project's containers.
 import type { DatabaseList } from '@idunn/client';
-import { type Plan, projectOf, SERVER_LOGIN, traitsOf } from '@idunn/config';
+import { containersOf, type Plan, SERVER_LOGIN, traitsOf } from '@idunn/config';
 import {
   DATABASE_KINDS,
   type Outcome,
@@ -11,10 +11,10 @@ import {
   type ServerProduct,
 } from '@idunn/kernel';
 import type { ApiParts } from '../../access/api/deps.ts';
-import { runsServer } from '../../apps/exec/project-database.ts';
+import { runsServer } from '../../apps/exec/choose-process.ts';
 import { serverStatus } from '../../core/fleet/apps.ts';
 import { servedLast } from '../../deploy/verify/dossier.ts';
-import { fleetContainers } from '../../hosts/machines/containers.ts';
+import { fleetContainers } from '../../projects/containers.ts';
 
 type Observed = Omit<DatabaseList['databases'][number], 'hasPassword'> & { readonly password: string | null };
 
@@ -30,11 +30,11 @@ export async function observeDatabases(
   if (server !== null) return ok(await observeServer(drafting, plan, server.kind, signal));
   const containers = fleetContainers(context, drivers.hosts, engine);
   const databases: Observed[] = [];
-  for (const service of projectOf(plan.launch)?.services ?? []) {
+  for (const service of containersOf(plan.launch)) {
     const { name } = service;
     // Take the last match, because a fork's image also matches the original database, which comes earlier in the table.
     const kind = DATABASE_KINDS.findLast((candidate) => runsServer(service, candidate));
-    if (kind === undefined || service.isOneOff) continue;
+    if (kind === undefined || service.role === 'one-off') continue;
     const database = await containers.database(target, { service: name, kind }, signal);
     if (!database.ok) return database;
     if (database.value !== null) databases.push({ name, kind, host: name, ...database.value });

@@ -1,6 +1,6 @@
-import { snapshotFindings } from '@idunn/config';
 import type { EngineApi } from '@idunn/authority';
 import type { MigrationEffect } from '@idunn/client/database-words';
+import { snapshotFindings } from '@idunn/config';
 
 /** What the rehearsal of a deployment found. `null` if the deployment changes no schema, or is no longer kept. */
 export async function migrationOf(

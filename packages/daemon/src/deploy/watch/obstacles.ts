@@ -1,8 +1,8 @@
 // Decides what stands in the way of an automatic rollback, such as another cause of the errors or a migration. Pure.
 
-import { snapshotFindings } from '@idunn/config';
 import { onlyReindexes } from '@idunn/authority';
 import type { DeepReadonly, TargetStatus } from '@idunn/client';
+import { snapshotFindings } from '@idunn/config';
 import type { Refusal } from '@idunn/kernel';
 import type { WayToPrevious } from '../../apps/variables/previous.ts';
 import type { Blame } from './record.ts';

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { type AnyPlan, namedBuild, projectOf, type SealedRelease } from '@idunn/config';
+import { type AnyPlan, launchHas, namedBuild, type SealedRelease } from '@idunn/config';
 import { type Outcome, ok, refused } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
 import type { RemotePorts, UploadKind } from '@idunn/machine';
@@ -43,9 +43,9 @@ export function transfersTo(context: DaemonContext, { source, builds }: UploadSo
     const build = builders.length === 0 ? null : namedBuild(plan);
     const buildDirectory = build === null ? null : await builds.directoryOf(build);
     const [packCommit, files] = [await packerOf(context, source, plan), uploadsOf(plan)];
-    // A project's build takes unchanged images from the last release, so the agent must learn which that is.
-    const isProject = projectOf(plan.launch) !== null;
-    if (!isProject && packCommit === null && files.length === 0 && buildDirectory === null) return ok(null);
+    // Such a build takes unchanged images from the last release, so the agent must learn which that is.
+    const keepsImages = launchHas(plan.launch, 'keeps-images');
+    if (!keepsImages && packCommit === null && files.length === 0 && buildDirectory === null) return ok(null);
     if (transfers === undefined) return refused(tooOldFor(plan.machine, 'uploads'));
 
     const last = await builtLast(context.store, target);
@@ -66,7 +66,8 @@ export function transfersTo(context: DaemonContext, { source, builds }: UploadSo
       const wanted = { target, commit: facts.commit, known: commits };
       const sent = await packCommit(
         wanted,
-        (pack, tags) => send(facts.commit, { kind: 'commit', ...(isProject && { tags }) }, pack),
+        (pack, tags) =>
+          send(facts.commit, { kind: 'commit', ...(launchHas(plan.launch, 'builds-from-history') && { tags }) }, pack),
         signal,
       );
       if (!sent.ok) return sent;

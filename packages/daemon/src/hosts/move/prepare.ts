@@ -6,6 +6,7 @@ import {
   type Binding,
   type BuildChoices,
   codeVersionOfPlan,
+  runtimeHas,
   whyIncomplete,
 } from '@idunn/config';
 import { manifestAt } from '@idunn/host';
@@ -32,7 +33,7 @@ export async function build(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
   const prepared = binding && machine === MACHINE ? await prepareOwnMachine(work, binding) : ok(null);
   if (!prepared.ok) return prepared;
 
-  const choices = binding?.compose ? await imagesOfProject(work) : ok({});
+  const choices = binding && runtimeHas(binding.workload, 'keeps-images') ? await imagesOfProject(work) : ok({});
   if (!choices.ok) return choices;
   const onInstall = (): void => work.progress('installing its programs');
   const planned = await drivers.release.planAny(

@@ -1,6 +1,14 @@
 // Recognizes Idunn's passed health checks in an app's own output. A line that may be anything else stays visible.
 
-import { healthOfWebsite, type Plan, type ProjectWebsite, projectOf, projectWebsites, websitesOf } from '@idunn/config';
+import {
+  containerGrantsOf,
+  containersOf,
+  healthOfWebsite,
+  type Plan,
+  type ProjectWebsite,
+  projectWebsites,
+  websitesOf,
+} from '@idunn/config';
 import type { TimedLine } from '@idunn/drivers';
 import { pause } from '@idunn/kernel';
 import type { ApiParts } from '../../access/api/deps.ts';
@@ -20,6 +28,7 @@ const ACCESS_LOG_DELAY_MS = 1_000;
 const BUFFERED_MS = 600_000;
 /** The usual ports of SSH, mail, DNS, message queues and databases. */
 const PORTS_WITHOUT_HTTP = new Set([22, 2222, 25, 465, 587, 993, 53, 1883, 5672, 3306, 5432, 6379, 27_017]);
+const OPENS_NETWORK = /^(?:host:network|external-network:|network-driver:|container:)/;
 
 /** Returns `null` if no line can show that a check of this service has passed. */
 export function healthChecksOf(
@@ -78,11 +87,11 @@ function probesOf({ health, launch, route }: Plan) {
 /** Whether a visitor can reach the app without passing the router. */
 function hasOtherEntrance({ route, launch }: Plan): boolean {
   if (route === null) return true;
-  const project = projectOf(launch);
-  if (project === null) return !/^(?:127\.|::1$)/.test(launch.endpoint?.host ?? '');
+  const containers = containersOf(launch);
+  if (containers.length === 0) return !/^(?:127\.|::1$)/.test(launch.endpoint?.host ?? '');
   // Another container's port may be that of a proxy.
-  if (project.ports.some(({ port }) => !PORTS_WITHOUT_HTTP.has(port))) return true;
-  return project.grants.some((grant) => /^(?:host:network|external-network:|network-driver:|container:)/.test(grant));
+  if (containers.some(({ ports }) => ports.some(({ port }) => !PORTS_WITHOUT_HTTP.has(port)))) return true;
+  return containerGrantsOf(launch).some((grant) => OPENS_NETWORK.test(grant));
 }
 
 /**

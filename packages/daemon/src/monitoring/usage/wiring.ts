@@ -1,13 +1,13 @@
 import { type EngineApi, isStoppedByRestore, type WatchPort } from '@idunn/authority';
 import { absent, messageOf, unknown } from '@idunn/kernel';
-import { projectReader, troubleOf } from '../../apps/project-views.ts';
 import type { SleepParts } from '../../apps/sleep/api.ts';
 import { type DaemonContext, OBSERVER_TARGET } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import { backupOfServer } from '../../core/fleet/apps.ts';
 import { readRecord, readServicePlan } from '../../core/records.ts';
-import { fleetContainers } from '../../hosts/machines/containers.ts';
 import { serversOn } from '../../hosts/machines/servers.ts';
+import { fleetContainers } from '../../projects/containers.ts';
+import { projectReader, troubleOf } from '../../projects/status.ts';
 import { wireMachineMeters } from './machines.ts';
 import { Sampler } from './sampler.ts';
 

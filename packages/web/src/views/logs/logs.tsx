@@ -1,3 +1,4 @@
+import { containersIn, processNamesIn } from '@idunn/client/words';
 import { type FormEvent, useEffect, useMemo, useRef } from 'react';
 import { Link, useSearchParams } from 'wouter';
 import { now } from '../../clock.ts';
@@ -38,7 +39,8 @@ const Switch = ({ name, label, isOn }: { readonly name: string; readonly label: 
   </label>
 );
 
-export default function Logs({ status: { target, admitted, lease, jobs = [], static: site, project } }: TabProps) {
+export default function Logs({ status }: TabProps) {
+  const { target, static: site } = status;
   const [address, setAddress] = useSearchParams();
   const form = useRef<HTMLFormElement>(null);
   // Reset the inputs to the URL's values whenever the URL changes, as after “Clear” or the browser's back button.
@@ -53,12 +55,7 @@ export default function Logs({ status: { target, admitted, lease, jobs = [], sta
   }
   const isAccess = process === REQUESTS;
   const isSearch = preset !== '' || errors !== undefined || Object.keys(filters).length > 0;
-  const names = project?.containers.map(({ service }) => service) ?? [
-    'main',
-    ...(lease ? ['migration'] : []),
-    ...(admitted?.companions ?? []).map(({ name }) => name),
-    ...jobs.map(({ job }) => job),
-  ];
+  const names = processNamesIn(status);
   // A search always sends `since` and `text`. `since` makes the daemon read the logs of every kept deployment, and
   // `text`, even if empty, makes it apply the line limit to all of them together.
   const query = {
@@ -129,8 +126,9 @@ export default function Logs({ status: { target, admitted, lease, jobs = [], sta
       </form>
       {!isSearch && !isAccess && (
         <p className="muted">
-          These are the last lines {project ? 'of the newest containers' : 'since the app last started'}. A search
-          covers earlier deployments too.
+          These are the last lines{' '}
+          {containersIn(status).length > 0 ? 'of the newest containers' : 'since the app last started'}. A search covers
+          earlier deployments too.
         </p>
       )}
       <LogView key={address.toString()} target={target} label={`Log of ${target}`} isAccess={isAccess} query={query} />

@@ -1,6 +1,6 @@
 import './terminal.css';
 import type { TargetStatus } from '@idunn/client';
-import { containerState } from '@idunn/client/words';
+import { containerState, containersIn } from '@idunn/client/words';
 import { serverStoreOf } from '@idunn/schemas/traits';
 import { lazy, Suspense, useState } from 'react';
 import { useSearchParams } from 'wouter';
@@ -46,13 +46,13 @@ const mayHaveData = (status: TargetStatus): boolean =>
   status.admitted === null || status.lease !== null || serverStoreOf(status) !== undefined;
 
 function hintFor(status: TargetStatus, withLease: boolean): string {
-  if (status.project) return 'A shell in the container, as its user. It can change the live data.';
+  if (containersIn(status).length > 0) return 'A shell in the container, as its user. It can change the live data.';
   const data = withLease ? 'It can change the live data.' : 'The data is read-only.';
   return `A shell with the app’s user, files and variables. ${mayHaveData(status) ? data : ''}`;
 }
 
 export default function TerminalTab({ status }: TabProps) {
-  const { target, project } = status;
+  const { target } = status;
   const [address, setAddress] = useSearchParams();
   const [withLease, setWithLease] = useState(false);
   const [choice, setChoice] = useState<ShellChoice | null>(null);
@@ -61,7 +61,7 @@ export default function TerminalTab({ status }: TabProps) {
   if (!mayOperate(useSession())) return <Empty title="Only admins can open a terminal" />;
 
   const isOpen = choice !== null && end === null;
-  const containers = project?.containers ?? [];
+  const containers = containersIn(status);
   const chosen =
     containers.find(({ name }) => name === (isOpen ? choice.container : address.get('container'))) ??
     containers.find(({ isWebsite }) => isWebsite) ??
@@ -88,7 +88,7 @@ export default function TerminalTab({ status }: TabProps) {
           ))}
         </select>
       )}
-      {!project && mayHaveData(status) && (
+      {containers.length === 0 && mayHaveData(status) && (
         <label>
           <input type="checkbox" checked={withLease} disabled={isOpen} onChange={() => setWithLease(!withLease)} />{' '}
           Allow changes to the data

@@ -1,9 +1,9 @@
-import { stepWords } from '@idunn/schemas/traits';
 import type { RefusalAnswer, TransactionAnswer, WaitNoteAnswer } from '@idunn/client';
 import { mayHaveRun, UNMANAGED_DATA } from '@idunn/client/database-words';
 import { type DeploymentStep, likelyCause, ordinaryWait, stepsOf, visitorsOf, warningsOf } from '@idunn/client/steps';
 import { nameOfActor, operationTitle, withoutIds } from '@idunn/client/timeline';
 import { errorLineOf, outputIn, remedyFor, withoutOutput } from '@idunn/client/words';
+import { stepWords } from '@idunn/schemas/traits';
 import type { ReactNode } from 'react';
 import { actionsIn } from '../../actions/action.ts';
 import { ActionButton } from '../../actions/action-button.tsx';
@@ -59,8 +59,7 @@ export function Deployment({ id, isAlone, isExplained, isOfSettings, children, d
         <p className={`visitors ${visitors.isSpared ? 'good' : 'warn'}`}>
           <Sign tone={visitors.isSpared ? 'good' : 'warn'} />
           {visitors.text}{' '}
-          {result?.migration?.step === 'restored' &&
-            `The data is back as it was before the ${words.change}. `}
+          {result?.migration?.step === 'restored' && `The data is back as it was before the ${words.change}. `}
           {/^(?:migrated|proven)$/.test(result?.migration?.step ?? '') &&
             !result?.migration?.commandSkipped &&
             `${words.notUndone} `}

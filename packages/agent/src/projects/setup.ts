@@ -6,8 +6,8 @@ import { type Outcome, ok, ownUser, refusal, refused } from '@idunn/kernel';
 import { libc } from '@idunn/kernel/ownership';
 import type { AgentPorts } from '@idunn/machine';
 import type { DriverTrial } from '@idunn/system';
-import type { AgentHome } from './home.ts';
-import { setupPort } from './setup.ts';
+import type { AgentHome } from '../home.ts';
+import { setupPort } from '../setup.ts';
 
 type Unusable = Exclude<DriverTrial, { readonly kind: 'usable' }>;
 

@@ -4,8 +4,8 @@ import type { VariableChanges } from '@idunn/client';
 import type { Binding } from '@idunn/config';
 import { readEnvFile } from '@idunn/init';
 import type { ProjectSurvey } from '@idunn/schemas';
-import type { DaemonContext } from '../../core/context.ts';
-import { storedValue } from '../project-binding/stored-value.ts';
+import { storedValue } from '../apps/project-binding/stored-value.ts';
+import type { DaemonContext } from '../core/context.ts';
 
 type Assignment = { readonly name: string; readonly value: string | null };
 

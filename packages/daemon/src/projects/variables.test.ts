@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Binding } from '@idunn/config';
-import { effectOf } from './project.ts';
+import { effectOf } from './variables.ts';
 
 const binding = {
   target: 'shop',

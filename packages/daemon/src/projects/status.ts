@@ -3,9 +3,9 @@ import type { TargetView } from '@idunn/authority';
 import type { DeepReadonly, ProjectStatus, TargetStatus } from '@idunn/client';
 import { projectOf } from '@idunn/config';
 import type { LocalHost } from '@idunn/host';
+import { websiteViews } from '../apps/domains/website-views.ts';
 import type { RecordReader } from '../core/records.ts';
 import { admittedOf, servedLast } from '../deploy/verify/dossier.ts';
-import { websiteViews } from './domains/website-views.ts';
 
 type Containers = LocalHost['containers'];
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { ExecRequest } from '@idunn/client';
-import { databaseCommand, requestedClients } from './project-database.ts';
+import { databaseCommand, requestedClients } from './choose-process.ts';
 
 function commandFor(images: Readonly<Record<string, string>>, request: Partial<ExecRequest>) {
   const services = Object.entries(images).map(([name, image]) => ({ name, image, isOneOff: false }));

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { refusal } from '@idunn/kernel';
-import type { DaemonContext } from '../../core/context.ts';
+import type { DaemonContext } from '../core/context.ts';
+import type { Hosts } from '../hosts/machines/hosts.ts';
 import { fleetContainers } from './containers.ts';
-import type { Hosts } from './hosts.ts';
 
 const PLAIN = { containers: [], unprotected: [] };
 const WITH_IMAGES = { ...PLAIN, movedTags: { shop: 'sha256:a' } };

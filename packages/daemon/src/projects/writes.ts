@@ -1,4 +1,9 @@
+import { projectOf } from '@idunn/config';
 import type { LocalHost } from '@idunn/host';
+import { within } from '@idunn/kernel';
+import type { DaemonContext } from '../core/context.ts';
+import { LOOK_MS, type WriteNote } from '../data/writes.ts';
+import { servedLast } from '../deploy/verify/dossier.ts';
 
 const PLACES_SHOWN = 5;
 
@@ -46,4 +51,16 @@ function howToKeep(service: string, places: readonly string[], isLoneDockerfile:
     '  volumes:',
     ...directories.map((path) => `    ${volumeOf(path)}:`),
   ].join('\n');
+}
+
+/** Like `writeNotes`, for a Compose project; `null` for any other service. */
+export async function projectWriteNotes(
+  { store, machine }: DaemonContext,
+  containers: LocalHost['containers'],
+  target: string,
+): Promise<readonly WriteNote[] | null> {
+  const project = containers.has(target) ? projectOf((await servedLast(store, target))?.plan.launch) : null;
+  if (project === null) return null;
+  const writes = await within(machine.timers, LOOK_MS, containers.writes(target));
+  return writes === 'late' ? [] : volumeNotes(target, writes, project.dockerfile !== undefined);
 }

@@ -4,8 +4,8 @@
 import { projectOf } from '@idunn/config';
 import type { PortableHost } from '@idunn/host';
 import type { AgentPorts } from '@idunn/machine';
-import { Grants, needsOf } from './grants.ts';
-import type { AgentHome } from './home.ts';
+import { Grants, needsOf } from '../grants.ts';
+import type { AgentHome } from '../home.ts';
 
 type Workload = AgentPorts['workload'];
 type Migration = NonNullable<AgentPorts['migration']>;

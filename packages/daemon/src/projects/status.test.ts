@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ContainerStatus } from '@idunn/client';
-import { volumeNotes } from '../data/project-writes.ts';
-import { healthWith, troubleOf } from './project-views.ts';
+import { healthWith, troubleOf } from './status.ts';
+import { volumeNotes } from './writes.ts';
 
 const project = (trouble: string | null) => ({
   containers: [{ name: 'worker', trouble } as ContainerStatus],

@@ -3,11 +3,11 @@ import type { Requester } from '@idunn/authority';
 import { type Binding, hasWebsite, projectOf, sharedNetworksIn } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { CommonName, LinkChange } from '@idunn/schemas';
-import { applyEdit } from '../domains/apply.ts';
-import { type DomainDeps, readBound, readLive } from '../domains/list.ts';
-import { type Direction, directionOf } from './direction.ts';
-import { linksTo, networksOf } from './list.ts';
-import { withSharedNetworks } from './text.ts';
+import { applyEdit } from '../apps/domains/apply.ts';
+import { type DomainDeps, readBound, readLive } from '../apps/domains/list.ts';
+import { type Direction, directionOf } from '../apps/links/direction.ts';
+import { linksTo, networksOf } from '../apps/links/list.ts';
+import { withSharedNetworks } from '../apps/links/text.ts';
 
 /** Finds the named networks in a project's compose file. */
 export async function networksToShare(

@@ -1,9 +1,9 @@
 import type { EngineApi } from '@idunn/authority';
 import type { Host, LocalHost } from '@idunn/host';
 import { type Outcome, ok, refused, within } from '@idunn/kernel';
-import type { DaemonContext } from '../../core/context.ts';
-import type { Hosts } from './hosts.ts';
-import { asRefused, notAttached } from './refusals.ts';
+import type { DaemonContext } from '../core/context.ts';
+import type { Hosts } from '../hosts/machines/hosts.ts';
+import { asRefused, notAttached } from '../hosts/machines/refusals.ts';
 
 /** How long a status waits for an agent. The pings would take longer to notice that the connection is cut. */
 const ROUND_TRIP_MS = 3_000;

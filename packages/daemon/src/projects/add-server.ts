@@ -4,12 +4,12 @@ import type { AddServerRequest, ServerAdded } from '@idunn/client';
 import { type BindingDocument, passwordVariableOf, projectOf } from '@idunn/config';
 import { digestBytes, type Outcome, ok, refusal, refused, SERVERS } from '@idunn/kernel';
 import { rewriteBinding } from '@idunn/release';
-import { parseEdited } from '../../apps/domains/apply.ts';
-import { runsServer } from '../../apps/exec/project-database.ts';
-import { recordGrant } from '../../apps/new-service/add.ts';
-import type { DraftDeps } from '../../apps/new-service/draft.ts';
-import { servedLast } from '../../deploy/verify/dossier.ts';
-import { bindingWithServer, composeLines, wantedContainer } from './project-text.ts';
+import { parseEdited } from '../apps/domains/apply.ts';
+import { runsServer } from '../apps/exec/choose-process.ts';
+import { recordGrant } from '../apps/new-service/add.ts';
+import type { DraftDeps } from '../apps/new-service/draft.ts';
+import { servedLast } from '../deploy/verify/dossier.ts';
+import { bindingWithServer, composeLines, wantedContainer } from './server-text.ts';
 
 export async function addToProject(
   { context }: Pick<DraftDeps, 'context'>,

@@ -64,6 +64,14 @@ export function withPinsOf<P extends AnyPlan>(plan: P, production: AnyPlan | und
   return { ...plan, launch: { ...plan.launch, manager: { ...project, pinnedImages, freshPins } } };
 }
 
+/** A tag of the staging's plan that production has pinned to another image. */
+export function tagUpdatedSince(staging: AnyPlan, production: AnyPlan): string | undefined {
+  const { services = [], pinnedImages = {} } = projectOf(staging.launch) ?? {};
+  return Object.entries(registryPinsOf(production)).find(
+    ([tag, pin]) => services.some(({ image }) => image === tag) && pinnedImages[tag] !== pin,
+  )?.[0];
+}
+
 function byTag({ services }: Project, byService: Pins): Pins {
   const pins = Object.entries(byService).flatMap(([service, digest]) => {
     const tag = services.find(({ name }) => name === service)?.image;

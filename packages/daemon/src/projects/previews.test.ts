@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Binding } from '@idunn/config';
-import { envFileStandIn, isContainerUrl } from './project.ts';
-import { previewVariables } from './variables.ts';
+import { previewVariables } from '../apps/previews/variables.ts';
+import { envFileStandIn, isContainerUrl } from './previews.ts';
 
 test('a secret URL reaches a preview only if its password is all that can be secret', () => {
   for (const url of ['postgresql://app:pw@db:5432/app?sslmode=disable&schema=public', 'redis://:pw@cache/0'])

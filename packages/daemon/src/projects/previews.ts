@@ -4,10 +4,10 @@ import { type Binding, generatedFormOf, type PreviewSettings, projectOf, sourceO
 import { isPlainValue, readEnvFile } from '@idunn/init';
 import { SERVER_KINDS } from '@idunn/kernel';
 import { projectOrder } from '@idunn/release';
-import { readRecord, readServicePlan } from '../../core/records.ts';
-import { settingOf } from '../variables/settings.ts';
-import type { PreviewDeps } from './deps.ts';
-import { withStandIns } from './variables.ts';
+import type { PreviewDeps } from '../apps/previews/deps.ts';
+import { withStandIns } from '../apps/previews/variables.ts';
+import { settingOf } from '../apps/variables/settings.ts';
+import { readRecord, readServicePlan } from '../core/records.ts';
 
 const SERVER = new RegExp(String.raw`^(?:${SERVER_KINDS.join('|')}|mongodb|amqp)[\w+]*://`);
 /** A login, a host without a dot, a port, and the name of a database. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type AnyPlan, PUSHED_ORIGIN } from '@idunn/config';
 import { ok } from '@idunn/kernel';
-import { projectUses } from './project-uses.ts';
+import { projectUses } from './newer-uses.ts';
 
 interface Project {
   readonly files?: readonly string[];
