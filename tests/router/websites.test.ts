@@ -17,6 +17,7 @@ import { orderFor } from './lib/share.ts';
 
 const router = await rig({ after });
 const { driver } = router;
+const files = routeFiles({ stateFile: router.stateFile, logFile: join(router.directory, 'log', 'router.log') });
 /** The responses to `/slow`, which the tests end. */
 const slow: ServerResponse[] = [];
 
@@ -111,8 +112,8 @@ test('each website has its own address, certificate and redirect', async (t) => 
   });
   const moved = await ask(redirect.port, { headers: { host: 'b.example.org' } });
   assert.equal(moved.headers.location, `https://b.example.org:${listen.port}/`);
-  const files = mustSee(await driver.read('secure')).certificates.map(({ file }) => file);
-  assert.deepEqual(files, [a.certificate, b.certificate]);
+  const served = mustSee(await driver.read('secure')).certificates.map(({ file }) => file);
+  assert.deepEqual(served, [a.certificate, b.certificate]);
   for (const website of [undefined, 'api'])
     assert.equal(mustSee(await driver.observe('secure', '/', undefined, website)).status, 200);
 
@@ -218,7 +219,6 @@ test('the counts and the access log name a further website, and maintenance cove
     ['undefined 1', 'api 2'],
   );
 
-  const files = routeFiles({ stateFile: router.stateFile, logFile: join(router.directory, 'log', 'router.log') });
   const logged = async () =>
     (await readFile(files.accessFiles('counted')[0], 'utf8').catch(() => '')).split('\n').flatMap((line) => {
       const record = parseAccessLine(line);
@@ -230,6 +230,19 @@ test('the counts and the access log name a further website, and maintenance cove
   value(await files.write('counted', { schema: 'idunn.route-settings/v1', maintenance: { since: '', actor: 'ada' } }));
   value(await driver.reloadSettings('counted'));
   assert.equal((await ask(port, { path: '/api' })).status, 503);
+});
+
+test('a request for any website wakes a route that sleeps', async () => {
+  const { serve, body } = await shop('asleep');
+  const one = await version('z');
+  await serve(one);
+  const sleep = { phase: 'asleep' as const, activations: [one.activation], since: '' };
+  value(await files.write('asleep', { schema: 'idunn.route-settings/v1', sleep }));
+  value(await driver.reloadSettings('asleep'));
+  const waiting = body('/api');
+  await router.event(({ kind }) => kind === 'wanted');
+  await serve(await version('awake'));
+  assert.equal(await waiting, 'api-awake /');
 });
 
 test('websites that clash with each other or with another route are refused', async () => {
