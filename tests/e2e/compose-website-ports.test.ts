@@ -59,7 +59,7 @@ test('a published port becomes a website and a port again, and only the changed 
   await project.commit(shop(port, 'two'));
   await project.must('up', 'shop');
   assert.deepEqual([await api(friend), await api(stranger)], ['two', '403']);
-  await project.must('rollback', 'shop', '--yes');
+  await project.must('rollback', 'shop');
   assert.deepEqual([await api(friend), await api(stranger)], ['one', '403']);
 
   const before = await project.containers();

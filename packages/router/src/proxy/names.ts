@@ -19,7 +19,7 @@ export class Names {
 
   /** The target that all routes here belong to, if there is one. */
   get onlyTarget(): string | undefined {
-    const [target, ...others] = new Set(this.#routes.values().map((route) => route.target));
+    const [target, ...others] = new Set(Array.from(this.#routes, (route) => route.target));
     return others.length === 0 ? target : undefined;
   }
 

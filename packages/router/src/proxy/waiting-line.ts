@@ -59,7 +59,8 @@ export class WaitingLine {
 
   /** Whether a request for this website waits for a free connection. */
   has(awaits: 'connection' | 'candidate', website: string): boolean {
-    return this.#forRoom[awaits].values().some((waiting) => waiting.website === website);
+    for (const waiting of this.#forRoom[awaits]) if (waiting.website === website) return true;
+    return false;
   }
 
   /** Releases this website's requests that wait for a free connection, in order, for as long as there is room. */

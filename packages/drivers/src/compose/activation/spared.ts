@@ -23,9 +23,8 @@ export async function sparedWebsites(
   for (const { service, pid, isRunning } of leaving) {
     if (isRunning && !websites.some((website) => website.service === service) && (await listens(pid))) return [];
   }
-  const kept = new Set(staying.map(({ service }) => service)).difference(
-    new Set(leaving.map(({ service }) => service)),
-  );
+  const kept = new Set(staying.map(({ service }) => service));
+  for (const { service } of leaving) kept.delete(service);
   const isStable = (service: string): boolean => kept.has(service) || isDeclaredOneOff(model, service);
   return websites
     .filter(
