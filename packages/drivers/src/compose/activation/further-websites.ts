@@ -47,7 +47,8 @@ async function attend(
   if (id === undefined || health.kind !== 'attended' || health.probe.kind !== 'http') return;
   const address = running.websites?.[name];
   const isShared = running.services.some((one) => one.name === service && isFirstWebsite(one));
-  const state = new WebsiteHealth({ failures: health.failures, isShared, hasHealthPath: health.path !== null });
+  const [hasHealthPath, hasPassedStart] = [health.path !== null, running.unproven?.includes(name) !== true];
+  const state = new WebsiteHealth({ failures: health.failures, isShared, hasHealthPath, hasPassedStart });
   const { websiteFaults } = watcherOf(compose).follow(note.target, id);
   const anyAnswer = { ...health, probe: { ...health.probe, statuses: ANY_STATUS } };
   // A stop of the activation must not wait for a probe that hangs.

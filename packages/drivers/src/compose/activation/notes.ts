@@ -28,6 +28,8 @@ export interface RunningProject {
   readonly website: NotedAddress | null;
   /** The further websites, by name. One is missing if its container never ran during the start. */
   readonly websites?: Readonly<Record<string, NotedAddress>>;
+  /** The further websites that had not passed their probe when the start ended. */
+  readonly unproven?: readonly string[];
   /** The address of each service that publishes a port. */
   readonly hosts: Readonly<Record<string, string>>;
   /** Failures that did not stop the start. */
@@ -35,14 +37,16 @@ export interface RunningProject {
 }
 
 /** The addresses that a start has found. */
-export function notedAddresses(websites: StartedProject['websites']): Pick<RunningProject, 'website' | 'websites'> {
+export function notedAddresses(websites: StartedProject['websites']): Pick<RunningProject, 'website' | 'websites' | 'unproven'> {
   const found = websites.flatMap(({ website: { name }, address }) =>
     address === null ? [] : [[name, { host: address.host, port: address.port }] as const],
   );
   const further = found.filter(([name]) => name !== undefined);
+  const unproven = websites.flatMap(({ website: { name }, isUp }) => (isUp ? [] : (name ?? [])));
   return {
     website: found.find(([name]) => name === undefined)?.[1] ?? null,
     ...(further.length > 0 && { websites: Object.fromEntries(further) }),
+    ...(unproven.length > 0 && { unproven }),
   };
 }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { hasMoved, WebsiteHealth } from './website-health.ts';
 
-const RULES = { failures: 3, isShared: false, hasHealthPath: true };
+const RULES = { failures: 3, isShared: false, hasHealthPath: true, hasPassedStart: false };
 
 /** Fails a probe each second from `fromS`, and returns the second at which a restart is due, or `null` within an hour. */
 function restartSecond(health: WebsiteHealth, startedS: number, fromS: number): number | null {
@@ -19,6 +19,12 @@ test('a website that stops answering is down after three probes, and restarted a
     [false, false, true],
   );
   assert.equal(restartSecond(health, 1, 6), 63);
+});
+
+test('a pass during the start counts, also for a new daemon, but only until the container is restarted', () => {
+  const health = new WebsiteHealth({ ...RULES, hasPassedStart: true });
+  assert.equal(restartSecond(health, 1, 2), 62);
+  assert.equal(restartSecond(health, 100, 100), 700);
 });
 
 test('without a health path, a website may be silent for five minutes', () => {

@@ -25,6 +25,8 @@ export interface WebsiteRules {
   /** Whether the container also serves the first website. It is then restarted only for a website that worked. */
   readonly isShared: boolean;
   readonly hasHealthPath: boolean;
+  /** Whether the website passed its probe in the project's start. That counts for the first run that is seen. */
+  readonly hasPassedStart: boolean;
 }
 
 export class WebsiteHealth {
@@ -44,7 +46,8 @@ export class WebsiteHealth {
     nowMs: number,
   ): { readonly isDown: boolean; readonly isRestartDue: boolean } {
     if (startedAtMs !== this.#run.startedAtMs) {
-      this.#run = { startedAtMs, hasPassed: false, failures: 0, failingSinceMs: 0 };
+      const hasPassed = this.#run.startedAtMs === 0 && this.#rules.hasPassedStart;
+      this.#run = { startedAtMs, hasPassed, failures: 0, failingSinceMs: 0 };
       this.#runs++;
     }
     const run = this.#run;

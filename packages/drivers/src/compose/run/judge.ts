@@ -22,6 +22,8 @@ export const START_LIMITS = {
    * Replaces `crashingMs` for a container that did not crash in the rehearsal. It is shorter, because visitors wait.
    */
   steadyCrashingMs: 2_000,
+  /** Replaces `courtesyMs` for a further website while its old container serves, because then no visitor waits. */
+  besideOldMs: 5 * 60_000,
   /** How long the website may listen only on its loopback. A start script may run a temporary server there. */
   loopbackMs: 20_000,
 } as const;

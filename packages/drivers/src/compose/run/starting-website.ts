@@ -63,7 +63,10 @@ export class StartingWebsite {
     const { kind, address, text } = await findAddress(this.#context, this.#start.project, containers, this.website);
     [this.isUp, this.#isListening, this.address] = [false, kind === 'listening', address ?? this.address];
     this.#loopbackSinceMs = kind === 'loopback-only' ? (this.#loopbackSinceMs ?? nowMs) : null;
-    if (this.#isListening) return {};
+    if (this.#isListening) {
+      if (this.failing === null) this.fault = null;
+      return {};
+    }
     this.failing = null;
     this.fault = this.#loopbackSinceMs === null ? text : `${text}. It must listen on 0.0.0.0`;
     if (this.#loopbackSinceMs === null || !this.isRequired) return {};
@@ -82,7 +85,8 @@ export class StartingWebsite {
   }
 
   /** Whether the start still waits for this website, whose container runs. */
-  isAwaited({ startedAtMs }: ProjectContainer): boolean {
-    return !this.isUp && (this.isRequired || this.#context.clock.wallMs() - startedAtMs < START_LIMITS.courtesyMs);
+  isAwaited({ startedAtMs }: ProjectContainer, isOldServing: boolean): boolean {
+    const limitMs = isOldServing ? START_LIMITS.besideOldMs : START_LIMITS.courtesyMs;
+    return !this.isUp && (this.isRequired || this.#context.clock.wallMs() - startedAtMs < limitMs);
   }
 }

@@ -64,6 +64,8 @@ export class Startup {
   readonly #findings = new Map<string, ServiceFinding>();
   readonly #waiting: WaitingStart;
   readonly #websites: readonly StartingWebsite[];
+  /** The services whose container of the other version still serves. */
+  #serving: ReadonlySet<string> = new Set();
 
   constructor(context: ComposeContext, given: Beginning) {
     const { project, orders, ledger, kept } = given;
@@ -95,6 +97,7 @@ export class Startup {
       const containers = await feed.containers(ageMs);
       if (!containers.ok) return containers;
       const spared = containers.value.filter(({ id }) => this.#given.spared.includes(id));
+      this.#serving = new Set(spared.flatMap(({ service, isRunning }) => (isRunning ? service : [])));
       const looked = await this.#look(containers.value.filter((container) => !spared.includes(container)));
       if (!looked.ok) return looked;
       const failed = this.#services.find(
@@ -310,7 +313,7 @@ export class Startup {
       if (finding === undefined) continue;
       const { container } = finding;
       const located = await starting.locate(container, containers);
-      if (container?.isRunning !== true || !starting.isAwaited(container)) continue;
+      if (container?.isRunning !== true || !starting.isAwaited(container, this.#serving.has(website.service))) continue;
       if (isEarly) starting.failing = null;
       else await starting.probe();
       if (starting.fault === null || (isEarly && !starting.isOnLoopback)) continue;
