@@ -3,11 +3,13 @@
 import { addAbortListener } from 'node:events';
 import { healthOfWebsite, type ProjectWebsite, projectWebsites } from '@idunn/config';
 import { pause } from '@idunn/kernel';
+import { livePlacement } from '../names.ts';
 import { linkTo } from '../preview/network.ts';
 import type { ProjectContainer } from '../run/engine-api.ts';
 import { isFirstWebsite } from '../run/outline.ts';
 import { closureOf, DEFAULT_GRACE_MS } from '../run/services.ts';
 import { stopContainer } from '../run/stop.ts';
+import { updateLedger, withWebsiteFailing } from '../run/stored.ts';
 import { watcherOf } from '../watch/watcher.ts';
 import type { ActivationContext } from './context.ts';
 import type { ActivationNote, RunningProject } from './notes.ts';
@@ -57,6 +59,15 @@ async function attend(
     using _listener = addAbortListener(signal, () => ended.resolve(false));
     return (await Promise.race([probe(...request), ended.promise])) === true;
   }
+  let recorded: boolean | null = null;
+  /** Tells the next deployment, so that it is not blamed. A full disk must not keep the container from a restart. */
+  async function record(isFailing: boolean): Promise<void> {
+    // The ledger describes the first replica's containers.
+    if (isFailing === recorded || note.replica !== undefined) return;
+    recorded = isFailing;
+    const placement = livePlacement(compose, note.target, note.state);
+    await updateLedger(placement, (ledger) => withWebsiteFailing(ledger, name, isFailing)).catch(() => null);
+  }
 
   for (; !signal.aborted; await pause(compose.timers, health.intervalMs, signal)) {
     const container = containers().find((one) => one.id === id && one.isRunning);
@@ -69,9 +80,11 @@ async function attend(
     // The link to a preview's container ends with each of its runs.
     if (note.launch.isolated) await linkTo({ ...address, pid: container.pid });
     const isGood = await passes(health, address);
+    if (signal.aborted) break;
     const { isDown, isRestartDue } = state.note(isGood, container.startedAtMs, compose.clock.wallMs());
     if (isGood) websiteFaults.delete(name);
-    if (!isDown || signal.aborted) continue;
+    if (isGood || isDown) await record(isDown);
+    if (!isDown) continue;
     const answers = await passes(anyAnswer, address);
     websiteFaults.set(name, `${answers ? 'fails the probe of' : 'does not answer for'} the website ${name}`);
     // `/` is only Idunn's guess, so an error there is no reason for a restart.

@@ -176,13 +176,15 @@ export class Startup {
   }
 
   /**
-   * Nothing serves without the first website. A deployment must also not break a further one, unless its container
-   * failed before. A restart lets the other websites serve (I9).
+   * Nothing serves without the first website. A deployment must also not break a further one, unless that or its
+   * container failed before. A restart lets the other websites serve (I9).
    */
   #isWebsiteRequired({ name, service }: ProjectWebsite): boolean {
     const { orders, project, ledger } = this.#given;
-    const isExcused = orders.tolerated?.includes(service) === true || ledger.failing?.includes(service) === true;
-    return name === undefined || ((orders.isDeployment === true || project.placement.isCopy) && !isExcused);
+    if (name === undefined) return true;
+    const hasFailed = ledger.failing?.includes(service) || ledger.failingWebsites?.includes(name);
+    if (hasFailed || orders.tolerated?.includes(service)) return false;
+    return orders.isDeployment === true || project.placement.isCopy;
   }
 
   #requiredWebsites(service: string): readonly StartingWebsite[] {

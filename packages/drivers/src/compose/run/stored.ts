@@ -53,7 +53,9 @@ const ledgerSchema = z.object({
   oneOffs: z.array(z.object({ service: z.string(), program: z.string() })).default([]),
   /** The services that fail in the live project, so that no later start is blamed. `null` before the first start. */
   failing: z.array(z.string()).nullable().default(null),
-  /** Whether the website's `/` failed at the last start. `null` before the first complete start. */
+  /** The same for the further websites, by name. */
+  failingWebsites: z.array(z.string()).optional(),
+  /** Whether the first website's `/` failed at the last start. `null` before the first complete start. */
   hasFrontPageFailed: z.boolean().nullable().default(null),
   /** The same for each further website, by name. */
   frontPagesFailed: z.record(z.string(), z.boolean()).optional(),
@@ -82,6 +84,11 @@ export const updateLedger = (
   placement: ProjectPlacement,
   change: (ledger: DataLedger) => DataLedger,
 ): Promise<DataLedger> => updateStored(ledgerFile(placement), ledgerSchema, placement, change);
+
+export function withWebsiteFailing({ failingWebsites = [], ...ledger }: DataLedger, name: string, isFailing: boolean): DataLedger {
+  const names = [...failingWebsites.filter((other) => other !== name), ...(isFailing ? [name] : [])].toSorted();
+  return names.length === 0 ? ledger : { ...ledger, failingWebsites: names };
+}
 
 export function withOneOffs(ledger: DataLedger, seen: DataLedger['oneOffs']): DataLedger {
   const added = seen.filter(({ program }) => !ledger.oneOffs.some((one) => one.program === program));
