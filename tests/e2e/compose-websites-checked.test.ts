@@ -98,7 +98,10 @@ test('each website of a project is checked, replayed, watched and charted', { sk
   await t.test('a new daemon reports a hanging API and restarts it, while the frontend serves', async () => {
     await project.drained();
     process.kill(daemonPid, 'SIGKILL');
-    await until(async () => existsSync(`/proc/${daemonPid}`), (isThere) => !isThere);
+    await until(
+      async () => existsSync(`/proc/${daemonPid}`),
+      (isThere) => !isThere,
+    );
     await fleet.daemon();
     await until(status, (one) => one?.health === 'healthy', { againMs: 250 });
     const before = await project.containers();
@@ -118,9 +121,23 @@ test('each website of a project is checked, replayed, watched and charted', { sk
     await until(order, (answer) => answer === 200);
   });
 
+  await t.test('the route follows an API that comes back with another address', async () => {
+    const { id = '', addresses: [address = ''] = [] } = (await project.containers())['api'] ?? {};
+    const network = (await docker('inspect', '--format={{.HostConfig.NetworkMode}}', id)).trim();
+    await docker('network', 'disconnect', network, id);
+    await docker('network', 'connect', '--ip', address.replace(/\d+$/, '77'), network, id);
+    await docker('kill', id);
+    await until(order, (answer) => answer === 200, { limitMs: 120_000, againMs: 250 });
+    assert.match((await project.containers())['api']?.addresses.join() ?? '', /\.77$/);
+  });
+
   await t.test('both websites come back after a reboot', { skip: ALL_ON_AGENT }, async () => {
     await rebootHost([fleet.runtime]);
     await fleet.daemon();
-    await until(() => order().catch(String), (answer) => answer === 200, { limitMs: 120_000, againMs: 250 });
+    await until(
+      () => order().catch(String),
+      (answer) => answer === 200,
+      { limitMs: 120_000, againMs: 250 },
+    );
   });
 });

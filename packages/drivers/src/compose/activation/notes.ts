@@ -37,7 +37,9 @@ export interface RunningProject {
 }
 
 /** The addresses that a start has found. */
-export function notedAddresses(websites: StartedProject['websites']): Pick<RunningProject, 'website' | 'websites' | 'unproven'> {
+export function notedAddresses(
+  websites: StartedProject['websites'],
+): Pick<RunningProject, 'website' | 'websites' | 'unproven'> {
   const found = websites.flatMap(({ website: { name }, address }) =>
     address === null ? [] : [[name, { host: address.host, port: address.port }] as const],
   );

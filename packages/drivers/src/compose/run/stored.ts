@@ -85,7 +85,11 @@ export const updateLedger = (
   change: (ledger: DataLedger) => DataLedger,
 ): Promise<DataLedger> => updateStored(ledgerFile(placement), ledgerSchema, placement, change);
 
-export function withWebsiteFailing({ failingWebsites = [], ...ledger }: DataLedger, name: string, isFailing: boolean): DataLedger {
+export function withWebsiteFailing(
+  { failingWebsites = [], ...ledger }: DataLedger,
+  name: string,
+  isFailing: boolean,
+): DataLedger {
   const names = [...failingWebsites.filter((other) => other !== name), ...(isFailing ? [name] : [])].toSorted();
   return names.length === 0 ? ledger : { ...ledger, failingWebsites: names };
 }
