@@ -10,7 +10,7 @@ export { forgeOf } from './binding/forge.ts';
 export { isFromGit } from './binding/generated.ts';
 export { addressOf } from './binding/graph.ts';
 export { isClusterBinding, machineOfFiles, placedIn } from './binding/in-cluster.ts';
-export { type BoundJob, boundJobsOf, processTypesOf } from './binding/jobs.ts';
+export { type BoundJob, boundJobsOf, servicesForJobs } from './binding/jobs.ts';
 export { type BindingDocument, parseBinding } from './binding/parse.ts';
 export { PREBUILT_LIMIT_BYTES } from './binding/prebuilt.ts';
 export type { PreviewSettings } from './binding/previews.ts';

@@ -33,7 +33,7 @@ export interface BoundJob extends Omit<PlannedJob, 'program'> {
 }
 
 /** What a job of the binding can run in, while this launch is live. */
-export function processTypesOf(launch: LaunchContract): readonly string[] {
+export function servicesForJobs(launch: LaunchContract): readonly string[] {
   const { services = [], jobServices = [] } = projectOf(launch) ?? {};
   return [...services.map(({ name }) => name), ...jobServices];
 }

@@ -1,5 +1,5 @@
 import type { BoundJobsPort } from '@idunn/authority';
-import { type Binding, boundJobsOf, type Plan, processTypesOf } from '@idunn/config';
+import { type Binding, boundJobsOf, type Plan, servicesForJobs } from '@idunn/config';
 import type { FleetSource } from '../../core/fleet/fleet-source.ts';
 
 /** Gives the engine the jobs of each binding. A binding with a fault keeps the jobs that it last had. */
@@ -25,7 +25,7 @@ export function boundJobsPort(fleet: FleetSource): BoundJobsPort {
 /** Warns of the binding's jobs that cannot run once this plan is live, as after a rollback. */
 export function homelessJobsWarning(binding: Binding | undefined, { target, launch }: Plan): string | null {
   const homeless = ((binding && boundJobsOf(binding)) ?? []).filter(
-    ({ processType }) => !processTypesOf(launch).includes(processType),
+    ({ processType }) => !servicesForJobs(launch).includes(processType),
   );
   const warnings = homeless.map(
     ({ id, processType }) =>

@@ -7,8 +7,8 @@ import {
   type BindingDocument,
   boundJobsOf,
   pinnedRef,
-  processTypesOf,
   scheduleWarnings,
+  servicesForJobs,
 } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { ApiReply } from '../../access/api/serve.ts';
@@ -21,7 +21,7 @@ import { upcoming } from '../upcoming.ts';
 import { withJob } from './text.ts';
 
 const jobsIn = ({ compose }: Binding) => compose?.jobs ?? {};
-const servicesIn = (plan: AnyPlan | undefined): readonly string[] => (plan?.launch ? processTypesOf(plan.launch) : []);
+const servicesIn = (plan: AnyPlan | undefined): readonly string[] => (plan?.launch ? servicesForJobs(plan.launch) : []);
 
 async function readWithJobs(deps: SettingsDeps, target: string): Promise<Outcome<BindingDocument>> {
   const bound = await readBound(deps, target);

@@ -1,5 +1,5 @@
 import type { JobEnd, JobPort, JobProcess, JobRequest, StopAnswer } from '@idunn/authority';
-import { processTypesOf } from '@idunn/config';
+import { servicesForJobs } from '@idunn/config';
 import { type Evidence, messageOf, type Outcome, ok, refusal, refused, seen, Turns, unknown } from '@idunn/kernel';
 import type { ActivationNote, ActivationNotes } from '../activation/notes.ts';
 import type { ComposeContext } from '../context.ts';
@@ -122,7 +122,7 @@ export class ProjectJobs implements Omit<JobPort, 'start'> {
 
   async #startIn(service: string, ticket: JobTicket, note: ActivationNote): Promise<Outcome<'started'>> {
     const [context, { signal: closed }, { target, launch }] = [this.#context, this.#closed, note];
-    if (!processTypesOf(launch).includes(service)) {
+    if (!servicesForJobs(launch).includes(service)) {
       const reason = `The live release has no service ${service}. Run idunn up ${target}, or change the job.`;
       return refused(refusal('container-unknown', reason));
     }
