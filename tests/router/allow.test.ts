@@ -70,7 +70,8 @@ test('no spelling of a protected prefix reaches the same container through an op
   const status = async (path: string, headers = {}) => (await ask(first.listen.port, { path, headers })).status;
 
   const spellings =
-    '//admin /x/../admin /./admin /%61dmin /%2561dmin /admin%2fx /admin;x /ADMIN /Admin/x /%41dmin /admin. /admin%20 /admin%00 /METRICS?x';
+    '//admin /x/../admin /./admin /%61dmin /%2561dmin /admin%2fx /admin;x ' +
+    '/ADMIN /Admin/x /%41dmin /admin. /admin%20 /admin%00 /METRICS?x';
   for (const path of spellings.split(' ')) assert.equal(await status(path), 400, path);
   for (const path of ['/admin', '/admin/x', '/admin?x']) assert.equal(await status(path), 401, path);
   assert.equal(await status('/metrics'), 403);

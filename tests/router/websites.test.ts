@@ -164,7 +164,7 @@ test('a share covers only the websites that its candidate has', async () => {
   assert.equal(await finish(), 'late');
 });
 
-test('a spared website answers during a hold and after its activation has ended, until it is spared no more', async () => {
+test('a spared website answers during a hold and after its activation’s end, until that is revoked', async () => {
   const { serve, body, held } = await shop('spared');
   const one = await version('s');
   await serve(one);

@@ -34,8 +34,8 @@ export function openWayWarnings(
         .filter((open) => !isProtected(open) && containerOf(open) === containerOf(closed) && !isKeptApart(open, closed))
         .map(
           (open) =>
-            `Visitors may get past the protection of ${titleOf(closed)}, because ${titleOf(open)} is open and also leads ` +
-            `to ${containerOf(open)}. Protect both, unless the app keeps them apart itself.`,
+            `Visitors may get past the protection of ${titleOf(closed)}, because ${titleOf(open)} is open and ` +
+            `also leads to ${containerOf(open)}. Protect both, unless the app keeps them apart itself.`,
         ),
     );
 }

@@ -26,7 +26,7 @@ import { type TrustsPeer, trustIn } from './trusted-proxies.ts';
 import { WaitingLine } from './waiting-line.ts';
 import { LiveWebsite } from './website.ts';
 
-/** One live route: its websites, its members, the former ones that still drain, and the requests that wait for a switch. */
+/** One live route: its websites, its present and draining members, and the requests that wait for a switch. */
 export class LiveRoute implements MemberRoute {
   readonly name: string;
   readonly target: string;
