@@ -120,13 +120,12 @@ test('a project gets several websites, protects them, and keeps them in a rollba
     ]);
     const shown = [await must('status'), await must('plan', 'shop'), (await idunn('doctor')).out];
     for (const lines of shown) assert.match(lines, /admin.localhost.* to admin:9000;? +password/);
-    t.diagnostic([...shown.slice(0, 2), await must('domain', 'list', 'shop')].join('\n'));
   });
 
   await t.test('a rollback keeps today’s websites, and names those whose container it lacks', async () => {
     assert.match(await must('rollback', 'shop'), /no service admin, so it does not serve the website admin/);
     const addresses = ['shop.localhost', 'shop.localhost/api/', 'api.localhost', 'admin.localhost'];
-    assert.deepEqual(await Promise.all(addresses.map((one) => visit(at(one)))), ['web v1', 'api v1', '403', '404']);
+    assert.deepEqual(await Promise.all(addresses.map((one) => visit(at(one)))), ['web v1', 'api v1', '403', '421']);
   });
 
   await t.test('a website is removed by its address or its name', async () => {

@@ -13,7 +13,7 @@ import { requestedEdit } from './edit-request.ts';
 import { withHostVariables } from './host-variables.ts';
 import { type DomainDeps, dnsChecker, openPortNotes, readLive } from './list.ts';
 import { twinOf } from './name.ts';
-import { addressChanges, firstAddressNotes, protectionNotes } from './notes.ts';
+import { addressChanges, firstAddressNotes, grantedPortNotes, protectionNotes } from './notes.ts';
 import { setOpenPort } from './open-port.ts';
 import { readRouted, refuseUnsupported } from './routed.ts';
 
@@ -84,6 +84,7 @@ export async function changeDomains(
     ...additions,
     ...removals,
     ...protectionNotes(binding, after),
+    ...grantedPortNotes(binding, after),
     ...address,
     ...moves.map(({ note }) => note),
     ...callers,

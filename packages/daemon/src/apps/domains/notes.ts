@@ -1,6 +1,14 @@
 // Says what an edit of a service's addresses has changed, for the history and for the user. Pure.
 
-import { type Binding, type BindingDocument, type BindingWebsite, boundWebsites, serviceOf } from '@idunn/config';
+import {
+  addressName,
+  type Binding,
+  type BindingDocument,
+  type BindingWebsite,
+  boundWebsites,
+  listenAddresses,
+  serviceOf,
+} from '@idunn/config';
 import { addressesOf, type BoundAddress } from './address.ts';
 import type { RouteEdit } from './apply.ts';
 import { callersOf } from './edit.ts';
@@ -75,6 +83,19 @@ export function firstAddressNotes(
         : `${caller} has a link to the old address. Run idunn up ${caller} next.`,
     ),
   };
+}
+
+/** A published port that a further website gives up stays open as plain TCP, for as long as it has its grant. */
+export function grantedPortNotes(before: Binding, after: Binding): string[] {
+  const ports = listenAddresses(after).map(({ port }) => port);
+  return boundWebsites(before).flatMap(({ key, listen }) => {
+    const grant = `port:${addressName(listen)}`;
+    if (key === null || ports.includes(listen.port) || !after.compose?.grants.includes(grant)) return [];
+    return (
+      `Port ${listen.port} stays open as the compose file publishes it, without any password. ` +
+      `To close it, take ${grant} out of compose.grants: idunn edit ${after.target}`
+    );
+  });
 }
 
 /** Says what protects each new address, if any website of the service is protected. */

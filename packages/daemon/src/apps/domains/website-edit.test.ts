@@ -7,7 +7,7 @@ import { addressesOf } from './address.ts';
 import { requestedEdit } from './edit-request.ts';
 import { withHostVariables } from './host-variables.ts';
 import type { DomainDeps } from './list.ts';
-import { protectionNotes } from './notes.ts';
+import { grantedPortNotes, protectionNotes } from './notes.ts';
 
 const PASSWORD = `password = { user = "guest", hash = "scrypt:${'0'.repeat(32)}:${'0'.repeat(64)}" }`;
 const HTTPS = 'listen = { host = "0.0.0.0", port = 443 }\ntls = { acme = true }';
@@ -108,6 +108,14 @@ test('the paths of a website follow its domains, so that none opens /admin', asy
     table(await changed(shop, { add: [':8100'], to: 'web' })),
     '0.0.0.0:8100 web, 0.0.0.0:8100/admin admin*',
   );
+});
+
+test('a published port that a website gives up is named, because its grant keeps it open', async () => {
+  const ported = await changed(SHOP, { add: [':8000'], to: 'api' });
+  const shop = binding(ported.document.text.replace('[compose]\n', '[compose]\ngrants = ["port:0.0.0.0:8000"]\n'));
+  const named = await changed(shop, { add: ['api.a.org'], to: 'api' });
+  assert.match(grantedPortNotes(shop.binding, named.binding).join(), /Port 8000 stays open/);
+  assert.deepEqual(grantedPortNotes(shop.binding, shop.binding), []);
 });
 
 test('only the variables of the changed website follow', async () => {
