@@ -29,8 +29,6 @@ export const usage = z.object({
   /** Oldest first, and without gaps. `at` is the start of the step. */
   points: z.array(usageFigures.extend({ at: instant })),
   total: usageFigures,
-  /** The names of the service's further websites, if it has any. */
-  websites: z.array(z.string()).optional(),
 });
 
 export type UsageFigures = z.infer<typeof usageFigures>;

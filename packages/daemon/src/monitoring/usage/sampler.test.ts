@@ -149,7 +149,6 @@ test('a quiet website that fails is reported and charted, although the service h
     charts.map(({ total }) => `${total.errors} of ${total.requests}`),
     ['25 of 525', '0 of 500', '25 of 25'],
   );
-  assert.deepEqual(charts[0]?.websites, ['api']);
   await look({ inMaintenance: true });
   assert.deepEqual([seen.causes, sampler.symptomOf('web')], [[], undefined]);
 });

@@ -1,6 +1,6 @@
 import { type EngineApi, type IncidentCode, MachineSilent, type ServingTarget } from '@idunn/authority';
 import type { TargetStatus, Usage, UsageFigures } from '@idunn/client';
-import { FIRST_WEBSITE, type StateContract } from '@idunn/config';
+import type { StateContract } from '@idunn/config';
 import type { HostUpkeep } from '@idunn/host';
 import { type Clock, type Digest, type Evidence, RoundLoop, type Timers } from '@idunn/kernel';
 import type { RedisWrites } from '@idunn/stores';
@@ -164,9 +164,7 @@ export class Sampler {
     const key = website === undefined ? target : websiteKey(target, website);
     const { fromMs, stepMs, samples } = await this.#deps.store.read(key, range, this.#deps.clock.wallMs());
     const points = samples.map((one, at) => ({ at: new Date(fromMs + at * stepMs).toISOString(), ...figuresOf(one) }));
-    const websites = [...(this.#services.get(target)?.websites.keys() ?? [])].filter((name) => name !== FIRST_WEBSITE);
-    const total = figuresOf(samples.reduce(merged));
-    return { schema: 'idunn.usage/v1', target, stepMs, points, total, ...(websites.length > 0 && { websites }) };
+    return { schema: 'idunn.usage/v1', target, stepMs, points, total: figuresOf(samples.reduce(merged)) };
   }
 
   /** `undefined` for a service that is not up. The size of the data is the newest known, which may be older. */

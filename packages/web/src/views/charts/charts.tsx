@@ -10,7 +10,7 @@ import { METRICS, SERVER_METRICS, WEBSITE_METRICS } from './metrics.ts';
 import { RangeChoice, useRange } from './range.tsx';
 import { useWebsite, WebsiteChoice } from './website-choice.tsx';
 
-export function Charts({ status: { target, server }, version }: TabProps) {
+export function Charts({ status: { target, server, project }, version }: TabProps) {
   const { rangeMs, stepMs } = useRange();
   const turn = useReadingTurn();
   const website = useWebsite();
@@ -24,7 +24,7 @@ export function Charts({ status: { target, server }, version }: TabProps) {
       <div className="row spread">
         <div className="row">
           <RangeChoice />
-          <WebsiteChoice further={(usage?.ok && usage.value.websites) || []} />
+          <WebsiteChoice websites={project?.websites ?? []} />
         </div>
         <small className="muted legend">deployment</small>
       </div>

@@ -9,11 +9,11 @@ export function useWebsite(): string | null {
   return query.get('website');
 }
 
-/** `further` names the service's further websites. Without any, there is nothing to choose. */
-export function WebsiteChoice({ further }: { readonly further: readonly string[] }) {
+/** `websites` begins with the first. */
+export function WebsiteChoice({ websites }: { readonly websites: readonly { readonly name: string }[] }) {
   const [query, setQuery] = useSearchParams();
   const current = useWebsite();
-  if (further.length === 0 && current === null) return null;
+  if (websites.length < 2 && current === null) return null;
 
   function choose(website: string): void {
     const { website: _, ...others } = Object.fromEntries(query);
@@ -22,8 +22,11 @@ export function WebsiteChoice({ further }: { readonly further: readonly string[]
   return (
     <select aria-label="Website" value={current ?? ALL} onChange={(event) => choose(event.target.value)}>
       <option value={ALL}>All websites</option>
-      <option value="">First website</option>
-      {[...new Set([...further, current])].map((name) => name && <option key={name}>{name}</option>)}
+      {websites.map(({ name }, at) => (
+        <option key={name} value={at === 0 ? '' : name}>
+          {name}
+        </option>
+      ))}
     </select>
   );
 }
