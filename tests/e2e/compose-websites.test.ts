@@ -67,21 +67,20 @@ test('a project gets several websites, protects them, and keeps them in a rollba
       .toSorted();
   await fleet.daemon();
   await must('up', 'shop', '--yes', '--allow-root', '--website', 'none');
+  await project.commit(shop('v2'));
+  await must('up', 'shop');
+  const before = await ids();
 
   await t.test('a project without a website must be told the container', async () => {
-    assert.match((await idunn('domain', 'add', 'shop', 'shop.localhost')).err, /--to (?:api:8000|web:8080) or/);
+    assert.match((await idunn('domain', 'add', 'shop', 'shop.localhost')).err, /--to \w+:\d+ or --to/);
     assert.match((await idunn('domain', 'add', 'shop', 'a.localhost', '--to', 'db')).err, /has no service db/);
     await must('domain', 'add', 'shop', `127.0.0.1:${port}`, '--to', 'web');
-    assert.equal(await visit(at('127.0.0.1')), 'web v1');
+    assert.equal(await visit(at('127.0.0.1')), 'web v2');
   });
 
   // With a name under [route], further domains use its port, and need no certificate authority.
   const file = join(fleet.directory, 'bindings/shop.toml');
   await writeFile(file, (await readFile(file, 'utf8')).replace('[route]\n', '[route]\nnames = ["shop.localhost"]\n'));
-  await project.commit(shop('v2'));
-  await must('up', 'shop');
-  await project.drained();
-  const before = await ids();
 
   await t.test('domains and paths lead to their containers, and replace none', async () => {
     await must('domain', 'add', 'shop', 'api.localhost', '--to', 'api:8000', '--health', '/api/', '--no-restart');

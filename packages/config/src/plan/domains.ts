@@ -9,7 +9,7 @@ import { projectOf } from '../model/project.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
 import { websitesOf } from '../model/websites.ts';
 import { addressVariableOf } from '../project/coolify-variables.ts';
-import { withCurrentWebsites, withoutWebsites } from '../project/current-websites.ts';
+import { withCurrentWebsites, withFirstWebsiteOf, withoutWebsites } from '../project/current-websites.ts';
 import { websiteHeadersOf } from '../project/health.ts';
 import { asThroughRoute } from './health.ts';
 import { compileRoute } from './route.ts';
@@ -60,17 +60,19 @@ function followsDomains(name: string, value: string, route: RouteContract): bool
 }
 
 /**
- * Returns the plan for a rollback to `release`: that release's plan, with the binding's current websites and protection.
- * If that changes the plan, it gets `filesFrom`, and must be sealed before it runs (I2).
+ * Returns the plan for a rollback to `release`: that release's plan, with the binding's current websites and
+ * protection. If that changes the plan, it gets `filesFrom`, and must be sealed before it runs (I2).
+ * `live` is the plan that serves.
  */
-export function withCurrentDomains(plan: AnyPlan, release: Digest, bound: BindingDocument): AnyPlan {
+export function withCurrentDomains(earlier: AnyPlan, release: Digest, bound: BindingDocument, live?: AnyPlan): AnyPlan {
+  const plan = withFirstWebsiteOf(earlier, live);
   const [old, current] = [plan.route, compileRoute(bound, undefined)];
-  if (old?.protocol !== 'http' || current?.protocol !== 'http') return plan;
+  if (old?.protocol !== 'http' || current?.protocol !== 'http') return earlier;
   const route = { ...otherFields(old), ...domainFields(current) } as RouteContract;
   if (isStaticPlan(plan)) return hasSameDomains(old, current) ? plan : { ...plan, route, filesFrom: release };
 
   const routed = withCurrentWebsites({ ...plan, route }, current, bound.binding);
-  if (digestJson(routed) === digestJson(plan)) return plan;
+  if (digestJson(routed) === digestJson(earlier)) return earlier;
   const environment = { ...plan.launch.environment, ...hostVariables(plan, bound.binding, current) };
   return {
     ...routed,
@@ -104,16 +106,18 @@ function healthWithCurrentHost({ health, route }: Plan, binding: Binding): Plan[
 export function differsOnlyInDomains(one?: AnyPlan | null, other?: AnyPlan | null): boolean {
   if (!one || !other) return false;
   if (projectOf(one.launch) !== null && differsOnlyInText(one, other)) return true;
-  if (one.route?.protocol !== 'http' || hasSameDomains(one.route, other.route)) return false;
+  const [left, right] = [withFirstWebsiteOf(one, other), withFirstWebsiteOf(other, one)];
+  if (left.route?.protocol !== 'http' || hasSameDomains(one.route, other.route)) return false;
 
   const variables = [one, other].flatMap(({ launch, route }) =>
     Object.entries(launch?.environment ?? {}).flatMap(([name, value]) =>
       route && 'literal' in value && followsDomains(name, value.literal, route) ? name : [],
     ),
   );
-  const hasWebsites = [one, other].some(({ route }) => route?.websites !== undefined);
-  const [left, right] = hasWebsites ? [withoutWebsites(one), withoutWebsites(other)] : [one, other];
-  return digestWithoutDomains(left, variables) === digestWithoutDomains(right, variables);
+  const mayDifferInWebsites = [one, other].some(({ route }) => route === null || route.websites !== undefined);
+  const digestOf = (plan: AnyPlan): Digest =>
+    digestWithoutDomains(mayDifferInWebsites ? withoutWebsites(plan) : plan, variables);
+  return digestOf(left) === digestOf(right);
 }
 
 /**

@@ -42,6 +42,21 @@ export function withCurrentWebsites(plan: Plan, today: RouteContract, binding: B
   };
 }
 
+/**
+ * Gives a plan without a website the first website of a `later` plan, if it has that website's service. Any other plan
+ * stays as it is.
+ */
+export function withFirstWebsiteOf(plan: AnyPlan, later: AnyPlan | undefined): AnyPlan {
+  if (isStaticPlan(plan) || plan.route !== null || later?.route?.protocol !== 'http' || isStaticPlan(later))
+    return plan;
+  const [project, website] = [projectOf(plan.launch), projectOf(later.launch)?.website];
+  if (!website || !project?.services.some(({ name }) => name === website.service)) return plan;
+  // The route takes the place of the website's published port.
+  const ports = project.ports.filter(({ service, port }) => service !== website.service || port !== website.port);
+  const launch = { ...plan.launch, endpoint: later.launch.endpoint, manager: { ...project, website, ports } };
+  return { ...plan, route: later.route, health: later.health, launch };
+}
+
 function containersOf({ services, websites: earlier }: ProjectContract, { compose }: Binding): Containers {
   const entries = Object.entries(compose?.websites ?? {}).flatMap(([name, { to, health }]) => {
     const service = serviceOf(to);

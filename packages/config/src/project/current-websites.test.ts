@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { digestBytes } from '@idunn/kernel';
+import type { Plan } from '../model/plan.ts';
+import { projectOf } from '../model/project.ts';
+import { differsOnlyInDomains, withCurrentDomains } from '../plan/domains.ts';
+import { binding, factsFor, fleetOf, hostFacts, valueOf } from '../testing/documents.ts';
+import { OUTLINE } from '../testing/project.ts';
+import { unservedWebsiteWarnings } from './current-websites.ts';
+import { compileProjectPlan } from './plan.ts';
+
+const RELEASE = digestBytes('release');
+const NO_WEBSITE = `schema = "idunn.binding/v1"
+target = "shop"
+source = { push = true, minimum_revision = "${'a'.repeat(40)}" }
+state = { root = "/srv/almanac" }
+[compose]
+`;
+const ONE = `${NO_WEBSITE}website = "web:80"
+[route]\nlisten = { port = 8100 }\nnames = ["a.org"]
+[rehearsal]\nreplay = "stop"\n[watch]\nroll_back = true\n`;
+const further = (name: string, to: string): string =>
+  `[compose.websites.${name}]\nto = "${to}"\nlisten = { port = 8100 }\nnames = ["${name}.a.org"]\nallow = ["10.0.0.0/8"]\n`;
+const TWO = ONE + further('api', 'web:81');
+
+function planOf(text: string): Plan {
+  const bound = binding(text);
+  const { website, websites } = bound.binding.compose ?? {};
+  const api = websites?.['api'] && { websites: { api: { service: 'web', port: Number(websites['api'].to.slice(4)) } } };
+  const contract = { ...OUTLINE.contract, ...(website === undefined && { website: null }), ...api };
+  const inputs = { fleet: fleetOf(bound), machine: 'local', binding: bound, facts: factsFor({ digest: RELEASE }) };
+  return valueOf(compileProjectPlan({ ...inputs, hostFacts: hostFacts({ uid: 0 }) }, { ...OUTLINE, contract }));
+}
+
+test('a rollback under an unchanged binding keeps its plan', () => {
+  for (const text of [NO_WEBSITE, ONE, TWO]) {
+    const plan = planOf(text);
+    assert.equal(withCurrentDomains(plan, RELEASE, binding(text), plan), plan);
+  }
+});
+
+test('a rollback gets today’s websites, whichever the earlier plan had', () => {
+  for (const [before, today] of [
+    [NO_WEBSITE, TWO],
+    [ONE, TWO],
+    [TWO, ONE],
+  ] as const) {
+    const [earlier, live] = [planOf(before), planOf(today)];
+    const expected = { ...live, bindingDigest: earlier.bindingDigest, filesFrom: RELEASE };
+    assert.deepEqual(withCurrentDomains(earlier, RELEASE, binding(today), live), expected);
+    assert.equal(differsOnlyInDomains(earlier, live), true);
+  }
+});
+
+test('a rollback keeps the earlier port of a website, and leaves out one whose service it lacks', () => {
+  const today = binding(ONE + further('api', 'web:82') + further('admin', 'admin:80'));
+  const plan = withCurrentDomains(planOf(TWO), RELEASE, today);
+  assert.deepEqual(projectOf(plan.launch)?.websites, { api: { service: 'web', port: 81 } });
+  assert.deepEqual(
+    plan.route?.websites?.map(({ name }) => name),
+    ['api'],
+  );
+  assert.match(unservedWebsiteWarnings(plan, today.binding).join(), /^This release has no service admin/);
+});
