@@ -65,7 +65,7 @@ test('an app uses the database of a second project, over a network that both nam
     assert.match(refused.err + refused.out, /--grant shared-network:backend/);
     const output = await app.must('up', 'shop', '--yes', '--allow-root', '--grant', 'shared-network:backend');
     assert.match(output, /store now shares the network backend/);
-    assert.match(output, /A backup or a rollback of shop leaves out the data of store/);
+    assert.match(output, /A backup, a restore or an undo of shop leaves out the data of store/);
     assert.match(output, /The volume rows is also named by store/);
     assert.equal(await rowsSeenBy(app), 'first');
     assert.equal((await db.containers())['database']?.startedAt, before?.startedAt);

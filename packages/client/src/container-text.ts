@@ -46,6 +46,17 @@ export const websiteProtection = ({
 export const unprotectedText = (paths: readonly string[]): string =>
   `No backup holds ${paths.join(', ')}: host paths and external volumes are not copied.`;
 
+/** Says that a project's backups lack what it stores in the services that it links to. Empty if it has no link. */
+export function linkedDataNotes({
+  target,
+  project,
+  dependencies = [],
+}: Pick<TargetStatus, 'target' | 'project' | 'dependencies'>): string[] {
+  const providers = new Set(dependencies.flatMap(({ provider }) => (provider === target ? [] : (provider ?? []))));
+  if (project === undefined || providers.size === 0) return [];
+  return [`A backup, a restore or an undo of ${target} leaves out what it stores in ${[...providers].join(', ')}.`];
+}
+
 /** Sentences on a project's images: tags that name another image now, and images that no registry has. */
 export function imageNotes(target: string, project: DeepReadonly<ProjectStatus> | undefined): readonly string[] {
   const { movedTags = {}, imagesInNoRegistry = [] } = project ?? {};

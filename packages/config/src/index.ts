@@ -73,6 +73,7 @@ export {
 } from './fleet/fleet.ts';
 export { type HaproxySettings, haproxyOf } from './fleet/haproxy.ts';
 export { type MachinesSettings, machineName } from './fleet/machines.ts';
+export { networkPeersOf } from './fleet/network-peers.ts';
 export { isNginxPath, NGINX_DEFAULTS, type NginxSettings } from './fleet/nginx.ts';
 export { type NomadSettings, nomadSettingsOf } from './fleet/nomad.ts';
 export { type OffsiteSettings, offsiteSettings } from './fleet/offsite.ts';

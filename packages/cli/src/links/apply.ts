@@ -56,7 +56,7 @@ export async function applyLinks(
   const changed = await change({ add: [...add], remove: [...remove], share: [...share], ...(ref !== null && { ref }) });
   if (!changed.ok) return changed;
   for (const { target: other, ...deployment } of changed.value.deployments) {
-    if ((await followSaved(context, other, deployment, { ...(json && { json }) })) === EXIT.done) continue;
+    if ((await followSaved(context, other, deployment, {})) === EXIT.done) continue;
     const remedy = `Run idunn up ${other}, and then idunn up ${target}.`;
     return declined(
       'dependency-not-ready',

@@ -1,5 +1,12 @@
 import type { TargetStatus } from '@idunn/client';
-import { containerImage, containerPorts, containerState, imageNotes, unprotectedText } from '@idunn/client/words';
+import {
+  containerImage,
+  containerPorts,
+  containerState,
+  imageNotes,
+  linkedDataNotes,
+  unprotectedText,
+} from '@idunn/client/words';
 import { ago, plural } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
@@ -19,10 +26,12 @@ export function containerLines({ project }: TargetStatus, nowMs: number, style: 
   return filled.length === 0 ? [] : table(filled).map((row) => row.trimEnd());
 }
 
-export const projectNoteLines = ({ target, project }: TargetStatus, style: Style): string[] =>
-  [...(project?.unprotected.length ? [unprotectedText(project.unprotected)] : []), ...imageNotes(target, project)].map(
-    (text) => style.note(printable(text)),
-  );
+export const projectNoteLines = ({ target, project, dependencies = [] }: TargetStatus, style: Style): string[] =>
+  [
+    ...(project?.unprotected.length ? [unprotectedText(project.unprotected)] : []),
+    ...(project ? linkedDataNotes({ target, project, dependencies }) : []),
+    ...imageNotes(target, project),
+  ].map((text) => style.note(printable(text)));
 
 /** Says why containers are in trouble, or where to look. The target's symptom already names those containers. */
 export function containerTroubleLines({ target, project }: TargetStatus): string[] {

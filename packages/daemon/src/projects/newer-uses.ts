@@ -40,6 +40,11 @@ function usesBy(plan: AnyPlan, modes: Readonly<Record<string, string>>): readonl
       () => 'Take compose.replicas out of the binding, and the replicas of each website out of the compose file',
     ),
     use(
+      project.grants.filter((grant) => /^(?:shared|private)-network:/.test(grant)),
+      (names) => `${target} has the grant ${names}, so it would lose that network`,
+      (names) => `Take ${names} out of the binding, and external: true out of that network in the compose file`,
+    ),
+    use(
       project.files.filter((path) => stored.includes(path)),
       (names) => `${target} runs the stored compose file ${names}, so it could not be deployed again`,
       (names) => `Commit ${names}`,

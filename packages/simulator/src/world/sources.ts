@@ -1,5 +1,5 @@
 // The shapes of simulated targets, and the plans and sealed releases that their refs compile to.
-import type { Companion, Plan, PlannedJob, RolloutPolicy, SealedRelease } from '@idunn/config';
+import type { Companion, Plan, PlannedJob, ProjectContract, RolloutPolicy, SealedRelease } from '@idunn/config';
 import { type Digest, digestBytes, digestJson } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
 import type { Behaviour } from './behaviour.ts';
@@ -62,6 +62,8 @@ export interface TargetShape {
   /** It provides `events`, in the schema of its state. */
   readonly provides?: true;
   readonly graph?: Plan['graph'];
+  /** The revisions that share the network `backend`. */
+  readonly sharesAt?: readonly number[];
   /** Its program gets one stored secret. */
   readonly secret?: true;
   /** Its revisions have contract documents. */
@@ -132,6 +134,18 @@ export function planFor(target: string, ref: string, shape: TargetShape, schema:
   return plan;
 }
 
+const SHARING: ProjectContract = {
+  driver: 'compose',
+  files: [],
+  profiles: [],
+  untracked: {},
+  grants: ['shared-network:backend'],
+  website: null,
+  services: [],
+  ports: [],
+  changes: [],
+};
+
 const WORKER: Omit<Companion, 'onExit'> = {
   name: 'worker',
   program: { kind: 'artifact', artifact: 'app', path: 'worker' },
@@ -181,6 +195,7 @@ function compiled(target: string, ref: string, shape: TargetShape, schema: strin
       endpoint: shape.routed ? { protocol: 'http', host: '127.0.0.1', ...ports } : null,
       limits: { memoryBytes: null, processes: null, openFiles: null, logBytes: 1_000_000, logFiles: 2 },
       singleProcess: true,
+      ...(shape.sharesAt?.includes(revisionOf(ref)) && { manager: SHARING }),
       ...(shape.worker === undefined ? {} : { companions: [{ ...WORKER, onExit: shape.worker }] }),
       ...(shape.job === undefined ? {} : { jobs: [plannedJob(shape.job)] }),
     },

@@ -124,6 +124,6 @@ function describeLink(own: Binding, [name, { service, port }]: NamedLink, provid
     `${target} now starts after ${service}${port === undefined ? '' : `, and reaches it at ${address}`}.`,
     ...(provider?.state === undefined
       ? []
-      : [`A backup or a rollback of ${target} leaves out the data of ${service}.`]),
+      : [`A backup, a restore or an undo of ${target} leaves out the data of ${service}.`]),
   ];
 }

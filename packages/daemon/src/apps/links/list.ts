@@ -24,7 +24,8 @@ export async function listLinks(deps: DomainDeps, target: string): Promise<Outco
     return { name, isShared: true, projects: members.map((one) => one.target) };
   });
   // The bindings still show what is shared if the compose file cannot be read now.
-  const named = await networksOf(deps, binding);
+  const isAlone = others.every(({ compose, node }) => compose === undefined || node !== binding.node);
+  const named = isAlone ? ok([]) : await networksOf(deps, binding);
   const offered = (named.ok ? named.value : []).flatMap(({ name, others: peers }) => {
     const members = shared.find((one) => one.name === name)?.projects ?? [];
     const projects = peers.map((peer) => peer.target).filter((peer) => !members.includes(peer));

@@ -9,6 +9,7 @@ import {
   boundWebsites,
   fleetOn,
   listenAddresses,
+  networkPeersOf,
   parseBinding,
   websiteTable,
 } from '@idunn/config';
@@ -21,13 +22,14 @@ import { MACHINE } from '../../hosts/machine.ts';
 import { sortedNamesIn } from '../records-tool/context.ts';
 
 /**
- * Reads the bindings of the app's parts, and then the app's. Each document names the file that it will have in
- * `directory`.
+ * Reads the bindings of the app's parts, of the projects that it needs, and then the app's. Each document names the file
+ * that it will have in `directory`. `isHere` tells which of those projects have been restored already.
  */
 export async function bindingsInBackup(
   configuration: string,
   service: string,
   directory: string,
+  isHere: (target: string) => boolean = () => false,
 ): Promise<Outcome<readonly BindingDocument[]>> {
   const all: BindingDocument[] = [];
   const fileNames = await sortedNamesIn(join(configuration, 'bindings'));
@@ -49,7 +51,18 @@ export async function bindingsInBackup(
     const remedy = 'Run idunn region ended MACHINE on another member, which then takes it over.';
     return refused(refusal('service-elsewhere', `${service} is in a region, which has newer data.`, { remedy }));
   }
-  return ok([...all.filter(({ binding }) => binding.part_of === service), app]);
+  const providers = providersOf(app.binding, all).filter((target) => !isHere(target));
+  const brought = all.filter(({ binding }) => binding.part_of === service || providers.includes(binding.target));
+  return ok([...brought, app]);
+}
+
+/** The projects that an app needs over shared networks. They ran on its machine, so they were lost with it. */
+function providersOf(app: Binding, all: readonly BindingDocument[]): readonly string[] {
+  const [peers, needed] = [networkPeersOf(all, app), new Set([app])];
+  for (const { link = {} } of needed) {
+    for (const peer of peers) if (Object.values(link).some(({ service }) => service === peer.target)) needed.add(peer);
+  }
+  return [...needed].slice(1).map(({ target }) => target);
 }
 
 export interface FittedBindings {

@@ -48,9 +48,12 @@ export async function importService(
   const unpacked = await unpackFleet(site, request.file, join(scratch.path, 'all'));
   if (!unpacked.ok) return unpacked;
   const old = { configuration: join(scratch.path, 'all/configuration'), state: join(scratch.path, 'all/idunn') };
-  const all = await bindingsInBackup(old.configuration, request.service, directory);
+  const present = (await context.fleet.read()).targets;
+  const arrived = (await readIntent(context.directories.state, request.service))?.targets ?? [];
+  const isHere = (target: string): boolean => present.includes(target) && !arrived.includes(target);
+  const all = await bindingsInBackup(old.configuration, request.service, directory, isHere);
   if (!all.ok) return all;
-  const begun = await begin(context, request, all.value);
+  const begun = await begin(context, request, all.value, isHere);
   if (!begun.ok) return begun;
 
   return await withCopy(site, join(old.state, RECORDS), async (records): Promise<Outcome<ImportedService>> => {
@@ -79,12 +82,12 @@ async function begin(
   context: DaemonContext,
   { service, source }: ImportServiceRequest,
   all: readonly BindingDocument[],
+  isHere: (target: string) => boolean,
 ): ReturnType<typeof fitBindings> {
   const { state } = context.directories;
-  const present = (await context.fleet.read()).targets;
-  const arrived = (await readIntent(state, service))?.targets ?? [];
+  const present = context.fleet.last.targets;
   const intent: ImportIntent = { source, targets: all.map(({ binding }) => binding.target) };
-  const clash = intent.targets.find((target) => present.includes(target) && !arrived.includes(target));
+  const clash = intent.targets.find(isHere);
   if (clash !== undefined) return nameTaken(clash);
   const missing = all.filter(({ binding }) => !present.includes(binding.target));
   const fitted = await fitBindings(context, missing);

@@ -15,6 +15,8 @@ export interface Circumstances extends Status {
   readonly incidents: readonly string[];
   /** Why the state's stores could not be read just now, or `null`. */
   readonly storeDown: string | null;
+  /** An outage of a service that it needs, which that service's readiness does not show. */
+  readonly providerOutage?: string | undefined;
   /** A restore is running, or has run since the deployment. */
   readonly hadRestore?: boolean;
 }
@@ -27,12 +29,12 @@ const OUTAGES: Readonly<Record<string, string>> = {
 
 /** Another cause of errors than the new version, or `null`. */
 export function otherCause(circumstances: Circumstances): string | null {
-  const { maintenance, dependencies = [], incidents, storeDown, hadRestore } = circumstances;
+  const { maintenance, dependencies = [], incidents, storeDown, hadRestore, providerOutage } = circumstances;
   if (hadRestore) return 'its data was restored';
   if (maintenance !== undefined) return 'maintenance mode is on';
   if (storeDown !== null) return `its data could not be read: ${storeDown.replace(/\.$/, '')}`;
   if (dependencies.some(({ ready }) => !ready)) return 'a service that it needs is not ready';
-  return incidents.map((code) => OUTAGES[code]).find((cause) => cause !== undefined) ?? null;
+  return providerOutage ?? incidents.map((code) => OUTAGES[code]).find((cause) => cause !== undefined) ?? null;
 }
 
 /** What one deployment did to the state. */

@@ -12,6 +12,7 @@ import { admittedDossier } from '../verify/dossier.ts';
 import type { OldVersionTrial } from './obstacles.ts';
 import { failingInOldVersion, type OldVersion, tryOldVersion } from './old-version.ts';
 import { versionSources } from './previous-secrets.ts';
+import { outageOf } from './providers.ts';
 import type { ServedVersion, Watch } from './record.ts';
 import { isStillLive } from './same-version.ts';
 import type { Watched } from './watched.ts';
@@ -64,7 +65,12 @@ export function worldOf(
       const targetStatus = await status();
       const restoredMs = (await readRecord(store, 'target', target))?.restoredAt?.wallMs ?? 0;
       const hadRestore = targetStatus?.transaction?.kind === 'restore' || restoredMs > Date.parse(shown.since);
-      return { ...targetStatus, incidents: open.map(({ code }) => code), storeDown: down, hadRestore };
+      const providers =
+        targetStatus?.dependencies?.flatMap(({ provider }) => (provider === target ? [] : (provider ?? []))) ?? [];
+      const times = { sinceMs: Date.parse(shown.since), nowMs: machine.clock.wallMs() };
+      const statuses = providers.length === 0 ? [] : await readTargets(api, providers);
+      const [providerOutage] = statuses.flatMap((provider) => outageOf(provider, times) ?? []);
+      return { ...targetStatus, incidents: open.map(({ code }) => code), storeDown: down, hadRestore, providerOutage };
     },
     wayBack: wayBackReader(context, api, watch),
     tryOldVersion(good, broken, signal) {

@@ -1,4 +1,5 @@
 import { backupVersionOf, type EngineApi, targetOf } from '@idunn/authority';
+import { networkPeersOf } from '@idunn/config';
 import { type Outcome, refusal, refused, Turns } from '@idunn/kernel';
 import type { PlanOrder } from '@idunn/release';
 import { RecordCache } from '../../apps/previews/record-cache.ts';
@@ -30,7 +31,7 @@ export const stillMoving = (service: string): Outcome<never> =>
 export class MoveStore {
   readonly records: RecordCache<ServiceMoveRecord>;
   /** One queue for each app. Moves and commands are accepted in the same queue, so that each sees the other. */
-  readonly intake = new Turns();
+  readonly #intake = new Turns();
   /** For each app, the controller that aborts its running move. */
   readonly runs = new Map<string, AbortController>();
   readonly #context: DaemonContext;
@@ -42,6 +43,14 @@ export class MoveStore {
 
   static async open(context: DaemonContext): Promise<MoveStore> {
     return new MoveStore(context, await RecordCache.open(context.store, MOVE_KIND, moveSchema));
+  }
+
+  /** Runs `work` in the queue of the services that would move with this one. */
+  inTurn<T>(target: string, work: () => Promise<T>): Promise<T> {
+    const { bindings } = this.#context.fleet.last.fleet;
+    const app = bindings.get(target)?.binding.part_of ?? target;
+    const peers = networkPeersOf(bindings.values(), bindings.get(app)?.binding).map((peer) => peer.target);
+    return this.#intake.take([app, ...peers].toSorted()[0] ?? app, work);
   }
 
   /** The move that is under way for this app or part. */
@@ -95,8 +104,7 @@ export class MoveStore {
     const submit: EngineApi['submit'] = (command) => {
       if (!('target' in command)) return engine.submit(command);
       const target = targetOf(command.target);
-      const app = this.#context.fleet.last.fleet.bindings.get(target)?.binding.part_of ?? target;
-      return this.intake.take(app, async () => {
+      return this.inTurn(target, async () => {
         if (URGENT.has(command.kind)) await this.callOff(target, command.actor);
         const move = this.of(target);
         return move && !move.operations.includes(command.operationId)

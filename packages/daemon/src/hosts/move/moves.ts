@@ -55,7 +55,7 @@ export class ServiceMoves implements MoveParts {
 
   begin(request: Parameters<MoveParts['begin']>[0], by: Requester): Promise<Outcome<ServiceMove>> {
     const [deps, { service }] = [this.#deps, request];
-    return deps.drivers.moves.intake.take(service, async (): Promise<Outcome<ServiceMove>> => {
+    return deps.drivers.moves.inTurn(service, async (): Promise<Outcome<ServiceMove>> => {
       const to = machineNamed(deps.context, request.machine);
       if (!to.ok) return to;
       if (deps.drivers.moves.of(service)?.from === to.value && !request.dryRun)

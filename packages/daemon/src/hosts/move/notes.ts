@@ -40,6 +40,9 @@ export function leftBehind(machine: string, plans: readonly AnyPlan[]): string[]
   ];
 }
 
+export const peerNotes = (service: string, peers: readonly string[]): string[] =>
+  peers.map((peer) => `${peer} moves too, because it shares a network with ${service}.`);
+
 export const scheduleNotes = (members: readonly MoveMember[]): string[] =>
   members.flatMap(({ target, schedule }) =>
     schedule ? `The binding of ${target} gets the schedule of [offsite], so that its backups go on.` : [],

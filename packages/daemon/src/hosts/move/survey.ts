@@ -1,7 +1,14 @@
 // Turns a request into the first record of a move. It changes nothing.
 import { flipsOf, lastServed, type Requester } from '@idunn/authority';
 import type { ServiceMoveRequest } from '@idunn/client';
-import { type AnyPlan, type BindingDocument, commitOfVersion, isStaticPlan, pinnedRef } from '@idunn/config';
+import {
+  type AnyPlan,
+  type BindingDocument,
+  commitOfVersion,
+  isStaticPlan,
+  networkPeersOf,
+  pinnedRef,
+} from '@idunn/config';
 import { manifestAt } from '@idunn/host';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { listRecords, readRecord } from '../../core/records.ts';
@@ -10,7 +17,7 @@ import { scheduleToKeep } from './bindings.ts';
 import { findsItsDatabase } from './database.ts';
 import { partsLeftDown, stepsOf } from './decide.ts';
 import type { ServiceMoveDeps } from './deps.ts';
-import { leftBehind, scheduleNotes, visitorNotes } from './notes.ts';
+import { leftBehind, peerNotes, scheduleNotes, visitorNotes } from './notes.ts';
 import { notMovable } from './obstacles.ts';
 import type { MoveMember, ServiceMoveRecord } from './record.ts';
 import { shownName } from './view.ts';
@@ -32,7 +39,13 @@ export async function surveyMove(
     return notMovable(`${service} is a part of ${app}, and moves with it.`, `Run idunn move ${app} ${shownName(to)}.`);
 
   const surveyed: Surveyed[] = [];
-  for (const target of [...(parts?.get(service) ?? []).map((part) => part.target), service]) {
+  // A network does not reach another machine, so the projects that share one move together. A recovery has only the
+  // backups of one app.
+  const peers = backups
+    ? []
+    : networkPeersOf(bindings.values(), bindings.get(service)?.binding).map((one) => one.target);
+  const withParts = (name: string): string[] => [...(parts?.get(name) ?? []).map((part) => part.target), name];
+  for (const target of new Set([...peers, service].flatMap(withParts))) {
     const bound = bindings.get(target);
     if (bound === undefined) return refused(refusal('target-not-bound', `No valid binding names ${target}.`));
     const survey = await surveyMember(deps, bound, backups);
@@ -71,7 +84,9 @@ export async function surveyMove(
     operations: desired.flatMap((record) => record?.operation ?? []),
     takenAt: null,
     visitors: visitorNotes(course, plans, addresses),
-    notes: course.isRecovery ? [] : [...leftBehind(course.from, plans), ...scheduleNotes(members)],
+    notes: course.isRecovery
+      ? []
+      : [...peerNotes(service, peers), ...leftBehind(course.from, plans), ...scheduleNotes(members)],
     failures: [],
   });
 }

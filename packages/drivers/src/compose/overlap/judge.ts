@@ -6,6 +6,7 @@ import { bounded, stateOf } from '@idunn/stores';
 import { kernelFile } from '@idunn/system';
 import type { ComposeContext } from '../context.ts';
 import { controlOf, processesOf } from '../data/freezer.ts';
+import { whyRememberedElsewhere } from '../links/proxies.ts';
 import type { ComposeModel } from '../model.ts';
 import { livePlacement } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
@@ -147,6 +148,7 @@ async function whyNotBeside(
     (await whyInUse(model, website, newcomers, pidsOf(serving)));
   return [
     ...ofModel,
+    starting.includes(website) ? await whyRememberedElsewhere(context, serving, programsOf) : null,
     await whyFilesChange(context, website, projects),
     database,
     whyUnseen(model, website, newcomers),

@@ -70,7 +70,7 @@ export interface WebsiteChange {
 
 const PROXY = /^(?:nginx|openresty|haproxy|varnishd|caddy|traefik)$/;
 /** These proxies look a name up once, at their start. */
-const REMEMBERS_ADDRESSES = /^(?:nginx|openresty|haproxy|varnishd)$/;
+export const REMEMBERS_ADDRESSES = /^(?:nginx|openresty|haproxy|varnishd)$/;
 /** Apache also looks names up only once, but it mostly runs PHP, as in phpMyAdmin, and is then not a proxy. */
 const APACHE = /^(?:httpd|apache2)$/;
 

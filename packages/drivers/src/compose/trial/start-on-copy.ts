@@ -1,6 +1,7 @@
 // Tests a backup by starting the project on its data.
 import { ok, refusal, refused } from '@idunn/kernel';
 import { subcode } from '@idunn/kernel/messages';
+import { whatCopyLacks } from '../links/on-copy.ts';
 import { startProviders } from '../links/provider-copies.ts';
 import type { StartProjectOnCopy } from '../ports.ts';
 import { prepareProject } from '../run/prepare.ts';
@@ -10,20 +11,22 @@ import { readMemo } from './memo.ts';
 import { describeLeftOut, fitting, isDispensable, leavingOut, withoutUnfit } from './selection.ts';
 import { isolated, startIsolated, websiteServices } from './start.ts';
 import { freeMemoryBytes, memoryOfServices } from './usage.ts';
+import type { StartFailure } from './verdict.ts';
 import { hasData } from './written.ts';
 
 /** The time limit of the start is long, because a database first recovers, as after a power cut. */
 const START_MS = 300_000;
 
-const WITHOUT_LINKS = 'a copy reaches no linked service';
-
 export const startOnCopy: StartProjectOnCopy = (context, { health, data, whileRunning, ...release }, signal) =>
   onCopy(context, { target: release.target, data }, async (copy) => {
     const { target } = release;
-    const failed = (because: string, lastLines: readonly string[] = []) => {
+    const failed = ({ because, lastLines, provider }: StartFailure) => {
+      const lacksServices = provider !== undefined || whatCopyLacks(release.launch) !== null;
       const reason = `The rehearsal of ${target} failed: ${because}.`;
       return refused(
-        refusal('rehearsal-failed', reason, { detail: { ...subcode('start-failed'), lastLines: [...lastLines] } }),
+        refusal('rehearsal-failed', reason, {
+          detail: { ...subcode('start-failed'), lastLines: [...lastLines], lacksServices },
+        }),
       );
     };
     const prepared = await prepareProject(context, release, copy.placement, signal);
@@ -55,16 +58,13 @@ export const startOnCopy: StartProjectOnCopy = (context, { health, data, whileRu
       if (!tried.ok) return tried;
       const missing = describeLeftOut(leftOut).join(', ');
       if (tried.value.ok) return ok({ warnings: missing === '' ? [] : [`It was started without ${missing}.`] });
-      const { service, provider, because, lastLines } = tried.value.failure;
-      // Without the services that it calls, a failure says nothing about the backup.
-      const lacked = provider === undefined && release.launch.links ? `${because}, and ${WITHOUT_LINKS}` : because;
-      if (provider ?? release.launch.links)
-        return refused(refusal('rehearsal-failed', `It was not started: ${lacked}.`));
+      const { failure } = tried.value;
+      const { service } = failure;
       // A container without data, such as a tunnel that needs the network, says nothing about the backup.
-      if (service === null || !isDispensable(shape, leftOut, service)) return failed(because, lastLines);
+      if (service === null || !isDispensable(shape, leftOut, service)) return failed(failure);
       const fewer = leavingOut(shape, leftOut, [service], 'unfit');
       const running = await isolated(copy, start);
-      if ([...fewer.keys()].some((name) => hasData(running, name))) return failed(because, lastLines);
+      if ([...fewer.keys()].some((name) => hasData(running, name))) return failed(failure);
       leftOut = fewer;
     }
   });

@@ -19,7 +19,8 @@ export function RestoreDialog({ onClose, ...first }: Restore & { readonly onClos
   const offered = parts.filter((part) => hasAllParts && part.file !== null).map((part) => part.target);
   const [withParts, setWithParts] = useState(false);
   const left = parts.map((part) => part.target).filter((part) => !withParts || !offered.includes(part));
-  const lacking = [...left, ...(project?.unprotected ?? [])];
+  const linked = project ? (first.status.dependencies ?? []).flatMap(({ provider }) => provider ?? []) : [];
+  const lacking = [...new Set([...left, ...linked]), ...(project?.unprotected ?? [])];
   const [wantsCode, setWantsCode] = useState(first.withCode);
   const isOtherCode = admitted === null || codeVersionOf(admitted) !== revision;
   const request = { ...first, withCode: wantsCode && isOtherCode, withParts };

@@ -1,5 +1,5 @@
 import type { Answer, CorrectFirstRequest, FirstDeploymentAnswer } from '@idunn/client';
-import { type FormEvent, useEffect, useRef } from 'react';
+import { type FormEvent, useEffect, useRef, useState } from 'react';
 import { Link } from 'wouter';
 import { commandLine } from '../../actions/orders.ts';
 import { post } from '../../api.ts';
@@ -8,6 +8,7 @@ import { Refusal } from '../../components/index.ts';
 import { TextField } from '../../components/text-field.tsx';
 import { textIn } from '../../components/typed.ts';
 import { ProxyNetwork } from '../compose-file/proxy-network.tsx';
+import { ShareNetwork } from '../links/dialogs.tsx';
 import { AskedFields, askedFor, VariableFields } from '../new-service/fields.tsx';
 import { variablesIn } from '../new-service/wishes.ts';
 import { serviceLink } from '../service/bits.tsx';
@@ -102,6 +103,9 @@ export function Correction({ first, isPasted, onSent }: Props) {
 /** Shows the command that gives the missing grants. Only the command line lets a project reach the machine (I11). */
 export function Permission({ first: { target, commit, neededGrants }, isPasted, onSent }: Props) {
   const grants = neededGrants.flatMap(({ grant }) => ['--grant', grant]);
+  // A shared network reaches other projects and not the machine, so the page may grant it.
+  const networks = neededGrants.flatMap(({ grant }) => /^shared-network:(.+)/.exec(grant)?.[1] ?? []);
+  const [sharing, setSharing] = useState<string | null>(null);
   return (
     <Section title="It needs your permission" hint="The compose file asks for access to the server.">
       <ul>
@@ -110,6 +114,14 @@ export function Permission({ first: { target, commit, neededGrants }, isPasted, 
         ))}
       </ul>
       <ProxyNetwork grants={neededGrants} />
+      {networks.map((network) => (
+        <p key={network}>
+          <button type="button" onClick={() => setSharing(network)}>
+            Share the network {network}
+          </button>
+        </p>
+      ))}
+      {sharing && <ShareNetwork target={target} network={sharing} onDone={onSent} onClose={() => setSharing(null)} />}
       <p>If you trust the file, run this on your own computer. It also deploys.</p>
       <Command text={commandLine(['up', target, ...(commit === null ? [] : ['--ref', commit]), ...grants])} />
       <div className="row spread">

@@ -14,7 +14,7 @@ export const PartLinks = ({ status: { target: app, parts } }: Pick<TabProps, 'st
     </nav>
   );
 
-function PartLink({ target }: { readonly target: string }) {
+export function PartLink({ target }: { readonly target: string }) {
   const status = useTarget(target);
   if (status === null) return <span>{target}</span>;
   return (

@@ -61,7 +61,7 @@ export default function Details({ status }: TabProps) {
         title="Dependencies"
         rows={dependencies}
         columns={{
-          Needs: ({ schema, kind }) => words(schema, <Tag>{kind}</Tag>),
+          Needs: ({ schema, kind, through }) => words(through?.join(', ') ?? schema, <Tag>{kind}</Tag>),
           From: ({ provider, address }) =>
             provider === null ? (
               address && `${address.host}:${address.port}`

@@ -5,6 +5,7 @@ import { TaskNotice, useTask } from '../../actions/task.tsx';
 import { get, useAnswer } from '../../api.ts';
 import { Command, Section } from '../../components/form.tsx';
 import { Refusal } from '../../components/refusal.tsx';
+import { Links } from '../links/links.tsx';
 import type { TabProps } from '../service/bits.tsx';
 import { BackupSchedule } from './backups.tsx';
 import { type SettingsCardProps, type SettingsDialogProps, settingsTask } from './change-dialog.tsx';
@@ -89,6 +90,7 @@ export default function Settings({ status, version }: TabProps) {
         {has('compress') && <Compression {...card} />}
         {everything}
       </div>
+      <Links status={status} version={version} />
       {settings.grants && <Grants target={target} grants={settings.grants} />}
       {status.partOf === undefined && <DeleteApp status={status} />}
       {!hasFailed && <TaskNotice task={task} />}
