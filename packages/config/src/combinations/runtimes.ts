@@ -16,7 +16,13 @@ export type RuntimeCapability =
    */
   | 'keeps-images'
   /** A build sees the commit's Git history and tags. */
-  | 'builds-from-history';
+  | 'builds-from-history'
+  /** A service may have several process types that each take requests. So it names the one behind each website. */
+  | 'several-websites'
+  /** Each process type has its own number of containers. */
+  | 'scales-process-types'
+  /** The service's containers reach a link by its name and port, through a relay that logs in for them. */
+  | 'relays-links';
 
 /** What each value of `workload.driver` can do beyond running a program. */
 const CAPABILITIES: Readonly<Record<string, readonly RuntimeCapability[]>> = {
@@ -31,6 +37,9 @@ const CAPABILITIES: Readonly<Record<string, readonly RuntimeCapability[]>> = {
     'hides-release',
     'keeps-images',
     'builds-from-history',
+    'several-websites',
+    'scales-process-types',
+    'relays-links',
   ],
   kubernetes: ['confines-tasks', 'mounts', 'runs-images', 'manages-processes', 'hides-release'],
 };

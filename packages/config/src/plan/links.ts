@@ -1,5 +1,6 @@
 // Checks a binding's links to other services, and adds them to the plan.
 
+import { launchHas } from '../combinations/runtimes.ts';
 import { parseServer, SERVERS } from '@idunn/kernel';
 import type { Binding } from '../binding/schema.ts';
 import { isStaticBinding } from '../binding/static.ts';
@@ -150,7 +151,7 @@ export function withLinks(
   credentialOf: (one: PlannedDependency) => SecretGrant | null,
 ): Plan {
   const secrets = new Map(plan.launch.secrets.map((one) => [one.name, one]));
-  const logsIn = hasOwnNetwork(plan.launch) || plan.launch.manager?.driver === 'compose';
+  const logsIn = hasOwnNetwork(plan.launch) || launchHas(plan.launch, 'relays-links');
   const links = (plan.graph?.dependencies ?? []).flatMap((dependency): ProgramLink[] => {
     const [{ capability, provider, address }, port] = [dependency, linkPort(dependency, plan)];
     if (port === undefined || address === undefined) return [];

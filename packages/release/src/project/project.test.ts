@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compileProjectPlan, type Plan, parseBinding, startKindOf, withdrawnGrants } from '@idunn/config';
+import { compileProjectPlan, type Plan, parseBinding, startKindOf, withdrawnGrants, planDigest, transitionSteps, processTypesOf } from '@idunn/config';
 import { binding, factsFor, faultLines, fleetOf, hostFacts, OUTLINE, valueOf } from '@idunn/config/testing';
 import { digestBytes, seen } from '@idunn/kernel';
 import { sourceRequest } from '../source/selection.ts';
@@ -36,11 +36,44 @@ test('a project is a gated service whose every release takes a snapshot', () => 
   assert.deepEqual([plan.launch.manager, plan.state?.project], [OUTLINE.contract, OUTLINE.state]);
   assert.deepEqual(plan.state?.stores, [{ id: 'data', kind: 'files', path: 'data' }]);
   assert.deepEqual(
-    plan.transition?.migrations.map(({ run, reversible }) => [run, reversible]),
-    [[null, true]],
+    transitionSteps(plan).map(({ kind, reversible }) => [kind, reversible]),
+    [['snapshot', true]],
   );
   assert.equal(plan.launch.identity, undefined);
   assert.ok(Math.min(plan.deadlines.stopMs, plan.deadlines.relinquishMs) > OUTLINE.graceMs);
+});
+
+test('a project has the plan that 6cc5d56c made for it, so an upgrade changes nothing', () => {
+  const variables = `${ROUTE}\n[environment]\nA = "x"\nT = { secret = "t" }`;
+  const bindings = [
+    textOf('website = "web:80"'),
+    textOf('', ''),
+    textOf('health = "/up"\nuntracked = { "key.pem" = { secret = "key" } }', variables),
+    textOf('', '[route]\nlisten = { port = 8080 }\nprotocol = "tcp"'),
+  ];
+  assert.deepEqual(
+    bindings.map((text) => planDigest(planOf(text))),
+    [
+      'sha256:3a693d9f50d8c2ac1d83d2fdbe134e99d0f1bc0e0af11b35496c4fe2653d0b0d',
+      'sha256:4c143893ee72f60711671edc4d0b6c9951828483c8e034002b340f4776ef4e54',
+      'sha256:9e47c102607f1d9d9c21ab8ae927be4b624036830c41dd522e08c9c2565697a1',
+      'sha256:8c4969b33f952af4cb82155dae312361ededa79f57c8f6a3ee1fd102094b3b38',
+    ],
+  );
+});
+
+test('a step without a program is a snapshot only in a project', () => {
+  const { state, transition } = planOf(textOf(''));
+  const kinds = transitionSteps({ state: {}, ...(transition && { transition }) }).map(({ kind }) => kind);
+  assert.deepEqual([state?.project, kinds], [OUTLINE.state, ['start']]);
+});
+
+test('each service of the compose file is a process type with a container and its own limits', () => {
+  const { launch } = planOf(textOf('limits = { web = { memory_bytes = 268435456 } }'));
+  const limits = { memoryBytes: 268_435_456, cpuMillis: null };
+  assert.deepEqual(processTypesOf(launch), [
+    { name: 'web', role: 'main', hasContainer: true, image: null, limits, ports: [] },
+  ]);
 });
 
 test('the website is probed as a visitor would, and only a named path must not answer 404', () => {

@@ -1,6 +1,6 @@
 import type { Requester } from '@idunn/authority';
 import type { ChangeDomainsRequest, RouteChange } from '@idunn/client';
-import { type Binding, boundWebsites, isClusterBinding } from '@idunn/config';
+import { type Binding, boundWebsites, isClusterBinding, runtimeHas } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { readDomain } from '../../access/page/domain-record.ts';
 import { planAddressMoves, removedBindings } from '../removal/addresses.ts';
@@ -31,7 +31,7 @@ export async function changeDomains(
     if (add.length + remove.length === 0) return setOpenPort(deps, bound, { openPort, deploys }, by);
     return refused(refusal('request-invalid', 'One request changes either the domains or the port.'));
   }
-  if (to !== undefined && binding.compose === undefined) {
+  if (to !== undefined && !runtimeHas(binding.workload, 'several-websites')) {
     const remedy = 'Leave out --to. Its domains lead to its main program.';
     return refused(refusal('request-invalid', `${target} has no containers to choose from.`, { remedy }));
   }

@@ -2,15 +2,7 @@
 
 import { dirname } from 'node:path';
 import type { ChangeDomainsRequest } from '@idunn/client';
-import {
-  type AnyPlan,
-  type Binding,
-  type BindingDocument,
-  boundWebsites,
-  parseBinding,
-  websitesOf,
-  withoutWebsite,
-} from '@idunn/config';
+import { type AnyPlan, type Binding, type BindingDocument, boundWebsites, parseBinding, websitesOf, withoutWebsite, runtimeHas } from '@idunn/config';
 import { freePort } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { addressesOf, hasAddress, parseAddress, type TypedAddress } from './address.ts';
@@ -39,7 +31,7 @@ export async function requestedEdit(
 ): Promise<Outcome<RequestedEdit>> {
   const { binding } = bound;
   const { add = [], remove = [], redirect = false, stripPrefix, health, to } = request;
-  const needsDestination = add.length > 0 && (to !== undefined || (binding.compose !== undefined && !binding.route));
+  const needsDestination = add.length > 0 && (to !== undefined || (hasWebsites(binding) && !binding.route));
   if (!needsDestination && (stripPrefix || health !== undefined))
     return invalid('A prefix or a health path needs the container that it is for.', 'Add --to SERVICE:PORT.');
   const destination = needsDestination ? await findDestination(deps, binding, live, to) : ok(null);
@@ -77,10 +69,12 @@ export async function requestedEdit(
   return ok({ edited, added: [...added] });
 }
 
+const hasWebsites = ({ workload }: Binding): boolean => runtimeHas(workload, 'several-websites');
+
 /** Without a destination, a path is dropped, because it is part of a pasted URL. */
-function firstWebsiteAddress({ compose }: Binding, typed: string): Outcome<TypedAddress> {
+function firstWebsiteAddress(binding: Binding, typed: string): Outcome<TypedAddress> {
   const [name, address] = [domainOf(typed), parseAddress(typed)];
-  if (compose !== undefined && address.ok && 'listen' in address.value)
+  if (hasWebsites(binding) && address.ok && 'listen' in address.value)
     return invalid('A port needs the container that it leads to.', 'Add --to SERVICE:PORT.');
   return name.ok ? ok({ name: name.value, prefix: '' }) : name;
 }
@@ -114,7 +108,7 @@ function removal(
   const known = [...new Set([...boundWebsites(before).flatMap(({ names }) => names), ...liveNames])];
   const parsed = parseAddress(typed, known);
   if (!parsed.ok) {
-    if (binding.compose === undefined || websitesNamed(binding, typed).length === 0) return parsed;
+    if (!hasWebsites(binding) || websitesNamed(binding, typed).length === 0) return parsed;
     const website = findWebsite(binding, typed);
     if (!website.ok) return website;
     const { key } = website.value;
@@ -126,7 +120,7 @@ function removal(
   }
 
   // With one website, a path is only part of a pasted URL, unless it is one of several prefixes.
-  const isPasted = websites.length === 1 && !(binding.compose && websites.some((one) => hasAddress(one, parsed.value)));
+  const isPasted = websites.length === 1 && !(hasWebsites(binding) && websites.some((one) => hasAddress(one, parsed.value)));
   const address = 'name' in parsed.value && isPasted ? { ...parsed.value, prefix: '' } : parsed.value;
   const holders = websites.filter((website) => hasAddress(website, address));
   const isBare = 'name' in address && address.prefix === '';

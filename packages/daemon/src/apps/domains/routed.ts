@@ -1,4 +1,4 @@
-import { type BindingDocument, isStaticBinding, placesOfBinding, refusedCell } from '@idunn/config';
+import { type BindingDocument, isStaticBinding, placesOfBinding, refusedCell, runtimeHas } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { type DomainDeps, readBound } from './list.ts';
 
@@ -17,7 +17,7 @@ export async function readRouted(
   const { binding } = bound.value;
   // A route must be HTTP. Only a static site or a project may lack one, because its first domain creates it. A password
   // always needs an existing route.
-  const getsRoute = isStaticBinding(binding) || binding.compose !== undefined;
+  const getsRoute = isStaticBinding(binding) || runtimeHas(binding.workload, 'several-websites');
   if (binding.route ? binding.route.protocol !== 'http' : feature === 'password' || !getsRoute) {
     const remedy =
       getsRoute && !binding.route

@@ -1,7 +1,7 @@
 // Manages the previews of all services. It keeps their records, runs each service's requests one at a time, and polls
 // the origins for new commits.
 import type { Preview } from '@idunn/client';
-import { fleetOn } from '@idunn/config';
+import { fleetOn, boundWebsites } from '@idunn/config';
 import { ok, pause, RoundLoop, Turns } from '@idunn/kernel';
 import { targetStatusOf } from '../../access/api/views.ts';
 import { addressOf, previewUrl, previewWebsites, whyCaughtByOther, whySameSite } from './address.ts';
@@ -124,7 +124,7 @@ async function viewOf({ context, parts, runner }: PreviewState, record: PreviewR
     pull: pullOf(ref),
     url: app?.previews ? previewUrl(app, addressOf(app, app.previews), host) : `https://${host}`,
     ...(app?.previews &&
-      app.compose?.websites && { websites: previewWebsites(app, addressOf(app, app.previews), host) }),
+      boundWebsites(app).length > 1 && { websites: previewWebsites(app, addressOf(app, app.previews), host) }),
     state: isStuck ? 'failed' : wish.isRemoved ? 'removing' : isBusy ? 'deploying' : settled,
     commit: wish.commit,
     liveCommit,

@@ -1,14 +1,6 @@
 // Which settings a service has, and which of them a form may change. Pure.
 import type { SettingsSection } from '@idunn/client';
-import {
-  type Binding,
-  isClusterBinding,
-  isFromGit,
-  isStaticBinding,
-  PUSHED_ORIGIN,
-  placesOfBinding,
-  refusedCell,
-} from '@idunn/config';
+import { type Binding, isClusterBinding, isFromGit, isStaticBinding, PUSHED_ORIGIN, placesOfBinding, refusedCell, runtimeHas } from '@idunn/config';
 import { machineReach } from '../../access/page/machine-reach.ts';
 import { MACHINE } from '../../hosts/machine.ts';
 import { hasNoRepository } from '../project-binding/stage.ts';
@@ -22,7 +14,7 @@ export function sectionsOf(binding: Binding): SettingsSection[] {
     deployOnPush: hasCommits,
     previews: hasCommits && isWeb && (binding.part_of ?? binding.staging_of) === undefined,
     limits: !isStaticBinding(binding),
-    replicas: binding.compose !== undefined,
+    replicas: runtimeHas(binding.workload, 'scales-process-types'),
     canary: route !== undefined && !isStaticBinding(binding),
     healthPath: isWeb && !isStaticBinding(binding),
     // A server has no backup settings, because its app's backups contain its data.

@@ -127,7 +127,7 @@ async function chooseMembers(work: StagingWork): Promise<Outcome<readonly Previe
 async function chooseWebsitePorts({ app, context }: StagingWork, members: readonly PreviewMember[]) {
   const ports = new Map<string, number>();
   let port = members[0]?.port ?? FIRST_PART_PORT;
-  for (const name of Object.keys(app.binding.compose?.websites ?? {})) {
+  for (const name of boundWebsites(app.binding).flatMap(({ key }) => key ?? [])) {
     port = await freePort(join(context.fleet.directory, 'bindings'), port + 1);
     ports.set(name, port);
   }

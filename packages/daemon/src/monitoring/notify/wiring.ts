@@ -1,3 +1,4 @@
+import { followingTimeOf } from '../../projects/followed-tags/time.ts';
 import { join } from 'node:path';
 import { askedEntry, type EngineApi, type EngineEvent, WHOLE_FLEET } from '@idunn/authority';
 import type { DoctorCheck } from '@idunn/client';
@@ -83,7 +84,7 @@ export async function wireNotify(
     hasListeners: () => notifiers.hasListeners(),
     hear(event) {
       notifiers.hear(event);
-      const followsTags = context.fleet.last.fleet.bindings.get(event.target)?.binding.compose?.follow_tags;
+      const followsTags = followingTimeOf(context.fleet.last.fleet.bindings.get(event.target)?.binding);
       const isWanted = notifiers.announces() || followsTags !== undefined;
       if (event.target !== OBSERVER_TARGET && isWanted && !shared.isMuted(event.target)) announce(event);
     },

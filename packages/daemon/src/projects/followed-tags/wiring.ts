@@ -1,3 +1,4 @@
+import { followingTimeOf } from './time.ts';
 import { type EngineEvent, keyOf, onDuty, recordsOf, type TargetRecord } from '@idunn/authority';
 import { projectOf } from '@idunn/config';
 import { ok, StoreFault } from '@idunn/kernel';
@@ -29,10 +30,7 @@ export async function followTags(
 ): Promise<FollowedTags> {
   const { store, fleet, machine, log } = context;
   const stopped = new AbortController();
-  const timeOf = (target: string): string | undefined => {
-    const binding = fleet.last.fleet.bindings.get(target)?.binding;
-    return binding?.preview_of === undefined ? binding?.compose?.follow_tags : undefined;
-  };
+  const timeOf = (target: string): string | undefined => followingTimeOf(fleet.last.fleet.bindings.get(target)?.binding);
   const deps: TagFollowerDeps = {
     ...machine,
     timeOf,

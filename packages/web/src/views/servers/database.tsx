@@ -1,6 +1,6 @@
 // The version, size and login of a database server, or of each database container of a Compose project.
 import type { DatabaseList, DatabasePassword, TargetStatus } from '@idunn/client';
-import { bytes } from '@idunn/client/words';
+import { bytes, containersIn } from '@idunn/client/words';
 import { DATABASES } from '@idunn/schemas/traits';
 import { useState } from 'react';
 import { Link } from 'wouter';
@@ -21,8 +21,10 @@ function urlOf({ kind, user, host, port, database }: Database, password: string 
   return `${DATABASES[kind].scheme}://${login && `${login}@`}${host}:${port}/${encodeURIComponent(database ?? '')}`;
 }
 
-const useDatabases = ({ target, server, project, admitted }: TargetStatus) =>
-  useAnswer<DatabaseList>(server || project ? `/v1/targets/${target}/databases` : null, admitted?.activation);
+const useDatabases = (status: TargetStatus) => {
+  const mayHaveAny = status.server !== undefined || containersIn(status).length > 0;
+  return useAnswer<DatabaseList>(mayHaveAny ? `/v1/targets/${status.target}/databases` : null, status.admitted?.activation);
+};
 
 /** A server's version and size, for its line on its app's page. */
 export function ServerSummary({ status }: Pick<TabProps, 'status'>) {

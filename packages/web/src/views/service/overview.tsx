@@ -1,3 +1,4 @@
+import { containersIn } from '@idunn/client/words';
 import { Link, useSearchParams } from 'wouter';
 import { Empty } from '../../components/empty.tsx';
 import { mayOperate, useSession } from '../../session.ts';
@@ -50,7 +51,7 @@ export default function Overview(props: TabProps) {
       <div className="overview">
         <div className="stack">
           <Recent target={target} {...recent} />
-          {status.project && <Databases {...props} />}
+          {containersIn(status).length > 0 && <Databases {...props} />}
           <Jobs {...props} />
         </div>
         <div className="stack">
