@@ -14,9 +14,9 @@ import type { Recipe } from '../recipe/schema.ts';
 import { linksOf } from './links.ts';
 
 /** What a commit declares about other services. */
-export type Relations = Pick<Recipe, 'capability' | 'dependency' | 'ordering' | 'conflicts'>;
+export type DeclaredRelations = Pick<Recipe, 'capability' | 'dependency' | 'ordering' | 'conflicts'>;
 
-export const NO_RELATIONS: Relations = { capability: [], dependency: [], ordering: undefined, conflicts: [] };
+export const NO_RELATIONS: DeclaredRelations = { capability: [], dependency: [], ordering: undefined, conflicts: [] };
 
 export const externalOf = (binding: Binding, capability: string): Binding['external_capability'][number] | undefined =>
   binding.external_capability.find(({ name }) => name === capability);
@@ -70,7 +70,7 @@ export function checkRelations({ recipe, document }: RecipeDocument, bound: Bind
   return faults;
 }
 
-export const isRelated = ({ dependency, ordering, conflicts }: Relations): boolean =>
+export const isRelated = ({ dependency, ordering, conflicts }: DeclaredRelations): boolean =>
   dependency.length + conflicts.length + (ordering?.after.length ?? 0) + (ordering?.before.length ?? 0) > 0;
 
 /** Whether two bindings belong to the same preview or staging, or neither belongs to any. */
@@ -105,7 +105,7 @@ export const addressOfBinding = ({ route, node, endpoint }: Binding): Declaratio
   fixedAt(node, endpoint && { host: endpoint.host, fromPort: endpoint.from_port, toPort: endpoint.to_port });
 
 /** Omits dependencies that the binding satisfies from outside the fleet, because they do not affect ordering. */
-export function declarationOf(fleet: Fleet, recipe: Relations, binding: Binding): Declaration {
+export function declarationOf(fleet: Fleet, recipe: DeclaredRelations, binding: Binding): Declaration {
   const { target } = binding;
   const fleetDependencies = recipe.dependency.filter(({ capability }) => externalOf(binding, capability) === undefined);
   return {

@@ -1,11 +1,11 @@
 // Checks a binding's links to other services, and adds them to the plan.
 
-import { launchHas } from '../combinations/runtimes.ts';
 import { parseServer, SERVERS } from '@idunn/kernel';
 import type { Binding } from '../binding/schema.ts';
 import { isStaticBinding } from '../binding/static.ts';
 import { cellFaults, refusedCell } from '../combinations/cells.ts';
 import { PLACES, placesOfBinding } from '../combinations/places.ts';
+import { launchHas } from '../combinations/runtimes.ts';
 import { faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';

@@ -2,8 +2,8 @@
 import type { ServiceSettings } from '@idunn/client';
 import { MARKS } from '@idunn/kernel/messages';
 import { changedText, HUNG_AFTER_MS } from '../apps/project-binding/text.ts';
-import { type Keys, nonEmpty, withKeys } from '../apps/settings/keys.ts';
-import type { RuntimeSettings } from '../apps/settings/runtime.ts';
+import { nonEmpty, type TableKeys, withKeys } from '../apps/settings/keys.ts';
+import type { RuntimeSettings } from '../apps/settings/runtime-port.ts';
 
 export const projectSettings: RuntimeSettings = {
   limitsOf({ compose }, containers) {
@@ -35,7 +35,7 @@ export const projectSettings: RuntimeSettings = {
   grantsOf: ({ compose }) => compose?.grants ?? null,
 };
 
-function containerLimits(limits: Readonly<ServiceSettings['limits']>): Keys | undefined {
+function containerLimits(limits: Readonly<ServiceSettings['limits']>): TableKeys | undefined {
   const entries = limits.flatMap(({ container, memoryBytes, cpuMillis }) => {
     const keys = {
       ...(memoryBytes !== null && { memory_bytes: memoryBytes }),

@@ -49,7 +49,7 @@ export interface LinuxServiceDriver {
 }
 
 /** The part of a plan that a call carries. */
-export type Planned = { readonly launch: LaunchContract } | { readonly state: StateContract | null };
+export type PlanPart = { readonly launch: LaunchContract } | { readonly state: StateContract | null };
 
 /** What a call names of something that has been started: a stored handle, an activation, or only a target. */
 export interface Recorded {
@@ -62,6 +62,6 @@ export interface Recorded {
 export interface DriverChoice<Driver> {
   /** For a call that concerns every service. Each driver answers for its own. */
   readonly all: readonly Driver[];
-  readonly ofPlan: (planned: Planned) => Driver;
+  readonly ofPlan: (planned: PlanPart) => Driver;
   readonly ofRecord: (recorded: Recorded) => Driver;
 }

@@ -4,7 +4,7 @@ import type { ChannelEvent, RoutePort, WorkloadEvent } from '@idunn/authority';
 import { projectOf } from '@idunn/config';
 import type { WorkloadDriverOptions } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
-import type { DriverChoice, Planned, Recorded } from '../drivers/port.ts';
+import type { DriverChoice, PlanPart, Recorded } from '../drivers/port.ts';
 import type { HostOptions } from '../options.ts';
 import type { HostRouter } from '../routes/router.ts';
 import { createPortRoutes, PORT_MEMBER } from './port-routes.ts';
@@ -31,7 +31,7 @@ export interface ProjectDispatch {
   close(): void;
 }
 
-const isPlannedProject = (planned: Planned): boolean =>
+const isPlannedProject = (planned: PlanPart): boolean =>
   'launch' in planned ? projectOf(planned.launch) !== null : planned.state?.project !== undefined;
 
 export async function dispatchProjects(

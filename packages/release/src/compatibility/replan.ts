@@ -1,7 +1,7 @@
 import { type AnyPlan, type BindingDocument, type Fleet, hostQuestions } from '@idunn/config';
 import { type Refusal, seen } from '@idunn/kernel';
 import type { HostPort } from '../ports/host-port.ts';
-import { plannerOf } from '../service/planner.ts';
+import { plannerOf } from '../service/choose-planner.ts';
 
 /**
  * Why this version would refuse to plan the live commit again, or `null`. It changes nothing, and takes the source, the

@@ -1,6 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compileProjectPlan, type Plan, parseBinding, startKindOf, withdrawnGrants, planDigest, transitionSteps, processTypesOf } from '@idunn/config';
+import {
+  compileProjectPlan,
+  type Plan,
+  parseBinding,
+  planDigest,
+  processTypesOf,
+  startKindOf,
+  transitionSteps,
+  withdrawnGrants,
+} from '@idunn/config';
 import { binding, factsFor, faultLines, fleetOf, hostFacts, OUTLINE, valueOf } from '@idunn/config/testing';
 import { digestBytes, seen } from '@idunn/kernel';
 import { sourceRequest } from '../source/selection.ts';

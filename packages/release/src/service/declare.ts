@@ -4,7 +4,7 @@ import { resolveGenerated } from '../generated/resolve.ts';
 import type { PackageSource } from '../package/source.ts';
 import type { PlanOrder } from '../ports/release-port.ts';
 import { selectSource } from '../source/selection.ts';
-import { plannerOf } from './planner.ts';
+import { plannerOf } from './choose-planner.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 
 /**

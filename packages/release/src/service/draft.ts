@@ -15,7 +15,7 @@ import {
 } from '@idunn/config';
 import { type Digest, digestBytes, seen } from '@idunn/kernel';
 import type { HostPort } from '../ports/host-port.ts';
-import { plannerOf } from './planner.ts';
+import { plannerOf } from './choose-planner.ts';
 
 /** The text of a configuration file, and the name that faults show. */
 export interface DraftFile {

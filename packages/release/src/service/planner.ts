@@ -1,4 +1,4 @@
-// A commit says what to run in a recipe, or in compose files. The binding says which, and so chooses the planner.
+// What the release service needs from the planner of one kind of commit.
 import type {
   AnyPlan,
   Binding,
@@ -13,13 +13,11 @@ import type {
 import type { Outcome } from '@idunn/kernel';
 import type { ResolvedPackage } from '../package/source.ts';
 import type { PlanOrder } from '../ports/release-port.ts';
-import { projectPlanner } from '../project/planner.ts';
 import type { createProjectReader } from '../project/reader.ts';
 import type { PlannedMachine } from './place.ts';
 import type { ReleaseServicePorts } from './ports.ts';
-import { recipePlanner } from './recipe-planner.ts';
 
-export interface PlanRequest {
+export interface CompileRequest {
   readonly ports: ReleaseServicePorts;
   readonly projects: ReturnType<typeof createProjectReader>;
   readonly order: PlanOrder;
@@ -47,11 +45,9 @@ export type PlanCheck = (inputs: BoundInputs, live?: AnyPlan) => Outcome<StartKi
 export interface Planner {
   /** Whether `compile` checks the route's ports itself, because the deployment may free some. */
   mayFreePorts(binding: Binding): boolean;
-  compile(request: PlanRequest, signal: AbortSignal): Promise<Outcome<Compiled>>;
+  compile(request: CompileRequest, signal: AbortSignal): Promise<Outcome<Compiled>>;
   /** What the commit and the binding declare about other services. */
   declare(ports: ReleaseServicePorts, bound: BindingDocument, resolved: ResolvedPackage): Promise<Outcome<Declaration>>;
   /** Prepares a check from the bytes of the recipe, which are empty if there is none. */
   checkOf(binding: Binding, recipe: Uint8Array, file: string): Outcome<PlanCheck>;
 }
-
-export const plannerOf = ({ compose }: Binding): Planner => (compose === undefined ? recipePlanner : projectPlanner);

@@ -2,7 +2,16 @@
 
 import { dirname } from 'node:path';
 import type { ChangeDomainsRequest } from '@idunn/client';
-import { type AnyPlan, type Binding, type BindingDocument, boundWebsites, parseBinding, websitesOf, withoutWebsite, runtimeHas } from '@idunn/config';
+import {
+  type AnyPlan,
+  type Binding,
+  type BindingDocument,
+  boundWebsites,
+  parseBinding,
+  runtimeHas,
+  websitesOf,
+  withoutWebsite,
+} from '@idunn/config';
 import { freePort } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { addressesOf, hasAddress, parseAddress, type TypedAddress } from './address.ts';
@@ -120,7 +129,8 @@ function removal(
   }
 
   // With one website, a path is only part of a pasted URL, unless it is one of several prefixes.
-  const isPasted = websites.length === 1 && !(hasWebsites(binding) && websites.some((one) => hasAddress(one, parsed.value)));
+  const isPasted =
+    websites.length === 1 && !(hasWebsites(binding) && websites.some((one) => hasAddress(one, parsed.value)));
   const address = 'name' in parsed.value && isPasted ? { ...parsed.value, prefix: '' } : parsed.value;
   const holders = websites.filter((website) => hasAddress(website, address));
   const isBare = 'name' in address && address.prefix === '';

@@ -1,6 +1,19 @@
 import { onDuty, servedSite, urlOf } from '@idunn/authority';
 import type { DomainList } from '@idunn/client';
-import { type AnyPlan, type Binding, type BindingDocument, type BindingWebsite, boundWebsites, compileRoute, isClusterBinding, isLoopback, type ListenAddress, type RouteContract, websitesOf, runtimeHas } from '@idunn/config';
+import {
+  type AnyPlan,
+  type Binding,
+  type BindingDocument,
+  type BindingWebsite,
+  boundWebsites,
+  compileRoute,
+  isClusterBinding,
+  isLoopback,
+  type ListenAddress,
+  type RouteContract,
+  runtimeHas,
+  websitesOf,
+} from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ApiParts } from '../../access/api/deps.ts';
 import { readRecord } from '../../core/records.ts';
@@ -98,7 +111,10 @@ export async function listDomains(deps: DomainDeps, target: string): Promise<Out
     target,
     domains: await Promise.all(domains),
     ...protectionOf(saved, live),
-    ...(runtimeHas(binding.workload, 'several-websites') && { websites: listWebsites(bound.value, plan), containers: possibleWebsites(plan) }),
+    ...(runtimeHas(binding.workload, 'several-websites') && {
+      websites: listWebsites(bound.value, plan),
+      containers: possibleWebsites(plan),
+    }),
     hasAuthority: directory !== null,
     dnsRecord: record,
     ...(server && { server }),

@@ -1,7 +1,7 @@
 // Manages the previews of all services. It keeps their records, runs each service's requests one at a time, and polls
 // the origins for new commits.
 import type { Preview } from '@idunn/client';
-import { fleetOn, boundWebsites } from '@idunn/config';
+import { boundWebsites, fleetOn } from '@idunn/config';
 import { ok, pause, RoundLoop, Turns } from '@idunn/kernel';
 import { targetStatusOf } from '../../access/api/views.ts';
 import { addressOf, previewUrl, previewWebsites, whyCaughtByOther, whySameSite } from './address.ts';

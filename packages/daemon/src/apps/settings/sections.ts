@@ -1,6 +1,15 @@
 // Which settings a service has, and which of them a form may change. Pure.
 import type { SettingsSection } from '@idunn/client';
-import { type Binding, isClusterBinding, isFromGit, isStaticBinding, PUSHED_ORIGIN, placesOfBinding, refusedCell, runtimeHas } from '@idunn/config';
+import {
+  type Binding,
+  isClusterBinding,
+  isFromGit,
+  isStaticBinding,
+  PUSHED_ORIGIN,
+  placesOfBinding,
+  refusedCell,
+  runtimeHas,
+} from '@idunn/config';
 import { machineReach } from '../../access/page/machine-reach.ts';
 import { MACHINE } from '../../hosts/machine.ts';
 import { hasNoRepository } from '../project-binding/stage.ts';

@@ -5,7 +5,7 @@ import { tomlOf, withoutTable, withoutTopLevel, withSetting, withTopLevel } from
 import { changedReplicas } from '../../projects/replicas.ts';
 import { settingOf } from '../variables/settings.ts';
 import { canaryPolicyOf } from './canary.ts';
-import { type Keys, nonEmpty, withKeys } from './keys.ts';
+import { nonEmpty, type TableKeys, withKeys } from './keys.ts';
 import { runtimeSettingsOf } from './runtime.ts';
 
 type Request = Omit<ChangeSettingsRequest, 'digest'>;
@@ -23,7 +23,7 @@ export function editedText(bound: BindingDocument, request: Request): string {
   const { deployOnPush, previews, limits, replicas, canary, healthPath, backups, compress } = request;
   const runtime = runtimeSettingsOf(binding);
   let text = healthPath === undefined ? document.text : runtime.withHealthPath(bound, healthPath);
-  function set(table: string, keys: Keys): void {
+  function set(table: string, keys: TableKeys): void {
     text = withKeys(text, document, table, keys);
   }
 
@@ -48,8 +48,8 @@ export function editedText(bound: BindingDocument, request: Request): string {
   return text;
 }
 
-function previewKeys({ binding, document }: BindingDocument, form: NonNullable<Request['previews']>): Keys {
-  const written: Keys = Object(document.value['previews'])['environment'] ?? {};
+function previewKeys({ binding, document }: BindingDocument, form: NonNullable<Request['previews']>): TableKeys {
+  const written: TableKeys = Object(document.value['previews'])['environment'] ?? {};
   const plain = plainVariables(binding.previews?.environment ?? {});
   // The form shows only plain text variables, so the others stay as they are written.
   const notInForm = Object.entries(written).filter(([name]) => !Object.hasOwn(plain, name));

@@ -1,4 +1,3 @@
-import { followingTimeOf } from '../../projects/followed-tags/time.ts';
 import { join } from 'node:path';
 import { askedEntry, type EngineApi, type EngineEvent, WHOLE_FLEET } from '@idunn/authority';
 import type { DoctorCheck } from '@idunn/client';
@@ -11,6 +10,7 @@ import type { TriedCommits } from '../../deploy/tried-commits.ts';
 import { admittedOf, builtLast } from '../../deploy/verify/dossier.ts';
 import { redactOn } from '../../hosts/machines/redact.ts';
 import { TAGS_ACTOR } from '../../projects/followed-tags/record.ts';
+import { followingTimeOf } from '../../projects/followed-tags/time.ts';
 import { announcer } from './announcer.ts';
 import { appErrorOf } from './app-error.ts';
 import { Channels } from './channels.ts';

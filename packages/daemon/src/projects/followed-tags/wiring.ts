@@ -1,4 +1,3 @@
-import { followingTimeOf } from './time.ts';
 import { type EngineEvent, keyOf, onDuty, recordsOf, type TargetRecord } from '@idunn/authority';
 import { projectOf } from '@idunn/config';
 import { ok, StoreFault } from '@idunn/kernel';
@@ -13,6 +12,7 @@ import { fleetContainers } from '../containers.ts';
 import type { IdleProject } from './check.ts';
 import { TagFollower, type TagFollowerDeps } from './follower.ts';
 import { keyOfTags, TAGS_KIND, tagsSchema } from './record.ts';
+import { followingTimeOf } from './time.ts';
 
 const PULL_LIMIT_MS = 30 * 60_000;
 
@@ -30,7 +30,8 @@ export async function followTags(
 ): Promise<FollowedTags> {
   const { store, fleet, machine, log } = context;
   const stopped = new AbortController();
-  const timeOf = (target: string): string | undefined => followingTimeOf(fleet.last.fleet.bindings.get(target)?.binding);
+  const timeOf = (target: string): string | undefined =>
+    followingTimeOf(fleet.last.fleet.bindings.get(target)?.binding);
   const deps: TagFollowerDeps = {
     ...machine,
     timeOf,

@@ -23,7 +23,10 @@ function urlOf({ kind, user, host, port, database }: Database, password: string 
 
 const useDatabases = (status: TargetStatus) => {
   const mayHaveAny = status.server !== undefined || containersIn(status).length > 0;
-  return useAnswer<DatabaseList>(mayHaveAny ? `/v1/targets/${status.target}/databases` : null, status.admitted?.activation);
+  return useAnswer<DatabaseList>(
+    mayHaveAny ? `/v1/targets/${status.target}/databases` : null,
+    status.admitted?.activation,
+  );
 };
 
 /** A server's version and size, for its line on its app's page. */
