@@ -6,15 +6,17 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { dockerConfigOf, templateRequestIn } from '@idunn/config';
+import { dockerConfigOf, freeWebsiteName, templateRequestIn, withWebsite } from '@idunn/config';
 import { Compose, outlineProject, surveyProject } from '@idunn/drivers/compose';
-import { folderUse } from '@idunn/init';
+import { folderUse, proposeWebsites } from '@idunn/init';
 import * as kernel from '@idunn/kernel';
 import { createLocalReleaseService, loadFleet, type SourcePort, stagePaths, stagesDirectory } from '@idunn/release';
+import type { ProposedWebsite } from '@idunn/schemas';
 import { findBubblewrap } from '@idunn/system';
 import { madeUp, type Template, templatesIn } from './lib/compose-templates.ts';
 
 const TARGET = 'template';
+const FIRST_PORT = 18_950;
 const COMMIT = '1'.repeat(40);
 const { signal } = new AbortController();
 
@@ -33,6 +35,8 @@ writeFileSync(
 const readFleet = () => loadFleet(root, { root: false, home: root, environment: {} });
 let fleet = valueOf(await readFleet());
 let current: Template | undefined;
+/** How many templates have planned with several websites, each site with its own variables. */
+let withSeveral = 0;
 
 const treeOf = (stage: string): string => stagePaths(stagesDirectory(fleet.directories.cache), stage).tree;
 
@@ -93,26 +97,34 @@ const release = createLocalReleaseService({
 async function bind(
   variables: Template['variables'],
   grants: readonly string[],
-  website?: string,
+  websites: readonly ProposedWebsite[] = [],
 ): Promise<kernel.Outcome<unknown>> {
   const lines = [
     `schema = "idunn.binding/v1"\ntarget = "${TARGET}"`,
     `[source]\norigin = "/template"\nref = "refs/heads/main"\nminimum_revision = "${COMMIT}"`,
     `[state]\nroot = "${join(root, 'data')}"`,
     `[compose]\ngrants = ${JSON.stringify(grants)}`,
-    ...(website === undefined
-      ? []
-      : [`website = "${website}"\n[route]\nlisten = { host = "127.0.0.1", port = 18999 }`]),
     '[environment]',
     ...Object.entries(variables).map(([name, text]) => `${name} = { text = ${JSON.stringify(text)} }`),
   ];
-  writeFileSync(join(root, 'bindings', `${TARGET}.toml`), lines.join('\n'));
+  const names: string[] = [];
+  const text = websites.reduce(
+    (written, { to, site, prefixes, stripsPrefix, allow, passwordFor }, at) => {
+      names.push(freeWebsiteName(to, names));
+      const listen = { host: '127.0.0.1', port: FIRST_PORT + websites.findIndex((one) => one.site === site) };
+      const paths = prefixes.length > 0 && { prefixes, strip_prefix: stripsPrefix };
+      const password = passwordFor && { user: 'nobody', hash: `scrypt:${'0'.repeat(32)}:${'0'.repeat(64)}` };
+      return withWebsite(written, at === 0 ? null : String(names[at]), { to, listen, ...paths, allow, password });
+    },
+    `${lines.join('\n')}\n`,
+  );
+  writeFileSync(join(root, 'bindings', `${TARGET}.toml`), text);
   const read = await readFleet();
   if (read.ok) fleet = read.value;
   return read;
 }
 
-/** Answers as the first `up` would: a value for each required variable, each grant, and a template's website. */
+/** Answers as the first `up` would: a value for each required variable, each grant, and the declared websites. */
 async function plan(template: Template, variables: Record<string, string>): Promise<kernel.Outcome<unknown>> {
   current = template;
   try {
@@ -129,11 +141,13 @@ async function plan(template: Template, variables: Record<string, string>): Prom
   if (required.length > 0) console.log(`  ${template.name} asks for ${required.map(({ name }) => name).join(', ')}`);
   if (required.length > 0) return plan(template, variables);
   const grants = survey.value.neededGrants.map(({ grant }) => grant);
-  const [website, ...others] = survey.value.template?.websites ?? [];
-  if (others.length > 0)
-    console.log(`  ${template.name} gets a domain for ${website}, and none for ${others.join(', ')}`);
+  const { websites, notes } = proposeWebsites(survey.value);
+  if (websites.length > 1) {
+    const addresses = websites.map(({ to, prefixes }) => to + prefixes.join());
+    console.log(`  ${template.name} has the websites ${addresses.join(', ')}.`, ...notes);
+  }
   const attempt = async (): Promise<kernel.Outcome<unknown>> => {
-    const granted = await bind(variables, grants, website);
+    const granted = await bind(variables, grants, websites);
     return granted.ok ? release.plan({ target: TARGET }, signal) : granted;
   };
   const planned = await attempt();
@@ -141,7 +155,13 @@ async function plan(template: Template, variables: Record<string, string>): Prom
   if (request === null) return planned;
   // The daemon would now add these to the binding.
   for (const name of [...request.generated, ...Object.keys(request.addresses)]) variables[name] = 'example';
-  return attempt();
+  const replanned = await attempt();
+  if (!replanned.ok || websites.length < 2) return replanned;
+  // The first website's variables name no website.
+  const addressed = new Set(Object.keys(request.addresses).map((name) => request.websites?.[name])).size;
+  if (addressed >= new Set(websites.map(({ site }) => site)).size) withSeveral += 1;
+  else console.log(`  ${template.name} has a website without a SERVICE_URL of its own`);
+  return replanned;
 }
 
 /** Planning runs Compose, so only a refused template needs this second opinion. */
@@ -169,8 +189,10 @@ try {
       else console.log(`  ${template.name}: ${planned.refusal.reason}`);
     }
     console.log(
-      `${checkout}: ${templates.length} templates, ${counts.valid} count, planning accepts ${counts.planned}`,
+      `${checkout}: ${templates.length} templates, ${counts.valid} count, planning accepts ${counts.planned}, ` +
+        `${withSeveral} of them with several websites`,
     );
+    withSeveral = 0;
   }
 } finally {
   rmSync(root, { recursive: true, force: true });

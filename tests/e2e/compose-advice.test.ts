@@ -30,12 +30,13 @@ test('a take-over behind a firewall is refused until its port is open, or the ow
   assert.match(await project.must('status', 'walled'), /closes port 8080/);
 });
 
-test('a first up warns of another proxy’s login, and ends with its address', { skip }, async (t) => {
+test('a first up stands in for another proxy’s login, and ends with its address', { skip }, async (t) => {
   const fleet = await composeFleet(t);
   await fleet.daemon();
   const labels = 'labels: ["traefik.http.routers.web.middlewares=authelia@docker"]';
   const project = await addProject(fleet, 'admin', { 'compose.yaml': site(labels) });
-  const { out } = await project.idunn('up', 'admin', '--yes', '--allow-root');
-  assert.match(out, /authelia@docker.*idunn password set admin[^]* http:\/\/127\.0\.0\.1:8080\/?\n$/);
+  const { out, err } = await project.idunn('up', 'admin', '--yes', '--allow-root');
+  assert.match(err, /authelia@docker.*\n.*idunn password set admin/);
+  assert.match(out, / http:\/\/127\.0\.0\.1:8080\/?\n$/);
   assert.doesNotMatch(out, /^ +snapshot |not rehearsed/m);
 });

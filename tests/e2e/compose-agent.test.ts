@@ -26,7 +26,7 @@ test('a project on an agent', { skip }, async (t) => {
   const daemonPid = await fleet.daemon();
   const files = { ...GUESTBOOK, 'compose.yaml': COMPOSE, '.gitignore': '.env', '.env': `PIN=${PIN}\n` };
   const project = await addProject(fleet, 'guestbook', files);
-  const first = ['up', 'guestbook', '--yes', '--allow-root', '--website', 'web:80'];
+  const first = ['up', 'guestbook', '--yes', '--allow-root', '--website', 'web:80', '--plain-ports'];
   const otherPort = async (): Promise<string> => (await fetch('http://127.0.0.1:9090/all')).text();
   const sidecar = async () => (await project.containers())['sidecar'] ?? assert.fail('no sidecar');
   const whenPrinted = (pattern: RegExp, ...words: string[]): Promise<Ran> =>

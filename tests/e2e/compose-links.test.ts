@@ -140,7 +140,7 @@ test('a link leads to a website and to a published port on the loopback, and rep
   await fleet.daemon();
   const api = await addProject(fleet, 'api', site('"8080:80", "127.0.0.1:8181:81"'));
   const app = await addProject(fleet, 'app', site('"8090:80"'));
-  await api.must('up', 'api', '--yes', '--allow-root', '--website', 'web:80');
+  await api.must('up', 'api', '--yes', '--allow-root', '--website', 'web:80', '--plain-ports');
   await app.firstUp();
   const { web } = await app.containers();
 

@@ -42,7 +42,7 @@ test('a published port becomes a website and a port again, and only the changed 
   await fleet.daemon();
   const port = await freePort();
   const project = await addProject(fleet, 'shop', shop(port, 'one'));
-  await project.must('up', 'shop', '--yes', '--allow-root', '--website', 'web:80', '--grant', `port:127.0.0.1:${port}`);
+  await project.must('up', 'shop', '--yes', '--allow-root', '--website', 'web:80', '--plain-ports');
   const front = await project.url();
   const file = join(fleet.directory, 'bindings/shop.toml');
   const edit = async (change: (text: string) => string) => writeFile(file, change(await readFile(file, 'utf8')));

@@ -202,6 +202,7 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     allowRoot: call('allowRoot'),
     draftProject: call('draftProject'),
     surveyProject: call('surveyProject'),
+    observePorts: call('observePorts'),
     /** Fingerprints of a project's variables and stored files. */
     projectInputs: call('projectInputs'),
     /** Edits the binding of a Compose project, and deploys nothing. */

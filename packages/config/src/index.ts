@@ -55,7 +55,7 @@ export {
   unreadable,
   withoutPasswordHash,
 } from './document/fault.ts';
-export { HOUR_MS, PULL_REF } from './document/fields.ts';
+export { HOUR_MS, isHostName, PULL_REF } from './document/fields.ts';
 export { REPLICA_LIMIT } from './document/limits.ts';
 export { type AgentFile, type AgentPower, parseAgentFile } from './fleet/agent-file.ts';
 export type { BucketAccess } from './fleet/bucket.ts';
@@ -303,6 +303,14 @@ export { boundGrants, idleLimitWarnings, outlineIn } from './project/outline.ts'
 export { codeVersionOfPlan, registryPinsOf, tagUpdatedSince, withPinsOf } from './project/pinned-images.ts';
 export { checkProjectBinding, compileProjectPlan } from './project/plan.ts';
 export { healthOfWebsite, type ProjectWebsite, projectWebsites } from './project/probed-websites.ts';
+export {
+  type DroppedProtection,
+  droppedProtections,
+  isWithin,
+  protectedWebsites,
+  protectionsAt,
+  waiverOf,
+} from './project/protections.ts';
 export { clientCommand, type ProjectServer, passwordVariableOf, serverContainer } from './project/servers.ts';
 export { takeOverWords } from './project/take-over-words.ts';
 export { canServeInternal } from './proxies/check.ts';

@@ -35,6 +35,7 @@ export {
 export { nameOfImage } from './names.ts';
 export { namesServer } from './postgres/database.ts';
 export { partNamed } from './postgres/logins.ts';
+export { servedNames, serviceIn, withProtections } from './project/declared-websites.ts';
 export {
   besideProject,
   type FileChoices,
@@ -47,6 +48,7 @@ export {
   settingOfFiles,
   USUAL_COMPOSE_FILES,
 } from './project/files.ts';
+export { websiteCandidates } from './project/first-website.ts';
 export { type FolderMount, folderUse } from './project/folder.ts';
 export {
   appServices,
@@ -54,12 +56,24 @@ export {
   hasOnlyHelpers,
   isPortGrant,
   isRoutersPort,
+  mayAnswerHttp,
   onLoopback,
   openedDatabase,
   portsOf,
   type WebsiteChoice,
   websiteChoices,
 } from './project/ports.ts';
+export {
+  competingProxy,
+  domainCommands,
+  proposeWebsites,
+  type WebsiteProposal,
+  websitesNamed,
+  withOnly,
+  withPorts,
+  withSiblings,
+  withSiteDomains,
+} from './project/proposal.ts';
 export { judgeChoices } from './project/purpose.ts';
 export { type FolderBuild, fingerprintOf, type ProjectReading, readProjectIn } from './project/reading.ts';
 export { blobIdOf, packSnapshot } from './project/snapshot.ts';

@@ -31,6 +31,7 @@ export * from './plan.ts';
 export * from './postgres.ts';
 export * from './previews.ts';
 export { presenceState } from './process-status.ts';
+export * from './project-declarations.ts';
 export * from './project-files.ts';
 export * from './project-settings.ts';
 export * from './project-status.ts';

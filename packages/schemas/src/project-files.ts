@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { reasonShape } from './command.ts';
 import { repositoryWishes } from './new-service.ts';
+import { proposedWebsite } from './project-declarations.ts';
 import { projectSurvey } from './project-survey.ts';
 import { literalVariable } from './variables.ts';
 
@@ -49,8 +50,20 @@ export const pasteProjectRequest = z
     health: z.string().max(1_024).optional(),
     /** The text of a .env file. */
     envText: text.optional(),
-    /** The website, as `SERVICE:PORT` or `none`. By default, Idunn chooses the most likely one. */
+    /** The website, as `SERVICE:PORT` or `none`. By default, those that the file declares or shows. */
     website: z.string().min(1).max(256).optional(),
+    /** Where visitors reach the proposed websites. By default, each site gets a port on loopback. */
+    addresses: z
+      .strictObject({
+        /** Takes the domains that the file declares. */
+        takesDomains: z.boolean().optional(),
+        /** A domain for some of the sites, by the `site` of their websites. */
+        domains: z.record(z.string().max(1_024), z.string().max(253)).optional(),
+        /** The further sites without a domain listen on every address. */
+        opensPorts: z.boolean().optional(),
+        agreeToTerms: z.boolean().optional(),
+      })
+      .optional(),
     /** If true, the service is added, with `root` as its only grant. Otherwise the project is only checked. */
     adds: z.boolean().optional(),
   })
@@ -61,6 +74,8 @@ export const pastedProject = z.object({
   schema: z.literal('idunn.pasted-project/v1'),
   target: z.string(),
   website: z.string().nullable(),
+  /** All websites, with the domains that the file declares. The first is `website`. */
+  websites: z.exactOptional(z.array(proposedWebsite)),
   /** The survey's `neededGrants` leave out `root`. */
   survey: projectSurvey,
 });

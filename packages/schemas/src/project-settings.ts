@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { reasonShape } from './command.ts';
 import { untrackedFile } from './plan/project.ts';
+import { proposedWebsite } from './project-declarations.ts';
 
 const word = z.string().min(1).max(1_024);
 const words = z.array(word).max(256);
@@ -30,6 +31,12 @@ export const changeProjectRequest = z.strictObject({
   /** `SERVICE:PORT`, or the service alone. */
   website: word.optional(),
   health: word.optional(),
+  /** Websites to add, unless the binding has them. If `route` creates the first website, that is the first of these. */
+  websites: z.array(proposedWebsite).max(32).optional(),
+  /** Consents to the terms of Let's Encrypt, if `websites` have domains and the fleet has no certificate authority. */
+  agreeToTerms: z.boolean().optional(),
+  /** Services of the compose files that are not to run, such as a proxy that the router replaces. */
+  leaveOut: words.optional(),
   /** The time of day at which image tags are checked for updates, as in the binding. `null` turns the updates off. */
   followTags: word.nullable().optional(),
   /** An existing Compose project, run without Idunn, to take over. `null` means none. */
@@ -69,10 +76,38 @@ export const projectSettings = z.object({
   website: z.string().nullable(),
   listen: z.object({ host: z.string(), port: z.int() }).nullable(),
   domains: z.array(z.string()),
+  /** All websites, beginning with the first. Set only if there are several, or if one is protected. */
+  websites: z.exactOptional(
+    z.array(
+      z.object({
+        name: z.string(),
+        to: z.string(),
+        url: z.string(),
+        hasPassword: z.boolean(),
+        allow: z.exactOptional(z.array(z.string())),
+      }),
+    ),
+  ),
 });
 export type ProjectSettings = z.infer<typeof projectSettings>;
 
 export const surveyProjectRequest = z.strictObject({ ref: word.nullable() });
+
+export const observePortsRequest = z.strictObject({});
+
+/** `to` is `SERVICE:PORT`, and `address` is where the machine listens for it. */
+const observedPort = z.object({ to: z.string(), address: z.string() });
+
+/** What the published TCP ports of a running project speak. A port that speaks anything else is in neither list. */
+export const observedPorts = z.object({
+  schema: z.literal('idunn.observed-ports/v1'),
+  target: z.string(),
+  /** They answer HTTP/1.1, and neither TLS nor HTTP/2. */
+  http: z.array(observedPort),
+  /** Nothing listens on them yet. */
+  closed: z.array(observedPort),
+});
+export type ObservedPorts = z.infer<typeof observedPorts>;
 
 export const projectInputsRequest = z.strictObject({ salt: z.string().min(16).max(128) });
 

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { projectService } from './plan/project.ts';
+import { projectDeclarations } from './project-declarations.ts';
 
 /** Access to the machine that a project asks for, and that the binding must therefore grant (I11). */
 export const projectGrant = z.object({
@@ -21,6 +22,8 @@ export const surveyedService = z.object({
     z.object({ port: z.int(), protocol: z.enum(['tcp', 'udp']), host: z.string(), published: z.int().nullable() }),
   ),
   dependsOn: z.array(z.string()),
+  /** The other services whose address is in one of its variables, by their name or their published port. */
+  calls: z.exactOptional(z.array(z.string())),
   /** Whether the compose file gives it a place for its data: a named volume, or a writable path outside Git. */
   hasVolume: z.exactOptional(z.boolean()),
 });
@@ -80,9 +83,13 @@ export const projectSurvey = z.object({
   closedPorts: z.exactOptional(z.array(projectGrant)),
   /**
    * Set only for a Coolify template. It lists the possible websites, the most likely first, and the secrets that Idunn
-   * will generate.
+   * will generate. `main` is the website that the template marks, by its comment `# port:` or by being a proxy.
    */
-  template: z.exactOptional(z.object({ websites: z.array(z.string()), generated: z.array(z.string()) })),
+  template: z.exactOptional(
+    z.object({ websites: z.array(z.string()), main: z.exactOptional(z.string()), generated: z.array(z.string()) }),
+  ),
+  /** The websites and protections that the files declare for other proxies. Omitted if there are none. */
+  declared: z.exactOptional(projectDeclarations),
   /** Warnings about the project, for example that it mounts its source code or runs a development server. */
   warnings: z.array(z.string()),
   /**

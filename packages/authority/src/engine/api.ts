@@ -170,7 +170,7 @@ export interface EngineApi {
   /** Replaces all that one part of the daemon has reported about a target, or about `_fleet`. */
   reportCauses(
     target: string,
-    source: 'deployments' | 'health' | 'resources',
+    source: 'deployments' | 'health' | 'resources' | 'websites',
     causes: ReadonlyMap<IncidentCode, string>,
     unsure?: ReadonlySet<IncidentCode>,
   ): void;

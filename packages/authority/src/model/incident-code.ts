@@ -89,7 +89,11 @@ export const LATER_INCIDENT_CODES = [
 ] as const satisfies readonly Code[];
 
 /** The codes of the record kind `further-incident`. A release skips those that it lacks, so new codes go here. */
-const FURTHER_INCIDENT_CODES = ['writes-refused'] as const satisfies readonly Code[];
+const FURTHER_INCIDENT_CODES = [
+  'protection-dropped',
+  'redirect-loop',
+  'writes-refused',
+] as const satisfies readonly Code[];
 
 /** Every kind of incident. `docs/reference/incidents.md` describes each. */
 export const INCIDENT_CODES = [...FIRST_INCIDENT_CODES, ...LATER_INCIDENT_CODES, ...FURTHER_INCIDENT_CODES] as const;

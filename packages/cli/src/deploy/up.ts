@@ -134,6 +134,8 @@ export async function up(environment: Environment, target: string, options: UpOp
   }
 
   const { exit, failure = '' } = await deploy(context, deployment, meaning, options);
+  if (exit === EXIT.done && meaning.kind === 'new' && !options.plainPorts && options.operationId === undefined)
+    return (await import('../project/websites/ports.ts')).adoptHttpPorts(context, target, options);
   // With --json, a trial needs --yes, because an older script expects neither a trial nor a second transaction.
   const mayTry = PROGRAM_FAILURE.test(failure) && brought === null && (!context.json || options.yes);
   if (!mayTry || !(await wasNeverLive(context, target))) return exit;

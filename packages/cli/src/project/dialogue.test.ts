@@ -4,7 +4,7 @@ import { mkdirSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import type { ProjectSurvey } from '@idunn/client';
+import type { ChangeProjectRequest, ProjectSurvey } from '@idunn/client';
 import { EXIT } from '../exit.ts';
 import { run } from '../run.ts';
 import { type CannedAnswers, refuseWith, stage } from '../testing/stage.ts';
@@ -130,4 +130,76 @@ test('another project that has the folder’s name is left alone', async (t) => 
   const { up, sent } = await project(t, SURVEY, { [`GET ${AT}/pushes`]: pushes });
   assert.equal(await up(['--yes']), EXIT.refused);
   assert.deepEqual([sent('/draft').length, sent('/commands').length], [0, 0]);
+});
+
+const container = (name: string, ports: ProjectSurvey['services'][number]['ports'] = []) =>
+  ({ name, image: null, isOneOff: false, dependsOn: [], ports }) satisfies ProjectSurvey['services'][number];
+const PLAIN = { ...SURVEY, neededGrants: [] };
+const AMBIGUOUS = { ...PLAIN, services: [container('admin', [port(81, 80)]), container('pages', [port(82, 80)])] };
+const route = (service: string, domain: string) => ({
+  by: 'Traefik',
+  service,
+  port: 80,
+  domain,
+  path: '',
+  protections: [],
+});
+const LABELLED: ProjectSurvey = {
+  ...PLAIN,
+  services: [container('api'), container('web')],
+  declared: { routes: [route('api', 'api.shop.example'), route('web', 'shop.example')], unread: [], proxies: [] },
+};
+
+/** The websites that the first `up` has asked the daemon for. */
+const websitesIn = (requests: readonly ChangeProjectRequest[]) =>
+  requests.flatMap(({ websites = [] }) => websites.map(({ to, names, prefixes }) => `${names}${prefixes} ${to}`));
+
+test('among several containers --yes refuses, and Enter chooses nothing', async (t) => {
+  const script = await project(t, AMBIGUOUS);
+  assert.equal(await script.up(['--yes']), EXIT.refused);
+  assert.match(script.said(), /--website pages:80, --website admin:80, --website none/);
+  const person = await project(t, AMBIGUOUS);
+  await person.up([], ['', '', '1', '']);
+  assert.deepEqual(person.questions.slice(1, 3), ['Number: ', 'Number: ']);
+  assert.equal(person.sent('/project')[0].website, 'pages:80');
+});
+
+for (const [words, expected] of [
+  [['--yes'], [' web:80', ' api:80']],
+  [
+    ['--yes', '--agree-to-terms'],
+    ['shop.example web:80', 'api.shop.example api:80'],
+  ],
+  [
+    ['--yes', '--agree-to-terms', '--domain', 'api.shop.example'],
+    [' web:80', 'api.shop.example api:80'],
+  ],
+  [
+    ['--yes', '--website', 'a.example=web', '--website', '/v1=api'],
+    ['a.example web:80', 'a.example/v1 api:80'],
+  ],
+  [[], ['shop.example web:80', 'api.shop.example api:80']],
+] as const) {
+  test(`which declared domains up ${words.join(' ') || 'at a terminal'} takes`, async (t) => {
+    const { up, sent, said } = await project(t, LABELLED);
+    await up(words, words.length === 0 ? ['', '', ''] : undefined);
+    assert.deepEqual(websitesIn(sent('/project')), expected, said());
+    assert.equal(/idunn domain add my-shop shop\.example --to web/.test(said()), expected[0] === ' web:80');
+  });
+}
+
+test('a proxy that only routes is left out, unless a script asks for no domain', async (t) => {
+  const proxy = { service: 'caddy', title: 'Caddy', companions: [], onlyRoutes: true, redirectsToHttps: true };
+  const declared = { routes: [{ ...route('web', 'shop.example'), proxy: 'caddy' }], unread: [], proxies: [proxy] };
+  const survey = {
+    ...PLAIN,
+    services: [container('caddy', [port(80, 80), port(443, 443)]), container('web')],
+    declared,
+  };
+  const [person, script] = [await project(t, survey), await project(t, survey)];
+  await person.up([], ['', '']);
+  assert.deepEqual(person.sent('/project')[0], { leaveOut: ['caddy'] });
+  await script.up(['--yes']);
+  assert.equal(script.sent('/project')[0].website, 'caddy:80');
+  assert.match(script.said(), /only does what Idunn’s router does[^]*--leave-out caddy/);
 });

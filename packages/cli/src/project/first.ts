@@ -9,7 +9,6 @@ import {
   isStorable,
   type ProjectVariables,
   pathsOf,
-  portsOf,
   settingOfFiles,
 } from '@idunn/init';
 import { giveValues } from '../deploy/image.ts';
@@ -19,12 +18,12 @@ import { grantForDeployment } from '../machines/grant.ts';
 import { remember } from '../server/remember.ts';
 import { chooseFiles, namedFiles, namesOf } from './files.ts';
 import { askGrants } from './grants.ts';
-import { type ProjectOptions, settingOfTags } from './options.ts';
+import type { ProjectOptions } from './options.ts';
 import { compareFolder } from './outside/compare.ts';
-import { renderSurvey, renderWebsite } from './render.ts';
+import { renderSurvey } from './render.ts';
 import { addDomains } from './settings.ts';
 import { openSource } from './source.ts';
-import { oldAddress, surveyWithTakeOver } from './take-over.ts';
+import { surveyWithTakeOver } from './take-over.ts';
 import {
   type Interview,
   offerUpload,
@@ -34,7 +33,8 @@ import {
   tellExample,
   variablesIn,
 } from './values.ts';
-import { chooseWebsite, routeOf, websiteOfDockerfile } from './website.ts';
+import { chooseWebsites, websiteOfDockerfile } from './websites/choose.ts';
+import { askPasswords, writeWebsites } from './websites/write.ts';
 
 type FirstInterview = Interview & { readonly clone: ProjectClone };
 
@@ -149,32 +149,24 @@ async function complete(interview: FirstInterview, draft: Draft, options: Projec
   }
 
   dialogue.say(...renderSurvey(survey.value));
-  const website =
+  const resurvey = async (leaveOut: readonly string[]) => {
+    const changed = await client.changeProject(target, { leaveOut: [...leaveOut] });
+    const again = changed.ok ? await client.surveyProject(target, { ref: commit }) : changed;
+    return again.ok ? answered({ ...survey.value, ...again.value }) : again;
+  };
+  const chosen =
     project.dockerfile === undefined
-      ? await chooseWebsite(dialogue, survey.value, options)
+      ? await chooseWebsites(dialogue, survey.value, options, resurvey)
       : await websiteOfDockerfile(dialogue, String(await readIn(clone, project.dockerfile)), options);
-  if (!website.ok) return website;
-
-  const avoid = [
-    ...portsOf(survey.value.services).flatMap(({ published }) => published?.port ?? []),
-    // A website that uses the machine's network occupies its own port there, so the route must avoid that port.
-    ...(website.value?.name.split(':').slice(1).map(Number) ?? []),
-  ];
-  const kept = website.value && oldAddress(survey.value.oldProject, website.value, options);
-  const route = website.value && { ...routeOf(website.value, options, dialogue.isScript), ...kept, avoid };
-  const { health, domain = [] } = options;
-  const settings = await client.changeProject(target, {
-    ...(website.value && route && { website: website.value.name, route, ...(health !== undefined && { health }) }),
-    ...settingOfTags(options),
-    grants: [...(options.allowRoot ? ['root'] : []), ...(options.grant ?? [])],
-  });
+  if (!chosen.ok) return chosen;
+  const settings = await writeWebsites(interview, survey.value, chosen.value, options);
   if (!settings.ok) return settings;
-  dialogue.say(...renderWebsite(settings.value, domain, route?.port));
+  const { domains } = chosen.value;
 
   // Survey again, because the route replaces the website's own port, which then needs no grant.
   const needs = await client.surveyProject(target, { ref: commit });
   if (!needs.ok) return needs;
-  const neededGrants = needs.value.neededGrants.filter((one) => domain.length === 0 || !isRoutersPort(one));
+  const neededGrants = needs.value.neededGrants.filter((one) => domains.length === 0 || !isRoutersPort(one));
   const networks = await offerNetworks(dialogue, needs.value, options.grant ?? []);
   if (!networks.ok) return networks;
   const grants = await askGrants(
@@ -183,9 +175,10 @@ async function complete(interview: FirstInterview, draft: Draft, options: Projec
     { question: `Deploy ${target}?`, isFirst: true },
   );
   if (!grants.ok) return grants;
-  const added = await addDomains(context, target, options, []);
+  const added = await addDomains(context, target, { ...options, domain: domains }, []);
+  const asked = added.ok ? await askPasswords(interview, chosen.value.websites, settings.value) : added;
   const agreed = [...grants.value, ...networks.value];
-  const written = added.ok ? await client.changeProject(target, { grants: agreed, completes: true }) : added;
+  const written = asked.ok ? await client.changeProject(target, { grants: agreed, completes: true }) : asked;
   return written.ok ? shareAgreed(context, { target, ref: commit }, options, agreed) : written;
 }
 

@@ -13,7 +13,10 @@ export interface ProjectOptions {
   readonly grant?: readonly string[];
   readonly store?: readonly string[];
   readonly machine?: string;
-  readonly website?: string;
+  /** Each is `none`, or `[ADDRESS=]CONTAINER[:PORT]`. */
+  readonly website?: readonly string[];
+  readonly leaveOut?: readonly string[];
+  readonly plainPorts?: true;
   readonly takeOver?: string;
   readonly domain?: readonly string[];
   readonly agreeToTerms?: boolean;
@@ -37,6 +40,7 @@ export const SETTINGS = [
   'grant',
   'machine',
   'website',
+  'leaveOut',
   'takeOver',
   'domain',
   'port',
@@ -48,9 +52,21 @@ export const SETTINGS = [
   'secret',
 ] as const;
 
-function website(text: string): string {
-  if (/^[A-Za-z0-9][\w.-]*(?::[1-9]\d{0,4})?$/.test(text)) return text;
-  throw new InvalidArgumentError('Give a container and its port, such as web:3000, or none.');
+const WEBSITE = /^(?:(?=[^=])([a-z\d.-]*)((?:\/[\w.~-]+)*)=)?([A-Za-z0-9][\w.-]*(?::[1-9]\d{0,4})?)$/;
+
+/** Splits a value of `--website`. The domain and the path may be empty. */
+export function parseWebsite(text: string): { domain: string; path: string; to: string } {
+  const [, domain = '', path = '', to = ''] = WEBSITE.exec(text) ?? [];
+  return { domain, path, to };
+}
+
+function website(text: string, earlier: readonly string[] = []): readonly string[] {
+  const all = [...new Set([...earlier, text])];
+  if (all.length > 1 && all.includes('none')) throw new InvalidArgumentError('none excludes every other website.');
+  if (WEBSITE.test(text)) return all;
+  throw new InvalidArgumentError(
+    'Give a container and its port, such as web:3000, api.example.org=api:8000 or /api=api:8000. Or give none.',
+  );
 }
 
 function timeOfDay(text: string): string {
@@ -71,7 +87,14 @@ export const settingOfTags = ({ followTags }: ProjectOptions): { followTags?: st
 export const projectOptions = (): readonly Option[] => [
   ...[
     new Option('--compose <file>', 'run this compose file or Dockerfile; repeat it for overrides').argParser(collect),
-    new Option('--website <container:port>', 'what visitors reach, or none').argParser(website),
+    new Option(
+      '--website <container:port>',
+      'what visitors reach, also as DOMAIN=…, or none; may be repeated',
+    ).argParser(website),
+    new Option('--leave-out <container>', 'never run this container, such as a proxy; may be repeated').argParser(
+      collect,
+    ),
+    new Option('--plain-ports', 'at the first up, make no website of a further port that answers HTTP'),
     new Option('--follow-tags <time>', 'try new images and update, daily at a time such as 04:00; or off').argParser(
       timeOfDay,
     ),

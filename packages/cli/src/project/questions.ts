@@ -13,8 +13,8 @@ export interface Dialogue {
   readonly isScript: boolean;
   say(...lines: readonly string[]): void;
   confirm(question: string, byDefault: boolean): Promise<Answer<boolean>>;
-  /** Asks the user to choose, and returns the index of the choice. The default is the first. */
-  choose(question: string, choices: readonly string[]): Promise<Answer<number>>;
+  /** Asks the user to choose, and returns the index of the choice. The default is the first, if there is one. */
+  choose(question: string, choices: readonly string[], how?: { readonly hasDefault: boolean }): Promise<Answer<number>>;
   /** Asks until `read` accepts the answer. */
   ask<T>(prompt: string, read: (typed: string) => T | undefined): Promise<Answer<T>>;
   /** The command as it was typed, with these words added. */
@@ -52,10 +52,13 @@ export function dialogueOf(environment: Environment, { yes, json }: ProjectOptio
       const meanings = new Map(Object.entries({ '': byDefault, y: true, yes: true, n: false, no: false }));
       return ask(`${question} ${byDefault ? '[Y/n]' : '[y/N]'} `, (typed) => meanings.get(typed.toLowerCase()));
     },
-    async choose(question, choices) {
+    async choose(question, choices, { hasDefault } = { hasDefault: true }) {
       if (isScript) return answered(0);
       say(question, ...choices.map((choice, at) => `  ${at + 1}. ${choice}`));
-      return ask('Number [1]: ', (typed) => (choices[Number(typed || 1) - 1] ? Number(typed || 1) - 1 : undefined));
+      return ask(hasDefault ? 'Number [1]: ' : 'Number: ', (typed) => {
+        const at = Number(typed || Number(hasDefault)) - 1;
+        return choices[at] ? at : undefined;
+      });
     },
     commandWith: (...words) => commandWith(environment, words),
   };

@@ -28,10 +28,11 @@ export function renderSurvey({ services, volumes, otherProfiles, warnings, templ
 }
 
 export function renderWebsite(
-  { website, listen, target }: DeepReadonly<ProjectSettings>,
-  domains: readonly string[],
+  { website, listen, target, domains: bound }: DeepReadonly<ProjectSettings>,
+  added: readonly string[],
   wantedPort: number | undefined,
 ): string[] {
+  const domains = [...new Set([...bound, ...added])];
   if (website === null || listen === null) return ['It has no website.'];
   if (domains.length > 0) return [`The website is ${website}, at https://${domains.join(' and https://')}.`];
   const isLocal = /^(?:127\.|::1$)/.test(listen.host);

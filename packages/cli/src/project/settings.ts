@@ -1,6 +1,6 @@
 // Applies the options of `up` to the binding of an existing project. Repeating the command changes nothing.
-import { type Answer, answered, declined } from '@idunn/client';
-import { settingOfFiles } from '@idunn/init';
+import { type Answer, answered, type ChangeProjectRequest, declined } from '@idunn/client';
+import { settingOfFiles, websitesNamed } from '@idunn/init';
 import { subcodeOf } from '@idunn/kernel/messages';
 import type { Context } from '../context.ts';
 import { giveValues } from '../deploy/image.ts';
@@ -8,7 +8,7 @@ import { renderDns } from '../domains/render.ts';
 import { printLines } from '../render/print.ts';
 import { namedFiles } from './files.ts';
 import { cloneHere, type NameMeaning } from './name-meaning.ts';
-import { type ProjectOptions, settingOfTags } from './options.ts';
+import { type ProjectOptions, parseWebsite, settingOfTags } from './options.ts';
 import { dialogueOf } from './questions.ts';
 import { renderFollowedTags, renderWebsite } from './render.ts';
 
@@ -37,10 +37,12 @@ export async function applySettings(
     return declined('request-invalid', `${target} is on ${before.value.machine}, and up moves no data`, remedy);
   }
 
-  const typed = options.website === 'none' ? undefined : options.website;
+  const isNone = options.website?.includes('none') === true;
+  const named = (isNone ? [] : (options.website ?? [])).map(parseWebsite);
+  const typed = named[0]?.to;
   const service = (typed ?? before.value.website)?.split(':')[0];
   const website = containerPort === undefined || service === undefined ? typed : `${service}:${containerPort}`;
-  if (options.website === 'none' && before.value.website !== null) {
+  if (isNone && before.value.website !== null) {
     const remedy = `Delete the line website and the table [route] in ${before.value.file}.`;
     return declined('request-invalid', `${target} has a website, and up takes none away`, remedy);
   }
@@ -49,15 +51,20 @@ export async function applySettings(
   }
 
   const needsRoute = (website !== undefined && before.value.listen === null) || (port ?? tcp) !== undefined;
-  const changed = await client.changeProject(target, {
+  const request: ChangeProjectRequest = {
     ...(files && settingOfFiles(files.value)),
     ...(website !== undefined && { website }),
     ...(health !== undefined && { health }),
     ...(takeOver !== undefined && { takeOver: takeOver === 'none' ? null : takeOver }),
     ...(needsRoute && { route: { ...(port !== undefined && { port }), ...(tcp && { protocol: 'tcp' }) } }),
     ...settingOfTags(options),
+    ...(options.leaveOut && { leaveOut: options.leaveOut.filter((name) => name !== 'none') }),
+    ...(named.some(({ domain, path }, at) => at > 0 || domain + path !== '') && { websites: websitesNamed(named) }),
     grants: [...grant],
-  });
+  };
+  const changed = await withTerms(context, options, (agreed) =>
+    client.changeProject(target, { ...request, ...agreed }),
+  );
   if (!changed.ok) return changed;
 
   const { origin } = changed.value;
@@ -71,6 +78,18 @@ export async function applySettings(
   return added.ok ? giveValues(context, target, options) : added;
 }
 
+/** Sends a request. If it needs consent to the certificate authority's terms, asks for that and sends it again. */
+export async function withTerms<T>(
+  { environment }: Pick<Context, 'environment'>,
+  options: ProjectOptions,
+  send: (agreed: { readonly agreeToTerms?: true }) => Promise<Answer<T>>,
+): Promise<Answer<T>> {
+  const answer = await send(options.agreeToTerms === true ? { agreeToTerms: true } : {});
+  if (answer.ok || subcodeOf(answer.refusal) !== 'terms-not-agreed') return answer;
+  const agreed = await dialogueOf(environment, options)?.confirm(`${answer.refusal.reason} Do you agree?`, false);
+  return agreed?.ok === true && agreed.value ? send({ agreeToTerms: true }) : answer;
+}
+
 /** Adds the domains of `--domain` that the binding lacks, as `idunn domain add` does. */
 export async function addDomains(
   { environment, client, json, style }: Context,
@@ -80,12 +99,8 @@ export async function addDomains(
 ): Promise<Answer<unknown>> {
   const add = (options.domain ?? []).filter((name) => !existing.includes(name));
   if (add.length === 0) return answered(null);
-  const send = (agreeToTerms: boolean) => client.changeDomains(target, { add, deploys: false, agreeToTerms });
-  let saved = await send(options.agreeToTerms === true);
-  if (!saved.ok && subcodeOf(saved.refusal) === 'terms-not-agreed') {
-    const agreed = await dialogueOf(environment, options)?.confirm(`${saved.refusal.reason} Do you agree?`, false);
-    if (agreed?.ok === true && agreed.value) saved = await send(true);
-  }
+  const send = (agreed: object) => client.changeDomains(target, { add, deploys: false, ...agreed });
+  const saved = await withTerms({ environment }, options, send);
   if (!saved.ok) return saved;
   // Omit the notes about the old address, which may only have been a draft's. The remaining notes name the variables
   // that follow the domain.

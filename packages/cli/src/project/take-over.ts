@@ -6,7 +6,7 @@ import { findOldFiles } from './old-files.ts';
 import type { ProjectOptions } from './options.ts';
 import type { Dialogue } from './questions.ts';
 import { type Interview, readIn, type SurveyAnswer, variablesIn } from './values.ts';
-import type { Website } from './website.ts';
+import type { NamedWebsite } from './websites/route.ts';
 
 type OldProject = SurveyAnswer['oldProject'];
 type PlainProject = NonNullable<SurveyAnswer['plainProjects']>[number];
@@ -160,7 +160,7 @@ async function oldDotEnv(
  */
 export function oldAddress(
   old: OldProject,
-  website: Website,
+  website: NamedWebsite,
   { port, domain }: ProjectOptions,
 ): ChangeProjectRequest['route'] {
   const tcpPorts = old?.ports.filter(({ protocol }) => protocol === 'tcp') ?? [];

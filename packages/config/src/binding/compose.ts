@@ -8,6 +8,7 @@ import { jobsTable } from './jobs.ts';
 import { websiteAddress } from './route.ts';
 
 const GRANT_LIMIT = 512;
+const LEFT_OUT_LIMIT = 128;
 const VARIABLE_LIMIT = 1_024;
 
 export const composeName = z.string().regex(/^[a-zA-Z0-9][\w.-]{0,127}$/, 'a name as in the compose file');
@@ -57,6 +58,7 @@ export const composeTable = z.strictObject({
     .string()
     .refine((text) => dailySchedule(text) !== null, 'a time of day, such as "04:00" or "04:00 Europe/Oslo"')
     .optional(),
+  leave_out: z.array(composeName).min(1).max(LEFT_OUT_LIMIT).optional(),
   website: website.optional(),
   health: healthPath.optional(),
   websites: z.record(composeName, furtherWebsite).optional(),

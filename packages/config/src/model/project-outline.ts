@@ -1,4 +1,4 @@
-import type { CommonName } from '@idunn/schemas';
+import type { CommonName, DeclaredRoute } from '@idunn/schemas';
 import type { ProjectContract, StateContract } from './plan.ts';
 
 /** What a plan holds of a project. */
@@ -13,5 +13,7 @@ export interface ProjectOutline {
   readonly freedPorts?: readonly number[];
   /** The networks and volumes that it shares, or that other projects name too. They enter no plan. */
   readonly commonNames?: readonly CommonName[];
+  /** The routes that the files declare for other proxies. Set only if one of them has a domain or a protection. */
+  readonly declared?: readonly DeclaredRoute[];
   readonly warnings: readonly string[];
 }

@@ -68,6 +68,8 @@ const request = z.object({
   generated: z.array(z.string().regex(GENERATED)).max(256),
   /** The path after the service's address, by variable. */
   addresses: z.record(z.string().regex(ADDRESS), z.string().regex(/^(?:\/[\w./~-]*)?$/)),
+  /** The further website whose address a variable gets. Any other gets that of the first. */
+  websites: z.record(z.string().regex(ADDRESS), z.string()).optional(),
 });
 
 /** The variables that a template asks for, and that the binding lacks. */

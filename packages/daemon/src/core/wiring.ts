@@ -40,6 +40,7 @@ import { wireSampler, withRemediesOf } from '../monitoring/usage/wiring.ts';
 import { fleetContainers } from '../projects/containers.ts';
 import { followTags } from '../projects/followed-tags/wiring.ts';
 import { projectReader } from '../projects/status.ts';
+import { wireWebsites } from '../projects/websites/wiring.ts';
 import { projectWriteNotes } from '../projects/writes.ts';
 import { type DaemonContext, OBSERVER_TARGET } from './context.ts';
 import { createDrivers, type Drivers } from './drivers.ts';
@@ -116,6 +117,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
   const targets = (): Promise<ReadTarget[]> => readTargets(served);
   const listMachines = () => served.machines?.list();
   const sampler: Sampler = wireSampler(context, drivers, engine, sleep, (target) => watching.isActing(target));
+  const websites = wireWebsites(context, drivers, engine);
   const telemetry = wireTelemetry(context, {
     ...drivers,
     sampler,
@@ -207,6 +209,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
     ...(await parts.doctor()),
     ...(await tenants.doctor(context)),
     ...productionChecks(context.fleet.last.fleet, engine.incidents()),
+    ...(await websites.doctor()),
     ...(await notify.doctor()),
     ...(await forge.doctor()),
     ...(await firewallChecks(context, drivers.hosts)),
@@ -217,6 +220,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
     ...parts,
     adopt,
     adoptions,
+    observePorts: websites.observePorts,
     region,
     doctor,
     machines,
@@ -249,6 +253,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
       moves.start();
       sleep.start();
       sampler.start();
+      websites.start();
       const tookMs = context.machine.clock.monotonicMs() - begunMs;
       context.log.info({ part: 'engine', tookMs }, 'took up what runs');
       drivers.hosts.local.beginAttending();
@@ -301,6 +306,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
         tenants.close(),
         telemetry.stop(),
         sampler.stop(),
+        websites.stop(),
       ]);
       adoptions.stop();
       await Promise.all([bindings.stop(), policies.stop(), polling.stop(), tags.stop(), watching.stop()]);

@@ -51,6 +51,10 @@ export function fleetContainers(
       read(target, (containers) => containers.newerImages(target, ...rest)).then((result) =>
         result.ok ? result.value : result,
       ),
+    probe: (target, ...rest) =>
+      read(target, (containers) => containers.probe(target, ...rest)).then((result) =>
+        result.ok ? result.value : result,
+      ),
     database: (target, ...rest) =>
       read(target, (containers) => containers.database(target, ...rest)).then((result) =>
         result.ok ? result.value : result,

@@ -17,6 +17,7 @@ export interface ProjectContainers {
   readonly usage: OfProject<typeof ComposeDriver.projectUsage>;
   readonly writes: OfProject<typeof ComposeDriver.projectWrites>;
   readonly database: OfProject<typeof ComposeDriver.containerDatabase>;
+  readonly probe: OfProject<typeof ComposeDriver.probeContainers>;
   readonly newerImages: OfProject<typeof ComposeDriver.newerImages>;
 }
 
@@ -48,6 +49,7 @@ export function watchProjects(projects: Projects, { directories }: Pick<HostOpti
       usage: (target) => using((driver, context) => driver.projectUsage(context, target)),
       writes: (target) => using((driver, context) => driver.projectWrites(context, target)),
       database: (...request) => using((driver, context) => driver.containerDatabase(context, ...request)),
+      probe: (...request) => using((driver, context) => driver.probeContainers(context, ...request)),
       newerImages: (...asked) => using((driver, context) => driver.newerImages(context, ...asked)),
     },
     follow: ({ target, release, launch, activation: { activation } }) =>

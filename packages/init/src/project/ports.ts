@@ -25,6 +25,10 @@ const isDatabase = (service: Service): boolean => DATABASE_IMAGE.test(nameOfImag
 const isHelper = (service: Service): boolean => HELPER_IMAGE.test(nameOfImage(service.image ?? ''));
 const isDatabasePort = (service: Service, port: number): boolean => isDatabase(service) || DATABASE_PORTS.has(port);
 
+/** Whether to ask a port for HTTP. A database's port is never a website, even if it speaks HTTP. */
+export const mayAnswerHttp = (image: string | null, port: number): boolean =>
+  speaksHttp(port) && !DATABASE_PORTS.has(port) && !DATABASE_IMAGE.test(nameOfImage(image ?? ''));
+
 /** Whether all services are databases or helpers, as in a development file whose app runs outside Compose. */
 export const hasOnlyHelpers = (services: readonly Service[]): boolean =>
   services.length > 0 && services.every((one) => isDatabase(one) || isHelper(one));

@@ -31,6 +31,15 @@ export const operatingErrors = entries({
     reason: 'The service’s health check has failed for a minute, a worker keeps dying, or a container is in trouble.',
     remedy: 'Read why in idunn logs SERVICE. If the app hangs, run idunn restart SERVICE.',
   }),
+  'protection-dropped': userFinal({
+    reason: 'A compose file protects a website for another proxy, and Idunn’s router lets everyone in.',
+    remedy: 'Run idunn password set SERVICE or idunn domain allow SERVICE, or give the grant that the incident names.',
+  }),
+  'redirect-loop': userFinal({
+    reason: 'A website answers each HTTPS request with a redirect to the same URL, so no visitor gets a page.',
+    remedy:
+      'Turn off its own HTTPS, or let it trust X-Forwarded-Proto. If it is only a proxy, use idunn up --leave-out.',
+  }),
   'writes-refused': systemRetryable({
     reason: 'A Redis or Valkey server refuses writes.',
     remedy: 'Run idunn status SERVICE, which names the command for a full, read-only or failing server.',

@@ -4,7 +4,7 @@ import type { ProjectOutline } from '@idunn/config';
 import type { Host } from '@idunn/host';
 import type { Outcome } from '@idunn/kernel';
 import type { CommitReader, ProjectOrder } from '@idunn/release';
-import { databaseList, projectStatus, projectSurvey } from '@idunn/schemas';
+import { databaseList, declaredRoute, projectStatus, projectSurvey } from '@idunn/schemas';
 import { plan as shownPlan } from '@idunn/schemas/plan';
 import { compose, projectFiles, projectState, publishedPort } from '@idunn/schemas/project';
 import { z } from 'zod';
@@ -72,6 +72,7 @@ const outline = typed<ProjectOutline>(
     graceMs: z.number(),
     freedPorts: list(count).exactOptional(),
     commonNames: projectSurvey.shape.commonNames,
+    declared: list(declaredRoute).exactOptional(),
     warnings: list(text),
   } satisfies ShapeOf<ProjectOutline>),
 );
@@ -123,6 +124,12 @@ export const containers: CallRows<NonNullable<Host['containers']>> = {
     about: ofTarget,
   },
   newerImages: { args: z.tuple([name, digest]), answer: outcome(byName(text)), about: ofTarget, long: 'shared' },
+  probe: {
+    args: z.tuple([name, list(object({ service: text, port: count, url: text.exactOptional() }))]),
+    answer: outcome(z.array(z.enum(['http', 'loop', 'other', 'closed']))),
+    about: ofTarget,
+    long: 'own',
+  },
   database: {
     args: z.tuple([name, object({ service: text, kind: database.shape.kind })]),
     answer: outcome(

@@ -10,7 +10,16 @@ import type { Digest, Outcome } from '@idunn/kernel';
 import type { ProjectSurvey } from '@idunn/schemas';
 import type { StageId } from './source-port.ts';
 
-export type { ContainerStatus, ProjectGrant, ProjectStatus, ProjectSurvey } from '@idunn/schemas';
+export type {
+  ContainerStatus,
+  DeclaredProtection,
+  DeclaredProxy,
+  DeclaredRoute,
+  ProjectDeclarations,
+  ProjectGrant,
+  ProjectStatus,
+  ProjectSurvey,
+} from '@idunn/schemas';
 
 /** What a binding says about its project. */
 export interface ProjectOrder extends ProjectFiles {
@@ -96,3 +105,13 @@ export interface CommitReader {
   survey(order: ProjectOrder, facts: SourceFacts, signal: AbortSignal): ReturnType<ProjectPort['survey']>;
   abandoned(target: string, ...request: Parameters<ProjectPort['abandoned']>): Promise<Outcome<readonly string[]>>;
 }
+
+/** A question to one port of a running container. With `url`, it is asked for that as if behind the router. */
+export interface PortProbe {
+  readonly service: string;
+  readonly port: number;
+  readonly url?: string;
+}
+
+/** `loop` is a redirect to the URL that was asked for. `closed` means that nothing listens. */
+export type PortAnswer = 'http' | 'loop' | 'other' | 'closed';

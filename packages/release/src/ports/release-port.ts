@@ -85,6 +85,8 @@ export interface ReleaseService extends Required<ReleasePort> {
   head(binding: Binding, signal: AbortSignal): Promise<Outcome<string>>;
   /** What Compose reads in a commit, and what the binding still lacks for it. */
   surveyProject(order: Pick<PlanOrder, 'target' | 'ref'>, signal: AbortSignal): Promise<Outcome<ProjectSurvey>>;
+  /** A sentence for each protection that the serving commit declares for another proxy, and that nothing enforces. */
+  droppedProtections(target: string, signal: AbortSignal): Promise<Outcome<readonly string[]>>;
   /** Reads Compose projects on this machine. An agent offers this reader to the daemon, which does the planning. */
   readonly commitReader: CommitReader;
   /** Makes room on a disk: deletes stages and cached results, except those of a build that is under way. */

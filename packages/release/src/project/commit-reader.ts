@@ -11,7 +11,7 @@ import { stageId } from '../source/stage-paths.ts';
  * Matches the usual names of the files that Compose reads. Planning first stages only these files, so that other, large
  * files are not copied. If Compose then finds the project invalid, the whole tree is staged.
  */
-const MAY_BE_READ = /\.ya?ml$|(?:env|compose)[^/]*$/i;
+const MAY_BE_READ = /\.ya?ml$|(?:env|compose|caddyfile)[^/]*$/i;
 
 type Read<T> = (port: ProjectPort, order: ProjectOrder, stage: StageId) => Promise<Outcome<T>>;
 

@@ -29,6 +29,7 @@ export function projectOrder(binding: Binding, compose: ComposeBinding): Project
     ...(compose.servers && { servers: compose.servers }),
     profiles,
     ...(jobServices.length > 0 && { jobServices }),
+    ...(compose.leave_out && { leftOut: compose.leave_out }),
     untracked: Object.fromEntries(
       Object.entries(untracked).map(([path, file]) => [path, 'secret' in file ? file : { variables: file }]),
     ),

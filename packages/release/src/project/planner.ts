@@ -33,7 +33,7 @@ export const projectPlanner: Planner = {
   async compile({ projects, order, inputs, observedHost, hostFaults }, signal) {
     const { binding } = inputs.binding;
     if (order.trial) return refused(notTried(binding.target));
-    const read = await projects.outline(binding, inputs.facts, order.choices ?? {}, signal);
+    const read = await projects.outline(inputs.binding, inputs.facts, order.choices ?? {}, signal);
     if (!read.ok) return hostFaults.length > 0 ? refusedFaults(hostFaults) : read;
     const outline = read.value;
     const { freedPorts } = outline;

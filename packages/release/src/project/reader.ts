@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import {
   type Binding,
+  type BindingDocument,
   type BuildChoices,
   outlineIn,
   PROJECT_STORE,
@@ -16,6 +17,7 @@ import type { ReleaseServicePorts } from '../service/ports.ts';
 import { withCredentials } from '../source/access.ts';
 import { selectSource } from '../source/selection.ts';
 import { withSharingOffers } from './common-names.ts';
+import { createDeclarationCheck } from './declarations.ts';
 import { projectOrder } from './order.ts';
 import { usedAddresses, whyPortTaken } from './ports.ts';
 
@@ -80,21 +82,39 @@ export function createProjectReader(ports: ReleaseServicePorts, localReader: Com
     return why === null ? ok(outline) : refused(why);
   }
 
+  async function declaredIn(binding: Binding, source: SourceFacts, signal: AbortSignal) {
+    const reading = readingOf(binding);
+    if (!reading.ok) return reading;
+    const [{ order, reader }, facts] = [reading.value, withCredentials(binding, source)];
+    const outline = await reader.outline(order, facts, signal);
+    if (outline.ok) return ok(outline.value.declared ?? []);
+    // The binding may have moved on, and name a container that this commit lacks. A survey is slower, but takes that.
+    const survey = await reader.survey(order, facts, signal);
+    return survey.ok ? ok(survey.value.declared?.routes ?? []) : survey;
+  }
+
+  const declarations = createDeclarationCheck(ports, declaredIn);
+
   return {
-    async outline(binding: Binding, facts: SourceFacts, { newState }: BuildChoices, signal: AbortSignal) {
+    async outline(bound: BindingDocument, facts: SourceFacts, choices: BuildChoices, signal: AbortSignal) {
+      const [{ binding }, { newState }] = [bound, choices];
       const reading = readingOf(binding);
       if (!reading.ok) return reading;
       const { order, reader, host } = reading.value;
       let read = await reader.outline(order, facts, signal);
+      if (read.ok) read = await declarations.check(bound, facts, read.value, choices, signal);
       if (read.ok) read = await checkPortsFree(binding, read.value, host);
       return read.ok && newState !== true ? checkKeepsData(binding, read.value, reader) : read;
     },
 
+    droppedProtections: declarations.droppedWhileServing,
+
     async survey({ target, ref }: PlanOrder, signal: AbortSignal): Promise<Outcome<ProjectSurvey>> {
       const fleet = ports.fleet();
-      const binding = fleet.bindings.get(target)?.binding;
-      if (binding === undefined)
+      const bound = fleet.bindings.get(target);
+      if (bound === undefined)
         return refused(refusal('target-unknown', `The fleet ${fleet.id} has no valid binding for ${target}.`));
+      const { binding } = bound;
       const isSigned = binding.source.selection === 'signed-authorization';
       const authorized = isSigned ? await ports.authorizations.current(binding) : ok(null);
       const request = authorized.ok ? selectSource(binding, ref, authorized.value) : authorized;
@@ -102,10 +122,14 @@ export function createProjectReader(ports: ReleaseServicePorts, localReader: Com
       if (!resolved.ok) return resolved;
       const facts = withCredentials(binding, resolved.value.facts);
       const reading = readingOf(binding);
-      const read = reading.ok ? await reading.value.reader.survey(reading.value.order, facts, signal) : reading;
+      if (!reading.ok) return reading;
+      const { order, reader } = reading.value;
+      const read = await reader.survey(order, facts, signal);
       if (!read.ok) return read;
       const survey = withSharingOffers(fleet, binding, read.value);
-      return ok({ schema: 'idunn.project-survey/v1', commit: facts.commit, ...survey });
+      const waivers = await declarations.neededWaivers(bound, survey.declared?.routes ?? [], order, signal);
+      const neededGrants = [...survey.neededGrants, ...waivers];
+      return ok({ schema: 'idunn.project-survey/v1', commit: facts.commit, ...survey, neededGrants });
     },
   };
 }

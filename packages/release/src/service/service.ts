@@ -325,6 +325,9 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     surveyProject: (order, signal) =>
       lanes(order.target, () => orDiskRefusal(`Reading ${order.target}`, () => projects.survey(order, signal))),
 
+    droppedProtections: (target, signal) =>
+      lanes(target, () => orDiskRefusal(`Reading ${target}`, () => projects.droppedProtections(target, signal))),
+
     provideTools: (...request) => orDiskRefusal('Installing tools', () => ownTools(ports).provideTools(...request)),
 
     commitReader: queuedReader(commits, lanes),

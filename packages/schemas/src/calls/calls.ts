@@ -155,6 +155,12 @@ const deployments = {
     'surveyProjectRequest',
     'projectSurvey',
   ),
+  observePorts: post(
+    '/v1/targets/:target/project/ports',
+    'Ask a project’s further ports whether they speak HTTP',
+    'observePortsRequest',
+    'observedPorts',
+  ),
   projectInputs: post(
     '/v1/targets/:target/project/inputs',
     'What a project gets besides its commit',

@@ -35,6 +35,8 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'deployment-rolled-back': 'the daemon’s watch reports it, and the simulated world has none',
   'errors-after-deployment': 'the daemon’s watch reports it, and the simulated world has none',
   'many-errors': 'the daemon’s watch reports it, and the simulated world has none',
+  'protection-dropped': 'the daemon reports it; websites/incidents.test.ts reaches it',
+  'redirect-loop': 'the daemon reports it; websites/incidents.test.ts reaches it',
   'writes-refused': 'the daemon reports it; usage/judge.test.ts reaches it',
   'update-not-tried': 'these courses update no images; image-update.test.ts reaches it',
   'disk-low': 'the daemon reports it; watch/shortages.test.ts reaches it',

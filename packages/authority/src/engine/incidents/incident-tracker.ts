@@ -38,6 +38,7 @@ export type IncidentSource =
   | 'deployments'
   | 'health'
   | 'resources'
+  | 'websites'
   | 'jobs'
   | 'work'
   | 'writers'

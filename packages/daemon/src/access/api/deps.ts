@@ -23,6 +23,7 @@ import type {
   KeyAnswer,
   Keys,
   LadderAnswer,
+  ObservedPorts,
   Offsite,
   OffsiteInitRequest,
   OpenedBackup,
@@ -225,6 +226,7 @@ export interface ApiParts {
   readonly deploymentLogs?: Pick<DeploymentLogs, 'read'>;
   readonly usage: Pick<Sampler, 'history' | 'lastHour' | 'symptomOf'> & Partial<Pick<Sampler, 'machines'>>;
   readonly projectOf?: ReadProject;
+  observePorts?(target: string, signal: AbortSignal): Promise<Outcome<ObservedPorts>>;
   firewall?(target: string): Promise<readonly FirewallNote[]>;
   writes?(
     target: string,

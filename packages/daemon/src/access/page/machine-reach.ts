@@ -34,8 +34,8 @@ export function machineReach(facts: AppFacts): readonly string[] {
   return [...new Set([...reachOfBinding(facts), ...reachOfLaunch(facts)])];
 }
 
-/** The grants that the dashboard may give a project anyway: root inside its containers, a port, and a network. */
-const WITHIN_PROJECT = /^(?:root$|port:|(?:shared|private)-network:)/;
+/** The grants that give nothing of the machine: root inside the containers, a port, a network, and a waiver. */
+const WITHIN_PROJECT = /^(?:root$|port:|(?:shared|private)-network:|unprotected:)/;
 
 const beyondProject = (grants: readonly string[]): string[] =>
   grants.filter((grant) => grant !== CLOSED_PORTS_GRANT && !WITHIN_PROJECT.test(grant));

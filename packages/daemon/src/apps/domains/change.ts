@@ -108,8 +108,8 @@ export async function changeDomains(
 }
 
 /** Refuses a new address that the dashboard or another service has. */
-async function whyTaken(
-  { context: { fleet, store } }: DomainDeps,
+export async function whyTaken(
+  { context: { fleet, store } }: Pick<DomainDeps, 'context'>,
   before: Binding,
   after: Binding,
   others: readonly Binding[],

@@ -1,31 +1,43 @@
 import type { Requester } from '@idunn/authority';
 import type { ChangeProjectRequest, ProjectSettings } from '@idunn/client';
-import { type BindingDocument, type ListenAddress, PUSHED_ORIGIN } from '@idunn/config';
+import { type BindingDocument, boundWebsites, type ListenAddress, PUSHED_ORIGIN } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Drivers } from '../../core/drivers.ts';
 import { parseEdited } from '../domains/apply.ts';
-import { withHostVariables } from '../domains/host-variables.ts';
+import { addressOf, withHostVariables } from '../domains/host-variables.ts';
 import { recordGrant } from '../new-service/add.ts';
 import type { DraftDeps } from '../new-service/draft.ts';
 import { planAddressMoves, removedBindings, saveWithMoves } from '../removal/addresses.ts';
 import { type ProjectMachine, projectMachine } from './machine.ts';
 import { projectStage } from './stage.ts';
 import { changedText } from './text.ts';
+import { claimDomains, withProposedWebsites } from './websites.ts';
 
 export type ProjectDeps = Pick<DraftDeps, 'context' | 'drivers'> & {
   readonly drivers: Partial<Pick<Drivers, 'subjects'>>;
 };
 
-export const settingsOf = ({ binding, document }: BindingDocument): ProjectSettings => ({
-  schema: 'idunn.project-settings/v1',
-  target: binding.target,
-  file: document.file,
-  machine: binding.node,
-  ...(binding.source.origin !== PUSHED_ORIGIN && { origin: binding.source.origin }),
-  website: binding.compose?.website ?? null,
-  listen: binding.route?.listen ?? null,
-  domains: [...(binding.route?.names ?? [])],
-});
+export function settingsOf(bound: BindingDocument): ProjectSettings {
+  const { binding, document } = bound;
+  const websites = boundWebsites(binding).map(({ key, name, to = '', password, allow }) => ({
+    name,
+    to,
+    url: addressOf(bound, undefined, key),
+    hasPassword: password !== undefined,
+    ...(allow && { allow }),
+  }));
+  return {
+    schema: 'idunn.project-settings/v1',
+    target: binding.target,
+    file: document.file,
+    machine: binding.node,
+    ...(binding.source.origin !== PUSHED_ORIGIN && { origin: binding.source.origin }),
+    website: binding.compose?.website ?? null,
+    listen: binding.route?.listen ?? null,
+    domains: [...(binding.route?.names ?? [])],
+    ...(websites.some(({ hasPassword, allow }, at) => at > 0 || hasPassword || allow) && { websites }),
+  };
+}
 
 /** Edits the binding of a project, and deploys nothing. Each new grant enters the history first (I6). */
 export async function changeProject(
@@ -47,9 +59,17 @@ export async function changeProject(
   const machine = projectMachine({ context, drivers }, target, binding.node);
   const listen =
     request.route && (await addressFor(machine, bound, request.route, await removedBindings(context, target)));
-  const text = changedText(bound, request, listen);
-  const moves = listen === undefined ? [] : await planAddressMoves(context, document.file, text);
-  const edited = parseEdited({ context }, bound, text, moves);
+  const proposed = await withProposedWebsites(
+    { context, machine },
+    bound,
+    changedText(bound, request, listen),
+    request,
+  );
+  if (!proposed.ok) return proposed;
+  const text = proposed.value;
+  const moves = (listen ?? request.websites) ? await planAddressMoves(context, document.file, text) : [];
+  const claimed = await claimDomains(context, bound, text, request.agreeToTerms === true);
+  const edited = claimed.ok ? parseEdited({ context }, bound, text, moves) : claimed;
   if (!edited.ok) return edited;
 
   const record = (kind: string, body = {}) => recordGrant(context, by, { kind, subject: target, body });
@@ -58,6 +78,7 @@ export async function changeProject(
     const created = binding.state && (await machine.createRoot(binding.state.root));
     if (created?.ok === false) return created;
   }
+  for (const name of claimed.ok ? claimed.value : []) await record('domain.added', { name });
   for (const grant of new Set(request.grants)) {
     if (!binding.compose.grants.includes(grant)) await record('project.granted', { grant });
   }

@@ -1,6 +1,15 @@
 // A Compose project that is added in the page. It takes the steps of a first `idunn up`, in one request.
 import type { Requester } from '@idunn/authority';
-import { hasOnlyHelpers, isPlainValue, isStorable, portsOf, readEnvFile, websiteChoices } from '@idunn/init';
+import {
+  competingProxy,
+  hasOnlyHelpers,
+  isPlainValue,
+  isStorable,
+  portsOf,
+  proposeWebsites,
+  readEnvFile,
+  withProtections,
+} from '@idunn/init';
 import { digestBytes, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { changeVariablesRequest, type PasteProjectRequest, type ProjectSurvey } from '@idunn/schemas';
 import { readBody } from '../../access/api/answer.ts';
@@ -12,9 +21,13 @@ import { isUnused } from '../new-service/unused.ts';
 import { changeProject, type ProjectDeps } from './change.ts';
 import { discardProject, draftProject } from './draft.ts';
 import { openPageSource, type PageSource } from './page-source.ts';
+import { pageWebsites, withAddresses } from './page-websites.ts';
 
 const DISCARD_MS = 60_000;
 const ONLY_HELPERS = 'This file has only databases and helpers. To run the app itself, change “Run with”.';
+
+const leftOutNote = ([proxy]: readonly string[]): string =>
+  `${proxy} only does what Idunn’s router does, so it is left out. To run it behind the router, name it in “Website”.`;
 
 type PasteDeps = ProjectDeps & Pick<ApiParts, 'variables'> & { readonly isInvited: boolean };
 type Pasted = Outcome<ApiReply<'pasteProject'>>;
@@ -78,14 +91,25 @@ async function fillDraft(
   const firstSurvey = await survey();
   if (!firstSurvey.ok) return firstSurvey;
 
-  // For a lone Dockerfile, name no port: Idunn learns it from the running container.
-  const likeliest = source.draft.dockerfile === undefined ? likeliestWebsite(firstSurvey.value) : 'app';
-  const website = wanted === 'none' ? null : (wanted ?? likeliest);
-  const incomplete = whyIncomplete(firstSurvey.value, website);
-  if (incomplete !== null) return incomplete;
+  const proxy = wanted === undefined ? competingProxy(firstSurvey.value) : undefined;
+  const leaveOut = proxy?.onlyRoutes ? [proxy.service, ...proxy.companions] : [];
+  const leftOut = leaveOut.length === 0 ? null : await changeProject(deps, target, { leaveOut }, by);
+  const read = leftOut === null ? firstSurvey : leftOut.ok ? await survey() : leftOut;
+  if (!read.ok) return read;
 
-  const avoid = portsOf(firstSurvey.value.services).flatMap(({ published }) => published?.port ?? []);
-  const routed = await changeProject(deps, target, website === null ? {} : { website, health, route: { avoid } }, by);
+  // For a lone Dockerfile, name no port: Idunn learns it from the running container.
+  const proposed = pageWebsites(read.value, wanted ?? (source.draft.dockerfile === undefined ? undefined : 'app'));
+  const website = (proposed.ok && proposed.value[0]?.to) || null;
+  const incomplete = whyIncomplete(read.value, website);
+  if (incomplete !== null) return incomplete;
+  if (!proposed.ok) return proposed;
+
+  const avoid = portsOf(read.value.services).flatMap(({ published }) => published?.port ?? []);
+  // A check must not claim a domain, or agree to a certificate authority's terms.
+  const addresses = adds ? request.addresses : undefined;
+  const websites = [...withProtections(withAddresses(proposed.value, addresses), read.value)];
+  const settings = { health, route: { avoid }, websites, agreeToTerms: addresses?.agreeToTerms };
+  const routed = await changeProject(deps, target, website === null ? {} : { website, ...settings }, by);
   // Survey again, because the route replaces the website's published port, which then needs no grant.
   const routedSurvey = routed.ok ? await survey() : routed;
   if (!routedSurvey.ok) return routedSurvey;
@@ -102,19 +126,20 @@ async function fillDraft(
   }
 
   const lacksApp = request.repository !== undefined && hasOnlyHelpers(routedSurvey.value.services);
-  const warnings = [...routedSurvey.value.warnings, ...(lacksApp ? [ONLY_HELPERS] : [])];
+  const warnings = [
+    ...(leaveOut.length > 0 ? [leftOutNote(leaveOut)] : []),
+    ...proposeWebsites(read.value).notes,
+    ...routedSurvey.value.warnings,
+    ...(lacksApp ? [ONLY_HELPERS] : []),
+  ];
   const neededGrants = routedSurvey.value.neededGrants.filter(({ grant }) => grant !== 'root');
   return ok({
     schema: 'idunn.pasted-project/v1',
     target,
     website,
+    websites: [...proposed.value],
     survey: { ...routedSurvey.value, neededGrants, warnings },
   });
-}
-
-function likeliestWebsite({ template, services }: ProjectSurvey): string | null {
-  const [choice] = websiteChoices(services, false);
-  return template === undefined ? (choice ? `${choice.service}:${choice.port}` : null) : (template.websites[0] ?? null);
 }
 
 function whyIncomplete(survey: ProjectSurvey, website: string | null): Outcome<never> | null {

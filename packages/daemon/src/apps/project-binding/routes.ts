@@ -39,6 +39,13 @@ export function projectBindingRoutes(server: FastifyInstance, parts: ApiParts, k
       return ok(rest);
     }),
   );
+  serve(
+    'observePorts',
+    { knows },
+    ({ params, signal }) =>
+      parts.observePorts?.(params.target, signal) ??
+      refused(refusal('feature-not-yet-supported', 'This daemon runs no projects.')),
+  );
   serve('projectInputs', { knows }, ({ params, body }) =>
     withDeps(async ({ context }) => (await import('./inputs.ts')).projectInputs(context, params.target, body.salt)),
   );

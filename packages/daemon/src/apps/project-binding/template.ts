@@ -17,7 +17,7 @@ import { visitedAddressOf } from '../domains/host-variables.ts';
 
 function withTemplateVariables(
   bound: BindingDocument,
-  { generated, addresses }: TemplateRequest,
+  { generated, addresses, websites = {} }: TemplateRequest,
   server?: string,
 ): string {
   const { environment, secret } = bound.binding;
@@ -26,8 +26,11 @@ function withTemplateVariables(
     if (!Object.hasOwn(secret, name)) text = withSetting(text, 'secret', name, '{ stored = true, generate = true }');
     text = withVariable(text, name, { secret: name });
   }
-  for (const [name, path] of Object.entries(addresses).filter(([variable]) => !Object.hasOwn(environment, variable)))
-    text = withVariable(text, name, { text: addressValue(name, visitedAddressOf(bound, server) + path) });
+  for (const [name, path] of Object.entries(addresses).filter(([variable]) => !Object.hasOwn(environment, variable))) {
+    const address = visitedAddressOf(bound, server, websites[name] ?? null);
+    // A website that is a path has that path in its address already.
+    text = withVariable(text, name, { text: addressValue(name, address.endsWith(path) ? address : address + path) });
+  }
   return text;
 }
 

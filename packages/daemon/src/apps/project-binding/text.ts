@@ -4,6 +4,7 @@ import { type BindingDocument, type ListenAddress } from '@idunn/config';
 import { tomlOf, withoutCommentLines, withSetting } from '@idunn/config/toml';
 import { DAILY_BACKUPS, listOf, quoted } from '@idunn/init';
 import { MARKS } from '@idunn/kernel/messages';
+import { withListen } from '../domains/edit.ts';
 import { DRAFT_LINE } from './stage.ts';
 
 /** With `originLines`, the commits come from a Git server. */
@@ -64,10 +65,11 @@ type Setting = readonly [table: string, key: string, value: string | null];
  * of the binding stay.
  */
 export function changedText(
-  { binding, document }: BindingDocument,
+  bound: BindingDocument,
   request: ChangeProjectRequest,
   listen: ListenAddress | undefined,
 ): string {
+  const { binding, document } = bound;
   const { files, dockerfile, website, health, grants = [], untracked = {}, removedFiles = [], route } = request;
   const granted = binding.compose?.grants ?? [];
   const settings: Setting[] = [];
@@ -82,6 +84,8 @@ export function changedText(
   if (website !== undefined) set('compose', 'website', website);
   if (request.followTags !== undefined) set('compose', 'follow_tags', request.followTags ?? undefined);
   if (request.profiles !== undefined) set('compose', 'profiles', request.profiles);
+  if (request.leaveOut !== undefined)
+    set('compose', 'leave_out', request.leaveOut.length > 0 ? request.leaveOut : undefined);
   if (request.takeOver !== undefined) set('compose', 'take_over', request.takeOver ?? undefined);
   if (health !== undefined) set('compose', 'health', health);
   if (health !== undefined && (binding.compose?.health ?? binding.continuity.failed_after_ms) === undefined)
@@ -94,12 +98,13 @@ export function changedText(
     set('compose', 'untracked', Object.fromEntries(entries));
   }
   if (request.keepsLfsPointers) set('source', 'lfs_pointers', 'keep');
-  if (listen !== undefined) set('route', 'listen', listen);
+  if (listen !== undefined && binding.route === undefined) set('route', 'listen', listen);
   if (route?.protocol === 'tcp') set('route', 'protocol', 'tcp');
   else if (listen !== undefined && binding.route === undefined) {
     settings.push(...PROTECTIONS);
     set('route', 'compress', true);
   }
-  const text = settings.reduce((edited, setting) => withSetting(edited, ...setting), document.text);
+  const moved = listen && binding.route ? withListen(bound, null, listen) : document.text;
+  const text = settings.reduce((edited, setting) => withSetting(edited, ...setting), moved);
   return request.completes === true ? withoutCommentLines(text, DRAFT_LINE) : text;
 }

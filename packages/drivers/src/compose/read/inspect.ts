@@ -2,7 +2,7 @@
 import { relative } from 'node:path';
 import type { SecretGrant } from '@idunn/config';
 import { type Outcome, ok, parseJsonOrNull, type Refusal, refused } from '@idunn/kernel';
-import type { ProjectOrder } from '@idunn/release';
+import type { ProjectDeclarations, ProjectOrder } from '@idunn/release';
 import { readSecret } from '@idunn/system';
 import { type ComposeModel, fileVariablesOf } from '../model.ts';
 import { TREE_PATH } from '../names.ts';
@@ -10,6 +10,8 @@ import { chooseFiles } from './choose-files.ts';
 import { AS_JSON, type ConfigRequest, dotEnvOf, invalid, loneModel, modelOf, runConfig } from './config.ts';
 import { templateIn, writeContents } from './coolify/in-tree.ts';
 import type { CoolifyTemplate } from './coolify/template.ts';
+import { declarationsOf } from './declared/declarations.ts';
+import { withoutProxies, withoutServices } from './declared/left-out.ts';
 import { withFileVariables } from './file-variables.ts';
 import { itemsOf, tableOf } from './grants/findings.ts';
 import { missingEnvFilesIn, requiredIn, unsetIn } from './messages.ts';
@@ -46,6 +48,8 @@ export interface Inspection {
   readonly names?: { readonly project: string; readonly services: readonly string[] };
   /** Only if the files were written for Coolify. */
   readonly template?: CoolifyTemplate;
+  /** What the files declare for other proxies. Only with a model. */
+  readonly declared?: ProjectDeclarations;
 }
 
 export async function inspectProject(
@@ -81,6 +85,7 @@ export async function inspectProject(
       ...(order.servers && { servers: order.servers }),
       profiles,
       ...(order.jobServices && { jobServices: order.jobServices }),
+      ...(order.leftOut && { leftOut: order.leftOut }),
       untracked: { ...Object.fromEntries([...madeFiles].map((path) => [path, madeEnvFile])), ...untracked },
     },
     values: {
@@ -126,7 +131,11 @@ export async function inspectProject(
       const unsetFileVariables = fileVariablesOf(parsed.value).filter((name) => !Object.hasOwn(variables.value, name));
       const unset = [...unsetIn(stderr), ...inheritedIn(parsed.value), ...unsetFileVariables];
       const names = { project: parsed.value.name ?? target, services: Object.keys(parsed.value.services) };
-      return ok({ ...inspection(required.size === 0 ? parsed.value : null, unset), names });
+      if (required.size > 0) return ok({ ...inspection(null, unset), names });
+      // Read the declarations first, because a proxy that is left out still says what the websites need.
+      const all = declarationsOf(parsed.value, template?.sites ?? [], (path) => Object(trackedText(tree, path)).text);
+      const declared = withoutProxies(all, order.leftOut);
+      return ok({ ...inspection(withoutServices(parsed.value, order.leftOut), unset), names, declared });
     }
 
     if (required.size > 0) return ok(inspection(null, unsetIn(stderr)));

@@ -7,6 +7,7 @@ import type { ComposeModel } from '../model.ts';
 import type { LoadProject } from '../ports.ts';
 import { PREVIEW_GRANTS, withoutGrants } from '../preview/model.ts';
 import { AS_JSON, type ConfigRequest, loneModel, modelOf, runConfig } from './config.ts';
+import { withoutServices } from './declared/left-out.ts';
 import { withFileVariables } from './file-variables.ts';
 import { judgeModel, whyRefused } from './grants/judge.ts';
 import { writableUploadPaths } from './paths.ts';
@@ -60,5 +61,6 @@ async function readModel(
   const { dockerfile } = reading.project;
   if (dockerfile !== undefined) return ok(loneModel(reading, dockerfile));
   const ended = await runConfig(context, reading, AS_JSON, signal);
-  return ended.ok ? modelOf(ended.value, reading) : ended;
+  const model = ended.ok ? modelOf(ended.value, reading) : ended;
+  return model.ok ? ok(withoutServices(model.value, reading.project.leftOut)) : model;
 }

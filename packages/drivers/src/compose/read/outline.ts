@@ -8,13 +8,13 @@ import { DEFAULT_GRACE_MS } from '../run/services.ts';
 import { changesOf } from './changes.ts';
 import { invalid } from './config.ts';
 import { unroutedWarnings, whyLacking } from './coolify/variables.ts';
+import { declarationWarnings } from './declared/warnings.ts';
 import { type TrackedAt, tableOf } from './grants/findings.ts';
 import { type GrantJudgement, judgeModel, whyRefused } from './grants/judge.ts';
 import { outsideServerNeeds } from './grants/outside.ts';
 import { openedBy, type Publication, publicationsOf } from './grants/ports.ts';
 import type { Inspection } from './inspect.ts';
 import { dataPaths, mountedPaths, stateVolumes, untrackedSecretFiles, writableUploadPaths } from './paths.ts';
-import { proxyGuardWarnings } from './proxy-guards.ts';
 import { countsOf } from './replicas.ts';
 import { warningsOf } from './warnings.ts';
 import { bypassWarnings, isReplacedFor, websitePortGrants } from './website-ports.ts';
@@ -28,7 +28,7 @@ type Website = ProjectContract['website'];
 
 export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt: TrackedAt): Outcome<ProjectOutline> {
   const { target } = order;
-  const { model: written, required, failure, reading, template } = inspection;
+  const { model: written, required, failure, reading, template, declared } = inspection;
   if (written === null) {
     const reason = `${failure ? `${failure.reason} ` : ''}${target} has no value for ${required.join(', ')}.`;
     const values = required.map((name) => `${name}=VALUE`).join(' ');
@@ -51,7 +51,7 @@ export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt
   const why = whyRefused(target, judged);
   if (why !== null) return refused(why);
   const routed = order.routeAddresses.length > 0 ? website.value : null;
-  const templateRefusal = template && whyLacking(template, reading.values.variables, routed);
+  const templateRefusal = template && whyLacking(template, reading.values.variables, routed, order.websites);
   if (templateRefusal) return refused(templateRefusal);
 
   const { model, used, unprotected, bypassesRoute } = judged;
@@ -101,12 +101,15 @@ export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt
       GRACE_LIMIT_MS,
       Object.values(model.services).reduce((sum, service) => sum + longestStopMsOf(service), 0),
     ),
+    ...(declared?.routes.some(({ domain, protections }) => domain !== null || protections.length > 0) && {
+      declared: declared.routes,
+    }),
     warnings: [
-      ...proxyGuardWarnings(target, model, routed?.service),
+      ...declarationWarnings(order, declared, written, routed),
       ...bypassWarnings(order, model, judged),
       ...warningsOf(target, inspection, mounted),
       ...countWarnings,
-      ...(template ? unroutedWarnings(template, routed) : []),
+      ...(template ? unroutedWarnings(target, template, routed, order.websites) : []),
     ],
   });
 }

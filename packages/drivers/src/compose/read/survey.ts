@@ -7,13 +7,13 @@ import { pathName } from './changes.ts';
 import { runConfig } from './config.ts';
 import { siteName } from './coolify/sites.ts';
 import { unroutedWarnings } from './coolify/variables.ts';
-import type { TrackedAt } from './grants/findings.ts';
+import { declarationWarnings } from './declared/warnings.ts';
+import { type TrackedAt, tableOf, textOf } from './grants/findings.ts';
 import { whyRefused } from './grants/judge.ts';
 import { publicationOf } from './grants/ports.ts';
 import { type Inspection, inspectProject } from './inspect.ts';
 import { closedPorts, judgeFor, servicesOf, websiteOf } from './outline.ts';
 import { keptVolumes, type MountedDataPath, mountedPaths, untrackedSecretFiles, writableUploadPaths } from './paths.ts';
-import { proxyGuardWarnings } from './proxy-guards.ts';
 import type { ReadingContext } from './sandboxed.ts';
 import { trackedAt } from './tree.ts';
 import { variableEffects } from './variable-effects.ts';
@@ -53,7 +53,7 @@ export async function surveyProject(
 
 export function surveyOf(
   order: ProjectOrder,
-  { reading: { project, values }, model, required, unset, madeFiles, failure, template }: Inspection,
+  { reading: { project, values }, model, required, unset, madeFiles, failure, template, declared }: Inspection,
   profiles: readonly string[],
   tracked: TrackedAt,
 ): Outcome<Survey> {
@@ -69,6 +69,7 @@ export function surveyOf(
     ...(template && {
       template: {
         websites: [...new Set(template.sites.map(siteName))],
+        ...(template.sites[0]?.isMain && { main: siteName(template.sites[0]) }),
         generated: template.generated.filter((name) => !Object.hasOwn(values.variables, name)),
       },
     }),
@@ -95,17 +96,35 @@ export function surveyOf(
       ...service,
       ports: portsOf(model, service.name),
       dependsOn: Object.keys(model.services[service.name]?.depends_on ?? {}),
+      ...callsOf(model, service.name),
       hasVolume: hasVolume(model, service.name, mounted),
     })),
     volumes: [...new Set([...keptVolumes(judged.model), ...kept.map(pathName)])],
     neededGrants: [...judged.missing],
     ...(closed.length > 0 && { closedPorts: [...closed] }),
+    ...(declared && declared.routes.length + declared.unread.length + declared.proxies.length > 0 && { declared }),
     warnings: [
-      ...proxyGuardWarnings(order.target, model, order.website?.service),
+      ...(order.website ? declarationWarnings(order, declared, model, order.website) : []),
       ...developmentWarnings(model, mounted),
-      ...(template && order.website ? unroutedWarnings(template, order.website) : []),
+      ...(template && order.website ? unroutedWarnings(order.target, template, order.website, order.websites) : []),
     ],
   });
+}
+
+/** A frontend names its API in a variable or a build argument, often by the port that the browser reaches. */
+function callsOf({ services }: ComposeModel, name: string): { calls?: string[] } {
+  const { environment, build } = services[name] ?? {};
+  const urls = Object.entries({ ...environment, ...tableOf(build?.['args']) })
+    // An API names its frontend too, as the origin that it allows or the page that it links to.
+    .filter(
+      ([variable]) => /API|BACKEND|SERVER|GRAPHQL|UPSTREAM|PROXY/i.test(variable) && !/CORS|ORIGIN/i.test(variable),
+    )
+    .flatMap(([, value]) => URL.parse(textOf(value)) ?? []);
+  const calls = Object.entries(services).flatMap(([other, { ports = [] }]) => {
+    const isCalled = ({ hostname, port }: URL) => hostname === other || ports.some((one) => one.published === port);
+    return other !== name && urls.some(isCalled) ? other : [];
+  });
+  return calls.length === 0 ? {} : { calls };
 }
 
 function hasVolume({ services }: ComposeModel, name: string, mounted: readonly MountedDataPath[]): boolean {

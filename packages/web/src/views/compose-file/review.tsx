@@ -2,6 +2,7 @@ import type { PastedProject } from '@idunn/client';
 import { Fragment, type ReactNode } from 'react';
 import { ClosedPorts } from './closed-ports.tsx';
 import { ProxyNetwork } from './proxy-network.tsx';
+import { ProposedWebsites } from './websites.tsx';
 
 /** Shows what Compose has read. `children` is the form that adds the service. */
 export function Review({
@@ -28,6 +29,7 @@ export function Review({
           </Fragment>
         ))}
       </dl>
+      <ProposedWebsites websites={project.websites ?? []} />
       {unsetVariables.length > 0 && (
         <p className="notice warn">
           No value for {unsetVariables.map(({ name }) => name).join(', ')}. Fill in the form above, unless the app works

@@ -1,4 +1,4 @@
-import type { Answer, FirstDeploymentAnswer } from '@idunn/client';
+import type { Answer, FirstDeploymentAnswer, PasteProjectRequest, ProposedWebsite } from '@idunn/client';
 import { type FormEvent, useRef, useState } from 'react';
 import { useLocation } from 'wouter';
 import { get, post } from '../../api.ts';
@@ -6,10 +6,12 @@ import { Field, useSubmit } from '../../components/form.tsx';
 import { Refusal } from '../../components/index.ts';
 import { TextField } from '../../components/text-field.tsx';
 import { textIn } from '../../components/typed.ts';
+import { FurtherDomains, furtherSites } from '../compose-file/websites.tsx';
 import { TermsIfNeeded } from '../domains/terms.tsx';
 import { deployIfReady, firstPath } from '../first-deployment/requests.ts';
 
 const AUDIENCES = {
+  declared: ['Anyone, at the domains of the file', 'Point them at this server first. Each gets a certificate.'],
   port: ['Anyone, at the server’s IP address', 'It gets a port of its own, without HTTPS. You can add a domain later.'],
   domain: ['Anyone, at my domain', 'It gets a certificate for HTTPS.'],
   server: ['Only the server itself', 'It will not open from your computer until you change that.'],
@@ -19,14 +21,21 @@ interface Props {
   readonly target: string;
   readonly isWebsite: boolean;
   readonly disabled?: boolean;
+  /** The websites of a Compose project. */
+  readonly websites: readonly ProposedWebsite[];
   /** Writes the service's settings, and reports its slow steps. */
-  readonly add: (report: (step: string) => void) => Promise<Answer<unknown>>;
+  readonly add: (
+    report: (step: string) => void,
+    addresses: PasteProjectRequest['addresses'],
+  ) => Promise<Answer<unknown>>;
 }
 
 /** The last step for every kind of source: it adds the service, gives it an address, and begins its deployment. */
-export function Launch({ target, isWebsite, disabled = false, add }: Props) {
+export function Launch({ target, isWebsite, disabled = false, websites, add }: Props) {
   const [, navigate] = useLocation();
-  const [audience, setAudience] = useState<keyof typeof AUDIENCES>('port');
+  const hasDomains = websites.some(({ names }) => names.length > 0);
+  const audiences = Object.entries(AUDIENCES).filter(([value]) => hasDomains || value !== 'declared');
+  const [audience, setAudience] = useState<keyof typeof AUDIENCES>(hasDomains ? 'declared' : 'port');
   const [step, setStep] = useState('');
   const { isPending, refusal, submit } = useSubmit();
   const isAdded = useRef(false);
@@ -37,12 +46,16 @@ export function Launch({ target, isWebsite, disabled = false, add }: Props) {
     const fields = new FormData(form);
     const [domain, agreeToTerms] = [textIn(fields, 'domain'), fields.has('terms')];
     setStep('Adding…');
-    const added = isAdded.current ? null : await add(setStep);
+    const typed = furtherSites(websites).map(({ site }) => [site, textIn(fields, `domain:${site}`)]);
+    const domains = Object.fromEntries(typed.filter(([, name]) => name));
+    const addresses = { takesDomains: audience === 'declared', opensPorts: audience === 'port', domains, agreeToTerms };
+    const added = isAdded.current ? null : await add(setStep, addresses);
     if (added?.ok === false) return added;
     isAdded.current = true;
     // Set the address before the first deployment, because some apps save their address when they first start.
     const address = audience === 'domain' ? { add: [domain], agreeToTerms } : { openPort: audience === 'port' };
-    const named = isWebsite ? await post(`/v1/targets/${target}/domains`, { ...address, deploys: false }) : null;
+    const needsAddress = isWebsite && audience !== 'declared';
+    const named = needsAddress ? await post(`/v1/targets/${target}/domains`, { ...address, deploys: false }) : null;
     if (named?.ok === false) return named;
     const begun = await deployIfReady(await get<FirstDeploymentAnswer>(firstPath(target)));
     // If the form is no longer in the document, the user has left the view, so do not navigate.
@@ -55,7 +68,7 @@ export function Launch({ target, isWebsite, disabled = false, add }: Props) {
       {isWebsite && (
         <Field label="Who can open it" hint={AUDIENCES[audience][1]}>
           <select value={audience} onChange={(event) => setAudience(event.target.value as typeof audience)}>
-            {Object.entries(AUDIENCES).map(([value, [label]]) => (
+            {audiences.map(([value, [label]]) => (
               <option key={value} value={value}>
                 {label}
               </option>
@@ -66,9 +79,10 @@ export function Launch({ target, isWebsite, disabled = false, add }: Props) {
       {audience === 'domain' && (
         <>
           <TextField label="Domain" name="domain" hint="Point it at this server first." required />
-          <TermsIfNeeded />
+          <FurtherDomains websites={websites} />
         </>
       )}
+      {(audience === 'domain' || audience === 'declared') && <TermsIfNeeded />}
       {refusal && <Refusal refusal={refusal} />}
       <div className="row answers">
         <button type="submit" className="primary" disabled={disabled || isPending}>

@@ -124,7 +124,7 @@ function SourceForm({ source, again, may }: Readonly<{ source: ServiceSource; ag
           </>
         )}
         {look && look.choices.length > 0 && <RunWith look={look} onChange={setLook} />}
-        {isProject && <WebsiteField />}
+        {isProject && <WebsiteField choices={Object(detail).websites ?? []} />}
         {asked.length > 0 && !seen && !checking.isPending && (
           <p className="notice warn" role="status">
             The app needs these values to start.
@@ -159,9 +159,10 @@ function Checked({ seen, isEdited }: Readonly<{ seen: CheckedForm; isEdited: boo
         target={target}
         isWebsite={isWebsite}
         disabled={isEdited || isBarred}
-        add={(report) => {
+        websites={(seen.kind === 'project' && seen.project.websites) || []}
+        add={(report, addresses) => {
           added.set(target, seen.fields);
-          return addChecked(seen, report);
+          return addChecked(seen, report, addresses);
         }}
       />
     </>

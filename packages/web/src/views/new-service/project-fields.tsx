@@ -22,8 +22,21 @@ export const PasteFields = () => (
   </>
 );
 
-export const WebsiteField = () => (
-  <TextField label="Website (optional)" hint="A container and its port, such as web:3000, or none." name="website" />
+/** `choices` are set if the file does not show which of several containers is the website. */
+export const WebsiteField = ({ choices }: Readonly<{ choices: readonly string[] }>) => (
+  <>
+    <TextField
+      label="Website (optional)"
+      hint="A container and its port, such as web:3000, or none."
+      name="website"
+      list="website-choices"
+    />
+    <datalist id="website-choices">
+      {choices.map((choice) => (
+        <option key={choice} value={choice} />
+      ))}
+    </datalist>
+  </>
 );
 
 export const RunWith = ({

@@ -73,8 +73,12 @@ async function checkProject(request: PasteProjectRequest): Promise<Answer<Checke
   return project.ok ? { ok: true, value: { kind: 'project', request, project: project.value } } : project;
 }
 
-export async function addChecked(checked: CheckedSource, report: (step: string) => void): Promise<Answer<unknown>> {
-  if (checked.kind === 'project') return post('/v1/projects', { ...checked.request, adds: true });
+export async function addChecked(
+  checked: CheckedSource,
+  report: (step: string) => void,
+  addresses: PasteProjectRequest['addresses'],
+): Promise<Answer<unknown>> {
+  if (checked.kind === 'project') return post('/v1/projects', { ...checked.request, addresses, adds: true });
   const { digest, target, servers = [] } = checked.draft;
   const written = await post('/v1/services', { wishes: checked.wishes, digest });
   if (!written.ok) return written;

@@ -10,6 +10,8 @@ export interface TemplateSite {
   readonly label: string;
   /** Empty, or a path such as `/api`. */
   readonly path: string;
+  /** The template shows that visitors come for this site: it is a reverse proxy, or has the port of `# port:`. */
+  readonly isMain?: true;
 }
 
 /** The images of reverse proxies. Such a container forwards to the other sites. */
@@ -49,9 +51,11 @@ export function sitesOf(
   });
 
   const allSites = [...declared, ...referred];
-  const hasOneService = new Set(allSites.map(({ service }) => service)).size === 1;
-  const portOf = (service: string): number | null =>
-    allSites.find((site) => site.service === service && site.port !== null)?.port ?? (hasOneService ? mainPort : null);
+  const namedPort = (service: string) => allSites.find((site) => site.service === service && site.port !== null)?.port;
+  // Unless a variable names the main port, it is that of the only service whose variables name none.
+  const portless = new Set(allSites.flatMap(({ service }) => (namedPort(service) ? [] : service)));
+  const isMainPortFree = portless.size === 1 && allSites.every(({ port }) => port !== mainPort);
+  const portOf = (service: string): number | null => namedPort(service) ?? (isMainPortFree ? mainPort : null);
 
   const proxies = services.filter(({ written }) => PROXY_IMAGE.test(String(written['image']))).map(({ name }) => name);
   // Prefer a site without a path, then a reverse proxy, then a site on the main port.
@@ -59,7 +63,8 @@ export function sitesOf(
     4 * Number(path !== '') + 2 * Number(!proxies.includes(service)) + Number(port !== mainPort);
   return allSites
     .map((site) => ({ ...site, port: site.port ?? portOf(site.service) }))
-    .toSorted((one, other) => rank(one) - rank(other));
+    .toSorted((one, other) => rank(one) - rank(other))
+    .map((site, at) => (at === 0 && rank(site) < 3 ? { ...site, isMain: true } : site));
 }
 
 /** Each site has a URL and an FQDN, whichever of them the file names. */

@@ -25,7 +25,7 @@ test('an ordinary file with similar names is no template', () => {
   assert.notEqual(parse({ api: { environment: ['A=$SERVICE_PASSWORD_DB'] } }), null);
 });
 
-test('only the website gets the service’s address, and the other sites their address in the project', () => {
+test('each site gets the address of its website, or else its address in the project', () => {
   const template = parse({
     api: { environment: { SERVICE_URL_MY_API_9000: '/v1', KEY: '$SERVICE_SUPABASEANON_KEY' } },
     web: { environment: ['SERVICE_FQDN_WEB_80'] },
@@ -38,7 +38,12 @@ test('only the website gets the service’s address, and the other sites their a
     addresses: { SERVICE_URL_MY_API: '/v1' },
   });
   assert.match(String(templateEnvFile(template, {})), /^SERVICE_URL_WEB=http:\/\/web:80$/m);
-  assert.match(unroutedWarnings(template, website).join(), /a domain for web:80,/);
+  assert.match(unroutedWarnings('shop', template, website).join(), /a domain for web:80,.* --to web:80/);
+
+  const further = { pages: { service: 'web', port: 80 } };
+  const { websites } = templateRequestIn(whyLacking(template, {}, website, further) ?? assert.fail()) ?? {};
+  assert.deepEqual(websites, { SERVICE_URL_WEB: 'pages', SERVICE_FQDN_WEB: 'pages', SERVICE_FQDN_WEB_80: 'pages' });
+  assert.deepEqual(unroutedWarnings('shop', template, website, further), []);
 });
 
 test('a mount’s content is written nowhere but in the tree', async () => {

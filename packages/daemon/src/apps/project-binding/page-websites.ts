@@ -1,0 +1,41 @@
+// The websites that the page's New service proposes for a project. They are those that a first `idunn up` would. Pure.
+import {
+  proposeWebsites,
+  websiteCandidates,
+  websitesNamed,
+  withOnly,
+  withProtections,
+  withSiblings,
+  withSiteDomains,
+} from '@idunn/init';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { PasteProjectRequest, ProjectSurvey, ProposedWebsite } from '@idunn/schemas';
+
+/** `wanted` is what the user has typed as the website. The websites have the domains that the file declares. */
+export function pageWebsites(survey: ProjectSurvey, wanted: string | undefined): Outcome<readonly ProposedWebsite[]> {
+  const named = (to: string) =>
+    ok(withProtections(withSiblings(websitesNamed([{ domain: '', path: '', to }]), survey), survey));
+  if (wanted !== undefined) return wanted === 'none' ? ok([]) : named(wanted);
+  const { websites } = proposeWebsites(survey);
+  // A template that asks for no domain gets no website: its ports are those of a game, a tunnel or a database.
+  if (websites.length > 0 || survey.template !== undefined) return ok(websites);
+
+  const { choices, isShown } = websiteCandidates(survey, false);
+  const names = choices.map(({ service, port }) => `${service}:${port}`);
+  if (names[0] === undefined) return ok([]);
+  if (isShown) return named(names[0]);
+  const more = { remedy: `In “Website”, name one of ${names.join(', ')}, or none.`, detail: { websites: names } };
+  return refused(refusal('compose-invalid', 'The file does not show which container is the website.', more));
+}
+
+/** Gives the websites the addresses that the user has confirmed. A declared domain is taken only if asked for (I11). */
+export function withAddresses(
+  proposed: readonly ProposedWebsite[],
+  { takesDomains = false, opensPorts = false, domains = {} }: NonNullable<PasteProjectRequest['addresses']> = {},
+): ProposedWebsite[] {
+  const named = Object.entries(domains).reduce(
+    (websites, [site, name]) => withSiteDomains(websites, site, [name.toLowerCase()]),
+    takesDomains ? proposed : withOnly(proposed, []),
+  );
+  return named.map((website) => (opensPorts ? { ...website, listen: { host: '0.0.0.0' } } : website));
+}

@@ -1,0 +1,31 @@
+// Takes the containers that the binding leaves out, such as a proxy that the router replaces, out of a project. Pure.
+import type { ProjectDeclarations } from '@idunn/release';
+import type { ComposeModel } from '../../model.ts';
+
+/** The volumes that only those containers use go too, and so does every dependency on them. */
+export function withoutServices(model: ComposeModel, leftOut: readonly string[] = []): ComposeModel {
+  if (leftOut.length === 0) return model;
+  const without = <T>(table: Readonly<Record<string, T>>, names: readonly string[]): Record<string, T> =>
+    Object.fromEntries(Object.entries(table).filter(([name]) => !names.includes(name)));
+  const services = Object.entries(without(model.services, leftOut)).map(([name, service]) => {
+    const needs = service.depends_on && { depends_on: without(service.depends_on, leftOut) };
+    return [name, { ...service, ...needs }] as const;
+  });
+  const mounted = services.flatMap(([, { volumes = [] }]) => volumes.map(({ source }) => source));
+  const unused = Object.keys(model.volumes ?? {}).filter((name) => !mounted.includes(name));
+  const volumes = model.volumes && { volumes: without(model.volumes, unused) };
+  return { ...model, services: Object.fromEntries(services), ...volumes };
+}
+
+/** A proxy that does not run applies nothing, so its routes are the router's to apply. */
+export function withoutProxies(declared: ProjectDeclarations, leftOut: readonly string[] = []): ProjectDeclarations {
+  const freed = <T extends { readonly proxy?: string }>({ proxy, ...rest }: T) => ({
+    ...rest,
+    ...(proxy !== undefined && !leftOut.includes(proxy) && { proxy }),
+  });
+  return {
+    routes: declared.routes.map(freed),
+    unread: declared.unread.map(freed),
+    proxies: declared.proxies.filter(({ service }) => !leftOut.includes(service)),
+  };
+}

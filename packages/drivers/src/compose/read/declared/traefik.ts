@@ -1,0 +1,193 @@
+// Reads Traefik's labels as its Docker provider does: routers, their services and their middlewares. Pure.
+import type { DeclaredProtection, DeclaredRoute } from '@idunn/release';
+import type { ComposeModel } from '../../model.ts';
+import {
+  addressList,
+  domainIn,
+  joined,
+  type Label,
+  labelsOf,
+  listIn,
+  namedPorts,
+  type ProxyReading,
+  portIn,
+  prefixIn,
+} from './reading.ts';
+import {
+  definedMiddlewares,
+  isLost,
+  type Middleware,
+  pathChange,
+  protectionOf,
+  redirectOf,
+  resolveMiddlewares,
+  withoutProvider,
+} from './traefik-middlewares.ts';
+import { type Matcher, parseRule } from './traefik-rule.ts';
+
+const BY = 'Traefik';
+
+type Options = ReadonlyMap<string, string>;
+
+interface Container {
+  readonly service: string;
+  readonly labels: readonly Label[];
+  /** Traefik takes the lowest port if no label names one. */
+  readonly lowestPort: number | null;
+}
+
+interface Backend {
+  readonly service: string;
+  readonly port: number | null;
+  /** Why Idunn's router cannot lead there. */
+  readonly obstacle?: string;
+}
+
+export function readTraefik({ services }: ComposeModel): ProxyReading {
+  const containers = Object.entries(services)
+    .map(([service, one]): Container => ({ service, labels: labelsOf(one), lowestPort: namedPorts(one)[0] ?? null }))
+    .filter(({ labels }) => !labels.some(([key, value]) => key === 'traefik.enable' && /^(?:false|0)$/i.test(value)));
+  const all = containers.flatMap(({ labels }) => labels);
+  const defined = definedMiddlewares(all);
+  const used = all.flatMap(([key, value]) => (/^traefik\..*\.middlewares$/.test(key) ? listIn(value) : []));
+  return joined(
+    containers.flatMap((container) => [
+      ...Array.from(tablesOf(container, 'routers'), ([name, options]) => {
+        const middlewares = resolveMiddlewares(listIn(options.get('middlewares') ?? ''), defined);
+        const backend = backendOf(container, options, containers);
+        return backend === null ? joined([]) : readRouter(`Traefik’s router ${name}`, options, middlewares, backend);
+      }),
+      readOtherLabels(container, defined, used.map(withoutProvider)),
+    ]),
+  );
+}
+
+/** The options of each `traefik.http.KIND.NAME`, by name. */
+function tablesOf({ labels }: Container, kind: 'routers' | 'services'): ReadonlyMap<string, Options> {
+  const tables = new Map<string, Map<string, string>>();
+  for (const [key, value] of labels) {
+    const [, found, name = '', option = ''] = /^traefik\.http\.(\w+)\.([^.]+)\.(.+)/.exec(key) ?? [];
+    if (found === kind) tables.set(name, (tables.get(name) ?? new Map()).set(option, value));
+  }
+  return tables;
+}
+
+/** Where a router leads. `null` for Traefik's own pages, such as its dashboard. */
+function backendOf(own: Container, router: Options, containers: readonly Container[]): Backend | null {
+  const named = withoutProvider(router.get('service') ?? '');
+  if (named.endsWith('@internal')) return null;
+  const owner = [own, ...containers].find((one) => tablesOf(one, 'services').has(named)) ?? own;
+  const tables = tablesOf(owner, 'services');
+  const options = tables.get(named) ?? (tables.size === 1 ? [...tables.values()][0] : undefined);
+  const { service } = owner;
+  if (options === undefined && (tables.size > 1 || named.includes('@')))
+    return { service, port: null, obstacle: 'names none of the file’s Traefik services' };
+  const port = portIn(options?.get('loadbalancer.server.port')) ?? owner.lowestPort;
+  const isPlain = (options?.get('loadbalancer.server.scheme') ?? 'http') === 'http';
+  return { service, port, ...(!isPlain && { obstacle: 'speaks TLS or HTTP/2 to its container' }) };
+}
+
+function readRouter(who: string, router: Options, middlewares: readonly Middleware[], backend: Backend): ProxyReading {
+  const { service, port } = backend;
+  const checksClients = /mtls|client/i.test(router.get('tls.options') ?? '');
+  const protections = [...middlewares.flatMap(protectionOf), ...(checksClients ? [{ kind: 'tls.options' }] : [])];
+  const rule = router.get('rule');
+  const alternatives = rule === undefined ? [[]] : parseRule(rule);
+  const isOnlyRedirect = middlewares.length > 0 && middlewares.every(({ kind }) => kind === 'redirectscheme');
+
+  const readings = (alternatives ?? [[]]).map((matchers): ProxyReading => {
+    const place = placeOf(matchers, protections.length > 0);
+    const { domain, path } = place;
+    const change = pathChange(middlewares, path);
+    const redirects = middlewares.filter(({ kind }) => kind === 'redirectregex');
+    const targets = redirects.map((one) => (domain === null ? null : redirectOf(one, domain)));
+    const redirectsTo = targets.find((one) => one !== null && one !== domain);
+    const obstacle =
+      (alternatives === null ? 'has a rule that Idunn cannot read' : undefined) ??
+      backend.obstacle ??
+      place.obstacle ??
+      (change === 'other' ? 'rewrites paths' : undefined);
+    // A router that only sends all of HTTP to HTTPS is no website, and no loss.
+    if (isOnlyRedirect && (obstacle !== undefined || domain === null)) return joined([]);
+    const route: DeclaredRoute = {
+      by: BY,
+      service,
+      port,
+      domain,
+      path,
+      ...(change === 'strips' && { stripsPath: true }),
+      ...(redirectsTo && { redirectsTo }),
+      protections: [...protections, ...place.protections],
+      ...((obstacle !== undefined || rule === undefined) && { isPartial: true }),
+    };
+    const lost = [...middlewares.filter(isLost), ...redirects.filter((_, at) => targets[at] === null)];
+    const unread =
+      obstacle === undefined
+        ? lost.map(({ name, kind }) => `Idunn does not apply Traefik’s middleware ${name}${kind ? ` (${kind})` : ''}.`)
+        : [`${who} ${obstacle}, so Idunn proposes no website for it.`];
+    return { routes: [route], unread };
+  });
+  return joined(readings);
+}
+
+interface Place {
+  readonly domain: string | null;
+  readonly path: string;
+  readonly protections: readonly DeclaredProtection[];
+  readonly obstacle?: string;
+}
+
+/**
+ * The domain and path that include all requests which satisfy the matchers. A single `Path` becomes a prefix only if it
+ * is protected: then the wider match closes more, and otherwise it would open more.
+ */
+function placeOf(matchers: readonly Matcher[], isProtected: boolean): Place {
+  const named = (...names: string[]) => matchers.filter(({ name, isNegated }) => !isNegated && names.includes(name));
+  const [hosts, clients] = [named('host', 'hostheader'), named('clientip')];
+  const paths = isProtected ? named('pathprefix', 'path') : named('pathprefix');
+  const domain = hosts.length === 1 ? domainIn(hosts[0]?.value ?? '') : null;
+  const path = paths.length === 1 ? prefixIn(paths[0]?.value ?? '') : null;
+  const understood = [...clients, ...(domain === null ? [] : hosts), ...(path === null ? [] : paths)];
+  const other = matchers.find((one) => !understood.includes(one));
+  const excludesClients = matchers.some(({ name, isNegated }) => name === 'clientip' && isNegated);
+  return {
+    domain,
+    path: path ?? '',
+    protections: [
+      ...clients.map(({ value }) => addressList('clientip', [value])),
+      ...(excludesClients ? [{ kind: 'clientip' }] : []),
+    ],
+    ...(other && { obstacle: `has a condition that Idunn cannot follow (${other.isNegated ? '!' : ''}${other.name})` }),
+  };
+}
+
+/** Reads the labels that belong to no HTTP router. Their protections count for the whole container. */
+function readOtherLabels(
+  { service, labels }: Container,
+  defined: readonly Middleware[],
+  used: readonly string[],
+): ProxyReading {
+  // Coolify applies a middleware that a service defines, even if no label of a router names it.
+  const implied = [
+    ...definedMiddlewares(labels).flatMap(({ name }) => (used.includes(name) ? [] : name)),
+    ...labels.flatMap(([key, value]) => (key === 'coolify.traefik.middlewares' ? listIn(value) : [])),
+  ];
+  const has = (pattern: RegExp): boolean => labels.some(([key]) => pattern.test(key));
+  const protections = [
+    ...resolveMiddlewares(implied, defined).flatMap(protectionOf),
+    ...labels.flatMap(([key]) => {
+      const [, ofVersionOne] = /^traefik\.(?:.+\.)?(frontend\.(?:auth|whitelist))/.exec(key) ?? [];
+      return ofVersionOne === undefined ? [] : { kind: ofVersionOne };
+    }),
+  ];
+  const whole = { by: BY, service, port: null, domain: null, path: '', protections, isPartial: true } as const;
+  return {
+    routes: protections.length === 0 ? [] : [whole],
+    unread: [
+      ...(has(/^traefik\.(?:.+\.)?frontend\./) ? [`Idunn does not read the labels of Traefik 1 on ${service}.`] : []),
+      ...(has(/^traefik\.(?:tcp|udp)\./)
+        ? [`Idunn does not apply Traefik’s TCP and UDP routers of ${service}, or their address lists.`]
+        : []),
+    ],
+  };
+}

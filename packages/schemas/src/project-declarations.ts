@@ -1,0 +1,77 @@
+// What a compose file says to other proxies about its websites. It only proposes: the binding grants (I11).
+import { z } from 'zod';
+
+export const declaredProtection = z.object({
+  /** The proxy's own word, such as `basicauth` or `forwardauth`, or the name of a middleware that the file lacks. */
+  kind: z.string(),
+  /** Set if the protection is a list of addresses and ranges that Idunn could read. */
+  allow: z.exactOptional(z.array(z.string())),
+});
+
+/** One domain and path that lead to one container. It holds no password and no hash. */
+export const declaredRoute = z.object({
+  /** The tool that it was written for. */
+  by: z.string(),
+  service: z.string(),
+  /** `null` if the file does not name the port in the container. */
+  port: z.int().nullable(),
+  domain: z.string().nullable(),
+  /** Empty, or a prefix such as `/api`. */
+  path: z.string(),
+  stripsPath: z.exactOptional(z.literal(true)),
+  /** The domain to which the proxy redirects this one. */
+  redirectsTo: z.exactOptional(z.string()),
+  /** Coolify names no domain. Its routes with the same `site` share one. */
+  site: z.exactOptional(z.string()),
+  protections: z.array(declaredProtection),
+  /** Idunn could not read all of it. It is not proposed, and its protections count for all that it might match. */
+  isPartial: z.exactOptional(z.literal(true)),
+  /** The project's own container that applies this route. */
+  proxy: z.exactOptional(z.string()),
+});
+
+/** A reverse proxy that is one of the project's containers. */
+export const declaredProxy = z.object({
+  service: z.string(),
+  title: z.string(),
+  /** The containers that only serve it, such as the one that gets its certificates. */
+  companions: z.array(z.string()),
+  /** Idunn has read all that it does, and the router can do the same. */
+  onlyRoutes: z.boolean(),
+  /** It answers plain HTTP with a redirect to HTTPS, so behind the router it would redirect to itself. */
+  redirectsToHttps: z.boolean(),
+});
+
+export const projectDeclarations = z.object({
+  routes: z.array(declaredRoute),
+  /** A sentence for each setting that Idunn cannot read or apply. `proxy` is the container that applies it. */
+  unread: z.array(z.object({ text: z.string(), proxy: z.exactOptional(z.string()) })),
+  proxies: z.array(declaredProxy),
+});
+
+export type DeclaredProtection = z.infer<typeof declaredProtection>;
+export type DeclaredRoute = z.infer<typeof declaredRoute>;
+export type DeclaredProxy = z.infer<typeof declaredProxy>;
+export type ProjectDeclarations = z.infer<typeof projectDeclarations>;
+
+const word = z.string().min(1).max(1_024);
+const words = z.array(word).max(256);
+
+/** A website that the operator is asked to confirm, and that the daemon then writes into the binding. */
+export const proposedWebsite = z.strictObject({
+  /** `SERVICE:PORT`. Only a first website may lack the port. */
+  to: word,
+  /** Its domains. Without any it gets a port, which it shares with the other websites of its `site`. */
+  names: words,
+  nameRedirects: z.record(word, word).optional(),
+  /** Empty if it has every path. */
+  prefixes: words,
+  stripsPrefix: z.boolean().optional(),
+  site: z.string().max(1_024),
+  /** The address that it would like, if it has no domain. It gets a free port if this one is taken. */
+  listen: z.strictObject({ host: word, port: z.int().min(1).max(65_535).optional() }).optional(),
+  allow: words.optional(),
+  /** The declared protections for which it gets a password. Nobody knows that until the operator sets one. */
+  passwordFor: words.optional(),
+});
+export type ProposedWebsite = z.infer<typeof proposedWebsite>;
