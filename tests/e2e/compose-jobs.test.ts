@@ -35,7 +35,8 @@ CMD ["/sleep", "1d"]
 `;
 /** Ignores SIGTERM, starts a child in another session, and lasts until the file `go` exists. A second run says so. */
 const STUBBORN = `trap '' TERM; [ ! -e "/proc/$(cat /tmp/pid || echo none)/exe" ] || echo overlap >> /entries/runs
-echo $$ > /tmp/pid; echo began >> /entries/runs; setsid sleep 4242 & until [ -e /entries/go ]; do sleep 0.2; done; echo ended; exit 7`;
+echo $$ > /tmp/pid; echo began >> /entries/runs; setsid sleep 4242 &
+until [ -e /entries/go ]; do sleep 0.2; done; echo ended; exit 7`;
 
 test('a project’s jobs run in its containers, and none outlives a fence or overlaps', { skip }, async (t) => {
   const project = await liveGuestbook(t, { 'compose.yaml': WITH_TOOLS, 'bare/Dockerfile': BARE });
@@ -57,6 +58,16 @@ test('a project’s jobs run in its containers, and none outlives a fence or ove
       { limitMs: 90_000, againMs: 250 },
     );
   const processesIn = async (service: string) => docker('top', (await project.containers())[service]?.id ?? '');
+  let { daemonPid } = project;
+  async function killAndRestart(): Promise<void> {
+    await AGENTS.get(fleet.id)?.stop('SIGKILL');
+    process.kill(daemonPid, 'SIGKILL');
+    await until(
+      () => fleet.client.version(),
+      ({ ok }) => !ok,
+    );
+    daemonPid = await fleet.daemon();
+  }
   const before = await project.containers();
 
   await t.test('a job is added without a deployment, and runs at its time', async () => {
@@ -121,14 +132,7 @@ test('a project’s jobs run in its containers, and none outlives a fence or ove
   });
 
   await t.test('after kill -9, the next daemon adopts the run, and records its real exit', async () => {
-    const agent = AGENTS.get(fleet.id);
-    await agent?.stop('SIGKILL');
-    process.kill(project.daemonPid, 'SIGKILL');
-    await until(
-      () => fleet.client.version(),
-      ({ ok }) => !ok,
-    );
-    await fleet.daemon();
+    await killAndRestart();
     await whenJob('stubborn', ({ current }) => current?.state === 'running');
     await inSidecar('touch', '/entries/go');
     const status = await whenJob('stubborn', ({ current }) => current === null);
@@ -149,7 +153,6 @@ test('a project’s jobs run in its containers, and none outlives a fence or ove
 
   await t.test('a rollback keeps the jobs, and names the one that it breaks', async () => {
     await add('hello', ...NEVER, '--in', 'web', '--', 'cat', '/www/index.html');
-    await project.commit({ 'compose.yaml': `${WITH_TOOLS}# again\n` });
     const first = JSON.parse((await idunn('release', 'list', 'guestbook', '--json')).out).releases.at(-1);
     const output = await must('rollback', 'guestbook', '--to', first.release);
     assert.match(output, /has no service tools, so each run of the job report fails/);
@@ -158,14 +161,18 @@ test('a project’s jobs run in its containers, and none outlives a fence or ove
     await must('up', 'guestbook');
   });
 
-  await t.test('a job’s container is no container of the project, and down removes it', async () => {
+  await t.test('a job’s own container is adopted too, and a restore and down remove it', async () => {
     await add('report', ...NEVER, '--in', 'tools', 'trap "exit 0" TERM; echo began >> /entries/runs; sleep 1d & wait');
     await must('job', 'run', 'guestbook', 'report', '--detach');
     await whenBegun(3);
     assert.doesNotMatch(await must('status', 'guestbook'), /tools/);
     await must('backup', 'guestbook');
+    await killAndRestart();
+    await must('restore', 'guestbook', '--latest');
+    // The restored file has three lines, and the second attempt adds one.
+    await whenBegun(4);
     await must('down', 'guestbook');
     assert.deepEqual(await inEngine(fleet, 'container'), []);
-    await whenJob('report', ({ recent }) => recent[0]?.outcome === 'cut-off');
+    await whenJob('report', ({ recent }) => recent.filter(({ outcome }) => outcome === 'cut-off').length === 2);
   });
 });

@@ -10,7 +10,6 @@ export { forgeOf } from './binding/forge.ts';
 export { isFromGit } from './binding/generated.ts';
 export { addressOf } from './binding/graph.ts';
 export { isClusterBinding, machineOfFiles, placedIn } from './binding/in-cluster.ts';
-export { type BoundJob, boundJobsOf, servicesForJobs } from './binding/jobs.ts';
 export { type BindingDocument, parseBinding } from './binding/parse.ts';
 export { PREBUILT_LIMIT_BYTES } from './binding/prebuilt.ts';
 export type { PreviewSettings } from './binding/previews.ts';
@@ -298,6 +297,7 @@ export {
 } from './project/coolify-variables.ts';
 export { unservedWebsiteWarnings } from './project/current-websites.ts';
 export { hasWebsite } from './project/health.ts';
+export { type BoundJob, boundJobsOf, servicesForJobs } from './project/jobs.ts';
 export { withCurrentNetworks } from './project/links.ts';
 export { boundGrants, idleLimitWarnings, outlineIn } from './project/outline.ts';
 export { codeVersionOfPlan, registryPinsOf, tagUpdatedSince, withPinsOf } from './project/pinned-images.ts';

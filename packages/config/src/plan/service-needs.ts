@@ -1,11 +1,11 @@
 import { posix } from 'node:path';
-import { boundJobsOf } from '../binding/jobs.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import { isSecretReference } from '../binding/secrets.ts';
 import { isStaticBinding } from '../binding/static.ts';
 import { boundWebsites } from '../binding/websites.ts';
 import type { Feature } from '../combinations/features.ts';
 import type { Fleet } from '../fleet/fleet.ts';
+import { boundJobsOf } from '../project/jobs.ts';
 import { hostQuestions, usersOf } from './host-facts.ts';
 import { featuresOfBinding } from './other-machine.ts';
 import { sitePlaces } from './site-places.ts';

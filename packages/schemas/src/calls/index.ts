@@ -3,7 +3,8 @@ import type { ShapeName, Shapes } from './call.ts';
 import { CALLS } from './calls.ts';
 
 export type { ApiCall, ShapeName } from './call.ts';
-export { CALL_GROUPS, CALLS, LOGIN } from './calls.ts';
+export { CALL_GROUPS, CALLS } from './calls.ts';
+export { LOGIN } from './login.ts';
 
 type Calls = typeof CALLS;
 export type CallName = keyof Calls;

@@ -126,7 +126,7 @@ async function whyNotSet(
 function asOfRequest(why: Refusal): Refusal {
   const { faults } = Object(why.detail) as { readonly faults?: readonly { readonly message: string }[] };
   if (faults === undefined) return why;
-  const reason = `${faults.map(({ message }) => message.replace(/^compose\.jobs\.[^.:]*[.:] ?/, '')).join('; ')}.`;
+  const reason = `${faults.map(({ message }) => message).join('; ')}.`;
   return refusal('request-invalid', reason, { remedy: 'Correct that, and try again. Nothing was saved.' });
 }
 

@@ -16,6 +16,9 @@ import type { JobTicket } from './ticket.ts';
 /** This variable carries the attempt's id. Even a process that leaves the command's session inherits it. */
 const RUN_VARIABLE = 'IDUNN_JOB_RUN';
 
+const NOT_STARTED =
+  'The command did not start. If the image has no shell, give a program and its arguments in place of a shell line.';
+
 type Exec = NonNullable<JobTicket['exec']>;
 
 /** Has Docker prepare the command. Nothing runs yet, so the ticket can name it first (I6). */
@@ -47,7 +50,8 @@ export async function startExec(
   const copies = [stdout, stderr].map((stream) => stream && log.copy(stream, new LineDecoder(false, false)));
   const output = Promise.allSettled(copies).then(() => closed.removeEventListener('abort', detach));
   // Docker answers before it starts the command.
-  await pollState(context, exec.id, ({ Pid, ExitCode }) => Pid > 0 || ExitCode !== null);
+  const state = await pollState(context, exec.id, ({ Pid, ExitCode }) => Pid > 0 || ExitCode !== null);
+  if (state?.Pid === 0) void output.then(() => log.note(NOT_STARTED));
   return ok(execProcesses(context, ticket, exec, { output, isAttached: () => !socket.readableEnded }));
 }
 

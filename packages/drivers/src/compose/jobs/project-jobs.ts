@@ -9,7 +9,7 @@ import { containersOf, containersWith } from '../run/engine-api.ts';
 import { prepareProject } from '../run/prepare.ts';
 import { adoptExec, createExec, startExec } from './by-exec.ts';
 import { adoptContainer, prepareContainer, removeContainer, startContainer } from './in-new-container.ts';
-import { JobRun, type RunProcesses, UNSEEN } from './run.ts';
+import { FollowedRun, type RunProcesses, UNSEEN } from './run.ts';
 import { type JobTicket, readTickets, removeTicket, ticketName, writeTicket } from './ticket.ts';
 
 /** The longest grace of a job at a fence, as for a recipe's job. A project's own stop may take much longer. */
@@ -22,7 +22,7 @@ export class ProjectJobs implements Omit<JobPort, 'start'> {
   readonly #context: ComposeContext;
   readonly #notes: ActivationNotes;
   /** The newest run of each job, by its ticket's name. */
-  readonly #runs = new Map<string, JobRun>();
+  readonly #runs = new Map<string, FollowedRun>();
   /** One queue for each activation, so that no job starts during a fence. */
   readonly #turns = new Turns();
   readonly #closed = new AbortController();
@@ -166,17 +166,17 @@ export class ProjectJobs implements Omit<JobPort, 'start'> {
   }
 
   #keep(ticket: JobTicket, processes: RunProcesses): void {
-    const run = new JobRun(this.#context, ticket, processes, this.#closed.signal);
+    const run = new FollowedRun(this.#context, ticket, processes, this.#closed.signal);
     this.#runs.set(ticketName(ticket), run);
     // Follow it even while no daemon asks an agent, because Docker soon forgets an exit code.
     run.ended().catch(() => {});
   }
 
-  #all(): readonly JobRun[] {
+  #all(): readonly FollowedRun[] {
     return [...this.#runs.values()];
   }
 
-  async #find({ activation, job, attempt }: JobProcess): Promise<JobRun | undefined> {
+  async #find({ activation, job, attempt }: JobProcess): Promise<FollowedRun | undefined> {
     return this.#all().find(
       ({ ticket }) =>
         ticket.activation === activation && ticket.job === job && (attempt ?? ticket.attempt) === ticket.attempt,

@@ -33,7 +33,7 @@ export function answerOf<T>(outcome: Outcome<T>): T {
   return outcome.value;
 }
 
-export class JobRun {
+export class FollowedRun {
   readonly #context: ComposeContext;
   readonly #processes: RunProcesses;
   readonly #closed: AbortSignal;

@@ -13,7 +13,11 @@ interface Props {
 }
 
 const MINUTE_MS = 60_000;
-const OVERLAPS = { skip: 'Skip the new run', queue: 'Let the new run wait', replace: 'Stop the old run' };
+const OVERLAPS = [
+  ['skip', 'Skip the new run'],
+  ['queue', 'Let the new run wait'],
+  ['replace', 'Stop the old run'],
+];
 
 const save = (target: string, job: string, settings: JobSettings | null) =>
   post<JobChange>(`/v1/targets/${target}/job-settings`, { job, settings });
@@ -77,7 +81,7 @@ export function EditJob({ list: { target, services, jobs }, saved, ...events }: 
       </Field>
       <Field label="If the last run has not ended">
         <select {...bind('overlap')}>
-          {Object.entries(OVERLAPS).map(([rule, text]) => (
+          {OVERLAPS.map(([rule, text]) => (
             <option key={rule} value={rule}>
               {text}
             </option>
