@@ -132,3 +132,18 @@ test('the checker catches a job that a deployment leaves running, and a run besi
   await at.sim.pass(3_000);
   assert.match(at.violations().join(), /still ran when the snapshot was taken.*two runs of a job overlapped/);
 });
+
+test('a job that is added and asked for during a deployment runs after it', async () => {
+  const at = await deployed();
+  const asked = Promise.withResolvers<unknown>();
+  const ask = (): void => {
+    if (at.containers.running.includes('worker')) return void at.world.time.after(1, ask);
+    at.containers.jobs.bind(JOB);
+    asked.resolve(at.sim.engine?.runJob({ target: 'app', job: 'sweep', actor: 'ada', tenant: 'local' }));
+  };
+  ask();
+  await at.run(up('good/2'));
+  await at.sim.pass(3_000);
+  assert.partialDeepStrictEqual(await asked.promise, { ok: true });
+  assert.deepEqual([at.violations(), at.containers.jobs.runs.map(({ end }) => end?.by)], [[], ['itself']]);
+});

@@ -52,20 +52,18 @@ export type JobsDecision =
 /** A change to one job. A `next` of `null` removes the job from the record. */
 type Step = { readonly next: JobState | null; readonly entry?: HistoryDraft; readonly starts?: ScheduledJob };
 
+export const newJobState = (
+  { id, schedule }: Pick<PlannedJob, 'id' | 'schedule'>,
+  handledUntilMs: number,
+): JobState => ({ job: id, schedule, handledUntilMs, waiting: null, running: null, recent: [], failure: null });
+
 /** The next change to one target's jobs, or the time until the next change is due. */
 export function decideJobs(e: JobsEvidence): JobsDecision {
   const added = (e.host?.jobs ?? []).filter(({ id }) => e.states.every(({ job }) => job !== id));
   const { host } = e;
   if (host !== null && added.length > 0) {
-    const initialState = (job: ScheduledJob): JobState => ({
-      job: job.id,
-      schedule: job.schedule,
-      handledUntilMs: handledElsewhereMs(host, job) ?? definedAtMs(host, job, e.now),
-      waiting: null,
-      running: null,
-      recent: [],
-      failure: null,
-    });
+    const initialState = (job: ScheduledJob): JobState =>
+      newJobState(job, handledElsewhereMs(host, job) ?? definedAtMs(host, job, e.now));
     return { kind: 'persist', states: [...e.states, ...added.map(initialState)], history: [], starts: null };
   }
 

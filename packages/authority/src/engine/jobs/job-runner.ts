@@ -1,7 +1,7 @@
 import type { BoundJob, Plan } from '@idunn/config';
 import { type HistoryDraft, moment, type Outcome, ok, type RequiredRecord, StoreFault } from '@idunn/kernel';
 import { type AskedRun, askRun } from '../../decisions/jobs/ask-run.ts';
-import { decideJobs, type JobHost } from '../../decisions/jobs/jobs.ts';
+import { decideJobs, type JobHost, newJobState } from '../../decisions/jobs/jobs.ts';
 import type { IncidentCode } from '../../model/incident-code.ts';
 import type { JobState, JobsRecord } from '../../records/jobs.ts';
 import type { Admitted, TargetRecord } from '../../records/target.ts';
@@ -51,7 +51,12 @@ export class JobRunner {
     return this.#inTurn(async () => {
       await this.#turn();
       const isAdmitted = (this.#actor.record?.value.admitted ?? null) !== null;
-      const queued = askRun(await this.#states(), isAdmitted, request, moment(this.#core.ports.clock));
+      const [states, now] = [await this.#states(), moment(this.#core.ports.clock)];
+      // A job that was added during a deployment has no state yet.
+      const bound = this.#core.ports.boundJobs?.of(request.target) ?? [];
+      const added = bound.filter(({ id }) => states.every(({ job }) => job !== id));
+      const all = [...states, ...added.map((job) => newJobState(job, now.wallMs))];
+      const queued = askRun(all, isAdmitted, request, now);
       if (!queued.ok) return queued;
       await this.#persist(queued.value.states, queued.value.history);
       return ok(request.run.run);

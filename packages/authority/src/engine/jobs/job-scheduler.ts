@@ -1,6 +1,7 @@
 import { type BoundJob, nextTime } from '@idunn/config';
 import { moment, type Outcome } from '@idunn/kernel';
 import { askRun } from '../../decisions/jobs/ask-run.ts';
+import { newJobState } from '../../decisions/jobs/jobs.ts';
 import { isFurther } from '../../model/replica-name.ts';
 import type { JobState } from '../../records/jobs.ts';
 import { requesterIn } from '../../records/requester.ts';
@@ -84,11 +85,10 @@ export class JobScheduler {
 
 /** A bound job as its record will have it. The record follows the binding only while the target runs. */
 function stateOf({ id, schedule }: BoundJob, recorded: readonly JobState[], nowMs: number): JobState {
-  const fresh = { job: id, schedule, handledUntilMs: nowMs };
   const state = recorded.find(({ job }) => job === id);
-  if (state === undefined) return { ...fresh, waiting: null, running: null, recent: [], failure: null };
+  if (state === undefined) return newJobState({ id, schedule }, nowMs);
   const isSame = state.schedule.cron === schedule.cron && state.schedule.timeZone === schedule.timeZone;
-  return isSame ? state : { ...state, ...fresh };
+  return isSame ? state : { ...state, schedule, handledUntilMs: nowMs };
 }
 
 const iso = (wallMs: number): string => new Date(wallMs).toISOString();

@@ -13,6 +13,7 @@ import {
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { ApiReply } from '../../access/api/serve.ts';
 import { machineReach } from '../../access/page/machine-reach.ts';
+import { notAttached } from '../../hosts/machines/refusals.ts';
 import { tooOldFor } from '../../hosts/machines/too-old.ts';
 import { applyEdit, parseEdited } from '../domains/apply.ts';
 import { readBound, readLive } from '../domains/list.ts';
@@ -106,7 +107,7 @@ function whyNotRemoved(binding: Binding, job: string): Refusal | null {
 }
 
 async function whyNotSet(
-  { hosts }: SettingsDeps,
+  { hosts, parts }: SettingsDeps,
   binding: Binding,
   onPage: false | { readonly live: AnyPlan | undefined },
 ): Promise<Refusal | null> {
@@ -117,6 +118,8 @@ async function whyNotSet(
   }
   const locked = onPage ? whyNotOnPage(binding, onPage.live) : null;
   if (locked !== null) return locked;
+  const machine = parts.machines?.of(target);
+  if (machine && machine.state !== 'attached') return notAttached(machine.name);
   const accepted = await hosts.on(node).jobs?.acceptsBound?.(target);
   if (accepted === undefined) return tooOldFor(node, 'the jobs of a Compose project');
   return accepted.ok ? null : accepted.refusal;

@@ -52,7 +52,7 @@ export async function startExec(
   // Docker answers before it starts the command.
   const state = await pollState(context, exec.id, ({ Pid, ExitCode }) => Pid > 0 || ExitCode !== null);
   if (state?.Pid === 0) void output.then(() => log.note(NOT_STARTED));
-  return ok(execProcesses(context, ticket, exec, { output, isAttached: () => !socket.readableEnded }));
+  return ok(execProcesses(context, ticket, exec, { output, isAttached: () => socket.readable }));
 }
 
 /** Takes over a command that an earlier daemon started. Docker lets nobody attach to it again. */
