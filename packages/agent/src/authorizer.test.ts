@@ -369,3 +369,14 @@ test('another Compose project is read or taken over only with a grant that names
   write(...granted, '[grants]', 'ghostlight = ["take-over:old"]');
   assert.deepEqual(await codes(), [null, null, null, null]);
 });
+
+test('a job of a binding needs the power exec, and its end needs none', async (t) => {
+  const { write, codeOf } = machine(t, 'targets = ["ghostlight"]');
+  const codeFor = (method: string, ...args: unknown[]) => codeOf({ method, ...CALLS.get(method)?.about(...args) });
+  const accepts = () => codeFor('jobs.acceptsBound', target);
+  assert.deepEqual([await accepts(), await codeFor('jobs.stop', { activation: 'a' })], ['agent-not-granted', null]);
+  write('targets = ["ghostlight"]', 'powers = ["exec"]');
+  assert.equal(await accepts(), null);
+  const start = { target, activation: { activation: 'a' }, bound: { processType: 'web', attempt: 'run-1.1' } };
+  assert.equal(CALLS.get('jobs.start')?.about(start).runsCommand, true);
+});

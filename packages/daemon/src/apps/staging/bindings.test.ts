@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type BindingDocument, parseBinding } from '@idunn/config';
+import { type BindingDocument, boundJobsOf, parseBinding } from '@idunn/config';
 import { serverBinding } from '@idunn/init';
 import { type GeneratedBinding, previewBindings } from '../previews/bindings.ts';
 import { stagingOrder } from './bindings.ts';
@@ -76,6 +76,22 @@ test('a project’s staging gets no port, path or network of production', () => 
   const grants = '["root", "port:0.0.0.0:25", "host-path:/data", "external-network:proxy", "cap:NET_ADMIN"]';
   const [app] = staged(parsed(`${START}[compose]\ngrants = ${grants}`));
   assert.deepEqual(app?.bound.binding.compose?.grants, ['root', 'cap:NET_ADMIN']);
+});
+
+test('a project’s staging has production’s jobs, and a preview has none', () => {
+  const app = parsed(`${START}[compose.jobs.sweep]\nservice = "web"\nschedule = "@daily"\ncommand = "true"`);
+  assert.deepEqual(staged(app)[0]?.bound.binding.compose?.jobs, app.binding.compose?.jobs);
+
+  const members = [{ target: 'shop-pr-1', from: 'shop', server: null, user: 'pr', root: '/srv/pr', port: 9_000 }];
+  const copy = { app, bindings: new Map([['shop', app]]), members, standIn: () => 'random' };
+  const { variant: _, ...preview } = stagingOrder(copy, { node: undefined, isRoot: true });
+  const source = { origin: 'https://example.org/shop.git', ref: 'refs/heads/next' };
+  const generated = previewBindings({ ...preview, source }, (target) => `/fleet/bindings/${target}.toml`);
+  assert.ok(generated.ok, JSON.stringify(generated));
+  assert.deepEqual(
+    generated.value.map(({ bound }) => boundJobsOf(bound.binding)),
+    [[]],
+  );
 });
 
 test('a new staging builds with production’s variables and secrets', () => {
