@@ -153,9 +153,11 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
   const onLinux =
     linuxPrograms &&
     dispatchLinuxDrivers(dispatch.choose(linuxPrograms, { ...projectData.driver(linuxPrograms), exec: watched.exec }));
-  const ownWorkload = { ...services.workload, ...companionsOf(workload), capabilities: workload.capabilities };
+  const ownWorkload = { ...services.workload, ...companionsOf(workload) };
+  const withJobs = withProjectJobs({ ...programs, workload: ownWorkload }, () => dispatch.opened()?.driver);
   return {
-    ...withProjectJobs({ ...programs, workload: ownWorkload }, () => dispatch.opened()?.driver),
+    ...withJobs,
+    workload: { ...withJobs.workload, capabilities: workload.capabilities },
     channel: services.channel,
     containers: watched.containers,
     release,

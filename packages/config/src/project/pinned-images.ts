@@ -65,7 +65,10 @@ export function withPinsOf<P extends AnyPlan>(plan: P, production: AnyPlan | und
 }
 
 /** A tag of the staging's plan that production has pinned to another image. */
-export function tagUpdatedSince(staging: AnyPlan, production: AnyPlan): string | undefined {
+export function tagUpdatedSince(
+  staging: Pick<AnyPlan, 'launch'>,
+  production: Pick<AnyPlan, 'launch'>,
+): string | undefined {
   const { services = [], pinnedImages = {} } = projectOf(staging.launch) ?? {};
   return Object.entries(registryPinsOf(production)).find(
     ([tag, pin]) => services.some(({ image }) => image === tag) && pinnedImages[tag] !== pin,

@@ -14,7 +14,7 @@ export interface ProjectWebsite {
 }
 
 /** The first website, and then the further ones. */
-export function projectWebsites(launch: LaunchContract): readonly ProjectWebsite[] {
+export function projectWebsites(launch: LaunchContract | undefined): readonly ProjectWebsite[] {
   const { website, websites = {} } = projectOf(launch) ?? {};
   return [...(website ? [website] : []), ...Object.entries(websites).map(([name, one]) => ({ name, ...one }))];
 }

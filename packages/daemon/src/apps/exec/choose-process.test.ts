@@ -5,14 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { ExecRequest } from '@idunn/client';
-import { databaseCommand, requestedClients } from './choose-process.ts';
+import { databaseClient, requestedClients } from './choose-process.ts';
 
 function commandFor(images: Readonly<Record<string, string>>, request: Partial<ExecRequest>) {
-  const services = Object.entries(images).map(([name, image]) => ({ name, image, isOneOff: false }));
+  const containers = Object.entries(images).map(([name, image]) => ({ name, image, role: 'worker' }) as const);
   const whole: ExecRequest = { target: 'shop', command: [], withLease: false, terminal: null, ...request };
   const [kind] = requestedClients(whole);
   assert.ok(kind);
-  return databaseCommand({ services }, kind, whole);
+  return databaseClient(containers, kind, whole);
 }
 
 test('the image tells the database from its helpers, and several need a name', () => {
@@ -33,7 +33,7 @@ for (const program of ['mysqldump', 'mariadb-dump']) {
     const found = commandFor({ db: 'mariadb:11' }, { mysql: true, dump: true, command: ['orders'] });
     assert.ok(found.ok);
     const env = { PATH: directory.path, MYSQL_USER: 'u', MARIADB_PASSWORD_FILE: at('password'), MYSQL_DATABASE: 'd' };
-    const output = execFileSync('/bin/sh', found.value.command.slice(1), { env, encoding: 'utf8' });
+    const output = execFileSync('/bin/sh', found.value.client?.slice(1), { env, encoding: 'utf8' });
     assert.match(output, /^a \$b\|--single-transaction .* d .*--user=u orders\n$/);
   });
 }

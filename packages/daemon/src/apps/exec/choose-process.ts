@@ -47,8 +47,8 @@ export function chooseProcess({ launch, state, target }: Plan, request: ExecRequ
   return ok({ container: request.container ?? containers.find(({ role }) => role === 'main')?.name });
 }
 
-function databaseClient(
-  containers: readonly ProcessType[],
+export function databaseClient(
+  containers: readonly Pick<ProcessType, 'name' | 'image' | 'role'>[],
   kind: ServerKind,
   { target, dump, withLease, container: named, command }: ExecRequest,
 ): Outcome<ChosenProcess> {
