@@ -5,6 +5,8 @@ import { type TestContext, test } from 'node:test';
 import { ALL_ON_AGENT, engineNameOf } from './lib/compose-agent.ts';
 import { docker, enterComposeHost, rebootHost } from './lib/compose-host.ts';
 import { addProject, composeFleet, type Files, type Project } from './lib/compose-project.ts';
+import { IDUNN } from './lib/fleet.ts';
+import { lacksRelease, releasedCommand } from './lib/released.ts';
 import { until } from './lib/until.ts';
 
 const skip = await enterComposeHost();
@@ -225,4 +227,33 @@ test('websites have their own numbers, a bad canary is aborted, and a good one i
   });
   assert.doesNotMatch(await project.must('scale', 'shop', 'api=1'), /stage 1/);
   await whenServedBy(api, 'two', 1);
+});
+
+const RELEASE = '6cc5d56c';
+
+test('an upgrade replaces no replica, and the way back needs the release from before the balancing', {
+  skip: skip || lacksRelease(RELEASE) || (ALL_ON_AGENT && 'the agent is not upgraded'),
+}, async (t) => {
+  const fleet = await composeFleet(t);
+  fleet.command = releasedCommand(RELEASE);
+  await fleet.daemon();
+  const project = await addProject(fleet, 'shop', { ...app('one'), 'compose.yaml': SHOP });
+  await project.must('up', 'shop', '--yes', '--allow-root', '--website', 'web:80');
+  const [url, ofRelease] = [await project.url(), await running(project)];
+
+  fleet.command = IDUNN;
+  await project.must('upgrade');
+  assert.deepEqual(await running(project), ofRelease);
+  await project.commit(app('two'));
+  await assertNoneFails([url], async () => assert.match(await project.must('up', 'shop'), NO_PAUSE));
+  await whenServedBy(url, 'two', 2);
+  assert.match((await project.idunn('upgrade', '--back')).err, /shop has replicas of web/);
+
+  await assertNoneFails([url], () => project.must('rollback', 'shop'));
+  await whenServedBy(url, 'one', 1);
+  const before = await whenRunning(project, '', 4);
+  await project.must('upgrade', '--back');
+  fleet.command = releasedCommand(RELEASE);
+  assert.deepEqual(await running(project), before);
+  assert.match(await project.must('status', 'shop'), /healthy/);
 });

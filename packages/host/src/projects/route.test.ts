@@ -18,6 +18,7 @@ test('a route that was staged before the start is published with the containersâ
   let backend: ReturnType<ContainerMembers['backendOf']> = 'unknown';
   const routes = withContainers(router as RoutePort, {
     backendOf: () => backend,
+    serveCanary: async () => null,
     openWaitingPorts: async () => undefined,
     closePorts: async (target) => ok(closed.push(target)),
   });
