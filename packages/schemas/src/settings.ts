@@ -35,13 +35,15 @@ const limits = z
 /** With `cron: null`, the service has no schedule of its own. */
 const backups = z.strictObject({ cron: text.nullable(), timeZone: text, keep: z.int() });
 
-/** The stages of a rollout. `shares` are percentages, and `by` and `minRequests` are as in a policy. */
-const canary = z.strictObject({
-  shares: z.array(z.number()).max(16),
-  windowMs: z.int(),
-  by: text,
-  minRequests: z.int(),
-});
+/** The stages of a rollout. `shares` are percentages, and `by` and `minRequests` are as in a policy. Each has a default. */
+const canary = z
+  .strictObject({
+    shares: z.array(z.number()).max(16),
+    windowMs: z.int(),
+    by: text,
+    minRequests: z.int(),
+  })
+  .partial();
 
 const section = z.enum([
   'repository',
@@ -72,6 +74,8 @@ export const serviceSettings = z.object({
   limits,
   /** For each service of a Compose project, the binding's number of containers. `null` leaves it to the compose file. */
   replicas: z.array(z.object({ service: z.string(), isFirstWebsite: z.boolean(), saved: z.int().nullable() })),
+  /** `policy` means that the binding names a policy of the operator's own. */
+  canary: z.enum(['on', 'off', 'policy']),
   healthPath: z.string().nullable(),
   /** What the live version runs with. */
   live: z.object({ healthPath: z.string().nullable(), limits }).nullable(),

@@ -1,4 +1,4 @@
-import { type Command, InvalidArgumentError, Option } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { targetName, wholeNumber } from '../program/arguments.ts';
 import {
@@ -46,12 +46,10 @@ export function rolloutCommands(idunn: Command, environment: Environment, finish
       finish(await rolloutStatus(environment, target, command.optsWithGlobals()));
     });
   add('enable', 'give each new version a growing share of the visitors first, and abort it if it is worse')
-    .addOption(new Option('--stages <percents>', 'the shares, in order').argParser(percents).default([10, 50], '10,50'))
-    .addOption(
-      new Option('--window <duration>', 'how long each stage lasts').argParser(windowMs).default(300_000, '5m'),
-    )
-    .option('--by <unit>', 'what stays with one version: client, request or cookie:NAME', 'client')
-    .option('--min-requests <n>', 'the requests that each version needs to pass a stage', wholeNumber, 200)
+    .option('--stages <percents>', 'the shares, in order (default: 10,50)', percents)
+    .option('--window <duration>', 'how long each stage lasts (default: 5m)', windowMs)
+    .option('--by <unit>', 'what stays with one version: client (the default), request or cookie:NAME')
+    .option('--min-requests <n>', 'the requests that each version needs to pass a stage (default: 200)', wholeNumber)
     .addOption(reason)
     .action(async (target: string, _options, command: Command) => {
       const { setCanary } = await import('./enable.ts');

@@ -1,6 +1,6 @@
 // Turns canary rollouts on and off, with a policy that Idunn writes for the one service.
 import { join } from 'node:path';
-import type { ChangeSettingsRequest } from '@idunn/client';
+import type { ChangeSettingsRequest, ServiceSettings } from '@idunn/client';
 import { type Binding, parsePolicy } from '@idunn/config';
 import { quoted } from '@idunn/config/toml';
 import { type Outcome, refusal, refused, replaceFile } from '@idunn/kernel';
@@ -10,8 +10,17 @@ type Canary = NonNullable<ChangeSettingsRequest['canary']>;
 
 export const canaryPolicyOf = (target: string): string => `${target}-canary`;
 
-const policyText = (target: string, { shares, windowMs, by, minRequests }: Canary): string =>
-  `# idunn rollout enable ${target} wrote this file, and replaces it.
+export const canarySettingOf = ({ target, policy }: Binding): ServiceSettings['canary'] =>
+  policy === undefined ? 'off' : policy === canaryPolicyOf(target) ? 'on' : 'policy';
+
+function withDefaults({ shares = [10, 50], windowMs = 300_000, by = 'client', minRequests = 200 }: Canary) {
+  return { shares, windowMs, by, minRequests };
+}
+
+const headingOf = (target: string): string => `# idunn rollout enable ${target} wrote this file, and replaces it.`;
+
+const policyText = (target: string, { shares, windowMs, by, minRequests }: ReturnType<typeof withDefaults>): string =>
+  `${headingOf(target)}
 schema = "idunn.policy/v1"
 
 [rollout]
@@ -27,7 +36,7 @@ p95_ratio = 2
 
 export function canaryNotes(target: string, canary: Canary | null): string[] {
   if (canary === null) return [`Each new version of ${target} gets all visitors at once.`];
-  const { shares, windowMs, by, minRequests } = canary;
+  const { shares, windowMs, by, minRequests } = withDefaults(canary);
   const whole = by === 'request' ? 'requests' : 'visitors';
   const clients = by === 'request' ? '' : ' from 20 visitors';
   return [
@@ -50,12 +59,12 @@ export async function withCanaryPolicy<T>(
 ): Promise<Outcome<T>> {
   if (canary === undefined) return save();
   const name = canaryPolicyOf(target);
-  if (policy !== undefined && policy !== name) {
-    const remedy = `Change [rollout] in policies/${policy}.toml of the fleet’s directory.`;
-    return refused(refusal('request-invalid', `${target} has the policy ${policy}, which you wrote.`, { remedy }));
-  }
   const file = join(fleetDirectory, 'policies', `${name}.toml`);
-  const [before, text] = [await readIfThere(file), canary && policyText(target, canary)];
+  const [before, text] = [await readIfThere(file), canary && policyText(target, withDefaults(canary))];
+  if ((policy ?? name) !== name || before?.startsWith(headingOf(target)) === false) {
+    const remedy = `Change [rollout] in policies/${policy ?? name}.toml of the fleet’s directory.`;
+    return refused(refusal('request-invalid', `Idunn did not write the policy ${policy ?? name}.`, { remedy }));
+  }
   const parsed = text === null ? null : parsePolicy(text, file);
   if (parsed?.ok === false) return parsed;
   // A running rollout follows its policy, so a dry run must not change one that is in use.

@@ -68,6 +68,7 @@ const PAGE_NAMES: readonly (readonly [keys: RegExp, name: string])[] = [
   [/^source\./, 'repository'],
   [/^compose\.limits\./, 'limits'],
   [/^compose\.replicas\./, 'replicas'],
+  [/^policy$/, 'canary rollouts'],
   [/^state\.backup_/, 'backups'],
   [/^route\.compress$/, 'compression'],
 ];

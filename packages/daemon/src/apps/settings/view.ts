@@ -16,6 +16,7 @@ import { isCovered } from '../../data/offsite/settings.ts';
 import { builtLast } from '../../deploy/verify/dossier.ts';
 import { savedReplicas } from '../../projects/replicas.ts';
 import { readBound, readLive } from '../domains/list.ts';
+import { canarySettingOf } from './canary.ts';
 import { branchName } from './notes.ts';
 import { runtimeSettingsOf } from './runtime.ts';
 import type { SettingsDeps } from './save.ts';
@@ -57,6 +58,7 @@ export async function readSettings(
     limits,
     replicas: savedReplicas(binding, lastPlan),
     healthPath: runtime.healthPathOf(binding) ?? null,
+    canary: canarySettingOf(binding),
     live: liveSettings(plan, limits),
     backups: { cron: backup.schedule?.cron ?? null, timeZone: backup.schedule?.timeZone ?? 'UTC', keep },
     impliedSchedule: isImplied ? schedule : null,

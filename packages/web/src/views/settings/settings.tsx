@@ -8,6 +8,7 @@ import { Refusal } from '../../components/refusal.tsx';
 import { Links } from '../links/links.tsx';
 import type { TabProps } from '../service/bits.tsx';
 import { BackupSchedule } from './backups.tsx';
+import { CanaryRollouts } from './canary.tsx';
 import { type SettingsCardProps, type SettingsDialogProps, settingsTask } from './change-dialog.tsx';
 import { DeleteApp } from './delete.tsx';
 import { Limits } from './limits.tsx';
@@ -81,7 +82,12 @@ export default function Settings({ status, version }: TabProps) {
           {has('healthPath') && <HealthCheck {...card} />}
         </div>
       )}
-      {has('replicas') && <Replicas {...card} />}
+      {(has('replicas') || has('canary')) && (
+        <div className="columns">
+          {has('replicas') && <Replicas {...card} />}
+          {has('canary') && <CanaryRollouts {...card} />}
+        </div>
+      )}
       <div className="columns">
         {has('backups') && <BackupSchedule {...card} />}
         <OffsiteBackups {...card} />
