@@ -1,54 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { docker, enterComposeHost, rebootHost } from './lib/compose-host.ts';
-import { addProject, composeFleet, type Files, inEngine, type Project } from './lib/compose-project.ts';
+import { addProject, composeFleet, type Files, inEngine } from './lib/compose-project.ts';
+import { fetchIn, rowsSeenBy, SHARING, shop, store, write } from './lib/linked-projects.ts';
 import { until } from './lib/until.ts';
 
 const skip = await enterComposeHost();
-
-/** A database of sorts: `/cgi-bin/add?WORD` appends to a file in its volume, and answers with the whole file. */
-const store = (version: string): Files => ({
-  'compose.yaml': `services:
-  database:
-    image: busybox
-    init: true
-    environment: { VERSION: ${version} }
-    volumes: ["rows:/rows", "./www:/www:ro"]
-    command: busybox httpd -f -p 80 -h /www
-volumes: { rows: { name: rows } }
-networks: { default: { name: backend } }
-`,
-  'www/cgi-bin/add': `#!/bin/sh
-[ -z "$QUERY_STRING" ] || echo "$QUERY_STRING" >> /rows/all
-printf 'Content-Type: text/plain\\r\\n\\r\\n'; cat /rows/all
-`,
-});
-
-/** An app that writes to the database at its start, and does not start without it. */
-const shop = (migration: string): Files => ({
-  'compose.yaml': `services:
-  web:
-    image: busybox
-    init: true
-    ports: ["8080:80"]
-    volumes: ["rows:/unused:ro"]
-    command: [sh, -ec, '${migration}; exec busybox httpd -f -p 80 -h /etc']
-volumes: { rows: { name: rows } }
-networks: { default: { name: backend, external: true } }
-`,
-});
-
-const write = (word: string): string => `busybox wget -qO /dev/null "http://database/cgi-bin/add?${word}"`;
-
-async function fetchIn(project: Project, service: string, url: string): Promise<string> {
-  const id = (await project.containers())[service]?.id ?? '';
-  return docker('exec', id, 'busybox', 'wget', '-qO-', url).then(
-    (text) => text.trim().replaceAll('\n', ' '),
-    (error: Error) => error.message,
-  );
-}
-
-const rowsSeenBy = (app: Project): Promise<string> => fetchIn(app, 'web', 'http://database/cgi-bin/add');
 
 test('an app uses the database of a second project, over a network that both name', { skip }, async (t) => {
   const fleet = await composeFleet(t);
@@ -63,7 +20,7 @@ test('an app uses the database of a second project, over a network that both nam
   await t.test('one grant shares it, and the database keeps running', async () => {
     const refused = await app.idunn('up', 'shop', '--yes', '--allow-root');
     assert.match(refused.err + refused.out, /--grant shared-network:backend/);
-    const output = await app.must('up', 'shop', '--yes', '--allow-root', '--grant', 'shared-network:backend');
+    const output = await app.must('up', 'shop', ...SHARING);
     assert.match(output, /store now shares the network backend/);
     assert.match(output, /A backup, a restore or an undo of shop leaves out the data of store/);
     assert.match(output, /The volume rows is also named by store/);
@@ -104,23 +61,26 @@ test('an app uses the database of a second project, over a network that both nam
     assert.ok(Date.parse(database?.startedAt ?? '') < Date.parse(web?.startedAt ?? ''));
   });
 
-  await t.test(
-    'the database is not removed while it is needed, and the network goes with the last project',
-    async () => {
-      const refused = await db.idunn('remove', 'store', '--confirm', 'store');
-      assert.match(refused.err + refused.out, /store is needed by shop/);
-      await db.must('down', 'store');
-      await db.must('up', 'store');
-      assert.equal(await rowsSeenBy(app), 'first second second');
-      await app.must('down', 'shop');
-      assert.match(await docker('network', 'ls'), /idunnshared_/);
-      await db.must('down', 'store');
-      await until(
-        () => inEngine(fleet, 'network'),
-        (networks) => networks.length === 0,
-      );
-    },
-  );
+  await t.test('each replica of the app is in the network', async () => {
+    await app.must('scale', 'shop', 'web=2');
+    assert.match(await rowsSeenBy(app), /^first second second second/);
+    assert.equal((await docker('ps', '--format={{.Networks}}')).match(/idunnshared_/g)?.length, 3);
+  });
+
+  await t.test('a needed project is not removed, and the network goes with the last one', async () => {
+    const refused = await db.idunn('remove', 'store', '--confirm', 'store');
+    assert.match(refused.err + refused.out, /store is needed by shop/);
+    await db.must('down', 'store');
+    await db.must('up', 'store');
+    assert.match(await rowsSeenBy(app), /^first second/);
+    await app.must('down', 'shop');
+    assert.match(await docker('network', 'ls'), /idunnshared_/);
+    await db.must('down', 'store');
+    await until(
+      () => inEngine(fleet, 'network'),
+      (networks) => networks.length === 0,
+    );
+  });
 });
 
 const site = (ports: string): Files => ({

@@ -45,11 +45,11 @@ const USUAL_FOR_PROJECTS: readonly AgentPower[] = ['route', 'secrets', 'acme'];
 const isPort = (grant: string): boolean => grant.startsWith('port:');
 
 /**
- * Whether a grant needs its own entry under `[grants]`. The power `compose` already covers root inside a container, and
- * the power `route` covers ports.
+ * Whether a grant needs its own entry under `[grants]`. The power `compose` already covers root inside a container and
+ * the networks between the daemon's own projects. The power `route` covers ports.
  */
 export const needsEntry = (grant: string): boolean =>
-  grant !== 'root' && grant !== CLOSED_PORTS_GRANT && !isPort(grant);
+  !/^(?:root$|(?:shared|private)-network:)/.test(grant) && grant !== CLOSED_PORTS_GRANT && !isPort(grant);
 
 interface CallParts extends PlanParts {
   readonly tools?: readonly { readonly directory: string }[] | undefined;

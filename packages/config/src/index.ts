@@ -110,7 +110,7 @@ export {
 } from './model/graph.ts';
 export { loginVariables } from './model/login.ts';
 export { migrationRuns, type PlannedMigration, type TransitionContract } from './model/migration.ts';
-export { privateNetworkGrant, publishedPortsIn, sharedNetworkGrant, sharedNetworksIn } from './model/openings.ts';
+export { privateNetworkGrant, sharedNetworkGrant, sharedNetworksIn } from './model/openings.ts';
 export { hasDynamicUser, hasOwnUser } from './model/own-user.ts';
 export { type PackageContract, pinnedRef } from './model/package.ts';
 export {
@@ -243,7 +243,7 @@ export {
 } from './plan/host-facts.ts';
 export { checkIdentity, compileIdentity } from './plan/identity.ts';
 export { launchValue } from './plan/launch.ts';
-export { checkLinks, commonNetworks } from './plan/links.ts';
+export { checkLinks, commonNetworks, publishedAddress } from './plan/links.ts';
 export { inLocalContainer, podContractOf } from './plan/managers/kubernetes.ts';
 export { checkBindingForAgent, checkPlanForAgent, featuresOfBinding } from './plan/other-machine.ts';
 export { isPublicRegistry } from './plan/preview-build.ts';

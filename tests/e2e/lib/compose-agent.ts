@@ -32,9 +32,9 @@ export const engineNameOf = ({ id }: Pick<Fleet, 'id'>): string => (AGENTS.has(i
 
 /**
  * From now on, `fleet.daemon()` starts a daemon that sees neither the engine's socket nor the agent's files. The first
- * call also starts the agent, which grants nothing yet.
+ * call also starts the agent, which grants nothing yet. With `keepsEngine`, the daemon can run projects too.
  */
-export async function addAgent(scope: Scope, fleet: Fleet): Promise<ProjectAgent> {
+export async function addAgent(scope: Scope, fleet: Fleet, { keepsEngine = false } = {}): Promise<ProjectAgent> {
   const [folder, home] = [join(fleet.work, 'agent'), join(fleet.work, 'raven')];
   const port = Number(new URL(fleet.url).port) + 19;
   await appendFile(join(fleet.directory, 'fleet.toml'), `\n[machines]\nlisten = "127.0.0.1:${port}"\n`);
@@ -77,7 +77,14 @@ export async function addAgent(scope: Scope, fleet: Fleet): Promise<ProjectAgent
   fleet.daemon = async () => {
     const offset = log.length;
     const daemon = [process.execPath, fleet.command, '--fleet', fleet.directory, 'daemon', '--detach', '--json'];
-    const { stdout } = await run('unshare', ['--mount', 'sh', '-c', HIDING, home, ...daemon]);
+    const { stdout } = await run('unshare', [
+      '--mount',
+      'sh',
+      '-c',
+      keepsEngine ? 'exec "$@"' : HIDING,
+      home,
+      ...daemon,
+    ]);
     if (child === undefined) await enrol();
     await (child?.exitCode === null && child.signalCode === null ? attachedAfter(offset) : agent.start());
     return (JSON.parse(stdout) as { pid: number }).pid;

@@ -1,4 +1,4 @@
-import { openingsOf } from './openings.ts';
+import { type Opened, openingsOf } from './openings.ts';
 
 export const DEPENDENCY_KINDS = [
   'bootstrap',
@@ -122,7 +122,7 @@ export const nodeOf = ({
   machine,
   launch,
 }: Offering & {
-  readonly route: Routed;
+  readonly route: (NonNullable<Routed> & { readonly websites?: Opened['websites'] }) | null;
   readonly graph?: GraphContract;
   readonly machine?: string;
   readonly launch?: {
@@ -133,6 +133,6 @@ export const nodeOf = ({
   target,
   capabilities,
   address: reachedAt(route) ?? fixedAt(machine, launch?.endpoint),
-  ...openingsOf(launch?.manager?.grants),
+  ...openingsOf({ grants: launch?.manager?.grants, websites: route?.websites }),
   ...(graph ?? UNRELATED),
 });

@@ -12,21 +12,41 @@ export const privateNetworkGrant = (network: string): string => PRIVATE_NETWORK 
 export const sharedNetworksIn = (grants: readonly string[] = []): readonly string[] =>
   grants.flatMap((grant) => (grant.startsWith(SHARED_NETWORK) ? grant.slice(SHARED_NETWORK.length) : []));
 
-/** The TCP ports that the grants publish one by one. */
-export const publishedPortsIn = (grants: readonly string[] = []): readonly { host: string; port: number }[] =>
-  grants.flatMap((grant) => {
-    const [, host, port] = /^port:\[?(.+?)\]?:(\d+)$/.exec(grant) ?? [];
-    return host === undefined ? [] : { host, port: Number(port) };
+interface Listening {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** What a binding or a plan opens. `websites` are the further ones, beside the route's own. */
+export interface Opened {
+  readonly grants: readonly string[] | undefined;
+  readonly websites:
+    | readonly { readonly listen: Listening; readonly names: readonly string[]; readonly prefixes?: unknown }[]
+    | undefined;
+}
+
+/** A project publishes no more TCP ports than this, however wide a granted range is. */
+const RANGE_LIMIT = 256;
+
+/** The granted TCP ports, and the ports that a further website has to itself. */
+export function publishedPortsIn({ grants = [], websites = [] }: Opened): readonly Listening[] {
+  const granted = grants.flatMap((grant) => {
+    const [, host, from, to = from] = /^port:\[?(.+?)\]?:(\d+)(?:-(\d+))?$/.exec(grant) ?? [];
+    const length = Math.min(RANGE_LIMIT, Number(to) - Number(from) + 1);
+    return host === undefined ? [] : Array.from({ length }, (_, at) => ({ host, port: Number(from) + at }));
   });
+  const whole = websites.filter(({ names, prefixes }) => names.length === 0 && prefixes === undefined);
+  return [...granted, ...whole.map(({ listen }) => listen)];
+}
 
 export const networkOpening = (network: string): string => `network ${network}`;
 export const portOpening = (port: number): string => `port ${port}`;
 
 /** The field `openings` of a node in the graph. A service without any gets no field. */
-export function openingsOf(grants: readonly string[] | undefined): { readonly openings?: readonly string[] } {
+export function openingsOf(opened: Opened): { readonly openings?: readonly string[] } {
   const openings = [
-    ...sharedNetworksIn(grants).map(networkOpening),
-    ...publishedPortsIn(grants).map(({ port }) => portOpening(port)),
+    ...sharedNetworksIn(opened.grants).map(networkOpening),
+    ...publishedPortsIn(opened).map(({ port }) => portOpening(port)),
   ];
   return openings.length === 0 ? {} : { openings };
 }

@@ -8,10 +8,9 @@ import type { Path } from '../document/path.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { type Declaration, fixedAt, reachedAt } from '../model/graph.ts';
 import { openingsOf } from '../model/openings.ts';
-import { boundGrants } from '../project/outline.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
-import { linksOf } from './links.ts';
+import { linksOf, openedBy } from './links.ts';
 
 /** What a commit declares about other services. */
 export type DeclaredRelations = Pick<Recipe, 'capability' | 'dependency' | 'ordering' | 'conflicts'>;
@@ -112,7 +111,7 @@ export function declarationOf(fleet: Fleet, recipe: DeclaredRelations, binding: 
     target,
     capabilities: recipe.capability,
     address: addressOfBinding(binding),
-    ...openingsOf(boundGrants(binding)),
+    ...openingsOf(openedBy(binding)),
     dependencies: [
       ...fleetDependencies.map(({ kind, capability, schema, provider }) => {
         const providers = providersOf(fleet, capability).filter(

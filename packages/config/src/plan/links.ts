@@ -3,6 +3,7 @@
 import { parseServer, SERVERS } from '@idunn/kernel';
 import type { Binding } from '../binding/schema.ts';
 import { isStaticBinding } from '../binding/static.ts';
+import { boundWebsites } from '../binding/websites.ts';
 import { cellFaults, refusedCell } from '../combinations/cells.ts';
 import { PLACES, placesOfBinding } from '../combinations/places.ts';
 import { launchHas } from '../combinations/runtimes.ts';
@@ -18,7 +19,7 @@ import {
   type PlannedDependency,
   reachedAt,
 } from '../model/graph.ts';
-import { networkOpening, portOpening, publishedPortsIn, sharedNetworksIn } from '../model/openings.ts';
+import { networkOpening, type Opened, portOpening, publishedPortsIn, sharedNetworksIn } from '../model/openings.ts';
 import type { Plan, ProgramLink, SecretGrant } from '../model/plan.ts';
 import { withProviders } from '../project/links.ts';
 import { boundGrants } from '../project/outline.ts';
@@ -57,9 +58,14 @@ export function withOpenings(
   return through.length === 0 ? need : { ...need, link: { ...need.link, through } };
 }
 
+export const openedBy = (binding: Binding): Opened => ({
+  grants: boundGrants(binding),
+  websites: boundWebsites(binding).slice(1),
+});
+
 /** Where a program on the provider's machine reaches one of its published ports. */
-export function publishedAddress({ compose }: Binding, port: number): PlannedDependency['address'] | null {
-  const listen = publishedPortsIn(compose?.grants).find((one) => one.port === port);
+export function publishedAddress(binding: Binding, port: number): PlannedDependency['address'] | null {
+  const listen = publishedPortsIn(openedBy(binding)).find((one) => one.port === port);
   return listen === undefined ? null : reachedAt({ listen });
 }
 

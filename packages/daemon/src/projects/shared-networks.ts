@@ -1,13 +1,28 @@
 // Shares a network between a project and the others that name it.
 import type { Requester } from '@idunn/authority';
-import { type Binding, hasWebsite, projectOf, sharedNetworksIn } from '@idunn/config';
+import { type Binding, hasWebsite, pinnedRef, projectOf, sharedNetworksIn } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { CommonName, LinkChange } from '@idunn/schemas';
-import { applyEdit } from '../apps/domains/apply.ts';
+import { applyEdit, othersThan } from '../apps/domains/apply.ts';
 import { type DomainDeps, readBound, readLive } from '../apps/domains/list.ts';
-import { type Direction, directionOf } from '../apps/links/direction.ts';
-import { linksTo, networksOf } from '../apps/links/list.ts';
+import { type Direction, directionOf, linksTo } from '../apps/links/direction.ts';
 import { withSharedNetworks } from '../apps/links/text.ts';
+
+/** The networks that a project shares or that others name too, in the commit `ref` or else in the live one. */
+async function networksOf(deps: DomainDeps, binding: Binding, ref?: string): Promise<Outcome<CommonName[]>> {
+  const { target, compose } = binding;
+  if (compose === undefined) return ok([]);
+  const { plan } = await readLive(deps, target);
+  const commit = ref ?? (plan && pinnedRef(plan));
+  const survey = await deps.hosts.local.release.surveyProject({ target, ...(commit && { ref: commit }) }, deps.signal);
+  return survey.ok ? ok((survey.value.commonNames ?? []).filter(({ kind }) => kind === 'network')) : survey;
+}
+
+/** Like `networksOf`, but reads no commit if the machine has no other project. */
+export async function networksOfOthers(deps: DomainDeps, own: Binding): Promise<Outcome<CommonName[]>> {
+  const hasOthers = othersThan(deps, own.target).some(({ binding }) => binding.compose && binding.node === own.node);
+  return hasOthers ? networksOf(deps, own) : ok([]);
+}
 
 /** Finds the named networks in a project's compose file. */
 export async function networksToShare(

@@ -7,6 +7,7 @@ import {
   boundGrants,
   checkLinks,
   refusedFaults,
+  runtimeHas,
   sharedNetworksIn,
 } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
@@ -94,8 +95,8 @@ function checkEdit(
     const invalid = (reason: string, remedy: string) => refused(refusal('request-invalid', reason, { remedy }));
     if (staging !== undefined && theirs?.staging_of === undefined)
       return invalid(`${target} is a staging, and ${service} is production.`, `Link to a staging of ${service}.`);
-    if (port !== undefined && published === undefined && theirs?.compose !== undefined && theirs.route === undefined) {
-      const remedy = `Publish "127.0.0.1:${port}:${port}" in its compose file, or share a network with it.`;
+    if (port !== undefined && published === undefined && (theirs?.route ?? theirs?.endpoint?.from_port) === undefined) {
+      const remedy = `Give it a [route]. If it has a compose file, publish "127.0.0.1:${port}:${port}", or share a network.`;
       return invalid(`${service} has no website, and does not publish port ${port}.`, remedy);
     }
     if (service !== target && needs(fleet.bindings, service, target)) {
@@ -116,12 +117,17 @@ function needs(bindings: ReadonlyMap<string, BindingDocument>, from: string, to:
   return reached.has(to);
 }
 
-function describeLink(own: Binding, [name, { service, port }]: NamedLink, provider: Binding | undefined): string[] {
-  const { target, compose, workload } = own;
-  const hasName = compose !== undefined || workload.driver === 'container';
+function describeLink(
+  own: Binding,
+  [name, { service, port, published_port: published }]: NamedLink,
+  provider: Binding | undefined,
+): string[] {
+  const { target, workload } = own;
+  const hasName = runtimeHas(workload, 'runs-images');
   const address = hasName ? `${name}:${port}` : `{dependency-host:${name}}:{dependency-port:${name}}, in a variable`;
+  const end = published === undefined && provider?.route?.protocol === 'http' ? 'its website' : 'it';
   return [
-    `${target} now starts after ${service}${port === undefined ? '' : `, and reaches it at ${address}`}.`,
+    `${target} now starts after ${service}${port === undefined ? '' : `, and reaches ${end} at ${address}`}.`,
     ...(provider?.state === undefined
       ? []
       : [`A backup, a restore or an undo of ${target} leaves out the data of ${service}.`]),

@@ -1,4 +1,8 @@
 // Decides which project of a shared network needs which. Pure.
+import type { Binding } from '@idunn/config';
+
+export const linksTo = ({ link = {} }: Binding, target: string): boolean =>
+  Object.values(link).some(({ service }) => service === target);
 
 export interface NetworkMember {
   readonly target: string;

@@ -1,18 +1,10 @@
-import { type Binding, boundGrants, commonNetworks, pinnedRef, sharedNetworksIn } from '@idunn/config';
+import { boundGrants, commonNetworks, sharedNetworksIn } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import type { CommonName, LinkList } from '@idunn/schemas';
+import type { LinkList } from '@idunn/schemas';
+import { networksOfOthers } from '../../projects/shared-networks.ts';
 import { othersThan } from '../domains/apply.ts';
-import { type DomainDeps, readBound, readLive } from '../domains/list.ts';
-
-/** The networks that a project shares or that others name too, in the commit `ref` or else in the live one. */
-export async function networksOf(deps: DomainDeps, binding: Binding, ref?: string): Promise<Outcome<CommonName[]>> {
-  const { target, compose } = binding;
-  if (compose === undefined) return ok([]);
-  const { plan } = await readLive(deps, target);
-  const commit = ref ?? (plan && pinnedRef(plan));
-  const survey = await deps.hosts.local.release.surveyProject({ target, ...(commit && { ref: commit }) }, deps.signal);
-  return survey.ok ? ok((survey.value.commonNames ?? []).filter(({ kind }) => kind === 'network')) : survey;
-}
+import { type DomainDeps, readBound } from '../domains/list.ts';
+import { linksTo } from './direction.ts';
 
 export async function listLinks(deps: DomainDeps, target: string): Promise<Outcome<LinkList>> {
   const bound = await readBound(deps, target);
@@ -24,8 +16,7 @@ export async function listLinks(deps: DomainDeps, target: string): Promise<Outco
     return { name, isShared: true, projects: members.map((one) => one.target) };
   });
   // The bindings still show what is shared if the compose file cannot be read now.
-  const isAlone = others.every(({ compose, node }) => compose === undefined || node !== binding.node);
-  const named = isAlone ? ok([]) : await networksOf(deps, binding);
+  const named = await networksOfOthers(deps, binding);
   const offered = (named.ok ? named.value : []).flatMap(({ name, others: peers }) => {
     const members = shared.find((one) => one.name === name)?.projects ?? [];
     const projects = peers.map((peer) => peer.target).filter((peer) => !members.includes(peer));
@@ -44,6 +35,3 @@ export async function listLinks(deps: DomainDeps, target: string): Promise<Outco
     networks: [...shared, ...offered],
   });
 }
-
-export const linksTo = ({ link = {} }: Binding, target: string): boolean =>
-  Object.values(link).some(({ service }) => service === target);

@@ -1,12 +1,12 @@
 // Edits the links and the shared networks in the text of a binding. Pure.
-import { type Binding, type BindingDocument, boundGrants, publishedPortsIn, sharedNetworkGrant } from '@idunn/config';
+import { type Binding, type BindingDocument, boundGrants, publishedAddress, sharedNetworkGrant } from '@idunn/config';
 import { tomlOf, withSetting } from '@idunn/config/toml';
 
 export type BoundLink = NonNullable<Binding['link']>[string];
 
 /** A port that a project publishes is reached as it is. Any other port only stands for the service's route. */
 export function linkTo(service: string, port: number | undefined, provider: Binding | undefined): BoundLink {
-  const isPublished = publishedPortsIn(boundGrants(provider)).some((one) => one.port === port);
+  const isPublished = provider !== undefined && port !== undefined && publishedAddress(provider, port) !== null;
   return { service, ...(port !== undefined && { port }), ...(isPublished && { published_port: port }) };
 }
 

@@ -28,7 +28,7 @@ const ACCESS_LOG_DELAY_MS = 1_000;
 const BUFFERED_MS = 600_000;
 /** The usual ports of SSH, mail, DNS, message queues and databases. */
 const PORTS_WITHOUT_HTTP = new Set([22, 2222, 25, 465, 587, 993, 53, 1883, 5672, 3306, 5432, 6379, 27_017]);
-const OPENS_NETWORK = /^(?:host:network|external-network:|network-driver:|container:)/;
+const OPENS_NETWORK = /^(?:host:network|(?:external|shared)-network:|network-driver:|container:)/;
 
 /** Returns `null` if no line can show that a check of this service has passed. */
 export function healthChecksOf(

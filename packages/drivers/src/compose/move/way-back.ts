@@ -9,7 +9,7 @@ import { readLedger } from '../run/stored.ts';
 import { type PlainContainer, plainContainers } from './plain-project.ts';
 
 /** The grants by which a client may reach a container past the router. */
-const UNROUTED_GRANT = /^(?:port:.*\/|host:network$|(?:external-network|network-driver|container):)/;
+const UNROUTED_GRANT = /^(?:port:.*\/|host:network$|(?:external-network|shared-network|network-driver|container):)/;
 
 type Data = Pick<ProjectPlacement, 'data'>;
 
