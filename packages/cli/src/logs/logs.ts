@@ -134,7 +134,7 @@ function printer(
 
     if (sinceMs !== null && Date.parse(entry.writtenAfter) < sinceMs - PRECISION_MS) doubtful += 1;
     const inContainer = isOfContainer(entry);
-    const writer = inContainer ? entry.process : entry.replica;
+    const writer = inContainer ? `${entry.process} ${entry.replica}` : entry.replica;
     const earlier = launches.get(writer);
     // A separator marks each new launch. The first launch gets one only on a terminal, for a query with a start time.
     const isNew = earlier ? !earlier.has(entry.activation) : isTerminal && sinceMs !== null && !inContainer;

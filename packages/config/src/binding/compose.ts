@@ -64,7 +64,7 @@ export const composeTable = z.strictObject({
   websites: z.record(composeName, furtherWebsite).optional(),
   jobs: jobsTable(composeName).optional(),
   limits: z.record(composeName, containerLimits).optional(),
-  replicas: z.record(composeName, z.int().min(1).max(REPLICA_LIMIT)).optional(),
+  replicas: z.record(composeName, z.int().min(1).max(REPLICA_LIMIT, `at most ${REPLICA_LIMIT} containers`)).optional(),
   grants: z
     .array(z.string().regex(/^[a-z][a-z-]*(?::\P{Cc}{1,4096})?$/u, 'a grant such as "root" or "port:0.0.0.0:25"'))
     .max(GRANT_LIMIT)

@@ -86,11 +86,17 @@ export async function projectWrites(context: ComposeContext, target: string): Pr
   const listed = await watcher.containers(target);
   const live = (listed.ok ? listed.value : []).map(async (one) => {
     const places = await writtenPlaces(context, one, watcher.follow(target, one.Id).note.layers);
-    return { service: serviceOf(one), places: places ?? [], savedIn: null };
+    return (places ?? []).map((place) => ({ service: serviceOf(one), place }));
   });
+  // The replicas of a service write to the same places, which need naming only once.
+  const byService = Map.groupBy((await Promise.all(live)).flat(), ({ service }) => service);
   const saved = await keptFiles(context, target);
   return [
-    ...(await Promise.all(live)).filter(({ places }) => places.length > 0),
+    ...[...byService].map(([service, found]) => ({
+      service,
+      places: [...new Set(found.map(({ place }) => place))],
+      savedIn: null,
+    })),
     ...saved.map(({ service, places, files }) => ({ service, places, savedIn: files })),
   ];
 }
