@@ -89,7 +89,12 @@ const site = (ports: string): Files => ({
     image: busybox
     init: true
     ports: [${ports}]
-    command: [sh, -c, 'mkdir /a /b; echo site > /a/index.html; echo port > /b/index.html; busybox httpd -p 81 -h /b; exec busybox httpd -f -p 80 -h /a']
+    command:
+      - sh
+      - -c
+      - |
+        mkdir /a /b; echo site > /a/index.html; echo port > /b/index.html
+        busybox httpd -p 81 -h /b; exec busybox httpd -f -p 80 -h /a
 `,
 });
 

@@ -70,6 +70,7 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
     'config/plan/site-places.ts': 1,
   },
   'reads Docker’s own driver of a volume or a network': {
+    'drivers/compose/links/relays.ts': 1,
     'drivers/compose/read/grants/resources.ts': 1,
     'drivers/compose/read/paths.ts': 1,
     'drivers/compose/run/storage.ts': 2,

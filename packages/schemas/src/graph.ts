@@ -15,7 +15,8 @@ const probe = z.union([
   z.object({ kind: z.literal('http'), path: z.string(), statuses: z.array(z.number()), ...probed }),
 ]);
 const names = z.array(z.string());
-const link = z.object({ port: z.exactOptional(z.number()), through: z.exactOptional(names) });
+/** `port` is 0 for a link that has no address. */
+const link = z.object({ port: z.number(), through: z.exactOptional(names) });
 
 /** The field `graph` of a plan. */
 export const graphContract = z.object({

@@ -11,7 +11,7 @@ const deploy = (target: string, atMs: number, revision = 1) => ({ target, atMs, 
 
 /** `app` needs `db` over a network, which the revisions 2 and 3 of `db` share. */
 function sharing(...deploys: Scenario['deploys']): Scenario {
-  const dependencies = [{ ...LINK, link: { through: ['network backend'] } }];
+  const dependencies = [{ ...LINK, link: { port: 0, through: ['network backend'] } }];
   const shapes = {
     app: { stores: 1, routed: true, graph: { dependencies, after: [], before: [], conflicts: [] } },
     db: { stores: 1, routed: true, sharesAt: [2, 3] },

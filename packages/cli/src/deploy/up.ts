@@ -16,7 +16,7 @@ import { EXIT } from '../exit.ts';
 import { offerDaemon } from '../fleet/offer-daemon.ts';
 import type { FollowOptions } from '../follow/follow.ts';
 import { reject, rejectTried, run } from '../follow/submit.ts';
-import type { LinkOptions } from '../links/options.ts';
+import type { UpLinkOptions } from '../links/options.ts';
 import { grantForDeployment } from '../machines/grant.ts';
 import { type EnteredProject, enterProject, LACKS_ANSWERS } from '../project/enter.ts';
 import { movedImages } from '../project/moved-images.ts';
@@ -31,7 +31,7 @@ import { suggestSharing } from './suggest-sharing.ts';
 /** The refusal codes that blame the deployed program. After such a first deployment, a trial may find a correction. */
 const PROGRAM_FAILURE = /^(?:candidate-|rehearsal-failed|migration-(?:rehearsal-)?failed|process-exited)/;
 
-export interface UpOptions extends CommonOptions, FollowOptions, LinkOptions, ProjectOptions {
+export interface UpOptions extends CommonOptions, FollowOptions, UpLinkOptions, ProjectOptions {
   readonly operationId?: string;
   /** `false` with `--no-cache`. */
   readonly cache?: boolean;

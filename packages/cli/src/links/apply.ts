@@ -1,6 +1,5 @@
 // Applies `--link`, `--unlink` and the grants of shared networks, before `up` deploys the service.
 import { type Answer, answered, type ChangeLinksRequest, declined } from '@idunn/client';
-import { sharedNetworkGrant, sharedNetworksIn } from '@idunn/config';
 import type { Context } from '../context.ts';
 import { followSaved } from '../domains/domain.ts';
 import { EXIT } from '../exit.ts';
@@ -8,7 +7,10 @@ import type { ProjectOptions } from '../project/options.ts';
 import { type Dialogue, dialogueOf } from '../project/questions.ts';
 import type { SurveyAnswer } from '../project/values.ts';
 import { printLines } from '../render/print.ts';
-import type { LinkOptions } from './options.ts';
+import type { UpLinkOptions } from './options.ts';
+
+const sharedNetworksIn = (grants: readonly string[] = []): string[] =>
+  grants.flatMap((grant) => /^shared-network:(.+)/.exec(grant)?.[1] ?? []);
 
 /** Asks whether to share each network that other projects name too. Returns the grants. A script gets none. */
 export async function offerNetworks(
@@ -24,7 +26,7 @@ export async function offerNetworks(
     dialogue.say(`The network ${name} is also named by ${projects}. Under Compose, their containers reach each other.`);
     const agreed = await dialogue.confirm(`Share ${name}? No running container is replaced for that.`, true);
     if (!agreed.ok) return agreed;
-    if (agreed.value) grants.push(sharedNetworkGrant(name));
+    if (agreed.value) grants.push(`shared-network:${name}`);
   }
   return answered(grants);
 }
@@ -41,7 +43,7 @@ export const shareAgreed = (
 export async function applyLinks(
   context: Context,
   { target, ref }: { readonly target: string; readonly ref: string | null },
-  options: LinkOptions & Pick<ProjectOptions, 'grant' | 'json' | 'yes'>,
+  options: UpLinkOptions & Pick<ProjectOptions, 'grant' | 'json' | 'yes'>,
 ): Promise<Answer<unknown>> {
   const { environment, client, json } = context;
   const [add, remove, share] = [options.link ?? [], options.unlink ?? [], sharedNetworksIn(options.grant)];

@@ -5,7 +5,7 @@ import { collect } from '../program/arguments.ts';
 export type WantedLink = NonNullable<ChangeLinksRequest['add']>[number];
 
 /** The options of `up` that change the links of any service. */
-export interface LinkOptions {
+export interface UpLinkOptions {
   readonly link?: readonly WantedLink[];
   readonly unlink?: readonly string[];
 }

@@ -50,9 +50,12 @@ export interface PlannedDependency {
   readonly link?: PlannedLink;
 }
 
+/** The port of a link that has no address. Released readers of a plan expect a number. */
+export const NO_PORT = 0;
+
 export interface PlannedLink {
-  /** The port at which the dependent calls the link's name. A link without one has no address. */
-  readonly port?: number;
+  /** The port at which the dependent calls the link's name, or `NO_PORT`. */
+  readonly port: number;
   /** The provider's openings that the link needs in the place of its route, such as `network backend`. */
   readonly through?: readonly string[];
 }

@@ -7,7 +7,7 @@ import type { Binding } from '../binding/schema.ts';
 import { isStaticBinding } from '../binding/static.ts';
 import { refusedFaults } from '../document/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
-import { isLoopback, OWN_NODE, type PlannedDependency } from '../model/graph.ts';
+import { isLoopback, NO_PORT, OWN_NODE, type PlannedDependency } from '../model/graph.ts';
 import type { Plan, SecretGrant } from '../model/plan.ts';
 import { containerGrantsOf, containersOf } from '../traits.ts';
 import { addressOfBinding, declarationOf, externalOf, isRelated, isSameScope, NO_RELATIONS } from './declaration.ts';
@@ -63,7 +63,7 @@ export function withGraph(plan: Plan, inputs: GraphInputs): Outcome<Plan> {
     const theirs = fleet.bindings.get(provider)?.binding;
     const opened = withOpenings({ ...need, provider }, { binding, provider: theirs }, containerGrantsOf(plan.launch));
     const bound = bindDependency(fleet, binding, opened);
-    if (bound.address === undefined && need.link?.port !== undefined) {
+    if (bound.address === undefined && need.link?.port !== NO_PORT) {
       const needed = whyOutOfReach(binding, theirs, 'address');
       const remedy = `It needs ${needed ?? `a [route] in the binding of ${provider}`}.`;
       return refused(
@@ -104,7 +104,7 @@ function whyOutOfReach(own: Binding, provider: Binding | undefined, what: 'addre
 export function bindDependency(fleet: Fleet, binding: Binding, dependency: PlannedDependency): PlannedDependency {
   const { kind, capability, schema, provider, link } = dependency;
   const need = { kind, capability, schema, provider, ...(link && { link }) };
-  if (link !== undefined && link.port === undefined) return need;
+  if (link?.port === NO_PORT) return need;
   const { endpoint, health } = (link ? undefined : externalOf(binding, capability)) ?? {};
   if (endpoint === undefined || health === undefined) {
     const theirs = provider === null ? undefined : fleet.bindings.get(provider)?.binding;

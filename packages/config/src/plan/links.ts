@@ -15,6 +15,7 @@ import {
   hasOwnNetwork,
   isLoopback,
   linkNameOf,
+  NO_PORT,
   type OpenDependency,
   type PlannedDependency,
   reachedAt,
@@ -31,12 +32,12 @@ import { type Documents, hasSlot } from './dependency-slots.ts';
  * satisfies it. A link to the service itself is optional, because a service cannot wait for itself.
  */
 export const linksOf = ({ link = {}, target }: Binding): readonly OpenDependency[] =>
-  Object.entries(link).map(([name, { service, port, wait = true }]) => ({
+  Object.entries(link).map(([name, { service, port = NO_PORT, wait = true }]) => ({
     kind: wait && service !== target ? 'bootstrap' : 'optional',
     capability: name,
     schema: 'link',
     candidates: [service],
-    link: port === undefined ? {} : { port },
+    link: { port },
   }));
 
 /** The networks that the grants of both bindings share. */
@@ -55,7 +56,7 @@ export function withOpenings(
     ...networks.filter((name) => sharedNetworksIn(used).includes(name)).map(networkOpening),
     ...(published === undefined ? [] : [portOpening(published)]),
   ];
-  return through.length === 0 ? need : { ...need, link: { ...need.link, through } };
+  return through.length === 0 ? need : { ...need, link: { port: port ?? NO_PORT, through } };
 }
 
 export const openedBy = (binding: Binding): Opened => ({

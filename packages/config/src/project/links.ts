@@ -1,6 +1,7 @@
 // What links and shared networks add to the plan of a Compose project.
 import type { Digest } from '@idunn/kernel';
 import type { Binding } from '../binding/schema.ts';
+import { NO_PORT } from '../model/graph.ts';
 import { sharedNetworkGrant, sharedNetworksIn } from '../model/openings.ts';
 import type { Plan } from '../model/plan.ts';
 import { projectOf } from '../model/project.ts';
@@ -10,7 +11,7 @@ import { type AnyPlan, isStaticPlan } from '../model/site.ts';
 export function withProviders(plan: Plan): Plan {
   const project = projectOf(plan.launch);
   const providers = (plan.graph?.dependencies ?? []).flatMap(({ provider, link }) =>
-    provider !== null && link?.port === undefined && link?.through !== undefined ? provider : [],
+    provider !== null && link?.port === NO_PORT && link.through !== undefined ? provider : [],
   );
   if (project === null || providers.length === 0) return plan;
   return { ...plan, launch: { ...plan.launch, manager: { ...project, providers: [...new Set(providers)] } } };

@@ -11,7 +11,7 @@ export interface Need {
   readonly capability: string;
   readonly schema: string;
   /** Set if the need comes from a link in the binding. It asks for no schema, and at most for openings. */
-  readonly link?: { readonly port?: number; readonly through?: readonly string[] };
+  readonly link?: { readonly port: number; readonly through?: readonly string[] };
 }
 
 /** A need that is bound. Without a provider it is external, or optional and unmet. */

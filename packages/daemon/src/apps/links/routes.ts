@@ -3,7 +3,7 @@ import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from '../../access/api/deps.ts';
 import { type KnowsTarget, serving } from '../../access/api/serve.ts';
 
-/** These routes write grants, also into other services' bindings. So no tenant or restricted key may call them (I11). */
+/** These routes write grants, also for other services. So no tenant or restricted key may call them (I11). */
 export function linkRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
   const serve = serving(server, parts);
   const depsWith = (signal: AbortSignal) => ({ ...parts.domains, parts, signal });
