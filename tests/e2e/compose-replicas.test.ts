@@ -165,7 +165,8 @@ const TWO_WEBSITES = `services:
 async function liveWithApi(t: TestContext) {
   const { fleet, project, url, daemon } = await live(t, TWO_WEBSITES);
   const { port } = new URL(url);
-  const website = `to = "api:80"\nlisten = { host = "127.0.0.1", port = ${port} }\nprefixes = ["/api"]\nstrip_prefix = true`;
+  const listen = `listen = { host = "127.0.0.1", port = ${port} }`;
+  const website = `to = "api:80"\n${listen}\nprefixes = ["/api"]\nstrip_prefix = true`;
   await appendFile(join(fleet.directory, 'bindings/shop.toml'), `\n[compose.websites.api]\n${website}\n`);
   await project.must('up', 'shop');
   return { fleet, project, daemon, url, api: `${url}/api` };

@@ -35,7 +35,7 @@ const limits = z
 /** With `cron: null`, the service has no schedule of its own. */
 const backups = z.strictObject({ cron: text.nullable(), timeZone: text, keep: z.int() });
 
-/** The stages of a rollout. `shares` are percentages, and `by` and `minRequests` are as in a policy. Each has a default. */
+/** The stages of a rollout. `shares` are percentages, and the rest is as in a policy. Each has a default. */
 const canary = z
   .strictObject({
     shares: z.array(z.number()).max(16),
@@ -72,7 +72,7 @@ export const serviceSettings = z.object({
   previews: previews.nullable(),
   hasAuthority: z.boolean(),
   limits,
-  /** For each service of a Compose project, the binding's number of containers. `null` leaves it to the compose file. */
+  /** For each service of a Compose project, the binding's number of containers. `null` leaves it to the file. */
   replicas: z.array(z.object({ service: z.string(), isFirstWebsite: z.boolean(), saved: z.int().nullable() })),
   /** `policy` means that the binding names a policy of the operator's own. */
   canary: z.enum(['on', 'off', 'policy']),

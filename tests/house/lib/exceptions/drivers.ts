@@ -19,7 +19,7 @@ export const DRIVERS: readonly Exception[] = [
     rule: 'write',
     because: 'keeps downloads, and where an upload goes on',
   },
-  { path: `${drivers}/compose/activation/owner.ts`, rule: 'write', because: 'logs why a project has ended' },
+  { path: `${drivers}/compose/activation/log.ts`, rule: 'write', because: 'logs why a project has ended' },
   { path: `${drivers}/compose/read/placeholders.ts`, rule: 'write', because: 'completes a stage for Compose' },
   { path: `${drivers}/compose/read/coolify/in-tree.ts`, rule: 'write', because: 'adds a template’s files to a stage' },
   { path: `${drivers}/compose/move/move-in.ts`, rule: 'write', because: 'puts the copy of a take-over into place' },

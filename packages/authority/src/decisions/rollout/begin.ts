@@ -88,7 +88,8 @@ function cannotOverlap({ tx, e }: RolloutContext, incumbent: Deployable): Refusa
       : migration?.from !== migration?.to
         ? 'it changes the name of the schema'
         : (migration?.database?.unshared ?? 'the build that serves does not allow overlap');
-  const reason = `${target} has stages, but this deployment must stop the old build first: ${because.replace(/\.$/, '')}.`;
+  const cause = because.replace(/\.$/, '');
+  const reason = `${target} has stages, but this deployment must stop the old build first: ${cause}.`;
   const old = planOf(e, incumbent.plan);
   const { isFencedByLogin, hasFiles } = traitsOf(old.state);
   const setting = hasFiles ? 'shared_writers' : 'overlap';
@@ -96,7 +97,8 @@ function cannotOverlap({ tx, e }: RolloutContext, incumbent: Deployable): Refusa
   const advice = lacksSetting
     ? `First deploy ${setting} = true and no other change, with idunn up ${target} --ref ${incumbent.revision}`
     : 'Make a change that the old build survives';
-  const remedy = `${advice}, or deploy this one under a policy without [rollout], as after idunn rollout disable ${target}.`;
+  const disabled = `as after idunn rollout disable ${target}`;
+  const remedy = `${advice}, or deploy this one under a policy without [rollout], ${disabled}.`;
   return refusal('rollout-cannot-overlap', reason, { remedy });
 }
 

@@ -172,7 +172,8 @@ export const ROUTES: Readonly<Record<string, PageRole | ((request: Routed) => Re
     // No session gets or sends the text of a binding. `apps/settings/sections.ts` locks what would reach the machine.
     'GET /v1/targets/:target/settings': 'operate',
     'POST /v1/targets/:target/settings': only(
-      'digest dryRun repository deployOnPush previews agreeToTerms limits replicas canary healthPath backups compress reason',
+      'digest dryRun repository deployOnPush previews agreeToTerms reason ' +
+        'limits replicas canary healthPath backups compress',
     ),
     'POST /v1/targets/:target/webhook': only('rotate'),
     'POST /v1/targets/:target/delete': only('deleteState reason'),

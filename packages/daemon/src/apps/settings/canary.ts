@@ -1,6 +1,7 @@
 // Turns canary rollouts on and off, with a policy that Idunn writes for the one service.
 import { join } from 'node:path';
 import type { ChangeSettingsRequest, ServiceSettings } from '@idunn/client';
+import { duration } from '@idunn/client/words';
 import { type Binding, parsePolicy } from '@idunn/config';
 import { quoted } from '@idunn/config/toml';
 import { type Outcome, refusal, refused, replaceFile } from '@idunn/kernel';
@@ -37,10 +38,11 @@ p95_ratio = 2
 export function canaryNotes(target: string, canary: Canary | null): string[] {
   if (canary === null) return [`Each new version of ${target} gets all visitors at once.`];
   const { shares, windowMs, by, minRequests } = withDefaults(canary);
+  const stages = shares.map((share) => `${share} %`).join(', then ');
   const whole = by === 'request' ? 'requests' : 'visitors';
   const clients = by === 'request' ? '' : ' from 20 visitors';
   return [
-    `Each new version of ${target} first gets ${shares.join(' %, then ')} % of the ${whole}, for ${windowMs / 1_000} s each.`,
+    `Each new version of ${target} first gets ${stages} of the ${whole}, for ${duration(windowMs)} each.`,
     'Idunn aborts it if it fails more often than the old version, or is twice as slow.',
     `A stage needs ${minRequests} requests${clients} for each version. With fewer, it waits for idunn rollout advance.`,
     'A deployment for which the old version must stop first is refused.',

@@ -128,7 +128,7 @@ function refusedSection(binding: Binding, request: ChangeSettingsRequest, isRoot
   return null;
 }
 
-/** Whether the request changes limits, replicas or the health path. No other form changes the plan or restarts the app. */
+/** Whether the request changes limits, replicas or the health path. No other form restarts the app. */
 const changesPlan = ({ limits, replicas, healthPath }: ChangeSettingsRequest): boolean =>
   limits !== undefined || replicas !== undefined || healthPath !== undefined;
 

@@ -142,7 +142,7 @@ export class ExtraOwner {
     if (gone === undefined || this.#ended.signal.aborted) return;
     this.#ended.abort();
     const container = found.find(({ id }) => id === gone.id);
-    const failure = `The container ${gone.service} ${container === undefined ? 'was removed' : describeExit(container)}.`;
+    const failure = `The container ${gone.service} ${container ? describeExit(container) : 'was removed'}.`;
     await logOf(this.#context.compose, this.#note)(failure);
     const end = { exitCode: container?.exitCode ?? null, wasOutOfMemory: container?.wasOutOfMemory === true };
     await this.#role.failed(failure, end);

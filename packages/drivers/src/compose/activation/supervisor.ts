@@ -105,7 +105,7 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
 
   const notesOfFirst = (target: string) => notesOfTarget(target).filter(({ replica }) => replica === undefined);
 
-  /** Without `next`, every container goes. The further replicas and a canary then end first, so that they start none. */
+  /** Without `next`, every container goes. The further replicas and a canary end first, so that they start none. */
   async function clearShared(request: Parameters<typeof clearContainers>[1], next?: NextLaunch): Promise<StopAnswer> {
     for (const { activation, replica } of next === undefined ? notesOfTarget(request.target) : []) {
       await canaries.end(activation, request.graceMs);
@@ -169,7 +169,7 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
         bootId: compose.clock.bootId,
       });
       const note = notes.of(activation);
-      ownerOf(note);
+      if (note?.replica !== undefined) ownerOf(note);
       if (note !== null && isAlive(note)) return ok(handleOf(note));
       return refused(refusal('activation-spent', `Activation ${activation} has ended.`));
     },

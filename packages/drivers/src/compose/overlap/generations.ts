@@ -6,7 +6,7 @@ import { countOf, mapValues, RUN_LABEL } from '../run/services.ts';
 
 /** The ids of the websites' containers that may be serving requests. */
 export interface WebsiteOverlap {
-  /** The starting activation's containers, if that activation got its lease back. They stay even if a secret changed. */
+  /** The starting activation's containers, if it got its lease back. They stay even if a secret changed. */
   readonly own: readonly string[];
   /** The containers of the activation that is leaving. */
   readonly other: readonly string[];
