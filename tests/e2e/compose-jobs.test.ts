@@ -94,7 +94,7 @@ test('a project’s jobs run in its containers, and none outlives a fence or ove
     await page.getByRole('button', { name: 'Add a job' }).click();
     await dialog.getByLabel('Name').fill('greet');
     await dialog.getByLabel('Container').fill('sidecar');
-    await dialog.getByRole('textbox', { name: 'Command' }).fill('echo "six times seven is 42"');
+    await dialog.getByRole('textbox', { name: 'Command' }).fill('echo "six times seven is $((6 * 7))"');
     await dialog.getByRole('button', { name: 'Save' }).click();
     await job.getByRole('button', { name: 'Run now' }).click();
     await job.getByText('six times seven is 42').waitFor();

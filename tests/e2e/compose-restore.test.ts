@@ -26,6 +26,8 @@ test('a project’s backup is restored into a new fleet', { skip }, async (t) =>
   await project.must('restore', 'guestbook', '--from', backup);
   await sign(project, 'second');
   assert.equal(await shown(project), 'one: first second');
+  await project.must('job', 'run', 'guestbook', 'read');
+  assert.match(await project.must('logs', 'guestbook', 'read'), /first\n.*second/);
 });
 
 /** A one-off container adds the entry `name`, unless the data has it. */
@@ -58,6 +60,7 @@ test('a project comes back from the bucket on a server that has nothing', { skip
   const minio = await startMinio(t);
   const access = [minio.url, '--key', hostFile('offsite.key'), '--credentials-file', minio.credentialsFile];
   await old.must('offsite', 'init', ...access);
+  await old.must('job', 'add', 'guestbook', 'read', '--schedule', '@daily', '--in', 'sidecar', 'cat /entries/all');
   await old.must('offsite', 'backup');
 
   await endFleet({ fleet: fleet.directory, runtime: fleet.runtime, graceMs: 0 });

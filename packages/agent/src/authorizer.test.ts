@@ -375,7 +375,7 @@ test('a job of a binding needs the power exec, and its end needs none', async (t
   const codeFor = (method: string, ...args: unknown[]) => codeOf({ method, ...CALLS.get(method)?.about(...args) });
   const accepts = () => codeFor('jobs.acceptsBound', target);
   assert.deepEqual([await accepts(), await codeFor('jobs.stop', { activation: 'a' })], ['agent-not-granted', null]);
-  write('targets = ["ghostlight"]', 'powers = ["exec"]');
+  write('targets = ["ghostlight"]', 'powers = ["compose", "exec"]');
   assert.equal(await accepts(), null);
   const start = { target, activation: { activation: 'a' }, bound: { processType: 'web', attempt: 'run-1.1' } };
   assert.equal(CALLS.get('jobs.start')?.about(start).runsCommand, true);

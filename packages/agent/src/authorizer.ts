@@ -53,7 +53,7 @@ export function createAuthorizer(
     // A call that starts nothing does not need the powers that its state implies. Otherwise, once the owner had
     // withdrawn such a power, nobody could lock a program out of its database.
     const powers = [...(startsWork ? needs.powers : []), ...methodPowers];
-    if (call.runsCommand === true) powers.push('exec');
+    if (call.runsCommand === true) powers.push('compose', 'exec');
     if (withCommandSecrets(call.secrets ?? []).some((secret) => 'storedFor' in secret)) powers.push('secrets');
     const paths = [...needs.paths, ...backupPaths(context.directories, call)];
     if (needs.target === undefined && powers.length + needs.programs.length + paths.length === 0) return null;

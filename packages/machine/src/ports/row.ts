@@ -33,7 +33,7 @@ export interface CallSubject {
   readonly paths?: readonly string[];
   /** Backup files and directories that the call reads or writes. */
   readonly backups?: readonly (string | undefined)[];
-  /** The call runs a command that no release holds, as `idunn exec` does. */
+  /** The call runs a command that no release holds in a container, as `idunn exec` does. */
   readonly runsCommand?: boolean;
   /** True if, with these arguments, the call only ends something that an earlier call began. */
   readonly onlyEnds?: boolean;
