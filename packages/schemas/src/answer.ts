@@ -18,3 +18,30 @@ export const declined = (code: string, reason: string, remedy: string, detail?: 
 export type DeepReadonly<T> = {
   readonly [K in keyof T]: JSONType extends T[K] ? Json | Extract<T[K], undefined> : DeepReadonly<T[K]>;
 };
+
+/** The fields of a target's status that the daemon adds to the engine’s view. */
+export type AddedByDaemon =
+  | 'health'
+  | 'commitSubject'
+  | 'partOf'
+  | 'isShared'
+  | 'server'
+  | 'parts'
+  | 'previewOf'
+  | 'stagingOf'
+  | 'allowsPreviews'
+  | 'hasNoRepository'
+  | 'machine'
+  | 'move'
+  | 'adoption'
+  | 'maintenance'
+  | 'poll'
+  | 'followedTags'
+  | 'symptom'
+  | 'lastHour'
+  | 'writes'
+  | 'project'
+  | 'watch'
+  | 'attended'
+  | 'dependencies'
+  | 'runsAs';

@@ -311,30 +311,3 @@ export type IncarnationStatus = z.infer<typeof incarnation>;
 export type TargetHealth = z.infer<typeof targetHealth>;
 export type TargetStatus = z.infer<typeof targetStatus>;
 export type Status = z.infer<typeof status>;
-
-/** The fields of a target's status that the daemon adds to the engine’s view. */
-export type AddedByDaemon =
-  | 'health'
-  | 'commitSubject'
-  | 'partOf'
-  | 'isShared'
-  | 'server'
-  | 'parts'
-  | 'previewOf'
-  | 'stagingOf'
-  | 'allowsPreviews'
-  | 'hasNoRepository'
-  | 'machine'
-  | 'move'
-  | 'adoption'
-  | 'maintenance'
-  | 'poll'
-  | 'followedTags'
-  | 'symptom'
-  | 'lastHour'
-  | 'writes'
-  | 'project'
-  | 'watch'
-  | 'attended'
-  | 'dependencies'
-  | 'runsAs';

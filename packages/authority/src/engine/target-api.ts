@@ -1,5 +1,6 @@
 import type { Digest } from '@idunn/kernel';
-import type { AddedByDaemon, IncarnationStatus, JobStatus, TargetStatus } from '@idunn/schemas';
+import type { IncarnationStatus, JobStatus, TargetStatus } from '@idunn/schemas';
+import type { AddedByDaemon } from '@idunn/schemas/answer';
 import type { PodSetReport } from '../ports/pod-port.ts';
 import type { CompanionEnd } from '../records/continuity.ts';
 import type { WaitNote } from './actor/wait-note.ts';

@@ -38,7 +38,7 @@ export interface VerifiedBackup extends BackupVersion {
   readonly epoch: number;
   /** The backup holds the files of a database server that was running during the copy. */
   readonly unverified?: true;
-  /** For each process type with a container, the image that ran on the data: its `REPOSITORY@DIGEST`, or else its id. */
+  /** For each container, the image that ran on the data: its `REPOSITORY@DIGEST`, or else its id. */
   readonly images?: Readonly<Record<string, string>>;
   /** Warnings about its databases. */
   readonly warnings?: readonly string[];

@@ -36,7 +36,7 @@ export interface StateTraits {
   readonly permitsSharedWriters: boolean;
   /** The files belong to the users of containers, so a backup keeps their owners, modes, links and pipes exactly. */
   readonly keepsFileOwners: boolean;
-  /** The root also holds a plain copy of the data, from which snapshots are packed later. It must go with the service. */
+  /** The root also holds a plain copy of the data, from which snapshots are packed. It must go with the service. */
   readonly hasPlainCopy: boolean;
   /** The writable paths and volumes outside the stores. No backup holds them. */
   readonly unprotected: readonly string[];

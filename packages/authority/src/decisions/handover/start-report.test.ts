@@ -23,7 +23,7 @@ function reportOf(more: Partial<Presence>, plan = KEEPING) {
   return startReportOf(handoverContext(transaction(HANDOVER), e, HANDOVER, HANDOVER.passage));
 }
 
-test('only a service that keeps its processes and is still starting under its grant can say that it has stalled', () => {
+test('only a start of kept processes that is under way and has its grant can say that it has stalled', () => {
   assert.deepEqual(reportOf({}), { text: STALLED, isStalled: true });
   assert.equal(reportOf({ detail: `db fails its health check: ${STALLED}` })?.isStalled, false);
   assert.equal(reportOf({ epoch: null }), null);
