@@ -355,7 +355,7 @@ test('another Compose project is read or taken over only with a grant that names
     ...NODE,
   ];
   const { write, codeOf } = machine(t, ...granted, '[grants]', 'ghostlight = ["take-over:other"]');
-  const manager = { driver: 'compose', grants: ['root'], ports: [], takeOver: 'old' };
+  const manager = { driver: 'compose', grants: ['root'], services: [], ports: [], takeOver: 'old' };
   const moving = { ...plan, launch: { ...launch, manager } };
   const call = (method: string, request: object) => codeOf({ method, ...CALLS.get(method)?.about(request) });
   const codes = () =>

@@ -7,13 +7,13 @@ import {
   type AgentPower,
   companionLaunch,
   containerGrantsOf,
+  containersOf,
   type Directories,
   featuresOfPlan,
   type HealthContract,
   migrationRuns,
   type PlanParts,
   plannedSecrets,
-  processTypesOf,
   type SecretGrant,
   type StateContract,
   sitePaths,
@@ -87,7 +87,7 @@ export function needsOf(call: CallParts): Required<AgentNeeds> {
   // It is enough to check the launch's grants: before each build and start, this machine's driver refuses a Compose
   // model that needs more (I11).
   const grants = containerGrantsOf(launch);
-  const listens = processTypesOf(launch).some(({ ports }) => ports.length > 0) || grants.some(isPort);
+  const listens = containersOf(launch).some(({ ports }) => ports.length > 0) || grants.some(isPort);
   // A step's sandbox mounts the installed tools. They count as programs, so no state can lie among them.
   const tools = call.tools?.map(({ directory }) => directory) ?? [];
   const keyPairs = websitesOf(route).flatMap(({ tls }) => tls?.certificates ?? []);

@@ -18,7 +18,13 @@ async function usesOf({ files = [], volumes = [], modes = '', origin = 'https://
   const untracked = Object.fromEntries(
     ['more.yaml', 'conf/key', '.idunn-modes'].map((path) => [path, { secret: 's' }]),
   );
-  const manager = { driver: 'compose', files: ['compose.yaml', ...files], untracked, pinnedImages: { app: pin } };
+  const manager = {
+    driver: 'compose',
+    files: ['compose.yaml', ...files],
+    grants: [],
+    untracked,
+    pinnedImages: { app: pin },
+  };
   const source = { gitlinks: [{ path: 'theme', origin }] };
   const plan = {
     schema: 'idunn.plan/v1',

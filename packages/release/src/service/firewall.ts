@@ -1,6 +1,6 @@
 // What planning, `status` and `doctor` say about public ports that the machine's firewall closes. Docker's published
 // ports bypass the input chain and the router's do not, so a port that worked under Compose may be closed for Idunn.
-import { type AnyPlan, isLoopback, type ListenAddress, processTypesOf, websitesOf } from '@idunn/config';
+import { type AnyPlan, containersOf, isLoopback, type ListenAddress, websitesOf } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
 
 /** With this grant, a take-over goes on although the firewall closes a port. It gives a container nothing. */
@@ -31,7 +31,7 @@ export interface FirewallNote {
 
 /** The addresses at which a plan serves other machines. The address for linked services is not meant for visitors. */
 export function publicAddresses({ route, launch }: Pick<AnyPlan, 'route' | 'launch'>): readonly ListenAddress[] {
-  const published = processTypesOf(launch).flatMap(({ ports }) => ports.map(({ listen }) => listen));
+  const published = containersOf(launch).flatMap(({ ports }) => ports.map(({ listen }) => listen));
   const routed = websitesOf(route).flatMap(({ redirect, listen }) =>
     redirect === null ? [listen] : [redirect, listen],
   );

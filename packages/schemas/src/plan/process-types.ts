@@ -71,8 +71,10 @@ const ofProject = ({ services, website, limits, ports }: ProjectContract): Proce
   }));
 
 /** The process types that have containers of their own. */
-export const containersOf = (launch: Launch | undefined): readonly ProcessType[] =>
-  processTypesOf(launch).filter(({ hasContainer }) => hasContainer);
+export function containersOf(launch: Managed | undefined): readonly ProcessType[] {
+  const project = projectOf(launch);
+  return project === null ? [] : ofProject(project);
+}
 
 /** The binding's grants that the containers use, such as `host-path:/srv/media` (I11). */
 export const containerGrantsOf = (launch: Managed | undefined): readonly string[] => projectOf(launch)?.grants ?? [];

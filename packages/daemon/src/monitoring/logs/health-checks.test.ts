@@ -15,6 +15,13 @@ const PLAN = {
   launch: { endpoint: { host: '127.0.0.1' } },
   route: { prefixes: ['/shop'] },
 };
+const PROJECT = {
+  driver: 'compose',
+  services: [{ name: 'web' }, { name: 'api' }],
+  website: { service: 'web', port: 80 },
+  grants: [],
+  ports: [],
+};
 const [PLAIN, OWN] = ['GET / 200', '"GET / HTTP/1.1" 200 2 "-" "idunn-attendant"'];
 const visit = (second: number, path = '/') => ({ atMs: second * 1_000, path, durationMs: 5 }) as AccessRecord;
 
@@ -64,9 +71,7 @@ test('where the access log may lack a visit, only the user agent tells', async (
 
 test('a project’s database port lets no visitor past the router, but another port may', async () => {
   const withPort = (port: number) =>
-    service([], {
-      launch: { manager: { driver: 'compose', website: { service: 'web' }, grants: [], ports: [{ port }] } },
-    });
+    service([], { launch: { manager: { ...PROJECT, ports: [{ service: 'web', port }] } } });
   assert.equal(await withPort(5432).hides(PLAIN, 10, 'web'), true);
   assert.equal(await withPort(443).hides(PLAIN, 10, 'web'), false);
   assert.equal(await withPort(443).hides(OWN, 10, 'app'), true);
@@ -84,7 +89,7 @@ test('a new line waits for the access log', async () => {
 
 test('the passed checks of a further website are hidden too, unless a visitor asked for that path', async () => {
   const websites = { api: { service: 'api', port: 8000, health: '/up' } };
-  const manager = { driver: 'compose', website: { service: 'web', port: 80 }, websites, ports: [], grants: [] };
+  const manager = { ...PROJECT, websites };
   const route = { websites: [{ name: 'api', prefixes: ['/api'] }] };
   const { hides } = service([visit(30, '/api/up')], { launch: { manager }, route });
   const line = 'GET /up 200';
