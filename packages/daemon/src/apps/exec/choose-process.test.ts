@@ -33,7 +33,7 @@ for (const program of ['mysqldump', 'mariadb-dump']) {
     const found = commandFor({ db: 'mariadb:11' }, { mysql: true, dump: true, command: ['orders'] });
     assert.ok(found.ok);
     const env = { PATH: directory.path, MYSQL_USER: 'u', MARIADB_PASSWORD_FILE: at('password'), MYSQL_DATABASE: 'd' };
-    const output = execFileSync('/bin/sh', found.value.client?.slice(1), { env, encoding: 'utf8' });
+    const output = execFileSync('/bin/sh', found.value.client?.slice(1) ?? [], { env, encoding: 'utf8' });
     assert.match(output, /^a \$b\|--single-transaction .* d .*--user=u orders\n$/);
   });
 }
