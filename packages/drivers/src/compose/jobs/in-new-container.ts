@@ -74,7 +74,8 @@ export async function startContainer(
   const model = modelForCompose(guarded, { subnets: {}, numbers: {} }, await defaultLogging(context, project));
   await placePrivate(file, JSON.stringify(withJob(model, service, ticket.job, argv)));
 
-  const options = ['--detach', '--no-deps', '--no-TTY', '--interactive=false', '--name', name];
+  // The long form of `-T` has two spellings among the versions of Compose.
+  const options = ['--detach', '--no-deps', '-T', '--interactive=false', '--name', name];
   const args = [
     '--compatibility',
     '--project-name',
