@@ -2,7 +2,7 @@ export type { ObservedPage, ObservedRun, ObservedWrite, TrialObservation, TryReq
 export { accountOf, groupOf, loginOf, uidOf } from './adapters/accounts.ts';
 export { artifactDifference, copyOne } from './adapters/artifact-files.ts';
 export { atOnce, FILES_AT_ONCE } from './adapters/at-once.ts';
-export { rewriteBinding } from './adapters/binding-file.ts';
+export { readPolicyText, rewriteBinding, writePolicyText } from './adapters/binding-file.ts';
 export { createDigestMemo, type DigestMemo } from './adapters/digest-memo.ts';
 export {
   absentAsNull,

@@ -22,6 +22,10 @@ export const scale = (
   inFleet(environment, options, async (context) => {
     const settings = await context.client.settings(target);
     if (settings.ok && settings.value.sections.includes('replicas')) {
+      if (options.ifState !== undefined) {
+        const reason = `Scaling ${target} edits its binding, which takes no --if-generation and --if-state.`;
+        return refuse(environment, context.json, refusal('request-invalid', reason, { remedy: 'Leave them out.' }));
+      }
       const counts = countsByName(settings.value, wanted);
       if (!counts.ok) return refuse(environment, context.json, counts.refusal);
       return scaleContainers(context, settings.value, counts.value, options);

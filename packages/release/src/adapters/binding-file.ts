@@ -1,5 +1,6 @@
-import { chown, readFile, realpath, stat } from 'node:fs/promises';
-import { decodeText, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { chown, mkdir, readFile, realpath, rm, stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { decodeText, isErrno, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { writeDurably } from './files.ts';
 
 type ReadFile = { readonly document: { readonly file: string; readonly text: string } };
@@ -24,4 +25,15 @@ export async function rewriteBinding({ document }: ReadFile, text: string): Prom
     if (!(error instanceof Error && 'syscall' in error)) throw error;
     return failed(error.message);
   }
+}
+
+/** The text of a policy that Idunn keeps for a binding, or `null` if there is none. */
+export const readPolicyText = (file: string): Promise<string | null> =>
+  readFile(file, 'utf8').catch((error: unknown) => (isErrno(error, 'ENOENT') ? null : Promise.reject(error)));
+
+/** Writes such a policy. `null` removes it. */
+export async function writePolicyText(file: string, text: string | null): Promise<void> {
+  if (text === null) return rm(file, { force: true });
+  await mkdir(dirname(file), { recursive: true });
+  await writeDurably(file, text, 0o644);
 }

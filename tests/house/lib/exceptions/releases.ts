@@ -4,7 +4,7 @@ const release = 'packages/release/src';
 
 export const RELEASES: readonly Exception[] = [
   { path: `${release}/adapters/artifact-files.ts`, rule: 'write', because: 'copies the files of artifacts' },
-  { path: `${release}/adapters/binding-file.ts`, rule: 'write', because: 'writes variables into a binding' },
+  { path: `${release}/adapters/binding-file.ts`, rule: 'write', because: 'writes a binding, and its policy' },
   { path: `${release}/adapters/release-check.ts`, rule: 'write', because: 'moves added files out of a release' },
   { path: `${release}/tools/installer.ts`, rule: 'write', because: 'unpacks languages and package tools' },
   { path: `${release}/tools/store.ts`, rule: 'write', because: 'keeps tools and their pins' },

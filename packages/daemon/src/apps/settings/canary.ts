@@ -4,8 +4,8 @@ import type { ChangeSettingsRequest, ServiceSettings } from '@idunn/client';
 import { duration } from '@idunn/client/words';
 import { type Binding, parsePolicy } from '@idunn/config';
 import { quoted } from '@idunn/config/toml';
-import { type Outcome, refusal, refused, replaceFile } from '@idunn/kernel';
-import { makeDirectory, readIfThere, unlinkIfThere } from '@idunn/system/files';
+import { type Outcome, refusal, refused } from '@idunn/kernel';
+import { readPolicyText, writePolicyText } from '@idunn/release';
 
 type Canary = NonNullable<ChangeSettingsRequest['canary']>;
 
@@ -62,7 +62,7 @@ export async function withCanaryPolicy<T>(
   if (canary === undefined) return save();
   const name = canaryPolicyOf(target);
   const file = join(fleetDirectory, 'policies', `${name}.toml`);
-  const [before, text] = [await readIfThere(file), canary && policyText(target, withDefaults(canary))];
+  const [before, text] = [await readPolicyText(file), canary && policyText(target, withDefaults(canary))];
   if ((policy ?? name) !== name || before?.startsWith(headingOf(target)) === false) {
     const remedy = `Change [rollout] in policies/${policy ?? name}.toml of the fleet’s directory.`;
     return refused(refusal('request-invalid', `Idunn did not write the policy ${policy ?? name}.`, { remedy }));
@@ -70,15 +70,8 @@ export async function withCanaryPolicy<T>(
   const parsed = text === null ? null : parsePolicy(text, file);
   if (parsed?.ok === false) return parsed;
   // A running rollout follows its policy, so a dry run must not change one that is in use.
-  if (text !== null && !(dryRun && before !== null)) await write(file, text);
+  if (text !== null && !(dryRun && before !== null)) await writePolicyText(file, text);
   const saved = await save();
-  const kept = saved.ok && dryRun !== true ? text : before;
-  await (kept === null ? unlinkIfThere(file) : write(file, kept));
+  await writePolicyText(file, saved.ok && dryRun !== true ? text : before);
   return saved;
-}
-
-async function write(file: string, text: string): Promise<void> {
-  await makeDirectory(join(file, '..'));
-  const written = await replaceFile(file, text, 'power-loss');
-  if (written.kind === 'failed') throw new Error(written.because);
 }
