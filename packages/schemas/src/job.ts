@@ -77,7 +77,6 @@ export const jobChange = z.object({
 
 export type JobSettingsList = z.infer<typeof jobSettingsList>;
 export type ChangeJobRequest = z.infer<typeof changeJobRequest>;
-export type JobSettings = NonNullable<ChangeJobRequest['settings']>;
 export type JobChange = z.infer<typeof jobChange>;
 export type JobStatus = z.infer<typeof jobStatus>;
 export type Jobs = z.infer<typeof jobs>;

@@ -8,6 +8,7 @@ export const OF_OTHER_PROGRAMS: AllowedReads = {
   drivers: [
     '/overlap/i',
     'already in progress',
+    'no such service',
     'STAMP.exec',
     'not found|no such file',
     'node affinity/selector',

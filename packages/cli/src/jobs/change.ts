@@ -1,4 +1,4 @@
-import { declined, type JobSettings } from '@idunn/client';
+import { type ChangeJobRequest, declined } from '@idunn/client';
 import { type CommonOptions, type Context, refuse, show } from '../context.ts';
 import { followSaved } from '../domains/domain.ts';
 import type { Environment } from '../edge/environment.ts';
@@ -7,6 +7,7 @@ import { dateTimeOf } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { inFleet } from '../secrets/secret.ts';
 
+type JobSettings = NonNullable<ChangeJobRequest['settings']>;
 type ChangeOptions = CommonOptions & FollowOptions;
 
 export interface JobAddOptions extends ChangeOptions, Pick<JobSettings, 'schedule' | 'timeZone' | 'overlap'> {

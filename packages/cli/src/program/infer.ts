@@ -51,7 +51,7 @@ export async function withService(
     return argv;
   const { options } = typed;
   // What follows `--` in `job add` is the job's command, and so names neither the service nor the job.
-  const commandWords = name === 'idunn job add' && tail.includes('--') ? tail.length - tail.indexOf('--') - 1 : 0;
+  const commandWords = rest[1]?.name() === 'command' && tail.includes('--') ? tail.length - tail.indexOf('--') - 1 : 0;
   const operands = typed.operands.slice(0, typed.operands.length - commandWords);
   if (Object.keys(options).some((option) => WITHOUT_SERVICE.test(`${name} --${option}`))) return argv;
   if (/^idunn (?:backup|restore)$/.test(name) && 'fleet' in options) return argv;

@@ -1,6 +1,6 @@
 // Lists, adds and removes the jobs of a binding. A change applies at once, without a deployment.
 import type { Requester } from '@idunn/authority';
-import type { ChangeJobRequest, JobSettings } from '@idunn/client';
+import type { ChangeJobRequest } from '@idunn/client';
 import {
   type AnyPlan,
   type Binding,
@@ -141,7 +141,7 @@ async function needsDeployment(
   deps: SettingsDeps,
   edited: BindingDocument,
   live: AnyPlan | undefined,
-  { service }: JobSettings,
+  { service }: { readonly service: string },
 ): Promise<Outcome<boolean>> {
   if (live === undefined || servicesIn(live).includes(service)) return ok(false);
   const { target } = edited.binding;

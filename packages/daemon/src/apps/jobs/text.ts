@@ -1,9 +1,9 @@
 // Writes a job into the text of a binding. Pure.
-import type { JobSettings } from '@idunn/client';
+import type { ChangeJobRequest } from '@idunn/client';
 import { sectionsOf, textOfSections, withKey } from '@idunn/config/toml';
 
 /** Sets a job's table, or removes it if `settings` is `null`. A setting that is left out goes back to its default. */
-export function withJob(text: string, job: string, settings: JobSettings | null): string {
+export function withJob(text: string, job: string, settings: ChangeJobRequest['settings']): string {
   const [table, sections] = [`compose.jobs.${job}`, sectionsOf(text)];
   if (settings === null) return textOfSections(sections.filter(({ name }) => name !== table));
   const { service, schedule, timeZone, command, overlap, timeoutMs } = settings;

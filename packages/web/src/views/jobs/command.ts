@@ -1,6 +1,6 @@
-import type { JobSettings } from '@idunn/client';
+import type { JobSettingsList } from '@idunn/client';
 
-type Command = JobSettings['command'];
+type Command = JobSettingsList['jobs'][number]['command'];
 
 /** As in a Dockerfile, a list in JSON is a program with its arguments. Any other text is a shell line. */
 export function commandIn(text: string): Command {

@@ -1,4 +1,4 @@
-import type { JobChange, JobSettings, JobSettingsList } from '@idunn/client';
+import type { ChangeJobRequest, JobChange, JobSettingsList } from '@idunn/client';
 import { type ChangeEvent, useId, useState } from 'react';
 import { post } from '../../api.ts';
 import { Field, FormDialog } from '../../components/form.tsx';
@@ -19,7 +19,7 @@ const OVERLAPS = [
   ['replace', 'Stop the old run'],
 ];
 
-const save = (target: string, job: string, settings: JobSettings | null) =>
+const save = (target: string, job: string, settings: ChangeJobRequest['settings']) =>
   post<JobChange>(`/v1/targets/${target}/job-settings`, { job, settings });
 
 /** Adds a job, or changes the one that is given. */
