@@ -76,7 +76,7 @@ export function sharedMountsCause(model: ComposeModel, name: string): PauseCause
 }
 
 export function notScalable(target: string, name: string, count: number, { because, remedy }: PauseCause): Refusal {
-  const keep = `the number of the compose file, with idunn scale ${target} ${name}=default`;
+  const keep = `the number of the compose file, with idunn scale ${target} ${name}=default.`;
   return refusal('replicas-unsupported', `${name} of ${target} cannot have ${count} replicas, because ${because}.`, {
     remedy: remedy === undefined ? `Keep ${keep}` : `To allow it, ${remedy}. Or keep ${keep}`,
   });
