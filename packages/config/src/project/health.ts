@@ -8,7 +8,7 @@ const PACE = { freshnessMs: 90_000, timeoutMs: 10_000, intervalMs: 5_000, succes
 /** A container must stay for some seconds before it counts as running. */
 const WITHOUT_WEBSITE = { intervalMs: 2_000, successes: 3 };
 
-/** The statuses that pass a website's probe. Without a health path, a 4xx passes too: `/` may need a login or not exist. */
+/** The statuses that pass a probe. Without a health path, a 4xx passes too: `/` may need a login or not exist. */
 export const passingStatuses = (path: string | undefined): number[] =>
   Array.from({ length: path === undefined ? 300 : 200 }, (_, index) => 200 + index);
 

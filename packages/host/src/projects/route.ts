@@ -1,5 +1,5 @@
-// Routes requests to a Compose project's websites. Idunn's engine addresses a route member by its activation's endpoint,
-// and this wrapper replaces that endpoint with the containers' addresses.
+// Routes requests to a Compose project's websites. Idunn's engine addresses a route member by its activation's
+// endpoint, and this wrapper replaces that endpoint with the containers' addresses.
 import type { RouteMember, RoutePort } from '@idunn/authority';
 import type { NotedAddress } from '@idunn/drivers/compose';
 import { digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';

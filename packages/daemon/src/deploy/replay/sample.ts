@@ -21,7 +21,7 @@ const CUT_PATH = 1_024;
 const ID = /^\d+(?:\.\w+)?$|^\d+-|^[\da-f-]{8,}$/i;
 const ASSET = /\.(?:[cm]?js|css|map|png|jpe?g|gif|svg|webp|avif|ico|woff2?|ttf|mp[34]|webm|pdf)$/i;
 
-/** The pages that were answered well, by website, host and path: the best visit, the number of visits and the latest time. */
+/** The pages that were answered well, by website, host and path: the best visit, the count and the latest time. */
 export type VisitedPages = Map<string, { visit: SampledRequest; count: number; lastMs: number }>;
 
 /** Adds the next part of an access log to `pages`. Keeping all records instead would cost more than reading them. */

@@ -58,7 +58,7 @@ export function wireWatching(
   const watches: DeploymentWatches = new DeploymentWatches({
     ...shared,
     durationMs,
-    ...versionSources(context),
+    ranWithOtherSecrets: versionSources(context).ranWithOtherSecrets,
     tidy: (target, isWatched) => tidyPreviousSecrets(context, target, { isWatched, watchMs: durationMs(target) }),
     async run(record, changes, signal) {
       const [{ watchDeployment }, { worldOf }] = await Promise.all([import('./watch.ts'), import('./world.ts')]);

@@ -118,7 +118,7 @@ function warningOf(target: string, name: string | undefined, failure: string): s
       ? ['website', `with idunn up ${target} --health /PATH`]
       : [`website ${name}`, `as compose.websites.${name}.health with idunn edit ${target}`];
   return (
-    `The ${website} runs, but its page / fails: ${failure}. See idunn logs ${target}. If the app must be set up first, ` +
-    `use idunn exec ${target} -- COMMAND. If / is no page of it, name one ${setting}`
+    `The ${website} runs, but its page / fails: ${failure}. See idunn logs ${target}. ` +
+    `If the app must be set up first, use idunn exec ${target} -- COMMAND. If / is no page of it, name one ${setting}`
   );
 }

@@ -4,7 +4,7 @@ import { hasMoved, WebsiteHealth } from './website-health.ts';
 
 const RULES = { failures: 3, isShared: false, hasHealthPath: true, hasPassedStart: false };
 
-/** Fails a probe each second from `fromS`, and returns the second at which a restart is due, or `null` within an hour. */
+/** Fails a probe each second from `fromS`, for up to an hour. Returns the second at which a restart is due. */
 function restartSecond(health: WebsiteHealth, startedS: number, fromS: number): number | null {
   for (let second = fromS; second < fromS + 3_600; second++)
     if (health.note(false, startedS * 1_000, second * 1_000).isRestartDue) return second;

@@ -4,7 +4,7 @@ import type { ComposeContext } from '../context.ts';
 import type { RunnableProject, StartOrders } from '../ports.ts';
 import type { ProjectContainer } from './engine-api.ts';
 import { START_LIMITS } from './judge.ts';
-import type { ServiceFinding } from './waiting.ts';
+import type { ServiceFinding } from './starting.ts';
 import { type ContainerAddress, findAddress } from './website.ts';
 
 /** Adds the names of further websites to what is said about their container. */

@@ -19,6 +19,8 @@ export interface ContainerFinding {
   readonly text: string | null;
 }
 
+export type ServiceFinding = ContainerFinding & { readonly container?: ProjectContainer | undefined };
+
 export interface ServiceStartContext extends Pick<StartupExit, 'others' | 'wasSteadyOnCopy'> {
   readonly isRequired: boolean;
   readonly hasCompletedBefore: boolean;

@@ -12,11 +12,11 @@ import type { ContainerFeed } from './feed.ts';
 import { needOf, nextWave, type ServiceProgress } from './judge.ts';
 import { outlineOf, type ServiceOutline } from './outline.ts';
 import { DEFAULT_GRACE_MS } from './services.ts';
-import { StartingContainer } from './starting.ts';
+import { type ServiceFinding, StartingContainer } from './starting.ts';
 import { namingWebsites, StartingWebsite } from './starting-website.ts';
 import { removeContainers, stopContainer } from './stop.ts';
 import { type DataLedger, updateLedger, withOneOffs } from './stored.ts';
-import { type ServiceFinding, WaitingStart } from './waiting.ts';
+import { WaitingStart } from './waiting.ts';
 
 /** The bounds of the polling interval. It is a fiftieth of the time since the last container was started. */
 const POLL_MS = { shortest: 15, longest: 250 } as const;
@@ -140,7 +140,7 @@ export class Startup {
 
   /**
    * Starts these services. If that fails during a restart, they are tried one by one. The restart then leaves out each
-   * container that Docker cannot start, as when a device is gone after a reboot (I9). Only the first website must start.
+   * container that Docker cannot start, as when a device is gone after a reboot (I9). The first website must start.
    */
   async #launch(names: readonly string[], spared: readonly ProjectContainer[]): Promise<Outcome<unknown>> {
     const { project, orders, signal } = this.#given;

@@ -3,16 +3,13 @@
 import { MARKS } from '@idunn/kernel/messages';
 import type { ComposeContext } from '../context.ts';
 import type { RunnableProject, StartOrders } from '../ports.ts';
-import type { ProjectContainer } from './engine-api.ts';
 import { Idleness } from './idleness.ts';
 import { needOf } from './judge.ts';
 import type { ServiceOutline } from './outline.ts';
 import { OUTLOOK_LIMITS, type Outlook, outlookOf } from './outlook.ts';
-import { type ContainerFinding, describeExit, type StartingContainer } from './starting.ts';
+import { describeExit, type ServiceFinding, type StartingContainer } from './starting.ts';
 import type { StartingWebsite } from './starting-website.ts';
 import type { DataLedger } from './stored.ts';
-
-export type ServiceFinding = ContainerFinding & { readonly container?: ProjectContainer | undefined };
 
 /** A start, which keeps the websites and both maps up to date. */
 interface WatchedStart {

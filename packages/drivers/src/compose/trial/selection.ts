@@ -21,7 +21,7 @@ export interface ProjectShape {
   readonly changed: readonly string[];
 }
 
-/** Whether the service can be left out too. The first website must remain or, without a website, at least one service. */
+/** Whether the service can be left out too. The first website must remain or, without one, some service. */
 export function isDispensable({ model, website }: ProjectShape, leftOut: LeftOut, service: string): boolean {
   const rest = withoutServices(model, [...leftOut.keys(), service]).services;
   return (

@@ -100,8 +100,8 @@ export class CopyVisitor {
   }
 
   /**
-   * Replays one website's requests, or returns `null` if that website was not reached. Time that the processes in `pids` spend waiting
-   * for a CPU does not count against a page.
+   * Replays one website's requests, or returns `null` if that website was not reached. Time that the processes in
+   * `pids` spend waiting for a CPU does not count against a page.
    */
   async replay(
     website: string | undefined,
