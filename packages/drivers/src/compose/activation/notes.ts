@@ -6,7 +6,6 @@ import { type Digest, parseJsonOrNull, Turns } from '@idunn/kernel';
 import { placePrivate, readOwnIfThere, unlinkIfThere } from '@idunn/system/files';
 import { activationFiles, filesNamed, keptNames } from '../../runtime/activations/activation-directory.ts';
 import { isFirstWebsite, type ServiceOutline } from '../run/outline.ts';
-import type { StartedProject } from '../run/startup.ts';
 
 /**
  * From `starting` to `stopping`, the activation owns the target's containers. `failed` and `stopping` still count as
@@ -36,9 +35,15 @@ export interface RunningProject {
   readonly warnings?: readonly string[];
 }
 
+interface FoundWebsite {
+  readonly website: { readonly name?: string };
+  readonly address: NotedAddress | null;
+  readonly isUp: boolean;
+}
+
 /** The addresses that a start has found. */
 export function notedAddresses(
-  websites: StartedProject['websites'],
+  websites: readonly FoundWebsite[],
 ): Pick<RunningProject, 'website' | 'websites' | 'unproven'> {
   const found = websites.flatMap(({ website: { name }, address }) =>
     address === null ? [] : [[name, { host: address.host, port: address.port }] as const],
