@@ -93,7 +93,7 @@ test('a further website gets its certificate by ACME, also if the first has no T
   await fleet.daemon();
   const port = await freePort();
   const project = await addProject(fleet, 'shop', shop(port, 'one'));
-  await project.must('up', 'shop', '--yes', '--allow-root', '--website', 'web:80', '--grant', `port:127.0.0.1:${port}`);
+  await project.must('up', 'shop', '--yes', '--allow-root', '--website', 'web:80', '--plain-ports');
 
   const [file, name] = [join(fleet.directory, 'bindings/shop.toml'), 'api.example.test'];
   const addresses = { listen: { host: '127.0.0.1', port: tlsPort }, redirect: { host: '127.0.0.1', port: httpPort } };

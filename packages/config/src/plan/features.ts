@@ -3,7 +3,7 @@ import type { Feature } from '../combinations/features.ts';
 import { placesOfDrivers } from '../combinations/places.ts';
 import type { HealthContract, LaunchContract, Plan } from '../model/plan.ts';
 import type { StaticPlan } from '../model/site.ts';
-import { acmeNamesOf } from '../model/websites.ts';
+import { websitesOf } from '../model/websites.ts';
 import { PUSHED_ORIGIN } from '../names/origin.ts';
 import { traitsOf } from '../traits.ts';
 import { plannedSecrets, withCommandSecrets } from './secrets.ts';
@@ -44,7 +44,7 @@ export function featuresOfPlan(parts: PlanParts): readonly Feature[] {
     'shared-writers': traitsOf(state).permitsSharedWriters,
     'stored-secret': secrets.some((secret) => 'storedFor' in secret),
     route: Boolean(route),
-    acme: acmeNamesOf(route).length > 0,
+    acme: websitesOf(route).some(({ tls }) => tls?.acme === true),
     firewall: route?.firewall === true,
     haproxy: places.includes('haproxy'),
     nginx: places.includes('nginx'),

@@ -6,7 +6,7 @@ import type { Member } from './member.ts';
 import type { TrustsPeer } from './trusted-proxies.ts';
 import type { Upstream } from './upstream.ts';
 
-interface BalancedRoute {
+export interface BalancedRoute {
   readonly contract: RouteContract | null;
   readonly limits: RouteLimits;
   readonly trusts: TrustsPeer;

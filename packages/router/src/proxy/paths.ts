@@ -2,9 +2,9 @@ import { without } from '../http/fields.ts';
 import type { RequestHead } from '../http/request-head.ts';
 import { beginsLikeHost, isAmbiguous, longestMatch, mayBeUnder, stripped } from '../model/prefix.ts';
 import { refuse } from './own-answer.ts';
-import type { LiveRoute } from './route.ts';
 import type { ClientSide } from './sides.ts';
 import type { LiveWebsite } from './website.ts';
+import type { WebsiteRoute } from './website-route.ts';
 
 interface Mount {
   readonly prefix: string;
@@ -41,7 +41,7 @@ export class Paths {
     this.main = this.#mounts.at(-1)?.website ?? website;
   }
 
-  has(route: LiveRoute): boolean {
+  has(route: WebsiteRoute): boolean {
     return route === this.main.route || this.#mounts.some(({ website }) => website.route === route);
   }
 

@@ -25,9 +25,10 @@ import { type PassedStream, Stream, Streams } from './stream.ts';
 import { type TrustsPeer, trustIn } from './trusted-proxies.ts';
 import { WaitingLine } from './waiting-line.ts';
 import { LiveWebsite } from './website.ts';
+import type { WebsiteRoute } from './website-route.ts';
 
 /** One live route: its websites, its present and draining members, and the requests that wait for a switch. */
-export class LiveRoute implements MemberRoute {
+export class LiveRoute implements MemberRoute, WebsiteRoute {
   readonly name: string;
   readonly target: string;
   readonly timers: Timers;

@@ -15,7 +15,6 @@ import { type RefusalCode, redirectToName, refuse } from './own-answer.ts';
 import { PasswordGate } from './password-gate.ts';
 import type { Placement } from './placement.ts';
 import type { Quiescence } from './quiescence.ts';
-import type { LiveRoute } from './route.ts';
 import type { WebsiteCounts } from './route-counts.ts';
 import { onwardTo } from './route-edge.ts';
 import { RoutedClient } from './routed-client.ts';
@@ -23,13 +22,14 @@ import type { ServingRoute } from './serving-route.ts';
 import type { ClientSide } from './sides.ts';
 import type { Upstream } from './upstream.ts';
 import type { WaitingLine } from './waiting-line.ts';
+import type { WebsiteRoute } from './website-route.ts';
 
 /**
  * One website of a live route: who may enter, and which members answer. The route's websites share its switch, its
  * waiting line and its limits.
  */
 export class LiveWebsite implements ServingRoute {
-  readonly route: LiveRoute;
+  readonly route: WebsiteRoute;
   /** The route's name. */
   readonly name: string;
   /** The website's name, or `FIRST_WEBSITE`. */
@@ -51,7 +51,7 @@ export class LiveWebsite implements ServingRoute {
   /** A connection has become free, and is reserved for the longest-waiting request. */
   #reserved = false;
 
-  constructor(route: LiveRoute, website: string) {
+  constructor(route: WebsiteRoute, website: string) {
     this.route = route;
     this.name = route.name;
     this.website = website;

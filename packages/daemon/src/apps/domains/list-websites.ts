@@ -7,14 +7,14 @@ import {
   boundWebsites,
   compileRoute,
   containersOf,
-  type Website,
+  type RoutedWebsite,
   websitesOf,
 } from '@idunn/config';
 import { digestJson } from '@idunn/kernel';
 import { destinationOf } from './destination.ts';
 import { urlsOf, websiteViews } from './website-views.ts';
 
-type Protected = Pick<Website, 'password' | 'allow'> | null | undefined;
+type Protected = Pick<RoutedWebsite, 'password' | 'allow'> | null | undefined;
 
 export const stateOf = (saved: unknown, live: unknown): DomainList['domains'][number]['state'] =>
   saved === undefined ? 'leaving' : saved === live ? 'live' : 'pending';
@@ -45,7 +45,7 @@ export function listWebsites(bound: BindingDocument, plan: AnyPlan | undefined):
       liveSite && served[live.indexOf(liveSite)],
     ];
     const to = (own && destinationOf(own, plan)) ?? view?.to ?? null;
-    const placeOf = (one: Website | undefined, leadsTo: string | null | undefined): string | undefined =>
+    const placeOf = (one: RoutedWebsite | undefined, leadsTo: string | null | undefined): string | undefined =>
       one && digestJson([urlsOf(one), one.stripPrefix ?? false, leadsTo ?? null]);
     return {
       name: own?.name ?? view?.name ?? '',

@@ -7,12 +7,12 @@ import {
   freeWebsiteName,
   projectWebsites,
   type RouteContract,
-  type Website,
+  type RoutedWebsite,
   websitesOf,
 } from '@idunn/config';
 
 /** The URL of each path of a website, under each name that does not redirect. */
-export function urlsOf(website: Website, protocol: RouteContract['protocol'] = 'http'): string[] {
+export function urlsOf(website: RoutedWebsite, protocol: RouteContract['protocol'] = 'http'): string[] {
   const served = website.names.filter((name) => website.nameRedirects?.[name] === undefined).map((name) => [name]);
   return (served.length === 0 ? [[]] : served).flatMap((names) =>
     (website.prefixes ?? ['']).map((prefix) => urlOf({ ...website, protocol, names, prefixes: [prefix] })),
