@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { must } from '@idunn/authority/testing';
-import { type Binding, parseBinding } from '@idunn/config';
-import { withDataDirectory } from './import-bindings.ts';
+import { type Binding, boundWebsites, parseBinding } from '@idunn/config';
+import type { DaemonContext } from '../../core/context.ts';
+import { fitBindings, withDataDirectory } from './import-bindings.ts';
 
 const textWith = (root: string): string => `schema = "idunn.binding/v1"
 target = "shop"
@@ -21,4 +22,20 @@ const parsed = (text: string): Binding => must(parseBinding(text, '/fleet/bindin
 test('variables that name the old data directory follow the data', () => {
   const old = textWith('/srv/shop');
   assert.deepEqual(parsed(withDataDirectory(old, parsed(old), '/srv/shop-2')), parsed(textWith('/srv/shop-2')));
+});
+
+test('a website whose port is taken here gets another, and its paths go with it', async () => {
+  const project = (target: string, websites: string) =>
+    must(parseBinding(`${textWith(`/srv/${target}`).replace('"shop"', `"${target}"`)}[compose]\n${websites}`, `/fleet/bindings/${target}.toml`));
+  const blog = project('blog', '[route]\nlisten = { port = 8101 }');
+  const shop = project(
+    'shop',
+    `[route]\nlisten = { port = 8443 }\nnames = ["a.org"]
+[compose.websites.admin]\nto = "admin:80"\nlisten = { port = 8101 }
+[compose.websites.api]\nto = "api:80"\nlisten = { port = 8101 }\nprefixes = ["/api"]`,
+  );
+  const fleet = { directory: '/fleet', last: { fleet: { bindings: new Map([['blog', blog]]) } } };
+  const { bindings } = must(await fitBindings({ fleet } as unknown as DaemonContext, [shop]));
+  const [first, admin, api] = bindings.flatMap(({ binding }) => boundWebsites(binding)).map(({ listen }) => listen.port);
+  assert.deepEqual([first, admin === 8_101, api], [8_443, false, admin]);
 });
