@@ -24,10 +24,16 @@ const service = (name: string, port: number, version: string): string => `  ${na
     command:
       - sh
       - -c
-      - mkdir -p /tmp/api && cd /tmp && printf '${name} ${version}' > index.html && printf '${name} under api' > api/index.html && exec httpd -f -p ${port}
+      - mkdir -p /tmp/api && cd /tmp && printf '${name} ${version}' > index.html &&
+        printf '${name} under api' > api/index.html && exec httpd -f -p ${port}
 `;
 const shop = (version: string, hasAdmin = true): Files => ({
-  'compose.yaml': `services:\n${service('web', 8080, version)}${service('api', 8000, version)}${hasAdmin ? service('admin', 9000, version) : ''}`,
+  'compose.yaml': [
+    'services:\n',
+    service('web', 8080, version),
+    service('api', 8000, version),
+    hasAdmin ? service('admin', 9000, version) : '',
+  ].join(''),
 });
 
 /** The status and the text at a URL. Every name is looked for on loopback. */

@@ -59,7 +59,7 @@ export interface PreviewedProject extends Project {
   visit(branch: string, password?: string): Promise<string>;
 }
 
-/** Deploys the project as `shop`, with further `flags`. Its previews, and so their users, are removed with the scope. */
+/** Deploys the project as `shop` with these `flags`. Its previews, and so their users, are removed with the scope. */
 export async function previewedProject(
   scope: Scope,
   files: Files,

@@ -52,13 +52,11 @@ export function domainCommands(idunn: Command, environment: Environment, finish:
     .option('--agree-to-terms', 'use Let’s Encrypt, and agree to its terms, if the fleet has no authority');
   const remove = changing(domain, 'remove', 'remove domains; without one, only the server itself reaches the service');
   for (const command of [add, remove]) {
+    const others = command === add ? 'paths and ports, with --to' : 'paths, ports and websites';
     // This parser tells a service from a domain: a domain has a dot, and a service's name has none.
     command.registeredArguments[0]?.argParser(targetName);
     command
-      .argument(
-        '[names...]',
-        `domains, or their URLs; in a Compose project also ${command === add ? 'paths and ports, with --to' : 'paths, ports and websites'}`,
-      )
+      .argument('[names...]', `domains, or their URLs; in a Compose project also ${others}`)
       .action(async (target: string, words: string[]) => {
         const names = words.flatMap((word) => (word.includes('/') ? word : word.split(',').filter(Boolean)));
         if (names.length === 0) command.error('error: name a domain, such as shop.example.org');

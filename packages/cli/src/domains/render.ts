@@ -19,7 +19,8 @@ type Listed = Pick<DomainList, 'domains' | 'password' | 'allow'>;
 
 const listedLines = ({ domains, password, allow }: Listed, style: Style): string[] => [
   ...domains.flatMap(({ url, prefixes = [], redirectsTo, state, dns, certificate }) => [
-    `${style.bold([url, ...prefixes.slice(1)].join(', '))}  ${STATES[state]}${redirectsTo === null ? '' : `; redirects to ${redirectsTo}`}`,
+    `${style.bold([url, ...prefixes.slice(1)].join(', '))}  ${STATES[state]}` +
+      (redirectsTo === null ? '' : `; redirects to ${redirectsTo}`),
     ...[dnsLine(dns, style), ...(certificate ? certificateLines(certificate, style) : [])].map((line) => `  ${line}`),
   ]),
   ...(password === null ? [] : [`The password for the user ${printable(password.user)} is ${STATES[password.state]}.`]),

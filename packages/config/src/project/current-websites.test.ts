@@ -20,7 +20,8 @@ const ONE = `${NO_WEBSITE}website = "web:80"
 [route]\nlisten = { port = 8100 }\nnames = ["a.org"]
 [rehearsal]\nreplay = "stop"\n[watch]\nroll_back = true\n`;
 const further = (name: string, to: string): string =>
-  `[compose.websites.${name}]\nto = "${to}"\nlisten = { port = 8100 }\nnames = ["${name}.a.org"]\nallow = ["10.0.0.0/8"]\n`;
+  `[compose.websites.${name}]\nto = "${to}"\nlisten = { port = 8100 }
+names = ["${name}.a.org"]\nallow = ["10.0.0.0/8"]\n`;
 const TWO = ONE + further('api', 'web:81');
 
 function planOf(text: string): Plan {

@@ -83,7 +83,7 @@ export const unservedWebsiteWarnings = ({ route }: AnyPlan, { compose }: Binding
         'The website stays in the binding, and returns with a release that has the service.',
     );
 
-/** A plan without what its further websites decide, for a comparison: their containers, and the ports that they replace. */
+/** For a comparison, drops what further websites decide: their containers, and the ports that they replace. */
 export function withoutWebsites(plan: AnyPlan): AnyPlan {
   const project = projectOf(plan.launch);
   if (project === null || isStaticPlan(plan) || plan.state?.project === undefined) return plan;

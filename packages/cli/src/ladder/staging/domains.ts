@@ -1,8 +1,8 @@
 import type { ChangeDomainsRequest, DomainList } from '@idunn/client';
 
 /**
- * The requests that give a staging its domains. A further website with a domain of its own in production gets one beside
- * `domain`, so that one wildcard certificate covers all. A website that has only a port stays as private as it is.
+ * The requests that give a staging its domains. A further website with a domain of its own in production gets one
+ * beside `domain`, so that one wildcard certificate covers all. A website that has only a port stays private.
  */
 export function stagingDomains(domain: string, production: DomainList['domains']): ChangeDomainsRequest[] {
   const host = URL.parse(domain.includes('://') ? domain : `https://${domain}`)?.hostname ?? domain;

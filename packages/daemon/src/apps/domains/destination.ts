@@ -7,13 +7,13 @@ import {
   boundWebsites,
   containersOf,
   pinnedRef,
-  projectWebsites,
   serviceOf,
 } from '@idunn/config';
 import { portsOf } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { websitesNamed } from './find-website.ts';
 import type { DomainDeps } from './list.ts';
+import { destinationOf } from './website-views.ts';
 
 export interface WebsiteDestination {
   /** `SERVICE:PORT`. It lacks the port only if that is the first website's, which Idunn finds in the container. */
@@ -27,14 +27,7 @@ export interface WebsiteDestination {
 const invalid = (reason: string, remedy: string): Outcome<never> =>
   refused(refusal('request-invalid', reason, { remedy }));
 
-/** Where a website leads. A binding need not name the first website's service or port, but the live plan may. */
-export function destinationOf({ key, to }: BindingWebsite, live: AnyPlan | undefined): string | undefined {
-  const planned = key === null && projectWebsites(live?.launch).find(({ name }) => name === undefined);
-  if (!planned || (to !== undefined && to !== planned.service)) return to;
-  return planned.port === null ? planned.service : `${planned.service}:${planned.port}`;
-}
-
-/** `typed` is `SERVICE:PORT`, a service whose port is clear, or a website. If it is missing, only one must be possible. */
+/** `typed` is `SERVICE:PORT`, a service whose port is clear, or a website. Without it, only one may be possible. */
 export async function findDestination(
   deps: DomainDeps,
   binding: Binding,

@@ -68,10 +68,10 @@ export function publicAddresses(
 }
 
 /**
- * Returns the binding's text with these domains for the website `key`. The first domain moves the route to HTTPS. If a service calls the old
- * port, that port stays open as `internal`, only at the address that links use. Removing the last domain moves the
- * route back to `internal`, or else to `localPort` on loopback, because a route without names answers for every name. A
- * route in a cluster never moves, because only names make a Service public.
+ * Returns the binding's text with these domains for the website `key`. The first domain moves the website to HTTPS. If
+ * a service calls the route's old port, that port stays open as `internal`, only at the address that links use.
+ * Removing the last domain moves the website back to `internal`, or else to `localPort` on loopback, because a website
+ * without names answers for every name. A route in a cluster never moves, because only names make a Service public.
  */
 export function withDomains(
   { binding, document }: BindingDocument,

@@ -7,14 +7,14 @@ import {
   boundWebsites,
   compileRoute,
   containersOf,
+  type RouteContract,
   type RoutedWebsite,
   websitesOf,
 } from '@idunn/config';
 import { digestJson } from '@idunn/kernel';
-import { destinationOf } from './destination.ts';
-import { urlsOf, websiteViews } from './website-views.ts';
+import { destinationOf, urlsOf, websiteViews } from './website-views.ts';
 
-type Protected = Pick<RoutedWebsite, 'password' | 'allow'> | null | undefined;
+type Protected = Pick<RouteContract, 'password' | 'allow'> | null | undefined;
 
 export const stateOf = (saved: unknown, live: unknown): DomainList['domains'][number]['state'] =>
   saved === undefined ? 'leaving' : saved === live ? 'live' : 'pending';

@@ -56,7 +56,8 @@ export function addressChanges(
     additions: changed.map(([name, address]) =>
       address.name === null &&
       boundWebsites(before).some(({ key, names }) => key === address.website.key && names.length > 0)
-        ? `The website ${address.website.name} stays at ${name}, which is not public. To remove it: idunn domain remove ${after.target} ${address.website.name}`
+        ? `The website ${address.website.name} stays at ${name}, which is not public. ` +
+          `To remove it: idunn domain remove ${after.target} ${address.website.name}`
         : `Added ${name}${leadOf(address)}.`,
     ),
     removals: removed.map((name) => `Removed ${name}.`),
@@ -144,5 +145,6 @@ function newWebsiteNotes(before: Binding, after: Binding): string[] {
 export function unprotectedNote(target: string, website: BindingWebsite, websites: readonly BindingWebsite[]): string {
   const twin = websites.find((one) => isProtected(one) && haveOneContainer(one, website));
   const shared = twin === undefined ? '' : `, and leads to the same container as ${twin.name}`;
-  return `The website ${labelOf(website)} is NOT protected${shared}. To protect it: idunn password set ${target} --website ${website.name}`;
+  const command = `idunn password set ${target} --website ${website.name}`;
+  return `The website ${labelOf(website)} is NOT protected${shared}. To protect it: ${command}`;
 }

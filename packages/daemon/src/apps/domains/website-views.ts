@@ -4,6 +4,7 @@ import { urlOf } from '@idunn/authority';
 import type { WebsiteStatus } from '@idunn/client';
 import {
   type AnyPlan,
+  type BindingWebsite,
   freeWebsiteName,
   projectWebsites,
   type RouteContract,
@@ -32,4 +33,11 @@ export function websiteViews({ target, route, launch }: AnyPlan): WebsiteStatus[
       allow: site.allow ? [...site.allow] : null,
     };
   });
+}
+
+/** Where a website leads. A binding need not name the first website's service or port, but the live plan may. */
+export function destinationOf({ key, to }: BindingWebsite, live: AnyPlan | undefined): string | undefined {
+  const planned = key === null && projectWebsites(live?.launch).find(({ name }) => name === undefined);
+  if (!planned || (to !== undefined && to !== planned.service)) return to;
+  return planned.port === null ? planned.service : `${planned.service}:${planned.port}`;
 }

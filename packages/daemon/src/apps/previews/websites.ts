@@ -41,8 +41,8 @@ export function copiedWebsites(
 }
 
 /**
- * The host of a website in a preview whose own host is `host`. Only the first label differs, so one wildcard certificate
- * covers all. That label has at most 48 characters before, and 63 after.
+ * The host of a website in a preview whose own host is `host`. Only the first label differs, so one wildcard
+ * certificate covers all. That label has at most 48 characters before, and 63 after.
  */
 export function previewHostOf(host: string, { key }: Pick<BindingWebsite, 'key'>): string {
   if (key === null) return host;

@@ -1,13 +1,12 @@
 // Copies production's data to staging: a backup, the previews' scrub, and a restore. Staging gets only scrubbed bytes.
 
 import type { Readable } from 'node:stream';
-import { type Binding, boundWebsites, isFromGit, isStaticPlan, type StateContract } from '@idunn/config';
+import { type Binding, isFromGit, isStaticPlan, type StateContract, websitesOf } from '@idunn/config';
 import { type Outcome, ok, refused } from '@idunn/kernel';
 import { partsWithData } from '../../core/fleet/apps.ts';
 import { backupSettings } from '../../data/backups/settings.ts';
 import { builtLast } from '../../deploy/verify/dossier.ts';
 import { projectScrub } from '../../projects/previews.ts';
-import { isProtected } from '../domains/find-website.ts';
 import { resultOf } from '../new-service/add.ts';
 import { bindingFileOf } from '../previews/members.ts';
 import { tooOldOrAway } from './carry.ts';
@@ -72,12 +71,12 @@ export async function replaceData(
   const leftOut = partsWithData(context.fleet.last.fleet, app.target).map((part) => part.target);
   const notes = [
     ...(leftOut.length > 0 ? [`Not copied, because the scrub does not reach it: ${leftOut.join(', ')}.`] : []),
-    ...boundWebsites(staged)
-      .filter((website) => website.names.length > 0 && !isProtected(website))
-      .map(({ key, names }) =>
-        key === null
+    ...websitesOf(staged.route)
+      .filter(({ names, password, allow }) => names.length > 0 && (password ?? allow) === undefined)
+      .map(({ website, names }) =>
+        website === undefined
           ? `Anybody can visit ${target}. To prevent that, run idunn password set ${target}.`
-          : `Anybody can visit ${names[0]}. To prevent that, run idunn password set ${target} --website ${key}.`,
+          : `Anybody can visit ${names[0]}. To prevent that, run idunn password set ${target} --website ${website}.`,
       ),
     ...(app.compose ? ['Redis, and any database that the scrub did not change, start empty.'] : []),
   ];

@@ -25,8 +25,10 @@ test('variables that name the old data directory follow the data', () => {
 });
 
 test('a website whose port is taken here gets another, and its paths go with it', async () => {
-  const project = (target: string, websites: string) =>
-    must(parseBinding(`${textWith(`/srv/${target}`).replace('"shop"', `"${target}"`)}[compose]\n${websites}`, `/fleet/bindings/${target}.toml`));
+  const project = (target: string, websites: string) => {
+    const text = textWith(`/srv/${target}`).replace('"shop"', `"${target}"`);
+    return must(parseBinding(`${text}[compose]\n${websites}`, `/fleet/bindings/${target}.toml`));
+  };
   const blog = project('blog', '[route]\nlisten = { port = 8101 }');
   const shop = project(
     'shop',
@@ -36,6 +38,8 @@ test('a website whose port is taken here gets another, and its paths go with it'
   );
   const fleet = { directory: '/fleet', last: { fleet: { bindings: new Map([['blog', blog]]) } } };
   const { bindings } = must(await fitBindings({ fleet } as unknown as DaemonContext, [shop]));
-  const [first, admin, api] = bindings.flatMap(({ binding }) => boundWebsites(binding)).map(({ listen }) => listen.port);
+  const [first, admin, api] = bindings
+    .flatMap(({ binding }) => boundWebsites(binding))
+    .map(({ listen }) => listen.port);
   assert.deepEqual([first, admin === 8_101, api], [8_443, false, admin]);
 });
