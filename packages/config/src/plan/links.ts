@@ -117,7 +117,7 @@ export function checkLinks(fleet: Fleet, { recipe: asked, binding: bound }: Docu
     const [network] = port === undefined && theirs.node !== binding.node ? commonNetworks(binding, theirs) : [];
     if (network !== undefined) {
       const why = `${service} runs on another machine, and the network ${network} does not reach there`;
-      const remedy = `Move or restore both to one machine, ${service} first. Or publish a port of it, and link to that.`;
+      const remedy = `Move or restore both to one machine, ${service} first. Or link to a published port of it.`;
       return not('service', 'invalid-value', why, remedy);
     }
     if (port === undefined && theirs === binding) {

@@ -96,7 +96,7 @@ function checkEdit(
     if (staging !== undefined && theirs?.staging_of === undefined)
       return invalid(`${target} is a staging, and ${service} is production.`, `Link to a staging of ${service}.`);
     if (port !== undefined && published === undefined && (theirs?.route ?? theirs?.endpoint?.from_port) === undefined) {
-      const remedy = `Give it a [route]. If it has a compose file, publish "127.0.0.1:${port}:${port}", or share a network.`;
+      const remedy = `Publish "127.0.0.1:${port}:${port}" in its compose file, or give it a [route].`;
       return invalid(`${service} has no website, and does not publish port ${port}.`, remedy);
     }
     if (service !== target && needs(fleet.bindings, service, target)) {
