@@ -1,10 +1,13 @@
 // The first `up` proposes the websites that a compose file declares for other proxies, and keeps their protections.
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { launchBrowser, NO_CHROMIUM, openTab } from '../../proofs/lib/page/browser.ts';
+import { type AxeReport, inspect, linkOf } from '../../proofs/lib/page/visit.ts';
 import { enterComposeHost } from './lib/compose-host.ts';
-import { addProject, composeFleet } from './lib/compose-project.ts';
+import { addProject, composeFleet, projectAt } from './lib/compose-project.ts';
+import { until } from './lib/until.ts';
 
 const skip = await enterComposeHost();
 
@@ -67,6 +70,16 @@ test('Traefik’s labels become websites, and no protection is lost without a wa
   const waived = await project.must('up', 'shop', '--grant', 'unprotected:web:authelia@file');
   assert.match(waived, /idunn domain add shop new\.localhost --to web:3000/);
   assert.deepEqual([await visit(web), await visit(admin)], ['web', '401']);
+
+  // Without the waiver, the project is like one that an older Idunn has deployed.
+  const file = join(fleet.directory, 'bindings/shop.toml');
+  await writeFile(file, (await readFile(file, 'utf8')).replace(', "unprotected:web:authelia@file"', ''));
+  assert.match(await project.must('up', 'shop'), /warning: web relies on Traefik/);
+  await until(
+    () => project.idunn('status', 'shop'),
+    ({ out }) => out.includes('protection-dropped'),
+    { againMs: 1_000, limitMs: 60_000 },
+  );
 });
 
 test('each site of a Coolify template is a website, and its variables hold its own address', { skip }, async (t) => {
@@ -107,4 +120,52 @@ test('--yes guesses no website, and a further port becomes one only if it answer
   const binding = await readFile(join(fleet.directory, 'bindings/shelf.toml'), 'utf8');
   assert.deepEqual(binding.match(/(?<=^to = ").*(?=")/gm), ['api:8000']);
   assert.deepEqual([await visit('http://127.0.0.1:18080'), await visit('http://127.0.0.1:18000')], ['pages', 'api']);
+});
+
+test('the page proposes the same websites, and asks if the file shows none', {
+  skip: skip || NO_CHROMIUM,
+}, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  await using browser = await launchBrowser();
+  const link = await linkOf(fleet, t, '--role', 'operate');
+  const { page } = await openTab(browser, new URL(link).origin);
+  await page.goto(link);
+  await page.getByRole('navigation').first().waitFor();
+  await page.goto('/new');
+  await page.getByRole('radio', { name: 'Compose file' }).check();
+  await page.getByLabel('Name', { exact: true }).fill('shop');
+  async function check(web: object, admin: object): Promise<void> {
+    const services = {
+      web: site('web', 80, { expose: [80], ...web }),
+      admin: site('admin', 81, { expose: [81], ...admin }),
+    };
+    await page.getByLabel('Text of the compose file').fill(composeFile(services)['compose.yaml']);
+    await page.getByRole('button', { name: 'Continue' }).click();
+  }
+  await check({}, {});
+  await page.getByText('name one of web:80, admin:81').waitFor();
+
+  const environment = { VIRTUAL_HOST: 'shop.localhost' };
+  const labels = {
+    caddy: 'shop.localhost',
+    'caddy.reverse_proxy': '/admin/* {{upstreams 81}}',
+    'caddy.basic_auth.ada': 'x',
+  };
+  await check({ environment }, { labels });
+  await page.getByText('shop.localhost/admin leads to admin:81, for a password').waitFor();
+  const audience = page.getByLabel('Who can open it');
+  assert.equal(await audience.inputValue(), 'declared');
+  const report: AxeReport = {};
+  await inspect(page, 'Declared websites', report, process.env['IDUNN_PAGE_REPORT']);
+  assert.deepEqual(
+    Object.values(report).flatMap(({ violations }) => violations),
+    [],
+  );
+
+  await audience.selectOption('server');
+  await page.getByRole('button', { name: 'Deploy shop' }).click();
+  await page.getByRole('list', { name: 'Steps' }).getByText('switch passed').waitFor({ timeout: 120_000 });
+  const url = await projectAt(fleet, 'shop', fleet.work).url();
+  assert.deepEqual([await visit(url), await visit(`${url}/admin/`)], ['web', '401']);
 });

@@ -68,8 +68,10 @@ export const proposedWebsite = z.strictObject({
   prefixes: words,
   stripsPrefix: z.boolean().optional(),
   site: z.string().max(1_024),
-  /** The address that it would like, if it has no domain. It gets a free port if this one is taken. */
-  listen: z.strictObject({ host: word, port: z.int().min(1).max(65_535).optional() }).optional(),
+  /** Its address, if it has no domain. With `mayMove`, or without a port, it gets a free port where necessary. */
+  listen: z
+    .strictObject({ host: word, port: z.int().min(1).max(65_535).optional(), mayMove: z.boolean().optional() })
+    .optional(),
   allow: words.optional(),
   /** The declared protections for which it gets a password. Nobody knows that until the operator sets one. */
   passwordFor: words.optional(),

@@ -31,7 +31,7 @@ export const changeProjectRequest = z.strictObject({
   /** `SERVICE:PORT`, or the service alone. */
   website: word.optional(),
   health: word.optional(),
-  /** Websites to add, unless the binding has them. If `route` creates the first website, that is the first of these. */
+  /** All websites of a project that has none yet. The first is `website`, at the address of `route`. */
   websites: z.array(proposedWebsite).max(32).optional(),
   /** Consents to the terms of Let's Encrypt, if `websites` have domains and the fleet has no certificate authority. */
   agreeToTerms: z.boolean().optional(),

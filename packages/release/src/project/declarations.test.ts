@@ -14,7 +14,8 @@ const OFFICE = { ...OPEN, protections: [{ kind: 'ipallowlist', allow: ['10.0.0.0
 const PASSWORD = `password = { user = "ada", hash = "scrypt:${'0'.repeat(32)}:${'0'.repeat(64)}" }`;
 
 function binding(route = '', compose = '') {
-  const text = `schema = "idunn.binding/v1"\ntarget = "shop"\n[source]\npush = true\nminimum_revision = "${'1'.repeat(40)}"
+  const text = `schema = "idunn.binding/v1"\ntarget = "shop"
+[source]\npush = true\nminimum_revision = "${'1'.repeat(40)}"
 [state]\nroot = "/data"\n[compose]\nwebsite = "web:80"\n${compose}\n[route]\nlisten = { port = 8080 }\n${route}\n`;
   const parsed = parseBinding(text, '/shop.toml');
   return parsed.ok ? parsed.value : assert.fail(parsed.refusal.reason);

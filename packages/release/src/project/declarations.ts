@@ -115,9 +115,10 @@ function unclaimedRoutes(binding: Binding, routes: Routes): Routes {
 }
 
 function hint(target: string, route: DeclaredRoute): string {
-  const to = `${route.service}${route.port === null ? '' : `:${route.port}`}${route.stripsPath ? ' --strip-prefix' : ''}`;
-  return (
-    `This commit declares ${addressOf(route)} for ${route.by}, and a commit claims no domain. ` +
-    `To serve it, run idunn domain add ${target} ${addressOf(route)} --to ${to}`
-  );
+  const { by, service, port, stripsPath, protections } = route;
+  const to = port === null ? service : `${service}:${port}`;
+  const command = `idunn domain add ${target} ${addressOf(route)} --to ${to}${stripsPath ? ' --strip-prefix' : ''}`;
+  const then = protections.length === 0 ? '' : ` --no-restart. The next up then says how to protect it.`;
+  const reason = `This commit declares ${addressOf(route)} for ${by}, and a commit claims no domain.`;
+  return `${reason} To serve it, run ${command}${then}`;
 }

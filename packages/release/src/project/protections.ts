@@ -1,4 +1,4 @@
-// Refuses a commit that would lose a protection which it declares for another proxy, and words the way out. Pure.
+// Finds the declared protections that a binding lacks, and says how to enforce or waive each. Pure.
 import {
   type BindingDocument,
   compileRoute,
@@ -24,7 +24,8 @@ export const whyDropped = ({ service, by, kind, proxy, allow }: DroppedProtectio
   proxy === undefined
     ? `${service} relies on ${by} to keep visitors out (${kind}), and its website ` +
       (allow === undefined ? 'has no password' : 'admits other addresses')
-    : `${service} relies on ${proxy} to admit only some addresses (${kind}), but ${proxy} sees every visitor as one of them`;
+    : `${service} relies on ${proxy} to admit only some addresses (${kind}), ` +
+      `but ${proxy} sees every visitor as one of them`;
 
 /** The command that makes Idunn's router keep those visitors out. */
 function enforcingCommand(target: string, { allow, website, proxy }: DroppedProtection): string {
@@ -37,10 +38,12 @@ function enforcingCommand(target: string, { allow, website, proxy }: DroppedProt
 
 export function refuseDropped(target: string, dropped: readonly DroppedProtection[]): Refusal {
   const commands = [...new Set(dropped.map((one) => `${enforcingCommand(target, one)} --no-restart`))];
+  // `idunn domain add` takes a website back if its deployment is refused.
+  const first = dropped.some(({ website }) => website) ? 'If the website is new, add it with --no-restart first. ' : '';
   const grants = dropped.map(({ grant }) => grant);
   return refusal('compose-not-granted', `${dropped.map(whyDropped).join('; ')}.`, {
     remedy:
-      `To protect it, run ${commands.join(' and ')}, and deploy again. ` +
+      `${first}To protect it, run ${commands.join(' and ')}, and deploy again. ` +
       `To open it to everyone, run idunn up ${target} ${grants.map((grant) => `--grant ${grant}`).join(' ')}`,
     detail: { grants },
   });

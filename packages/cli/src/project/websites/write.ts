@@ -1,14 +1,14 @@
 // Writes a new project's websites into its binding, and says what they have become.
 import { type Answer, answered, type DeepReadonly, type ProjectSettings } from '@idunn/client';
-import { domainCommands, portsOf } from '@idunn/init';
+import { portsOf } from '@idunn/init';
 import type { ProposedWebsite } from '@idunn/schemas';
 import { valueOf } from '../../secrets/secret.ts';
 import { type ProjectOptions, settingOfTags } from '../options.ts';
-import { renderWebsite } from '../render.ts';
 import { withTerms } from '../settings.ts';
 import { oldAddress } from '../take-over.ts';
 import type { Interview, SurveyAnswer } from '../values.ts';
 import type { ChosenWebsites } from './choose.ts';
+import { renderWebsites } from './render.ts';
 import { routeOf } from './route.ts';
 
 type Settings = DeepReadonly<ProjectSettings>;
@@ -22,11 +22,11 @@ export async function writeWebsites(
   options: ProjectOptions,
 ): Promise<Answer<Settings>> {
   const ports = portsOf(survey.services);
+  const { domain: _, ...forFirst } = options;
   const placed = chosen.websites.map((website, at) => {
     const named = { name: website.to, choice: ports.find(({ service, port }) => `${service}:${port}` === website.to) };
     const hasDomain = website.names.length > 0 || (at === 0 && chosen.domains.length > 0);
-    const own = { ...(at === 0 && options), ...(hasDomain && { domain: website.names }) };
-    if (!hasDomain) delete own.domain;
+    const own = { ...(at === 0 && forFirst), ...(hasDomain && { domain: website.names }) };
     return {
       website,
       route: { ...routeOf(named, own, dialogue.isScript), ...oldAddress(survey.oldProject, named, own) },
@@ -38,9 +38,9 @@ export async function writeWebsites(
     // A website that uses the machine's network occupies its own port there, so the route must avoid that port.
     ...chosen.websites.flatMap(({ to }) => to.split(':').slice(1).map(Number)),
   ];
-  const websites = placed.map(({ website, route: { host, port } }) => ({
+  const websites = placed.map(({ website, route: { host, port, mayMove } }) => ({
     ...website,
-    ...(host !== undefined && { listen: { host, port } }),
+    ...(host !== undefined && { listen: { host, port, mayMove } }),
   }));
   const { health } = options;
   const request = {
@@ -62,44 +62,6 @@ export async function writeWebsites(
 
 const needsSettings = ({ names, prefixes, allow, passwordFor }: ProposedWebsite, at: number): boolean =>
   at > 0 || names.length + prefixes.length > 0 || (allow ?? passwordFor) !== undefined;
-
-function renderWebsites(settings: Settings, chosen: ChosenWebsites, wantedPort: number | undefined): string[] {
-  const { target, websites: bound = [] } = settings;
-  const [domain] = chosen.domains;
-  const further = chosen.websites.slice(1).map(({ to, site, prefixes, names }, at) => {
-    const follows = domain !== undefined && site === chosen.websites[0]?.site && names.length === 0;
-    return `The website ${bound[at + 1]?.name} is ${to}, at ${follows ? `https://${domain}${prefixes[0]}` : bound[at + 1]?.url}.`;
-  });
-  // A path follows the domain of its site, so it needs no command of its own.
-  const roots = (chosen.declared ?? []).filter((one) => one.prefixes.length === 0).map(({ site }) => site);
-  const commands = (chosen.declared ?? []).flatMap((one, at) => {
-    const hasDomain = chosen.websites[at]?.names.length !== 0 || (at === 0 && domain !== undefined);
-    if (hasDomain || (one.prefixes.length > 0 && roots.includes(one.site))) return [];
-    const named = one.names.length === 0 && at > 0 ? { ...one, names: ['NAME'] } : one;
-    return domainCommands(target, named, bound[at]?.name ?? one.to);
-  });
-  const [summary = '', ...advice] = renderWebsite(settings, chosen.domains, wantedPort);
-  const isAdvised = chosen.declared?.[0]?.names.length && commands.length > 0;
-  return [
-    summary,
-    ...further,
-    ...(isAdvised ? [] : advice),
-    ...(commands.length > 0 ? ['To give them their domains:', ...commands.map((command) => `  ${command}`)] : []),
-    ...chosen.websites.flatMap((website, at) => renderProtection(target, website, bound[at]?.name ?? website.to)),
-  ];
-}
-
-function renderProtection(target: string, { allow, passwordFor }: ProposedWebsite, name: string): string[] {
-  return [
-    ...(allow ? [`As the file’s labels say, only ${allow.join(', ')} may open ${name}.`] : []),
-    ...(passwordFor
-      ? [
-          `The file protects ${name} with ${passwordFor.join(' and ')}. Idunn’s router asks for a password of its own instead.`,
-          `Nobody can open it until you set that: idunn password set ${target} --website ${name}`,
-        ]
-      : []),
-  ];
-}
 
 /** Lets a person set the password of each website that has got an unknown one. */
 export async function askPasswords(

@@ -9,6 +9,7 @@ import {
   type WebsiteSettings,
   withWebsite,
 } from '@idunn/config';
+import { tableText } from '@idunn/config/toml';
 import { loginDigest, loginHash } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ChangeProjectRequest, ProposedWebsite } from '@idunn/schemas';
@@ -21,10 +22,14 @@ import type { ProjectDeps } from './change.ts';
 import type { ProjectMachine } from './machine.ts';
 
 const LOOPBACK = '127.0.0.1';
+const ACME = { acme: true } as const;
 
 type Context = ProjectDeps['context'];
 
-/** Adds the request's websites to `changed`, which is the text of `before` with the rest of the request. */
+/**
+ * Adds the request's websites to `changed`, which is the text of `before` with the rest of the request. A binding that
+ * has websites already stays as it is, so that a script may repeat its first `up`.
+ */
 export async function withProposedWebsites(
   { context, machine }: { readonly context: Context; readonly machine: ProjectMachine },
   before: BindingDocument,
@@ -35,21 +40,26 @@ export async function withProposedWebsites(
   const parsed = parseBinding(changed, before.document.file);
   if (!parsed.ok) return parsed;
   const { binding } = parsed.value;
-  const [existing, hasFirst] = [boundWebsites(binding), before.binding.route === undefined];
+  const existing = boundWebsites(binding);
+  if (before.binding.route !== undefined) {
+    const missing = websites.find((website) => !existing.some((one) => covers(one, website)));
+    return missing === undefined ? ok(changed) : refuseAddition(binding.target, missing);
+  }
   if (binding.route?.protocol !== 'http') {
     const reason = `${binding.target} has no first website that speaks HTTP, so it can have no others.`;
     return refused(refusal('route-feature-unsupported', reason, { remedy: 'Name one website only.' }));
   }
   const others = othersThan({ context }, binding.target).map((other) => other.binding);
-  const https = { ...publicAddresses(binding, others), tls: { acme: true } };
+  const https = publicAddresses(binding, others);
   const names = existing.map(({ name }) => name);
   const used = existing.map(({ listen }) => listen.port);
   const ports = new Map<string, ListenAddress>();
 
-  async function portOf({ site, listen: { host = LOOPBACK, port } = { host: LOOPBACK } }: ProposedWebsite) {
-    const isFree = port !== undefined && !used.includes(port) && (await machine.freePort(port)) === port;
-    let free = isFree ? port : await machine.freePort();
-    while (!isFree && [...used, ...avoid].includes(free)) free = await machine.freePort(free + 1);
+  async function portOf({ site, listen }: ProposedWebsite): Promise<ListenAddress> {
+    const { host = LOOPBACK, port, mayMove = false } = listen ?? {};
+    const stays = port !== undefined && !used.includes(port) && (!mayMove || (await machine.freePort(port)) === port);
+    let free = stays ? port : await machine.freePort();
+    while (!stays && [...used, ...avoid].includes(free)) free = await machine.freePort(free + 1);
     used.push(free);
     ports.set(site, { host, port: free });
     return { host, port: free };
@@ -57,8 +67,7 @@ export async function withProposedWebsites(
 
   let text = changed;
   for (const [at, website] of websites.entries()) {
-    const isFirst = hasFirst && at === 0;
-    if (!hasFirst && existing.some((one) => covers(one, website))) continue;
+    const isFirst = at === 0;
     const { to, site, prefixes } = website;
     if (isFirst && website.names.length === 0) ports.set(site, binding.route.listen);
     const address = website.names.length > 0 ? https : { listen: ports.get(site) ?? (await portOf(website)) };
@@ -68,6 +77,7 @@ export async function withProposedWebsites(
       to,
       ...address,
       ...(website.names.length > 0 && { names: website.names }),
+      ...(website.names.length > 0 && !isFirst && { tls: ACME }),
       ...(website.nameRedirects && { name_redirects: website.nameRedirects }),
       ...(prefixes.length > 0 && { prefixes }),
       ...(website.stripsPrefix && { strip_prefix: true }),
@@ -75,13 +85,20 @@ export async function withProposedWebsites(
       ...(website.passwordFor && { password: await unknownPassword(context) }),
     };
     text = withWebsite(text, key, settings);
+    // The first website gets the same header as from `idunn domain add`, which the manual's examples edit.
+    if (isFirst && website.names.length > 0) text = `${text.trimEnd()}\n${tableText('route.tls', ACME)}`;
   }
   return ok(text);
 }
 
-/** A website that was named without a domain is there if any leads to its container, since it may have got one since. */
+function refuseAddition(target: string, { to, names: [name = 'ADDRESS'], prefixes }: ProposedWebsite): Outcome<never> {
+  const remedy = `Run idunn domain add ${target} ${name}${prefixes[0] ?? ''} --to ${to}`;
+  return refused(refusal('request-invalid', `${target} has websites, and only its first up adds several.`, { remedy }));
+}
+
+/** A website that was named without a domain or a port may have got one since. */
 const covers = (bound: BindingWebsite, { to, names, prefixes }: ProposedWebsite): boolean =>
-  bound.to === to &&
+  `${bound.to}:`.startsWith(`${to}:`) &&
   names.every((name) => bound.names.includes(name)) &&
   prefixes.every((prefix) => bound.prefixes?.includes(prefix));
 

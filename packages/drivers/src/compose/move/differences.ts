@@ -57,9 +57,10 @@ async function lostValues(
 export async function whyIncomplete(
   context: ComposeContext,
   old: OldProject,
-  { target, written }: RunnableProject,
+  { target, written, launch }: RunnableProject,
 ): Promise<Refusal | null> {
-  const ended = old.containers.filter((one) => one.isRunning && !one.isOneOff && !(one.service in written.services));
+  const known = [...Object.keys(written.services), ...(projectOf(launch)?.leftOut ?? [])];
+  const ended = old.containers.filter((one) => one.isRunning && !one.isOneOff && !known.includes(one.service));
   const lacking = [
     ...new Set(ended.map(({ service }) => `the container ${service}`)),
     ...old.leftBehind,

@@ -58,6 +58,8 @@ export async function readOldProject(
   const pairs = pairMounts(old.value, next);
   const leftBehind = new Set<string>();
   for (const mount of unpaired(old.value, pairs, await sharedMounts(name, project))) {
+    // A proxy that is left out keeps only its certificates, and the router gets its own.
+    if (projectOf(project.launch)?.leftOut?.includes(mount.service)) continue;
     if (uploaded.includes(mount.namesake ?? '') || !(await holdsData(mount))) continue;
     const what = mount.volume === null ? (mount.source ?? 'a deleted path') : `the volume ${mount.volume}`;
     leftBehind.add(`${what} (${mount.target} in ${mount.service})`);

@@ -25,7 +25,7 @@ export function readCoolify(model: ComposeModel, sites: readonly TemplateSite[])
   return { routes, unread: [] };
 }
 
-/** Coolify takes the port from the image. The file shows it by `expose`, a health check, or another's address for it. */
+/** Coolify takes the port from the image. A file may show it by `expose`, a health check, or another's URL for it. */
 function portShown({ services }: ComposeModel, name: string): number | null {
   const service = services[name] ?? {};
   const check = itemsOf(tableOf(service['healthcheck'])['test']).map(textOf).join(' ');
