@@ -309,7 +309,7 @@ const CALLS_BY_POWER = {
   keys: 'keys.create,newest,rotate',
   exec: 'exec.start transfers.scrubbed',
   compose: `projects.tryEngine,proposeRoot,createRoot,forgetDraft,outline,survey,abandoned
-    containers.newerImages,database`,
+    containers.newerImages,probe,database`,
   uploads: 'transfers.prepare,upload',
   export: 'transfers.download,image',
 };

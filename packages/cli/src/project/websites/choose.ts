@@ -10,21 +10,12 @@ import {
   withProtections,
   withSiblings,
 } from '@idunn/init';
-import type { ProposedWebsite } from '@idunn/schemas';
 import { type ProjectOptions, parseWebsite } from '../options.ts';
 import type { Dialogue } from '../questions.ts';
 import type { SurveyAnswer } from '../values.ts';
+import type { ChosenWebsites } from './chosen.ts';
 import { confirmDeclared } from './declared.ts';
 import { type Resurvey, settleProxy } from './own-proxy.ts';
-
-export interface ChosenWebsites {
-  /** The first website comes first. */
-  readonly websites: readonly ProposedWebsite[];
-  /** The domains of `--domain` that are still to be given to the first website. */
-  readonly domains: readonly string[];
-  /** For each website, the same one as the file declares it. Set if the file's domains were not all taken. */
-  readonly declared?: readonly ProposedWebsite[];
-}
 
 /** The container's name in a project that has only a Dockerfile. */
 const APP = 'app';

@@ -5,7 +5,7 @@ import type { ProposedWebsite } from '@idunn/schemas';
 import { table } from '../../render/table.ts';
 import type { ProjectOptions } from '../options.ts';
 import type { Dialogue } from '../questions.ts';
-import type { ChosenWebsites } from './choose.ts';
+import type { ChosenWebsites } from './chosen.ts';
 
 /** No certificate authority issues a certificate for these names. */
 const PRIVATE_NAME = /\.(?:localhost|local|test|internal|lan|home\.arpa)$|(?:^|\.)example\.(?:com|net|org)$/;

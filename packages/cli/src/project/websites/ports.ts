@@ -1,5 +1,4 @@
 // After a project's first deployment, makes a website of each further published port that answers HTTP.
-import { setTimeout } from 'node:timers/promises';
 import type { Context } from '../../context.ts';
 import { followSaved } from '../../domains/domain.ts';
 import { EXIT } from '../../exit.ts';
@@ -15,7 +14,7 @@ export async function adoptHttpPorts(context: Context, target: string, options: 
   const say = (...lines: string[]): void => void (json || printLines(environment.err, lines));
   let observed = await client.observePorts(target, {});
   for (let attempt = 1; observed.ok && observed.value.closed.length > 0 && attempt < WAIT.attempts; attempt++) {
-    await setTimeout(WAIT.pauseMs);
+    await new Promise<void>((resolve) => void environment.after(WAIT.pauseMs, resolve));
     observed = await client.observePorts(target, {});
   }
   if (!observed.ok) return EXIT.done;

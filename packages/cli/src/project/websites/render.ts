@@ -3,7 +3,7 @@ import type { DeepReadonly, ProjectSettings } from '@idunn/client';
 import { domainCommands } from '@idunn/init';
 import type { ProposedWebsite } from '@idunn/schemas';
 import { renderWebsite } from '../render.ts';
-import type { ChosenWebsites } from './choose.ts';
+import type { ChosenWebsites } from './chosen.ts';
 
 /** `settings` lists the websites in the order of `chosen`. */
 export function renderWebsites(

@@ -7,7 +7,7 @@ import { type ProjectOptions, settingOfTags } from '../options.ts';
 import { withTerms } from '../settings.ts';
 import { oldAddress } from '../take-over.ts';
 import type { Interview, SurveyAnswer } from '../values.ts';
-import type { ChosenWebsites } from './choose.ts';
+import type { ChosenWebsites } from './chosen.ts';
 import { renderWebsites } from './render.ts';
 import { routeOf } from './route.ts';
 

@@ -42,7 +42,7 @@ export function projectBindingRoutes(server: FastifyInstance, parts: ApiParts, k
   serve(
     'observePorts',
     { knows },
-    ({ params, signal }) =>
+    async ({ params, signal }) =>
       parts.observePorts?.(params.target, signal) ??
       refused(refusal('feature-not-yet-supported', 'This daemon runs no projects.')),
   );

@@ -17,14 +17,14 @@ import { othersThan } from '../domains/apply.ts';
 import { ensureAuthority } from '../domains/authority.ts';
 import { whyTaken } from '../domains/change.ts';
 import { publicAddresses } from '../domains/edit.ts';
+import type { DraftDeps } from '../new-service/draft.ts';
 import { removedBindings } from '../removal/addresses.ts';
-import type { ProjectDeps } from './change.ts';
 import type { ProjectMachine } from './machine.ts';
 
 const LOOPBACK = '127.0.0.1';
 const ACME = { acme: true } as const;
 
-type Context = ProjectDeps['context'];
+type Context = DraftDeps['context'];
 
 /**
  * Adds the request's websites to `changed`, which is the text of `before` with the rest of the request. A binding that
@@ -118,7 +118,7 @@ export async function claimDomains(
   const after = parseBinding(text, before.document.file);
   if (!after.ok) return after;
   const namesOf = ({ binding }: BindingDocument) => new Set(boundWebsites(binding).flatMap(({ names }) => names));
-  const added = [...namesOf(after.value).difference(namesOf(before))];
+  const added = [...namesOf(after.value)].filter((name) => !namesOf(before).has(name));
   if (added.length === 0) return ok([]);
   const { target } = before.binding;
   const leftBehind = await removedBindings(context, target);
