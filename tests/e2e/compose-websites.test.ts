@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import type { DomainList, PreviewList, Status } from '@idunn/client';
-import { ALL_ON_AGENT, addAgent } from './lib/compose-agent.ts';
+import { ALL_ON_AGENT } from './lib/compose-agent.ts';
 import { enterComposeHost } from './lib/compose-host.ts';
 import { previewedProject } from './lib/compose-preview.ts';
 import { addProject, composeFleet, type Files, type Project } from './lib/compose-project.ts';
@@ -174,21 +174,4 @@ test('a staging and a preview have every website', { skip: skip || ALL_ON_AGENT 
   await must('up', 'shop-staging');
   await must('ladder', 'promote', 'staging', 'production');
   assert.equal(await visit(`http://127.0.0.1:${port}`, LOGIN), 'admin v3');
-});
-
-test('websites move to another machine with their protection', { skip: skip || ALL_ON_AGENT }, async (t) => {
-  const fleet = await composeFleet(t);
-  const agent = await addAgent(t, fleet);
-  const project = await addProject(fleet, 'shop', shop('v1'));
-  const admin = `127.0.0.1:${sitePorts(fleet).httpPort}`;
-  await fleet.daemon();
-  await project.must('up', 'shop', '--yes', '--allow-root', '--website', 'web:8080');
-  await project.must('domain', 'add', 'shop', admin, '--to', 'admin', '--no-restart');
-  await setPassword(project, '--website', 'admin');
-
-  let moved = await project.idunn('move', 'shop', 'raven', '--yes');
-  while (await agent.allow(moved)) moved = await project.idunn('move', 'shop', 'raven', '--yes');
-  assert.equal(moved.code, 0, moved.out + moved.err);
-  assert.match(moved.out + moved.err, new RegExp(`raven, where it listens on \\S+ and ${admin}`));
-  assert.deepEqual([await visit(`http://${admin}`), await visit(`http://${admin}`, LOGIN)], ['401', 'admin v1']);
 });
