@@ -74,10 +74,11 @@ test('Traefik’s labels become websites, and no protection is lost without a wa
   // Without the waiver, the project is like one that an older Idunn has deployed.
   const file = join(fleet.directory, 'bindings/shop.toml');
   await writeFile(file, (await readFile(file, 'utf8')).replace(', "unprotected:web:authelia@file"', ''));
+  await project.commit({});
   assert.match(await project.must('up', 'shop'), /warning: web relies on Traefik/);
   await until(
-    () => project.idunn('status', 'shop'),
-    ({ out }) => out.includes('protection-dropped'),
+    () => fleet.client.incidents(),
+    (answer) => answer.ok && answer.value.incidents.some(({ code }) => code === 'protection-dropped'),
     { againMs: 1_000, limitMs: 60_000 },
   );
 });
