@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nodeOf, type Plan, type PlannedDependency } from '@idunn/config';
+import { keepingUnchanged } from '@idunn/config/testing';
 import type { GraphEvidence, NeighbourRelease } from '../../model/graph-evidence.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { evidence, laterBy, NEW, NOW, transaction } from '../../testing/samples.ts';
@@ -59,4 +60,13 @@ test('a gate looks again before its deadline at a provider without a probe, whos
     assert.ok(next?.kind === 'wait');
     assert.equal(next.wakeAtMs, NOW.monotonicMs + 500);
   }
+});
+
+test('a target whose handle names no boot waits for its providers after any death', () => {
+  const state = keepingUnchanged(NEW.plan.state ?? assert.fail());
+  const restart = (plan: Plan, cause: string) =>
+    met(passStartGate, plan, {}, { more: { request: { kind: 'continuity', cause } } });
+  const keeping = { ...needing('bootstrap'), state };
+  assert.deepEqual([restart(keeping, 'died'), restart(keeping, 'failed')], ['wait', 'passes']);
+  assert.equal(restart(needing('bootstrap'), 'died'), 'passes');
 });

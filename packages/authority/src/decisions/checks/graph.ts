@@ -1,6 +1,6 @@
 // Checks a plan against the other targets: it must not conflict with them, and its providers must be Ready.
 
-import { nodeOf, type Plan } from '@idunn/config';
+import { nodeOf, type Plan, traitsOf } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
 import { clashOf, hardDependencies, needText } from '@idunn/readiness';
 import { isAfterBoot, type TransactionRecord } from '../../records/transaction.ts';
@@ -23,6 +23,14 @@ export const bringsRelease = ({ request }: TransactionRecord): boolean =>
 /** True for the requests that bring an admitted release back, which nothing may stop (I9). */
 export const comesBack = ({ request }: TransactionRecord): boolean =>
   request.kind === 'continuity' || request.kind === 'arrive';
+
+/**
+ * Whether a restart may follow a boot. The handle of a target that owns its processes names no boot, so for it a reboot
+ * looks like any other death.
+ */
+export const mayFollowBoot = (tx: TransactionRecord, plan: Plan | null): boolean =>
+  isAfterBoot(tx) ||
+  (tx.request.kind === 'continuity' && tx.request.cause === 'died' && traitsOf(plan?.state).keepsUnchanged);
 
 function clashes({ tx, e, plan }: Omit<AtGate, 'untilMs'>) {
   const movesWith = tx.request.kind === 'up' ? tx.request.movesWith : undefined;
@@ -69,7 +77,7 @@ function* letProvidersGoFirst(at: AtGate): Fallible {
   const { request, clock } = at.tx;
   const arrivalMs = request.kind === 'arrive' ? request.withinMs / 4 : null;
   const untilMs = clock.startedAt.monotonicMs + Math.min(at.plan.deadlines.startMs / 2, arrivalMs ?? Infinity);
-  if ((arrivalMs !== null || isAfterBoot(at.tx)) && !isPast(at.e, untilMs))
+  if ((arrivalMs !== null || mayFollowBoot(at.tx, at.plan)) && !isPast(at.e, untilMs))
     yield* awaitProviders({ ...at, untilMs }, 'start');
 }
 

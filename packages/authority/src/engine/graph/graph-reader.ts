@@ -1,13 +1,13 @@
 import { nodeOf, type Plan, type PlannedDependency } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
 import { Neighbours, needText, shortfall } from '@idunn/readiness';
-import { bringsRelease, comesBack } from '../../decisions/checks/graph.ts';
+import { bringsRelease, comesBack, mayFollowBoot } from '../../decisions/checks/graph.ts';
 import { awaitMachine, unheard } from '../../decisions/machine/silence.ts';
 import { isRegional } from '../../decisions/region/home.ts';
 import type { GraphEvidence, NeighbourRelease } from '../../model/graph-evidence.ts';
 import type { ServiceRelations } from '../../ports/home-port.ts';
 import { onDuty } from '../../records/target.ts';
-import { isAfterBoot, type TransactionRecord } from '../../records/transaction.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
 import type { TargetActor } from '../actor/actor.ts';
 import type { EngineCore } from '../core.ts';
 import { inSlices } from '../in-slices.ts';
@@ -38,7 +38,7 @@ export class GraphReader {
     const stops = phase === 'planned' && (tx.request.kind === 'down' || tx.request.kind === 'remove');
     const deploys = plan !== null && bringsRelease(tx) && (phase === 'planned' || phase === 'activation-issued');
     const isAtGate = comesBack(tx)
-      ? phase === 'activation-issued' && (tx.request.kind === 'arrive' || isAfterBoot(tx))
+      ? phase === 'activation-issued' && (tx.request.kind === 'arrive' || mayFollowBoot(tx, plan))
       : phase === 'activation-issued' || phase === 'warming';
     const needs = isAtGate ? (plan?.graph?.dependencies ?? []) : [];
     if (!stops && !deploys && needs.length === 0) return null;
