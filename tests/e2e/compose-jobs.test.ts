@@ -40,7 +40,8 @@ until [ -e /entries/go ]; do sleep 0.2; done; echo ended; exit 7`;
 
 test('a project’s jobs run in its containers, and none outlives a fence or overlaps', { skip }, async (t) => {
   const project = await liveGuestbook(t, { 'compose.yaml': WITH_TOOLS, 'bare/Dockerfile': BARE });
-  const { fleet, must, idunn } = project;
+  const { fleet } = project;
+  const [must, idunn] = [project.must.bind(project), project.idunn.bind(project)];
   const add = (job: string, ...words: readonly string[]) => must('job', 'add', 'guestbook', job, ...words);
   const inSidecar = async (...argv: readonly string[]) =>
     docker('exec', (await project.containers())['sidecar']?.id ?? '', ...argv);

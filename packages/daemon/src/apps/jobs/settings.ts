@@ -88,7 +88,7 @@ export async function changeJob(
   if (!applied.ok) return applied;
 
   const saved = boundJobsOf(edited.value.binding)?.filter(({ id }) => id === job) ?? [];
-  const [{ times = [] } = {}] = upcoming(saved, null, deps.context.machine.clock.wallMs());
+  const times = upcoming(saved, null, deps.context.machine.clock.wallMs())[0]?.times ?? [];
   const done = { 'job.removed': 'Removed', 'job.changed': 'Changed', 'job.added': 'Added' }[kind];
   const notes = [
     `${done} the job ${job} of ${target}.`,

@@ -47,7 +47,9 @@ export async function startExec(
   const detach = (): void => void socket.destroy();
   closed.addEventListener('abort', detach);
   const { stdout, stderr } = outputsOf(socket, false);
-  const copies = [stdout, stderr].map((stream) => stream && log.copy(stream, new LineDecoder(false, false)));
+  const copies = [stdout, stderr].flatMap((stream) =>
+    stream ? [log.copy(stream, new LineDecoder(false, false))] : [],
+  );
   const output = Promise.allSettled(copies).then(() => closed.removeEventListener('abort', detach));
   // Docker answers before it starts the command.
   const state = await pollState(context, exec.id, ({ Pid, ExitCode }) => Pid > 0 || ExitCode !== null);

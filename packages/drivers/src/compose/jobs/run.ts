@@ -120,11 +120,12 @@ export class FollowedRun {
   #writing: Promise<unknown> = Promise.resolve();
 
   #note(more: Partial<JobTicket>): Promise<void> {
-    const written = this.#writing.then(async () => {
+    const write = async (): Promise<void> => {
       const next = { ...this.#ticket, ...more };
       await writeTicket(this.#context, next);
       this.#ticket = next;
-    });
+    };
+    const written = this.#writing.then(write);
     this.#writing = written.catch(() => {});
     return written;
   }

@@ -11,7 +11,7 @@ export interface BoundRun {
   readonly ended: Promise<JobEnd>;
   /** `by` is the call that ended it, or `itself`. */
   end: (JobEnd & { readonly by: string }) | null;
-  finish(by: string, end: JobEnd): void;
+  finish: (by: string, end: JobEnd) => void;
 }
 
 const UNSEEN: JobEnd = { exit: null, isCutOff: false };
@@ -85,7 +85,8 @@ export class SimulatedJobs {
         stop: (handle, ...rest) => fencing('stop', handle.activation, () => workload.stop(handle, ...rest)),
         stopKept: (...request) => {
           const orphan = this.#living().find(({ activation }) => !this.#world.processes.get(activation)?.alive);
-          const stop = workload.stopKept ?? (() => Promise.reject(new TypeError('a project keeps containers')));
+          const stop =
+            workload.stopKept?.bind(workload) ?? (() => Promise.reject(new TypeError('a project keeps containers')));
           return fencing('stop-kept', orphan?.activation ?? null, () => stop(...request));
         },
       },

@@ -43,8 +43,9 @@ export function EditJob({ list: { target, services, jobs }, saved, ...events }: 
   const { job, service, schedule, timeZone, overlap } = form;
   const [command, timeoutMs] = [commandIn(form.command), Math.round(Number(form.minutes) * MINUTE_MS)];
   const isTaken = saved === undefined && jobs.some((other) => other.job === job);
+  const named = ['job', 'add', target, job || 'NAME', '--schedule', schedule, '--in', service || 'CONTAINER'];
   const words = [
-    ...['job', 'add', target, job || 'NAME', '--schedule', schedule, '--in', service || 'CONTAINER'],
+    ...named,
     ...(timeZone === 'UTC' ? [] : ['--time-zone', timeZone]),
     ...(form.minutes === '60' ? [] : ['--time-limit', `${Math.round(timeoutMs / 1_000)}s`]),
     ...(overlap === 'skip' ? [] : ['--overlap', overlap]),
