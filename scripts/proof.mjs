@@ -30,9 +30,13 @@ if (words.includes('component')) installWasmTools();
 if (words.some((word) => word.endsWith('-wine'))) await installWineTools();
 if (words.includes('apparmor') || words.includes('--all')) installGuestTools();
 if (words.includes('nomad') || words.includes('--all')) installNomad();
-if (['postgres-fence', 'undo', 'compose', 'compose-life', 'grow', '--all'].some((word) => words.includes(word)))
+if (
+  ['postgres-fence', 'undo', 'compose', 'compose-life', 'many-websites', 'grow', '--all'].some((word) =>
+    words.includes(word),
+  )
+)
   installPostgres();
-if (['compose', 'compose-life', 'grow', '--all'].some((word) => words.includes(word))) {
+if (['compose', 'compose-life', 'many-websites', 'grow', '--all'].some((word) => words.includes(word))) {
   installDockerHost();
   if (process.env['IDUNN_TEST_DOCKER'] === 'newest') installNewestDocker();
   installMongodb();

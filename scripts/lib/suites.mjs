@@ -284,11 +284,12 @@ export const SUITES = suitesFor({ isRoot: process.getuid?.() === 0 });
 /** These start three Kubernetes nodes. That takes two cores and would make other jobs late, so each runs alone. */
 export const STARTS_NODES = /^tests\/cluster\/(?!ladder\.)|^proofs\/cluster-/;
 
-/** Its clients give up after 30 s. Beside three other jobs on two slow cores, a request can wait longer. */
-const NEEDS_IDLE_CORES = 'proofs/compose.proof.ts';
+/** They count failed requests, and judge a canary by its speed. Three other jobs on two slow cores would spoil both. */
+const NEEDS_IDLE_CORES = /^proofs\/(?:compose|many-websites)\.proof\.ts$/;
 
 /** @param {{ files: readonly string[] }} job Whether it runs alone, although the rest of its suite does not. */
-export const needsEveryCore = ({ files }) => files.some((file) => STARTS_NODES.test(file) || file === NEEDS_IDLE_CORES);
+export const needsEveryCore = ({ files }) =>
+  files.some((file) => STARTS_NODES.test(file) || NEEDS_IDLE_CORES.test(file));
 
 /** What a machine has once, and the test files that use it: no two jobs with such files run at the same time. */
 export const EXCLUSIVE = {

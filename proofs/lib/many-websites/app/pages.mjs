@@ -1,0 +1,4 @@
+// The frontend and the admin tool.
+import { serve } from './serve.mjs';
+
+serve(3000, async () => ({ page: process.env.PAGE }));
