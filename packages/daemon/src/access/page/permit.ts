@@ -191,7 +191,7 @@ export const ROUTES: Readonly<Record<string, PageRole | ((request: Routed) => Re
     'POST /v1/services': 'operate',
     // Reading needs an operator too, because a compose file may contain passwords. None of these three calls gives or
     // uses a grant that reaches the machine.
-    'POST /v1/projects': only('target text repository envText variables website health adds reason'),
+    'POST /v1/projects': only('target text repository envText variables website addresses health adds reason'),
     'GET /v1/targets/:target/project/files': 'operate',
     'POST /v1/targets/:target/project/files': only('commit texts reason'),
     'POST /v1/services/delete': only('target reason'),
