@@ -40,15 +40,15 @@ async function visit(url: string): Promise<string> {
 /** Returns every answer that visitors got during the work, in order. */
 async function visitedDuring(urls: readonly string[], work: () => Promise<unknown>): Promise<readonly string[]> {
   const answers: string[] = [];
-  let isWorking = true;
+  const done = new AbortController();
   const visitors = urls.map(async (url) => {
-    while (isWorking) {
-      answers.push(await visit(url).catch((error: unknown) => `failed ${error}`));
+    while (!done.signal.aborted) {
+      answers.push(await visit(url).catch((error: unknown) => `failed ${String(error)}`));
       // This paces the visitors, who share the machine with the deployment.
       await new Promise((resolve) => setTimeout(resolve, 30));
     }
   });
-  await work().finally(() => (isWorking = false));
+  await work().finally(() => done.abort());
   await Promise.all(visitors);
   return answers;
 }

@@ -31,10 +31,10 @@ export const scale = (
       return scaleContainers(context, settings.value, counts.value, options);
     }
     // A tenant cannot read the settings, and may still scale.
-    const [{ name = null, count = null } = {}, ...others] = wanted;
-    if (name === null && count !== null && others.length === 0) {
+    const [only, ...others] = wanted;
+    if (only?.name === null && only.count !== null && others.length === 0) {
       const operationId = options.operationId ?? environment.freshId('op');
-      return run(context, { kind: 'scale', operationId, target, replicas: count }, options);
+      return run(context, { kind: 'scale', operationId, target, replicas: only.count }, options);
     }
     if (!settings.ok) return refuse(environment, context.json, withSuggestion(settings.refusal));
     const remedy = `Give one number, as in: idunn scale ${target} 2`;

@@ -127,9 +127,9 @@ test('a canary gets its stages, and one that would need a pause gets no request'
 });
 
 test('the engine refuses another number than the plan has', async () => {
-  const { run, running } = await play({ project: shareable(2, 2), deeds: [], running: '' }, {});
-  assert.equal((await run({ kind: 'scale', replicas: 3 })).refusal?.code, 'replicas-unsupported');
-  assert.equal(running(), runs(OLD, 2));
+  const at = await play({ project: shareable(2, 2), deeds: [], running: '' }, {});
+  assert.equal((await at.run({ kind: 'scale', replicas: 3 })).refusal?.code, 'replicas-unsupported');
+  assert.equal(at.running(), runs(OLD, 2));
 });
 
 test('the checkers catch a restart that leaves the further replicas without their database', async () => {
