@@ -24,7 +24,7 @@ test('a request goes to its website without the prefix, and a refusal names that
   const sent: string[][] = [];
   async function onCopy({ release, orders: { requests } }: ReplayChange) {
     sent.push(requests.map(({ website = 'first', path }) => `${website} ${path}`));
-    const breaks = (website: string | undefined): boolean => website === 'api' && String(release) === 'new';
+    const breaks = (website: string | undefined): boolean => website === 'api' && release === 'sha256:new';
     return ok(requests.map(({ website }) => (breaks(website) ? { ...PAGE, status: 500, fault: 'error' } : PAGE)));
   }
   const deps = {
@@ -34,7 +34,10 @@ test('a request goes to its website without the prefix, and a refusal names that
     accessLog: async () => ok([log, 'end']),
     host: { migration: { replay: onCopy } },
   } as unknown as ReplayDeps;
-  const builds = { candidate: { plan, release: 'new' }, live: { plan, release: 'old' } } as unknown as ReplayedBuilds;
+  const builds = {
+    candidate: { plan, release: 'sha256:new' },
+    live: { plan, release: 'sha256:old' },
+  } as unknown as ReplayedBuilds;
   const verdict = await replay(deps, builds, new AbortController().signal, () => {});
   assert.deepEqual(sent, [['first /up', 'api /orders'], ['api /orders']]);
   assert.match(verdict.ok ? '' : verdict.refusal.reason, /GET \/api\/orders on the website api answered 500/);

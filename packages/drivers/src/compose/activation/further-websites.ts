@@ -56,7 +56,7 @@ async function attend(
   // A stop of the activation must not wait for a probe that hangs.
   async function passes(...request: Parameters<typeof probe>): Promise<boolean> {
     const ended = Promise.withResolvers<false>();
-    using _listener = addAbortListener(signal, () => ended.resolve(false));
+    using _ = addAbortListener(signal, () => ended.resolve(false));
     return (await Promise.race([probe(...request), ended.promise])) === true;
   }
   let recorded: boolean | null = null;
