@@ -64,7 +64,7 @@ async function judge(
   if (started.ok) return ok({ outcome: 'verified', reason: null, warnings: started.value.warnings });
   const because = signal.aborted ? null : whyStartFailed(started.refusal);
   if (because === null) return started;
-  if (started.refusal.detail?.['lacksServices'] === true)
+  if (Object(started.refusal.detail)['lacksServices'] === true)
     return ok({
       outcome: 'loaded',
       reason: `The project did not start without the services that it needs: ${because}`,
