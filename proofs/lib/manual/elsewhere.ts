@@ -62,6 +62,11 @@ export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
     begins: 'idunn ladder check',
     because: 'packages/cli/src/ladder/ladder.test.ts does the same with other files',
   },
+  ...['idunn up shop --grant', 'idunn up shop --link'].map((begins) => ({
+    page: 'docs/guides/links.md',
+    begins,
+    because: 'tests/e2e/compose-links.test.ts does the same',
+  })),
   { page: 'docs/guides/dependencies.md', begins: 'idunn add', because: 'it downloads its servers' },
   {
     page: 'docs/guides/translate-compose.md',

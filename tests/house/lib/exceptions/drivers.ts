@@ -121,6 +121,11 @@ export const DRIVERS: readonly Exception[] = [
     rule: 'timers',
     because: 'is a program that waits for its removal',
   },
+  {
+    path: `${drivers}/runtime/process/database-relay/outer-relay.ts`,
+    rule: 'write',
+    because: 'removes the sockets of its last run',
+  },
   { path: `${drivers}/runtime/process/gate/port-relay.ts`, rule: 'write', because: 'moves its own socket' },
   {
     path: `${drivers}/runtime/process/gate/port-relay.ts`,

@@ -20,8 +20,11 @@ import { stagingText } from './text.ts';
 import { withoutProduction } from './variables.ts';
 
 /** Grants by which a project reaches no port, data or network of production. */
-const HARMLESS_GRANT =
-  /^(?:root$|(?:cap|build|remote-context|security-opt|logging|key|private-network):|host-path:\/etc\/(?:localtime|timezone)\b)/;
+const HARMLESS_GRANTS = [
+  /^(?:root$|(?:cap|build|remote-context|security-opt|logging|key|private-network):)/,
+  /^host-path:\/etc\/(?:localtime|timezone)\b/,
+];
+const isHarmless = (grant: string): boolean => HARMLESS_GRANTS.some((pattern) => pattern.test(grant));
 
 export interface StagingPlace {
   /** An agent, or `undefined` for the daemon's own machine. */
@@ -33,7 +36,7 @@ export interface StagingPlace {
 type Production = Omit<PreviewOrder, 'settings' | 'source' | 'route' | 'websites' | 'variant'>;
 
 export const withheldGrants = ({ compose, workload }: Binding): readonly string[] => [
-  ...(compose?.grants.filter((grant) => !HARMLESS_GRANT.test(grant)) ?? []),
+  ...(compose?.grants.filter((grant) => !isHarmless(grant)) ?? []),
   ...workload.mount.map(({ source }) => source),
   ...workload.devices,
 ];
@@ -105,7 +108,7 @@ function adapted(
     runner,
     compose: extended('compose', 'jobs', {
       grants: binding.compose && [
-        ...binding.compose.grants.filter((one) => HARMLESS_GRANT.test(one)),
+        ...binding.compose.grants.filter(isHarmless),
         // The file may call such a network external, and would not start without one.
         ...sharedNetworksIn(binding.compose.grants).map(privateNetworkGrant),
       ],

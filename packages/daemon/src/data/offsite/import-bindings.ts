@@ -22,8 +22,8 @@ import { MACHINE } from '../../hosts/machine.ts';
 import { sortedNamesIn } from '../records-tool/context.ts';
 
 /**
- * Reads the bindings of the app's parts, of the projects that it needs, and then the app's. Each document names the file
- * that it will have in `directory`. `isHere` tells which of those projects have been restored already.
+ * Reads the bindings of the app's parts, of the projects that it needs, and then the app's. Each document names the
+ * file that it will have in `directory`. `isHere` tells which of those projects have been restored already.
  */
 export async function bindingsInBackup(
   configuration: string,
