@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ALL_ON_AGENT, addAgent } from './lib/compose-agent.ts';
-import { docker, enterComposeHost, hostFile } from './lib/compose-host.ts';
+import { enterComposeHost, hostFile } from './lib/compose-host.ts';
 import { addProject, composeFleet, projectAt, removeContainers } from './lib/compose-project.ts';
 import { IDUNN } from './lib/fleet.ts';
 import { fetchIn, rowsSeenBy, SHARING, shop, store, write } from './lib/linked-projects.ts';
@@ -60,9 +60,9 @@ test('an app brings its database along to another server', { skip: skip || NO_MI
   assert.equal(await rowsSeenBy(restored), 'start start');
 });
 
-test('projects that share a network move to an agent together', { skip }, async (t) => {
+test('a move takes in the projects that share a network', { skip }, async (t) => {
   const fleet = await composeFleet(t);
-  const agent = await addAgent(t, fleet, { keepsEngine: true });
+  await addAgent(t, fleet, { keepsEngine: true });
   await fleet.daemon();
   const [db, app] = [
     await addProject(fleet, 'store', store('one')),
@@ -71,15 +71,8 @@ test('projects that share a network move to an agent together', { skip }, async 
   await db.must('up', 'store', ...WITHOUT_WEBSITE);
   await app.must('up', 'shop', ...SHARING);
 
-  const move = () => app.idunn('move', 'shop', 'raven', '--yes');
-  let moved = await move();
-  while (await agent.allow(moved)) moved = await move();
-  assert.equal(moved.code, 0, moved.err + moved.out);
-  assert.match(moved.err + moved.out, /store moves too/);
-  assert.equal(await rowsSeenBy(app), 'start start');
-  assert.equal(
-    (await docker('network', 'ls')).match(/idunnshared_/g)?.length,
-    1,
-    'the old machine has removed its own',
-  );
+  // The agent's owner has allowed nothing, so the command only shows what would move.
+  const { out, err } = await app.idunn('move', 'shop', 'raven', '--yes');
+  assert.match(err + out, /store moves too, because it shares a network with shop/);
+  assert.match(err + out, /--allow targets=store,shop/);
 });

@@ -12,7 +12,7 @@ import { until } from './until.ts';
 
 const run = promisify(execFile);
 const HIDING = 'mount --bind /dev/null /run/docker.sock && mount -t tmpfs -o ro none "$0" && exec "$@"';
-const ALLOWING = /on raven(?:, and repeat)?: node (\S+ --allow [^\n"]+)/;
+const ALLOWING = /on raven: node (\S+ --allow [^\n"]+)/;
 
 export interface ProjectAgent {
   readonly home: string;
