@@ -19,7 +19,7 @@ test('the messages about a project name only what its operator has', { skip }, a
   assert.doesNotMatch(first + (await project.must('up', 'guestbook')), /migration|guestbook\/1/);
 
   assert.match(await project.must('job', 'list', 'guestbook'), /has no jobs. To add one: idunn job add guestbook/);
-  assert.match((await project.idunn('job', 'run', 'guestbook', 'mail')).err, /idunn exec guestbook CONTAINER/);
+  assert.match((await project.idunn('job', 'run', 'guestbook', 'mail')).err, /has no job mail.*idunn job list/s);
 
   await project.must('exec', 'guestbook', 'web', '--', 'sh', '-c', 'mkdir /uploads; echo a > /uploads/photo');
   await project.commit(guestbookPage('three'));

@@ -26,8 +26,6 @@ test('a project’s backup is restored into a new fleet', { skip }, async (t) =>
   await project.must('restore', 'guestbook', '--from', backup);
   await sign(project, 'second');
   assert.equal(await shown(project), 'one: first second');
-  await project.must('job', 'run', 'guestbook', 'read');
-  assert.match(await project.must('logs', 'guestbook', 'read'), /first\n.*second/);
 });
 
 /** A one-off container adds the entry `name`, unless the data has it. */
@@ -75,4 +73,6 @@ test('a project comes back from the bucket on a server that has nothing', { skip
   await project.must('offsite', 'restore', ...access, '--yes', '--no-setup');
   await sign(project, 'second');
   assert.equal(await shown(project), 'one: first second');
+  await project.must('job', 'run', 'guestbook', 'read');
+  assert.match(await project.must('logs', 'guestbook', 'read'), /first\n.*second/);
 });
