@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'node:test';
-import { type AnyPlan, PUSHED_ORIGIN } from '@idunn/config';
+import { type AnyPlan, type BindingDocument, PUSHED_ORIGIN } from '@idunn/config';
 import { ok } from '@idunn/kernel';
-import { projectUses } from './newer-uses.ts';
+import { canaryUses, projectUses } from './newer-uses.ts';
 
 interface Project {
   readonly files?: readonly string[];
@@ -48,4 +51,49 @@ test('each use that 6cc5d56c would get wrong names the service, the cause and th
   assert.match(await usesOf({ volumes: ['files/conf/key'], modes }), /^shop would lose what .* conf\/key\..*:ro.*$/);
   assert.match(await usesOf({ modes }), /^shop would lose the owner and mode of the stored conf\/key\..*$/);
   assert.match(await usesOf({ pin: DIGEST }), /^shop would keep its present image of app .*$/);
+});
+
+test('a setting bars the way back for as long as it is live, whatever the binding says now', async () => {
+  const manager = { driver: 'compose', files: [], grants: [], untracked: {}, leftOut: ['caddy'] };
+  const plans = [
+    { schema: 'idunn.static-plan/v1', target: 'docs', route: { allow: ['10.0.0.0/8'] } },
+    {
+      schema: 'idunn.plan/v1',
+      target: 'shop',
+      route: { websites: [{ name: 'api' }] },
+      launch: { manager, links: [{ name: 'cache' }] },
+      source: { gitlinks: [] },
+    },
+  ];
+  const uses = await projectUses(plans as unknown as AnyPlan[], { read: async () => ok(Buffer.alloc(0)) });
+  assert.deepEqual(
+    uses.map(({ what }) => what),
+    [
+      'docs admits only some addresses',
+      'shop serves several websites',
+      'shop runs without caddy, so it could not start again',
+      'shop would lose its link to cache',
+    ],
+  );
+});
+
+test('canary rollouts bar the way back only for a project', async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'idunn-canary-uses-'));
+  t.after(() => rm(directory, { recursive: true }));
+  await mkdir(join(directory, 'policies'), { mode: 0o755 });
+  const plain = 'schema = "idunn.policy/v1"\n';
+  const staged = `${plain}[rollout]\nstages = [{ share = 10, window_ms = 60000 }]\npass = { success_drop = 0.01 }\n`;
+  for (const [name, text] of Object.entries({ plain, staged }))
+    await writeFile(join(directory, `policies/${name}.toml`), text, { mode: 0o644 });
+  const bindings = Object.entries({
+    shop: { compose: {}, policy: 'staged' },
+    blog: { compose: {}, policy: 'plain' },
+    wiki: { compose: {} },
+    notes: { policy: 'staged' },
+  }).map(([target, binding]) => [target, { binding } as unknown as BindingDocument] as const);
+  const uses = await canaryUses({ directory, bindings: new Map(bindings) });
+  assert.deepEqual(
+    uses.map(({ what }) => what),
+    ['shop has canary rollouts, so it could not be deployed again'],
+  );
 });

@@ -1,8 +1,9 @@
 // Finds what the release `6cc5d56c` would get wrong in a Compose project. Its own check passes, because these features
-// use only fields that it knows.
+// use only fields that it knows, or are still live after their keys have left the binding.
 import type { FleetCheck } from '@idunn/client';
-import { type AnyPlan, isStaticPlan, PUSHED_ORIGIN, projectOf, registryPinsOf } from '@idunn/config';
+import { type AnyPlan, type Fleet, isStaticPlan, PUSHED_ORIGIN, projectOf, registryPinsOf } from '@idunn/config';
 import { MOUNT_MODES_FILE, readMountModes } from '@idunn/kernel/text';
+import { readPolicy } from '@idunn/release';
 import type { SecretStore } from '@idunn/system';
 
 type ProjectUse = NonNullable<FleetCheck['projectUses']>[number];
@@ -15,9 +16,38 @@ export async function projectUses(
   for (const plan of plans) {
     const file = projectOf(plan.launch)?.untracked[MOUNT_MODES_FILE];
     const modes = file && 'secret' in file ? await secrets.read(plan.target, file.secret) : null;
-    uses.push(...usesBy(plan, readMountModes(modes?.ok ? String(modes.value) : '')));
+    uses.push(...routeUses(plan), ...usesBy(plan, readMountModes(modes?.ok ? String(modes.value) : '')));
   }
   return uses;
+}
+
+/** That release accepts the policy, and then refuses each deployment of the project. */
+export async function canaryUses({
+  directory,
+  bindings,
+}: Pick<Fleet, 'directory' | 'bindings'>): Promise<ProjectUse[]> {
+  const uses: ProjectUse[] = [];
+  for (const [target, bound] of bindings) {
+    const read = bound.binding.compose === undefined ? null : await readPolicy(directory, bound);
+    if (!read?.ok || read.value?.policy.rollout === undefined) continue;
+    uses.push({
+      what: `${target} has canary rollouts, so it could not be deployed again`,
+      remedy: `Run idunn rollout disable ${target}, or name a policy without [rollout] in its binding.`,
+    });
+  }
+  return uses;
+}
+
+/** That release's router does not start while any service's route has one of these fields. */
+function routeUses({ target, route }: AnyPlan): readonly ProjectUse[] {
+  const use = (what: string, key: string): ProjectUse => ({
+    what: `${target} ${what}`,
+    remedy: `Take ${key} out of the binding. Then run idunn up ${target}.`,
+  });
+  return [
+    ...(route?.websites === undefined ? [] : [use('serves several websites', 'compose.websites')]),
+    ...(route?.allow === undefined ? [] : [use('admits only some addresses', 'route.allow')]),
+  ];
 }
 
 function usesBy(plan: AnyPlan, modes: Readonly<Record<string, string>>): readonly ProjectUse[] {
@@ -43,6 +73,16 @@ function usesBy(plan: AnyPlan, modes: Readonly<Record<string, string>>): readonl
       project.grants.filter((grant) => /^(?:shared|private)-network:/.test(grant)),
       (names) => `${target} has the grant ${names}, so it would lose that network`,
       (names) => `Take ${names} out of the binding, and external: true out of that network in the compose file`,
+    ),
+    use(
+      project.leftOut ?? [],
+      (names) => `${target} runs without ${names}, so it could not start again`,
+      (names) => `Take ${names} out of the compose file, and compose.leave_out out of the binding`,
+    ),
+    use(
+      plan.launch.links?.map(({ name }) => name) ?? [],
+      (names) => `${target} would lose its link to ${names}`,
+      () => 'Take [link] out of the binding',
     ),
     use(
       project.files.filter((path) => stored.includes(path)),

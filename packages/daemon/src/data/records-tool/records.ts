@@ -23,7 +23,7 @@ import { listRecords, readRecord } from '../../core/records.ts';
 import { MachineRecords } from '../../hosts/machines/records.ts';
 import { MOVE_KIND, moveSchema } from '../../hosts/move/record.ts';
 import { checkSecrets } from '../../monitoring/notify/notifiers.ts';
-import { projectUses } from '../../projects/newer-uses.ts';
+import { canaryUses, projectUses } from '../../projects/newer-uses.ts';
 import { openLastSeen } from '../offsite/last-seen.ts';
 import { type MaintenanceContext, scratchIn, withCopy } from './context.ts';
 import { newerUses } from './newer-uses.ts';
@@ -65,10 +65,13 @@ export async function checkFleet(context: MaintenanceContext): Promise<Outcome<F
       agents: (await MachineRecords.open(store, () => 0)).entries().map(({ name }) => name),
       moves: (await recordsOf(store, MOVE_KIND, null)).map(({ value }) => moveSchema.parse(value)),
     }),
-    projectUses: await projectUses(
-      await livePlans(store),
-      createSecretStore({ records: store, keyFile: join(state, 'secrets.key'), clock: context.clock }),
-    ),
+    projectUses: [
+      ...(await projectUses(
+        await livePlans(store),
+        createSecretStore({ records: store, keyFile: join(state, 'secrets.key'), clock: context.clock }),
+      )),
+      ...(await canaryUses(fleet)),
+    ],
   }));
   return read.ok ? ok({ ...check, ...read.value }) : read;
 }
