@@ -30,7 +30,7 @@ export function withCurrentWebsites(plan: Plan, today: RouteContract, binding: B
   const { websites: _containers, ...manager } = project;
   const { prefixes, stripPrefix } = today;
   const hasWebsites = websites.length > 0;
-  return {
+  return withRoutedReplicas({
     ...plan,
     route: {
       ...route,
@@ -39,6 +39,32 @@ export function withCurrentWebsites(plan: Plan, today: RouteContract, binding: B
       ...(hasWebsites && { websites }),
     },
     launch: { ...plan.launch, manager: { ...manager, ports, ...(hasWebsites && { websites: containers }) } },
+  });
+}
+
+/**
+ * A further replica cannot start without a website. So a service that is no website any more gets all its containers in
+ * the first replica, as a worker does.
+ */
+function withRoutedReplicas(plan: Plan): Plan {
+  const project = projectOf(plan.launch);
+  if (project === null) return plan;
+  const { replicas: counts = {}, ...manager } = project;
+  const routed = [project.website, ...Object.values(project.websites ?? {})].map((website) => website?.service);
+  const balanced = Object.entries(counts).filter(([service]) => routed.includes(service));
+  const unrouted = Object.entries(counts).filter(([service]) => !routed.includes(service));
+  if (unrouted.length === 0) return plan;
+
+  const { replicas: _earlier, ...single } = plan;
+  const highest = Math.max(1, ...balanced.map(([, count]) => count));
+  const numbers = {
+    ...(balanced.length > 0 && { replicas: Object.fromEntries(balanced) }),
+    scale: { ...project.scale, ...Object.fromEntries(unrouted) },
+  };
+  return {
+    ...single,
+    ...(highest > 1 && { replicas: highest }),
+    launch: { ...plan.launch, manager: { ...manager, ...numbers } },
   };
 }
 
