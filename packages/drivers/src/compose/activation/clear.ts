@@ -55,6 +55,13 @@ export async function clearExtra(
   return removeContainers(compose, { target, isCopy: false }, unneeded, graceMs);
 }
 
+/**
+ * Removes the extra containers that no stop will: those that a reboot has left, and a promoted canary whose activation
+ * has ended by itself. That canary would keep running beside every later version (C1).
+ */
+export const clearLeftovers = (context: ActivationContext, target: string): Promise<Outcome<unknown>> =>
+  clearExtra(context, target, 0, ({ isRunning, labels }) => !isRunning || serviceIn(labels).owner === 'canary');
+
 const idsOf = ({ running }: ActivationNote): readonly string[] => running?.containers.map(({ id }) => id) ?? [];
 
 /** Whether the activation has started this extra container or taken it over, and still uses it. Pure. */

@@ -16,7 +16,7 @@ import { readLedger, updateLedger } from '../run/stored.ts';
 import { hostOf } from '../run/website.ts';
 import { steadyInTrial } from '../trial/memo.ts';
 import { renewLog } from '../watch/log-file.ts';
-import { clearExtra, clearWebsites } from './clear.ts';
+import { clearLeftovers, clearWebsites } from './clear.ts';
 import type { ActivationContext } from './context.ts';
 import { vitalContainers } from './exits.ts';
 import { FrontPages } from './front-page.ts';
@@ -125,8 +125,7 @@ export class ActivationOwner {
     const outdated = projectOf(launch)?.takeOver ? await whyOutdated(compose, this.#placement) : null;
     if (outdated !== null) return refused(outdated);
 
-    // A reboot leaves the containers of a canary behind, and those of replicas that may not come back.
-    const cleared = await clearExtra(this.#context, target, 0, ({ isRunning }) => !isRunning);
+    const cleared = await clearLeftovers(this.#context, target);
     if (!cleared.ok) return cleared;
 
     const ledger = await readLedger(this.#placement);
