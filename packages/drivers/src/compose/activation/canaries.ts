@@ -4,7 +4,7 @@ import { projectWebsites } from '@idunn/config';
 import { messageOf, type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
 import { whyFilesChange } from '../overlap/judge.ts';
 import { whyMountsUnshared } from '../overlap/mounts.ts';
-import { lateObstacle } from '../overlap/obstacles.ts';
+import { exclusiveFeaturesIn, lateObstacle, type PauseCause } from '../overlap/obstacles.ts';
 import type { RunnableProject } from '../ports.ts';
 import { stayingContainers } from '../run/digests.ts';
 import { containersOf, inspectContainer } from '../run/engine-api.ts';
@@ -133,18 +133,29 @@ async function chooseCanary(
   const services = [...oneOffs, ...websites];
 
   for (const website of websites) {
-    // Check again, because the data may have changed since the rehearsal, which did not expect an unchanged one (C1).
+    // The rehearsal has judged only the websites that change, and the data may have changed since (C1).
+    const features = exclusiveFeaturesIn(model, website).join(' and ');
+    if (features !== '') {
+      const because = `${website} has ${features}, which rules out a second container`;
+      return refuseCanary(note.target, { because, remedy: 'take that out of the compose file' });
+    }
     const obstacle = await whyMountsUnshared(model, website, [website], note.state.project?.sharedWriters === true);
-    if (obstacle !== null) return refused(refusal('compose-container-failed', lateObstacle(obstacle)));
+    if (obstacle === null) continue;
+    if (changed.length === 0) return refuseCanary(note.target, obstacle);
+    return refused(refusal('compose-container-failed', lateObstacle(obstacle)));
   }
   const live = notes.all().find((other) => other.target === note.target && ownsContainers(other));
   const old = live && (await prepareProject(compose, live, placement, signal));
   for (const name of services) {
     // The mounted files stay the old version's until the grant.
     const cause = old?.ok ? await whyFilesChange(compose, name, [project, old.value]) : null;
-    if (cause === null) continue;
-    const remedy = `To avoid it, ${cause.remedy}. Or run idunn rollout disable ${note.target}`;
-    return refused(refusal('rollout-cannot-overlap', `No canary can start, because ${cause.because}.`, { remedy }));
+    if (cause !== null) return refuseCanary(note.target, cause);
   }
   return ok({ services, inherited: [] });
+}
+
+function refuseCanary(target: string, { because, remedy: advice }: PauseCause): Outcome<never> {
+  const disable = `idunn rollout disable ${target}`;
+  const remedy = advice === undefined ? `Run ${disable}` : `To avoid it, ${advice}. Or run ${disable}`;
+  return refused(refusal('rollout-cannot-overlap', `No canary can start, because ${because}.`, { remedy }));
 }
