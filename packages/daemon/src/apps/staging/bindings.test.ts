@@ -78,6 +78,11 @@ test('a project’s staging gets no port, path or network of production', () => 
   assert.deepEqual(app?.bound.binding.compose?.grants, ['root', 'cap:NET_ADMIN']);
 });
 
+test('a copy of a project leaves out the proxy that production leaves out', () => {
+  const [app] = staged(parsed(`${START}[compose]\nleave_out = ["traefik"]`));
+  assert.deepEqual(app?.bound.binding.compose?.leave_out, ['traefik']);
+});
+
 test('a project’s staging has production’s jobs, and a preview has none', () => {
   const app = parsed(`${START}[compose.jobs.sweep]\nservice = "web"\nschedule = "@daily"\ncommand = "true"`);
   assert.deepEqual(staged(app)[0]?.bound.binding.compose?.jobs, app.binding.compose?.jobs);
