@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { digestBytes } from '@idunn/kernel';
-import type { Plan } from '../model/plan.ts';
+import type { Plan, ProjectContract } from '../model/plan.ts';
 import { projectOf } from '../model/project.ts';
 import { differsOnlyInDomains, withCurrentDomains } from '../plan/domains.ts';
 import { binding, factsFor, fleetOf, hostFacts, valueOf } from '../testing/documents.ts';
@@ -83,4 +83,23 @@ test('a rollback makes a worker of a service with replicas whose website has bee
   const { replicas, scale } = projectOf(plan.launch) ?? {};
   assert.deepEqual({ replicas, scale }, { replicas: { web: 2 }, scale: { api: 3 } });
   assert.equal('replicas' in plan && plan.replicas, 2);
+});
+
+test('a rollback does not lead the open first website to a container that was or is protected', () => {
+  const services = ['web', 'tool'].map((name) => ({ name, image: null, isOneOff: false }));
+  const planned = (text: string, service: string, more: Partial<ProjectContract> = {}): Plan => {
+    const plan = planOf(text);
+    const manager = { ...OUTLINE.contract, services, website: { service, port: 80 }, ...more };
+    return { ...plan, launch: { ...plan.launch, manager } };
+  };
+  const firstAfter = (earlier: Plan, today: string, more?: Partial<ProjectContract>) => {
+    const plan = withCurrentDomains(earlier, RELEASE, binding(today), planned(today, 'web', more));
+    return projectOf(plan.launch)?.website?.service;
+  };
+  const open = ONE.replace('web:80', 'tool:80');
+  const closed = open.replace('[route]', '[route]\nallow = ["10.0.0.0/8"]');
+  const websites = { tool: { service: 'tool', port: 80 } };
+  assert.equal(firstAfter(planned(open, 'tool'), ONE), 'tool');
+  assert.equal(firstAfter(planned(closed, 'tool'), ONE), 'web');
+  assert.equal(firstAfter(planned(open, 'tool'), ONE + further('tool', 'tool:80'), { websites }), 'web');
 });

@@ -69,18 +69,27 @@ function withRoutedReplicas(plan: Plan): Plan {
 }
 
 /**
- * Gives a plan without a website the first website of a `later` plan, if it has that website's service. Any other plan
- * stays as it is.
+ * Gives a plan the first website of a `later` plan, if it has that website's service. It does so only if the plan has
+ * no website, or one that must not be opened. Any other plan stays as it is.
  */
 export function withFirstWebsiteOf(plan: AnyPlan, later: AnyPlan | undefined): AnyPlan {
-  if (isStaticPlan(plan) || plan.route !== null || later?.route?.protocol !== 'http' || isStaticPlan(later))
-    return plan;
+  if (isStaticPlan(plan) || later?.route?.protocol !== 'http' || isStaticPlan(later)) return plan;
+  if (plan.route !== null && !wouldOpenFirstWebsite(plan, later)) return plan;
   const [project, website] = [projectOf(plan.launch), projectOf(later.launch)?.website];
   if (!website || !project?.services.some(({ name }) => name === website.service)) return plan;
   // The route takes the place of the website's published port.
   const ports = project.ports.filter(({ service, port }) => service !== website.service || port !== website.port);
   const launch = { ...plan.launch, endpoint: later.launch.endpoint, manager: { ...project, website, ports } };
   return { ...plan, route: later.route, health: later.health, launch };
+}
+
+/** Whether the open first website of `later` would lead to another container in `plan`, which either plan protects. */
+function wouldOpenFirstWebsite(plan: Plan, { route, launch }: Plan): boolean {
+  const [service, project] = [projectOf(plan.launch)?.website?.service, projectOf(launch)];
+  if (plan.route?.protocol !== 'http' || route === null || isProtected(route)) return false;
+  if (service === undefined || service === project?.website?.service) return false;
+  const further = route.websites?.filter(({ name }) => project?.websites?.[name]?.service === service) ?? [];
+  return isProtected(plan.route) || further.some(isProtected);
 }
 
 function containersOf({ services, websites: earlier }: ProjectContract, { compose }: Binding): Containers {
