@@ -90,7 +90,13 @@ export function protectionsAt(
     .map(routesOf)
     .filter((found) => found.length > 0)
     .toSorted((one, other) => protectionsOf(one).length - protectionsOf(other).length);
-  return protectionsOf(named.length > 0 ? named.flatMap(routesOf) : leastProtected);
+  const found = named.length > 0 ? named.flatMap(routesOf) : leastProtected;
+  if (found.length > 0) return protectionsOf(found);
+  // A route that strips its path leads to the whole container, so its protections count under any other path too.
+  const [leastOfWhole = []] = [...Map.groupBy(own, ({ domain, path }) => `${domain}${path}`).values()]
+    .filter((twins) => twins.some(({ path, stripsPath }) => path === '' || stripsPath))
+    .toSorted((one, other) => protectionsOf(one).length - protectionsOf(other).length);
+  return protectionsOf(leastOfWhole);
 }
 
 function protectionsOf(routes: readonly DeclaredRoute[]): readonly (DeclaredProtection & { readonly by: string })[] {

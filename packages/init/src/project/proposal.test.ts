@@ -109,6 +109,14 @@ test('a named website gets the declared protections, and only on the paths that 
   assert.deepEqual(named('tool:80', ['unprotected:tool:basicauth']), ['c.example > tool:80 (c.example)']);
 });
 
+test('a container that the file protects under a stripped path is protected under another path too', () => {
+  const survey = surveyOf(route('web', 'a.example'), route('tool', 'a.example/pma', { ...LOGIN, stripsPath: true }));
+  for (const domain of ['a.example', 'b.example']) {
+    const [website] = withProtections(websitesNamed([{ domain, path: '/db', to: 'tool:80' }]), survey);
+    assert.deepEqual(website?.passwordFor, ['basicauth']);
+  }
+});
+
 test('whatever a file declares, its proposal has each address once, and drops no protection', () => {
   const anyRoute = fc
     .tuple(
