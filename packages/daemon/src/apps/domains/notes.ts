@@ -14,6 +14,7 @@ import type { RouteEdit } from './apply.ts';
 import { callersOf } from './edit.ts';
 import { isProtected, labelOf } from './find-website.ts';
 import { addressOf } from './host-variables.ts';
+import { coverOf } from './website-edit.ts';
 
 /**
  * The addresses whose changes are reported. Of a lone website these are only the domains, because the note on its
@@ -103,7 +104,19 @@ export function grantedPortNotes(before: Binding, after: Binding): string[] {
 export const protectionNotes = (before: Binding, after: Binding): string[] => [
   ...newWebsiteNotes(before, after),
   ...bypassNotes(before, after),
+  ...openedPathNotes(before, after),
 ];
+
+/** Warns if a protected path is removed, and an open website of the same container now gets its requests. */
+function openedPathNotes(before: Binding, after: Binding): string[] {
+  const [addresses, websites] = [addressesOf(after), boundWebsites(after)];
+  return [...addressesOf(before)].flatMap(([address, { name, website }]) => {
+    if (name === null || addresses.has(address) || !isProtected(website)) return [];
+    const cover = coverOf(websites, { name, prefix: address.slice(name.length) });
+    if (cover === undefined || isProtected(cover) || !haveOneContainer(cover, website)) return [];
+    return `${address} is now open to everybody, because the website ${cover.name} leads to the same container.`;
+  });
+}
 
 /** Warns about a new name of an open website, under which a protected website of the same container is not served. */
 function bypassNotes(before: Binding, after: Binding): string[] {

@@ -110,6 +110,15 @@ test('the paths of a website follow its domains, so that none opens /admin', asy
   );
 });
 
+test('the removal of a protected path says that the website above it now serves that path', async () => {
+  const admin = `[compose.websites.admin]\nto = "web:80"\n${HTTPS}\nnames = ["a.org"]\nprefixes = ["/admin"]`;
+  const shop = project(`${HTTPS}\nnames = ["a.org"]`, `${admin}\n${PASSWORD}`);
+  const notesAfter = async (typed: string): Promise<string> =>
+    protectionNotes(shop.binding, (await changed(shop, { remove: [typed] })).binding).join();
+  for (const typed of ['a.org/admin', 'admin']) assert.match(await notesAfter(typed), /a.org\/admin is now open/);
+  assert.equal(await notesAfter('a.org'), '');
+});
+
 test('a published port that a website gives up is named, because its grant keeps it open', async () => {
   const ported = await changed(SHOP, { add: [':8000'], to: 'api' });
   const shop = binding(ported.document.text.replace('[compose]\n', '[compose]\ngrants = ["port:0.0.0.0:8000"]\n'));

@@ -96,7 +96,7 @@ const reparsed = ({ document }: BindingDocument, text: Outcome<string>): Outcome
   text.ok ? parseBinding(text.value, document.file) : text;
 
 /** The website that gets the requests for a path so far: the one with its name and the longest prefix of it. */
-function coverOf(websites: readonly BindingWebsite[], address: TypedAddress): BindingWebsite | undefined {
+export function coverOf(websites: readonly BindingWebsite[], address: TypedAddress): BindingWebsite | undefined {
   if ('listen' in address) return undefined;
   const covers = websites.flatMap((website) =>
     prefixesOf(website)
