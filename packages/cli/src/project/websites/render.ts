@@ -38,7 +38,19 @@ export function renderWebsites(
     ...(hasFirstCommand ? [] : advice),
     ...(commands.length > 0 ? ['For visitors, add the domains:', ...commands.map((command) => `  ${command}`)] : []),
     ...websites.flatMap((website, at) => renderProtection(target, website, nameAt(at))),
+    ...websites.flatMap((website) => renderUncoveredPaths(website, websites)),
   ];
+}
+
+const isProtected = ({ allow, passwordFor }: ProposedWebsite): boolean => (allow ?? passwordFor) !== undefined;
+
+/** Traefik and Caddy match a prefix as text. The router matches whole segments, and so protects fewer paths. */
+function renderUncoveredPaths(website: ProposedWebsite, all: readonly ProposedWebsite[]): string[] {
+  const hasOpenWay = all.some((one) => one.to === website.to && one.site === website.site && !isProtected(one));
+  return (isProtected(website) && hasOpenWay ? website.prefixes : []).map(
+    (prefix) =>
+      `warning: Idunn protects ${prefix} and ${prefix}/…, but no other path that begins alike, such as ${prefix}.php.`,
+  );
 }
 
 function renderProtection(target: string, { allow, passwordFor }: ProposedWebsite, name: string): string[] {
