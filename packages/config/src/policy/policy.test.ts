@@ -12,6 +12,7 @@ import {
   refusalOf,
   valueOf,
 } from '../testing/documents.ts';
+import { keepingUnchanged } from '../testing/project.ts';
 import { parsePolicy } from './policy.ts';
 import { checkStages, shareOf } from './share.ts';
 
@@ -76,6 +77,17 @@ test('what a share means, or why there can be none', () => {
     found.map((share) => (share.ok ? share.value : share.refusal.code)),
     cases.map(([, , expected]) => expected),
   );
+});
+
+test('a project’s canary gets no share through a route that lacks its new protection', () => {
+  const open: Plan = { ...writer, state: keepingUnchanged(state) };
+  const allow = ['10.0.0.0/8'];
+  const admin = { name: 'admin', listen: route.listen, names: route.names, tls: null, redirect: null, allow };
+  const closed: Plan = { ...open, route: { ...route, allow } };
+  const withPath: Plan = { ...open, route: { ...route, websites: [{ ...admin, prefixes: ['/admin'] }] } };
+  const withDomain: Plan = { ...open, route: { ...route, websites: [{ ...admin, names: ['admin.example.org'] }] } };
+  const found = [shareOf(closed, open), shareOf(withPath, open), shareOf(withDomain, open), shareOf(closed, closed)];
+  assert.deepEqual(found.map(valueOf), ['none', 'none', 'clients', 'clients']);
 });
 
 test('I9: stages need a third port, on which the incumbent can be restarted', () => {

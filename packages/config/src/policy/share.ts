@@ -7,6 +7,7 @@ import { faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
 import type { Plan } from '../model/plan.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
+import { websitesOf } from '../model/websites.ts';
 import { podContractOf } from '../plan/managers/kubernetes.ts';
 import { lacksSharedWriters } from '../plan/shared-writers.ts';
 import { traitsOf } from '../traits.ts';
@@ -79,6 +80,7 @@ export function shareOf(plan: AnyPlan, incumbent: AnyPlan | null, replicas = 1):
   }
 
   if (incumbent !== null && !isAlike(plan, incumbent)) return ok('none');
+  if (keepsUnchanged && incumbent !== null && addsProtection(plan, incumbent)) return ok('none');
   if (hasOneWriter) return ok('reads');
   return ok(route.protocol === 'tcp' ? 'connections' : 'clients');
 }
@@ -126,4 +128,20 @@ function isAlike(plan: Plan, incumbent: AnyPlan): boolean {
       [state?.root, state?.schema],
     ]);
   return routeAndState(plan) === routeAndState(incumbent);
+}
+
+/**
+ * Whether the plan protects something that the incumbent's route serves openly. A candidate gets its share through that
+ * route, so its new pages would be open until the handover.
+ */
+function addsProtection(plan: Plan, incumbent: AnyPlan): boolean {
+  const served = websitesOf(incumbent.route);
+  return websitesOf(plan.route).some(({ website, prefixes, password, allow }) => {
+    const before = served.find((one) => one.website === website);
+    // A new website gets no request before the handover, but another may serve its path.
+    if (before === undefined && prefixes === undefined) return false;
+    return (
+      (password !== undefined && before?.password === undefined) || (allow !== undefined && before?.allow === undefined)
+    );
+  });
 }
