@@ -103,3 +103,11 @@ test('a rollback does not lead the open first website to a container that was or
   assert.equal(firstAfter(planned(closed, 'tool'), ONE), 'web');
   assert.equal(firstAfter(planned(open, 'tool'), ONE + further('tool', 'tool:80'), { websites }), 'web');
 });
+
+test('a rollback keeps a protected path closed, even if it lacks the path’s service', () => {
+  const today = binding(`${ONE + further('admin', 'app:80').replace('admin.a.org', 'a.org')}prefixes = ["/admin"]\n`);
+  const plan = withCurrentDomains(planOf(ONE), RELEASE, today);
+  assert.partialDeepStrictEqual(plan.route?.websites, [{ prefixes: ['/admin'], allow: ['10.0.0.0/8'] }]);
+  assert.equal(projectOf(plan.launch)?.websites, undefined);
+  assert.match(unservedWebsiteWarnings(plan, today.binding).join(), /^This release has no service app/);
+});

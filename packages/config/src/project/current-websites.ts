@@ -1,12 +1,15 @@
 // Gives an earlier plan of a project the websites that its binding has today.
 import type { Binding } from '../binding/schema.ts';
 import { serviceOf } from '../binding/websites.ts';
-import type { Plan, ProjectContract, RouteContract } from '../model/plan.ts';
+import type { Plan, ProjectContract, RouteContract, RouteWebsite } from '../model/plan.ts';
 import { projectOf } from '../model/project.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
 import { listenAddresses } from '../plan/host-facts.ts';
 
 type Containers = NonNullable<ProjectContract['websites']>;
+
+const isProtected = ({ password, allow }: Pick<RouteWebsite, 'password' | 'allow'>): boolean =>
+  (password ?? allow) !== undefined;
 
 /**
  * Leads each of today's further websites to its container in `plan`. A rollback is the way out of trouble, so a website
@@ -16,7 +19,10 @@ export function withCurrentWebsites(plan: Plan, today: RouteContract, binding: B
   const project = projectOf(plan.launch);
   if (project === null || plan.route === null) return plan;
   const containers = containersOf(project, binding);
-  const websites = today.websites?.filter(({ name }) => Object.hasOwn(containers, name)) ?? [];
+  // A protected path stays, and answers 503. Otherwise the website above it would serve that path to everybody.
+  const isKept = (website: RouteWebsite): boolean =>
+    Object.hasOwn(containers, website.name) || (website.prefixes !== undefined && isProtected(website));
+  const websites = today.websites?.filter(isKept) ?? [];
 
   // The router cannot listen twice on a published port that has become a website's address.
   const addresses = listenAddresses(binding);
@@ -29,16 +35,16 @@ export function withCurrentWebsites(plan: Plan, today: RouteContract, binding: B
   const { websites: _route, prefixes: _prefixes, stripPrefix: _strip, ...route } = plan.route;
   const { websites: _containers, ...manager } = project;
   const { prefixes, stripPrefix } = today;
-  const hasWebsites = websites.length > 0;
+  const hasContainers = Object.keys(containers).length > 0;
   return withRoutedReplicas({
     ...plan,
     route: {
       ...route,
       ...(prefixes && { prefixes }),
       ...(stripPrefix && { stripPrefix }),
-      ...(hasWebsites && { websites }),
+      ...(websites.length > 0 && { websites }),
     },
-    launch: { ...plan.launch, manager: { ...manager, ports, ...(hasWebsites && { websites: containers }) } },
+    launch: { ...plan.launch, manager: { ...manager, ports, ...(hasContainers && { websites: containers }) } },
   });
 }
 
@@ -109,9 +115,9 @@ function containersOf({ services, websites: earlier }: ProjectContract, { compos
 }
 
 /** Warns about each website of the binding that a rollback's plan does not serve. */
-export const unservedWebsiteWarnings = ({ route }: AnyPlan, { compose }: Binding): string[] =>
+export const unservedWebsiteWarnings = ({ launch }: AnyPlan, { compose }: Binding): string[] =>
   Object.entries(compose?.websites ?? {})
-    .filter(([key]) => !route?.websites?.some(({ name }) => name === key))
+    .filter(([key]) => !Object.hasOwn(projectOf(launch)?.websites ?? {}, key))
     .map(
       ([key, { to }]) =>
         `This release has no service ${serviceOf(to)}, so it does not serve the website ${key}. ` +
