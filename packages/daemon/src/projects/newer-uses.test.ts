@@ -91,7 +91,7 @@ test('canary rollouts bar the way back only for a project', async (t) => {
     wiki: { compose: {} },
     notes: { policy: 'staged' },
   }).map(([target, binding]) => [target, { binding } as unknown as BindingDocument] as const);
-  const uses = await canaryUses({ directory, bindings: new Map(bindings) });
+  const uses = await canaryUses({ root: directory, bindings: new Map(bindings) });
   assert.deepEqual(
     uses.map(({ what }) => what),
     ['shop has canary rollouts, so it could not be deployed again'],

@@ -22,13 +22,10 @@ export async function projectUses(
 }
 
 /** That release accepts the policy, and then refuses each deployment of the project. */
-export async function canaryUses({
-  directory,
-  bindings,
-}: Pick<Fleet, 'directory' | 'bindings'>): Promise<ProjectUse[]> {
+export async function canaryUses({ root, bindings }: Pick<Fleet, 'root' | 'bindings'>): Promise<ProjectUse[]> {
   const uses: ProjectUse[] = [];
   for (const [target, bound] of bindings) {
-    const read = bound.binding.compose === undefined ? null : await readPolicy(directory, bound);
+    const read = bound.binding.compose === undefined ? null : await readPolicy(root, bound);
     if (!read?.ok || read.value?.policy.rollout === undefined) continue;
     uses.push({
       what: `${target} has canary rollouts, so it could not be deployed again`,
