@@ -122,7 +122,8 @@ test('each website of a project is checked, replayed, watched and charted', { sk
   });
 
   await t.test('the route follows an API that comes back with another address', async () => {
-    const { id = '', addresses: [address = ''] = [] } = (await project.containers())['api'] ?? {};
+    const { id, addresses } = (await project.containers())['api'] ?? assert.fail('api has no container');
+    const [address = ''] = addresses;
     const network = (await docker('inspect', '--format={{.HostConfig.NetworkMode}}', id)).trim();
     await docker('network', 'disconnect', network, id);
     await docker('network', 'connect', '--ip', address.replace(/\d+$/, '77'), network, id);

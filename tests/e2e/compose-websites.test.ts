@@ -153,7 +153,7 @@ test('a staging and a preview have every website', { skip: skip || ALL_ON_AGENT 
   await project.push('change', shop('v2'));
   await must('preview', 'up');
   const { previews, login }: PreviewList = JSON.parse((await project.idunn('preview', 'list', '--json')).out);
-  const { url = '', websites = [] } = previews[0] ?? {};
+  const { url, websites = [] } = previews[0] ?? assert.fail('no preview');
   const [api = '', admin = ''] = websites.map((website) => website.url);
   assert.deepEqual([api, admin], [`${url}/api`, url.replace('.', '-admin.')]);
   const auth = `preview:${login?.password}`;

@@ -28,9 +28,9 @@ export interface Project {
   readonly fleet: Fleet;
   readonly repository: string;
   /** Runs the command in the repository. */
-  idunn(...words: readonly string[]): Promise<Ran>;
+  readonly idunn: (...words: readonly string[]) => Promise<Ran>;
   /** The same, for a command that must succeed. Returns both of its outputs. */
-  must(...words: readonly string[]): Promise<string>;
+  readonly must: (...words: readonly string[]) => Promise<string>;
   /** `idunn up NAME --yes --allow-root`, which must succeed. */
   firstUp(): Promise<string>;
   /** A text that begins with `#!` becomes executable. A file that `.gitignore` names stays untracked. */
@@ -39,7 +39,7 @@ export interface Project {
   url(): Promise<string>;
   stateRoot(): Promise<string>;
   /** The containers of the live project, by service. Of two, the newer one counts. */
-  containers(): Promise<Readonly<Record<string, Container>>>;
+  readonly containers: () => Promise<Readonly<Record<string, Container>>>;
   /** Waits until the website's old container is gone. `up` returns while that still finishes its requests. */
   drained(): Promise<void>;
 }

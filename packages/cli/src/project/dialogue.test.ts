@@ -152,7 +152,9 @@ const LABELLED: ProjectSurvey = {
 
 /** The websites that the first `up` has asked the daemon for. */
 const websitesIn = (requests: readonly ChangeProjectRequest[]) =>
-  requests.flatMap(({ websites = [] }) => websites.map(({ to, names, prefixes }) => `${names}${prefixes} ${to}`));
+  requests.flatMap(({ websites = [] }) =>
+    websites.map(({ to, names, prefixes }) => `${names.join()}${prefixes.join()} ${to}`),
+  );
 
 test('among several containers --yes refuses, and Enter chooses nothing', async (t) => {
   const script = await project(t, AMBIGUOUS);

@@ -106,7 +106,7 @@ function protectionsOf(routes: readonly DeclaredRoute[]): readonly (DeclaredProt
   const merged = all.map((one) =>
     one.kind === 'clientip' && one.allow ? { ...one, allow: [...new Set(clients)] } : one,
   );
-  return [...new Map(merged.map((one) => [`${one.kind} ${one.allow}`, one])).values()];
+  return [...new Map(merged.map((one) => [`${one.kind} ${one.allow?.join()}`, one])).values()];
 }
 
 /** A list of addresses needs one that is no wider. Idunn's password stands in for any other protection. */

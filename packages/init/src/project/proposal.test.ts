@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { droppedProtections } from '@idunn/config';
 import type { DeclaredRoute, ProjectSurvey, ProposedWebsite } from '@idunn/schemas';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { portIn, servedNames, serviceIn, withProtections } from './declared-websites.ts';
 import { websiteCandidates } from './first-website.ts';
 import { domainCommands, proposeWebsites, websitesNamed, withOnly, withSiblings } from './proposal.ts';
@@ -55,7 +55,7 @@ const surveyOf = (...routes: DeclaredRoute[]) => ({
   declared: { routes, unread: [], proxies: [] },
 });
 const lineOf = ({ names, prefixes, to, site, passwordFor = [], allow = [] }: ProposedWebsite): string =>
-  [`${names}${prefixes} > ${to}`, `(${site})`, ...passwordFor, ...allow].join(' ');
+  [`${names.join()}${prefixes.join()} > ${to}`, `(${site})`, ...passwordFor, ...allow].join(' ');
 
 test('routes become websites: the main one first, the paths of a domain together, and each protection kept', () => {
   const lists = [

@@ -30,7 +30,7 @@ function project(before: readonly DeclaredRoute[], servedWith = binding()) {
   const check = createDeclarationCheck({ served, fleet: () => fleet }, async () => ok(before));
   return {
     incidents: () => check.droppedWhileServing('shop', signal),
-    async deploy(declared: readonly DeclaredRoute[], bound = servedWith, website = WEBSITE): Promise<string> {
+    deploy: async (declared: readonly DeclaredRoute[], bound = servedWith, website = WEBSITE): Promise<string> => {
       const outline = { contract: { website }, declared, warnings: [] } as unknown as ProjectOutline;
       const checked = await check.check(bound, { tree: 'new' } as SourceFacts, outline, {}, signal);
       return checked.ok ? checked.value.warnings.join('\n') : `refused: ${checked.refusal.remedy}`;

@@ -55,11 +55,16 @@ export async function withProposedWebsites(
   const used = existing.map(({ listen }) => listen.port);
   const ports = new Map<string, ListenAddress>();
 
+  async function unusedPort(): Promise<number> {
+    let free = await machine.freePort();
+    while ([...used, ...avoid].includes(free)) free = await machine.freePort(free + 1);
+    return free;
+  }
+
   async function portOf({ site, listen }: ProposedWebsite): Promise<ListenAddress> {
     const { host = LOOPBACK, port, mayMove = false } = listen ?? {};
     const stays = port !== undefined && !used.includes(port) && (!mayMove || (await machine.freePort(port)) === port);
-    let free = stays ? port : await machine.freePort();
-    while (!stays && [...used, ...avoid].includes(free)) free = await machine.freePort(free + 1);
+    const free = stays ? port : await unusedPort();
     used.push(free);
     ports.set(site, { host, port: free });
     return { host, port: free };

@@ -13,7 +13,7 @@ test('each project is checked after the start and after each deployment, and sil
   const watch = watchWebsites({
     engine: {
       reportCauses: (target, _, causes, unsure = new Set()) =>
-        void reports.push(`${target}: ${[...causes.keys()]} / ${[...unsure]}`),
+        void reports.push(`${target}: ${[...causes.keys()].join()} / ${[...unsure].join()}`),
       subscribe(given) {
         listener = given;
         return () => {};

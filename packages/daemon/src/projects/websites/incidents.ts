@@ -34,7 +34,9 @@ export function watchWebsites({ engine, serving, checks, timers }: WebsiteIncide
   }
 
   const loop: RoundLoop = new RoundLoop(timers, async () => {
-    for (const target of [...due]) if (due.delete(target) && !loop.stopped.aborted) await look(target);
+    // `look` adds a target again if it is unsure. That waits for the next round.
+    const round = [...due];
+    for (const target of round) if (due.delete(target) && !loop.stopped.aborted) await look(target);
     return due.size > 0 ? RETRY_MS : null;
   });
 

@@ -36,14 +36,14 @@ test('a website gets replicas from the file or the binding, and a worker keeps t
 test('C1: an obstacle refuses the binding’s number, and only warns of the file’s', () => {
   const obstacles: readonly ModelService[] = [UPLOADS, { network_mode: 'host' }, { devices: ['/dev/null'] }];
   for (const web of obstacles) {
-    assert.match(String(counted({ web }, { web: 2 })), /web of shop cannot have 2 replicas.*web=default/);
+    assert.match(JSON.stringify(counted({ web }, { web: 2 })), /web of shop cannot have 2 replicas.*web=default/);
     const { warnings, ...numbers } = Object(counted({ web: { ...web, ...TWICE } }));
     assert.deepEqual(numbers, {});
     assert.match(String(warnings), /only the first container gets requests.*idunn scale shop web=2/);
   }
   assert.deepEqual(counted({ web: UPLOADS }, { web: 2 }, true), { replicas: { web: 2 }, warnings: [] });
   const migrate = { depends_on: { migrate: { condition: 'service_completed_successfully' } } };
-  assert.match(String(counted({ web: migrate, migrate: {} }, { migrate: 2 })), /one-off/);
+  assert.match(JSON.stringify(counted({ web: migrate, migrate: {} }, { migrate: 2 })), /one-off/);
 });
 
 test('a number is no part of a container’s digest', () => {

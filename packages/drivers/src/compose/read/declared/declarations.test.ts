@@ -20,7 +20,7 @@ const lineOf = ({ domain, path, service, port, stripsPath, redirectsTo, protecti
   [
     `${isPartial ? '?' : ''}${domain ?? '*'}${path} > ${redirectsTo ?? `${service}:${port}`}`,
     ...(stripsPath ? ['strips'] : []),
-    ...protections.map(({ kind, allow }) => (allow ? `${kind}=${allow}` : kind)),
+    ...protections.map(({ kind, allow }) => (allow ? `${kind}=${allow.join()}` : kind)),
   ].join(' ');
 const routesOf = (services: Services, caddyfile?: string) => read(services, caddyfile).routes.map(lineOf);
 const labelled = (labels: Record<string, string>) => ({ web: { labels, expose: ['8080', '3000'] } });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Alternatives, parseRule } from './traefik-rule.ts';
 
 const SEEDED = { seed: 96, numRuns: 300 };
