@@ -114,23 +114,32 @@ export class ProjectDataCopy {
     expectedMs: number,
     how: Readonly<{ checksCopy: boolean; isNear: boolean }>,
   ): Promise<Outcome<FinishedCopy>> {
-    const [context, { target, project }] = [this.#context, this.#request];
+    const [context, { target }] = [this.#context, this.#request];
     const step = { kind: 'finish', limitMs: freezeLimitMs(expectedMs), ...how } as const;
     let frozenMs = 0;
     for (let attempt = 1; ; attempt++) {
-      const before = await runningContainers(context, target, project);
-      const containers = before.ok ? before.value : [];
-      const run = () => withThaw(context, target, containers, () => this.#run(step, containers));
-      const copied = this.#copied(await betweenFreezes(context, target, run));
+      const { answer, containers, before, after } = await betweenFreezes(context, target, () => this.#freeze(step));
+      const copied = this.#copied(answer);
       if (!copied.ok) return copied;
       frozenMs += copied.value.frozenMs;
-      const after = await runningContainers(context, target, project);
       const because = whyNotOneInstant(copied.value, before, after);
       if (because !== null && attempt < FREEZES_LIMIT && copied.value.frozenMs < step.limitMs) continue;
       if (because !== null) this.#notes.push(`it may not be of one instant: ${because}`);
       if (frozenMs > FREEZE_BUDGET_MS) this.#notes.push(`the containers stood still for ${seconds(frozenMs)}`);
       return ok(this.#result({ ...copied.value, frozenMs }, containers));
     }
+  }
+
+  /**
+   * Runs a step that may freeze, and lists the containers around it. Call it in `betweenFreezes`, or a job's container
+   * could start after the first list, and write during the freeze.
+   */
+  async #freeze(step: CopierStep) {
+    const [context, { target, project }] = [this.#context, this.#request];
+    const before = await runningContainers(context, target, project);
+    const containers = before.ok ? before.value : [];
+    const answer = await withThaw(context, target, containers, () => this.#run(step, containers));
+    return { answer, containers, before, after: await runningContainers(context, target, project) };
   }
 
   #result({ bytes, entries, frozenMs, flaws }: CopiedPass, containers: readonly Freezable[]): FinishedCopy {
