@@ -71,11 +71,12 @@ function execProcesses(
 ): RunProcesses {
   /** `null` if Docker has forgotten the command. It does some minutes after the end, and at its own restart. */
   const read = async () => answerOf(await readJson(context, { method: 'GET', path: `/exec/${id}/json` }, execState));
+  const found = new Map<number, string>();
 
   async function processes(): Promise<ExecProcesses> {
     const state = await read();
     const session = state?.Pid ? { session: state.Pid, isLeaderGone: !state.Running } : { session: null };
-    return { variable: RUN_VARIABLE, run: attempt, container, ...session };
+    return { variable: RUN_VARIABLE, run: attempt, container, found, ...session };
   }
 
   return {

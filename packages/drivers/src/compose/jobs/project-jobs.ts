@@ -1,11 +1,12 @@
 import type { JobEnd, JobPort, JobProcess, JobRequest, StopAnswer } from '@idunn/authority';
 import { servicesForJobs } from '@idunn/config';
 import { type Evidence, messageOf, type Outcome, ok, refusal, refused, seen, Turns, unknown } from '@idunn/kernel';
+import { verdictOn } from '../activation/exits.ts';
 import type { ActivationNote, ActivationNotes } from '../activation/notes.ts';
 import type { ComposeContext } from '../context.ts';
 import { betweenFreezes } from '../data/thaw.ts';
 import { isOfJob, LABEL, livePlacement, projectName } from '../names.ts';
-import { containersOf, containersWith } from '../run/engine-api.ts';
+import { containersOf, containersWith, type ProjectContainer } from '../run/engine-api.ts';
 import { prepareProject } from '../run/prepare.ts';
 import { adoptExec, createExec, startExec } from './by-exec.ts';
 import { adoptContainer, prepareContainer, removeContainer, startContainer } from './in-new-container.ts';
@@ -16,6 +17,7 @@ import { type JobTicket, readTickets, removeTicket, ticketName, writeTicket } fr
 const GRACE_MS = 10_000;
 /** The time limit for reading the model, and for getting back an image that somebody has pruned. */
 const PREPARE_MS = 600_000;
+const FENCE = { isFence: true } as const;
 
 /** Runs the jobs of this machine's projects, and ends them at each fence (I1). */
 export class ProjectJobs implements Omit<JobPort, 'start'> {
@@ -60,7 +62,7 @@ export class ProjectJobs implements Omit<JobPort, 'start'> {
       if (note?.phase !== 'running' || !(await holdsLease())) {
         return refused(refusal('join-closed', `${job} cannot start, because ${target} is being replaced or stopped.`));
       }
-      await earlier?.stop(GRACE_MS, { isFence: true });
+      await earlier?.stop(GRACE_MS, FENCE);
 
       const { logBytes: bytes, logFiles: files } = request.launch.limits;
       const { bootId } = this.#context.clock;
@@ -129,7 +131,12 @@ export class ProjectJobs implements Omit<JobPort, 'start'> {
     const argv = launch.args.map((word) => ('literal' in word ? word.literal : ''));
     const listed = await containersOf(context, projectName(context, target));
     if (!listed.ok) return listed;
-    const running = listed.value.filter((one) => one.service === service && one.isRunning);
+    const ofService = listed.value.filter((one) => one.service === service);
+    if (argv.length === 0 && ofService.some((one) => one.isRunning || awaitsRestart(note, one))) {
+      const reason = `The job has no command, and ${service} already runs its own. Give the job a command.`;
+      return refused(refusal('exec-not-started', reason));
+    }
+    const running = ofService.filter(({ isRunning }) => isRunning);
     // Another version's container may still run beside the activation's own.
     const container = running.find(({ id }) => note.running?.containers.some((own) => own.id === id)) ?? running[0];
 
@@ -140,9 +147,6 @@ export class ProjectJobs implements Omit<JobPort, 'start'> {
       const prepared = await prepareContainer(context, ticket, project.value, service);
       const start = () => startContainer(context, ticket, project.value, { service, argv, closed });
       return prepared.ok ? this.#launch(ticket, start) : prepared;
-    }
-    if (argv.length === 0) {
-      return refused(refusal('exec-not-started', `The job has no command, and ${service} already runs its own.`));
     }
     const exec = await createExec(context, ticket, container.id, argv);
     if (!exec.ok) return exec;
@@ -196,7 +200,12 @@ export class ProjectJobs implements Omit<JobPort, 'start'> {
   }
 }
 
-const FENCE = { isFence: true } as const;
+/** Whether an exited container will run again. Its command must then not also run in a job's container (C1). Pure. */
+function awaitsRestart({ running }: ActivationNote, container: ProjectContainer): boolean {
+  const service = running?.services.find(({ name }) => name === container.service);
+  const exit = { ...container, endedByItself: true, hasCompletedBefore: false, restarts: 0 };
+  return service !== undefined && verdictOn(service, exit) === 'restart';
+}
 
 const notGone = (evidence: Evidence<unknown>): StopAnswer => ({
   kind: 'unknown',

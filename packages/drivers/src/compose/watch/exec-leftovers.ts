@@ -2,7 +2,7 @@
 // the command ends, and gives them no control group of their own.
 import { isErrno } from '@idunn/kernel';
 import { kernelFile } from '@idunn/system';
-import { hasOtherThreads, processIds, readEnvironment, readStat } from '@idunn/system/linux/proc';
+import { hasOtherThreads, type ProcessStat, processIds, readEnvironment, readStat } from '@idunn/system/linux/proc';
 import { closureOf } from '../run/services.ts';
 
 /** This variable carries the command's id. Even a process that leaves the terminal's session inherits it. */
@@ -19,6 +19,11 @@ export interface ExecProcesses {
   readonly session: number | null;
   /** The command has ended, so a process with its pid is another one. */
   readonly isLeaderGone?: boolean;
+  /**
+   * The start time of each process that a search has found, by pid. Each search adds to it. A child with neither the
+   * session nor the variable, as under `su -`, is then still found after a signal has ended its parent.
+   */
+  readonly found?: Map<number, string>;
 }
 
 export function signalProcess(pid: number, signal: NodeJS.Signals): void {
@@ -44,24 +49,26 @@ export async function killLeftovers(exec: ExecProcesses): Promise<void> {
 
 /** The living processes that have the command's session or variable, and their descendants. */
 export async function findLeftovers(exec: ExecProcesses): Promise<readonly number[]> {
-  const parents = processesIn(exec.container);
-  const session = exec.isLeaderGone === true && parents.has(exec.session ?? 0) ? null : exec.session;
+  const processes = processesIn(exec.container);
+  const session = exec.isLeaderGone === true && processes.has(exec.session ?? 0) ? null : exec.session;
   const marked: number[] = [];
-  for (const pid of parents.keys()) if (await isMarked({ ...exec, session }, pid)) marked.push(pid);
+  for (const [pid, { startTime }] of processes)
+    if (exec.found?.get(pid) === startTime || (await isMarked({ ...exec, session }, pid))) marked.push(pid);
   const childrenOf = (pid: string): string[] =>
-    [...parents].flatMap(([child, parent]) => (String(parent) === pid ? String(child) : []));
-  return [...closureOf(marked.map(String), childrenOf)].map(Number);
+    [...processes].flatMap(([child, { parent }]) => (String(parent) === pid ? String(child) : []));
+  const leftovers = [...closureOf(marked.map(String), childrenOf)].map(Number);
+  for (const [pid, { startTime }] of processes) if (leftovers.includes(pid)) exec.found?.set(pid, startTime);
+  return leftovers;
 }
 
-/** The parent of each process in a container. Zombies are left out, because many images never reap them. */
-function processesIn(container: string): ReadonlyMap<number, number> {
-  const parents = new Map<number, number>();
+/** The processes in a container, by pid. Zombies are left out, because many images never reap them. */
+function processesIn(container: string): ReadonlyMap<number, ProcessStat> {
+  const processes = new Map<number, ProcessStat>();
   for (const pid of container === '' ? [] : processIds()) {
     const stat = kernelFile(`/proc/${pid}/cgroup`).includes(container) ? readStat(pid) : null;
-    if (stat?.kind === 'seen' && (stat.value.state !== 'Z' || hasOtherThreads(pid)))
-      parents.set(pid, stat.value.parent);
+    if (stat?.kind === 'seen' && (stat.value.state !== 'Z' || hasOtherThreads(pid))) processes.set(pid, stat.value);
   }
-  return parents;
+  return processes;
 }
 
 async function isMarked({ variable, run, session }: ExecProcesses, pid: number): Promise<boolean> {
