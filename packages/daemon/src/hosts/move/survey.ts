@@ -39,11 +39,12 @@ export async function surveyMove(
     return notMovable(`${service} is a part of ${app}, and moves with it.`, `Run idunn move ${app} ${shownName(to)}.`);
 
   const surveyed: Surveyed[] = [];
+  const records = await listRecords(context.store, 'target', null);
+  // A removed project keeps its binding, but has nothing to move.
+  const deployed = records.flatMap(({ target }) => bindings.get(target) ?? []);
   // A network does not reach another machine, so the projects that share one move together. A recovery has only the
   // backups of one app.
-  const peers = backups
-    ? []
-    : networkPeersOf(bindings.values(), bindings.get(service)?.binding).map((one) => one.target);
+  const peers = backups ? [] : networkPeersOf(deployed, bindings.get(service)?.binding).map((one) => one.target);
   const withParts = (name: string): string[] => [...(parts?.get(name) ?? []).map((part) => part.target), name];
   for (const target of new Set([...peers, service].flatMap(withParts))) {
     const bound = bindings.get(target);
@@ -54,7 +55,6 @@ export async function surveyMove(
   }
 
   const ordered = providersFirst(surveyed);
-  const records = await listRecords(context.store, 'target', null);
   const down = backups ? partsLeftDown({ service, members: ordered }, records, drivers.moves.records.get(service)) : [];
   const members = ordered.map(
     (member): MoveMember => ({
