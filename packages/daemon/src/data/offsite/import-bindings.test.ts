@@ -1,9 +1,13 @@
 import assert from 'node:assert/strict';
+import { mkdir, mkdtemp, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { must } from '@idunn/authority/testing';
 import { type Binding, boundWebsites, parseBinding } from '@idunn/config';
+import { removeTree } from '@idunn/kernel/ownership';
 import type { DaemonContext } from '../../core/context.ts';
-import { fitBindings, withDataDirectory } from './import-bindings.ts';
+import { bindingsInBackup, fitBindings, withDataDirectory } from './import-bindings.ts';
 
 const textWith = (root: string): string => `schema = "idunn.binding/v1"
 target = "shop"
@@ -42,4 +46,25 @@ test('a website whose port is taken here gets another, and its paths go with it'
     .flatMap(({ binding }) => boundWebsites(binding))
     .map(({ listen }) => listen.port);
   assert.deepEqual([first, admin === 8_101, api], [8_443, false, admin]);
+});
+
+test('an app brings the projects that it needs with their parts, unless they are here already', async (t) => {
+  const backup = await mkdtemp(join(tmpdir(), 'import-'));
+  t.after(() => removeTree(backup));
+  await mkdir(join(backup, 'bindings'));
+  const textOf = (target: string): string => textWith(`/srv/${target}`).replace('"shop"', `"${target}"`);
+  const sharing = '[compose]\ngrants = ["shared-network:backend"]\n';
+  const texts = {
+    shop: `${textOf('shop')}${sharing}[link.store]\nservice = "store"`,
+    store: textOf('store') + sharing,
+    'store-search': `part_of = "store"\n${textOf('store-search')}`,
+    blog: textOf('blog') + sharing,
+  };
+  for (const [target, text] of Object.entries(texts)) await writeFile(join(backup, 'bindings', `${target}.toml`), text);
+  const brought = async (here: string) =>
+    must(await bindingsInBackup(backup, 'shop', '/fleet', (target) => target === here)).map(
+      (one) => one.binding.target,
+    );
+  assert.deepEqual(await brought(''), ['store-search', 'store', 'shop']);
+  assert.deepEqual(await brought('store'), ['shop']);
 });

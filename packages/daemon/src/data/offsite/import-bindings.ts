@@ -22,8 +22,8 @@ import { MACHINE } from '../../hosts/machine.ts';
 import { sortedNamesIn } from '../records-tool/context.ts';
 
 /**
- * Reads the bindings of the app's parts, of the projects that it needs, and then the app's. Each document names the
- * file that it will have in `directory`. `isHere` tells which of those projects have been restored already.
+ * Reads the bindings of the projects that the app needs, of their parts and its own, and then the app's. Each document
+ * names the file that it will have in `directory`. `isHere` tells which of those projects have been restored already.
  */
 export async function bindingsInBackup(
   configuration: string,
@@ -52,7 +52,9 @@ export async function bindingsInBackup(
     return refused(refusal('service-elsewhere', `${service} is in a region, which has newer data.`, { remedy }));
   }
   const providers = providersOf(app.binding, all).filter((target) => !isHere(target));
-  const brought = all.filter(({ binding }) => binding.part_of === service || providers.includes(binding.target));
+  const isBrought = ({ target, part_of: owner = '' }: Binding): boolean =>
+    providers.includes(target) || (providers.includes(owner) && !isHere(target)) || owner === service;
+  const brought = all.filter(({ binding }) => isBrought(binding));
   return ok([...brought, app]);
 }
 
