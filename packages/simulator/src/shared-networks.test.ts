@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { run } from './run.ts';
 import { CALM, type Scenario } from './scenario.ts';
 import { Simulation } from './simulation.ts';
-import { sweep } from './sweep.ts';
+import { pointsTried } from './sweep.ts';
 import { STRIDE } from './testing/stride.ts';
 
 const LINK = { kind: 'bootstrap', capability: 'db', schema: 'link', provider: 'db' } as const;
@@ -25,10 +25,6 @@ async function ends(scenario: Scenario): Promise<string[]> {
   return results.map((result) => result?.refusal?.reason ?? result?.outcome ?? 'open');
 }
 
-/** The violations at any crash point. A sweep also lists runs that only had a second crash, as a reboot is. */
-const broken = async (scenario: Scenario) =>
-  (await sweep(scenario, {}, STRIDE)).failing.flatMap(({ report }) => report.violations);
-
 /** The targets in the order in which their processes started. */
 async function starts(scenario: Scenario): Promise<string[]> {
   const simulation = new Simulation(scenario);
@@ -39,10 +35,16 @@ async function starts(scenario: Scenario): Promise<string[]> {
   );
 }
 
+/** Checks the order of the starts at each crash point. The checkers know no openings, and let any restart pass. */
+async function sweepStarts(scenario: Scenario, order: RegExp): Promise<void> {
+  for (const crashAt of pointsTried(1, (await run(scenario)).points, STRIDE))
+    assert.match(`${crashAt}: ${(await starts({ ...scenario, crashAt })).join(' ')}`, order);
+}
+
 test('a consumer starts only once its provider has joined the network, wherever the daemon dies', async () => {
   const scenario = sharing(deploy('db', 10), deploy('app', 300), deploy('db', 500, 2));
   assert.deepEqual(await starts(scenario), ['db', 'db', 'app']);
-  assert.deepEqual(await broken(scenario), []);
+  await sweepStarts(scenario, /: db( db)+( app)+$/);
 });
 
 test('a consumer does not start beside a provider that never joins', async () => {
@@ -54,12 +56,12 @@ test('a provider is deployed without a restart of its consumer, and may not leav
   const scenario = sharing(deploy('db', 10, 2), deploy('app', 300), deploy('db', 1_000, 3), deploy('db', 2_000, 4));
   assert.match((await ends(scenario))[3] ?? '', /is needed .* by app, and this release does not share the network/);
   assert.deepEqual(await starts(scenario), ['db', 'app', 'db']);
-  assert.deepEqual(await broken({ ...scenario, deploys: scenario.deploys.slice(0, -1) }), []);
+  await sweepStarts({ ...scenario, deploys: scenario.deploys.slice(0, -1) }, /: db.* app/);
 });
 
 test('I9: a provider’s crash leaves its consumer alone, and after a boot the provider starts first', async () => {
   const both = sharing(deploy('db', 10, 2), deploy('app', 300));
   const scenario = { ...both, kills: [{ target: 'db', atMs: 900 }], reboots: [{ atMs: 3_000 }] };
   assert.deepEqual(await starts(scenario), ['db', 'app', 'db', 'db', 'app']);
-  assert.deepEqual(await broken(scenario), []);
+  await sweepStarts(scenario, / app( db)+( app)+$/);
 });
