@@ -46,6 +46,6 @@ export function withProjectJobs(programs: JobPorts, opened: () => ProjectDriver 
       ended: (process) => portOf(process.activation).ended(process),
       stop: (process, graceMs) => portOf(process.activation).stop(process, graceMs),
       acceptsBound: async () => ok('accepted'),
-    },
+    } satisfies Required<JobPort>,
   };
 }
