@@ -36,7 +36,7 @@ const CHILDREN = {
   'a child that has left its session and its parent': `(setsid ${STUBBORN} &)`,
   'a child that has left its environment and its parent': `(env -i ${STUBBORN} &)`,
   // As under `su - USER -c`.
-  'a child that has left its session and its environment, and loses its parent to SIGTERM': `setsid env -i ${STUBBORN} & :`,
+  'a child without its session and environment, whose parent dies of SIGTERM': `setsid env -i ${STUBBORN} & :`,
 };
 
 for (const [name, line] of Object.entries(CHILDREN)) {
