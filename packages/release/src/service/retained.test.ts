@@ -16,6 +16,7 @@ async function checked(source: Partial<Binding['source']>, host: Partial<HostFac
     machine: 'local',
     fleet: () => fleetOf(bound),
     host: { look: () => Promise.resolve(hostFacts(host)) },
+    served: () => Promise.resolve(null),
     releases: { verify: () => Promise.resolve(ok({})) },
   } as unknown as ReleaseServicePorts;
   const origin = () => Promise.resolve(refused(refusal('source-commit-missing', 'It is not there.')));
