@@ -107,7 +107,7 @@ export function createProjectReader(ports: ReleaseServicePorts, localReader: Com
       return read.ok && newState !== true ? checkKeepsData(binding, read.value, reader) : read;
     },
 
-    droppedProtections: (target, signal) => declarations.droppedWhileServing(target, signal),
+    droppedProtections: (target: string, signal: AbortSignal) => declarations.droppedWhileServing(target, signal),
 
     async survey({ target, ref }: PlanOrder, signal: AbortSignal): Promise<Outcome<ProjectSurvey>> {
       const fleet = ports.fleet();
