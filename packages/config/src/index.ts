@@ -110,7 +110,13 @@ export {
 } from './model/graph.ts';
 export { loginVariables } from './model/login.ts';
 export { migrationRuns, type PlannedMigration, type TransitionContract } from './model/migration.ts';
-export { privateNetworkGrant, sharedNetworkGrant, sharedNetworksIn } from './model/openings.ts';
+export {
+  grantedPorts,
+  privateNetworkGrant,
+  sharedNetworkGrant,
+  sharedNetworksIn,
+  withoutGrantedPort,
+} from './model/openings.ts';
 export { hasDynamicUser, hasOwnUser } from './model/own-user.ts';
 export { type PackageContract, pinnedRef } from './model/package.ts';
 export {
@@ -195,7 +201,14 @@ export type { ProjectOutline } from './model/project-outline.ts';
 export type { ArtifactFile, LongList, SealedArtifact, SealedRelease } from './model/sealed-release.ts';
 export { type AnyPlan, isStaticPlan, type StaticPlan, sitePaths } from './model/site.ts';
 export type { FrozenAuthorization, ObjectFormat, SourceFacts } from './model/source-facts.ts';
-export { acmeNamesOf, FIRST_WEBSITE, type RoutedWebsite, websitesOf } from './model/websites.ts';
+export {
+  acmeNamesOf,
+  FIRST_WEBSITE,
+  isProtected,
+  isUnderPrefix,
+  type RoutedWebsite,
+  websitesOf,
+} from './model/websites.ts';
 export {
   FALLBACK_RECIPE,
   GENERATED_ORIGIN,

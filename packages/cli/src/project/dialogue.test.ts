@@ -190,6 +190,17 @@ for (const [words, expected] of [
   });
 }
 
+test('a declined domain gives a local port, also if the file publishes that port', async (t) => {
+  const services = [container('api', [port(8001, 80)]), container('web', [port(8002, 80)])];
+  const { up, sent } = await project(t, { ...LABELLED, services });
+  await up([], ['', 'n', '']);
+  const [{ websites = [] } = {}]: ChangeProjectRequest[] = sent('/project');
+  assert.deepEqual(
+    websites.map(({ listen }) => listen?.host),
+    ['127.0.0.1', '127.0.0.1'],
+  );
+});
+
 test('a proxy that only routes is left out, unless a script asks for no domain', async (t) => {
   const proxy = { service: 'caddy', title: 'Caddy', companions: [], onlyRoutes: true, redirectsToHttps: true };
   const declared = { routes: [{ ...route('web', 'shop.example'), proxy: 'caddy' }], unread: [], proxies: [proxy] };

@@ -28,15 +28,29 @@ export interface Opened {
 /** A project publishes no more TCP ports than this, however wide a granted range is. */
 const RANGE_LIMIT = 256;
 
-/** The granted TCP ports, and the ports that a further website has to itself. */
-export function publishedPortsIn({ grants = [], websites = [] }: Opened): readonly Listening[] {
-  const granted = grants.flatMap((grant) => {
-    const [, host, from, to = from] = /^port:\[?(.+?)\]?:(\d+)(?:-(\d+))?$/.exec(grant) ?? [];
+const TCP_PORT_GRANT = /^port:(\[?(.+?)\]?):(\d+)(?:-(\d+))?$/;
+
+export const grantedPorts = (grants: readonly string[]): readonly Listening[] =>
+  grants.flatMap((grant) => {
+    const [, , host, from, to = from] = TCP_PORT_GRANT.exec(grant) ?? [];
     const length = Math.min(RANGE_LIMIT, Number(to) - Number(from) + 1);
     return host === undefined ? [] : Array.from({ length }, (_, at) => ({ host, port: Number(from) + at }));
   });
+
+/** The grants without one TCP port, at any address. A range keeps its other ports. */
+export const withoutGrantedPort = (grants: readonly string[], port: number): string[] =>
+  grants.flatMap((grant) => {
+    const [, address, , from, to = from] = TCP_PORT_GRANT.exec(grant) ?? [];
+    if (address === undefined || port < Number(from) || Number(to) < port) return grant;
+    const range = (first: number, last: number): string[] =>
+      first > last ? [] : [`port:${address}:${first === last ? first : `${first}-${last}`}`];
+    return [...range(Number(from), port - 1), ...range(port + 1, Number(to))];
+  });
+
+/** The granted TCP ports, and the ports that a further website has to itself. */
+export function publishedPortsIn({ grants = [], websites = [] }: Opened): readonly Listening[] {
   const whole = websites.filter(({ names, prefixes }) => names.length === 0 && prefixes === undefined);
-  return [...granted, ...whole.map(({ listen }) => listen)];
+  return [...grantedPorts(grants), ...whole.map(({ listen }) => listen)];
 }
 
 export const networkOpening = (network: string): string => `network ${network}`;

@@ -6,6 +6,13 @@ export type RoutedWebsite = Omit<RouteWebsite, 'name'> & { readonly website?: st
 /** The first website's key, where a list or a table needs one for each website. No further website has this name. */
 export const FIRST_WEBSITE = '';
 
+/** Whether a website of a binding or a plan has a password or allowed addresses. */
+export const isProtected = ({ password, allow }: { readonly password?: unknown; readonly allow?: unknown }): boolean =>
+  (password ?? allow) !== undefined;
+
+/** Whether a website's prefix includes a path. It matches whole segments, and the empty prefix includes every path. */
+export const isUnderPrefix = (path: string, prefix: string): boolean => `${path}/`.startsWith(`${prefix}/`);
+
 /** All websites of a route, beginning with the first. Code that reads a route's addresses, names or TLS uses this. */
 export function websitesOf(route: RouteContract | null | undefined): readonly RoutedWebsite[] {
   if (route === null || route === undefined) return [];

@@ -111,3 +111,19 @@ test('a rollback keeps a protected path closed, even if it lacks the path’s se
   assert.equal(projectOf(plan.launch)?.websites, undefined);
   assert.match(unservedWebsiteWarnings(plan, today.binding).join(), /^This release has no service app/);
 });
+
+test('a rollback closes a port that has lost its grant, if planning would close it too', () => {
+  const ports = [81, 82].map((port) => ({ service: 'web', port, listen: { host: '0.0.0.0', port: 7_000 + port } }));
+  const plan = planOf(ONE);
+  const manager = { ...OUTLINE.contract, ports, grants: ['port:0.0.0.0:7081-7082', 'root'] };
+  function keptUnder(settings: string, websites = '') {
+    const today = binding(ONE.replace('[compose]\n', `[compose]\n${settings}\n`) + websites);
+    const earlier = { ...plan, launch: { ...plan.launch, manager } };
+    const project = projectOf(withCurrentDomains(earlier, RELEASE, today).launch);
+    return [project?.ports.map(({ port }) => port), project?.grants];
+  }
+  const granted = 'grants = ["root", "port:0.0.0.0:7082"]';
+  assert.deepEqual(keptUnder(granted, further('api', 'web:81')), [[82], ['root']]);
+  assert.deepEqual(keptUnder(`${granted}\nother_ports = "closed"`), [[82], ['root']]);
+  assert.deepEqual(keptUnder(granted), [[81, 82], manager.grants]);
+});

@@ -1,15 +1,15 @@
 // Gives an earlier plan of a project the websites that its binding has today.
 import type { Binding } from '../binding/schema.ts';
 import { serviceOf } from '../binding/websites.ts';
-import type { Plan, ProjectContract, RouteContract, RouteWebsite } from '../model/plan.ts';
+import { grantedPorts } from '../model/openings.ts';
+import type { Plan, ProjectContract, PublishedPort, RouteContract, RouteWebsite } from '../model/plan.ts';
 import { projectOf } from '../model/project.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
+import { isProtected } from '../model/websites.ts';
 import { listenAddresses } from '../plan/host-facts.ts';
+import { withdrawnFrom } from './outline.ts';
 
 type Containers = NonNullable<ProjectContract['websites']>;
-
-const isProtected = ({ password, allow }: Pick<RouteWebsite, 'password' | 'allow'>): boolean =>
-  (password ?? allow) !== undefined;
 
 /**
  * Leads each of today's further websites to its container in `plan`. A rollback is the way out of trouble, so a website
@@ -24,14 +24,6 @@ export function withCurrentWebsites(plan: Plan, today: RouteContract, binding: B
     Object.hasOwn(containers, website.name) || (website.prefixes !== undefined && isProtected(website));
   const websites = today.websites?.filter(isKept) ?? [];
 
-  // The router cannot listen twice on a published port that has become a website's address.
-  const addresses = listenAddresses(binding);
-  const ports = project.ports.filter(({ listen }) =>
-    addresses.every(
-      ({ host, port }) => port !== listen.port || (![host, listen.host].includes('0.0.0.0') && host !== listen.host),
-    ),
-  );
-
   const { websites: _route, prefixes: _prefixes, stripPrefix: _strip, ...route } = plan.route;
   const { websites: _containers, ...manager } = project;
   const { prefixes, stripPrefix } = today;
@@ -44,8 +36,35 @@ export function withCurrentWebsites(plan: Plan, today: RouteContract, binding: B
       ...(stripPrefix && { stripPrefix }),
       ...(websites.length > 0 && { websites }),
     },
-    launch: { ...plan.launch, manager: { ...manager, ports, ...(hasContainers && { websites: containers }) } },
+    launch: {
+      ...plan.launch,
+      manager: { ...manager, ...currentPorts(project, binding), ...(hasContainers && { websites: containers }) },
+    },
   });
+}
+
+/**
+ * The published TCP ports that an earlier plan keeps under today's binding, with its grants. A port that has lost its
+ * grant closes if planning would close it too. Any other keeps the grant in the plan, and so refuses the rollback.
+ */
+function currentPorts(project: ProjectContract, binding: Binding): Pick<ProjectContract, 'ports' | 'grants'> {
+  const { grants = [], websites = {}, other_ports: otherPorts } = binding.compose ?? {};
+  const isGranted = ({ listen }: PublishedPort): boolean =>
+    grantedPorts(grants).some(({ host, port }) => port === listen.port && [listen.host, '0.0.0.0'].includes(host));
+  const mayClose = ({ service, port }: PublishedPort): boolean =>
+    otherPorts === 'closed' || Object.values(websites).some(({ to }) => to === `${service}:${port}`);
+  // The router cannot listen twice on a published port that has become a website's address.
+  const isRouted = ({ listen }: PublishedPort): boolean =>
+    listenAddresses(binding).some(
+      ({ host, port }) => port === listen.port && ([host, listen.host].includes('0.0.0.0') || host === listen.host),
+    );
+  const withdrawn = withdrawnFrom(project.grants, binding).filter((grant) => grantedPorts([grant]).length > 0);
+  const isWithdrawn = (one: PublishedPort): boolean =>
+    !isGranted(one) && grantedPorts(withdrawn).some(({ port }) => port === one.listen.port);
+
+  const ports = project.ports.filter((one) => !isRouted(one) && !(isWithdrawn(one) && mayClose(one)));
+  const unused = ports.some(isWithdrawn) ? [] : withdrawn;
+  return { ports, grants: project.grants.filter((grant) => !unused.includes(grant)) };
 }
 
 /**

@@ -2,7 +2,7 @@
 import { BlockList, isIP } from 'node:net';
 import type { DeclaredProtection, DeclaredRoute } from '@idunn/schemas';
 import type { ProjectContract, RouteContract } from '../model/plan.ts';
-import { websitesOf } from '../model/websites.ts';
+import { isUnderPrefix, websitesOf } from '../model/websites.ts';
 
 /** Where a website leads, and which requests it gets. */
 export interface WebsitePlace {
@@ -39,8 +39,6 @@ const BRIDGE_ADDRESSES = ['172.17.0.1', '172.31.0.1', '192.168.0.1'];
 export const waiverOf = (service: string, { kind }: DeclaredProtection): string =>
   `unprotected:${service}:${kind.replaceAll(/[^\w.@-]/g, '_').slice(0, 64)}`;
 
-const isUnder = (path: string, prefix: string): boolean => `${path}/`.startsWith(`${prefix}/`);
-
 /** Whether one of the ranges includes all of this address or range. */
 export function isWithin(range: string, ranges: readonly string[]): boolean {
   const parse = (text: string) => {
@@ -74,12 +72,15 @@ export function protectionsAt(
     .filter((other) => other !== website && website.names.every((name) => other.names.includes(name)))
     .flatMap((other) => other.prefixes);
   const isServed = (path: string): boolean =>
-    prefixes.some((mine) => isUnder(path, mine) && !longer.some((one) => isUnder(path, one) && !isUnder(mine, one)));
+    prefixes.some(
+      (mine) =>
+        isUnderPrefix(path, mine) && !longer.some((one) => isUnderPrefix(path, one) && !isUnderPrefix(mine, one)),
+    );
   const paths = [...new Set([...prefixes, ...own.map(({ path }) => path).filter(isServed)])];
 
   const routesOf = (domain: string | null): readonly DeclaredRoute[] =>
     paths.flatMap((path) => {
-      const matching = own.filter((one) => [null, domain].includes(one.domain) && isUnder(path, one.path));
+      const matching = own.filter((one) => [null, domain].includes(one.domain) && isUnderPrefix(path, one.path));
       const longest = Math.max(...matching.map((one) => (one.isPartial ? 0 : one.path.length)));
       return matching.filter((one) => one.isPartial || one.path.length === longest);
     });

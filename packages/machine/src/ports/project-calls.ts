@@ -57,9 +57,7 @@ const order = typed<ProjectOrder>(
     generated: list(text),
     websites: compose.shape.websites,
     scale: object({ counts: byName(count), main: count, sharedWriters: z.boolean() }).exactOptional(),
-    entrances: byName(
-      object({ ownPort: publishedPort.shape.listen.exactOptional(), isProtected: z.boolean() }),
-    ).exactOptional(),
+    protectedWebsites: list(text).exactOptional(),
     jobServices: compose.shape.jobServices,
   } satisfies ShapeOf<ProjectOrder>),
 );

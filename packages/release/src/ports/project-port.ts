@@ -31,8 +31,8 @@ export interface ProjectOrder extends ProjectFiles {
   readonly website: ProjectContract['website'];
   /** The binding's further websites. */
   readonly websites?: NonNullable<ProjectContract['websites']>;
-  /** How visitors enter each further website. `ownPort` is set if no name or path tells it from others there. */
-  readonly entrances?: Readonly<Record<string, { readonly ownPort?: ListenAddress; readonly isProtected: boolean }>>;
+  /** The names of the further websites that have a password or allowed addresses. */
+  readonly protectedWebsites?: readonly string[];
   /** Set if the binding has a number of containers. */
   readonly scale?: {
     readonly counts: Readonly<Record<string, number>>;

@@ -116,7 +116,7 @@ function unclaimedRoutes(binding: Binding, routes: Routes): Routes {
 
 function hint(target: string, route: DeclaredRoute): string {
   const { by, service, port, stripsPath, protections } = route;
-  const to = port === null ? service : `${service}:${port}`;
+  const to = `${service}:${port ?? 'PORT'}`;
   const command = `idunn domain add ${target} ${addressOf(route)} --to ${to}${stripsPath ? ' --strip-prefix' : ''}`;
   const then = protections.length === 0 ? '' : ` --no-restart. The next up then says how to protect it.`;
   const reason = `This commit declares ${addressOf(route)} for ${by}, and a commit claims no domain.`;

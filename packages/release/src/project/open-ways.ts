@@ -1,15 +1,19 @@
 // Finds the open websites through which visitors reach what another website protects. Pure.
 import { isDeepStrictEqual } from 'node:util';
-import { type ProjectContract, type RouteContract, type RoutedWebsite, websitesOf } from '@idunn/config';
-
-const isProtected = ({ password, allow }: RoutedWebsite): boolean => (password ?? allow) !== undefined;
+import {
+  isProtected,
+  isUnderPrefix,
+  type ProjectContract,
+  type RouteContract,
+  type RoutedWebsite,
+  websitesOf,
+} from '@idunn/config';
 
 /** Whether no request for the open website can have a path that the protected one serves. */
 function isKeptApart(open: RoutedWebsite, closed: RoutedWebsite): boolean {
   if (open.stripPrefix || closed.stripPrefix) return false;
-  const isUnder = (path: string, prefix: string): boolean => `${path}/`.startsWith(`${prefix}/`);
   const [openPaths, closedPaths] = [open.prefixes ?? [''], closed.prefixes ?? ['']];
-  const covers = openPaths.some((prefix) => closedPaths.some((path) => isUnder(path, prefix)));
+  const covers = openPaths.some((prefix) => closedPaths.some((path) => isUnderPrefix(path, prefix)));
   // Under the same names and address, the router gives each path to the website with the longest prefix.
   const served = open.names.filter((name) => open.nameRedirects?.[name] === undefined);
   const hasNames =

@@ -3,6 +3,7 @@ import {
   boundJobsOf,
   type ComposeBinding,
   compileSecrets,
+  isProtected,
   isSecretReference,
   launchValue,
   listenAddresses,
@@ -34,7 +35,10 @@ export function projectOrder(binding: Binding, compose: ComposeBinding): Project
       Object.entries(untracked).map(([path, file]) => [path, 'secret' in file ? file : { variables: file }]),
     ),
     website: service === undefined ? null : { service, port: port === undefined ? null : Number(port) },
-    ...(compose.websites && { websites: furtherWebsites(compose.websites), entrances: entrancesOf(compose.websites) }),
+    ...(compose.websites && {
+      websites: furtherWebsites(compose.websites),
+      protectedWebsites: protectedAmong(compose.websites),
+    }),
     ...((compose.replicas !== undefined || binding.replicas > 1) && {
       scale: {
         counts: compose.replicas ?? {},
@@ -72,11 +76,6 @@ function furtherWebsites(websites: NonNullable<ComposeBinding['websites']>): Non
   );
 }
 
-function entrancesOf(websites: NonNullable<ComposeBinding['websites']>): NonNullable<ProjectOrder['entrances']> {
-  return Object.fromEntries(
-    Object.entries(websites).map(([name, { listen, names, prefixes, password, allow }]) => {
-      const hasOwnPort = names.length === 0 && prefixes === undefined;
-      return [name, { ...(hasOwnPort && { ownPort: listen }), isProtected: (password ?? allow) !== undefined }];
-    }),
-  );
+function protectedAmong(websites: NonNullable<ComposeBinding['websites']>): readonly string[] {
+  return Object.entries(websites).flatMap(([name, website]) => (isProtected(website) ? name : []));
 }

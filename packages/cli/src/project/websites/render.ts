@@ -19,7 +19,8 @@ export function renderWebsites(
 
   const further = websites.flatMap((website, at) => {
     const url = getsDomain(website) ? `https://${domains[0]}${website.prefixes[0] ?? ''}` : bound[at]?.url;
-    return at === 0 ? [] : `The website ${nameAt(at)} is ${website.to}, at ${url}.`;
+    const reach = /\/\/(?:0\.0\.0\.0|\[::\]):/.test(url ?? '') ? ', which is a public port' : '';
+    return at === 0 ? [] : `The website ${nameAt(at)} is ${website.to}, at ${url}${reach}.`;
   });
   const commands = declared.flatMap((asDeclared, at) => {
     const website = websites[at];

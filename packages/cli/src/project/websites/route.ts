@@ -10,19 +10,19 @@ export interface NamedWebsite {
 }
 
 /**
- * Chooses the route's address, by default the one at which the compose file publishes the website. For a script the
- * default is loopback, because nobody would see a warning there.
+ * Chooses the route's address, by default the one at which the compose file publishes the website. With `isLocal` the
+ * default is loopback, as for a script, where nobody would see a warning.
  */
 export function routeOf(
   { choice }: NamedWebsite,
   { port, domain, tcp }: ProjectOptions,
-  isScript: boolean,
+  isLocal: boolean,
 ): NonNullable<ChangeProjectRequest['route']> {
   const protocol = tcp === true ? 'tcp' : 'http';
   // A domain moves the route to 443.
   if (domain !== undefined) return { protocol };
   const published = choice?.published ?? undefined;
-  const host = isScript || published === undefined ? '127.0.0.1' : published.host;
+  const host = isLocal || published === undefined ? '127.0.0.1' : published.host;
   return port === undefined
     ? { protocol, host, mayMove: true, ...(published && { port: published.port }) }
     : { protocol, host, port };

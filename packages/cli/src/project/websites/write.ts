@@ -27,9 +27,11 @@ export async function writeWebsites(
     const named = { name: website.to, choice: ports.find(({ service, port }) => `${service}:${port}` === website.to) };
     const hasDomain = website.names.length > 0 || (at === 0 && chosen.domains.length > 0);
     const own = { ...(at === 0 && forFirst), ...(hasDomain && { domain: website.names }) };
+    // An operator who declines the declared domains is promised a local port, even if the file publishes it.
+    const isLocal = dialogue.isScript || (chosen.declared?.[at]?.names.length ?? 0) > 0;
     return {
       website,
-      route: { ...routeOf(named, own, dialogue.isScript), ...oldAddress(survey.oldProject, named, own) },
+      route: { ...routeOf(named, own, isLocal), ...oldAddress(survey.oldProject, named, own) },
     };
   });
   const [first] = placed;

@@ -13,7 +13,7 @@ import { requestedEdit } from './edit-request.ts';
 import { withHostVariables } from './host-variables.ts';
 import { type DomainDeps, dnsChecker, openPortNotes, readLive } from './list.ts';
 import { twinOf } from './name.ts';
-import { addressChanges, firstAddressNotes, grantedPortNotes, protectionNotes } from './notes.ts';
+import { addressChanges, firstAddressNotes, protectionNotes } from './notes.ts';
 import { setOpenPort } from './open-port.ts';
 import { readRouted, refuseUnsupported } from './routed.ts';
 
@@ -40,7 +40,7 @@ export async function changeDomains(
   const others = othersThan(deps, target).flatMap((other) => (leftBehind.includes(other) ? [] : other.binding));
   const wanted = await requestedEdit(deps, { bound, others, live: (await readLive(deps, target)).plan }, request);
   if (!wanted.ok) return wanted;
-  const { added, edited: unplaced } = wanted.value;
+  const { added, portNotes, edited: unplaced } = wanted.value;
   const { text } = unplaced.document;
   const taken = await whyTaken(deps, binding, unplaced.binding, others);
   if (taken !== null) return taken;
@@ -84,7 +84,7 @@ export async function changeDomains(
     ...additions,
     ...removals,
     ...protectionNotes(binding, after),
-    ...grantedPortNotes(binding, after),
+    ...portNotes,
     ...address,
     ...moves.map(({ note }) => note),
     ...callers,

@@ -10,8 +10,9 @@ import {
   serviceOf,
 } from '@idunn/config';
 import { portsOf } from '@idunn/init';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok } from '@idunn/kernel';
 import { websitesNamed } from './find-website.ts';
+import { invalid } from './invalid.ts';
 import type { DomainDeps } from './list.ts';
 import { destinationOf } from './website-views.ts';
 
@@ -24,8 +25,9 @@ export interface WebsiteDestination {
   readonly typed: string | undefined;
 }
 
-const invalid = (reason: string, remedy: string): Outcome<never> =>
-  refused(refusal('request-invalid', reason, { remedy }));
+/** Reads the compose file of the live commit, or else of the newest. */
+export const surveyLive = ({ hosts, signal }: DomainDeps, { target }: Binding, live: AnyPlan | undefined) =>
+  hosts.local.release.surveyProject({ target, ...(live && { ref: pinnedRef(live) }) }, signal);
 
 /** `typed` is `SERVICE:PORT`, a service whose port is clear, or a website. Without it, only one may be possible. */
 export async function findDestination(
@@ -47,8 +49,7 @@ export async function findDestination(
   if (known !== undefined)
     return invalid(`${typed} has websites on several ports.`, `Name one: ${toFlags([known, ...others])}`);
 
-  const order = { target: binding.target, ...(live && { ref: pinnedRef(live) }) };
-  const survey = await deps.hosts.local.release.surveyProject(order, deps.signal);
+  const survey = await surveyLive(deps, binding, live);
   const services = survey.ok ? survey.value.services.filter(({ isOneOff }) => !isOneOff) : [];
   // If the files cannot be read yet, planning checks the service later.
   if (services.length === 0 && port !== undefined) return leadingTo(`${service}:${Number(port)}`);
@@ -66,12 +67,20 @@ export async function findDestination(
       `${binding.target} has no service ${chosen} that keeps running.`,
       `Name one of ${names.join(', ')}.`,
     );
-  const ports = port === undefined ? choices.filter((one) => serviceOf(one) === chosen) : [`${chosen}:${Number(port)}`];
-  if (ports[0] !== undefined && ports.length === 1) return leadingTo(ports[0]);
-  return invalid(
-    `The compose file names ${ports.length === 0 ? 'no port' : 'several ports'} of ${chosen}.`,
-    `Name the port on which it listens in its container: ${toFlags(ports.length === 0 ? [`${chosen}:PORT`] : ports)}`,
-  );
+  if (port !== undefined) return leadingTo(`${chosen}:${Number(port)}`);
+
+  // What the file tells another proxy says which of a container's ports speaks HTTP.
+  const declared = survey.value.declared?.routes.flatMap((one) => (one.port ? `${one.service}:${one.port}` : [])) ?? [];
+  const [ports = []] = [declared, choices]
+    .map((all) => [...new Set(all.filter((one) => serviceOf(one) === chosen))])
+    .filter((found) => found.length > 0);
+  if (ports[0] === undefined)
+    return invalid(
+      `The compose file names no port of ${chosen}.`,
+      `Name the port on which it listens in its container, which is usually its image’s EXPOSE: --to ${chosen}:PORT`,
+    );
+  if (ports.length === 1) return leadingTo(ports[0]);
+  return invalid(`The compose file names several ports of ${chosen}.`, `Name one: ${toFlags(ports)}`);
 }
 
 const toFlags = (choices: readonly (string | undefined)[]): string => choices.map((to) => `--to ${to}`).join(' or ');

@@ -12,26 +12,27 @@ import {
   websitesOf,
   withoutWebsite,
 } from '@idunn/config';
-import { freePort } from '@idunn/init';
+import { freePort, portsOf } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { addressesOf, hasAddress, parseAddress, type TypedAddress } from './address.ts';
-import { findDestination } from './destination.ts';
+import { findDestination, surveyLive } from './destination.ts';
 import { domainsIn, withDomains, withName } from './edit.ts';
 import { findWebsite, websitesNamed } from './find-website.ts';
+import { invalid } from './invalid.ts';
 import type { DomainDeps } from './list.ts';
 import { domainOf, twinOf } from './name.ts';
+import { assumedPorts, releasingWebsites, withReleasedPorts } from './published-ports.ts';
 import { type WebsiteEditContext, withAddress, withoutAddress } from './website-edit.ts';
 
 export interface RequestedEdit {
   readonly edited: BindingDocument;
   /** The domains that the request names, with the ones that redirect to them. The binding may have had them before. */
   readonly added: readonly string[];
+  /** What becomes of the published ports that websites give up. */
+  readonly portNotes: readonly string[];
 }
 
 type Step = (setting: WebsiteEditContext) => Outcome<string>;
-
-const invalid = (reason: string, remedy: string): Outcome<never> =>
-  refused(refusal('request-invalid', reason, { remedy }));
 
 export async function requestedEdit(
   deps: DomainDeps,
@@ -75,7 +76,24 @@ export async function requestedEdit(
     if (!parsed.ok) return parsed;
     edited = parsed.value;
   }
-  return ok({ edited, added: [...added] });
+  const closed = await closeReleasedPorts(deps, binding, edited, live);
+  return closed.ok ? ok({ ...closed.value, added: [...added] }) : closed;
+}
+
+async function closeReleasedPorts(
+  deps: DomainDeps,
+  before: Binding,
+  edited: BindingDocument,
+  live: AnyPlan | undefined,
+): Promise<Outcome<Omit<RequestedEdit, 'added'>>> {
+  const released = releasingWebsites(before, edited.binding);
+  if (released.length === 0) return ok({ edited, portNotes: [] });
+  // Files that cannot be read must not stop a removal, because the website may be their fault. The grants stand in.
+  const survey = await surveyLive(deps, before, live);
+  const filePorts = survey.ok ? portsOf(survey.value.services) : assumedPorts(before, released);
+  const { text, notes } = withReleasedPorts(before, edited, filePorts);
+  const parsed = parseBinding(text, edited.document.file);
+  return parsed.ok ? ok({ edited: parsed.value, portNotes: notes }) : parsed;
 }
 
 const hasWebsites = ({ workload }: Binding): boolean => runtimeHas(workload, 'several-websites');

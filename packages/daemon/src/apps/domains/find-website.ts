@@ -36,5 +36,3 @@ export function findWebsite(binding: Binding, typed: string | undefined): Outcom
 
 /** A website's name with its first address, such as `admin (admin.example.org)`. */
 export const labelOf = (website: BindingWebsite): string => `${website.name} (${[...addressesAt(website).keys()][0]})`;
-
-export const isProtected = ({ password, allow }: BindingWebsite): boolean => (password ?? allow) !== undefined;

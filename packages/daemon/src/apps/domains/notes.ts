@@ -1,18 +1,17 @@
 // Says what an edit of a service's addresses has changed, for the history and for the user. Pure.
 
 import {
-  addressName,
   type Binding,
   type BindingDocument,
   type BindingWebsite,
   boundWebsites,
-  listenAddresses,
+  isProtected,
   serviceOf,
 } from '@idunn/config';
 import { addressesOf, type BoundAddress } from './address.ts';
 import type { RouteEdit } from './apply.ts';
 import { callersOf } from './edit.ts';
-import { isProtected, labelOf } from './find-website.ts';
+import { labelOf } from './find-website.ts';
 import { addressOf } from './host-variables.ts';
 import { coverOf } from './website-edit.ts';
 
@@ -85,19 +84,6 @@ export function firstAddressNotes(
         : `${caller} has a link to the old address. Run idunn up ${caller} next.`,
     ),
   };
-}
-
-/** A published port that a further website gives up stays open as plain TCP, for as long as it has its grant. */
-export function grantedPortNotes(before: Binding, after: Binding): string[] {
-  const ports = listenAddresses(after).map(({ port }) => port);
-  return boundWebsites(before).flatMap(({ key, listen }) => {
-    const grant = `port:${addressName(listen)}`;
-    if (key === null || ports.includes(listen.port) || !after.compose?.grants.includes(grant)) return [];
-    return (
-      `Port ${listen.port} stays open as the compose file publishes it, without any password. ` +
-      `To close it, take ${grant} out of compose.grants: idunn edit ${after.target}`
-    );
-  });
 }
 
 /** Says what protects each new address, if any website of the service is protected. */

@@ -6,6 +6,7 @@ import {
   type BindingDocument,
   type BindingWebsite,
   boundWebsites,
+  isProtected,
   type WebsiteSettings,
   withWebsite,
 } from '@idunn/config';
@@ -13,7 +14,7 @@ import { loginDigest, loginHash } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
 import { applyEdit, othersThan, type RouteEdit } from './apply.ts';
 import { callersOf } from './edit.ts';
-import { findWebsite, isProtected } from './find-website.ts';
+import { findWebsite } from './find-website.ts';
 import type { DomainDeps } from './list.ts';
 import { unprotectedNote } from './notes.ts';
 import { readRouted } from './routed.ts';

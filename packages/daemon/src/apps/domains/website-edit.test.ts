@@ -7,7 +7,7 @@ import { addressesOf } from './address.ts';
 import { requestedEdit } from './edit-request.ts';
 import { withHostVariables } from './host-variables.ts';
 import type { DomainDeps } from './list.ts';
-import { grantedPortNotes, protectionNotes } from './notes.ts';
+import { protectionNotes } from './notes.ts';
 
 const PASSWORD = `password = { user = "guest", hash = "scrypt:${'0'.repeat(32)}:${'0'.repeat(64)}" }`;
 const HTTPS = 'listen = { host = "0.0.0.0", port = 443 }\ntls = { acme = true }';
@@ -19,12 +19,15 @@ state = { root = "/srv/shop" }
 [compose]\nwebsite = "web:80"\n[route]\n${route}\n${more}\n`);
 const SHOP = project(`${HTTPS}\nnames = ["a.org"]`);
 
-const services = Object.entries({ web: [80], api: [8000], admin: [9000, 9001] }).map(([name, ports]) => ({
-  name,
-  ports: ports.map((port) => ({ port, protocol: 'tcp', published: null })),
-}));
+const services = Object.entries({ web: [80], api: [8000], admin: [9000, 9001], mail: [8025], bare: [], tool: [1, 2] }).map(
+  ([name, ports]) => ({
+    name,
+    ports: ports.map((port) => ({ port, protocol: 'tcp', published: name === 'mail' ? 7001 : null })),
+  }),
+);
+const declared = { routes: [{ service: 'tool', port: 2 }] };
 const deps = {
-  hosts: { local: { release: { surveyProject: async () => ({ ok: true, value: { services } }) } } },
+  hosts: { local: { release: { surveyProject: async () => ({ ok: true, value: { services, declared } }) } } },
 } as unknown as DomainDeps;
 const attempt = (bound: BindingDocument, request: ChangeDomainsRequest) =>
   requestedEdit(deps, { bound, others: [], live: undefined }, request);
@@ -72,6 +75,8 @@ test('what is unclear is refused with the choices', async () => {
     return outcome.ok ? 'accepted' : `${outcome.refusal.reason} ${outcome.refusal.remedy}`;
   };
   assert.match(await refusal({ add: ['b.org'], to: 'admin' }), /--to admin:9000 or --to admin:9001/);
+  assert.match(await refusal({ add: ['b.org'], to: 'bare' }), /EXPOSE: --to bare:PORT/);
+  assert.equal(await refusal({ add: ['b.org'], to: 'tool' }), 'accepted');
   assert.match(await refusal({ add: ['api.a.org'] }), /belongs to the website api/);
   assert.match(await refusal({ add: [':8080'] }), /Add --to/);
   assert.match(await refusal({ add: ['b.org'], to: 'api', stripPrefix: true }), /with a path/);
@@ -119,12 +124,25 @@ test('the removal of a protected path says that the website above it now serves 
   assert.equal(await notesAfter('a.org'), '');
 });
 
-test('a published port that a website gives up is named, because its grant keeps it open', async () => {
-  const ported = await changed(SHOP, { add: [':8000'], to: 'api' });
-  const shop = binding(ported.document.text.replace('[compose]\n', '[compose]\ngrants = ["port:0.0.0.0:8000"]\n'));
-  const named = await changed(shop, { add: ['api.a.org'], to: 'api' });
-  assert.match(grantedPortNotes(shop.binding, named.binding).join(), /Port 8000 stays open/);
-  assert.deepEqual(grantedPortNotes(shop.binding, shop.binding), []);
+test('a published port that a website gives up stays open only with a grant, and only if it was open', async () => {
+  async function after(grant: string, protection: string, request: ChangeDomainsRequest) {
+    const mail = `[compose.websites.mail]\nto = "mail:8025"\nlisten = { host = "0.0.0.0", port = 7001 }\n${protection}`;
+    const { text } = project(`${HTTPS}\nnames = ["a.org"]`, mail).document;
+    const shop = binding(text.replace('[compose]\n', `[compose]\ngrants = ["${grant}"]\n`));
+    const { edited, portNotes } = valueOf(await attempt(shop, request));
+    const { grants, other_ports: otherPorts } = edited.binding.compose ?? {};
+    return [grants?.join(), otherPorts, /Port 7001 .*?(open|closed)/.exec(portNotes.join())?.[1]];
+  }
+  const [grant, getsDomain] = ['port:0.0.0.0:7001', { add: ['mail.a.org'], to: 'mail' }];
+  assert.deepEqual(await after(grant, '', getsDomain), [grant, undefined, 'open']);
+  assert.deepEqual(await after(grant, PASSWORD, getsDomain), ['', undefined, 'closed']);
+  assert.deepEqual(await after(grant, PASSWORD, { add: ['b.org'] }), [grant, undefined, undefined]);
+  for (const remove of [['mail'], [':7001']]) {
+    assert.deepEqual(await after(grant, PASSWORD, { remove }), ['', 'closed', 'closed']);
+    assert.deepEqual(await after('root', '', { remove }), ['root', 'closed', 'closed']);
+  }
+  const [rest] = await after('port:[::1]:7000-7003', 'allow = ["10.0.0.1"]', getsDomain);
+  assert.equal(rest, 'port:[::1]:7000,port:[::1]:7002-7003');
 });
 
 test('only the variables of the changed website follow', async () => {

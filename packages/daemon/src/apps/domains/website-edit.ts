@@ -7,6 +7,8 @@ import {
   type BindingWebsite,
   boundWebsites,
   freeWebsiteName,
+  isProtected,
+  isUnderPrefix,
   parseBinding,
   serviceOf,
   type WebsiteSettings,
@@ -15,13 +17,13 @@ import {
   withWebsite,
 } from '@idunn/config';
 import { valueAt } from '@idunn/config/toml';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok } from '@idunn/kernel';
 import { changedText } from '../project-binding/text.ts';
 import { addressesAt, type DomainAddress, hasAddress, prefixesOf, type TypedAddress } from './address.ts';
 import type { WebsiteDestination } from './destination.ts';
 import { domainsIn, publicAddresses, withDomains, withListen, withName, withoutName } from './edit.ts';
-import { isProtected } from './find-website.ts';
 import { isNamedByVariable } from './host-variables.ts';
+import { invalid } from './invalid.ts';
 
 export interface WebsiteEditContext {
   readonly bound: BindingDocument;
@@ -37,9 +39,6 @@ export interface AddressAddition extends WebsiteDestination {
   readonly stripPrefix?: boolean | undefined;
   readonly health?: string | undefined;
 }
-
-const invalid = (reason: string, remedy: string): Outcome<never> =>
-  refused(refusal('request-invalid', reason, { remedy }));
 
 /**
  * Leads an address to a container. The address joins a website that leads there and fits it, or else becomes a new one.
@@ -100,7 +99,7 @@ export function coverOf(websites: readonly BindingWebsite[], address: TypedAddre
   if ('listen' in address) return undefined;
   const covers = websites.flatMap((website) =>
     prefixesOf(website)
-      .filter((prefix) => website.names.includes(address.name) && `${address.prefix}/`.startsWith(`${prefix}/`))
+      .filter((prefix) => website.names.includes(address.name) && isUnderPrefix(address.prefix, prefix))
       .map(({ length }) => ({ website, length })),
   );
   return covers.toSorted((one, other) => other.length - one.length)[0]?.website;

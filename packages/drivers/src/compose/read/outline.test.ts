@@ -63,7 +63,7 @@ const WITH_VPN = {
 const withAdmin = (host: string, port: number, grants: readonly string[] = []): Partial<ProjectOrder> => ({
   website: { service: 'web', port: 80 },
   websites: { admin: { service: 'admin', port: 80 } },
-  entrances: { admin: { ownPort: { host, port }, isProtected: true } },
+  protectedWebsites: ['admin'],
   routeAddresses: [
     { host: '127.0.0.1', port: 3000 },
     { host, port },
@@ -71,14 +71,12 @@ const withAdmin = (host: string, port: number, grants: readonly string[] = []): 
   grants: ['root', ...grants],
 });
 
-test('a published port that is a website is no TCP port, and needs its grant only if it is public', () => {
-  const local = outline(WITH_VPN, withAdmin('127.0.0.1', 8080));
-  assert.deepEqual([local.contract.ports, local.state.bypassesRoute, local.warnings], [[], undefined, []]);
-  for (const grants of [[], ['port:127.0.0.1:8080']])
-    assert.throws(() => outline(WITH_VPN, withAdmin('0.0.0.0', 8080, grants)), /vpn publishes port 8080 to every/);
-  const { contract, state } = outline(WITH_VPN, withAdmin('0.0.0.0', 8080, ['port:0.0.0.0:8080']));
-  assert.deepEqual([contract.ports, contract.grants], [[], ['port:0.0.0.0:8080', 'root']]);
-  assert.equal(state.bypassesRoute, undefined);
+test('a published port that is a website is no TCP port, and needs no grant', () => {
+  for (const host of ['127.0.0.1', '0.0.0.0'])
+    for (const grants of [[], ['port:127.0.0.1:8080'], ['port:0.0.0.0:8080']]) {
+      const { contract, state, warnings } = outline(WITH_VPN, withAdmin(host, 8080, grants));
+      assert.deepEqual([contract.ports, contract.grants, state.bypassesRoute, warnings], [[], ['root'], undefined, []]);
+    }
 });
 
 test('a further website’s port stays published only with a grant, which is said if the website is protected', () => {

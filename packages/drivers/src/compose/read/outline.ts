@@ -17,7 +17,7 @@ import type { Inspection } from './inspect.ts';
 import { dataPaths, mountedPaths, stateVolumes, untrackedSecretFiles, writableUploadPaths } from './paths.ts';
 import { countsOf } from './replicas.ts';
 import { warningsOf } from './warnings.ts';
-import { bypassWarnings, isReplacedFor, websitePortGrants } from './website-ports.ts';
+import { bypassWarnings, isReplacedFor } from './website-ports.ts';
 
 /** The most TCP ports that a project may publish. Each takes a listener in the router. */
 const TCP_PORT_LIMIT = 256;
@@ -125,12 +125,7 @@ export function judgeFor(
   const isReplaced = (port: Publication): boolean => isRouted(port) || (closesOtherPorts && !openedBy(port, grants));
   const judged = judgeModel(model, { grants, trackedAt, isReplaced });
   const outside = isStaging ? outsideServerNeeds(model).filter(({ grant }) => !grants.includes(grant)) : [];
-  const ofWebsites = websitePortGrants(order, model);
-  return {
-    ...judged,
-    used: [...new Set([...judged.used, ...ofWebsites.used])].toSorted(),
-    missing: [...judged.missing, ...outside, ...ofWebsites.missing],
-  };
+  return { ...judged, missing: [...judged.missing, ...outside] };
 }
 
 /** The grants that would publish the ports which the binding leaves closed. */

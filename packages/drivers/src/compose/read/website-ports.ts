@@ -1,10 +1,10 @@
 // Decides what becomes of the published ports that lead to a project's websites. Pure.
-import { isLoopback, type ProjectContract } from '@idunn/config';
+import type { ProjectContract } from '@idunn/config';
 import { hostsOverlap, type ProjectOrder } from '@idunn/release';
 import type { ComposeModel } from '../model.ts';
 import { networkOwnerOf } from '../run/services.ts';
 import type { GrantJudgement } from './grants/judge.ts';
-import { EVERY_ADDRESS, openedBy, type Publication, portNeeds, publicationsOf } from './grants/ports.ts';
+import { openedBy, type Publication } from './grants/ports.ts';
 
 type Website = ProjectContract['website'];
 
@@ -31,27 +31,6 @@ export function isReplacedFor(order: ProjectOrder, model: ComposeModel, first: W
   };
 }
 
-/** A published port that a further website serves to other machines needs the same grant as any other port (I11). */
-export function websitePortGrants(order: ProjectOrder, model: ComposeModel): Pick<GrantJudgement, 'used' | 'missing'> {
-  const ports = Object.entries(order.entrances ?? {}).flatMap(([name, { ownPort }]) => {
-    if (ownPort === undefined || isLoopback(ownPort.host)) return [];
-    const host = ownPort.host === '::' ? EVERY_ADDRESS : ownPort.host;
-    return publicationsOf(model)
-      .filter((one) => one.published === ownPort.port && leadsTo(model, one, order.websites?.[name]))
-      .map((publication) => ({ ...publication, host }));
-  });
-  // A grant for loopback narrows an ordinary port, but it cannot move a website.
-  const grantOf = (port: Publication): string | undefined => {
-    const opened = openedBy(port, order.grants);
-    return opened?.host === port.host ? opened.grant : undefined;
-  };
-  const lacking = portNeeds(ports.filter((port) => grantOf(port) === undefined));
-  return {
-    used: ports.flatMap((port) => grantOf(port) ?? []),
-    missing: lacking.map(({ grant, because }) => ({ grant, because })),
-  };
-}
-
 /** Names each way on which clients reach a protected further website's container past its protection. */
 export function bypassWarnings(
   order: ProjectOrder,
@@ -59,7 +38,7 @@ export function bypassWarnings(
   { opened }: GrantJudgement,
 ): readonly string[] {
   return Object.entries(order.websites ?? {}).flatMap(([name, website]) => {
-    if (order.entrances?.[name]?.isProtected !== true) return [];
+    if (!order.protectedWebsites?.includes(name)) return [];
     const { service } = website;
     const protection = `The password or the allowed addresses of the website ${name} do not apply`;
     if (model.services[networkOwnerOf(model, service)]?.network_mode === 'host')

@@ -1,4 +1,5 @@
 // Reads the websites of Caddy: from caddy-docker-proxy's labels, or from the Caddyfile of a container. Pure.
+import { isUnderPrefix } from '@idunn/config';
 import type { DeclaredRoute } from '@idunn/release';
 import type { ComposeModel } from '../../model.ts';
 import { readSite, type SiteReading } from './caddy-site.ts';
@@ -83,17 +84,18 @@ const atPlace = (route: DeclaredRoute, place: { domain: string | null; isPartial
 
 /** A route for each `reverse_proxy`, and one for each protected path below it. */
 function routesOf(site: SiteReading, backends: readonly (Backend | null)[], owner: string): readonly DeclaredRoute[] {
-  const isUnder = (path: string, prefix: string): boolean => `${path}/`.startsWith(`${prefix}/`);
   return site.proxies.flatMap((proxy, at) => {
     const isShadowed = (path: string): boolean =>
-      site.proxies.some((one) => !one.isPartial && one.path.length > proxy.path.length && isUnder(path, one.path));
+      site.proxies.some(
+        (one) => !one.isPartial && one.path.length > proxy.path.length && isUnderPrefix(path, one.path),
+      );
     const below = site.protections
       .map(({ path }) => path)
-      .filter((one) => isUnder(one, proxy.path) && !isShadowed(one));
+      .filter((one) => isUnderPrefix(one, proxy.path) && !isShadowed(one));
     // A website strips its whole prefix, so a stripping one cannot have a part of its own. It is protected as a whole.
     return [...new Set([proxy.path, ...(proxy.stripsPath ? [] : below)])].map((path): DeclaredRoute => {
       const applying = site.protections.filter(
-        (one) => isUnder(path, one.path) || (proxy.stripsPath && below.includes(one.path)),
+        (one) => isUnderPrefix(path, one.path) || (proxy.stripsPath && below.includes(one.path)),
       );
       return {
         by: BY,
