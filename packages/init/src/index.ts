@@ -35,7 +35,7 @@ export {
 export { nameOfImage } from './names.ts';
 export { namesServer } from './postgres/database.ts';
 export { partNamed } from './postgres/logins.ts';
-export { servedNames, serviceIn, withProtections } from './project/declared-websites.ts';
+export { needsProtection, servedNames, serviceIn, withProtections } from './project/declared-websites.ts';
 export {
   besideProject,
   type FileChoices,

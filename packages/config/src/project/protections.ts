@@ -78,27 +78,35 @@ export function protectionsAt(
     );
   const paths = [...new Set([...prefixes, ...own.map(({ path }) => path).filter(isServed)])];
 
-  const routesOf = (domain: string | null): readonly DeclaredRoute[] =>
-    paths.flatMap((path) => {
-      const matching = own.filter((one) => [null, domain].includes(one.domain) && isUnderPrefix(path, one.path));
-      const longest = Math.max(...matching.map((one) => (one.isPartial ? 0 : one.path.length)));
-      return matching.filter((one) => one.isPartial || one.path.length === longest);
-    });
   const domains = [...new Set(own.map(({ domain }) => domain))];
-  const named = domains.filter((domain) => domain !== null && website.names.includes(domain));
-  // Under a name that the file does not know, a website may be as open as under any that it does.
-  const [leastProtected = []] = domains
-    .map(routesOf)
-    .filter((found) => found.length > 0)
-    .toSorted((one, other) => protectionsOf(one).length - protectionsOf(other).length);
-  const found = named.length > 0 ? named.flatMap(routesOf) : leastProtected;
+  const found = paths.flatMap((path) => {
+    const routesAt = (domain: string | null): readonly DeclaredRoute[] => routesFor(own, domain, path);
+    const named = domains.filter((domain) => domain !== null && website.names.includes(domain)).flatMap(routesAt);
+    if (named.some(isWhole)) return named;
+    // Where the file does not serve a path under this name, it may be as open as under any name that serves all of it.
+    const others = domains.map(routesAt);
+    return [...named, ...(leastProtected(others.filter((routes) => routes.some(isWhole))) ?? others.flat())];
+  });
   if (found.length > 0) return protectionsOf(found);
   // A route that strips its path leads to the whole container, so its protections count under any other path too.
-  const [leastOfWhole = []] = [...Map.groupBy(own, ({ domain, path }) => `${domain}${path}`).values()]
-    .filter((twins) => twins.some(({ path, stripsPath }) => path === '' || stripsPath))
-    .toSorted((one, other) => protectionsOf(one).length - protectionsOf(other).length);
-  return protectionsOf(leastOfWhole);
+  const ofContainer = [...Map.groupBy(own, ({ domain, path }) => `${domain}${path}`).values()].filter((twins) =>
+    twins.some(({ path, stripsPath }) => path === '' || stripsPath),
+  );
+  return protectionsOf(leastProtected(ofContainer) ?? []);
 }
+
+/** A partial route may get only a few requests, such as one path's, so it shows nothing to be open. */
+const isWhole = ({ isPartial }: DeclaredRoute): boolean => !isPartial;
+
+/** The routes that may get a request: those with the longest prefix, and every partial one. */
+function routesFor(routes: readonly DeclaredRoute[], domain: string | null, path: string): readonly DeclaredRoute[] {
+  const matching = routes.filter((one) => [null, domain].includes(one.domain) && isUnderPrefix(path, one.path));
+  const longest = Math.max(...matching.map((one) => (one.isPartial ? 0 : one.path.length)));
+  return matching.filter((one) => one.isPartial || one.path.length === longest);
+}
+
+const leastProtected = (choices: readonly (readonly DeclaredRoute[])[]): readonly DeclaredRoute[] | undefined =>
+  choices.toSorted((one, other) => protectionsOf(one).length - protectionsOf(other).length)[0];
 
 function protectionsOf(routes: readonly DeclaredRoute[]): readonly (DeclaredProtection & { readonly by: string })[] {
   const all = routes.flatMap(({ by, protections }) => protections.map((protection) => ({ ...protection, by })));

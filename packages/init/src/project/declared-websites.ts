@@ -11,6 +11,8 @@ export const serviceIn = ({ to }: Pick<ProposedWebsite, 'to'>): string => to.rep
 export const portIn = ({ to }: Pick<ProposedWebsite, 'to'>): number | null => Number(to.split(':')[1]) || null;
 export const servedNames = ({ names, nameRedirects = {} }: ProposedWebsite): readonly string[] =>
   names.filter((name) => !Object.hasOwn(nameRedirects, name));
+export const needsProtection = ({ allow, passwordFor }: ProposedWebsite): boolean =>
+  (allow ?? passwordFor) !== undefined;
 
 const destinationOf = ({ service, port }: Route): string => (port === null ? service : `${service}:${port}`);
 

@@ -2,7 +2,7 @@
 import type { ProposedWebsite } from '@idunn/schemas';
 import { HELPER_IMAGE } from '../compose/roles.ts';
 import { nameOfImage } from '../names.ts';
-import { type SurveyedProject, servedNames, serviceIn } from './declared-websites.ts';
+import { needsProtection, type SurveyedProject, servedNames, serviceIn } from './declared-websites.ts';
 import { appServices, portsOf, type WebsiteChoice, websiteChoices } from './ports.ts';
 
 /** A container that may be for the owner only. That is no proof, so it only keeps the container from winning. */
@@ -80,14 +80,17 @@ export function mainFirst(
       const apex = name.replace(/^www\./, '');
       return roots.every((other) => other === one || other.names.some((sub) => sub.endsWith(`.${apex}`)));
     });
-  const open = narrowed(roots, ({ allow, passwordFor }) => (allow ?? passwordFor) === undefined);
+  const open = narrowed(roots, (one) => !needsProtection(one));
   const likely = narrowed(narrowed(narrowed(open, isMarked), isApex), ({ prefixes }) => prefixes.length === 0);
   const front = frontAmong(survey, [...new Set(likely.map(serviceIn))]);
   const best = narrowed(likely, (one) => serviceIn(one) === front);
   const [first] = narrowed(best, (one) => !mayBeAdminTool(survey, serviceIn(one)));
+  // An admin tool does not become the main website because the app has a protection.
+  const isTool = (one: ProposedWebsite): boolean => mayBeAdminTool(survey, serviceIn(one)) && !isMarked(one);
+  const isGuess = best.every((one) => isTool(one) && !isApex(one)) && !roots.every(isTool);
   return {
     websites: first === undefined ? [] : [first, ...websites.filter((one) => one !== first)],
-    isShown: new Set(best.map(({ site }) => site)).size === 1,
+    isShown: !isGuess && new Set(best.map(({ site }) => site)).size === 1,
   };
 }
 

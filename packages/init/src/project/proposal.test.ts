@@ -117,6 +117,20 @@ test('a container that the file protects under a stripped path is protected unde
   }
 });
 
+test('an open path under another name does not open the whole of a protected container', () => {
+  for (const hook of [route('app', 'b.example/hook'), route('app', 'b.example', { isPartial: true })])
+    for (const domain of ['b.example', 'c.example']) {
+      const named = websitesNamed([{ domain, path: '', to: 'app:80' }]);
+      const [website] = withProtections(named, surveyOf(route('app', 'a.example', LOGIN), hook));
+      assert.deepEqual(website?.passwordFor, ['basicauth']);
+    }
+});
+
+test('an open admin tool is not shown to be the main website beside a protected app', () => {
+  const survey = surveyOf(route('app', 'app.a.example', LOGIN), route('adminer', 'db.a.example'));
+  assert.equal(proposeWebsites(survey).isMainShown, false);
+});
+
 test('whatever a file declares, its proposal has each address once, and drops no protection', () => {
   const anyRoute = fc
     .tuple(

@@ -3,6 +3,7 @@ import type { DeclaredProxy, ProposedWebsite } from '@idunn/schemas';
 import type { DeepReadonly } from '@idunn/schemas/answer';
 import {
   declaredWebsites,
+  needsProtection,
   portIn,
   type SurveyedProject,
   servedNames,
@@ -79,15 +80,14 @@ export function withSiblings(
   survey: SurveyedProject,
 ): readonly ProposedWebsite[] {
   const declared = withProtections(declaredWebsites(survey), survey);
-  const isProtected = ({ allow, passwordFor }: ProposedWebsite): boolean => (allow ?? passwordFor) !== undefined;
   const paths = websites.flatMap((website) => {
     const same = declared.filter(
       (one) => serviceIn(one) === serviceIn(website) && [null, portIn(website)].includes(portIn(one)),
     );
-    const root = same.find((one) => one.prefixes.length === 0 && !isProtected(one));
+    const root = same.find((one) => one.prefixes.length === 0 && !needsProtection(one));
     const isNamed = (path: string[]) =>
       websites.some((one) => one.site === website.site && String(one.prefixes) === String(path));
-    const below = same.filter((one) => one.site === root?.site && isProtected(one) && !isNamed(one.prefixes));
+    const below = same.filter((one) => one.site === root?.site && needsProtection(one) && !isNamed(one.prefixes));
     const { to, names, site } = website;
     return website.prefixes.length > 0 ? [] : below.map((one) => ({ ...one, to, names, site }));
   });

@@ -1,6 +1,6 @@
 // Says what a new project's websites have become, and which commands are left to run.
 import type { DeepReadonly, ProjectSettings } from '@idunn/client';
-import { domainCommands } from '@idunn/init';
+import { domainCommands, needsProtection } from '@idunn/init';
 import type { ProposedWebsite } from '@idunn/schemas';
 import { renderWebsite } from '../render.ts';
 import type { ChosenWebsites } from './chosen.ts';
@@ -43,12 +43,10 @@ export function renderWebsites(
   ];
 }
 
-const isProtected = ({ allow, passwordFor }: ProposedWebsite): boolean => (allow ?? passwordFor) !== undefined;
-
 /** Traefik and Caddy match a prefix as text. The router matches whole segments, and so protects fewer paths. */
 function renderUncoveredPaths(website: ProposedWebsite, all: readonly ProposedWebsite[]): string[] {
-  const hasOpenWay = all.some((one) => one.to === website.to && one.site === website.site && !isProtected(one));
-  return (isProtected(website) && hasOpenWay ? website.prefixes : []).map(
+  const hasOpenWay = all.some((one) => one.to === website.to && one.site === website.site && !needsProtection(one));
+  return (needsProtection(website) && hasOpenWay ? website.prefixes : []).map(
     (prefix) =>
       `warning: Idunn protects ${prefix} and ${prefix}/…, but no other path that begins alike, such as ${prefix}.php.`,
   );

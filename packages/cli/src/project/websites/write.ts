@@ -1,6 +1,6 @@
 // Writes a new project's websites into its binding, and says what they have become.
 import { type Answer, answered, type DeepReadonly, type ProjectSettings } from '@idunn/client';
-import { portsOf } from '@idunn/init';
+import { needsProtection, portsOf } from '@idunn/init';
 import type { ProposedWebsite } from '@idunn/schemas';
 import { valueOf } from '../../secrets/secret.ts';
 import { type ProjectOptions, settingOfTags } from '../options.ts';
@@ -62,8 +62,8 @@ export async function writeWebsites(
   return settings;
 }
 
-const needsSettings = ({ names, prefixes, allow, passwordFor }: ProposedWebsite, at: number): boolean =>
-  at > 0 || names.length + prefixes.length > 0 || (allow ?? passwordFor) !== undefined;
+const needsSettings = (website: ProposedWebsite, at: number): boolean =>
+  at > 0 || website.names.length + website.prefixes.length > 0 || needsProtection(website);
 
 /** Lets a person set the password of each website that has got an unknown one. */
 export async function askPasswords(

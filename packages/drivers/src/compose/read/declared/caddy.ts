@@ -20,16 +20,23 @@ const snippetsIn = (blocks: readonly Directive[]) =>
 export function readCaddyLabels(model: ComposeModel): ProxyReading {
   const all = Object.entries(model.services).map(([name, service]) => [name, caddyLabels(labelsOf(service))] as const);
   const snippets = snippetsIn(all.flatMap(([, blocks]) => blocks));
-  const readings = all.flatMap(([name, blocks]) =>
-    blocks.filter((block) => !isSnippet(block)).map((block) => readBlock(model, name, block, snippets)),
+  const sites = all.flatMap(([owner, blocks]) =>
+    blocks.filter((block) => !isSnippet(block)).map((block) => ({ owner, block, site: readSite(block, snippets) })),
   );
+  // caddy-docker-proxy merges the sites that have the same addresses, so one container's login guards the others too.
+  const merged = Map.groupBy(sites, ({ block }) => addressesOf(block).join());
+  const readings = sites.map(({ owner, block, site }) => {
+    const twins = isSite(block) ? merged.get(addressesOf(block).join()) : undefined;
+    const protections = twins?.flatMap((twin) => twin.site.protections) ?? site.protections;
+    return readBlock(model, owner, block, { ...site, protections });
+  });
   return withRedirects(readings);
 }
 
 /** `owner` is the container that runs this Caddyfile. */
 export function readCaddyfile(model: ComposeModel, owner: string, blocks: readonly Directive[]): ProxyReading {
   const rest = blocks.filter((block) => !isSnippet(block));
-  return withRedirects(rest.map((block) => readBlock(model, owner, block, snippetsIn(blocks))));
+  return withRedirects(rest.map((block) => readBlock(model, owner, block, readSite(block, snippetsIn(blocks)))));
 }
 
 /** Caddy redirects HTTP to HTTPS for each site that has a name and does not say `http://`. */
@@ -47,13 +54,7 @@ interface BlockReading extends ProxyReading {
   readonly redirects: readonly (readonly [from: string, to: string])[];
 }
 
-function readBlock(
-  model: ComposeModel,
-  owner: string,
-  block: Directive,
-  snippets: ReadonlyMap<string, Directive>,
-): BlockReading {
-  const site = readSite(block, snippets);
+function readBlock(model: ComposeModel, owner: string, block: Directive, site: SiteReading): BlockReading {
   const lost = [...site.lost].filter((name) => isSite(block) || !HARMLESS_OPTIONS.includes(name));
   const unread = lost.map((name) => `Idunn does not apply what ${owner} tells Caddy with ${name}.`);
   // `:80` is every name. Any other address that is no domain is a pattern, a path or a port of its own.

@@ -59,6 +59,47 @@ test('a redirect of www is read by trying its pattern, and one to HTTPS is nothi
   assert.match(slow.unread[0]?.text ?? '', /does not apply Traefik’s middleware bare/);
 });
 
+test('the router that only redirects HTTP to HTTPS is no website beside the one that serves', () => {
+  for (const redirect of ['secure', 'redirect-to-https@file']) {
+    const plain = {
+      [`${ROUTER}.http.rule`]: 'Host(`a.example`)',
+      [`${ROUTER}.http.entrypoints`]: 'web',
+      [`${ROUTER}.http.middlewares`]: redirect,
+      [`${DEFINES}.secure.redirectscheme.scheme`]: 'https',
+    };
+    const hook = { [`${ROUTER}.web.rule`]: 'Host(`a.example`) && PathPrefix(`/hook`)' };
+    assert.deepEqual(routesOf(labelled({ ...plain, ...hook })), ['a.example/hook > web:3000']);
+    assert.deepEqual(routesOf(labelled(plain)), ['a.example > web:3000']);
+  }
+});
+
+test('a router without a container gives its redirect, or a warning', () => {
+  const labels = {
+    ...HOST,
+    [`${ROUTER}.www.rule`]: 'Host(`www.a.example`)',
+    [`${ROUTER}.www.service`]: 'noop@internal',
+    [`${ROUTER}.www.middlewares`]: 'bare',
+    [`${DEFINES}.bare.redirectregex.regex`]: '^https://www\\.(.+)',
+    [`${DEFINES}.bare.redirectregex.replacement`]: 'https://$${1}',
+  };
+  assert.deepEqual(routesOf(labelled(labels)), ['a.example > web:3000', 'www.a.example > a.example']);
+  const elsewhere = read(labelled({ ...labels, [`${DEFINES}.bare.redirectregex.replacement`]: 'https://a.example/x' }));
+  assert.equal(elsewhere.routes.length, 1);
+  assert.match(elsewhere.unread[0]?.text ?? '', /router www, which has no container/);
+});
+
+test('the settings of the project’s own Traefik protect its routers, or keep them from being served', () => {
+  const web = { labels: { ...HOST, [`${ROUTER}.web.entrypoints`]: 'web-secure' } };
+  const behind = (proxy: object) => routesOf({ proxy: { image: 'traefik', ...proxy }, web }).join();
+  const flag = (entryPoint: string) => ({ command: [`--entryPoints.${entryPoint}.http.middlewares=sso@file`] });
+  assert.equal(behind(flag('web-secure')), 'a.example > web:null sso@file');
+  assert.equal(behind(flag('other')), 'a.example > web:null');
+  assert.equal(
+    behind({ environment: { TRAEFIK_PROVIDERS_DOCKER_EXPOSEDBYDEFAULT: 'false' } }),
+    '?a.example > web:null',
+  );
+});
+
 test('every setting that may keep visitors out is a protection, and no hash is repeated', () => {
   const expected = [
     [{ [USES]: 'gate', [`${DEFINES}.gate.basicAuth.users`]: `admin:${HASH}` }, 'a.example > web:3000 basicauth'],
@@ -72,6 +113,11 @@ test('every setting that may keep visitors out is a protection, and no hash is r
       { [USES]: 'all', [`${DEFINES}.all.chain.middlewares`]: 'all,sso', [`${DEFINES}.sso.forwardauth.address`]: 'x' },
       'a.example > web:3000 forwardauth',
     ],
+    [{ [`${USES}[0]`]: 'gzip', [`${USES}[1]`]: 'sso@file' }, 'a.example > web:3000 sso@file'],
+    [{ [USES]: 'lan-only-https@file' }, 'a.example > web:3000 lan-only-https@file'],
+    [{ [USES]: 'logto@file' }, 'a.example > web:3000 logto@file'],
+    [{ [`${ROUTER}.web.entryPoints`]: 'websecure-internal, VPN' }, 'a.example > web:3000 entrypoints'],
+    [{ [`${ROUTER}.web.entryPoints`]: 'websecure,vpn' }, 'a.example > web:3000'],
     [{ [`${ROUTER}.web.rule`]: 'Host(`a.example`) && ClientIP(`10.0.0.1`)' }, 'a.example > web:3000 clientip=10.0.0.1'],
     [
       { [`${ROUTER}.web.rule`]: 'Host(`a.example`) && Path(`/login`)', [USES]: 'auth' },
@@ -150,6 +196,15 @@ test('caddy-docker-proxy’s labels', () => {
     'www.a.example > a.example',
   ]);
   assert.deepEqual(routesOf({ web: { labels: { 'caddy.import': 'authelia x' } } }), ['?* > web:null import-authelia']);
+});
+
+test('a login of one container guards all that caddy-docker-proxy merges into its site', () => {
+  const web = { caddy: 'a.example', 'caddy.reverse_proxy': '{{upstreams}}', 'caddy.basic_auth.me': HASH };
+  const api = { caddy: 'a.example', 'caddy.reverse_proxy': '/api/* {{upstreams}}' };
+  assert.deepEqual(routesOf({ web: { labels: web }, api: { labels: api } }), [
+    'a.example > web:80 basic_auth',
+    'a.example/api > api:80 basic_auth',
+  ]);
 });
 
 const CADDY = {

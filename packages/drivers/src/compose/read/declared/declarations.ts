@@ -64,7 +64,7 @@ function withOwnProxy(model: ComposeModel, { title, read, runs, companion }: (ty
   const settings = [programOf(name, service), ...Object.keys(service.environment ?? {})].join(' ');
   const hasOwnSettings =
     service.build !== undefined ||
-    /providers[._](?:file|http)|configfile|entrypoints[._]\w+[._]http[._]middlewares/i.test(settings) ||
+    /providers[._](?:file|http)|configfile|defaultrule|entrypoints[._][\w-]+[._]http[._]middlewares/i.test(settings) ||
     mountTargets(service).some((target) => OWN_SETTINGS.test(target));
   const unread = [...reading.unread, ...(hasOwnSettings ? [`${name} has settings that Idunn does not read.`] : [])];
   const companions = services.flatMap(([other, one]) => (companion?.test(programOf(other, one)) ? other : []));

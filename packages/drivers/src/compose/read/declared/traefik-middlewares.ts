@@ -24,9 +24,7 @@ export function definedMiddlewares(labels: readonly Label[]): readonly Middlewar
     const [, name, kind = '', option = ''] = /^traefik\.http\.middlewares\.([^.]+)\.([^.]+)\.?(.*)/.exec(key) ?? [];
     if (name === undefined) continue;
     const middleware = found.get(`${name}.${kind}`) ?? { name, kind, options: new Map() };
-    // A list may be written item by item, as in `sourcerange[0]`.
-    const list = option.replace(/\[\d+\]$/, '');
-    middleware.options.set(list, [middleware.options.get(list) ?? [], value].flat().join(','));
+    middleware.options.set(option, [middleware.options.get(option) ?? [], value].flat().join(','));
     found.set(`${name}.${kind}`, middleware);
   }
   return [...found.values()];
@@ -52,6 +50,10 @@ export function protectionOf({ name, kind, options }: Middleware): readonly Decl
   if (ADDRESS_LISTS.includes(kind)) return [addressList(kind, listIn(options.get('sourcerange') ?? ''))];
   return LOGINS.includes(kind) ? [{ kind }] : [];
 }
+
+/** Dokploy defines its redirect in a file, so only the name shows what that does. */
+export const redirectsToHttps = ({ name, kind }: Middleware): boolean =>
+  kind === null ? /redirect/.test(name) && /https/.test(name) && !mayProtect(name) : kind === 'redirectscheme';
 
 /** Whether the middleware does something that is lost under Idunn's router, and is no protection. */
 export const isLost = (middleware: Middleware): boolean =>

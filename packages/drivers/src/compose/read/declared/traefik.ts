@@ -4,6 +4,7 @@ import type { ComposeModel } from '../../model.ts';
 import {
   addressList,
   domainIn,
+  isNamedPrivate,
   joined,
   type Label,
   labelsOf,
@@ -20,10 +21,12 @@ import {
   pathChange,
   protectionOf,
   redirectOf,
+  redirectsToHttps,
   resolveMiddlewares,
   withoutProvider,
 } from './traefik-middlewares.ts';
 import { type Matcher, parseRule } from './traefik-rule.ts';
+import { type TraefikSettings, traefikSettings } from './traefik-settings.ts';
 
 const BY = 'Traefik';
 
@@ -36,31 +39,77 @@ interface Container {
   readonly lowestPort: number | null;
 }
 
+interface Router {
+  readonly name: string;
+  readonly options: Options;
+  /** Empty if it listens on all. */
+  readonly entryPoints: readonly string[];
+  readonly middlewares: readonly Middleware[];
+}
+
 interface Backend {
   readonly service: string;
   readonly port: number | null;
   /** Why Idunn's router cannot lead there. */
   readonly obstacle?: string;
+  /** Traefik's `noop@internal`, for a router that only redirects. */
+  readonly isNone?: true;
 }
 
-export function readTraefik({ services }: ComposeModel): ProxyReading {
-  const containers = Object.entries(services)
-    .map(([service, one]): Container => ({ service, labels: labelsOf(one), lowestPort: namedPorts(one)[0] ?? null }))
-    .filter(({ labels }) => !labels.some(([key, value]) => key === 'traefik.enable' && /^(?:false|0)$/i.test(value)));
+export function readTraefik(model: ComposeModel): ProxyReading {
+  const settings = traefikSettings(model);
+  const containers = Object.entries(model.services)
+    .map(([service, one]): Container => {
+      return { service, labels: withJoinedLists(labelsOf(one)), lowestPort: namedPorts(one)[0] ?? null };
+    })
+    .filter((container) => !/^(?:f|false|0)$/i.test(enablingOf(container) ?? ''));
   const all = containers.flatMap(({ labels }) => labels);
   const defined = definedMiddlewares(all);
   const used = all.flatMap(([key, value]) => (/^traefik\..*\.middlewares$/.test(key) ? listIn(value) : []));
   return joined(
     containers.flatMap((container) => [
-      ...Array.from(tablesOf(container, 'routers'), ([name, options]) => {
-        const middlewares = resolveMiddlewares(listIn(options.get('middlewares') ?? ''), defined);
-        const backend = backendOf(container, options, containers);
-        return backend === null ? joined([]) : readRouter(`Traefik’s router ${name}`, options, middlewares, backend);
+      ...routersOf(container, defined, settings).flatMap((router) => {
+        const backend = backendOf(container, router.options, containers);
+        const isIgnored = settings.needsEnabling && enablingOf(container) === undefined;
+        const obstacle = isIgnored && { obstacle: 'lacks the label traefik.enable=true' };
+        return backend === null ? [] : readRouter(router, { ...backend, ...obstacle });
       }),
       readOtherLabels(container, defined, used.map(withoutProvider)),
     ]),
   );
 }
+
+const enablingOf = ({ labels }: Container): string | undefined => labels.find(([key]) => key === 'traefik.enable')?.[1];
+
+/** A list may be written item by item, as in `middlewares[0]`. */
+const withJoinedLists = (labels: readonly Label[]): readonly Label[] =>
+  Array.from(
+    Map.groupBy(labels, ([key]) => key.replace(/\[\d+\]$/, '')),
+    ([key, items]) => [key, items.map(([, value]) => value).join(',')],
+  );
+
+/**
+ * A container's routers, with the middlewares of their entry points. Most routers for HTTPS have a twin that only
+ * redirects HTTP to them. That twin is left out, because it lacks their paths and middlewares, and would pass for an
+ * open website.
+ */
+function routersOf(container: Container, defined: readonly Middleware[], settings: TraefikSettings): readonly Router[] {
+  const routers = Array.from(tablesOf(container, 'routers'), ([name, options]): Router => {
+    const entryPoints = listIn(options.get('entrypoints')?.toLowerCase() ?? '');
+    const inherited = settings.entryMiddlewares
+      .filter(({ entryPoint }) => entryPoints.length === 0 || entryPoints.includes(entryPoint))
+      .flatMap(({ names }) => names);
+    const middlewares = resolveMiddlewares([...inherited, ...listIn(options.get('middlewares') ?? '')], defined);
+    return { name, options, entryPoints, middlewares };
+  });
+  const serving = routers.filter((router) => !(isPlainHttp(router) && router.middlewares.some(redirectsToHttps)));
+  return serving.length > 0 ? serving : routers;
+}
+
+const isPlainHttp = ({ options, entryPoints }: Router): boolean =>
+  entryPoints.length > 0 &&
+  entryPoints.every((name) => /^(?:web|http|(?:web-?)?insecure)$/.test(name)) &&
+  ![...options].some(([key, value]) => key.startsWith('tls') && value !== 'false');
 
 /** The options of each `traefik.http.KIND.NAME`, by name. */
 function tablesOf({ labels }: Container, kind: 'routers' | 'services'): ReadonlyMap<string, Options> {
@@ -75,6 +124,7 @@ function tablesOf({ labels }: Container, kind: 'routers' | 'services'): Readonly
 /** Where a router leads. `null` for Traefik's own pages, such as its dashboard. */
 function backendOf(own: Container, router: Options, containers: readonly Container[]): Backend | null {
   const named = withoutProvider(router.get('service') ?? '');
+  if (named === 'noop@internal') return { service: own.service, port: null, isNone: true };
   if (named.endsWith('@internal')) return null;
   const owner = [own, ...containers].find((one) => tablesOf(one, 'services').has(named)) ?? own;
   const tables = tablesOf(owner, 'services');
@@ -87,13 +137,22 @@ function backendOf(own: Container, router: Options, containers: readonly Contain
   return { service, port, ...(!isPlain && { obstacle: 'speaks TLS or HTTP/2 to its container' }) };
 }
 
-function readRouter(who: string, router: Options, middlewares: readonly Middleware[], backend: Backend): ProxyReading {
-  const { service, port } = backend;
-  const checksClients = /mtls|client/i.test(router.get('tls.options') ?? '');
-  const protections = [...middlewares.flatMap(protectionOf), ...(checksClients ? [{ kind: 'tls.options' }] : [])];
-  const rule = router.get('rule');
+function protectionsOf({ options, entryPoints, middlewares }: Router): readonly DeclaredProtection[] {
+  const checksClients = /mtls|client/i.test(options.get('tls.options') ?? '');
+  const isPrivate = entryPoints.length > 0 && entryPoints.every(isNamedPrivate);
+  return [
+    ...middlewares.flatMap(protectionOf),
+    ...(checksClients ? [{ kind: 'tls.options' }] : []),
+    ...(isPrivate ? [{ kind: 'entrypoints' }] : []),
+  ];
+}
+
+function readRouter(router: Router, backend: Backend): ProxyReading {
+  const [{ service, port }, { options, middlewares }] = [backend, router];
+  const protections = protectionsOf(router);
+  const rule = options.get('rule');
   const alternatives = rule === undefined ? [[]] : parseRule(rule);
-  const isOnlyRedirect = middlewares.length > 0 && middlewares.every(({ kind }) => kind === 'redirectscheme');
+  const isOnlyRedirect = middlewares.length > 0 && middlewares.every(redirectsToHttps);
 
   const readings = (alternatives ?? [[]]).map((matchers): ProxyReading => {
     const place = placeOf(matchers, protections.length > 0);
@@ -108,7 +167,9 @@ function readRouter(who: string, router: Options, middlewares: readonly Middlewa
       place.obstacle ??
       (change === 'other' ? 'rewrites paths' : undefined);
     // A router that only sends all of HTTP to HTTPS is no website, and no loss.
-    if (isOnlyRedirect && (obstacle !== undefined || domain === null)) return joined([]);
+    if (isOnlyRedirect && (obstacle !== undefined || domain === null || backend.isNone)) return joined([]);
+    if (backend.isNone && (!redirectsTo || obstacle !== undefined))
+      return { routes: [], unread: [`Idunn does not apply Traefik’s router ${router.name}, which has no container.`] };
     const route: DeclaredRoute = {
       by: BY,
       service,
@@ -124,7 +185,7 @@ function readRouter(who: string, router: Options, middlewares: readonly Middlewa
     const unread =
       obstacle === undefined
         ? lost.map(({ name, kind }) => `Idunn does not apply Traefik’s middleware ${name}${kind ? ` (${kind})` : ''}.`)
-        : [`${who} ${obstacle}, so Idunn proposes no website for it.`];
+        : [`Traefik’s router ${router.name} ${obstacle}, so Idunn proposes no website for it.`];
     return { routes: [route], unread };
   });
   return joined(readings);
