@@ -67,7 +67,7 @@ export function nextSteps({ target, changes, ref }: SecretChanges, variables?: R
     ...(unbound.length === 0
       ? []
       : [
-          'Not bound yet. For variables, add to [environment] of the binding and to required_environment of the recipe:',
+          'Not bound yet. For variables, add to [environment] of the binding, and to required_environment if it has a recipe:',
           ...lines,
         ]),
   ];

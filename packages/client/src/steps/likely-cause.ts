@@ -23,7 +23,9 @@ const CAUSES: readonly (readonly [codes: RegExp, printed: RegExp, cause: (captur
   [
     STEP_FAILURE,
     /(incompatible with the project's Python requirement|requires a different Python)/,
-    () => 'The Python of the binding does not fit. Put another first on PATH, and run idunn init --overwrite.',
+    () =>
+      'The version of Python does not fit. In a Dockerfile, change FROM. ' +
+      'Without one, put another Python first on PATH, and run idunn init --overwrite.',
   ],
   [
     STEP_FAILURE,

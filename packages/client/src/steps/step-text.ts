@@ -27,7 +27,7 @@ export function notesOf(
 
 /** Plain descriptions of the waits that every deployment has. An empty text means that the stage name is enough. */
 const ORDINARY: Readonly<Partial<Record<WaitCode, string>>> = {
-  plan: 'reading the commit and its recipe',
+  plan: 'reading the commit',
   tree: '',
   seal: '',
   replay: '',

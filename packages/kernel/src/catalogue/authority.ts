@@ -3,7 +3,7 @@ import { entries, systemFinal, systemRetryable, userFinal, userRetryable } from 
 export const authorityErrors = entries({
   'target-not-bound': userFinal({
     reason: 'The fleet has no binding for that service.',
-    remedy: 'Run idunn init in the service’s repository to write a binding, or idunn status to list the services.',
+    remedy: 'Run idunn status to see the services. To add one, run idunn up or idunn init in its repository.',
   }),
   'queue-full': userRetryable({
     reason: 'The service’s command queue is full.',
@@ -55,7 +55,7 @@ export const authorityErrors = entries({
   }),
   'candidate-never-healthy': userFinal({
     reason: 'The new version never passed its health check.',
-    remedy: 'Read the last check and the log lines in this message. Then fix the program, or [health] in its recipe.',
+    remedy: 'Read the last check and the log lines in this message. Then fix the program, or its health check.',
   }),
   'candidate-never-active': userFinal({
     reason: 'The new version was told to take over, and never reported that it is active.',

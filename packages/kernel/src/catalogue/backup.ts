@@ -3,7 +3,7 @@ import { entries, systemFinal, systemRetryable, userFinal, userRetryable } from 
 export const backupErrors = entries({
   'nothing-to-back-up': userFinal({
     reason: 'The service has no state, or none of its stores exists yet.',
-    remedy: 'A backup holds the stores under [state] in the recipe; idunn plan shows them.',
+    remedy: 'A backup holds a service’s volumes or stores; idunn plan shows them.',
   }),
   'backup-unwritable': userFinal({
     reason: 'The backup file cannot be created.',

@@ -24,7 +24,7 @@ export const secretsErrors = entries({
   }),
   'secret-in-use': userRetryable({
     reason: 'The live release needs the secret for its next start.',
-    remedy: 'Take the secret out of the recipe and the binding, run idunn up SERVICE, and remove it then.',
+    remedy: 'Take the secret out of any recipe and the binding, run idunn up SERVICE, and remove it then.',
   }),
   'secret-not-stored': userFinal({
     reason: 'The binding takes the secret from a file or a command, so a stored value would not be used.',

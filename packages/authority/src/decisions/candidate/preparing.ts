@@ -319,7 +319,7 @@ function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed
   const untilMs = deadlineMs(tx, 'sealed', plan);
   if (isPast(e, untilMs)) yield fail(outOfTime('The build did not finish in time.', plan, 'sealMs'));
   yield* passServingFiles(tx, e, state.plan);
-  const what = 'the recipe’s steps and the seal';
+  const what = 'the build';
   const sealing = { what, code: 'seal', untilMs, failFast: true } as const;
   const sealed = yield* attempt(e, { kind: 'seal', plan: state.plan }, sealing);
   const { release, stepsMs, caveat } = sealed;

@@ -32,11 +32,7 @@ export function* sealSite(tx: TransactionRecord, e: DeployEvidence, state: State
     yield* failOn(whySourceRevoked(e, plan));
     const planRef = { plan: state.plan };
     yield* attempt(e, { kind: 'materialize', ...planRef }, longWork('the exact tree and its inputs'));
-    const { release, stepsMs } = yield* attempt(
-      e,
-      { kind: 'seal', ...planRef },
-      longWork('the recipe’s steps and the seal', 'seal'),
-    );
+    const { release, stepsMs } = yield* attempt(e, { kind: 'seal', ...planRef }, longWork('the build', 'seal'));
     // Retain the release, so that a second attempt needs no build.
     const changes = { foreignMs: stepsMs, target: { retained: [release.release] } };
     return persist({ ...state, site: siteOf(tx.id, { ...release, ...planRef }) }, changes);

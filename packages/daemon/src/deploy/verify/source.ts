@@ -1,11 +1,11 @@
-import { type AnyPlan, FALLBACK_RECIPE } from '@idunn/config';
+import { type AnyPlan, FALLBACK_RECIPE, projectOf } from '@idunn/config';
 import { canonicalJson } from '@idunn/kernel';
 import type { AuditCheck, SourcePort } from '@idunn/release';
 import { INSTALLED_ORIGIN } from '@idunn/release';
 
 /** Reads the commit again from its origin, and derives tree and recipe from it. */
 export async function sourceChecks(
-  { target, source, package: packaged }: AnyPlan,
+  { target, source, package: packaged, launch }: AnyPlan,
   port: Pick<SourcePort, 'resolve'>,
   signal: AbortSignal,
 ): Promise<AuditCheck[]> {
@@ -44,14 +44,9 @@ export async function sourceChecks(
   const compared = NAMES.filter((name) => !isFallback || !name.startsWith('recipe'));
   const wrong = compared.filter((name) => canonicalJson(facts[name]) !== canonicalJson(source[name]));
   const found = `commit ${facts.commit} of ${source.origin} has tree ${facts.tree}`;
+  const recipe = isFallback ? '; the recipe came from the binding' : ', and this recipe';
   return wrong.length === 0
-    ? [
-        {
-          check,
-          verdict: 'ok',
-          detail: isFallback ? `${found}; the recipe came from the binding` : `${found}, and this recipe`,
-        },
-      ]
+    ? [{ check, verdict: 'ok', detail: projectOf(launch) === null ? found + recipe : found }]
     : [{ check, verdict: 'differs', detail: `${found}; planned was another ${wrong.join(', ')}` }];
 }
 

@@ -55,8 +55,8 @@ export const buildErrors = entries({
     remedy: 'Allow user namespaces for this user (sysctl user.max_user_namespaces, AppArmor), or run Idunn as root.',
   }),
   'step-output-limit': userRetryable({
-    reason: 'A step of the recipe wrote more output than its limit.',
-    remedy: 'Raise output_limit_bytes of the step in the recipe, or make the step quieter.',
+    reason: 'A build step wrote more output than its limit.',
+    remedy: 'Raise output_limit_bytes of the step if a recipe has it, or make the step quieter.',
   }),
   'step-not-cacheable': userFinal({
     reason: 'A cached step does not keep to the inputs and outputs that it declares.',
