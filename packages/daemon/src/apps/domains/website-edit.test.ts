@@ -19,12 +19,11 @@ state = { root = "/srv/shop" }
 [compose]\nwebsite = "web:80"\n[route]\n${route}\n${more}\n`);
 const SHOP = project(`${HTTPS}\nnames = ["a.org"]`);
 
-const services = Object.entries({ web: [80], api: [8000], admin: [9000, 9001], mail: [8025], bare: [], tool: [1, 2] }).map(
-  ([name, ports]) => ({
-    name,
-    ports: ports.map((port) => ({ port, protocol: 'tcp', published: name === 'mail' ? 7001 : null })),
-  }),
-);
+const PORTS = { web: [80], api: [8000], admin: [9000, 9001], mail: [8025], bare: [], tool: [1, 2] };
+const services = Object.entries(PORTS).map(([name, ports]) => ({
+  name,
+  ports: ports.map((port) => ({ port, protocol: 'tcp', published: name === 'mail' ? 7001 : null })),
+}));
 const declared = { routes: [{ service: 'tool', port: 2 }] };
 const deps = {
   hosts: { local: { release: { surveyProject: async () => ({ ok: true, value: { services, declared } }) } } },
