@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Plan } from '@idunn/config';
+import { FALLBACK_RECIPE, type Plan } from '@idunn/config';
 import {
   absent,
   type Digest,
+  digestBytes,
   digestJson,
   ok,
   publicKeyOf,
@@ -153,4 +154,16 @@ test('the source is derived anew; an origin that cannot be read leaves it unknow
   assert.deepEqual(await found({ recipeDigest: digest('5') }), ['source differs']);
   const lost = { resolve: () => Promise.resolve(refused(refusal('source-unreachable', 'no route to it'))) };
   assert.deepEqual(faults(await sourceChecks(plan, lost, signal)), ['source unknown']);
+});
+
+test('the check of the source names a recipe only if the service has one', async () => {
+  const detailOf = async (recipe: string): Promise<string | undefined> => {
+    const facts = { origin: '/srv/app.git', commit: 'c', tree: 't', gitlinks: [] };
+    const source = { ...facts, recipePath: FALLBACK_RECIPE, recipeDigest: digestBytes(Buffer.from(recipe)) };
+    const resolve = () => Promise.resolve(ok({ facts } as never));
+    const checks = await sourceChecks({ source } as unknown as Plan, { resolve }, new AbortController().signal);
+    return checks[0]?.detail;
+  };
+  assert.equal(await detailOf(''), 'commit c of /srv/app.git has tree t');
+  assert.equal(await detailOf('[run]'), 'commit c of /srv/app.git has tree t; the recipe came from the binding');
 });

@@ -1,11 +1,11 @@
-import { type AnyPlan, FALLBACK_RECIPE, projectOf } from '@idunn/config';
-import { canonicalJson } from '@idunn/kernel';
+import { type AnyPlan, FALLBACK_RECIPE } from '@idunn/config';
+import { canonicalJson, digestBytes } from '@idunn/kernel';
 import type { AuditCheck, SourcePort } from '@idunn/release';
 import { INSTALLED_ORIGIN } from '@idunn/release';
 
 /** Reads the commit again from its origin, and derives tree and recipe from it. */
 export async function sourceChecks(
-  { target, source, package: packaged, launch }: AnyPlan,
+  { target, source, package: packaged }: AnyPlan,
   port: Pick<SourcePort, 'resolve'>,
   signal: AbortSignal,
 ): Promise<AuditCheck[]> {
@@ -46,9 +46,12 @@ export async function sourceChecks(
   const found = `commit ${facts.commit} of ${source.origin} has tree ${facts.tree}`;
   const recipe = isFallback ? '; the recipe came from the binding' : ', and this recipe';
   return wrong.length === 0
-    ? [{ check, verdict: 'ok', detail: projectOf(launch) === null ? found + recipe : found }]
+    ? [{ check, verdict: 'ok', detail: source.recipeDigest === NO_RECIPE ? found : `${found}${recipe}` }]
     : [{ check, verdict: 'differs', detail: `${found}; planned was another ${wrong.join(', ')}` }];
 }
+
+/** A service without a recipe, such as a Compose project, records an empty one. */
+const NO_RECIPE = digestBytes(Buffer.alloc(0));
 
 /** The fields that must match the recorded source. */
 const NAMES = ['commit', 'tree', 'recipeBlob', 'recipeDigest', 'gitlinks'] as const;
