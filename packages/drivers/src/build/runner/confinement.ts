@@ -46,6 +46,8 @@ export interface Aftermath {
 
 /** How one kind of runner starts a step. Everything else about a step is the same for all kinds. */
 export interface Confinement<Grant extends RunnerGrant> {
+  /** The driver does the step's work itself. So the binding has no program to allow. */
+  readonly isBuiltIn?: true;
   /** Starts the step. Leaves nothing behind on failure. */
   start(context: StepContext<Grant>): Promise<Outcome<StartedStep>>;
 }

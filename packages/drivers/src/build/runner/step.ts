@@ -32,7 +32,7 @@ export async function runStep<Grant extends RunnerGrant>(
   const [name] = step.argv;
   // I11: only a program name that the binding allows is resolved.
   const admitted = Object.hasOwn(grant.allowedPrograms, name) ? grant.allowedPrograms[name] : undefined;
-  const program = grant.kind === 'dockerfile' ? step.dockerfile?.file : grant.kind === 'compose' ? name : admitted;
+  const program = grant.kind === 'dockerfile' ? step.dockerfile?.file : confinement.isBuiltIn ? name : admitted;
   if (program === undefined) {
     const reason = `Step ${step.id} starts ${name}, which profile ${step.profile} does not allow.`;
     return refused(refusal('program-not-admitted', reason));

@@ -53,7 +53,7 @@ export async function runProjectStep(
   };
 
   const surroundings = { ...secrets, stages: stagesDirectory(directories.cache), clock, timers };
-  const ran = await runStep(surroundings, { start }, request, signal, line);
+  const ran = await runStep(surroundings, { start, isBuiltIn: true }, request, signal, line);
   // `runStep` saw only an exit code, so its general failure is replaced by the cause that `writeImages` gave.
   const [cause] = failures;
   if (ran.ok || ran.refusal.code !== 'step-failed' || cause === undefined) return ran;
