@@ -56,8 +56,8 @@ export interface SamplerDeps {
   readonly isWatchActing?: (target: string) => boolean;
   /** The containers of a Compose project, which belong to no activation. */
   readonly projects?: {
-    has(target: string): boolean;
-    troubleOf(target: string, isSettled: boolean): Promise<string | undefined>;
+    /** Returns `undefined` for a service without such containers. */
+    look(target: string, isSettled: boolean): Promise<{ readonly trouble: string | undefined } | undefined>;
     usage(target: string): Promise<readonly Omit<ProcessReading['trees'][number], 'activation'>[]>;
   };
   readonly machines?: MachineMeters;
@@ -289,15 +289,14 @@ export class Sampler {
 
   async #lookAtProjects(targets: readonly ServingTarget[], due: readonly ServingTarget[]) {
     const { projects } = this.#deps;
-    const looks = targets
-      .filter(({ target }) => projects?.has(target))
-      .map(async (one) => {
-        const isSettled = one.replicas.every(({ isWell }) => isWell !== null);
-        const trouble = await projects?.troubleOf(one.target, isSettled);
-        const used = due.includes(one) ? await projects?.usage(one.target) : [];
-        const activation = one.replicas[0]?.activation ?? '';
-        return [one.target, { trouble, trees: (used ?? []).map((tree) => ({ ...tree, activation })) }] as const;
-      });
+    const looks = targets.map(async (one) => {
+      const isSettled = one.replicas.every(({ isWell }) => isWell !== null);
+      const found = await projects?.look(one.target, isSettled);
+      if (found === undefined) return undefined;
+      const used = due.includes(one) ? await projects?.usage(one.target) : [];
+      const activation = one.replicas[0]?.activation ?? '';
+      return [one.target, { ...found, trees: (used ?? []).map((tree) => ({ ...tree, activation })) }] as const;
+    });
     const settled = await Promise.all(looks.map((look) => look.catch((fault: unknown) => this.#failed(fault))));
     return new Map(settled.filter((look) => look !== undefined));
   }

@@ -69,8 +69,9 @@ export function wireSampler(
     },
     isWatchActing,
     projects: {
-      ...containers,
-      troubleOf: (target, isSettled) => readProject(target, isSettled).then((found) => found && troubleOf(found)),
+      usage: (target) => containers.usage(target),
+      look: (target, isSettled) =>
+        readProject(target, isSettled).then((found) => found && { trouble: troubleOf(found) }),
     },
     machines: wireMachineMeters(context, drivers),
     store: drivers.usage,
