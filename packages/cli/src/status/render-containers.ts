@@ -26,12 +26,14 @@ export function containerLines({ project }: TargetStatus, nowMs: number, style: 
   return filled.length === 0 ? [] : table(filled).map((row) => row.trimEnd());
 }
 
-export const projectNoteLines = ({ target, project, dependencies = [] }: TargetStatus, style: Style): string[] =>
-  [
+export function projectNoteLines(status: TargetStatus, style: Style): string[] {
+  const { target, project } = status;
+  return [
     ...(project?.unprotected.length ? [unprotectedText(project.unprotected)] : []),
-    ...(project ? linkedDataNotes({ target, project, dependencies }) : []),
+    ...linkedDataNotes(status),
     ...imageNotes(target, project),
   ].map((text) => style.note(printable(text)));
+}
 
 /** Says why containers are in trouble, or where to look. The target's symptom already names those containers. */
 export function containerTroubleLines({ target, project }: TargetStatus): string[] {

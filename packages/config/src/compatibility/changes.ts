@@ -2,6 +2,7 @@
 import { parseServer, SERVERS } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import { isStaticBinding } from '../binding/static.ts';
+import { runtimeHas } from '../combinations/runtimes.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { isWasmtime } from '../plan/component.ts';
 import { explicitWaits } from '../plan/waits.ts';
@@ -80,7 +81,7 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
       'On Docker, BuildKit builds its Dockerfile where the binding allows that, the first time without the old layers.',
   ],
   '6cc5d56c': ({ binding }) => [
-    binding.compose !== undefined &&
+    runtimeHas(binding.workload, 'keeps-images') &&
       'Its backups now hold the images that no registry has, and idunn up deploys a tag that you have moved.',
     hasProcessMemoryLimit(binding) &&
       'From its next start or build, a process under memory_bytes may use at most as much swap again. ' +

@@ -1,5 +1,5 @@
 import type { SecretChanges, SecretList } from '@idunn/client';
-import { boundSecrets, pinnedRef, type SecretGrant, serverStoreOf, withCommandSecrets } from '@idunn/config';
+import { boundSecrets, pinnedRef, type SecretGrant, serverStoreOf, traitsOf, withCommandSecrets } from '@idunn/config';
 import { isWildcardName } from '@idunn/drivers';
 import { ok, type Refusal, refusal, refused, SERVERS } from '@idunn/kernel';
 import type { SecretChange, SecretValue } from '@idunn/system';
@@ -44,9 +44,9 @@ export function secretParts(context: DaemonContext): SecretParts {
       const uses = { bound: isStored(bound, change.name), inUse: isStored(used, change.name) };
       return { ...change, ...uses, ...(dependents.length > 0 && { dependents }) };
     });
-    const isProject = fleet.last.fleet.bindings.get(target)?.binding.compose !== undefined;
-    const live = isProject ? (await admittedDossier(store, target))?.plan : undefined;
-    const ref = live && { ref: pinnedRef(live) };
+    // Without a valid binding, nothing can be deployed.
+    const live = fleet.last.fleet.bindings.has(target) ? (await admittedDossier(store, target))?.plan : undefined;
+    const ref = live && traitsOf(live.state).keepsUnchanged && { ref: pinnedRef(live) };
     return { schema: 'idunn.secret-changes/v1', target, changes: await Promise.all(described), ...ref };
   }
 

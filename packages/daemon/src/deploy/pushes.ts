@@ -25,12 +25,11 @@ export function pushParts(context: DaemonContext, git: GitSource): PushParts {
       if (!source.ok) return source;
       const commits = await git.pushed(target, signal);
       if (!commits.ok) return commits;
-      const project = projectStage(context.fleet.last.fleet.bindings.get(target));
       const hasOrigin = source.value.origin !== PUSHED_ORIGIN;
       return ok({
         commits: commits.value,
         hasOrigin,
-        ...(project && { project }),
+        project: projectStage(context.fleet.last.fleet.bindings.get(target)),
         ...sourceStatus(context.fleet.last.fleet, target),
       });
     },
