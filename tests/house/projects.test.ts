@@ -9,7 +9,7 @@ import { ROOT, readRepository, repositoryOf } from './lib/repository.ts';
 const WORDS = /compose|project(?!ed|ion)/i;
 
 /** This number only falls. */
-const CEILING = 58;
+const CEILING = 57;
 
 test('the engine reads traits: no file of authority says Compose or project', () => {
   const paths = globSync('packages/authority/{README.md,src/**/*.{ts,md}}', { cwd: ROOT });
