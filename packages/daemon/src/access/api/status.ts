@@ -93,7 +93,10 @@ async function readOnce(parts: ApiParts, only: readonly string[] | undefined): P
   const needs = await parts.graphViews?.dependencies(views);
   const projects = new Map(
     await Promise.all(
-      views.map(async (one) => [one.target, await parts.projectOf?.(one.target, isSettled(one))] as const),
+      views.map(async (one) => {
+        const shouldRun = isSettled(one) && !parts.sleep.isAsleep(one.target);
+        return [one.target, await parts.projectOf?.(one.target, shouldRun)] as const;
+      }),
     ),
   );
   return views
