@@ -308,6 +308,7 @@ export {
   type TemplateRequest,
   templateRequestIn,
 } from './project/coolify-variables.ts';
+export { differsOnlyInCounts, withCurrentCounts } from './project/current-counts.ts';
 export { unservedWebsiteWarnings } from './project/current-websites.ts';
 export { hasWebsite } from './project/health.ts';
 export { type BoundJob, boundJobsOf, servicesForJobs } from './project/jobs.ts';

@@ -9,6 +9,7 @@ import { projectOf } from '../model/project.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
 import { websitesOf } from '../model/websites.ts';
 import { addressVariableOf } from '../project/coolify-variables.ts';
+import { differsOnlyInCounts, withoutCounts } from '../project/current-counts.ts';
 import { withCurrentWebsites, withFirstWebsiteOf, withoutWebsites } from '../project/current-websites.ts';
 import { websiteHeadersOf } from '../project/health.ts';
 import { asThroughRoute } from './health.ts';
@@ -102,10 +103,13 @@ function healthWithCurrentHost({ health, route }: Plan, binding: Binding): Plan[
   return { ...rest, ...websiteHeadersOf(binding), probe: { ...probe, ...asThroughRoute(recipeHost, binding) } };
 }
 
-/** Whether a rollback from one plan to the other would change nothing, because it keeps the domains and password. */
+/**
+ * Whether a rollback from one plan to the other would change nothing, because it keeps the domains, the password and a
+ * project's numbers of containers.
+ */
 export function differsOnlyInDomains(one?: AnyPlan | null, other?: AnyPlan | null): boolean {
   if (!one || !other) return false;
-  if (projectOf(one.launch) !== null && differsOnlyInText(one, other)) return true;
+  if (projectOf(one.launch) !== null && (differsOnlyInText(one, other) || differsOnlyInCounts(one, other))) return true;
   const [left, right] = [withFirstWebsiteOf(one, other), withFirstWebsiteOf(other, one)];
   if (left.route?.protocol !== 'http' || hasSameDomains(one.route, other.route)) return false;
 
@@ -116,7 +120,7 @@ export function differsOnlyInDomains(one?: AnyPlan | null, other?: AnyPlan | nul
   );
   const mayDifferInWebsites = [one, other].some(({ route }) => route === null || route.websites !== undefined);
   const digestOf = (plan: AnyPlan): Digest =>
-    digestWithoutDomains(mayDifferInWebsites ? withoutWebsites(plan) : plan, variables);
+    digestWithoutDomains(withoutCounts(mayDifferInWebsites ? withoutWebsites(plan) : plan), variables);
   return digestOf(left) === digestOf(right);
 }
 

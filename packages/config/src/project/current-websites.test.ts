@@ -64,27 +64,6 @@ test('a rollback keeps the earlier port of a website, and leaves out one whose s
   assert.match(unservedWebsiteWarnings(plan, today.binding).join(), /^This release has no service admin/);
 });
 
-test('a rollback makes a worker of a service with replicas whose website has been removed', () => {
-  const bound = binding(ONE + further('api', 'api:81'));
-  const inputs = { fleet: fleetOf(bound), machine: 'local', binding: bound, facts: factsFor({ digest: RELEASE }) };
-  const contract = {
-    ...OUTLINE.contract,
-    services: [...OUTLINE.contract.services, { name: 'api', image: null, isOneOff: false }],
-    websites: { api: { service: 'api', port: 81 } },
-    replicas: { web: 2, api: 3 },
-  };
-  const earlier = valueOf(
-    compileProjectPlan({ ...inputs, hostFacts: hostFacts({ uid: 0 }) }, { ...OUTLINE, contract }),
-  );
-  assert.equal(earlier.replicas, 3);
-  assert.equal(withCurrentDomains(earlier, RELEASE, bound), earlier);
-
-  const plan = withCurrentDomains(earlier, RELEASE, binding(ONE));
-  const { replicas, scale } = projectOf(plan.launch) ?? {};
-  assert.deepEqual({ replicas, scale }, { replicas: { web: 2 }, scale: { api: 3 } });
-  assert.equal('replicas' in plan && plan.replicas, 2);
-});
-
 test('a rollback does not lead the open first website to a container that was or is protected', () => {
   const services = ['web', 'tool'].map((name) => ({ name, image: null, isOneOff: false }));
   const planned = (text: string, service: string, more: Partial<ProjectContract> = {}): Plan => {

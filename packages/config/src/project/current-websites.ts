@@ -28,7 +28,7 @@ export function withCurrentWebsites(plan: Plan, today: RouteContract, binding: B
   const { websites: _containers, ...manager } = project;
   const { prefixes, stripPrefix } = today;
   const hasContainers = Object.keys(containers).length > 0;
-  return withRoutedReplicas({
+  return {
     ...plan,
     route: {
       ...route,
@@ -40,7 +40,7 @@ export function withCurrentWebsites(plan: Plan, today: RouteContract, binding: B
       ...plan.launch,
       manager: { ...manager, ...currentPorts(project, binding), ...(hasContainers && { websites: containers }) },
     },
-  });
+  };
 }
 
 /**
@@ -65,32 +65,6 @@ function currentPorts(project: ProjectContract, binding: Binding): Pick<ProjectC
   const ports = project.ports.filter((one) => !isRouted(one) && !(isWithdrawn(one) && mayClose(one)));
   const unused = ports.some(isWithdrawn) ? [] : withdrawn;
   return { ports, grants: project.grants.filter((grant) => !unused.includes(grant)) };
-}
-
-/**
- * A further replica cannot start without a website. So a service that is no website any more gets all its containers in
- * the first replica, as a worker does.
- */
-function withRoutedReplicas(plan: Plan): Plan {
-  const project = projectOf(plan.launch);
-  if (project === null) return plan;
-  const { replicas: counts = {}, ...manager } = project;
-  const routed = [project.website, ...Object.values(project.websites ?? {})].map((website) => website?.service);
-  const balanced = Object.entries(counts).filter(([service]) => routed.includes(service));
-  const unrouted = Object.entries(counts).filter(([service]) => !routed.includes(service));
-  if (unrouted.length === 0) return plan;
-
-  const { replicas: _earlier, ...single } = plan;
-  const highest = Math.max(1, ...balanced.map(([, count]) => count));
-  const numbers = {
-    ...(balanced.length > 0 && { replicas: Object.fromEntries(balanced) }),
-    scale: { ...project.scale, ...Object.fromEntries(unrouted) },
-  };
-  return {
-    ...single,
-    ...(highest > 1 && { replicas: highest }),
-    launch: { ...plan.launch, manager: { ...manager, ...numbers } },
-  };
 }
 
 /**

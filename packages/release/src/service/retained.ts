@@ -9,6 +9,7 @@ import {
   PUSHED_ORIGIN,
   pinnedRef,
   unservedWebsiteWarnings,
+  withCurrentCounts,
   withCurrentDomains,
   withCurrentNetworks,
   withdrawnGrants,
@@ -56,11 +57,8 @@ export async function checkRetained(
   // No edit of the binding can restore a signer, so this is reported first.
   const rotated = plan.launch === undefined ? null : otherSigner(plan, host);
   if (rotated !== null) return resealing(rotated);
-  const current = withCurrentNetworks(
-    withCurrentDomains(plan, release, bound, (await ports.served(target))?.plan),
-    release,
-    bound.binding,
-  );
+  const routed = withCurrentDomains(plan, release, bound, (await ports.served(target))?.plan);
+  const current = withCurrentCounts(withCurrentNetworks(routed, release, bound.binding), release, bound.binding);
   const faults = withdrawnGrants(current, fleet, provided.value, host);
   if (faults.length > 0) {
     const remedy = `Grant it again in the binding, or build the commit under today’s binding: ${rebuild}`;

@@ -72,6 +72,8 @@ export const compose = z.object({
    * container of each website whose number is at least N. The number replaces that of the compose file.
    */
   replicas: z.exactOptional(z.record(z.string(), z.int())),
+  /** By service: the compose file's number, where `replicas` has another from the binding. A rollback may need it. */
+  fileReplicas: z.exactOptional(z.record(z.string(), z.int())),
   /** By service: the binding's number of containers for any other service. They all belong to the first replica. */
   scale: z.exactOptional(z.record(z.string(), z.int())),
   /** By service: the binding's limits, which replace those of the compose file. */

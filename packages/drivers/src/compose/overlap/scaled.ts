@@ -2,18 +2,22 @@
 import { projectOf } from '@idunn/config';
 import type { Refusal } from '@idunn/kernel';
 import type { RunnableProject } from '../ports.ts';
-import { notScalable, sharedMountsCause } from '../read/replicas.ts';
+import { featuresCause, notScalable, sharedMountsCause } from '../read/replicas.ts';
 import { countOf } from '../run/services.ts';
 import { whyDatabase, whyUnseen } from './mounts.ts';
 
-/** A number that the compose file allows is never refused. `isShared` is `shared_writers`. */
+/** The mounts never refuse a number that the compose file allows. `isShared` is `shared_writers`. */
 export async function whyNotScaled(
   { target, launch, model, written }: RunnableProject,
   isShared: boolean,
 ): Promise<Refusal | null> {
-  const { replicas, scale } = projectOf(launch) ?? {};
+  const { replicas, scale, ports = [] } = projectOf(launch) ?? {};
   for (const [name, count] of Object.entries({ ...replicas, ...scale })) {
-    if (count <= countOf(written.services[name] ?? {})) continue;
+    const isRaised = count > countOf(written.services[name] ?? {});
+    // A rollback gets today's numbers, which planning has never compared with its compose file.
+    const features = isRaised || (replicas?.[name] ?? 1) > 1 ? featuresCause(model, name, ports) : null;
+    if (features !== null) return notScalable(target, name, count, features);
+    if (!isRaised) continue;
     const obstacle =
       (await whyDatabase(model, name, [name])) ??
       whyUnseen(model, name, [name]) ??

@@ -25,6 +25,7 @@ test('a website gets replicas from the file or the binding, and a worker keeps t
   assert.deepEqual(counted({ web: TWICE }), { replicas: { web: 2 }, warnings: [] });
   assert.deepEqual(counted({ web: { scale: 2 }, worker: TWICE }, { web: 1, worker: 3 }), {
     replicas: { web: 1 },
+    fileReplicas: { web: 2 },
     scale: { worker: 3 },
     warnings: [],
   });
@@ -41,7 +42,11 @@ test('C1: an obstacle refuses the binding’s number, and only warns of the file
     assert.deepEqual(numbers, {});
     assert.match(String(warnings), /only the first container gets requests.*idunn scale shop web=2/);
   }
-  assert.deepEqual(counted({ web: UPLOADS }, { web: 2 }, true), { replicas: { web: 2 }, warnings: [] });
+  assert.deepEqual(counted({ web: UPLOADS }, { web: 2 }, true), {
+    replicas: { web: 2 },
+    fileReplicas: { web: 1 },
+    warnings: [],
+  });
   const migrate = { depends_on: { migrate: { condition: 'service_completed_successfully' } } };
   assert.match(JSON.stringify(counted({ web: migrate, migrate: {} }, { migrate: 2 })), /one-off/);
 });

@@ -7,7 +7,7 @@ import { writableMounts } from '../overlap/mounts.ts';
 import { exclusiveFeaturesIn, type PauseCause } from '../overlap/obstacles.ts';
 import { countOf, isDeclaredOneOff } from '../run/services.ts';
 
-export interface ProjectCounts extends Pick<ProjectContract, 'replicas' | 'scale'> {
+export interface ProjectCounts extends Pick<ProjectContract, 'replicas' | 'fileReplicas' | 'scale'> {
   readonly warnings: readonly string[];
 }
 
@@ -25,6 +25,7 @@ export function countsOf(order: ProjectOrder, model: ComposeModel, project: Outl
   const counts = { ...(bound && bound.main > 1 && { [main ?? 'a website']: bound.main }), ...bound?.counts };
   const routed = order.routeAddresses.length > 0 ? [project.website, ...Object.values(project.websites ?? {})] : [];
   const [replicas, scale]: [Record<string, number>, Record<string, number>] = [{}, {}];
+  const fileReplicas: Record<string, number> = {};
   // A commit may drop a service, so a number without its service only gets a warning.
   const warnings = Object.keys(counts)
     .filter((name) => !names.includes(name))
@@ -41,10 +42,16 @@ export function countsOf(order: ProjectOrder, model: ComposeModel, project: Outl
     if (obstacle === null && isWebsite) replicas[name] = count;
     else if (obstacle !== null && count > written) return refused(notScalable(target, name, count, obstacle));
     else if (count !== written) scale[name] = count;
+    if (name in replicas && count !== written) fileReplicas[name] = written;
     if (obstacle !== null && isWebsite && count > 1) warnings.push(unbalancedWarning(target, name, count, obstacle));
   }
   const isSet = (counts: object): boolean => Object.keys(counts).length > 0;
-  return ok({ ...(isSet(replicas) && { replicas }), ...(isSet(scale) && { scale }), warnings });
+  return ok({
+    ...(isSet(replicas) && { replicas }),
+    ...(isSet(fileReplicas) && { fileReplicas }),
+    ...(isSet(scale) && { scale }),
+    warnings,
+  });
 }
 
 function obstacleOf(
@@ -54,14 +61,16 @@ function obstacleOf(
 ): PauseCause | null {
   if (isDeclaredOneOff(model, name)) return { because: 'it is a one-off container, which runs once' };
   if (count > REPLICA_LIMIT) return { because: `a service has at most ${REPLICA_LIMIT} replicas` };
+  return featuresCause(model, name, ports) ?? (isShared ? null : sharedMountsCause(model, name));
+}
+
+export function featuresCause(model: ComposeModel, name: string, ports: Outlined['ports']): PauseCause | null {
   const features = [
     ...(ports.some(({ service }) => service === name) ? ['a published port that is no website'] : []),
     ...exclusiveFeaturesIn(model, name),
   ];
-  if (features.length > 0) {
-    return { because: `it has ${features.join(' and ')}`, remedy: 'take that out of the compose file' };
-  }
-  return isShared ? null : sharedMountsCause(model, name);
+  if (features.length === 0) return null;
+  return { because: `it has ${features.join(' and ')}`, remedy: 'take that out of the compose file' };
 }
 
 export function sharedMountsCause(model: ComposeModel, name: string): PauseCause | null {
