@@ -122,11 +122,12 @@ export class ExtraOwner {
     const orders: StartOrders = {
       runsOneOffs,
       isDeployment: true,
+      isCanary: this.#role.owner === 'canary',
       isServing: (address, website) => pages.of(website).isServing(address),
       progress: ({ text }) => void (this.awaited = text),
     };
     // A canary lacks its service's name, or calls between containers would bypass its share.
-    const names = { services: chosen.value.services, suffix: this.#suffix, isNamed: this.#role.owner !== 'canary' };
+    const names = { services: chosen.value.services, suffix: this.#suffix, isNamed: !orders.isCanary };
     const started = await startExtra(compose, { ...names, project: project.value, orders, feed: this.#feed, signal });
     if (!started.ok) return started;
     const { services, containers, websites, warnings } = started.value;

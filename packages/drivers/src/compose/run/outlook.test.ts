@@ -38,3 +38,12 @@ test('a start has stalled if it is idle or lacks its server, but not while it ma
   assert.equal(outlook({ lost: 'server' }), 'stalled');
   assert.equal(outlook({ idleMs: 200_000, awaitsOneOff: true }), 'starting');
 });
+
+test('a canary that does not come up ends its rollout, unless a one-off container still runs', () => {
+  for (const late of [{ websiteIdleMs: 120_000 }, { waitedMs: 600_000 }]) {
+    assert.equal(outlook({ ...late, isCanary: true }), 'hopeless');
+    assert.equal(outlook({ ...late, isCanary: true, awaitsOneOff: true }), 'starting');
+    assert.equal(outlook(late), 'starting');
+  }
+  assert.equal(outlook({ isCanary: true }), 'starting');
+});

@@ -10,6 +10,9 @@ export const OUTLOOK_LIMITS = {
   idleMs: 20_000,
   /** How long the website may lack its app, or a server that it needs. */
   faultMs: 30_000,
+  /** How long a canary may be idle, and how long it may take in all. A rollout has no deadline that would end it. */
+  canaryIdleMs: 120_000,
+  canaryMs: 600_000,
 } as const;
 
 /** `stalled`: the start goes on, but a later command may end it. `hopeless`: it fails now. */
@@ -31,12 +34,15 @@ export interface WaitingFacts {
   readonly isOtherComingUp: boolean;
   /** Whether the start waits for a one-off container. It looks idle while it migrates a database elsewhere. */
   readonly awaitsOneOff: boolean;
+  readonly isCanary?: boolean;
 }
 
 export function outlookOf(facts: WaitingFacts): Outlook {
   const { waitedMs, websiteIdleMs, failingMs, isBadGateway, lost, isOtherComingUp, awaitsOneOff } = facts;
-  const { badGatewayMs, faultMs } = OUTLOOK_LIMITS;
+  const { badGatewayMs, faultMs, canaryIdleMs, canaryMs } = OUTLOOK_LIMITS;
   const idleMs = awaitsOneOff ? 0 : facts.idleMs;
+  // The old version serves beside a canary and keeps the project busy, so only the canary's own idleness counts.
+  if (facts.isCanary && !awaitsOneOff && (websiteIdleMs >= canaryIdleMs || waitedMs >= canaryMs)) return 'hopeless';
   // An image with its own proxy also answers 502 while its app starts, but then its container is busy.
   const proxyFails = isBadGateway && !isOtherComingUp && Math.min(failingMs, websiteIdleMs) >= badGatewayMs;
   const lacksApp = lost !== 'none' && proxyFails;

@@ -88,7 +88,8 @@ export class WaitingStart {
     const { project, orders, services } = this.#start;
     // A rehearsal has its own time limit for an idle copy.
     if (project.placement.isCopy) return 'starting';
-    await this.#idleness.look(this.#website?.name);
+    // Compose knows an extra container under its suffix. The plain name would measure the first replica.
+    await this.#idleness.look(this.#website && this.#website.name + (project.suffix ?? ''));
     const { idleMs, websiteIdleMs } = this.#idleness;
     const { failing = null, website } = this.#awaited ?? {};
     const [lost] = website === undefined ? [] : this.lost;
@@ -104,6 +105,7 @@ export class WaitingStart {
       lost: lost === undefined ? 'none' : this.#isNeededServer(lost) ? 'server' : 'other',
       isOtherComingUp: services.some((service) => this.#isComingUp(service)),
       awaitsOneOff,
+      isCanary: orders.isCanary === true,
     });
   }
 
