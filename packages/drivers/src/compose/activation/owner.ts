@@ -12,9 +12,10 @@ import { listenersOf } from '../run/listeners.ts';
 import { prepareProject } from '../run/prepare.ts';
 import { startFollowing } from '../run/start.ts';
 import { describeExit } from '../run/starting.ts';
+import { unsavedVolumeWarnings } from '../run/storage.ts';
 import { readLedger, updateLedger } from '../run/stored.ts';
 import { hostOf } from '../run/website.ts';
-import { steadyInTrial } from '../trial/memo.ts';
+import { passedTrial } from '../trial/memo.ts';
 import { renewLog } from '../watch/log-file.ts';
 import { clearLeftovers, clearWebsites } from './clear.ts';
 import type { ActivationContext } from './context.ts';
@@ -130,11 +131,13 @@ export class ActivationOwner {
 
     const ledger = await readLedger(this.#placement);
     const pages = new FrontPages({ probe, clock: compose.clock }, health, ledger, isDeployment);
+    // Compare with the rehearsal only in a deployment, because only a deployment has an old version to go back to.
+    const trial = isDeployment ? await passedTrial(compose, target, release) : undefined;
     const orders: StartOrders = {
-      runsOneOffs,
+      runsOneOffs: runsOneOffs && trial?.isOnlyScaled !== true,
       isDeployment,
-      // Compare with the rehearsal only in a deployment, because only a deployment has an old version to go back to.
-      steadyOnCopy: isDeployment ? await steadyInTrial(compose, target, release) : [],
+      isBehindData,
+      steadyOnCopy: trial?.steady ?? [],
       isServing: (address, website) => pages.of(website).isServing(address),
       isBadGateway: (address, website) => pages.of(website).isBadGateway(address),
       progress: ({ text }) => void (this.awaited = text),
@@ -166,7 +169,11 @@ export class ActivationOwner {
       containers: containers.map(({ id, service }) => ({ id, service })),
       ...notedAddresses(websites),
       hosts: Object.fromEntries(hosts),
-      warnings: [...warnings, ...pages.warnings(target).map(project.value.redact)],
+      warnings: [
+        ...warnings,
+        ...pages.warnings(target).map(project.value.redact),
+        ...(isDeployment ? unsavedVolumeWarnings(project.value.model) : []),
+      ],
     };
     const routed = await ports.prepare(target, this.#portsOf(running));
     return routed.ok ? ok(running) : refused(routed.refusal);

@@ -154,7 +154,7 @@ test('the plan names what does not run as it is written', () => {
   const { contract, warnings } = outline({ services }, more);
   assert.match(contract.changes.join('\n'), /hooks of web\.\n.*provider of ai,/);
   assert.deepEqual(contract.replicas, { web: 2 });
-  assert.match(warnings.join(), /scaled web, pool is in no backup/);
+  assert.doesNotMatch(warnings.join(), /in no backup/);
 });
 
 test('data is abandoned with its volume’s name, with its service, or under a new mount', async (context) => {

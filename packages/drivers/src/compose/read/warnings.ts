@@ -1,6 +1,5 @@
 // Collects the warnings about a project's compose file. Idunn repairs none of their causes. Pure.
 import type { ComposeModel } from '../model.ts';
-import { countOf } from '../run/services.ts';
 import { about, pathName } from './changes.ts';
 import { itemsOf } from './grants/findings.ts';
 import type { Inspection } from './inspect.ts';
@@ -24,12 +23,6 @@ export function warningsOf(
     ...about(
       isPlainCompose ? unusedVariables(inspection) : [],
       (names) => `No container gets ${names}: the compose file does not name it, and has no untracked env_file for it.`,
-    ),
-    ...about(
-      Object.entries(inspection.model?.services ?? {}).flatMap(([name, service]) => (countOf(service) > 1 ? name : [])),
-      (names) =>
-        `An anonymous volume or a VOLUME of the scaled ${names} is in no backup, and is deleted with its container. ` +
-        'Keep data in a named volume.',
     ),
     ...(inspection.model === null ? [] : developmentWarnings(inspection.model, mounted)),
   ];

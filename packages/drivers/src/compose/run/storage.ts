@@ -146,3 +146,14 @@ function imageVolumes(model: ComposeModel, name: string, { images }: Storage): r
   const missing = [...new Set(image?.volumes.map(cleaned))].filter((target) => !taken.has(target));
   return missing.map((target) => ({ type: 'volume', target: escaped(target) }));
 }
+
+/** Warns of the volumes that a scaled service keeps anonymous. Only a placed model shows those of the images. */
+export const unsavedVolumeWarnings = ({ services }: ComposeModel): readonly string[] =>
+  Object.entries(services).flatMap(([name, { volumes = [] }]) => {
+    const paths = volumes.flatMap(({ type, source, target }) => (type === 'volume' && !source ? target : []));
+    if (paths.length === 0) return [];
+    return (
+      `Each container of the scaled ${name} has its own volume at ${paths.join(', ')}, which is in no backup and is ` +
+      'deleted with the container. Keep data in a named volume.'
+    );
+  });
