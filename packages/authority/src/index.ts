@@ -39,6 +39,7 @@ export { operationUser } from './engine/effects/secret-values.ts';
 export { launchIn } from './engine/evidence/read-evidence.ts';
 export { inSlices } from './engine/in-slices.ts';
 export { blankTarget } from './engine/intake/intake.ts';
+export { whyPreconditionsFail } from './engine/intake/preconditions.ts';
 export type * from './engine/life/releases-api.ts';
 export type * from './engine/region/moves-api.ts';
 export { deleteRecords, recordsOf } from './engine/removal/target-records.ts';

@@ -1,6 +1,6 @@
 // The API calls of the dashboard's Settings tab and of `idunn edit`. Only `idunn edit` transfers a binding's text.
 import { z } from 'zod';
-import { reasonShape } from './command.ts';
+import { expectShape, operationId, reasonShape } from './command.ts';
 import { refusal } from './common.ts';
 import { routeChange } from './domains.ts';
 import { serviceWishes } from './new-service.ts';
@@ -97,6 +97,9 @@ const edit = { ...reasonShape, digest: z.string().max(128), dryRun: z.boolean().
 /** Changes a service's settings. An omitted field keeps its value. */
 export const changeSettingsRequest = z.strictObject({
   ...edit,
+  ...expectShape,
+  /** The id for the deployment. If it has one already, nothing is saved, and the answer names that deployment. */
+  operationId: operationId.optional(),
   repository: serviceWishes.pick({ origin: true, branch: true, login: true, hostKey: true }).optional(),
   deployOnPush: z.boolean().optional(),
   previews: previews.nullable().optional(),

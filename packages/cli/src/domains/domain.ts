@@ -95,12 +95,15 @@ export async function followSaved(
   target: string,
   { transaction, ...up }: NonNullable<RouteChange['deployment']>,
   options: FollowOptions,
+  isUndone = async (): Promise<boolean> => false,
 ): Promise<number> {
   const taken = { request: { kind: 'up', target, ...up }, target, transaction } as const;
   const exit = exitOfOutcome(await followTransaction(context, taken, options));
   if (exit !== EXIT.done && exit !== EXIT.going) {
     printLines(context.environment.err, [
-      `The change is saved, but not live. The next up of ${target} tries it again.`,
+      (await isUndone())
+        ? 'The settings stay as they were.'
+        : `The change is saved, but not live. The next up of ${target} tries it again.`,
     ]);
   }
   return exit;

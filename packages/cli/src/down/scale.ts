@@ -7,6 +7,7 @@ import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { run } from '../follow/submit.ts';
 import type { ReplicaArgument } from '../program/arguments.ts';
+import { expectOf } from '../program/preconditions.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { inFleet, why } from '../secrets/secret.ts';
 
@@ -22,10 +23,6 @@ export const scale = (
   inFleet(environment, options, async (context) => {
     const settings = await context.client.settings(target);
     if (settings.ok && settings.value.sections.includes('replicas')) {
-      if (options.ifState !== undefined) {
-        const reason = `Scaling ${target} edits its binding, which takes no --if-generation and --if-state.`;
-        return refuse(environment, context.json, refusal('request-invalid', reason, { remedy: 'Leave them out.' }));
-      }
       const counts = countsByName(settings.value, wanted);
       if (!counts.ok) return refuse(environment, context.json, counts.refusal);
       return scaleContainers(context, settings.value, counts.value, options);
@@ -62,10 +59,15 @@ async function scaleContainers(
   options: OperationOptions,
 ): Promise<number> {
   const { environment, client, json } = context;
-  const saved = await client.changeSettings(target, { digest, replicas, ...why(options) });
+  const { operationId } = options;
+  const request = { digest, replicas, ...why(options), ...expectOf(options), ...(operationId && { operationId }) };
+  const saved = await client.changeSettings(target, request);
   if (!saved.ok) return refuse(environment, json, saved.refusal);
   const { notes, deployment } = saved.value;
   if (json) printJson(environment, saved.value);
   else printLines(environment.out, notes);
-  return deployment === null ? EXIT.done : followSaved(context, target, deployment, options);
+  if (deployment === null) return EXIT.done;
+  // The daemon undoes a failed change before it answers the next request, which passes only with the earlier text.
+  const isUndone = async (): Promise<boolean> => (await client.changeSettings(target, { digest, dryRun: true })).ok;
+  return followSaved(context, target, deployment, options, isUndone);
 }

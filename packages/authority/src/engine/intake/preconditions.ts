@@ -25,7 +25,11 @@ export async function whyChanged(
   id: string,
 ): Promise<Refusal | null> {
   const [held, stateVersion] = await Promise.all([journal.read(kind, id), journal.stateVersion()]);
-  const generation = held?.generation ?? 0;
+  return whyPreconditionsFail(expect, { generation: held?.generation ?? 0, stateVersion }, id);
+}
+
+export function whyPreconditionsFail(expect: Preconditions, found: Preconditions, id: string): Refusal | null {
+  const { generation, stateVersion } = found;
   if (generation === expect.generation && stateVersion === expect.stateVersion) return null;
   const what =
     generation === expect.generation

@@ -1,7 +1,7 @@
 // Saves an edited binding, and deploys the live commit with it.
 
 import { askedEntry, keyOf, type Requester } from '@idunn/authority';
-import type { RouteChange } from '@idunn/client';
+import type { ChangeSettingsRequest, RouteChange } from '@idunn/client';
 import { type BindingDocument, bindTogether, parseBinding, pinnedRef, placedIn, refusedFaults } from '@idunn/config';
 import { digestBytes, type Outcome, ok, refusal, refused, risingId, StoreFault } from '@idunn/kernel';
 import { rewriteBinding } from '@idunn/release';
@@ -13,6 +13,9 @@ import type { DomainDeps } from './list.ts';
 /** How often a deployment is submitted. A command for any service of the fleet can invalidate an attempt. */
 const DEPLOY_ATTEMPTS = 8;
 
+/** The operator's own id and preconditions for the deployment. */
+export type EditOperation = Pick<ChangeSettingsRequest, 'operationId' | 'expect'>;
+
 export interface RouteEdit {
   readonly text: string;
   readonly history: readonly { readonly kind: string; readonly body: Readonly<Record<string, string>> }[];
@@ -20,6 +23,7 @@ export interface RouteEdit {
   readonly by: Requester;
   /** The removed services that give up an address for this edit. */
   readonly moves?: readonly AddressMove[];
+  readonly operation?: EditOperation;
 }
 
 /** A binding's file as it was read. Its text need not be valid. */
@@ -55,7 +59,7 @@ export function parseEdited(
 export async function applyEdit(
   deps: DomainDeps,
   bound: SavedBinding,
-  { text, history, deploys, by, moves = [] }: RouteEdit,
+  { text, history, deploys, by, moves = [], operation }: RouteEdit,
 ): Promise<Outcome<RouteChange['deployment']>> {
   const { store, machine, fleet } = deps.context;
   const { target } = bound.binding;
@@ -73,7 +77,7 @@ export async function applyEdit(
   // Some faults, such as an unknown tenant, show only when the whole fleet is read.
   const reading = await fleet.readFor(target);
   const up = deploys && plan && { target, ref: pinnedRef(plan), ...by };
-  const deployed = !reading.ok ? reading : up ? await deploy(deps, up, generation) : ok(null);
+  const deployed = !reading.ok ? reading : up ? await deploy(deps, up, generation, operation) : ok(null);
   const isUndone = !deployed.ok && (await rewriteBinding(edited.value, bound.document.text)).ok;
   if (isUndone) await undoAddressMoves(moves);
   await fleet.read(target);
@@ -94,20 +98,21 @@ export async function deploy(
   { parts, context: { store, machine }, signal }: DomainDeps,
   request: Requester & { readonly target: string; readonly ref: string },
   generation: number,
+  operation: EditOperation = {},
 ): Promise<Outcome<RouteChange['deployment']>> {
   const planned = await parts.plan(request.target, request.ref, signal);
   if (!planned.ok) return planned;
   for (let attempt = 1; ; attempt++) {
-    const operationId = risingId(machine.ids, machine.clock, 'op');
+    const operationId = operation.operationId ?? risingId(machine.ids, machine.clock, 'op');
     const up = {
       ...request,
       kind: 'up',
       operationId,
-      expect: { generation, stateVersion: await store.stateVersion() },
+      expect: operation.expect ?? { generation, stateVersion: await store.stateVersion() },
     } as const;
     const checked = await checkCommand(parts, up, ok('known'));
     const receipt = checked.ok ? await parts.engine.submit(up) : checked;
     if (receipt.ok) return ok({ transaction: receipt.value.transaction, operationId, ref: request.ref });
-    if (receipt.refusal.code !== 'state-changed' || attempt === DEPLOY_ATTEMPTS) return receipt;
+    if (receipt.refusal.code !== 'state-changed' || operation.expect || attempt === DEPLOY_ATTEMPTS) return receipt;
   }
 }

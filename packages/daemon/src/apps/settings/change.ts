@@ -20,19 +20,37 @@ import {
   type SettingsDeps,
   saveEdit,
 } from './save.ts';
+import { earlierDeployment, type FormDeps, undoIfFailed, whyStateChanged } from './scaling.ts';
 import { lockedSections, sectionsOf } from './sections.ts';
 import { editedText } from './text.ts';
 
+const NO_SECTIONS: ReadonlySet<string> = new Set([
+  'digest',
+  'dryRun',
+  'reason',
+  'agreeToTerms',
+  'operationId',
+  'expect',
+]);
 const ENDS_FAILURE = 'Idunn deploys the live version again, which clears the failed deployment.';
 
 /** Applies a form of the page, or with `dryRun` says what it would do. */
 export async function changeSettings(
-  deps: SettingsDeps,
+  deps: FormDeps,
   target: string,
   request: ChangeSettingsRequest,
   by: Requester,
 ): Promise<Outcome<ReviewedEdit>> {
   const { fleet, machine } = deps.context;
+  const earlier = request.operationId ? await earlierDeployment(deps, target, request.operationId) : ok(null);
+  if (!earlier.ok) return earlier;
+  if (earlier.value !== null) {
+    const notes = [`The operation ${request.operationId} has begun before, so nothing is changed again.`];
+    return ok({ schema: 'idunn.settings-change/v1', target, changes: [], notes, deployment: earlier.value });
+  }
+  const changed = request.expect && (await whyStateChanged(deps, target, request.expect));
+  if (changed) return refused(changed);
+
   await fleet.read();
   const read = await readBound(deps, target);
   if (!read.ok) return read;
@@ -50,7 +68,7 @@ export async function changeSettings(
 }
 
 async function applyForm(
-  deps: SettingsDeps,
+  deps: FormDeps,
   bound: BindingDocument,
   request: ChangeSettingsRequest,
   by: Requester,
@@ -95,8 +113,12 @@ async function applyForm(
     if (!stored.ok) return stored;
   }
   const deploys = endsFailure || review.difference !== undefined;
-  const saved = await saveEdit(deps, bound, { text: document.text, deploys, by }, review);
-  return saved.ok ? saved : refused(withStoredSecrets(saved.refusal, Object.keys(credentials)));
+  const saved = await saveEdit(deps, bound, { text: document.text, deploys, by, operation: request }, review);
+  if (!saved.ok) return refused(withStoredSecrets(saved.refusal, Object.keys(credentials)));
+  const { transaction } = saved.value.deployment ?? {};
+  if (transaction && request.replicas && changes.length > 0 && !endsFailure)
+    await undoIfFailed(deps, { transaction, before: bound, after: edited.value, by });
+  return saved;
 }
 
 async function hasFailedChange(deps: SettingsDeps, target: string): Promise<boolean> {
@@ -118,9 +140,8 @@ export const mayEndFailure = ({ failed, asked, freezes }: LastAttempt, liveRef: 
   failed !== undefined && asked?.ref === liveRef && freezes.length === 0;
 
 function refusedSection(binding: Binding, request: ChangeSettingsRequest, isRoot: boolean): Outcome<never> | null {
-  const { digest: _digest, dryRun: _dryRun, reason: _reason, agreeToTerms: _terms, ...changes } = request;
   const [sections, locked] = [sectionsOf(binding), lockedSections(binding, isRoot)];
-  for (const section of Object.keys(changes) as SettingsSection[]) {
+  for (const section of Object.keys(request).filter((key) => !NO_SECTIONS.has(key)) as SettingsSection[]) {
     const reason = sections.includes(section) ? locked[section] : `${binding.target} has no setting ${section}.`;
     const remedy = `\`idunn edit ${binding.target}\` has all settings.`;
     if (reason !== undefined) return refused(refusal('request-invalid', reason, { remedy }));

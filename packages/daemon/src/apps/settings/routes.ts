@@ -23,7 +23,7 @@ export function settingsRoutes(server: FastifyInstance, parts: ApiParts, knows: 
   );
   serve('changeSettings', large, ({ params: { target }, body, by, signal }) =>
     turns.take(target, async () =>
-      (await import('./change.ts')).changeSettings(depsWith(signal), target, body, await by()),
+      (await import('./change.ts')).changeSettings({ ...depsWith(signal), turns }, target, body, await by()),
     ),
   );
   serve('getBinding', { knows }, async ({ params, signal }) =>

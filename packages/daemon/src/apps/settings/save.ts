@@ -1,12 +1,11 @@
 // What a form of the page and `idunn edit` share: the check for a stale edit, the plan, and the saving.
-import type { Requester } from '@idunn/authority';
 import type { SettingsChange } from '@idunn/client';
 import { type BindingDocument, type Fleet, pinnedRef, withServerLogins } from '@idunn/config';
 import { tomlOf } from '@idunn/config/toml';
 import { digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ApiReply } from '../../access/api/serve.ts';
 import type { Drivers } from '../../core/drivers.ts';
-import { applyEdit, type SavedBinding } from '../domains/apply.ts';
+import { applyEdit, type RouteEdit, type SavedBinding } from '../domains/apply.ts';
 import { type DomainDeps, readLive } from '../domains/list.ts';
 
 export type SettingsDeps = DomainDeps & { readonly drivers: Drivers };
@@ -83,13 +82,13 @@ export function namesOfSettings(keys: readonly string[]): string {
 export async function saveEdit(
   deps: SettingsDeps,
   saved: SavedBinding,
-  { text, deploys, by }: { readonly text: string; readonly deploys: boolean; readonly by: Requester },
+  { text, ...edit }: Omit<RouteEdit, 'history'>,
   review: ReviewedEdit,
 ): Promise<Outcome<ReviewedEdit>> {
   // The history gets only the names of the changed sections, because a variable's value may be a password.
   const name = namesOfSettings(review.changes.map(({ setting }) => setting));
   const history = text === saved.document.text ? [] : [{ kind: 'settings.changed', body: { name: name || 'text' } }];
-  const applied = await applyEdit(deps, saved, { text, history, deploys, by });
+  const applied = await applyEdit(deps, saved, { ...edit, text, history });
   if (!applied.ok) return applied;
   deps.parts.polling?.look(review.target);
   await deps.drivers.routeSettings.follow(review.target);
