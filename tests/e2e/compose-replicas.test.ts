@@ -23,10 +23,10 @@ printf "\\r\\n$VERSION $(hostname)"
   start: '#!/bin/sh\necho starting $VERSION\necho $VERSION > /www/index.html\nexec httpd -f -h /www\n',
 });
 
-async function live(t: TestContext, compose: string) {
+async function live(t: TestContext, compose: string, more: Files = {}) {
   const fleet = await composeFleet(t);
   const daemon = await fleet.daemon();
-  const project = await addProject(fleet, 'shop', { ...app('one'), 'compose.yaml': compose });
+  const project = await addProject(fleet, 'shop', { ...app('one'), ...more, 'compose.yaml': compose });
   const first = await project.must('up', 'shop', '--yes', '--allow-root', '--website', 'web:80');
   return { fleet, daemon, project, first, url: await project.url() };
 }
@@ -92,7 +92,8 @@ volumes: { data: {} }
 `;
 
 test('replicas share the visitors, and are scaled, replaced and brought back one at a time', { skip }, async (t) => {
-  const { project, url } = await live(t, SHOP);
+  const { project, url, first } = await live(t, SHOP);
+  assert.doesNotMatch(first, /in no backup/);
   await whenServedBy(url, 'one', 2);
 
   const before = await running(project);
@@ -153,6 +154,39 @@ test('replicas follow a pause, a restart, a restore, a reboot and a stop', { ski
   }
   await project.must('down', 'shop');
   assert.deepEqual(await project.containers(), {});
+});
+
+test('a number stays through a rollback, and one that fails leaves the binding', { skip }, async (t) => {
+  const services = `  cache: { build: cache }
+  spool: { build: cache, scale: 2 }
+  migrate: { build: ., command: sh -c "echo ran >> /data/runs", volumes: ["data:/data"] }
+volumes:`;
+  const compose = SHOP.replace(/^volumes:/m, services).replace(
+    '[db]',
+    '{ db: { condition: service_started }, migrate: { condition: service_completed_successfully } }',
+  );
+  const cache = { 'cache/Dockerfile': 'FROM busybox\nVOLUME /cache\nCMD ["sleep", "1d"]\n' };
+  const { project, url, first } = await live(t, compose, cache);
+  assert.match(first, /scaled spool has its own volume at \/cache/);
+  await project.commit(app('two'));
+  await project.must('up', 'shop');
+  const runs = async () => (await project.idunn('exec', 'shop', 'db', '--', 'cat', '/data/runs')).out;
+  assert.equal(await runs(), 'ran\nran\n');
+
+  // Planning cannot see the image's volume, so only the deployment refuses.
+  const refused = await project.idunn('scale', 'shop', 'cache=2');
+  assert.match(refused.out + refused.err, /would all write to \/cache.*The settings stay as they were/s);
+  const stale = await project.idunn('scale', 'shop', '3', '--if-generation=1', '--if-state=1');
+  assert.match(stale.err, /state-changed/);
+  await project.must('scale', 'shop', '4', '--operation-id=sale');
+  await project.must('scale', 'shop', '3', 'worker=2');
+  assert.match(await project.must('scale', 'shop', '4', '--operation-id=sale'), /nothing is changed again/);
+  await whenServedBy(url, 'two', 3);
+  assert.equal(await runs(), 'ran\nran\n');
+
+  await assertNoneFails([url], () => project.must('rollback', 'shop'));
+  await whenServedBy(url, 'one', 3);
+  await whenRunning(project, 'worker', 2);
 });
 
 const TWO_WEBSITES = `services:
@@ -232,7 +266,7 @@ test('websites have their own numbers, a bad canary is aborted, and a good one i
 
 const RELEASE = '6cc5d56c';
 
-test('an upgrade replaces no replica, and the way back needs the release from before the balancing', {
+test('an upgrade replaces no replica, and a rollback to before the balancing frees the way back', {
   skip: skip || lacksRelease(RELEASE) || (ALL_ON_AGENT && 'the agent is not upgraded'),
 }, async (t) => {
   const fleet = await composeFleet(t);
@@ -256,5 +290,29 @@ test('an upgrade replaces no replica, and the way back needs the release from be
   await project.must('upgrade', '--back');
   fleet.command = releasedCommand(RELEASE);
   assert.deepEqual(await running(project), before);
+  assert.match(await project.must('status', 'shop'), /healthy/);
+});
+
+test('a project with balanced replicas goes back with its compose file, after a stop', {
+  skip: skip || lacksRelease(RELEASE) || (ALL_ON_AGENT && 'the agent is not upgraded'),
+}, async (t) => {
+  const fleet = await composeFleet(t);
+  fleet.command = releasedCommand(RELEASE);
+  await fleet.daemon();
+  const project = await addProject(fleet, 'shop', { ...app('one'), 'compose.yaml': SHOP });
+  await project.must('up', 'shop', '--yes', '--allow-root', '--website', 'web:80');
+  const url = await project.url();
+  fleet.command = IDUNN;
+  await project.must('upgrade');
+  await project.commit(app('two'));
+  await project.must('up', 'shop');
+
+  assert.match((await project.idunn('upgrade', '--back')).err, /Run idunn down shop now/);
+  await project.must('down', 'shop');
+  await project.must('upgrade', '--back');
+  fleet.command = releasedCommand(RELEASE);
+  await project.must('up', 'shop');
+  await whenServedBy(url, 'two', 1);
+  await whenRunning(project, 'web', 2);
   assert.match(await project.must('status', 'shop'), /healthy/);
 });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { type AnyPlan, type BindingDocument, PUSHED_ORIGIN } from '@idunn/config';
 import { ok } from '@idunn/kernel';
-import { canaryUses, projectUses } from './newer-uses.ts';
+import { canaryUses, projectUses, replicaUses } from './newer-uses.ts';
 
 interface Project {
   readonly files?: readonly string[];
@@ -96,4 +96,18 @@ test('canary rollouts bar the way back only for a project', async (t) => {
     uses.map(({ what }) => what),
     ['shop has canary rollouts, so it could not be deployed again'],
   );
+});
+
+test('one command frees the way back of replicas, and none of them edits the compose file', () => {
+  function remedy(counts: object, compose: object, stopped: readonly string[] = []): string {
+    const plan = { target: 'shop', launch: { manager: { driver: 'compose', ...counts } } } as unknown as AnyPlan;
+    const bindings = new Map([['shop', { binding: { compose } } as unknown as BindingDocument]]);
+    return replicaUses({ bindings }, [plan], stopped)[0]?.remedy ?? 'free';
+  }
+  const balanced = { replicas: { web: 2 } };
+  assert.equal(remedy({}, {}), 'free');
+  assert.match(remedy(balanced, {}), /^Run idunn down shop now/);
+  assert.equal(remedy(balanced, {}, ['shop']), 'free');
+  assert.equal(remedy(balanced, { replicas: { web: 2, job: 3 } }), 'Run idunn scale shop web=default job=default.');
+  assert.equal(remedy({ scale: { job: 3 } }, {}), 'Run idunn up shop.');
 });

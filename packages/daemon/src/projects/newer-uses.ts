@@ -35,6 +35,38 @@ export async function canaryUses({ root, bindings }: Pick<Fleet, 'root' | 'bindi
   return uses;
 }
 
+/**
+ * That release would take each further replica for the whole project. It runs the compose file's numbers by itself,
+ * from its next deployment on. `stopped` names the services that are down, and so have no replica.
+ */
+export function replicaUses(
+  { bindings }: Pick<Fleet, 'bindings'>,
+  plans: readonly AnyPlan[],
+  stopped: readonly string[],
+): ProjectUse[] {
+  return plans.flatMap(({ target, launch }) => {
+    const project = projectOf(launch);
+    if (project === null) return [];
+    const use = (names: readonly string[], remedy: string): ProjectUse => ({
+      what: `${target} has replicas of ${names.join(', ')}`,
+      remedy,
+    });
+    const { compose, replicas: main = 1 } = bindings.get(target)?.binding ?? {};
+    const bound = Object.keys(compose?.replicas ?? {});
+    if (bound.length > 0)
+      return use(bound, `Run idunn scale ${target} ${bound.map((name) => `${name}=default`).join(' ')}.`);
+    if (main > 1) return use(['its first website'], `Take replicas out of the binding. Then run idunn up ${target}.`);
+    if (stopped.includes(target)) return [];
+    const [balanced, scaled] = [Object.keys(project.replicas ?? {}), Object.keys(project.scale ?? {})];
+    if (balanced.length === 0) return scaled.length === 0 ? [] : use(scaled, `Run idunn up ${target}.`);
+    return use(
+      balanced,
+      `Run idunn down ${target} now, and idunn up ${target} after the return. ` +
+        'To avoid that pause, deploy a compose file without those replicas first.',
+    );
+  });
+}
+
 /** That release's router does not start while any service's route has one of these fields. */
 function routeUses({ target, route }: AnyPlan): readonly ProjectUse[] {
   const use = (what: string, key: string): ProjectUse => ({
@@ -61,11 +93,6 @@ function usesBy(plan: AnyPlan, modes: Readonly<Record<string, string>>): readonl
       ? []
       : { what: what(names.join(', ')), remedy: `${remedy(names.join(', '))}. Then run idunn up ${target}.` };
   return [
-    use(
-      Object.keys({ ...project.replicas, ...project.scale }),
-      (names) => `${target} has replicas of ${names}`,
-      () => 'Take compose.replicas out of the binding, and the replicas of each website out of the compose file',
-    ),
     use(
       project.grants.filter((grant) => /^(?:shared|private)-network:/.test(grant)),
       (names) => `${target} has the grant ${names}, so it would lose that network`,

@@ -62,6 +62,7 @@ const COURSES: Readonly<Record<string, Course>> = {
     restores: 1,
   },
   'a down': { project: shareable(3, 3), deeds: [{ kind: 'down' }], running: '' },
+  'a start after a down': { project: shareable(3, 3), deeds: [{ kind: 'down' }, up(OLD)], running: runs(OLD, 3) },
   'a reboot': { project: shareable(3, 3), deeds: [({ sim }) => sim.reboot()], running: runs(OLD, 3) },
   'the death of the first': {
     project: shareable(3, 3),

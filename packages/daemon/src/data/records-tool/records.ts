@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { flipsOf, lastServed, recordsOf } from '@idunn/authority';
+import { flipsOf, lastServed, onDuty, recordsOf } from '@idunn/authority';
 import type { FleetCheck } from '@idunn/client';
 import { type AnyPlan, type Fleet, layersArtifact } from '@idunn/config';
 import { copyStores } from '@idunn/host';
@@ -23,7 +23,7 @@ import { listRecords, readRecord } from '../../core/records.ts';
 import { MachineRecords } from '../../hosts/machines/records.ts';
 import { MOVE_KIND, moveSchema } from '../../hosts/move/record.ts';
 import { checkSecrets } from '../../monitoring/notify/notifiers.ts';
-import { canaryUses, projectUses } from '../../projects/newer-uses.ts';
+import { canaryUses, projectUses, replicaUses } from '../../projects/newer-uses.ts';
 import { openLastSeen } from '../offsite/last-seen.ts';
 import { type MaintenanceContext, scratchIn, withCopy } from './context.ts';
 import { newerUses } from './newer-uses.ts';
@@ -70,6 +70,7 @@ export async function checkFleet(context: MaintenanceContext): Promise<Outcome<F
         await livePlans(store),
         createSecretStore({ records: store, keyFile: join(state, 'secrets.key'), clock: context.clock }),
       )),
+      ...replicaUses(fleet, await livePlans(store), await stoppedTargets(store)),
       ...(await canaryUses(fleet)),
     ],
   }));
@@ -104,6 +105,11 @@ async function targetsElsewhere(store: RecordStore, { clusters }: Fleet): Promis
   const isElsewhere = (machine: string): boolean => machines.entry(machine) !== null || clusters?.has(machine) === true;
   return { elsewhere: targets.flatMap(({ target, machine }) => (isElsewhere(machine) ? target : [])) };
 }
+
+const stoppedTargets = async (store: RecordStore): Promise<string[]> =>
+  (await listRecords(store, 'target', null)).flatMap((one) =>
+    onDuty(one) === null && one.queue.length === 0 ? one.target : [],
+  );
 
 /** The plan that each service runs, or ran before it was taken down. */
 export async function livePlans(store: RecordStore): Promise<AnyPlan[]> {
