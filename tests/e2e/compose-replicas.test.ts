@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { appendFile } from 'node:fs/promises';
+import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { ALL_ON_AGENT, engineNameOf } from './lib/compose-agent.ts';
@@ -262,6 +262,32 @@ test('websites have their own numbers, a bad canary is aborted, and a good one i
   });
   assert.doesNotMatch(await project.must('scale', 'shop', 'api=1'), /stage 1/);
   await whenServedBy(api, 'two', 1);
+});
+
+test('replicas sleep and wake, and a canary that never answers is aborted', { skip }, async (t) => {
+  const compose = 'services:\n  web: { build: ., container_name: site, init: true }\n';
+  const { fleet, project, url } = await live(t, compose);
+  const file = join(fleet.directory, 'bindings/shop.toml');
+  await writeFile(file, (await readFile(file, 'utf8')).replace('[route]\n', '[route]\nsleep_after = "10s"\n'));
+  await project.must('scale', 'shop', '2');
+  await whenRunning(project, '', 0);
+  const status = await until(
+    () => project.idunn('status', 'shop'),
+    ({ out }) => out.includes('asleep'),
+  );
+  assert.doesNotMatch(status.out, /missing/);
+  const old = await whenServedBy(url, 'one', 2);
+
+  await assertNoneFails([url], async () => {
+    assert.equal((await project.idunn('exec', 'shop', 'web-2', '--', 'wget', '-qO-', 'site')).out, 'one\n');
+    await project.must('rollout', 'enable', 'shop', '--stages=50');
+    // A copy has no default route, so this version passes its rehearsal.
+    const hang = 'grep -q "^eth[0-9]*.00000000" /proc/net/route && exec sleep 1d\nexec httpd';
+    await project.commit({ start: String(app('two')['start']).replace('exec httpd', hang) });
+    const { out, err } = await project.idunn('up', 'shop');
+    assert.match(out + err, /aborted.*The website does not come up, and the container web/s);
+    assert.deepEqual(await running(project), old);
+  });
 });
 
 const RELEASE = '6cc5d56c';
