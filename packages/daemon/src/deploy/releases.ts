@@ -15,7 +15,7 @@ import {
   whyStateMovedOn,
 } from '@idunn/authority';
 import type { DeepReadonly, Releases } from '@idunn/client';
-import { IMAGE_ORIGIN, isStaticPlan, type Plan, planChanges } from '@idunn/config';
+import { differsOnlyInCounts, IMAGE_ORIGIN, isStaticPlan, type Plan, planChanges } from '@idunn/config';
 import { absent, type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ApiParts } from '../access/api/deps.ts';
 import type { DaemonContext } from '../core/context.ts';
@@ -108,7 +108,8 @@ export function releaseParts(
       const rows = await hostFor(plan).lease.read(state);
       if (rows.kind === 'unknown') return { migration: null, refusal: unreadable(rows.because) };
       const currentState = rows.kind === 'seen' ? stateIn(state, rows.value) : null;
-      const isOnDuty = record.admitted !== null && last !== undefined && isSamePlan(plan, last);
+      const isOnDuty =
+        record.admitted !== null && last !== undefined && (isSamePlan(plan, last) || differsOnlyInCounts(plan, last));
       const dataVersion = await readRecord(store, 'data-version', plan.target);
       const isCurrent = hasMigrated(currentVersion({ target: record, dataVersion }), plan, isOnDuty, currentState);
       const chosen = migrationFor(record, plan, currentState, isCurrent);

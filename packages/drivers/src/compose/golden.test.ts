@@ -9,7 +9,7 @@ import { GOLDEN_PROJECT_RELEASES, goldenDirectory } from '../testing/golden.ts';
 import { readImageList } from './images/list.ts';
 import { readLedger } from './run/stored.ts';
 import { syncFiles } from './run/sync-files.ts';
-import { passedTrial } from './trial/memo.ts';
+import { steadyInTrial } from './trial/memo.ts';
 import { keptFiles } from './watch/kept.ts';
 import { readLaunch } from './watch/notes.ts';
 
@@ -34,7 +34,7 @@ for (const release of GOLDEN_PROJECT_RELEASES) {
     const launch = readLaunch(machine, 'guestbook') ?? assert.fail('no launch');
     const images = await readImageList({ artifactPath: (_, name) => goldenFile(name) }, launch.release);
     assert.match(images?.['web']?.pulledAs ?? '', /^busybox@sha256:/);
-    assert.ok((await passedTrial(machine, 'guestbook', launch.release))?.steady.includes('web'));
+    assert.ok((await steadyInTrial(machine, 'guestbook', launch.release)).includes('web'));
     const [{ files } = assert.fail('nothing was saved')] = await keptFiles(machine, 'guestbook');
     assert.equal(readFileSync(join(files, 'srv/uploads/photo'), 'utf8'), 'outside\n');
   });

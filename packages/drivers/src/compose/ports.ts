@@ -89,8 +89,6 @@ export interface StartOrders {
   readonly runsOneOffs: boolean;
   /** A deployment must not break a container that worked. A restart or a rollback serves whatever it can. */
   readonly isDeployment?: boolean;
-  /** A later commit has migrated the data, which is why the one-off containers do not run. */
-  readonly isBehindData?: boolean;
   readonly isCanary?: boolean;
   /**
    * Called repeatedly once a website listens, until it returns `true`. A string says what is wrong. The start keeps

@@ -2,6 +2,7 @@ import {
   asksForSnapshot,
   codeVersionOf,
   codeVersionOfPlan,
+  differsOnlyInCounts,
   type Plan,
   type StateContract,
   serverStoreOf,
@@ -44,7 +45,8 @@ export function* planMigration(
 ): Fallible<{ readonly migration?: Migration }> {
   const stored = plan.transition === undefined ? null : yield* currentState(tx, e, plan);
   // With `--new-state`, even the live build must migrate, because the new state may have no tables.
-  const isLive = onDuty(e.target)?.plan === digest;
+  const live = onDuty(e.target)?.plan;
+  const isLive = live === digest || (live !== undefined && differsOnlyInCounts(plan, planOf(e, live)));
   const isMigrated = !asksForNewState(tx) && hasMigrated(currentVersion(e), plan, isLive, stored);
   const isCurrent = isMigrated || repeatsRollback(tx, e);
   const chosen = migrationFor(e.target, plan, stored, isCurrent);
@@ -56,7 +58,7 @@ export function* planMigration(
 
 /**
  * Whether the plan's release command can be skipped for this data. A deployment with new settings runs the command
- * again, unless its commit was rolled back to.
+ * again, unless its commit was rolled back to. Other numbers of processes leave a plan the live one.
  */
 export function hasMigrated(version: DataVersion, plan: Plan, isLive: boolean, stored: FoundState | null): boolean {
   if (isLive) return !needsDeployment(version, plan);

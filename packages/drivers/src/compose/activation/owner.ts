@@ -15,7 +15,7 @@ import { describeExit } from '../run/starting.ts';
 import { unsavedVolumeWarnings } from '../run/storage.ts';
 import { readLedger, updateLedger } from '../run/stored.ts';
 import { hostOf } from '../run/website.ts';
-import { passedTrial } from '../trial/memo.ts';
+import { steadyInTrial } from '../trial/memo.ts';
 import { renewLog } from '../watch/log-file.ts';
 import { clearLeftovers, clearWebsites } from './clear.ts';
 import type { ActivationContext } from './context.ts';
@@ -131,13 +131,11 @@ export class ActivationOwner {
 
     const ledger = await readLedger(this.#placement);
     const pages = new FrontPages({ probe, clock: compose.clock }, health, ledger, isDeployment);
-    // Compare with the rehearsal only in a deployment, because only a deployment has an old version to go back to.
-    const trial = isDeployment ? await passedTrial(compose, target, release) : undefined;
     const orders: StartOrders = {
-      runsOneOffs: runsOneOffs && trial?.isOnlyScaled !== true,
+      runsOneOffs,
       isDeployment,
-      isBehindData,
-      steadyOnCopy: trial?.steady ?? [],
+      // Compare with the rehearsal only in a deployment, because only a deployment has an old version to go back to.
+      steadyOnCopy: isDeployment ? await steadyInTrial(compose, target, release) : [],
       isServing: (address, website) => pages.of(website).isServing(address),
       isBadGateway: (address, website) => pages.of(website).isBadGateway(address),
       progress: ({ text }) => void (this.awaited = text),

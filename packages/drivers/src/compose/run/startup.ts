@@ -340,7 +340,7 @@ export class Startup {
       if (isUp || fault === null) continue;
       warnings.push(redact(`The website ${website.name} is not up yet: its container ${website.service} ${fault}.`));
     }
-    if (orders.isBehindData && this.#skipped.size > 0) warnings.push(skippedWarning([...this.#skipped]));
+    if (orders.isDeployment && this.#skipped.size > 0) warnings.push(skippedWarning([...this.#skipped]));
 
     // The ledger describes the first replica's containers.
     if (!placement.isCopy && project.suffix === undefined) {

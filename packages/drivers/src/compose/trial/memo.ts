@@ -19,9 +19,7 @@ const memoSchema = z.object({
   /** Set if the last rehearsal ended with "not tried". */
   untried: z.object({ release: z.string(), kind: z.string(), service: z.string().nullable() }).optional(),
   /** Set if the last rehearsal passed. `steady` lists the services that did not crash in it. */
-  passed: z
-    .object({ release: z.string(), steady: z.array(z.string()).readonly(), isOnlyScaled: z.boolean().optional() })
-    .optional(),
+  passed: z.object({ release: z.string(), steady: z.array(z.string()).readonly() }).optional(),
 });
 export type TrialMemo = z.infer<typeof memoSchema>;
 
@@ -34,10 +32,10 @@ async function storedMemo(machine: Machine, target: string): Promise<TrialMemo |
   return memoSchema.safeParse(parseJsonOrNull(text)).data;
 }
 
-/** What the last rehearsal found, if it was a rehearsal of this release and has passed. */
-export async function passedTrial(machine: Machine, target: string, release: string): Promise<TrialMemo['passed']> {
+/** The services that did not crash in the last rehearsal, if that was a rehearsal of this release. */
+export async function steadyInTrial(machine: Machine, target: string, release: string): Promise<readonly string[]> {
   const { passed } = (await storedMemo(machine, target)) ?? {};
-  return passed?.release === release ? passed : undefined;
+  return passed?.release === release ? passed.steady : [];
 }
 
 /** Reads the memo. Returns an empty one if it is missing, too old, or was written under other settings. */

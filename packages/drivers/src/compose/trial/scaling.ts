@@ -1,7 +1,7 @@
 // What a rehearsal does about the binding's numbers of containers.
 import { isDeepStrictEqual } from 'node:util';
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
-import { differsOnlyInCounts, type Plan, projectOf } from '@idunn/config';
+import { type Plan, projectOf } from '@idunn/config';
 import { type Outcome, ok, refused } from '@idunn/kernel';
 import { stateOf } from '@idunn/stores';
 import type { ComposeContext } from '../context.ts';
@@ -12,7 +12,6 @@ import { containersOf } from '../run/engine-api.ts';
 import { prepareProject } from '../run/prepare.ts';
 import { RUN_LABEL } from '../run/services.ts';
 import { nothingToTry } from './findings.ts';
-import { readMemo, writeMemo } from './memo.ts';
 import { changedServices } from './services.ts';
 
 const countsIn = ({ launch }: Pick<Plan, 'launch'>) => [projectOf(launch)?.replicas, projectOf(launch)?.scale];
@@ -50,9 +49,6 @@ export async function rehearseScaling(
     ({ service, labels }) => labels[RUN_LABEL.digest] === model.services[service]?.labels?.[RUN_LABEL.digest],
   );
   if (running.length === 0 || !isCurrent) return ok(null);
-  // The one-off containers have run for this very version. A new commit runs them again, even if it changes as little.
-  const passed = { release, steady: [], isOnlyScaled: differsOnlyInCounts(plan, incumbent.plan) };
-  await writeMemo(context, target, { ...(await readMemo(context, target)), passed });
   const rehearsed = nothingToTry('only the numbers of containers change, so no copy was started');
   return ok(await withPauseCause(context, { change, rehearsed, onCopy: model }, signal));
 }
