@@ -97,7 +97,11 @@ test('replicas share the visitors, and are scaled, replaced and brought back one
   await whenServedBy(url, 'one', 2);
 
   const before = await running(project);
-  await assertNoneFails([url], () => project.must('scale', 'shop', '3', 'worker=2'));
+  await assertNoneFails([url], async () => {
+    const output = await project.must('scale', 'shop', '3', 'worker=2');
+    assert.match(output, /copy +only the numbers of containers change/);
+    assert.doesNotMatch(output, /replay:|on the copy/);
+  });
   await whenServedBy(url, 'one', 3);
   const scaled = await whenRunning(project, '', 6);
   assert.deepEqual(

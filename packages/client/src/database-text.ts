@@ -1,5 +1,5 @@
 import type { PlanAnswer, Preview, TargetStatus, TransactionAnswer } from '@idunn/schemas';
-import { SERVERS, type ServerKind, snapshotFindings, traitsOf } from '@idunn/schemas/traits';
+import { neededNoCopy, SERVERS, type ServerKind, snapshotFindings, traitsOf } from '@idunn/schemas/traits';
 import { bytes, duration } from './format.ts';
 
 export type MigrationEffect = NonNullable<Preview['migration']>;
@@ -53,6 +53,7 @@ function snapshotRows(findings: Findings, { replaced, notes, hasOldSurvived }: N
     rows.push(['upgrade', `${service}: ${what}, ${duration(findings.migrationMs)} on the copy`]);
   }
   if (untried !== undefined) return rows.concat([['copy', `not rehearsed: ${untried}`]]);
+  if (neededNoCopy(findings)) return rows.concat([['copy', notes.join('; ')]]);
   const leftOutText = leftOut.length === 0 ? [] : [`without ${firstFew(leftOut, ', ')}`];
   rows.push(['copy', [`${bytes(copiedBytes)} in ${duration(copyMs)}`, ...leftOutText, ...notes].join('; ')]);
   if (breaksOld.length > 0)

@@ -349,6 +349,7 @@ export {
   isServerKind,
   MAIN_PROCESS,
   markOfVersion,
+  neededNoCopy,
   type ProcessType,
   processTypesOf,
   projectOf,

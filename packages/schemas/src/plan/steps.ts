@@ -48,6 +48,13 @@ type RecordedStep<Findings> = { readonly database?: { readonly containers?: Find
 export const snapshotFindings = <Findings>(recorded: RecordedStep<Findings>): Findings | undefined =>
   recorded?.database?.containers;
 
+/** Whether a snapshot step's rehearsal had nothing to try, because no container changes. It then made no copy. */
+export const neededNoCopy = (
+  findings:
+    | { readonly copyMs: number; readonly untried?: string | undefined; readonly containers?: object }
+    | undefined,
+): boolean => findings?.containers !== undefined && findings.untried === undefined && findings.copyMs === 0;
+
 /** How messages speak of a step. */
 export interface StepWords {
   /** What has changed the data. */

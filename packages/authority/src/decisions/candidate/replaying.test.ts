@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pinnedRef } from '@idunn/config';
+import { keepingUnchanged } from '@idunn/config/testing';
 import { DEFAULT_CAPABILITIES } from '../../ports/capabilities.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { answered, evidence, NEW, OLD, transaction } from '../../testing/samples.ts';
 import { decide } from '../decide.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
+import { MIGRATION } from '../testing/migration.ts';
+import { replayRequests } from './replaying.ts';
 
 const sealed = transaction({ phase: 'sealed', plan: NEW.subject.plan, subject: NEW.subject });
 
@@ -53,4 +56,20 @@ test('the rehearsal of a rollback sends no requests', () => {
   const effect = withRehearsal({}, { kind: 'rollback', to: null });
   assert.partialDeepStrictEqual(effect, REHEARSE);
   assert.equal(Object.hasOwn(Object(effect), 'replay'), false);
+});
+
+test('a project that only scales gets no copy for a replay', () => {
+  const plan = { ...NEW.plan, state: keepingUnchanged(NEW.plan.state ?? assert.fail()) };
+  const e = evidence({
+    capabilities: { ...DEFAULT_CAPABILITIES, replays: true },
+    plans: { ...evidence().plans, [NEW.subject.plan]: plan },
+  });
+  const containers = { replaced: [], notes: [], hasOldSurvived: false };
+  const unchanged = { copiedBytes: 0, leftOut: [], migrationMs: 0, changesState: false, changes: [] };
+  function isReplayed(copyMs: number): boolean {
+    const migration = { ...MIGRATION, database: { ...unchanged, breaksOld: [], breaksNew: [], copyMs, containers } };
+    const tx: TransactionRecord = { ...sealed, request: { kind: 'up', ref: pinnedRef(OLD.plan) }, migration };
+    return replayRequests(tx, e, NEW.subject).next().done !== true;
+  }
+  assert.deepEqual([isReplayed(0), isReplayed(20)], [false, true]);
 });

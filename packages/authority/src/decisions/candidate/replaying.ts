@@ -1,4 +1,4 @@
-import { differsOnlyInDomains, pinnedRef, traitsOf, withRehearsalTime } from '@idunn/config';
+import { differsOnlyInDomains, neededNoCopy, pinnedRef, traitsOf, withRehearsalTime } from '@idunn/config';
 import { digestJson } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import { REPLAY_MS, type ReplaySummary } from '../../ports/replay-port.ts';
@@ -29,6 +29,8 @@ function replayEffect(
   // A plan holds no secret's value. If it differs only in the binding's text, a secret may still have changed.
   const changesDomains = digestJson(plan.route) !== digestJson(livePlan.route) && differsOnlyInDomains(livePlan, plan);
   if (changesSettings && (!traitsOf(plan.state).keepsUnchanged || changesDomains)) return null;
+  // A replay would make the copy that the rehearsal has spared the server, only to try the containers that serve.
+  if (changesSettings && neededNoCopy(migration?.database)) return null;
   if (plan.route?.protocol !== 'http') return null;
   if (request.newState === true || migration?.kind === 'fresh-root') return 'new-data';
   const live = { plan: admitted.plan, release: admitted.release };
