@@ -48,8 +48,8 @@ export async function addToProject(
       const remedy = 'To change its version, edit its image in the compose file.';
       return refused(refusal('init-exists', `${target} has such a server already, in ${existing.name}.`, { remedy }));
     }
-    const built = served?.services.find(({ image, isOneOff }) => image === null && !isOneOff);
-    return answer([], composeLines(server, built?.name ?? compose?.website?.split(':')[0] ?? 'app'));
+    const built = served?.services.flatMap(({ name, image, isOneOff }) => (image === null && !isOneOff ? name : []));
+    return answer([], composeLines(server, built?.length ? built : [compose?.website?.split(':')[0] ?? 'app']));
   }
 
   const text = bindingWithServer(bound, server, { dockerfile, replace: operator.replace });

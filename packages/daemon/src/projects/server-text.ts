@@ -62,17 +62,20 @@ export function bindingWithServer(
   return ok(text + tableText(`secret.${password}`, { stored: true, generate: true }));
 }
 
-/** The lines to merge into a compose file, in which the service `app` uses the server. */
-export function composeLines(server: ProjectServer, app: string): readonly string[] {
+/** The lines to merge into a compose file. Only the owner knows which of several `apps` use the server. */
+export function composeLines(server: ProjectServer, apps: readonly string[]): readonly string[] {
+  const app = apps.length === 1 ? apps.join() : 'SERVICE';
   const password = `\${${passwordVariableOf(server.kind)}:?}`;
   const { service, volume, variables } = serverContainer(server, password, password);
-  return yamlLines({
+  const lines = yamlLines({
     services: {
       [app]: { environment: variables, depends_on: { [server.kind]: { condition: 'service_healthy' } } },
       [server.kind]: { ...service, volumes: [`${volume.source}:${volume.target}`] },
     },
     volumes: { [volume.source]: {} },
   });
+  const choice = `  # In place of SERVICE, name each service that uses ${server.kind}. You build ${apps.join(', ')}.`;
+  return apps.length === 1 ? lines : lines.toSpliced(1, 0, choice);
 }
 
 const yamlLines = (table: object): readonly string[] =>
