@@ -52,6 +52,9 @@ export function parseEdited(
   return faults.length === 0 ? ok(edited) : refusedFaults(faults);
 }
 
+export const refuseBusy = (target: string): Outcome<never> =>
+  refused(refusal('deployment-under-way', `Another change of ${target} is still running.`));
+
 /**
  * Saves the edit, and deploys the live commit with it. If that deployment cannot begin, as when port 443 is taken, the
  * old text returns. The new one would block every later deployment.
@@ -68,9 +71,7 @@ export async function applyEdit(
   // Read this before the queue. A command accepted in between then shows in the queue or changes the generation.
   const generation = (await store.get(keyOf('desired', target)))?.generation ?? 0;
   const { plan, blocker } = await readRedeployment(store, deps.parts.engine, target);
-  if (deploys && blocker !== undefined) {
-    return refused(refusal('deployment-under-way', `Another change of ${target} is still running.`));
-  }
+  if (deploys && blocker !== undefined) return refuseBusy(target);
   const atMs = machine.clock.wallMs();
   const written = await saveWithMoves(bound, text, moves);
   if (!written.ok) return written;

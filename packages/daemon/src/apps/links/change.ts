@@ -13,8 +13,9 @@ import {
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ChangeLinksRequest, LinkChange } from '@idunn/schemas';
 import { impliedLinks, networksToShare, shareWithOthers } from '../../projects/shared-networks.ts';
-import { applyEdit, parseEdited } from '../domains/apply.ts';
+import { applyEdit, parseEdited, refuseBusy } from '../domains/apply.ts';
 import { type DomainDeps, readBound } from '../domains/list.ts';
+import { readRedeployment } from '../redeployment.ts';
 import { grantLogins } from './logins.ts';
 import { type BoundLink, linkTo, withLink, withSharedNetworks } from './text.ts';
 
@@ -51,6 +52,8 @@ export async function changeLinks(
   // Check this binding before any other is changed.
   const checked = checkEdit(deps, bound.value, text, added);
   if (!checked.ok) return checked;
+  const { blocker } = await readRedeployment(deps.context.store, deps.parts.engine, target);
+  if (deploys && blocker !== undefined && text !== bound.value.document.text) return refuseBusy(target);
 
   const others = await shareWithOthers(deps, networks.value, by);
   if (!others.ok) return others;
