@@ -17,3 +17,8 @@ test('the program’s own error is found among its output', () => {
   assert.equal(lineOf(undefined, 'It ended; its last lines:\n  | no such table'), 'no such table');
   assert.equal(lineOf({ log: '/var/log/build.log', pages: ['GET /error'] }), undefined);
 });
+
+test('a rollout that cannot begin is not blamed on the program', () => {
+  const detail = { log: ['GET / 200'] };
+  assert.equal(errorLineOf({ code: 'rollout-cannot-overlap', reason: 'It has stages.', detail }), undefined);
+});

@@ -6,7 +6,7 @@ const ERROR = /error|exception|fatal|panic/i;
 /** A frame of a stack trace, or what a package manager says after the program has ended. */
 const NOISE = /^\s|^npm |^Node\.js v|^idunn: |^$/;
 
-type Failure = Pick<RefusalAnswer, 'reason'> & { readonly detail?: unknown };
+type Failure = Pick<RefusalAnswer, 'reason'> & { readonly code?: string; readonly detail?: unknown };
 
 /** The program's output that a refusal carries. */
 export function outputIn({ reason, detail }: Failure): string[] {
@@ -25,6 +25,8 @@ export const withoutOutput = (reason: string): string =>
 
 /** The line of the program's output that most likely says what went wrong. */
 export function errorLineOf(failure: Failure): string | undefined {
+  // Idunn stopped a program that worked, so its output has no error to show.
+  if (failure.code === 'rollout-cannot-overlap') return undefined;
   // Prefer the line that the build's machine found, because that machine searched the whole output.
   const { errorLine } = Object(failure.detail) as { errorLine?: unknown };
   if (typeof errorLine === 'string') return errorLine;
