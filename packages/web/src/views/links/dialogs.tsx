@@ -14,7 +14,7 @@ interface Props {
 const changeLinks = (target: string, request: ChangeLinksRequest) =>
   post<LinkChange>(`/v1/targets/${target}/links`, request);
 
-const DEPLOYS = <p className="muted">Idunn deploys the live version again to apply this, and builds nothing.</p>;
+const DEPLOYS = <p className="muted">Idunn deploys the live version again to apply this.</p>;
 
 export function AddLink({ target, ...events }: Props) {
   const others = useTargets().flatMap((one) =>
@@ -22,8 +22,11 @@ export function AddLink({ target, ...events }: Props) {
   );
   const [service, setService] = useState(others[0] ?? '');
   const [port, setPort] = useState('');
-  const command = ['up', target, '--link', port === '' ? service : `${service}:${port}`];
-  const send = () => changeLinks(target, { add: [{ service, ...(port !== '' && { port: Number(port) }) }] });
+  const [typedName, setName] = useState('');
+  const name = (port !== '' && typedName.trim()) || service;
+  const address = port === '' ? service : `${service}:${port}`;
+  const command = ['up', target, '--link', name === service ? address : `${name}=${address}`];
+  const send = () => changeLinks(target, { add: [{ service, name, ...(port !== '' && { port: Number(port) }) }] });
   return (
     <FormDialog
       title="Add a link"
@@ -42,10 +45,20 @@ export function AddLink({ target, ...events }: Props) {
       </Field>
       <Field
         label="Port"
-        hint={`Containers then reach it at ${service}:${port || 'PORT'}. Leave it empty if the two share a network.`}
+        hint={`Containers then reach it at ${name}:${port || 'PORT'}. Leave it empty if the two share a network.`}
       >
         <input type="number" min={1} max={65_535} value={port} onChange={(event) => setPort(event.target.value)} />
       </Field>
+      {port !== '' && (
+        <Field label="Host name" hint="The name that the app calls, such as redis.">
+          <input
+            autoCapitalize="none"
+            placeholder={service}
+            value={typedName}
+            onChange={(event) => setName(event.target.value)}
+          />
+        </Field>
+      )}
       {DEPLOYS}
     </FormDialog>
   );

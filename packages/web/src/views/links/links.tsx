@@ -1,4 +1,4 @@
-import type { LinkChange, LinkList } from '@idunn/client';
+import type { LinkChange, LinkList, TransactionAnswer } from '@idunn/client';
 import { linkedDataNotes } from '@idunn/client/words';
 import { type ReactNode, useState } from 'react';
 import { useAnswer } from '../../api.ts';
@@ -16,6 +16,9 @@ export function Links({ status, version }: TabProps) {
   const [change, setChange] = useState<LinkChange | null>(null);
   const isShown = mayOperate(useSession()) && !site && partOf === undefined;
   const answer = useAnswer<LinkList>(isShown ? `/v1/targets/${target}/links` : null, `${version} ${dialog === null}`);
+  const id = change?.deployments.find((one) => one.target === target)?.transaction;
+  const deployment = useAnswer<TransactionAnswer>(id ? `/v1/transactions/${id}` : null, version);
+  const result = deployment?.ok ? deployment.value.result : null;
   if (!isShown || answer === null) return null;
   if (!answer.ok) return <Refusal refusal={answer.refusal} />;
 
@@ -72,9 +75,10 @@ export function Links({ status, version }: TabProps) {
               If {target} needs {other}, add a link to it.
             </p>
           ))}
-          {change.deployments.every((one) => one.target !== target) && <p>The next deployment applies it.</p>}
+          {!result && <strong>{id ? 'Applying the change…' : 'The next deployment applies it.'}</strong>}
         </div>
       )}
+      {result?.refusal && <Refusal refusal={result.refusal} />}
       {dialog}
     </Section>
   );
