@@ -49,7 +49,8 @@ export function renderDomains(list: DomainList, style: Style): string[] {
   ];
 }
 
-export const renderDns = ({ dns }: RouteChange, style: Style): string[] => dns.map((check) => dnsLine(check, style));
+export const renderDns = ({ dns }: Pick<RouteChange, 'dns'>, style: Style): string[] =>
+  dns.map((check) => dnsLine(check, style));
 
 export const renderRouteChange = ({ target, notes, dns, deployment }: RouteChange, style: Style): string[] => [
   ...notes.map(printable),

@@ -21,7 +21,7 @@ import { askGrants } from './grants.ts';
 import type { ProjectOptions } from './options.ts';
 import { compareFolder } from './outside/compare.ts';
 import { renderSurvey } from './render.ts';
-import { addDomains } from './settings.ts';
+import { addDomains, tellDns } from './settings.ts';
 import { openSource } from './source.ts';
 import { surveyWithTakeOver } from './take-over.ts';
 import {
@@ -176,6 +176,12 @@ async function complete(interview: FirstInterview, draft: Draft, options: Projec
   );
   if (!grants.ok) return grants;
   const added = await addDomains(context, target, { ...options, domain: domains }, []);
+  if (added.ok)
+    await tellDns(
+      context,
+      target,
+      chosen.value.websites.flatMap(({ names }) => names),
+    );
   const asked = added.ok ? await askPasswords(interview, chosen.value.websites, settings.value) : added;
   const agreed = [...grants.value, ...networks.value];
   const written = asked.ok ? await client.changeProject(target, { grants: agreed, completes: true }) : asked;

@@ -109,3 +109,15 @@ export async function addDomains(
   if (!json) printLines(environment.err, [...notes, ...renderDns(saved.value, style)]);
   return options.port === undefined ? saved : client.changeProject(target, { route: { port: options.port } });
 }
+
+/** Says where the websites' own domains point. `addDomains` does so only for those of `--domain`. */
+export async function tellDns(
+  { environment, client, json, style }: Context,
+  target: string,
+  names: readonly string[],
+): Promise<void> {
+  const list = json || names.length === 0 ? null : await client.domains(target);
+  if (!list?.ok) return;
+  const dns = [...new Set(names)].flatMap((name) => list.value.domains.find((one) => one.name === name)?.dns ?? []);
+  printLines(environment.err, renderDns({ dns }, style));
+}
