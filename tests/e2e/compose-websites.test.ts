@@ -107,6 +107,7 @@ test('a project gets several websites, protects them, and keeps them in a rollba
   await t.test('each website has its own password and allowed addresses', async () => {
     const output = await setPassword(project, '--website', 'admin.localhost', '--no-restart');
     assert.match(output, /The website web \(shop.localhost\) is NOT protected/);
+    assert.match((await project.idunn('domain', 'allow', 'shop', '::1', '192.0.2.300')).err, /2\.300 is no IP address/);
     await must('domain', 'allow', 'shop', '192.0.2.0/24', '--website', 'api', '--no-restart');
     assert.match(
       await must('domain', 'add', 'shop', 'shop.localhost/admin', '--to', 'admin', '--strip-prefix'),

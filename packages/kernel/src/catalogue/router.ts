@@ -137,7 +137,7 @@ export const routerErrors = entries({
   }),
   'request-address-forbidden': userFinal({
     reason: 'The website accepts only listed client addresses, and this one is not among them.',
-    remedy: 'Add the address to the website’s allow in the binding. Behind a proxy, list it in route.trusted_proxies.',
+    remedy: 'The owner admits it with idunn domain allow, and lists a proxy in route.trusted_proxies.',
   }),
   'request-path-unrouted': userFinal({
     reason: 'No route of this host name has a prefix that the path begins with.',
