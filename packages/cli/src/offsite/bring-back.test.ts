@@ -63,3 +63,10 @@ test('a sibling does not start on the empty server of an app whose data is not b
   }
   assert.deepEqual((await started({ ...SHOP, state: { ...lost.state, isClaimed: true } })).targets, ['shop-api']);
 });
+
+test('a repeat says that a service with an open incident serves', async () => {
+  const client = { status: async () => answered({ targets: [{ target: 'shop', health: 'degraded', admitted: {} }] }) };
+  const steps = { fetch: () => assert.fail(), prepareServer: () => assert.fail() };
+  const [result] = await bringBack({ client } as unknown as Context, [SHOP], steps);
+  assert.equal(result?.outcome, 'serving');
+});

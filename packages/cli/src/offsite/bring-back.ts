@@ -101,6 +101,8 @@ async function prepare(
   const targetStatus = status.value.targets.find((other) => other.target === target);
   if (targetStatus?.away && !isInRegion) return notReady('not-started', targetStatus.away.reason);
   if (targetStatus?.health === 'healthy') return notReady('serving', 'It served already, and was left alone.');
+  if (targetStatus?.health === 'degraded')
+    return notReady('serving', `It ran already, and was left alone. idunn status ${target} says why it is degraded.`);
   if (targetStatus?.admitted || targetStatus?.down)
     return notReady('not-started', 'It was deployed here already, and was left alone.');
 
