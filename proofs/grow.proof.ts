@@ -35,7 +35,7 @@ async function grow(scope: Scope, name: string, story: Story, { note }: ProofRun
   const app = new App(name, await makeWorld(scope, story.hasDocker), note);
   let isDone = false;
   try {
-    await app.create();
+    await app.create(story.basedOn);
     for (const line of ['idunn setup --host root@web1', ...story.firstUp]) await app.type(line);
     const writer = new Writer(app.world, app.domain);
     scope.after(() => writer.stop());

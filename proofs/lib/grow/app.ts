@@ -40,8 +40,10 @@ export class App {
     this.#clone = join(world.laptop.home, name);
   }
 
-  async create(): Promise<void> {
-    await cp(join(import.meta.dirname, 'apps', this.name), this.#clone, { recursive: true });
+  /** The app's own files replace those of `basedOn`. */
+  async create(basedOn: readonly string[] = []): Promise<void> {
+    for (const name of [...basedOn, this.name])
+      await cp(join(import.meta.dirname, 'apps', name), this.#clone, { recursive: true });
     await this.type('git init -q -b main && git add . && git commit -qm "The app"');
   }
 

@@ -1,5 +1,6 @@
 import type { App, Served } from './app.ts';
 import { failOverInRegion, replaceLostMachine, staysOff } from './failover.ts';
+import { hasEverything, MARKET_GOES_LIVE } from './market.ts';
 import { addMachine, moveBack } from './moves.ts';
 import { addStaging, copyAfterMove } from './staging.ts';
 import type { Writer } from './visitors.ts';
@@ -9,6 +10,8 @@ export type Step = (app: App, writer: Writer) => Promise<unknown>;
 /** How one app goes live, and grows. */
 export interface Story {
   readonly hasDocker: boolean;
+  /** Other apps whose files it has too. */
+  readonly basedOn?: readonly string[];
   /** The commands after `idunn setup`. */
   readonly firstUp: readonly string[];
   readonly steps: readonly Step[];
@@ -79,6 +82,19 @@ export const STORIES: Readonly<Record<string, Story>> = {
       (app, writer) => replaceLostMachine(app, writer, app.world.web2, app.world.web1),
       (app) => keepsWorking(app, 'server.mjs'),
       (app) => staysOff(app, app.world.web2),
+    ],
+  },
+  /** Two Compose projects that share a network. They move to an agent, and then lose the daemon's machine. */
+  market: {
+    hasDocker: true,
+    basedOn: ['album'],
+    firstUp: MARKET_GOES_LIVE,
+    steps: [
+      addMachine,
+      (app) => hasEverything(app, app.world.web2),
+      moveBack,
+      (app, writer) => replaceLostMachine(app, writer, app.world.web1, app.world.web3),
+      (app) => hasEverything(app, app.world.web3),
     ],
   },
 };
