@@ -28,7 +28,7 @@ export interface Project {
   readonly fleet: Fleet;
   readonly repository: string;
   /** Runs the command in the repository. */
-  readonly idunn: (...words: readonly string[]) => Promise<Ran>;
+  idunn: (...words: readonly string[]) => Promise<Ran>;
   /** The same, for a command that must succeed. Returns both of its outputs. */
   readonly must: (...words: readonly string[]) => Promise<string>;
   /** `idunn up NAME --yes --allow-root`, which must succeed. */
