@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { docker, enterComposeHost } from './lib/compose-host.ts';
+import { docker, enterComposeHost, noImages } from './lib/compose-host.ts';
 import { addProject, composeFleet, type Files, type Project } from './lib/compose-project.ts';
 import { until } from './lib/until.ts';
 
@@ -117,6 +117,27 @@ test('a lone Dockerfile gets a commit, a rollback and a variable without a pause
   const rollout = '\n[rollout]\nstrategy = "stop-then-start"\nreason = "it has a scheduler"\n';
   await appendFile(join(project.fleet.directory, 'bindings/site.toml'), rollout);
   assert.match(await project.must('up', 'site'), /pause +about .*stop-then-start/s);
+});
+
+test('an nginx beside the API causes a pause only if it passes requests on', {
+  skip: skip || noImages('nginx'),
+}, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const front = (directives: string): Files => ({
+    'front/Dockerfile': 'FROM nginx\nCOPY site.conf /etc/nginx/conf.d/\n',
+    'front/site.conf': `server {\n  listen 80;\n  location / { return 200; }\n  ${directives}\n}\n`,
+  });
+  const compose = 'services:\n  front: { build: ./front, depends_on: [api] }\n  api: { build: ., init: true }\n';
+  const project = await addProject(fleet, 'site', { ...app('one'), ...front(''), 'compose.yaml': compose });
+  await project.must('up', 'site', '--yes', '--allow-root', '--website', 'front:80', '--website', '/api=api:80');
+  await project.commit(app('two'));
+  assert.match(await project.must('up', 'site'), NO_PAUSE);
+
+  await project.commit({ ...app('three'), ...front('location /old { proxy_pass http://api; }') });
+  assert.match(await project.must('up', 'site'), /front may remember/);
+  await project.commit(app('four'));
+  assert.match(await project.must('up', 'site'), /front may remember/);
 });
 
 test('C1: two websites share a volume only with shared_writers, and never a database', { skip }, async (t) => {

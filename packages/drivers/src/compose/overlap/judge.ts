@@ -20,6 +20,7 @@ import { below } from '../run/storage.ts';
 import { providedAt } from '../run/writable-uploads.ts';
 import { sortGenerations } from './generations.ts';
 import { whyDatabase, whyInUse, whyUnseen, whyWritable } from './mounts.ts';
+import { isFileServer } from './nginx.ts';
 import { describeCauses, type Neighbour, type PauseCause, whyNotSideBySide, whyUnproven } from './obstacles.ts';
 
 interface FinishedTrial {
@@ -100,11 +101,22 @@ async function whyNotLive(
   const current = running.filter((one) => !isEarlier(one));
   const { kept } = sortGenerations(model, current, undefined);
   const staying = [...stayingContainers(model, current), ...serving].map(({ service }) => service);
+  async function neighbourOf(container: ProjectContainer): Promise<Neighbour> {
+    const { id, service, pid } = container;
+    // The container that replaces this one may have another configuration.
+    const servesFiles = kept.has(service) && (await isFileServer(context, { id, pids: pidsOf(container) }, signal));
+    return {
+      service,
+      isKept: staying.includes(service),
+      listens: await listensOutward(pid),
+      programs: programsOf(container).filter((name) => !(servesFiles && name === 'nginx')),
+    };
+  }
   const live: LiveProject = {
     projects: [old.value, next.value],
     onCopy,
     starting: Object.keys(model.services).filter((name) => !kept.has(name)),
-    running: await Promise.all(running.map((one) => neighbourOf(one, staying))),
+    running: await Promise.all(running.map(neighbourOf)),
     isShared: state.project?.sharedWriters === true,
   };
   const causes = (await Promise.all(serving.map((website) => whyNotBeside(context, live, website)))).flat();
@@ -161,16 +173,6 @@ const pidsOf = ({ id, service, pid }: ProjectContainer): readonly number[] =>
 
 const programsOf = (container: ProjectContainer): readonly string[] =>
   pidsOf(container).map((pid) => kernelFile(`/proc/${pid}/comm`).trim());
-
-async function neighbourOf(container: ProjectContainer, staying: readonly string[]): Promise<Neighbour> {
-  const { service, pid } = container;
-  return {
-    service,
-    isKept: staying.includes(service),
-    listens: await listensOutward(pid),
-    programs: programsOf(container),
-  };
-}
 
 /**
  * Finds a change of mounted files. Both containers mount the same directory, so the old one would run on the new files.

@@ -51,7 +51,7 @@ export interface Neighbour {
   readonly isKept: boolean;
   /** Whether other containers can connect to this one. */
   readonly listens: boolean;
-  /** The names of its processes. */
+  /** The names of its processes, without an nginx that stays and only serves files. */
   readonly programs: readonly string[];
 }
 
@@ -108,8 +108,8 @@ export function whyNotSideBySide(change: WebsiteChange): readonly PauseCause[] {
 }
 
 /**
- * Whether a proxy may have cached the website's address. Idunn cannot read a proxy's configuration, so any that could
- * have looked the website up counts.
+ * Whether a proxy may have cached the website's address. Idunn does not work out which names a proxy passes requests
+ * to, so any that could have looked the website up counts.
  */
 function mayRememberAddress({ website, after }: WebsiteChange, { service, listens, programs }: Neighbour): boolean {
   const networksOf = (name: string) => Object.keys(after.services[name]?.networks ?? { default: null });
