@@ -65,7 +65,9 @@ export function withGraph(plan: Plan, inputs: GraphInputs): Outcome<Plan> {
     const bound = bindDependency(fleet, binding, opened);
     if (bound.address === undefined && need.link?.port !== NO_PORT) {
       const needed = whyOutOfReach(binding, theirs, 'address');
-      const remedy = `It needs ${needed ?? `a [route] in the binding of ${provider}`}.`;
+      const remedy =
+        `It needs ${needed ?? `a [route] in the binding of ${provider}`}. ` +
+        `To do without the link, run idunn up ${plan.target} --unlink ${need.capability}.`;
       return refused(
         refusal('provider-missing', `${plan.target} cannot reach ${provider}, to which it links.`, { remedy }),
       );
