@@ -68,8 +68,9 @@ export const jobs: PageJobs = async (context) => {
     if (obstacle) skipped.push(`${job.name}: ${obstacle}`);
     else claims.push(await job({ ...context, page, diary, binding }));
   }
-  // The browser reports each refusal that these jobs cause on purpose.
-  const expected = /^Failed to load resource.*\/(?:settings|offsite)\)$/;
+  // The browser reports each refusal that these jobs cause on purpose. The tab also reloads when the deletion begins,
+  // and those requests can arrive after the service is gone.
+  const expected = /^Failed to load resource.*(?:\/settings|\/offsite|status of 404 .*\/diary\/links)\)$/;
   complaints.push(...complaints.splice(0).filter((one) => !expected.test(one)));
   return { claims, requests, skipped };
 };
