@@ -30,7 +30,11 @@ export async function hasEverything(app: App, machine: Machine): Promise<void> {
   ];
   app.claim(`${on}, the admin tool needed its password`, stranger.includes('401') && owner === 'served');
   const running = await machine.sh('docker ps --format \'{{.Label "com.docker.compose.service"}}\'');
-  const services = running.trim().split('\n').toSorted().join();
+  // Compose knows a further replica by its service's name with a suffix.
+  const services = running
+    .match(/^[a-z]+/gm)
+    ?.toSorted()
+    .join();
   app.claim(`${on}, the database and both replicas ran`, services === 'admin,api,api,db,web');
   await app.type('idunn job run market sweep');
 }

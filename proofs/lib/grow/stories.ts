@@ -93,6 +93,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
       addMachine,
       (app) => hasEverything(app, app.world.web2),
       moveBack,
+      (app) => hasEverything(app, app.world.web1),
       (app, writer) => replaceLostMachine(app, writer, app.world.web1, app.world.web3),
       (app) => hasEverything(app, app.world.web3),
     ],
