@@ -81,14 +81,13 @@ export const changeAllowed = (
   allow: string[] | null,
   options: ChangeOptions,
 ): Promise<number> =>
-  inFleet(environment, options, async (context) => {
-    const saved = await context.client.setAllowed(target, { allow, website: options.website, ...commonOf(options) });
-    const at = saved.ok || context.json ? undefined : /^allow\.(\d+): /.exec(saved.refusal.reason)?.[1];
-    if (saved.ok || at === undefined) return follow(context, saved, options);
-    const reason = `${allow?.[Number(at)]} is no IP address.`;
-    const remedy = 'Name addresses such as 203.0.113.7, or ranges such as 10.0.0.0/8.';
-    return refuse(environment, false, { ...saved.refusal, reason, detail: {}, remedy });
-  });
+  inFleet(environment, options, async (context) =>
+    follow(
+      context,
+      await context.client.setAllowed(target, { allow, website: options.website, ...commonOf(options) }),
+      options,
+    ),
+  );
 
 /** Follows the deployment that applies a saved change. */
 export async function followSaved(

@@ -1,3 +1,4 @@
+import { isIP } from 'node:net';
 import type { ChangeDomainsRequest } from '@idunn/client';
 import type { Command } from 'commander';
 import type { Environment } from '../edge/environment.ts';
@@ -76,6 +77,9 @@ export function domainCommands(idunn: Command, environment: Environment, finish:
       const isOpened = allow.opts()['everyone'] === true;
       if (isOpened === addresses.length > 0)
         allow.error('error: name either the addresses that may visit, or --everyone');
+      const mistyped = addresses.find((address) => isIP(address.replace(/\/\d+$/, '')) === 0);
+      if (mistyped !== undefined)
+        allow.error(`error: ${mistyped} is no IP address. Name one such as 203.0.113.7, or a range such as 10.0.0.0/8`);
       finish(
         await (await commands()).changeAllowed(
           environment,
