@@ -36,7 +36,7 @@ test('a first up stands in for another proxy’s login, and ends with its addres
   const labels = 'labels: ["traefik.http.routers.web.middlewares=authelia@docker"]';
   const project = await addProject(fleet, 'admin', { 'compose.yaml': site(labels) });
   const { out, err } = await project.idunn('up', 'admin', '--yes', '--allow-root');
-  assert.match(err, /authelia@docker.*\n.*idunn password set admin/);
+  assert.match(err, /protects web with authelia.*\n.*idunn password set admin/);
   assert.match(out, / http:\/\/127\.0\.0\.1:8080\/?\n$/);
   assert.doesNotMatch(out, /^ +snapshot |not rehearsed/m);
 });

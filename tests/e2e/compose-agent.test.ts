@@ -47,7 +47,7 @@ test('a project on an agent', { skip }, async (t) => {
   assert.ok(
     await agent.allow(await refused(/the target guestbook, the power compose/, ...first, '--machine', 'raven')),
   );
-  await refused(/--allow-root/, 'up', 'guestbook', '--yes', '--machine', 'raven');
+  await refused(/--allow-root/, 'up', 'guestbook', '--yes', '--website', 'web:80', '--machine', 'raven');
   assert.equal(existsSync(join(agent.home, 'agent/pushes/guestbook')), false);
   await project.must(...first, '--machine', 'raven');
   await sign(project, 'first');

@@ -15,7 +15,7 @@ export const MARKET_GOES_LIVE: readonly string[] = [
   "idunn job add market sweep --schedule '30 2 * * *' --in web -- ls /uploads",
 ];
 
-/** Claims that the project has on `machine` all that it went live with. The writes show that it reaches its database. */
+/** Claims that the project has on `machine` all that it went live with. The writes show that its link works. */
 export async function hasEverything(app: App, machine: Machine): Promise<void> {
   const { world, domain } = app;
   await world.point(API, machine);

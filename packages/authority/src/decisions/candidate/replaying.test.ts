@@ -58,7 +58,7 @@ test('the rehearsal of a rollback sends no requests', () => {
   assert.equal(Object.hasOwn(Object(effect), 'replay'), false);
 });
 
-test('a project that only scales gets no copy for a replay', () => {
+test('a release that only scales gets no copy for a replay', () => {
   const plan = { ...NEW.plan, state: keepingUnchanged(NEW.plan.state ?? assert.fail()) };
   const e = evidence({
     capabilities: { ...DEFAULT_CAPABILITIES, replays: true },
