@@ -51,18 +51,21 @@ export function sitesOf(
   });
 
   const allSites = [...declared, ...referred];
-  const namedPort = (service: string) => allSites.find((site) => site.service === service && site.port !== null)?.port;
-  // Unless a variable names the main port, it is that of the only service whose variables name none.
-  const portless = new Set(allSites.flatMap(({ service }) => (namedPort(service) ? [] : service)));
-  const isMainPortFree = portless.size === 1 && allSites.every(({ port }) => port !== mainPort);
-  const portOf = (service: string): number | null => namedPort(service) ?? (isMainPortFree ? mainPort : null);
+  const namedPort = (service: string, label?: string) =>
+    allSites.find((site) => site.service === service && site.port !== null && site.label === (label ?? site.label))
+      ?.port;
+  // Unless a variable names the main port, it is that of the only service with a site that names none.
+  const portless = new Set(allSites.flatMap(({ service, label }) => (namedPort(service, label) ? [] : service)));
+  const freePort = portless.size === 1 && allSites.every(({ port }) => port !== mainPort) ? mainPort : null;
+  const portOf = ({ service, label }: TemplateSite): number | null =>
+    namedPort(service, label) ?? freePort ?? namedPort(service) ?? null;
 
   const proxies = services.filter(({ written }) => PROXY_IMAGE.test(String(written['image']))).map(({ name }) => name);
   // Prefer a site without a path, then a reverse proxy, then a site on the main port.
   const rank = ({ service, path, port }: TemplateSite): number =>
     4 * Number(path !== '') + 2 * Number(!proxies.includes(service)) + Number(port !== mainPort);
   return allSites
-    .map((site) => ({ ...site, port: site.port ?? portOf(site.service) }))
+    .map((site) => ({ ...site, port: site.port ?? portOf(site) }))
     .toSorted((one, other) => rank(one) - rank(other))
     .map((site, at) => (at === 0 && rank(site) < 3 ? { ...site, isMain: true } : site));
 }

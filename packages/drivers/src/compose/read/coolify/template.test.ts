@@ -58,3 +58,13 @@ test('a mount’s content is written nowhere but in the tree', async () => {
   }
   assert.equal(existsSync(join(work.path, 'out')), false);
 });
+
+test('a site without a port has the main port, also beside a site of the same container that names another', () => {
+  const sitesAt = (port: number, ...environment: string[]) => {
+    const text = `# port: ${port}\n${JSON.stringify({ services: { app: { environment } } })}`;
+    return parseTemplate(new Map([['compose.yaml', text]]), () => false)?.sites.map(siteName);
+  };
+  assert.deepEqual(sitesAt(80, 'SERVICE_URL_APP', 'SERVICE_URL_METRICS_2112'), ['app:80', 'app:2112']);
+  assert.deepEqual(sitesAt(80, 'SERVICE_URL_APP', 'SERVICE_URL_APP_3000'), ['app:3000', 'app:3000']);
+  assert.deepEqual(sitesAt(3000, 'SERVICE_URL_OTHER', 'SERVICE_URL_APP_3000'), ['app:3000', 'app:3000']);
+});
