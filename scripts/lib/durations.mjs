@@ -24,8 +24,9 @@ export const readDurations = () => JSON.parse(readFileSync(DURATIONS_FILE, 'utf8
 /** @type {(job: Job, durations: Durations) => boolean} */
 export const isMeasured = ({ name }, durations) => keyOf(name) in durations;
 
-/** @type {(job: Job, durations: Durations) => number} */
-export const secondsOf = (job, durations) => durations[keyOf(job.name)] ?? defaultSeconds(job);
+/** @type {(job: Job, durations: Durations) => number} A test takes about as long on either Docker. */
+export const secondsOf = (job, durations) =>
+  durations[keyOf(job.name)] ?? durations[job.name.replace(/^newest-docker:/, 'end-to-end:')] ?? defaultSeconds(job);
 
 /** @param {Job} job */
 function defaultSeconds(job) {
