@@ -7,6 +7,7 @@ import { startWitness } from './lib/compose/witness.ts';
 import { jobRuns, orders } from './lib/many-websites/database.ts';
 import { type Deployed, deploy, PATIENTLY, type Release } from './lib/many-websites/deploy.ts';
 import { API_REPLICAS } from './lib/many-websites/files.ts';
+import { killDuringRun } from './lib/many-websites/job.ts';
 import * as judge from './lib/many-websites/judge.ts';
 import { scheduleOf } from './lib/many-websites/schedule.ts';
 import { type Shop, setUp } from './lib/many-websites/set-up.ts';
@@ -64,6 +65,8 @@ async function measure(scope: Scope, run: ProofRun): ReturnType<Proof['run']> {
   scope.after(() => traffic.stop());
   await served(traffic, Object.values(ERRANDS_OF).flat());
 
+  const killedDuringRunAtMs = await killDuringRun(stage);
+
   let version = 0;
   async function release(change: Omit<Release, 'version'>): Promise<Deployed> {
     const beganMs = performance.now();
@@ -107,7 +110,8 @@ async function measure(scope: Scope, run: ProofRun): ReturnType<Proof['run']> {
   const { visits } = traffic;
   const [acknowledged, kept] = [judge.acknowledged(visits), new Set(stored.map(({ id }) => id))];
   const failures = judge.failures(visits, bad.version, outage);
-  const kills = deployments.flatMap(({ killedAtMs }) => killedAtMs ?? []);
+  const killsInDeployments = deployments.flatMap(({ killedAtMs }) => killedAtMs ?? []);
+  const kills = [killedDuringRunAtMs, ...killsInDeployments];
   const outsideReboot = visits.filter(({ sentMs, answeredMs }) => answeredMs < outage.fromMs || sentMs > outage.toMs);
   const figures = {
     handLines: stage.handLines(),
@@ -139,7 +143,10 @@ async function measure(scope: Scope, run: ProofRun): ReturnType<Proof['run']> {
         'each deployment was admitted, and served',
         deployments.every(({ outcome }) => outcome === 'admitted'),
       ),
-      claim('the daemon was killed at each planned step', kills.length === schedule.filter((one) => one.killAt).length),
+      claim(
+        'the daemon was killed at each planned step',
+        killsInDeployments.length === schedule.filter((one) => one.killAt).length,
+      ),
       claim('no request failed, outside the bad canary’s share and the reboot', figures.failed === 0),
       claim('no acknowledged write was lost', figures.lost === 0 && figures.writes > 100 * deployments.length),
       claim('no old frontend or admin tool answered after a new one', figures.mixed === 0),
@@ -157,8 +164,7 @@ async function measure(scope: Scope, run: ProofRun): ReturnType<Proof['run']> {
         'a run of the job reached its end',
         runs.some(({ isFinished }) => isFinished),
       ),
-      // The one kill of a quick run may fall between two runs.
-      ...(run.quick ? [] : [claim('the daemon was killed while the job ran', figures.killsDuringRuns > 0)]),
+      claim('the daemon was killed while the job ran', figures.killsDuringRuns > 0),
       claim(
         'nobody reached the admin tool without its password',
         figures.unprotected === 0 && figures.intrusionsRefused > 0,

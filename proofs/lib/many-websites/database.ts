@@ -6,6 +6,8 @@ import type { Span } from './judge.ts';
 /** A run of the job, in milliseconds of UTC. */
 export interface JobRun extends Span {
   readonly isFinished: boolean;
+  /** It would outlast a minute. */
+  readonly isLong: boolean;
 }
 
 async function rows<Row>(store: Project, query: string): Promise<readonly Row[]> {
@@ -21,5 +23,5 @@ export const jobRuns = (store: Project): Promise<readonly JobRun[]> =>
   rows(
     store,
     `SELECT extract(epoch FROM began) * 1000 AS "fromMs", extract(epoch FROM alive) * 1000 AS "toMs",
-       finished AS "isFinished" FROM runs`,
+       finished AS "isFinished", id % 2 = 1 AS "isLong" FROM runs`,
   );
