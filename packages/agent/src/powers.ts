@@ -53,6 +53,7 @@ const BY_CALL: Readonly<Record<string, AgentPower>> = {
   migration: 'migrations',
   // A replay changes only a copy, so it needs no `migrations` power. A plan with a migration needs that power anyway,
   // through `BY_FEATURE`.
+  'migration.inspect': 'route',
   'migration.replay': 'route',
   tools: 'tools',
   'servers.redisWrites': 'route',

@@ -64,6 +64,7 @@ const ordersSchema = z.strictObject({
           path: z.string(),
           headers: z.record(z.string(), z.string()),
           timeoutMs: z.int(),
+          isPrivate: z.literal(true).optional(),
         }),
       ),
       repeated: z.enum(['failing', 'working']),

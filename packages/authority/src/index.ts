@@ -79,7 +79,15 @@ export type { PodPort, PodReport, PodSetReport } from './ports/pod-port.ts';
 export type * from './ports/policy-port.ts';
 export type * from './ports/removal-port.ts';
 export type * from './ports/replay-port.ts';
-export { REPLAY_LIMIT, REPLAY_MS, replayedPageSchema, replayOrdersSchema } from './ports/replay-port.ts';
+export {
+  INSPECTION_LIMIT,
+  inspectionOrdersSchema,
+  inspectionSchema,
+  REPLAY_LIMIT,
+  REPLAY_MS,
+  replayedPageSchema,
+  replayOrdersSchema,
+} from './ports/replay-port.ts';
 export type * from './ports/restore-port.ts';
 export type * from './ports/revocation-port.ts';
 export type * from './ports/route-port.ts';

@@ -63,6 +63,8 @@ const choices = {
   withoutUndo: z.exactOptional(z.literal(true)),
   /** A Compose project's PostgreSQL may be dumped, and loaded into a newer major version. */
   upgradeDatabase: z.exactOptional(z.literal(true)),
+  /** What the rehearsal finds on the copy only warns this time. A version that does not start is still refused. */
+  deployAnyway: z.exactOptional(z.literal(true)),
   /** The `movedTags` of a Compose project's status. The deployment takes the images that these tags name now. */
   images: z.exactOptional(z.record(z.string().max(512), sha256)),
   /** A trial of this commit has confirmed the guesses in its recipe, or none is possible. */

@@ -39,6 +39,7 @@ export * from './project-survey.ts';
 export * from './push.ts';
 export * from './records-tool.ts';
 export * from './region.ts';
+export * from './rehearsal.ts';
 export * from './release.ts';
 export * from './releases.ts';
 export * from './removal.ts';

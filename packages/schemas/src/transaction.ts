@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { incarnationKey, instant, outcomeName, refusal, waitNote } from './common.ts';
+import { rehearsalReport } from './rehearsal.ts';
 import { flip } from './site.ts';
 
 /** What a deployment does to the state. `step` is the last one that was completed. */
@@ -132,6 +133,8 @@ export const transactionAnswer = z.object({
    */
   freezes: z.array(z.object({ phase: z.string(), record: z.string().nullable(), admittedAt: instant.nullable() })),
   result: transactionResult.nullable(),
+  /** What the rehearsal saw. Only the answer about one transaction has it, for as long as its output is kept. */
+  report: z.exactOptional(rehearsalReport),
   /** For a restore with its code, once the data is in place: the transaction that deploys that code. */
   followedBy: z.exactOptional(z.string()),
   /** For a restore of an app with its parts: the restore of each part. */

@@ -14,6 +14,7 @@ export interface PageRequest {
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly timeoutMs: number;
+  readonly isPrivate?: true | undefined;
 }
 
 export interface PageResponse {
@@ -23,10 +24,14 @@ export interface PageResponse {
   readonly location: string | null;
   /** True if the program tried and failed to open a connection during the request. */
   readonly neededNetwork: boolean;
+  /** The size of the body, up to `BODY_BYTES`. */
+  readonly bytes?: number;
+  readonly mediaType?: string;
 }
 
 /** Sends one request on a connection of its own. Follows no redirect. */
-export function askPage({ timeoutMs, ...page }: PageRequest, at: Address, machine: Machine): Promise<PageResponse> {
+export function askPage(page: PageRequest, at: Address, machine: Machine): Promise<PageResponse> {
+  const { method, path, headers, timeoutMs } = page;
   const refusedBefore = refusedConnections();
   return new Promise((resolve) => {
     let response: IncomingMessage | undefined;
@@ -43,6 +48,8 @@ export function askPage({ timeoutMs, ...page }: PageRequest, at: Address, machin
         fault: (status ?? 0) >= 500 ? 'error' : fault,
         location: response?.headers.location?.slice(0, LOCATION_CHARACTERS) ?? null,
         neededNetwork: refusedConnections() > refusedBefore,
+        bytes,
+        mediaType: response?.headers['content-type']?.split(';', 1)[0]?.trim().toLowerCase().slice(0, 100) ?? '',
       });
     };
     const read = (begun: IncomingMessage): void => {
@@ -54,7 +61,14 @@ export function askPage({ timeoutMs, ...page }: PageRequest, at: Address, machin
       });
       if (begun.headers['content-type']?.startsWith('text/event-stream')) finish(null);
     };
-    request({ ...page, createConnection: () => socket, insecureHTTPParser: true, maxHeaderSize: BODY_BYTES })
+    request({
+      method,
+      path,
+      headers,
+      createConnection: () => socket,
+      insecureHTTPParser: true,
+      maxHeaderSize: BODY_BYTES,
+    })
       .on('error', () => finish('drop'))
       .on('response', read)
       .end();

@@ -5,7 +5,14 @@ import type { ReleaseProgress } from '@idunn/release';
 import { z } from 'zod';
 import { refusalSchema } from '../records/fields.ts';
 import type { DatabaseFindings } from '../records/migration.ts';
-import type { ConfinedReplay, ReplayedPage, ReplayedStart, ReplayOrders } from './replay-port.ts';
+import type {
+  ConfinedReplay,
+  Inspection,
+  InspectionOrders,
+  ReplayedPage,
+  ReplayedStart,
+  ReplayOrders,
+} from './replay-port.ts';
 import type { BackupVersion } from './restore-port.ts';
 
 /** What to expect if Idunn has to undo a failed migration. */
@@ -55,6 +62,10 @@ export interface StateChange {
 export interface ReplayChange extends Pick<StateChange, 'plan' | 'release' | 'from' | 'migrations'> {
   readonly rehearsal: RehearsalContract;
   readonly orders: ReplayOrders;
+}
+
+export interface InspectedChange extends ReplayChange {
+  readonly orders: InspectionOrders;
 }
 
 /**
@@ -142,9 +153,11 @@ export interface MigrationPort {
    */
   rehearse(change: StateChange, signal: AbortSignal, progress?: ReleaseProgress): Promise<Outcome<MigrationRehearsal>>;
   /**
-   * Migrates a new copy, starts the build on it where it can reach nothing real, and sends it the requests. The result
-   * has the pages in request order, and is cut short if time runs out. A refusal says why no request was sent.
+   * Migrates a new copy, starts the build on it where it can reach nothing real, and observes what the orders name. A
+   * refusal says why nothing was observed.
    */
+  inspect?(change: InspectedChange, signal: AbortSignal): Promise<Outcome<Inspection>>;
+  /** The pages of `inspect`. An older daemon calls this, and an older agent has only this. */
   replay?(change: ReplayChange, signal: AbortSignal): Promise<Outcome<readonly ReplayedPage[]>>;
   /** Takes a backup and verifies it. A repeat returns the same backup, and never backs up a state that has changed. */
   backUp(grant: MigrationGrant, signal: AbortSignal): Promise<Outcome<MigrationBackup>>;

@@ -3,25 +3,22 @@ import type { Digest, Outcome } from '@idunn/kernel';
 import type { ReleaseProgress } from '@idunn/release';
 import { z } from 'zod';
 
-/** The maximum number of requests in one replay. */
+/** The maximum number of requests from the access log in one replay. */
 export const REPLAY_LIMIT = 200;
 /** How long the requests may take: the rehearser's limit, one last request, and the wait for the program's log. */
 export const REPLAY_MS = 90_000;
 
+const replayedRequest = z.strictObject({
+  method: z.enum(['GET', 'HEAD']),
+  path: z.string().regex(/^\/[!-~]*$/),
+  headers: z.record(z.string(), z.string()),
+  timeoutMs: z.int().positive(),
+  /** The further website that gets the request. Absent for the route's first website. */
+  website: z.string().exactOptional(),
+});
+
 export const replayOrdersSchema = z.strictObject({
-  requests: z
-    .array(
-      z.strictObject({
-        method: z.enum(['GET', 'HEAD']),
-        path: z.string().regex(/^\/[!-~]*$/),
-        headers: z.record(z.string(), z.string()),
-        timeoutMs: z.int().positive(),
-        /** The further website that gets the request. Absent for the route's first website. */
-        website: z.string().exactOptional(),
-      }),
-    )
-    .max(REPLAY_LIMIT)
-    .readonly(),
+  requests: z.array(replayedRequest).max(REPLAY_LIMIT).readonly(),
   /** Says which pages are requested again: those that keep failing, or those that keep working. */
   repeated: z.enum(['failing', 'working']),
 });
@@ -42,8 +39,35 @@ export const replayedPageSchema = z.object({
   tries: z.int(),
   /** What the program printed for a page with a fault, without secrets. */
   output: z.array(z.string()).readonly().default([]),
+  /** The size of the body, as far as it was read, and its media type. An older agent omits both. */
+  bytes: z.int().exactOptional(),
+  mediaType: z.string().exactOptional(),
 });
 export type ReplayedPage = z.infer<typeof replayedPageSchema>;
+
+/** The most requests in one inspection: those from the access log, and those of logged-in users. */
+export const INSPECTION_LIMIT = 2 * REPLAY_LIMIT;
+
+const inspectedRequest = replayedRequest.extend({
+  /**
+   * The path's query and the headers may hold a user's credentials. They go only to the copy, and never to a disk, a
+   * log or a result (S1).
+   */
+  isPrivate: z.literal(true).exactOptional(),
+});
+
+/** What to observe while a version runs on a copy. There may be no requests. An older agent knows only a replay. */
+export const inspectionOrdersSchema = replayOrdersSchema.extend({
+  requests: z.array(inspectedRequest).max(INSPECTION_LIMIT).readonly(),
+});
+export type InspectionOrders = z.infer<typeof inspectionOrdersSchema>;
+
+/** What was observed on the copy. The machine only observes, and the daemon judges. */
+export const inspectionSchema = z.object({
+  /** In the order of the requests. The list is cut short if time runs out. */
+  pages: z.array(replayedPageSchema).readonly(),
+});
+export type Inspection = z.infer<typeof inspectionSchema>;
 
 export interface ReplayedBuild {
   readonly plan: Plan;
@@ -69,9 +93,17 @@ export interface ReplaySummary {
 export interface ReplayedBuilds {
   readonly candidate: ReplayedBuild;
   readonly live: ReplayedBuild;
+  /** The deployment that asks. Absent if the candidate is an earlier version, which may rightly lack pages and data. */
+  readonly deployment?: {
+    readonly transaction: string;
+    /** The operator has ordered that no finding stops it. */
+    readonly isForced: boolean;
+    /** It keeps the live code, and restarts a program with other settings. */
+    readonly isRestart: boolean;
+  };
 }
 
-/** Tries a build with real requests, on a copy of its state. Only a page that the build breaks gives a refusal. */
+/** Inspects a build on a copy of its state. Only what the build does worse than the live one gives a refusal. */
 export type ReplayPort = (
   builds: ReplayedBuilds,
   signal: AbortSignal,
@@ -79,7 +111,7 @@ export type ReplayPort = (
 ) => Promise<Outcome<ReplaySummary>>;
 
 /** Requests for a program on a copy. Its sandbox hides `hidden`, beside the paths that the host hides. */
-export interface ConfinedReplay extends ReplayOrders {
+export interface ConfinedReplay extends InspectionOrders {
   readonly hidden: readonly string[];
   /**
    * Set if this start also serves as the rehearsal. The value is the rehearsal's time limit, and all of the rehearsal's
@@ -90,10 +122,10 @@ export interface ConfinedReplay extends ReplayOrders {
 
 /** The results of a successful start on a copy, as far as a replay needs them. */
 export interface ReplayedStart {
-  /** How long the program ran, excluding the time for the requests. */
+  /** How long the program ran, excluding the time for the inspection. */
   readonly programMs?: number;
-  readonly pages?: readonly ReplayedPage[];
-  readonly requestsMs?: number;
+  readonly inspection?: Inspection;
+  readonly inspectionMs?: number;
 }
 
 /**

@@ -25,6 +25,8 @@ export const upRequestSchema = z.strictObject({
   withoutUndo: z.exactOptional(z.literal(true)),
   /** The PostgreSQL in a container of the service may be dumped, and loaded into a newer major version. */
   upgradeDatabase: z.exactOptional(z.literal(true)),
+  /** What the inspection of the copy finds only warns. */
+  deployAnyway: z.exactOptional(z.literal(true)),
   ...allowance,
 });
 export type UpRequest = z.infer<typeof upRequestSchema>;

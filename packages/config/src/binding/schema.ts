@@ -206,6 +206,10 @@ const rehearsal = z.strictObject({
   copy_limit_bytes: positive(Number.MAX_SAFE_INTEGER).default(DEFAULT_COPY_LIMIT_BYTES),
   network: z.boolean().optional(),
   replay: z.enum(['stop', 'warn', 'off']).optional(),
+  /** What follows if pages, data or processes are worse on the copy than with the live version. Unset: a warning. */
+  compare: z.enum(['stop', 'warn', 'off']).optional(),
+  /** The router keeps recent requests of logged-in users in memory, for the replay (S1). */
+  logged_in: z.boolean().optional(),
   skip_paths: z
     .array(z.string().regex(/^\/[^*?\s]*\*?$/, 'a path such as "/report" or "/admin/*"'))
     .max(256)

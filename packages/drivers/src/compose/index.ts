@@ -24,6 +24,6 @@ export { unenforcedLimits } from './run/enforcement.ts';
 export { projectScrubber } from './scrub/scrub-project.ts';
 export { copiesRemoved, removeLeftoverCopies } from './trial/copy.ts';
 export { rehearseProject } from './trial/rehearse.ts';
-export { replayProject } from './trial/replay.ts';
+export { inspectProject, replayProject } from './trial/replay.ts';
 export { startOnCopy } from './trial/start-on-copy.ts';
 export * from './watch/index.ts';

@@ -78,6 +78,7 @@ export const dispatchLinuxDrivers = ({
   exec: { start: (orders) => ofPlan(orders).exec.start(orders) },
   migration: {
     rehearse: (change, ...rest) => ofPlan(change.plan).migration.rehearse(change, ...rest),
+    inspect: (change, signal) => ofPlan(change.plan).migration.inspect(change, signal),
     replay: (change, signal) => ofPlan(change.plan).migration.replay(change, signal),
     backUp: (grant, signal) => ofPlan(grant.plan).migration.backUp(grant, signal),
     run: (grant, signal) => ofPlan(grant.plan).migration.run(grant, signal),

@@ -43,6 +43,7 @@ export const linuxProgramDriver = (
   ...ports,
   migration: {
     rehearse: (...request) => migrations.rehearse(...request),
+    inspect: (...request) => migrations.inspect(...request),
     replay: (...request) => migrations.replay(...request),
     backUp: (...request) => migrations.backUp(...request),
     run: (...request) => migrations.run(...request),

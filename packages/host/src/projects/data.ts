@@ -68,6 +68,7 @@ export function openProjectData(
       const rehearsed = await driver.rehearseProject(context, change, signal, progress);
       return rehearsed.ok ? snapshots.prepare(change, rehearsed.value, signal, progress) : rehearsed;
     },
+    inspect: (change, signal) => load().then(({ driver, context }) => driver.inspectProject(context, change, signal)),
     replay: (change, signal) => load().then(({ driver, context }) => driver.replayProject(context, change, signal)),
     backUp: async (grant, signal) => (await load()).snapshots.backUp(grant, signal),
     run: async (grant, signal) => (isFreshRoot(grant) ? files : (await load()).snapshots).run(grant, signal),

@@ -3,6 +3,8 @@ import {
   databaseFindingsSchema,
   digestSchema as digest,
   incarnationSchema,
+  inspectionOrdersSchema,
+  inspectionSchema,
   type MigrationPort,
   type RestorePort,
   replayedPageSchema,
@@ -53,6 +55,7 @@ const change = {
   newState: flag,
   isIncumbentBehind: flag,
 };
+const buildOnCopy = { plan, release: digest, from: text, migrations: list(count), rehearsal };
 const version = { revision: text.exactOptional(), migratedBy: list(text).exactOptional(), afterFailure: flag };
 const grant = z.tuple([
   object({
@@ -109,10 +112,15 @@ export const migration: CallRows<MigrationPort> = {
     about: ofBothBuilds,
     long: 'shared',
   },
+  inspect: {
+    args: z.tuple([object({ ...buildOnCopy, orders: inspectionOrdersSchema })]),
+    answer: outcome(inspectionSchema),
+    about: ofChange,
+    long: 'shared',
+    optional: true,
+  },
   replay: {
-    args: z.tuple([
-      object({ plan, release: digest, from: text, migrations: list(count), rehearsal, orders: replayOrdersSchema }),
-    ]),
+    args: z.tuple([object({ ...buildOnCopy, orders: replayOrdersSchema })]),
     answer: outcome(list(replayedPageSchema)),
     about: ofChange,
     long: 'shared',

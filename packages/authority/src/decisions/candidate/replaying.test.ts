@@ -22,7 +22,7 @@ function stepFor(request: TransactionRecord['request']): string | undefined {
 
 test('only a new build on the same data is tried with real requests', () => {
   assert.equal(stepFor({ kind: 'up', ref: null }), 'replay');
-  assert.equal(stepFor({ kind: 'up', ref: pinnedRef(OLD.plan) }), undefined, 'a restart with new settings');
+  assert.equal(stepFor({ kind: 'up', ref: pinnedRef(OLD.plan) }), 'replay', 'a restart with new settings');
   assert.equal(stepFor({ kind: 'rollback', to: null }), undefined);
   assert.match(stepFor({ kind: 'up', ref: null, newState: true }) ?? '', /not tried/);
 });

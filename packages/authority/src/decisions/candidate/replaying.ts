@@ -23,18 +23,22 @@ function replayEffect(
   const { admitted } = e.target;
   if (request.kind !== 'up' || admitted === null || can(e).replays !== true) return null;
   const [livePlan, plan] = [planOf(e, admitted.plan), planOf(e, subject.plan)];
-  // A restart with changed settings arrives as an `up` of the live commit and images, and gets no replay either. But a
-  // snapshot step rehearses it anyway, and a wrong password often breaks only the pages that use the database.
+  // A change of settings arrives as an `up` of the live commit and images. It is replayed like a commit, because a wrong
+  // password often breaks only the pages that use the database.
   const changesSettings = request.ref === pinnedRef(livePlan) && subject.imagesMark === admitted.imagesMark;
   // A plan holds no secret's value. If it differs only in the binding's text, a secret may still have changed.
   const changesDomains = digestJson(plan.route) !== digestJson(livePlan.route) && differsOnlyInDomains(livePlan, plan);
-  if (changesSettings && (!traitsOf(plan.state).keepsUnchanged || changesDomains)) return null;
+  if (changesSettings && changesDomains) return null;
   // A replay would make the copy that the rehearsal has spared the server, only to try the containers that serve.
   if (changesSettings && neededNoCopy(migration?.database)) return null;
-  if (plan.route?.protocol !== 'http') return null;
-  if (request.newState === true || migration?.kind === 'fresh-root') return 'new-data';
+  // Without a website there are no requests, but a rehearsal still has data and processes to compare.
+  const hasWebsite = plan.route?.protocol === 'http';
+  if (!hasWebsite && plan.rehearsal === null) return null;
+  if (request.newState === true || migration?.kind === 'fresh-root') return hasWebsite ? 'new-data' : null;
   const live = { plan: admitted.plan, release: admitted.release };
-  return { kind: 'replay', subject, live, migrations: migration?.migrations ?? [], from: migration?.from };
+  const asks = { subject, live, migrations: migration?.migrations ?? [], from: migration?.from };
+  const isRestart = changesSettings && !traitsOf(plan.state).keepsUnchanged;
+  return { kind: 'replay', ...asks, ...(isRestart && { isRestart }) };
 }
 
 /**

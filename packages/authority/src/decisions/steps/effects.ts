@@ -84,6 +84,7 @@ export interface MigrationAsks
 export type ReplayAsks = Pick<ReplayedBuild, 'migrations' | 'from'> & {
   subject: Deployable;
   live: Pick<Deployable, 'plan' | 'release'>;
+  isRestart?: true;
 };
 
 /** With `next`, a stop spares the processes that the next build leaves unchanged. */

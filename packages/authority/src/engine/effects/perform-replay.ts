@@ -6,9 +6,12 @@ import { launchedPlanOf, livePlanOf } from './secret-values.ts';
 
 export async function buildsOf(
   context: Performing,
-  { subject, live, migrations, from }: ReplayAsks,
+  { subject, live, migrations, from, isRestart }: ReplayAsks,
 ): Promise<ReplayedBuilds> {
+  const { tx } = context;
+  const isForced = tx?.request.kind === 'up' && tx.request.deployAnyway === true;
   return {
+    ...(tx && { deployment: { transaction: tx.id, isForced, isRestart: isRestart === true } }),
     candidate: { plan: await launchedPlanOf(context, subject), release: subject.release, migrations, from },
     live: { plan: await livePlanOf(context, live), release: live.release, migrations: [] },
   };

@@ -103,6 +103,7 @@ export function requestOf(
         ...(command.newState === undefined ? {} : { newState: true }),
         ...(command.withoutUndo === undefined ? {} : { withoutUndo: true }),
         ...(command.upgradeDatabase === undefined ? {} : { upgradeDatabase: true }),
+        ...(command.deployAnyway === undefined ? {} : { deployAnyway: true }),
         ...allowanceOf(command),
       };
     case 'rollback':

@@ -1,6 +1,7 @@
 // Hides tokens in request paths. A visitor's path may hold a token, and messages reach the history, the log and chats.
 // A short token can look like a word, so every segment is hidden unless there is a reason to show it.
 import { unescape } from 'node:querystring';
+import type { Refusal } from '@idunn/kernel';
 import { ROUTE_WORDS, SECTIONS } from './route-words.ts';
 
 const MASK = '***';
@@ -102,4 +103,10 @@ function hide(line: string, spelling: string): string {
   const literal = spelling.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
   const mayBeInWord = spelling.length < LEAST_PIECE || isWord(spelling);
   return line.replace(new RegExp(mayBeInWord ? `(?<=^|[^a-z\\d]|%2F)${literal}(?![a-z\\d])` : literal, 'gi'), MASK);
+}
+
+/** Shortens a refusal to one masked clause. A phase's notes share one line, and a reason may quote the app's output. */
+export function clauseOf({ reason }: Refusal, sent: readonly { readonly path: string }[] = []): string {
+  const mask = outputMask(sent.map(({ path }) => path));
+  return mask(reason.replace(/(?:;|\.?\n|\.$)[^]*/, '')).slice(0, 300);
 }

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReplayChange, ReplayedBuilds } from '@idunn/authority';
 import { ok } from '@idunn/kernel';
-import { type ReplayDeps, replay } from './replay.ts';
+import type { ReplayDeps } from './deps.ts';
+import { replay } from './replay.ts';
 
 const VISIT = { atMs: 1, client: '', method: 'GET', host: 'shop.example', status: 200, bytes: 1, durationMs: 1 };
 const PAGE = { status: 200, fault: null, location: null, neededNetwork: false, tries: 10, output: [] };
@@ -10,7 +11,7 @@ const plan = {
   target: 'shop',
   health: { kind: 'attended', probe: { kind: 'http', path: '/' } },
   launch: { manager: { driver: 'compose', websites: { api: { service: 'api', port: 8000, health: '/up' } } } },
-  route: { websites: [{ name: 'api', prefixes: ['/api'], stripPrefix: true }] },
+  route: { protocol: 'http', websites: [{ name: 'api', prefixes: ['/api'], stripPrefix: true }] },
   state: {},
   deadlines: {},
 };

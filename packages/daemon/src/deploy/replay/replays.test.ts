@@ -2,14 +2,20 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ConfinedReplay, ReplayedBuilds, ReplayedStart } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ReplayDeps } from './replay.ts';
+import type { ReplayDeps } from './deps.ts';
 import { Replays } from './replays.ts';
 
 const VISIT = { atMs: 1, client: '', method: 'GET', host: 'a', path: '/shop', status: 200, bytes: 1, durationMs: 1 };
 const PAGE = { status: 200, fault: null, location: null, neededNetwork: false, tries: 1, output: [] };
-const ANSWERED = ok({ pages: [PAGE], programMs: 400, requestsMs: 30 });
+const ANSWERED = ok({ inspection: { pages: [PAGE] }, programMs: 400, inspectionMs: 30 });
 const UNHEALTHY = refused(refusal('rehearsal-failed', 'It did not get healthy.'));
-const plan = { target: 'shop', health: { kind: 'attended', probe: { kind: 'tcp' } }, state: {}, deadlines: {} };
+const plan = {
+  target: 'shop',
+  route: { protocol: 'http' },
+  health: { kind: 'attended', probe: { kind: 'tcp' } },
+  state: {},
+  deadlines: {},
+};
 const buildsOf = (release: string, migrations: number[] = []) =>
   ({ candidate: { plan, release, migrations }, live: { plan, release: 'old' } }) as unknown as ReplayedBuilds;
 const { signal } = new AbortController();

@@ -1,7 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ConfinedReplay, RehearseWithReplay, ReplayedBuilds, ReplayedStart, ReplayPort } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
-import { type RehearsalAnswers, type ReplayDeps, replay, requestOf, sampleFor } from './replay.ts';
+import type { ReplayDeps } from './deps.ts';
+import { ordersOf, scopeOf } from './orders.ts';
+import { type RehearsalAnswers, replay } from './replay.ts';
 import { notTried } from './verdict.ts';
 
 /**
@@ -20,7 +22,7 @@ export interface ReplaysDeps {
 /** Runs the replays of one machine. Its caches only save time, so it is harmless that a restart loses them. */
 export class Replays {
   readonly #deps: ReplaysDeps;
-  /** The responses from each target's rehearsal, kept until the replay judges them. */
+  /** What each target's rehearsal observed, kept until the replay judges it. */
   readonly #rehearsed = new Map<string, RehearsalAnswers & { readonly builds: unknown; readonly tookMs: number }>();
   /** By target, how long the last passed rehearsal took. */
   readonly #startMs = new Map<string, number>();
@@ -39,36 +41,39 @@ export class Replays {
     const { target } = builds.candidate.plan;
     this.#rehearsed.delete(target);
     // An exception here must not stop the deployment. It recurs when the replay starts the build, and is reported then.
-    const withRequests = await this.#tryWithRequests(builds, rehearse, signal).catch(() => null);
+    const first = await this.#tryWithInspection(builds, rehearse, signal).catch(() => null);
     const isFinal =
-      withRequests !== null &&
-      (withRequests.ok || signal.aborted || withRequests.refusal.code === 'migration-rehearsal-failed');
-    const passed = isFinal ? withRequests : await rehearse();
+      first !== null &&
+      (first.passed.ok ||
+        !first.hasRequests ||
+        signal.aborted ||
+        first.passed.refusal.code === 'migration-rehearsal-failed');
+    const passed = isFinal ? first.passed : await rehearse();
     if (passed.ok) this.#startMs.set(target, passed.value.programMs ?? 0);
-    if (passed.ok && withRequests?.ok === false) this.#unconfined.add(target);
+    if (passed.ok && first?.passed.ok === false) this.#unconfined.add(target);
     return passed;
   };
 
-  async #tryWithRequests<T extends ReplayedStart>(
+  async #tryWithInspection<T extends ReplayedStart>(
     builds: ReplayedBuilds,
     rehearse: (replay: ConfinedReplay) => Promise<Outcome<T>>,
     signal: AbortSignal,
-  ): Promise<Outcome<T> | null> {
+  ): Promise<{ readonly passed: Outcome<T>; readonly hasRequests: boolean } | null> {
     const { plan } = builds.candidate;
     const deps = this.#deps.of(plan.target);
     if (deps === null || this.#unconfined.has(plan.target)) return null;
-    const sample = await sampleFor(deps, builds, signal);
-    if (typeof sample === 'string') return null;
+    const scope = await scopeOf(deps, builds, signal);
+    const hasRequests = scope.visits.length > 0;
+    if (!hasRequests && Object.keys(scope.measures).length === 0) return null;
     const lastMs = this.#startMs.get(plan.target) ?? FIRST_TRY.assumedMs;
     const passed = await rehearse({
-      requests: sample.map((visit) => requestOf(visit, plan)),
-      repeated: 'failing',
+      ...ordersOf(scope, plan, 'failing'),
       hidden: this.#deps.hidden(),
       rehearsalMs: Math.ceil(FIRST_TRY.leastMs + FIRST_TRY.timesLast * lastMs),
     });
-    const { pages, requestsMs: tookMs = 0 } = passed.ok ? passed.value : {};
-    if (pages !== undefined) this.#rehearsed.set(plan.target, { builds: identityOf(builds), sample, pages, tookMs });
-    return passed;
+    const { inspection, inspectionMs: tookMs = 0 } = passed.ok ? passed.value : {};
+    if (inspection) this.#rehearsed.set(plan.target, { builds: identityOf(builds), scope, inspection, tookMs });
+    return { passed, hasRequests };
   }
 
   replay: ReplayPort = async (builds, ...rest) => {

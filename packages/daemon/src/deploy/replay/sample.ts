@@ -3,7 +3,11 @@
 import { REPLAY_LIMIT } from '@idunn/authority';
 import type { AccessRecord } from '@idunn/drivers';
 
-export type SampledRequest = Extract<AccessRecord, { readonly path: string }> & { readonly method: 'GET' | 'HEAD' };
+export type SampledRequest = Extract<AccessRecord, { readonly path: string }> & {
+  readonly method: 'GET' | 'HEAD';
+  /** Only for a logged-in user's request. Nothing but the orders for the copy may take anything from it (S1). */
+  readonly login?: { readonly query: string; readonly headers: Readonly<Record<string, string>> };
+};
 
 export const SAMPLE_LIMITS = {
   requests: REPLAY_LIMIT,

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReplayedPage } from '@idunn/authority';
-import { judgeReplay } from './verdict.ts';
+import { errors } from './rules/errors.ts';
+import type { PageComparison } from './rules/rule.ts';
+import { verdictOn } from './verdict.ts';
 
 const VISIT = {
   atMs: 0,
@@ -17,8 +19,14 @@ const GOOD: ReplayedPage = { status: 200, fault: null, location: null, neededNet
 const STEADY = { ...GOOD, tries: 10 };
 const BAD: ReplayedPage = { ...STEADY, status: 500, fault: 'error', output: ['no such column'] };
 
+const judge = (pages: PageComparison[], { stops = true, isForced = false }) =>
+  verdictOn(
+    { target: 'shop', pages, candidate: {} },
+    { rules: [{ rule: errors, warnsWithout: stops ? null : 'replay' }], isForced },
+  );
+
 function verdict(candidate: ReplayedPage, live?: ReplayedPage, { stops = true, status = 200 } = {}): string {
-  const judged = judgeReplay([{ visit: { ...VISIT, status }, candidate, live }], { target: 'shop', stops });
+  const judged = judge([{ visit: { ...VISIT, status }, candidate, live }], { stops }).outcome;
   return judged.ok ? [judged.value.note, ...judged.value.warnings].join('\n') : `STOP ${judged.refusal.reason}`;
 }
 
@@ -51,9 +59,20 @@ test('no verdict has a token, and each says where to find the whole path', () =>
   const page = { visit: { ...VISIT, path: '/reset/a8Kx2' }, candidate: { ...BAD, output: ['no row for a8Kx2'] } };
   for (const stops of [true, false]) {
     const pages = [page, ...Array.from({ length: 6 }, () => ({ ...page, live: STEADY }))];
-    const text = JSON.stringify(judgeReplay(pages, { target: 'shop', stops }));
+    const text = JSON.stringify(judge(pages, { stops }));
     assert.doesNotMatch(text, /a8Kx2/);
     assert.match(text, /GET \/reset\/\*{3} answered 500.*no row for \*{3}/);
     assert.match(text, /request of 1970-01-01T00:00:00.000Z in idunn logs shop --access/);
   }
+});
+
+test('a stop names the flag that overrides it, and the flag leaves a warning', () => {
+  const pages = [{ visit: VISIT, candidate: BAD, live: STEADY }];
+  const stopped = judge(pages, {});
+  assert.match(stopped.outcome.ok ? '' : stopped.outcome.refusal.remedy, /idunn up shop --deploy-anyway\.$/);
+  assert.equal(stopped.report.verdict, 'stopped');
+  assert.deepEqual(stopped.report.pages, [{ path: '/a', isLoggedIn: false, before: 200, after: 500, rule: 'errors' }]);
+  const forced = judge(pages, { isForced: true });
+  assert.match(forced.outcome.ok ? forced.outcome.value.warnings.join() : '', /answered 500.*would have stopped/s);
+  assert.equal(forced.report.verdict, 'overridden');
 });

@@ -1,126 +1,94 @@
-// Judges the responses of a replay: whether the new version breaks a page that the old one serves.
+// Combines the findings of the rules into one verdict and its report. Pure.
 
-import type { ReplayedPage, ReplaySummary } from '@idunn/authority';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { MARKS, replayNote } from '@idunn/kernel/messages';
-import { maskPath, outputMask, patternFor, requestText } from './mask.ts';
-import { isRedirect, type SampledRequest } from './sample.ts';
+import type { ReplaySummary } from '@idunn/authority';
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
+import type { RehearsalReport, RehearsedPage } from '@idunn/schemas';
+import { type Coverage, coverageOf } from './coverage.ts';
+import { maskPath } from './mask.ts';
+import type { Finding, Observations, PageComparison, Rule } from './rules/rule.ts';
 
-/** One request, with the new version's response and, if it was asked, the old one's. */
-export interface PageComparison {
-  readonly visit: SampledRequest;
-  readonly candidate: ReplayedPage;
-  readonly live?: ReplayedPage | undefined;
+const LINE_CHARACTERS = 400;
+
+export interface Stakes {
+  /** The rules that apply, each with the setting that would make it stop a deployment, or `null` if it does. */
+  readonly rules: readonly { readonly rule: Rule; readonly warnsWithout: string | null }[];
+  /** The operator has ordered that no finding stops this deployment. */
+  readonly isForced: boolean;
+  /** Why no request was sent. */
+  readonly whyNoRequests?: string | undefined;
 }
 
-const NAMED_PAGES = 5;
-/** A page must fail this often to count. It gets fewer tries only if the time has run out. */
-const LEAST_TRIES = 2;
-const LOGIN = /log[-_]?[io]n|sign[-_]?in|auth|sso|session/i;
-/** How the common runtimes say that a host cannot be found or reached. */
-const NO_NETWORK = [
-  /ENOTFOUND|EAI_AGAIN|getaddrinfo|name resolution|Name or service not known|UnknownHost/i,
-  /E(?:NET|HOST)UNREACH|ECONNREFUSED|fetch failed|network is unreachable|connection refused|dial (?:tcp|udp)/i,
-];
-
-export const notTried = (because: string): ReplaySummary => ({
-  note: MARKS.notReplayed + because,
-  warnings: [],
-});
-
-/**
- * Whether a page failed for lack of a network. An attempt to connect is not enough, because error trackers make one.
- */
-export const lacksNetwork = ({ neededNetwork, status, output }: ReplayedPage): boolean =>
-  neededNetwork && ((status ?? 0) > 500 || NO_NETWORK.some((words) => words.test(output.join('\n'))));
-
-/** Whether the old version must be asked for the page. */
-export const isSuspect = ({ fault, tries }: ReplayedPage): boolean => fault !== null && tries >= LEAST_TRIES;
-
-function classifyPage({ visit, candidate, live }: PageComparison) {
-  const { fault, status, location, tries } = candidate;
-  if (tries === 0) return 'unreached';
-  if (fault === null) {
-    if (tries > 1) return 'flaky';
-    if (isRedirect(status ?? 0))
-      return isRedirect(visit.status) && !LOGIN.test(location ?? '') ? 'tried' : 'turnedAway';
-    return (status ?? 0) < 400 ? 'tried' : 'turnedAway';
-  }
-  if (live !== undefined && live.fault !== null) return 'alike';
-  if (live === undefined || live.tries < LEAST_TRIES) return 'unsure';
-  return lacksNetwork(candidate) ? 'offline' : 'broken';
+export interface Verdict {
+  readonly outcome: Outcome<ReplaySummary>;
+  readonly report: RehearsalReport;
 }
 
-/** Decides whether the new version breaks a page. `whyNoLive` says why the old version gave no responses. */
-export function judgeReplay(
-  comparisons: readonly PageComparison[],
-  { target, stops, whyNoLive }: { readonly target: string; readonly stops: boolean; readonly whyNoLive?: string },
-): Outcome<ReplaySummary> {
-  const byFinding = Object.groupBy(comparisons, classifyPage);
-  const { tried = [], flaky = [], turnedAway = [], alike = [], unsure = [], offline = [], broken = [] } = byFinding;
-  const listPages = (pages: readonly PageComparison[]): string => {
-    const more = pages.length > NAMED_PAGES ? [`and ${pages.length - NAMED_PAGES} more`] : [];
-    return [...pages.slice(0, NAMED_PAGES).map(describe), ...more].join(', ');
+interface RuleFinding extends Finding {
+  readonly rule: string;
+  readonly warnsWithout: string | null;
+}
+
+export const notTried = (because: string): ReplaySummary => ({ note: MARKS.notReplayed + because, warnings: [] });
+
+export function verdictOn(observed: Observations, { rules, isForced, whyNoRequests }: Stakes): Verdict {
+  const judged = rules.map(({ rule, warnsWithout }) => ({ rule: rule.name, warnsWithout, ...rule.judge(observed) }));
+  const findings = judged.flatMap(({ rule, warnsWithout, findings: own }) =>
+    own.map((finding): RuleFinding => ({ ...finding, rule, warnsWithout })),
+  );
+  const stops = findings.filter(isStop);
+  const coverage = coverageOf(observed, whyNoRequests);
+  const summary = [coverage.text, ...judged.map(({ covered }) => covered)].filter(Boolean).join('; ');
+  const report: RehearsalReport = {
+    summary,
+    verdict: stops.length > 0 ? (isForced ? 'overridden' : 'stopped') : findings.length > 0 ? 'warned' : 'passed',
+    findings: findings.map((finding) => {
+      const { rule, text, lastLines = [] } = finding;
+      return { rule, severity: isStop(finding) ? 'stop' : 'warning', text, ...(lastLines.length > 0 && { lastLines }) };
+    }),
+    pages: observed.pages.filter(({ candidate }) => candidate.tries > 0).map((page) => reportedPage(page, findings)),
+    counts: judged.flatMap(({ counts = [] }) => counts),
   };
-  const doubt = (pages: readonly PageComparison[], because: string): string[] =>
-    pages.length === 0 ? [] : [`On the copy, ${listPages(pages)}. ${because}`];
-  const warnings = [
-    ...doubt(offline, 'That may be only because a copy has no network. The live version needs none there.'),
-    ...doubt(unsure, `The live version was not compared: ${whyNoLive ?? 'a replay is limited in time and pages'}.`),
-  ];
 
-  const count = tried.length + broken.length;
-  const [first] = broken;
-  if (first !== undefined) {
-    const reason = `On a copy, the new version fails where the live version works: ${listPages(broken)}.`;
-    const shown = broken.find(({ candidate }) => candidate.output.length > 0) ?? first;
-    const paths = comparisons.map(({ visit }) => visit.path);
-    const lastLines = shown.candidate.output.map(outputMask([shown.visit.path], paths));
-    const page = maskPath(shown.visit.path);
-    const hint = whereToFind(shown.visit, target);
-    const suggested = new Set(broken.map(({ visit }) => patternFor(visit.path) ?? '/THE-PATH'));
-    const skipped = [...suggested].slice(0, NAMED_PAGES);
-    const patterns = skipped.map((pattern) => JSON.stringify(pattern)).join(', ');
-    const remedy =
-      `Fix the page and deploy again. To deploy anyway, add skip_paths = [${patterns}] ` +
-      `under [rehearsal] in the binding of ${target}.${hint}`;
-    const pages = broken.map(describe);
-    const { website } = shown.visit;
-    const detail = {
-      page,
-      ...(website !== undefined && { website }),
-      status: shown.candidate.status,
-      ...(pages.length > NAMED_PAGES && { pages }),
-      lastLines,
-    };
-    const requests = { tried: count, failed: broken.length };
-    if (stops) return refused(refusal('rehearsal-failed', reason, { remedy, detail: { ...detail, requests } }));
-    const advice = `To stop such a deployment, set replay = "stop" under [rehearsal] in the binding.${hint}`;
-    warnings.unshift([reason, ...lastLines.map((line) => `  | ${line.slice(0, 400)}`), advice].join('\n'));
-  }
-
-  const counted = (pages: readonly PageComparison[], what: string): string[] =>
-    pages[0] ? [`${pages.length} ${what}`] : [];
-  const others = [
-    ...counted(turnedAway, 'needed a login, a query or data that the copy lacks'),
-    ...counted(alike, 'failed there with the live version too'),
-    ...counted(byFinding.unreached ?? [], 'were for a website that did not run there, or found no time'),
-    ...counted(flaky, 'failed only at times'),
-    ...counted([...offline, ...unsure], 'failed for an unknown cause'),
-  ].join(', ');
-  const rest = { warnings, ...(alike.length > 0 && { hasFailedAlike: true as const }) };
-  if (count === 0) return ok({ ...notTried(`on the copy, ${others || 'none was answered'}`), ...rest });
-  const note = replayNote(count, broken.length);
-  return ok({ note: others === '' ? note : `${note} (not tried: ${others})`, ...rest, tried: count });
+  const [first, ...further] = stops;
+  if (first !== undefined && !isForced)
+    return { report, outcome: refused(refusalOf(observed.target, first, further, coverage)) };
+  const { tried, hasFailedAlike } = coverage;
+  const facts = { ...(tried > 0 && { tried }), ...(hasFailedAlike && { hasFailedAlike }) };
+  return { report, outcome: ok({ note: summary, warnings: findings.map(warningOf), ...facts }) };
 }
 
-/** Says where to find a masked path: in the access log, for those who may read it. */
-const whereToFind = ({ path, atMs }: SampledRequest, target: string): string =>
-  maskPath(path) === path
-    ? ''
-    : ` For the whole path, see the request of ${new Date(atMs).toISOString()} in idunn logs ${target} --access.`;
+const isStop = ({ severity, warnsWithout }: RuleFinding): boolean => severity === 'stop' && warnsWithout === null;
 
-function describe({ visit, candidate: { fault, status } }: PageComparison): string {
-  const how = { error: `answered ${status}`, hang: 'hung', drop: 'dropped the connection' };
-  return `${requestText(visit)} ${how[fault ?? 'error']}`;
+function refusalOf(target: string, first: Finding, further: readonly Finding[], { tried, failed }: Coverage): Refusal {
+  const stops = [first, ...further];
+  const reason = stops.map(({ text }) => text).join(' ');
+  const override = `To deploy this version anyway, run idunn up ${target} --deploy-anyway.`;
+  const remedy = [first.remedy, first.hint, override].filter(Boolean).join(' ');
+  const lastLines = [...(stops.find((stop) => stop.lastLines?.length)?.lastLines ?? [])];
+  const detail = { ...first.detail, lastLines, ...(failed > 0 && { requests: { tried, failed } }), mayOverride: true };
+  return refusal('rehearsal-failed', reason, { remedy, detail });
+}
+
+function warningOf({ severity, text, lastLines = [], hint, warnsWithout }: RuleFinding): string {
+  const whyNoStop =
+    warnsWithout === null
+      ? 'Without --deploy-anyway, this would have stopped the deployment.'
+      : `To stop such a deployment, set ${warnsWithout} = "stop" under [rehearsal] in the binding.`;
+  const advice = [severity === 'stop' && whyNoStop, hint].filter(Boolean).join(' ');
+  const output = lastLines.map((line) => `  | ${line.slice(0, LINE_CHARACTERS)}`);
+  return [text, ...output, advice].filter(Boolean).join('\n');
+}
+
+function reportedPage(page: PageComparison, findings: readonly RuleFinding[]): RehearsedPage {
+  const { visit, candidate, live } = page;
+  const rule = findings.find(({ pages }) => pages?.includes(page))?.rule;
+  return {
+    path: maskPath(visit.path),
+    ...(visit.website !== undefined && { website: visit.website }),
+    isLoggedIn: visit.login !== undefined,
+    before: live?.tries ? live.status : visit.status,
+    after: candidate.status,
+    ...(rule !== undefined && { rule }),
+  };
 }

@@ -1,9 +1,12 @@
 // Starts the last good version on a copy of today's data, and sends it requests.
 import type { ReplayedBuilds } from '@idunn/authority';
+import type { ReplayDeps } from '../replay/deps.ts';
 import { requestText } from '../replay/mask.ts';
-import { askOnCopy, type ReplayDeps, replay, whyNoReplay } from '../replay/replay.ts';
+import { inspectOnCopy, ordersOf } from '../replay/orders.ts';
+import { replay } from '../replay/replay.ts';
+import { whyNoReplay } from '../replay/requests.ts';
+import { isSuspect, lacksNetwork } from '../replay/rules/errors.ts';
 import { isRepeatable, isSkipped } from '../replay/sample.ts';
-import { isSuspect, lacksNetwork } from '../replay/verdict.ts';
 import { type OldVersionTrial, PASSED } from './obstacles.ts';
 import type { LoggedRequest } from './pages.ts';
 
@@ -47,9 +50,10 @@ export async function failingInOldVersion(
   const { deps, builds } = old;
   const requests = failures.filter(isRepeatable).filter(({ path }) => !isSkipped(deps.settings.skip_paths ?? [], path));
   if (requests.length === 0) return [];
-  const answered = await askOnCopy(deps, builds.candidate, requests, 'failing', signal);
+  const orders = ordersOf({ visits: requests, measures: {} }, builds.candidate.plan, 'failing');
+  const answered = await inspectOnCopy(deps, builds.candidate, orders, signal);
   return requests.filter((_, at) => {
-    const page = answered.ok ? answered.value[at] : undefined;
+    const page = answered.ok ? answered.value.pages[at] : undefined;
     return page !== undefined && isSuspect(page) && !lacksNetwork(page);
   });
 }

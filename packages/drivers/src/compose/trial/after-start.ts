@@ -1,9 +1,10 @@
 // What a rehearsal finds out once the new version runs: its pages, its writes, and whether the old one survives.
-import type { ReplayedPage, ReplayOrders } from '@idunn/authority';
+import type { InspectionOrders, ReplayedPage } from '@idunn/authority';
 import { containersOf } from '../run/engine-api.ts';
 import { isDeclaredOneOff } from '../run/services.ts';
 import type { FreshStart } from './attempt.ts';
 import type { IsolatedCopy } from './copy.ts';
+import { inspectCopy, type TimedInspection } from './inspect.ts';
 import { sendRequests } from './requests.ts';
 import { type CopyStart, startIsolated } from './start.ts';
 import { fingerprintsOf, writtenPaths } from './written.ts';
@@ -20,7 +21,7 @@ export interface PassedTrial extends Pick<FreshStart, 'data' | 'copyMs'> {
   /** How long the whole project took to start, and how long the containers that the deployment starts took. */
   readonly startMs: number;
   readonly changedMs: number;
-  readonly replayed: { readonly pages: readonly ReplayedPage[]; readonly requestsMs: number } | null;
+  readonly replayed: TimedInspection | null;
   /** See `writtenPaths`. `null` if the new version provably changed nothing. */
   readonly written: readonly string[] | null;
   /** `null` if the old version was not tried. */
@@ -31,7 +32,7 @@ export interface FollowUp {
   readonly start: CopyStart;
   /** The live version, prepared for the same copy. */
   readonly old: Pick<CopyStart, 'project' | 'health'> | null;
-  readonly orders: ReplayOrders | undefined;
+  readonly orders: InspectionOrders | undefined;
 }
 
 export async function afterStart(
@@ -40,7 +41,6 @@ export async function afterStart(
   { start, old, orders }: FollowUp,
   signal: AbortSignal,
 ): Promise<PassedTrial> {
-  const { context } = copy;
   const { project, data, copyMs, tookMs: startMs } = started;
   const names = Object.keys(project.model.services);
   const starts = names.filter((name) =>
@@ -48,8 +48,8 @@ export async function afterStart(
   );
   const changedMs = starts.length === 0 ? 0 : startMs - (await headStartMs(copy, starts));
 
-  if (orders) start.progress?.({ step: 'trial', text: 'sending real requests' });
-  const replayed = orders ? await sendRequests(context, started, orders) : null;
+  if (orders?.requests.length) start.progress?.({ step: 'trial', text: 'sending real requests' });
+  const replayed = orders ? await inspectCopy(copy, started, orders, signal) : null;
   started.visitor.close();
 
   // Only the old version can show whether it still works with what the new one has left in a provider.
@@ -62,7 +62,7 @@ export async function afterStart(
   if (written === null || old === null) return { ...result, old: null };
 
   const hasWorked = (page: ReplayedPage | undefined): boolean => page?.fault === null && page.tries > 0;
-  const requests = (orders?.requests ?? []).filter((_, at) => hasWorked(replayed?.pages[at]));
+  const requests = (orders?.requests ?? []).filter((_, at) => hasWorked(replayed?.inspection.pages[at]));
   const timeoutMs = Math.min(start.timeoutMs, OLD_START.leastMs + OLD_START.timesNew * startMs);
   return { ...result, old: await tryOld(copy, { ...start, ...old, runsOneOffs: false, timeoutMs }, requests, signal) };
 }
@@ -83,7 +83,7 @@ async function headStartMs({ context, placement }: IsolatedCopy, starts: readonl
 async function tryOld(
   copy: IsolatedCopy,
   start: CopyStart,
-  requests: ReplayOrders['requests'],
+  requests: InspectionOrders['requests'],
   signal: AbortSignal,
 ): Promise<NonNullable<PassedTrial['old']>> {
   const { context } = copy;

@@ -81,7 +81,8 @@ export function passed(trial: PassedTrial, { plan, changed, leftOut, hostPaths }
   const database: DatabaseFindings = {
     ...EMPTY_FINDINGS,
     copiedBytes: data.bytes,
-    copyMs: Math.round(trial.copyMs),
+    // Only a rehearsal without a copy has 0: see `neededNoCopy`.
+    copyMs: Math.max(1, Math.round(trial.copyMs)),
     leftOut: bounded(describeLeftOut(leftOut)),
     changesState: changes.length > 0,
     changes: bounded(changes),

@@ -1,12 +1,12 @@
-// `MigrationPort.replay` for a project: a build answers real requests on a copy of its own.
-import type { ReplayChange, ReplayedPage } from '@idunn/authority';
+// `MigrationPort.inspect` for a project: a build is observed on a copy of its own.
+import type { InspectedChange, Inspection, ReplayChange, ReplayedPage } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
 import { prepareProject } from '../run/prepare.ts';
 import { attempt } from './attempt.ts';
 import { onCopy } from './copy.ts';
+import { inspectCopy } from './inspect.ts';
 import { readMemo } from './memo.ts';
-import { sendRequests } from './requests.ts';
 import { fitting, withoutUnfit } from './selection.ts';
 import { websiteServices } from './start.ts';
 import { freeMemoryBytes, memoryOfServices } from './usage.ts';
@@ -16,14 +16,21 @@ const notReplayed = (because: string, lastLines: readonly string[] = []): Outcom
 
 export async function replayProject(
   context: ComposeContext,
-  { plan, release, migrations, rehearsal, orders }: ReplayChange,
+  change: ReplayChange,
   signal: AbortSignal,
 ): Promise<Outcome<readonly ReplayedPage[]>> {
-  const { target, launch, health, state, route } = plan;
+  const inspected = await inspectProject(context, change, signal);
+  return inspected.ok ? ok(inspected.value.pages) : inspected;
+}
+
+export async function inspectProject(
+  context: ComposeContext,
+  { plan, release, migrations, rehearsal, orders }: InspectedChange,
+  signal: AbortSignal,
+): Promise<Outcome<Inspection>> {
+  const { target, launch, health, state } = plan;
   if (state === null) throw new TypeError('a project always has a state');
   const websites = websiteServices(plan);
-  if (websites.website === null) return notReplayed('the project has no website');
-  if (route?.protocol === 'tcp') return notReplayed('its route is TCP');
   const memo = await readMemo(context, target);
   if (memo.untried?.release === release) return notReplayed('the project did not start on a copy');
   return onCopy(context, { target }, async (copy) => {
@@ -33,11 +40,13 @@ export async function replayProject(
     const memory = await memoryOfServices(context, target);
     const leftOut = fitting(shape, withoutUnfit(shape, memo.unfit), memory, freeMemoryBytes());
     if (typeof leftOut === 'string') return notReplayed(leftOut);
-    const how = { hasNetwork: false, runsOneOffs: migrations.length > 0, timeoutMs: rehearsal.timeoutMs };
+    // Requests are never sent to a copy with a network, where they could reach real systems.
+    const hasNetwork = rehearsal.network === true && orders.requests.length === 0;
+    const how = { hasNetwork, runsOneOffs: migrations.length > 0, timeoutMs: rehearsal.timeoutMs };
     const start = { ...how, project: project.value, health, state, leftOut, changed: [] };
-    const tried = await attempt(copy, start, signal, (started) => sendRequests(context, started, orders));
+    const tried = await attempt(copy, start, signal, (started, stop) => inspectCopy(copy, started, orders, stop));
     if (!tried.ok) return tried;
     if (!tried.value.ok) return notReplayed(`on a copy, ${tried.value.failure.because}`, tried.value.failure.lastLines);
-    return tried.value.value === null ? notReplayed('the website was not reached') : ok(tried.value.value.pages);
+    return ok(tried.value.value.inspection);
   });
 }

@@ -1,5 +1,5 @@
 // Sends real requests to a project that has started on its copy.
-import type { ReplayedPage, ReplayOrders } from '@idunn/authority';
+import type { InspectionOrders, ReplayedPage } from '@idunn/authority';
 import { withDescendants } from '@idunn/system';
 import { call, readFrames, textOf } from '../../runtime/containers/http.ts';
 import { linesOf } from '../../runtime/logs/failure-log.ts';
@@ -22,7 +22,7 @@ interface LogLine {
 export async function sendRequests(
   context: ComposeContext,
   { project, visitor }: StartedCopy,
-  orders: ReplayOrders,
+  orders: InspectionOrders,
 ): Promise<{ readonly pages: readonly ReplayedPage[]; readonly requestsMs: number } | null> {
   const seen = await containersOf(context, project.placement.name);
   const containers = seen.ok ? seen.value.filter(({ isRunning }) => isRunning) : [];
@@ -63,7 +63,7 @@ const NOT_REQUESTED: ReplayedPage = {
 export async function replayInTurns(
   { clock }: { readonly clock: Pick<ComposeContext['clock'], 'monotonicMs'> },
   visitor: Pick<StartedCopy['visitor'], 'replay'>,
-  { requests, repeated }: ReplayOrders,
+  { requests, repeated }: InspectionOrders,
   pids: readonly number[],
 ): Promise<ReplayedOnCopy | null> {
   const byWebsite = [...Map.groupBy(requests.entries(), ([, { website }]) => website)];

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { type ReplayOrders, replayedPageSchema } from '@idunn/authority';
+import { type InspectionOrders, replayedPageSchema } from '@idunn/authority';
 import { type HealthContract, healthOfWebsite, type ProjectWebsite } from '@idunn/config';
 import { messageOf, parseJsonOrNull, pause, type Timers } from '@idunn/kernel';
 import { z } from 'zod';
@@ -28,7 +28,7 @@ const replayedSchema = z.object({
 });
 export type ReplayedOnCopy = z.infer<typeof replayedSchema>;
 
-interface WebsiteReplay extends ReplayOrders {
+interface WebsiteReplay extends InspectionOrders {
   /** How long earlier websites took, and how many share the remaining time. */
   readonly turn: { readonly spentMs: number; readonly websites: number };
 }

@@ -19,7 +19,7 @@ import { closeState, inForeground, openState, urgently } from '@idunn/system';
 import type { MigrationDeps } from './deps.ts';
 import { GrantStore } from './grant-store.ts';
 import { rehearseChange } from './rehearse.ts';
-import { replayOnCopy } from './replay.ts';
+import { inspectOnCopy } from './replay.ts';
 import { checkStores, finishAside, setAside, whyNotFenced } from './stores.ts';
 import { type LiveTasks, type PreparedTasks, programStepsOf, type TasksEnd } from './tasks.ts';
 import { databaseUndoOf, fingerprintFiles, fingerprintState, isAsBefore, prepareUndo } from './undo.ts';
@@ -67,9 +67,14 @@ export class Migrations implements MigrationPort {
   };
 
   replay: NonNullable<MigrationPort['replay']> = async (change, signal) => {
+    const inspected = await this.inspect(change, signal);
+    return inspected.ok ? ok(inspected.value.pages) : inspected;
+  };
+
+  inspect: NonNullable<MigrationPort['inspect']> = async (change, signal) => {
     await this.#swept;
     const { inBackground = inForeground } = this.#deps;
-    return inBackground('rehearsal', signal, (stop) => replayOnCopy(this.#deps, change, stop));
+    return inBackground('rehearsal', signal, (stop) => inspectOnCopy(this.#deps, change, stop));
   };
 
   backUp(grant: MigrationGrant, outer: AbortSignal): Promise<Outcome<MigrationBackup>> {

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import type { ReplayChange, ReplayedPage } from '@idunn/authority';
+import type { InspectedChange, Inspection } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
 import { type OverlaidCopy, serverFor } from '@idunn/stores';
@@ -13,20 +13,18 @@ import { onCopyOfFiles } from './files-copy.ts';
 import { migrateCopy } from './migrate-copy.ts';
 import { programStepsOf, type TaskRun } from './tasks.ts';
 
-type Pages = readonly ReplayedPage[];
-
 /** One copy on which the requests are replayed. */
 interface ReplayRun extends TaskRun, Pick<SequenceAttempt, 'hasLarger'> {
   readonly state: StateContract;
   readonly copy: OverlaidCopy;
 }
 
-/** Copies the state, migrates the copy, and sends the requests to the build on it. Each call has a copy of its own. */
-export async function replayOnCopy(
+/** Copies the state, migrates the copy, and observes the build on it. Each call has a copy of its own. */
+export async function inspectOnCopy(
   deps: MigrationDeps,
-  change: ReplayChange,
+  change: InspectedChange,
   signal: AbortSignal,
-): Promise<Outcome<Pages>> {
+): Promise<Outcome<Inspection>> {
   const { scratch } = deps.backup;
   const { state } = change.plan;
   const id = `rehearsal-${randomUUID()}`;
@@ -54,11 +52,11 @@ export async function replayOnCopy(
 
   try {
     const store = state && serverFor(deps.servers, state);
-    return await runOnCopy<ReplayRun, unknown, Pages>(signal, {
+    return await runOnCopy<ReplayRun, unknown, Inspection>(signal, {
       server: state && store && { store, state, rehearsal: change.rehearsal },
       copy: onCopy,
       migrate,
-      start: (run) => sendRequests(deps, change, run, signal),
+      start: (run) => startAndInspect(deps, change, run, signal),
     });
   } finally {
     for (const name of [id, `${id}-files`]) await scratch.end(name);
@@ -73,21 +71,21 @@ async function makeEmptyRoot(directory: string): Promise<Pick<ReplayRun, 'state'
   return { state: { ...NO_STORES, root }, copy: { path: root, live: root, overlays: [] } };
 }
 
-/** Starts the build on the copy, and returns its answers to the requests. */
-async function sendRequests(
+/** Starts the build on the copy, and returns what was observed. */
+async function startAndInspect(
   deps: MigrationDeps,
-  { plan, release, rehearsal, orders }: ReplayChange,
+  { plan, release, rehearsal, orders }: InspectedChange,
   { id, state, copy, database, hasLarger }: ReplayRun,
   signal: AbortSignal,
-): Promise<Outcome<Pages | null>> {
+): Promise<Outcome<Inspection | null>> {
   const { target, launch, health } = plan;
   const build = { requestId: id, target, release, launch, health, state, rehearsal, migrated: copy };
   const replay = { ...orders, hidden: deps.hidden?.() ?? [] };
   const started = await deps.rehearse({ ...build, replay, ...(database && { database }) }, signal);
   if (!started.ok) return started;
 
-  const pages: Pages = started.value === 'passed' ? [] : (started.value.pages ?? []);
+  const { inspection = { pages: [] } } = started.value === 'passed' ? {} : started.value;
   // A page that is missing or fails may need the rows that the small copy left out.
-  const lacksRows = pages.some(({ status, fault }) => status === 404 || fault !== null);
-  return hasLarger && lacksRows ? NEEDS_MORE_ROWS : ok(pages);
+  const lacksRows = inspection.pages.some(({ status, fault }) => status === 404 || fault !== null);
+  return hasLarger && lacksRows ? NEEDS_MORE_ROWS : ok(inspection);
 }

@@ -85,12 +85,18 @@ export class Rehearsals {
     progress?: ReleaseProgress,
   ): Promise<Outcome<RehearsalPass>> {
     await this.sweep();
-    const request = { ...originalRequest, progress };
+    // Only requests need the stricter sandbox of a replay, so a start without any is a plain rehearsal.
+    const { replay: orders, ...plain } = originalRequest;
+    const request = { ...(orders?.requests.length ? originalRequest : plain), progress };
     return runOnCopy<ReadyCopy, null, RehearsalPass>(signal, {
       copy: ({ overlayUse }, work) =>
         this.#inPlace(request, (place) => this.#onCopy(request, place, overlayUse, signal, work)),
       migrate: noMigration,
-      start: async (copy) => withCopyWarnings(await this.#start(copy, signal), copy.warnings),
+      start: async (copy) => {
+        const started = withCopyWarnings(await this.#start(copy, signal), copy.warnings);
+        if (!started.ok || orders === undefined) return started;
+        return ok({ inspection: { pages: [] }, ...(started.value === 'passed' ? { warnings: [] } : started.value) });
+      },
     });
   }
 
@@ -289,7 +295,7 @@ export class Rehearsals {
 
     if (result?.pages !== undefined) {
       const pages = withOutput(result.pages, await wholeLog(place.log, redactor));
-      return ok({ warnings, pages, ...(time && { ...time, requestsMs: result.requestsMs }) });
+      return ok({ warnings, inspection: { pages }, ...(time && { ...time, inspectionMs: result.requestsMs }) });
     }
     if (request.replay) return refused(notReplayed(lastLines, redact(result?.said ?? NO_VERDICT)));
     if (result?.passed === true) return ok({ warnings, ...time });

@@ -1,4 +1,4 @@
-import { type ReplayOrders, replayedPageSchema } from '@idunn/authority';
+import { type InspectionOrders, replayedPageSchema } from '@idunn/authority';
 import type { DatabaseSearch } from '@idunn/kernel/ownership';
 import { readIfThere } from '@idunn/system/files';
 import { z } from 'zod';
@@ -29,7 +29,10 @@ export interface RehearsalOrders {
   readonly result: string;
   readonly search?: DatabaseSearch;
   /** The requests to send. The companions are checked before them only if `isRehearsal`. */
-  readonly replay?: ReplayOrders & { readonly restartMs: number; readonly isRehearsal: boolean };
+  readonly replay?: Pick<InspectionOrders, 'requests' | 'repeated'> & {
+    readonly restartMs: number;
+    readonly isRehearsal: boolean;
+  };
 }
 
 const resultSchema = z.strictObject({

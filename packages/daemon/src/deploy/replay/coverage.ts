@@ -1,0 +1,35 @@
+// Says how many of the replayed requests show anything about the new version. Pure.
+import { MARKS, replayNote } from '@idunn/kernel/messages';
+import { classifyPage, publicPages } from './rules/errors.ts';
+import type { Observations, PageComparison } from './rules/rule.ts';
+
+export interface Coverage {
+  /** The first clause of the summary. Empty for a service without a website. */
+  readonly text: string;
+  readonly tried: number;
+  readonly failed: number;
+  /** Both versions failed a page. */
+  readonly hasFailedAlike: boolean;
+}
+
+/** Counts the public pages. `whyNoRequests` is empty if the service has no website. */
+export function coverageOf(observed: Observations, whyNoRequests?: string): Coverage {
+  const byClass = Object.groupBy(publicPages(observed), classifyPage);
+  const { tried = [], flaky = [], turnedAway = [], alike = [], unsure = [], offline = [], broken = [] } = byClass;
+  const counts = { tried: tried.length + broken.length, failed: broken.length, hasFailedAlike: alike.length > 0 };
+  if (whyNoRequests !== undefined) return { ...counts, text: whyNoRequests && MARKS.notReplayed + whyNoRequests };
+
+  const counted = (pages: readonly PageComparison[], what: string): string[] =>
+    pages[0] ? [`${pages.length} ${what}`] : [];
+  const others = [
+    ...counted(turnedAway, 'needed a login, a query or data that the copy lacks'),
+    ...counted(alike, 'failed there with the live version too'),
+    ...counted(byClass.unreached ?? [], 'were for a website that did not run there, or found no time'),
+    ...counted(flaky, 'failed only at times'),
+    ...counted([...offline, ...unsure], 'failed for an unknown cause'),
+  ].join(', ');
+  if (counts.tried === 0)
+    return { ...counts, text: `${MARKS.notReplayed}on the copy, ${others || 'none was answered'}` };
+  const note = replayNote(counts.tried, counts.failed);
+  return { ...counts, text: others === '' ? note : `${note} (not tried: ${others})` };
+}

@@ -1,0 +1,15 @@
+import type { MachinePorts } from '@idunn/authority';
+import type { Binding } from '@idunn/config';
+import type { Clock } from '@idunn/kernel';
+import type { RehearsalReport } from '@idunn/schemas';
+import type { RouteParts } from '../../access/api/deps.ts';
+
+export interface ReplayDeps extends Pick<RouteParts, 'accessLog'> {
+  readonly host: Pick<MachinePorts, 'migration'>;
+  /** The binding's `[rehearsal]` settings. They are not part of the plan, so a change applies without a new build. */
+  readonly settings: Binding['rehearsal'];
+  /** See `explicitWaits`. */
+  readonly explicit: readonly string[];
+  readonly clock: Clock;
+  readonly keepReport?: (target: string, transaction: string, report: RehearsalReport) => void;
+}

@@ -1,0 +1,98 @@
+// Decides what an inspection covers, and has the machine carry it out.
+
+import type { Inspection, InspectionOrders, ReplayedBuild, ReplayedBuilds } from '@idunn/authority';
+import { type Plan, replayStartMs } from '@idunn/config';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { ReplayDeps } from './deps.ts';
+import { requestOf, sampleFor, whyNoCopy } from './requests.ts';
+import { RULES, RULES_FOR_GOING_BACK } from './rules/index.ts';
+import type { Measures, Rule } from './rules/rule.ts';
+import type { SampledRequest } from './sample.ts';
+import type { Stakes } from './verdict.ts';
+
+/** What a version is tried for on its copy. */
+export interface Survey {
+  /** Public requests come first, because an older agent answers only those. */
+  readonly visits: readonly SampledRequest[];
+  readonly measures: Measures;
+}
+
+export interface Scope extends Survey, Stakes {
+  /** Whether it is worth a copy of its own, if the rehearsal has not carried it out. */
+  readonly needsCopy: boolean;
+}
+
+export async function scopeOf(deps: ReplayDeps, builds: ReplayedBuilds, signal: AbortSignal): Promise<Scope> {
+  const { candidate, live, deployment } = builds;
+  const { plan } = candidate;
+  const runsOnCopy = whyNoCopy(plan, live.plan) === null;
+  const rules = (deployment === undefined ? RULES_FOR_GOING_BACK : RULES).flatMap((rule) => {
+    const setting = settingOf(rule, builds);
+    const mode = setting === null ? 'stop' : modeOf(deps.settings, setting);
+    return mode === 'off' || !runsOnCopy ? [] : [{ rule, warnsWithout: mode === 'stop' ? null : setting }];
+  });
+  const measuresOf = (some: typeof rules): Measures =>
+    Object.assign({}, ...some.map(({ rule }) => rule.measures?.(plan)));
+  // A service that has not asked for the comparison gets it only on a copy that is made anyway.
+  const chosen = rules.filter(({ rule }) => rule.setting === null || deps.settings[rule.setting] !== undefined);
+
+  const sample = plan.route?.protocol === 'http' ? await sampleFor(deps, builds, signal) : '';
+  const visits = typeof sample === 'string' || rules.length === 0 ? [] : sample;
+  return {
+    visits,
+    measures: measuresOf(rules),
+    rules,
+    isForced: deployment?.isForced === true,
+    needsCopy: visits.length > 0 || Object.keys(measuresOf(chosen)).length > 0,
+    ...(visits.length === 0 && { whyNoRequests: typeof sample === 'string' ? sample : '' }),
+  };
+}
+
+/** `replay` was released without restarts, so their errors count as part of the comparison. */
+const settingOf = ({ setting }: Rule, { deployment }: ReplayedBuilds): Rule['setting'] =>
+  setting === 'replay' && deployment?.isRestart === true ? 'compare' : setting;
+
+/** Whoever has turned the replay off wants no work on copies, unless the binding asks for the comparison. */
+const modeOf = (settings: ReplayDeps['settings'], key: 'replay' | 'compare'): 'stop' | 'warn' | 'off' =>
+  settings[key] ?? (settings.replay === 'off' ? 'off' : 'warn');
+
+export const ordersOf = (
+  { visits, measures }: Survey,
+  plan: Plan,
+  repeated: InspectionOrders['repeated'],
+): InspectionOrders => ({
+  ...measures,
+  requests: visits.map((visit) => requestOf(visit, plan)),
+  repeated,
+});
+
+/** Starts one build on a copy of the state, and returns what it did there. */
+export async function inspectOnCopy(
+  { host, settings, explicit }: ReplayDeps,
+  build: ReplayedBuild,
+  orders: InspectionOrders,
+  signal: AbortSignal,
+): Promise<Outcome<Inspection>> {
+  const { plan } = build;
+  const timeoutMs = replayStartMs(plan, settings.timeout_ms, explicit);
+  const network = plan.rehearsal?.network === true && { network: true as const };
+  const rehearsal = { timeoutMs, copyLimitBytes: settings.copy_limit_bytes, ...network };
+  const change = { ...build, from: build.from ?? plan.state?.schema ?? '', rehearsal };
+  const { migration } = host;
+  if (migration?.inspect !== undefined) return migration.inspect({ ...change, orders }, signal);
+
+  // An older agent only replays requests, and refuses a field that it does not know. It would write credentials to disk.
+  const requests = orders.requests
+    .filter(({ isPrivate }) => isPrivate !== true)
+    .map(({ method, path, headers, timeoutMs, website }) => ({
+      method,
+      path,
+      headers,
+      timeoutMs,
+      ...(website !== undefined && { website }),
+    }));
+  if (migration?.replay === undefined || requests.length === 0)
+    return refused(refusal('rehearsal-failed', 'the agent of its machine cannot replay them'));
+  const pages = await migration.replay({ ...change, orders: { requests, repeated: orders.repeated } }, signal);
+  return pages.ok ? ok({ pages: pages.value }) : pages;
+}

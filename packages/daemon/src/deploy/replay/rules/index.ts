@@ -1,0 +1,8 @@
+import { errors } from './errors.ts';
+import type { Rule } from './rule.ts';
+
+/** The rules of a deployment. A refusal leads with the first stop, so causes come before their symptoms. */
+export const RULES: readonly Rule[] = [errors];
+
+/** An earlier version rightly lacks pages and tables, so only its errors count. */
+export const RULES_FOR_GOING_BACK: readonly Rule[] = [errors];
