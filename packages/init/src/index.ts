@@ -100,7 +100,14 @@ export { patchedBinding, patchedRecipe, withoutAsked, withoutGuessMarks } from '
 export { NO_TRIAL_HERE, runTrial, type StartOnce, type TrialResult, unsafeIn } from './trial/trial.ts';
 export { toolOf, withTools } from './versions/tools.ts';
 export { findWorkspace } from './workspace.ts';
-export { type BindingResources, bindingText, DAILY_BACKUPS, SERVER_SECRET } from './write/binding.ts';
+export {
+  type BindingResources,
+  bindingText,
+  DAILY_BACKUPS,
+  ROLL_BACK,
+  rehearsalText,
+  SERVER_SECRET,
+} from './write/binding.ts';
 export { filesOf } from './write/files.ts';
 export { fleetText } from './write/fleet.ts';
 export {

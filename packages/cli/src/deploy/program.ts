@@ -32,6 +32,9 @@ export function upCommand(idunn: Command, environment: Environment, finish: Fini
         ).conflicts('at'),
       )
       .addOption(new Option('--without-undo', 'migrate although a failure could not be undone').conflicts('at'))
+      .addOption(
+        new Option('--deploy-anyway', 'go on this time, whatever the rehearsal finds on the copy').conflicts('at'),
+      )
       .addOption(new Option('--watch', 'wait until the new version’s errors are judged').conflicts(['at', 'detach']))
       .option('--from <directory>', 'push and deploy the HEAD of this clone, or its branch, tag or commit of --ref')
       .addOption(parallel)
@@ -55,6 +58,7 @@ export function upCommand(idunn: Command, environment: Environment, finish: Fini
         'newState',
         'withoutUndo',
         'upgradeDatabase',
+        'deployAnyway',
         'watch',
         'updateTools',
         'image',

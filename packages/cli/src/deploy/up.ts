@@ -39,6 +39,7 @@ export interface UpOptions extends CommonOptions, FollowOptions, UpLinkOptions, 
   readonly newState?: true;
   readonly withoutUndo?: true;
   readonly upgradeDatabase?: true;
+  readonly deployAnyway?: true;
   readonly allowBreaking?: Digest;
   readonly artifact?: readonly ArtifactWord[];
 }
@@ -174,11 +175,13 @@ export async function deploy(
     ...(options.newState && { newState: true }),
     ...(options.withoutUndo && { withoutUndo: true }),
     ...(options.upgradeDatabase && { upgradeDatabase: true }),
+    ...(options.deployAnyway && { deployAnyway: true }),
     ...(options.allowBreaking && { allowBreaking: options.allowBreaking }),
   };
 
   // A batch cannot carry these options, so the providers must be deployed beforehand.
-  const noBatch = options.allowBreaking !== undefined || options.newState || options.withoutUndo || options.watch;
+  const { newState, withoutUndo, deployAnyway, watch } = options;
+  const noBatch = options.allowBreaking !== undefined || newState || withoutUndo || deployAnyway || watch;
   const parts = await readParts(context, [target]);
   if (!noBatch && !parts.every(staysAsItIs)) {
     const { upWithParts } = await import('../batches/batch.ts');

@@ -143,6 +143,7 @@ function repeatFlags(request: CommandRequest): string {
       newState === true ? ' --new-state' : '',
       withoutUndo === true ? ' --without-undo' : '',
       request.upgradeDatabase === true ? ' --upgrade-database' : '',
+      request.deployAnyway === true ? ' --deploy-anyway' : '',
       allowed,
     ].join('');
   }

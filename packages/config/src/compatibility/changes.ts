@@ -80,7 +80,10 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
     Object.values(binding.runner).some(({ kind }) => kind === 'dockerfile') &&
       'On Docker, BuildKit builds its Dockerfile where the binding allows that, the first time without the old layers.',
   ],
-  '6cc5d56c': ({ binding }) => [
+  '6cc5d56c': ({ binding }, live) => [
+    isCompared(binding, live) &&
+      'A deployment warns if pages vanish, data is lost or a process crashes on the copy. To stop it instead, set ' +
+        'compare = "stop" under [rehearsal]. With logged_in = true there, it also tries pages behind the login.',
     runtimeHas(binding.workload, 'keeps-images') &&
       'Its backups now hold the images that no registry has, and idunn up deploys a tag that you have moved.',
     hasProcessMemoryLimit(binding) &&
@@ -106,6 +109,12 @@ function isReplayed({ route, rehearsal, workload }: Binding, live: AnyPlan | nul
   const runsOnCopy = !isStaticBinding({ workload }) && (live?.launch === undefined || live.health.kind !== 'idunn');
   return hasAccessLog(route) && runsOnCopy && rehearsal.network !== true && rehearsal.replay !== 'off';
 }
+
+const isCompared = (binding: Binding, live: AnyPlan | null): boolean =>
+  binding.rehearsal.compare === undefined &&
+  binding.rehearsal.replay !== 'off' &&
+  binding.source.server === undefined &&
+  (isReplayed(binding, live) || (live?.launch !== undefined && live.rehearsal !== null));
 
 const hasProcessMemoryLimit = ({ limits, runner, workload }: Binding): boolean =>
   (limits.memory_bytes !== undefined && (workload.driver === 'process' || workload.driver === 'systemd')) ||

@@ -111,11 +111,11 @@ export function bindingText(
       : stateText(place.stateRoot, postgresText(service) ?? migrationsText(proposal)),
     ...environmentText(variables, open),
     service === null ? SITE_WORKLOAD : workloadText(service, place),
-    service !== null && service.health.kind === 'http' && cluster === undefined ? REPLAY : null,
+    service === null || cluster !== undefined ? null : rehearsalText(service.health.kind === 'http'),
     interpreters.includes('java') ? SLOW_START : null,
     // A cluster gets no restart setting, because Kubernetes decides when a pod restarts.
     service === null || cluster !== undefined ? null : RESTART_IF_HUNG,
-    service === null || isStream || cluster !== undefined ? null : ROLL_BACK,
+    service === null || cluster !== undefined ? null : ROLL_BACK,
     service === null ? null : '# Private ports come from [ports] of fleet.toml.\n[endpoint]',
     ...routeText(place, isStream),
   ]);
@@ -182,11 +182,13 @@ export const ROLL_BACK =
 
 const GENERATED = '# The first plan stores a random value, unless idunn secret set stored one before.';
 
-export const REPLAY = [
-  '# A new version first answers recent GET requests on a copy. A page that only it breaks stops the deployment.',
-  '[rehearsal]',
-  'replay = "stop"',
-].join('\n');
+export const rehearsalText = (hasWebsite: boolean): string =>
+  [
+    '# A new version first runs on a copy. What it does worse there than the live version stops the deployment.',
+    '[rehearsal]',
+    'compare = "stop"',
+    ...(hasWebsite ? ['replay = "stop"', 'logged_in = true'] : []),
+  ].join('\n');
 
 const SLOW_START = [
   '# On a small or busy machine, Java can take longer to start than the defaults allow.',

@@ -17,9 +17,9 @@ import { POSTGRES_STORE } from '../postgres/logins.ts';
 import {
   type BindingResources,
   environmentText,
-  REPLAY,
   RESTART_IF_HUNG,
   ROLL_BACK,
+  rehearsalText,
   routeText,
   stateText,
 } from './binding.ts';
@@ -111,7 +111,9 @@ function bindingWith(recipe: string, service: ImageService, place: BindingResour
       user && `user = ${quoted(user)}`,
     ),
     RESTART_IF_HUNG,
-    ...(protocol === 'http' ? [REPLAY, ROLL_BACK, DEADLINES] : []),
+    rehearsalText(protocol === 'http'),
+    ROLL_BACK,
+    protocol === 'http' ? DEADLINES : null,
     ...(protocol === null ? [] : ['[endpoint]', ...routeText(place, protocol === 'tcp')]),
   ]);
 }

@@ -2,7 +2,7 @@
 import type { ChangeProjectRequest, DraftProjectRequest } from '@idunn/client';
 import { type BindingDocument, type ListenAddress } from '@idunn/config';
 import { tomlOf, withoutCommentLines, withSetting } from '@idunn/config/toml';
-import { DAILY_BACKUPS, listOf, quoted } from '@idunn/init';
+import { DAILY_BACKUPS, listOf, quoted, ROLL_BACK, rehearsalText } from '@idunn/init';
 import { MARKS } from '@idunn/kernel/messages';
 import { withListen } from '../domains/edit.ts';
 import { DRAFT_LINE } from './stage.ts';
@@ -37,6 +37,10 @@ export function draftText(target: string, request: ProjectDraft, stateRoot: stri
     'backup_schedule = "0 3 * * *"',
     'backup_keep = 7',
     '',
+    rehearsalText(true),
+    '',
+    ROLL_BACK,
+    '',
     '[compose]',
     ...(request.closesOtherPorts ? ['other_ports = "closed"'] : []),
     ...(files.length === 0 ? [] : [`files = ${listOf(files)}`]),
@@ -46,7 +50,7 @@ export function draftText(target: string, request: ProjectDraft, stateRoot: stri
   return `${DRAFT_LINE}${lines.join('\n')}\n`;
 }
 
-/** What protects a website: the replay of its requests, and the rollback on errors. */
+/** What protects a website: the replay of its requests, and the rollback on errors. An older binding lacks these. */
 const PROTECTIONS = [
   ['rehearsal', 'replay', '"stop"'],
   ['watch', 'roll_back', 'true'],
