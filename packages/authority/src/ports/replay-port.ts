@@ -2,6 +2,7 @@ import type { Plan } from '@idunn/config';
 import type { Digest, Outcome } from '@idunn/kernel';
 import type { ReleaseProgress } from '@idunn/release';
 import { z } from 'zod';
+import type { UpRequest } from '../records/up.ts';
 
 /** The maximum number of requests from the access log in one replay. */
 export const REPLAY_LIMIT = 200;
@@ -96,8 +97,8 @@ export interface ReplayedBuilds {
   /** The deployment that asks. Absent if the candidate is an earlier version, which may rightly lack pages and data. */
   readonly deployment?: {
     readonly transaction: string;
-    /** The operator has ordered that no finding stops it. */
-    readonly isForced: boolean;
+    /** What the operator has asked for. With `deployAnyway`, no finding stops the deployment. */
+    readonly request: Pick<UpRequest, 'ref' | 'images' | 'deployAnyway'>;
     /** It keeps the live code, and restarts a program with other settings. */
     readonly isRestart: boolean;
   };

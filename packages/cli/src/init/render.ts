@@ -1,5 +1,14 @@
 import { dirname } from 'node:path';
-import { type AnyProposal, type AskedVariable, type Doubt, type Guess, RECIPE } from '@idunn/init';
+import { LOGINS_KEPT } from '@idunn/client/steps';
+import {
+  type AnyProposal,
+  type AskedVariable,
+  type Doubt,
+  type Guess,
+  RECIPE,
+  tomlOrEmpty,
+  valueAt,
+} from '@idunn/init';
 import type { CheckAnswer } from '../edge/check-files.ts';
 import { plural } from '../render/format.ts';
 import { renderFault } from '../render/refusal.ts';
@@ -88,6 +97,7 @@ export function renderInit(report: InitReport, style: Style): string[] {
     ...faults.flatMap((fault) => ['', ...renderFault(fault, style)]),
     ...(state === null ? [] : [`  the only files that Idunn keeps are in ${report.stores?.join(', ') ?? state}`]),
     ...(state === null && report.postgres === undefined ? [] : backupLines(files.map(({ text }) => text))),
+    ...(files.some(({ text }) => valueAt(tomlOrEmpty(text), ['rehearsal', 'logged_in'])) ? [`  ${LOGINS_KEPT}`] : []),
     ...(asked.length === 0 ? [] : ['', style.bold('It needs these values from you')]),
     ...asked.map(({ name, why }) => `  ${name}  ${style.dim(why)}`),
     '',

@@ -9,7 +9,7 @@ type Detail = DeepReadonly<RefusalAnswer>['detail'];
 /** The maximum lines shown of logs, probe bodies and similar output. `idunn logs` has the rest. */
 const SHOWN_LINES = 30;
 /** The detail fields that are not listed, because they are meant for programs or get a line of their own. */
-const UNLISTED: ReadonlySet<string> = new Set(['errorLine', 'subcode', 'unknownName']);
+const UNLISTED: ReadonlySet<string> = new Set(['errorLine', 'override', 'subcode', 'unknownName']);
 
 const codeFor = (code: string, { isBrief }: Style): string => (isBrief ? shownCode(code) : code);
 

@@ -12,6 +12,7 @@ import { renderRefusal } from '../render/refusal.ts';
 import type { Style } from '../render/style.ts';
 import { renderRollout } from '../rollouts/render.ts';
 import { type BriefOptions, operationName, renderBriefTarget } from './render-brief.ts';
+import { renderReport } from './render-report.ts';
 
 /** The brief output of `idunn inspect`: the subject's state or outcome, its build, and how the build starts. */
 export function renderBriefInspect(answer: Inspect, options: BriefOptions): string[] {
@@ -23,6 +24,7 @@ export function renderBriefInspect(answer: Inspect, options: BriefOptions): stri
     ...(kind === 'transaction' ? operationLines(value, dossier !== null, options) : []),
     ...(staged === undefined ? [] : ['', ...renderRollout({ ...staged, refusal: null }, style)]),
     ...(failure ? ['', ...renderRefusal(failure, style, kind === 'target' ? value.target : undefined)] : []),
+    ...(kind === 'transaction' ? renderReport(value.report, style) : []),
     ...(dossier === null ? [] : buildLines(dossier, kind === 'target' ? 'Live build' : 'Build', style)),
     '',
     style.dim('--verbose shows every detail'),

@@ -8,6 +8,7 @@ import { renderRefusal } from '../render/refusal.ts';
 import type { Style } from '../render/style.ts';
 import { renderRollout } from '../rollouts/render.ts';
 import { truthTable } from './render-incarnations.ts';
+import { renderReport } from './render-report.ts';
 import { renderTarget } from './render-target.ts';
 
 /** Everything about one id: its current state, then what was sealed and what runs. */
@@ -78,5 +79,6 @@ function transactionLines(transaction: TransactionAnswer, style: Style): string[
     ),
     ...warningLines(result ?? {}, style),
     ...(result?.refusal ? ['', ...renderRefusal(result.refusal, style)] : []),
+    ...renderReport(transaction.report, style),
   ];
 }

@@ -79,6 +79,10 @@ export function failedRequestLines(event: Pick<OutcomeEvent, 'requests' | 'targe
 export const waitedText = ({ held, longestHoldMs }: OutcomeEvent['requests']): string =>
   `${plural(held, 'request')} waited up to ${seconds(longestHoldMs)}; none failed.`;
 
+/** What a new service with a website is told once (S1). */
+export const LOGINS_KEPT =
+  'To try pages behind a login on a copy, the router keeps a few recent requests with their cookies, in memory only.';
+
 export { replayIn } from '@idunn/kernel/messages';
 
 export const wentWell = (outcome: string): boolean => ['admitted', 'restored', 'unchanged', 'done'].includes(outcome);

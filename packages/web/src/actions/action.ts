@@ -2,8 +2,18 @@ import type { TargetStatus } from '@idunn/client';
 import { short } from '@idunn/client/words';
 
 export type Action =
-  /** Deploys `ref`, or the newest commit if `ref` is absent. `isStart` marks the start of a service that is down. */
-  | { readonly kind: 'up'; readonly target: string; readonly ref?: string | undefined; readonly isStart?: true }
+  /**
+   * Deploys `ref`, or the newest commit if `ref` is absent. `isStart` marks the start of a service that is down.
+   * `isForced` repeats a deployment that the rehearsal has stopped.
+   */
+  | {
+      readonly kind: 'up';
+      readonly target: string;
+      readonly ref?: string | undefined;
+      readonly isStart?: true;
+      readonly isForced?: true;
+      readonly noCache?: true;
+    }
   | { readonly kind: 'restart' | 'scale' | 'down' | 'maintenance' | 'end-maintenance'; readonly target: string }
   /** `to` names the release to roll back to. The default is the previous release. */
   | { readonly kind: 'rollback'; readonly target: string; readonly to?: string }
@@ -54,6 +64,7 @@ const LABELS = {
 
 export function labelOf(action: Action): string {
   if ('isStart' in action) return 'Start';
+  if ('isForced' in action) return 'Deploy anyway';
   if (!('verb' in action)) return LABELS[action.kind];
   if (action.verb === 'clear') return `Clear ${action.target === null ? 'global ' : ''}${action.kind}`;
   return LABELS[action.kind];

@@ -23,6 +23,12 @@ export function upOrder(target: string, commit: string, batch: BatchPlan | null,
   return { path: BATCHES, body: { ...common, title: `up ${target}`, targets }, words };
 }
 
+/** A batch cannot carry the flag, so this deploys the one service. */
+export function forcedUpOrder(target: string, commit: string, noCache: boolean): Order {
+  const { path, body, words } = upOrder(target, commit, null, noCache);
+  return { path, body: { ...body, deployAnyway: true }, words: [...words, '--deploy-anyway'] };
+}
+
 /** Pins the release, because "the previous one" changes with each admission. */
 export const rollbackOrder = (target: string, to: string): Order => ({
   path: COMMANDS,

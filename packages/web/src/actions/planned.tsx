@@ -15,7 +15,7 @@ import { useRecentCode } from '../views/timeline/deployments.ts';
 import type { ActionOf } from './action.ts';
 import { Dialog, type FormProps } from './dialog.tsx';
 import { KeepBack } from './keep-back.tsx';
-import { rollbackOrder, upOrder } from './orders.ts';
+import { forcedUpOrder, rollbackOrder, upOrder } from './orders.ts';
 import { Plan } from './plan.tsx';
 
 /**
@@ -64,7 +64,7 @@ export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
   const [typed, setTyped] = useState(action.ref ?? '');
   const [{ ref, turn }, setAsked] = useState({ ref: typed, turn: 0 });
   const { entries } = useRecentCode(target);
-  const [noCache, setNoCache] = useState(false);
+  const [noCache, setNoCache] = useState(action.noCache === true);
   const planned = usePlan<AnyPlanAnswer>('/v1/plan', may && { target, ref: ref || null }, turn);
   const plan = planned?.ok ? planned.value : null;
   const isTied =
@@ -81,12 +81,15 @@ export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
   const earlier = entries?.find(
     (one) => one.commit === plan?.source.commit && !one.isOfSettings && one.tone !== 'plain',
   );
+  const orderFor = (commit: string) =>
+    action.isForced ? forcedUpOrder(target, commit, noCache) : upOrder(target, commit, batch, noCache);
   const order =
-    isShown && !needsFiles && typed.trim() === ref
-      ? upOrder(target, plan.package?.digest ?? plan.source.commit, batch, noCache)
-      : null;
+    isShown && !needsFiles && typed.trim() === ref ? orderFor(plan.package?.digest ?? plan.source.commit) : null;
   return (
-    <Dialog action={action} order={order} isRisky={earlier?.tone === 'bad'} onClose={onClose}>
+    <Dialog action={action} order={order} isRisky={action.isForced ?? earlier?.tone === 'bad'} onClose={onClose}>
+      {action.isForced && (
+        <p className="notice warn">This version goes live even if the rehearsal finds it broken again.</p>
+      )}
       {plan && earlier?.tone === 'bad' && (
         <p className="notice bad">
           This commit failed {dateTimeText(earlier.at)}: {withoutColours(earlier.detail ?? earlier.title)}
@@ -94,7 +97,7 @@ export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
       )}
       <KeepBack target={target} onKept={() => setAsked({ ref, turn: turn + 1 })} />
       <form
-        hidden={action.isStart}
+        hidden={action.isStart ?? action.isForced}
         className="row ref"
         onSubmit={(event) => {
           event.preventDefault();

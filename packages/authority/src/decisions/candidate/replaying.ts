@@ -68,7 +68,11 @@ export function* replayRequests(
   if (effect === null) return null;
   if (effect === 'new-data') return notTried('it begins with new data');
   // This wait needs no deadline, because each part of a replay has its own time limit.
-  if (isRunning(e, effect)) yield selfEndingWait('real requests on a copy', 'it ends by itself', { code: 'replay' });
+  if (isRunning(e, effect)) {
+    yield planOf(e, subject.plan).route?.protocol === 'http'
+      ? selfEndingWait('real requests on a copy', 'it ends by itself', { code: 'replay' })
+      : selfEndingWait('the comparison with the live version on a copy', 'it ends by itself', { code: 'rehearsal' });
+  }
   const { outcome } = yield* ask(e, effect);
   if (outcome.ok) return outcome.value;
   const { code, reason } = outcome.refusal;

@@ -9,9 +9,10 @@ export async function buildsOf(
   { subject, live, migrations, from, isRestart }: ReplayAsks,
 ): Promise<ReplayedBuilds> {
   const { tx } = context;
-  const isForced = tx?.request.kind === 'up' && tx.request.deployAnyway === true;
   return {
-    ...(tx && { deployment: { transaction: tx.id, isForced, isRestart: isRestart === true } }),
+    ...(tx?.request.kind === 'up' && {
+      deployment: { transaction: tx.id, request: tx.request, isRestart: isRestart === true },
+    }),
     candidate: { plan: await launchedPlanOf(context, subject), release: subject.release, migrations, from },
     live: { plan: await livePlanOf(context, live), release: live.release, migrations: [] },
   };

@@ -1,5 +1,7 @@
 // Writes a new project's websites into its binding, and says what they have become.
+
 import { type Answer, answered, type DeepReadonly, type ProjectSettings } from '@idunn/client';
+import { LOGINS_KEPT } from '@idunn/client/steps';
 import { needsProtection, portsOf } from '@idunn/init';
 import type { ProposedWebsite } from '@idunn/schemas';
 import { valueOf } from '../../secrets/secret.ts';
@@ -59,6 +61,7 @@ export async function writeWebsites(
     context.client.changeProject(target, { ...request, ...agreed }),
   );
   if (settings.ok) dialogue.say(...renderWebsites(settings.value, chosen, first?.route.port));
+  if (settings.ok && first !== undefined && first.route.protocol !== 'tcp') dialogue.say(LOGINS_KEPT);
   return settings;
 }
 

@@ -223,7 +223,7 @@ export interface ApiParts {
   readonly forge?: Forge;
   previews?(): Promise<Previews>;
   readonly moves?: MoveParts;
-  readonly deploymentLogs?: Pick<DeploymentLogs, 'read'>;
+  readonly deploymentLogs?: Pick<DeploymentLogs, 'read' | 'reportOf'>;
   readonly usage: Pick<Sampler, 'history' | 'lastHour' | 'symptomOf'> & Partial<Pick<Sampler, 'machines'>>;
   readonly projectOf?: ReadProject;
   observePorts?(target: string, signal: AbortSignal): Promise<Outcome<ObservedPorts>>;

@@ -63,7 +63,8 @@ async function inspectExact(parts: ApiParts, id: string): Promise<Outcome<DeepRe
   if (transaction === null) return unknownSubject(id);
   const staged = await parts.engine.rollouts.view(transaction.target);
   const more = { id: transaction.id, ...(staged?.transaction === transaction.id && { staged }) };
-  return answer({ kind: 'transaction', value: transactionAnswerOf(transaction) }, transaction.incarnation, more);
+  const value = { ...transactionAnswerOf(transaction), ...parts.deploymentLogs?.reportOf(transaction) };
+  return answer({ kind: 'transaction', value }, transaction.incarnation, more);
 }
 
 const dossier = (parts: ApiParts, incarnation: string | null) =>

@@ -159,7 +159,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   serve('getTransaction', {}, async ({ params: { id } }) => {
     const view = await parts.engine.transaction(id);
     if (view === null) return refused(refusal('transaction-unknown', `no transaction ${id} is kept`));
-    return ok(transactionAnswerOf(view));
+    return ok({ ...transactionAnswerOf(view), ...parts.deploymentLogs?.reportOf(view) });
   });
   serve('getHistory', {}, async ({ query, request }) => {
     const visibleServices = visitors.get(request.raw)?.services;

@@ -42,7 +42,7 @@ export async function scopeOf(deps: ReplayDeps, builds: ReplayedBuilds, signal: 
     visits,
     measures: measuresOf(rules),
     rules,
-    isForced: deployment?.isForced === true,
+    deployment,
     needsCopy: visits.length > 0 || Object.keys(measuresOf(chosen)).length > 0,
     ...(visits.length === 0 && { whyNoRequests: typeof sample === 'string' ? sample : '' }),
   };

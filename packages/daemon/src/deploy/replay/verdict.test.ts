@@ -19,10 +19,13 @@ const GOOD: ReplayedPage = { status: 200, fault: null, location: null, neededNet
 const STEADY = { ...GOOD, tries: 10 };
 const BAD: ReplayedPage = { ...STEADY, status: 500, fault: 'error', output: ['no such column'] };
 
-const judge = (pages: PageComparison[], { stops = true, isForced = false }) =>
+const judge = (pages: PageComparison[], { stops = true, request = {} }) =>
   verdictOn(
     { target: 'shop', pages, candidate: {} },
-    { rules: [{ rule: errors, warnsWithout: stops ? null : 'replay' }], isForced },
+    {
+      rules: [{ rule: errors, warnsWithout: stops ? null : 'replay' }],
+      deployment: { transaction: 'tx-1', request: { ref: null, ...request }, isRestart: false },
+    },
   );
 
 function verdict(candidate: ReplayedPage, live?: ReplayedPage, { stops = true, status = 200 } = {}): string {
@@ -69,10 +72,23 @@ test('no verdict has a token, and each says where to find the whole path', () =>
 test('a stop names the flag that overrides it, and the flag leaves a warning', () => {
   const pages = [{ visit: VISIT, candidate: BAD, live: STEADY }];
   const stopped = judge(pages, {});
-  assert.match(stopped.outcome.ok ? '' : stopped.outcome.refusal.remedy, /idunn up shop --deploy-anyway\.$/);
+  assert.match(stopped.outcome.ok ? '' : stopped.outcome.refusal.remedy, /idunn up shop --deploy-anyway$/);
   assert.equal(stopped.report.verdict, 'stopped');
   assert.deepEqual(stopped.report.pages, [{ path: '/a', isLoggedIn: false, before: 200, after: 500, rule: 'errors' }]);
-  const forced = judge(pages, { isForced: true });
+  const forced = judge(pages, { request: { deployAnyway: true } });
   assert.match(forced.outcome.ok ? forced.outcome.value.warnings.join() : '', /answered 500.*would have stopped/s);
   assert.equal(forced.report.verdict, 'overridden');
+});
+
+test('the command that overrides a stop asks for the same version', () => {
+  const commandFor = (request: object): string | undefined => {
+    const { outcome } = judge([{ visit: VISIT, candidate: BAD, live: STEADY }], { request });
+    return outcome.ok ? undefined : outcome.refusal.remedy.split('run ').at(-1);
+  };
+  assert.equal(commandFor({ ref: 'c0ffee' }), 'idunn up shop --ref c0ffee --deploy-anyway');
+  assert.equal(commandFor({ ref: 'c0ffee', images: { web: 'sha256:1' } }), 'idunn up shop --deploy-anyway');
+  assert.equal(
+    commandFor({ ref: 'c0ffee', images: { web: 'wiki@sha256:1' } }),
+    'idunn up shop --ref c0ffee --no-cache --deploy-anyway',
+  );
 });

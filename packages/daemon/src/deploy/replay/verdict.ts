@@ -1,6 +1,6 @@
 // Combines the findings of the rules into one verdict and its report. Pure.
 
-import type { ReplaySummary } from '@idunn/authority';
+import type { ReplayedBuilds, ReplaySummary } from '@idunn/authority';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import type { RehearsalReport, RehearsedPage } from '@idunn/schemas';
@@ -13,8 +13,7 @@ const LINE_CHARACTERS = 400;
 export interface Stakes {
   /** The rules that apply, each with the setting that would make it stop a deployment, or `null` if it does. */
   readonly rules: readonly { readonly rule: Rule; readonly warnsWithout: string | null }[];
-  /** The operator has ordered that no finding stops this deployment. */
-  readonly isForced: boolean;
+  readonly deployment?: ReplayedBuilds['deployment'];
   /** Why no request was sent. */
   readonly whyNoRequests?: string | undefined;
 }
@@ -31,7 +30,8 @@ interface RuleFinding extends Finding {
 
 export const notTried = (because: string): ReplaySummary => ({ note: MARKS.notReplayed + because, warnings: [] });
 
-export function verdictOn(observed: Observations, { rules, isForced, whyNoRequests }: Stakes): Verdict {
+export function verdictOn(observed: Observations, { rules, deployment, whyNoRequests }: Stakes): Verdict {
+  const isForced = deployment?.request.deployAnyway === true;
   const judged = rules.map(({ rule, warnsWithout }) => ({ rule: rule.name, warnsWithout, ...rule.judge(observed) }));
   const findings = judged.flatMap(({ rule, warnsWithout, findings: own }) =>
     own.map((finding): RuleFinding => ({ ...finding, rule, warnsWithout })),
@@ -52,7 +52,7 @@ export function verdictOn(observed: Observations, { rules, isForced, whyNoReques
 
   const [first, ...further] = stops;
   if (first !== undefined && !isForced)
-    return { report, outcome: refused(refusalOf(observed.target, first, further, coverage)) };
+    return { report, outcome: refused(refusalOf(observed.target, [first, ...further], coverage, deployment)) };
   const { tried, hasFailedAlike } = coverage;
   const facts = { ...(tried > 0 && { tried }), ...(hasFailedAlike && { hasFailedAlike }) };
   return { report, outcome: ok({ note: summary, warnings: findings.map(warningOf), ...facts }) };
@@ -60,14 +60,42 @@ export function verdictOn(observed: Observations, { rules, isForced, whyNoReques
 
 const isStop = ({ severity, warnsWithout }: RuleFinding): boolean => severity === 'stop' && warnsWithout === null;
 
-function refusalOf(target: string, first: Finding, further: readonly Finding[], { tried, failed }: Coverage): Refusal {
-  const stops = [first, ...further];
-  const reason = stops.map(({ text }) => text).join(' ');
-  const override = `To deploy this version anyway, run idunn up ${target} --deploy-anyway.`;
-  const remedy = [first.remedy, first.hint, override].filter(Boolean).join(' ');
+function refusalOf(
+  target: string,
+  stops: readonly [Finding, ...Finding[]],
+  { tried, failed }: Coverage,
+  deployment: Stakes['deployment'],
+): Refusal {
+  const [first] = stops;
+  const override = deployment && overrideOf(deployment.request);
+  const flags = [override?.ref && `--ref ${override.ref}`, override?.noCache && '--no-cache', '--deploy-anyway'];
+  const remedy = [
+    first.remedy,
+    first.hint,
+    deployment && `idunn inspect ${deployment.transaction} shows all that the rehearsal saw.`,
+    `To deploy this version anyway, run idunn up ${target} ${flags.filter(Boolean).join(' ')}`,
+  ];
   const lastLines = [...(stops.find((stop) => stop.lastLines?.length)?.lastLines ?? [])];
-  const detail = { ...first.detail, lastLines, ...(failed > 0 && { requests: { tried, failed } }), mayOverride: true };
-  return refusal('rehearsal-failed', reason, { remedy, detail });
+  const detail = {
+    ...first.detail,
+    ...(lastLines.length > 0 && { lastLines }),
+    ...(failed > 0 && { requests: { tried, failed } }),
+    ...(override && { override }),
+  };
+  const reason = stops.map(({ text }) => text).join(' ');
+  return refusal('rehearsal-failed', reason, { remedy: remedy.filter(Boolean).join(' '), detail });
+}
+
+/** The options with which `idunn up` asks for the same version again. */
+function overrideOf({ ref, images = {} }: NonNullable<Stakes['deployment']>['request']): {
+  ref?: string;
+  noCache?: true;
+} {
+  // An update of a followed tag names each image with its repository, and only `--no-cache` pulls those. A tag that was
+  // moved on the machine is named by an id, and only a command without `--ref` takes it.
+  const names = Object.values(images);
+  const isUpdate = names.some((name) => name.includes('@'));
+  return { ...(ref !== null && (isUpdate || names.length === 0) && { ref }), ...(isUpdate && { noCache: true }) };
 }
 
 function warningOf({ severity, text, lastLines = [], hint, warnsWithout }: RuleFinding): string {

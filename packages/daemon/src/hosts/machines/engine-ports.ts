@@ -25,7 +25,8 @@ export function machinePorts(
         const bound = fleet.last.fleet.bindings.get(target);
         if (bound === undefined) return null;
         const [settings, explicit] = [bound.binding.rehearsal, explicitWaits(bound)];
-        return { ...routeParts(context, drivers), host, settings, explicit, clock: machine.clock };
+        const keepReport = drivers.deploymentLogs.keepReport.bind(drivers.deploymentLogs);
+        return { ...routeParts(context, drivers), host, settings, explicit, clock: machine.clock, keepReport };
       },
       hidden: () => hiddenFromSteps(fleet.last.fleet),
     });

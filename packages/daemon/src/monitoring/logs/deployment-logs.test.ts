@@ -24,3 +24,17 @@ test('the last lines of the last deployments outlive the daemon, but not the ser
   await logs.remove('notes');
   assert.deepEqual(await readdir(directory.path), []);
 });
+
+test('reports are kept as long as logs, and push none of them out', async (t) => {
+  const directory = await mkdtempDisposable(join(tmpdir(), 'idunn-logs-'));
+  t.after(() => directory.remove());
+  const logs = new DeploymentLogs(directory.path, assert.ifError);
+  const report = { summary: 'tried', verdict: 'passed', findings: [], pages: [], counts: [] } as const;
+  logs.hear({ at: '', target: 'notes', transaction: 'first', event: 'progress', step: 'a', text: 'b' });
+  logs.hear({ at: '', target: 'notes', transaction: 'first', event: 'outcome' } as EngineEvent);
+  for (let count = 0; count < 60; count++) logs.keepReport('notes', `tx-${count}`, report);
+  assert.equal((await readdir(join(directory.path, 'notes'))).length, 51);
+  assert.equal(logs.read('notes', 'first').length, 1);
+  assert.deepEqual(logs.reportOf({ target: 'notes', id: 'tx-59' }), { report });
+  assert.deepEqual(logs.reportOf({ target: 'notes', id: 'first' }), {});
+});

@@ -1,16 +1,18 @@
-import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, unlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EngineEvent } from '@idunn/authority';
 import { waitFacts } from '@idunn/kernel/messages';
 import { removeTree } from '@idunn/kernel/ownership';
+import type { RehearsalReport } from '@idunn/schemas';
 
 const LIMITS = { logsOfService: 50, open: 256, lines: 1_000, waits: 100, characters: 500 } as const;
+const REPORT = '.report';
 
 type Unwritten = Record<'progress' | 'wait', EngineEvent[]>;
 
 /**
- * Keeps the output and the waits of each deployment, which its record lacks. Only the waits show when it was tried on
- * a copy. Nothing is decided from these files, so a lost one costs only its lines.
+ * Keeps the output, the waits and the rehearsal's report of each deployment, which its record lacks. Only the waits show
+ * when it was tried on a copy. Nothing is decided from these files, so a lost one costs only its lines.
  */
 export class DeploymentLogs {
   readonly #directory: string;
@@ -52,21 +54,43 @@ export class DeploymentLogs {
     return [...written, ...wait, ...progress];
   }
 
+  keepReport(target: string, transaction: string, report: RehearsalReport): void {
+    this.#store(target, transaction + REPORT, JSON.stringify(report), 'w');
+  }
+
+  /** The field that a transaction's answer gets. It is empty if no report is kept. */
+  reportOf({ target, id }: { readonly target: string; readonly id: string }): { readonly report?: RehearsalReport } {
+    try {
+      return {
+        report: JSON.parse(readFileSync(join(this.#directory, target, id + REPORT), 'utf8')) as RehearsalReport,
+      };
+    } catch {
+      return {};
+    }
+  }
+
   async remove(target: string): Promise<void> {
     await removeTree(join(this.#directory, target));
   }
 
   #write(target: string, transaction: string, { wait, progress }: Unwritten): void {
-    const directory = join(this.#directory, target);
-    const file = join(directory, transaction);
-    const lines = [...wait, ...progress].map((event) => `${JSON.stringify(event)}\n`).join('');
     // A crash loop must not push out the logs of deployments.
-    if (progress.length === 0 && !wait.some(isOnCopy) && !existsSync(file)) return;
+    const isKnown = existsSync(join(this.#directory, target, transaction));
+    if (progress.length === 0 && !wait.some(isOnCopy) && !isKnown) return;
+    const lines = [...wait, ...progress].map((event) => `${JSON.stringify(event)}\n`).join('');
+    this.#store(target, transaction, lines, 'a');
+  }
+
+  /** Writes a log or a report, and deletes the oldest files of that kind. */
+  #store(target: string, file: string, text: string, flag: 'a' | 'w'): void {
+    const directory = join(this.#directory, target);
     try {
       mkdirSync(directory, { recursive: true, mode: 0o700 });
-      appendFileSync(file, lines, { mode: 0o600 });
-      const logs = readdirSync(directory).map((name) => ({ name, atMs: statSync(join(directory, name)).mtimeMs }));
-      const newestFirst = logs.toSorted((a, b) => b.atMs - a.atMs);
+      writeFileSync(join(directory, file), text, { mode: 0o600, flag });
+      const newestFirst = readdirSync(directory)
+        .filter((name) => name.endsWith(REPORT) === file.endsWith(REPORT))
+        .map((name) => ({ name, atMs: statSync(join(directory, name)).mtimeMs }))
+        .toSorted((a, b) => b.atMs - a.atMs);
       for (const { name } of newestFirst.slice(LIMITS.logsOfService)) unlinkSync(join(directory, name));
     } catch (fault) {
       this.#onFault(fault);

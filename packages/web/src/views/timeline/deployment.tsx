@@ -14,9 +14,11 @@ import { Facts } from '../service/bits.tsx';
 import { Disclosure, Output, Sign, withoutColours } from './bits.tsx';
 import { useTransaction } from './follow.ts';
 import { withdrawalsOf } from './progress.ts';
+import { Report } from './report.tsx';
 import { Steps } from './steps.tsx';
 
 const STARTS_CODE = /^(?:deploy|rollback|restart|continuity|takeover|arrive)$/;
+const STOPPED_ADVICE = 'Correct the cause, and deploy again. If you expect what the rehearsal saw, deploy anyway.';
 
 interface DeploymentProps {
   readonly id: string;
@@ -41,7 +43,8 @@ export function Deployment({ id, isAlone, isExplained, isOfSettings, children, d
   const visitors = tx.kind === 'continuity' ? null : visitorsOf(tx, steps);
   const words = stepWords(result?.migration);
   const remedy = remedyFor(target, result?.refusal?.remedy ?? '');
-  const advice = adviceFor(result?.refusal?.code ?? '', remedy);
+  const { override } = Object(result?.refusal?.detail) as { override?: { ref?: string; noCache?: true } };
+  const advice = override ? STOPPED_ADVICE : adviceFor(result?.refusal?.code ?? '', remedy);
   const doing = waitingOn && ordinaryWait(waitingOn);
   const spared: DeploymentStep[] = visitors?.isSpared
     ? [{ name: 'switch', state: 'not run', facts: ['not reached'], output: [] }]
@@ -74,12 +77,18 @@ export function Deployment({ id, isAlone, isExplained, isOfSettings, children, d
       {steps.length > 0 && (
         <Steps tx={tx} mayReadLogs={mayOperate(session, target)} steps={[...steps, ...spared]} doing={doing} />
       )}
+      {tx.kind === 'deploy' && <Report id={tx.id} phase={result?.outcome ?? tx.phase} />}
       {tx.phase === 'queued' && !result && <p className="muted">It waits for its turn.</p>}
       {waitingOn && doing === null && <Wait wait={waitingOn} target={target} />}
       {result?.refusal && (
         <p>
           <strong>What to do:</strong> <Prose text={advice ?? remedy} /> {likelyCause(result.refusal)}
         </p>
+      )}
+      {override && (
+        <div className="row">
+          <ActionButton action={{ kind: 'up', target, ...override, isForced: true }} small />
+        </div>
       )}
       {result === null && (
         <div className="row">
