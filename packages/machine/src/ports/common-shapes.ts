@@ -1,4 +1,10 @@
-import { digestSchema as digest, handleSchema, refusalSchema } from '@idunn/authority';
+import {
+  digestSchema as digest,
+  handleSchema,
+  inspectionOrdersSchema,
+  inspectionSchema,
+  refusalSchema,
+} from '@idunn/authority';
 import type {
   HealthContract,
   LaunchContract,
@@ -50,6 +56,14 @@ export const routeContract = typed<RouteContract>(shownPlan.shape.route.unwrap()
 
 export const handle = handleSchema.refine(({ activation }) => name.safeParse(activation).success);
 export const program = { target: name, activation: activationSchema, release: digest, launch, state: state.nullable() };
+/** The fields by which a rehearsal is also an inspection. Only an agent that has `migration.inspect` reads them. */
+export const inspectionAsked = {
+  replay: inspectionOrdersSchema.extend({ hidden: list(text), rehearsalMs: count.exactOptional() }).exactOptional(),
+};
+export const inspectionAnswered = {
+  inspection: inspectionSchema.exactOptional(),
+  inspectionMs: z.number().exactOptional(),
+};
 export const exit = object({ code: z.int().nullable(), signal: text.nullable() }).nullable();
 
 /** Parses a value, or returns where it violates the schema. An unknown field is a violation. */

@@ -19,6 +19,8 @@ import {
   count,
   done,
   evidence,
+  inspectionAnswered,
+  inspectionAsked,
   launch,
   list,
   name,
@@ -98,7 +100,7 @@ const ofBothBuilds = (request: StateChange): CallSubject => ({
 
 export const migration: CallRows<MigrationPort> = {
   rehearse: {
-    args: z.tuple([object({ ...change, isSkippable: flag, upgradeDatabase: flag })]),
+    args: z.tuple([object({ ...change, isSkippable: flag, upgradeDatabase: flag, ...inspectionAsked })]),
     answer: outcome(
       object({
         expectedGapMs: z.number(),
@@ -107,6 +109,7 @@ export const migration: CallRows<MigrationPort> = {
         warnings,
         undo,
         database: databaseFindingsSchema.exactOptional(),
+        ...inspectionAnswered,
       }),
     ),
     about: ofBothBuilds,

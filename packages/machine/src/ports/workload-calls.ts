@@ -113,10 +113,14 @@ export const workload: CallRows<CarriedWorkload> = {
         rehearsal: is.rehearsal,
         copyOf: text.exactOptional(),
         timed: z.literal(true).exactOptional(),
+        ...is.inspectionAsked,
       }),
     ]),
     answer: outcome(
-      z.union([z.literal('passed'), object({ warnings: warningsSchema, programMs: z.number().exactOptional() })]),
+      z.union([
+        z.literal('passed'),
+        object({ warnings: warningsSchema, programMs: z.number().exactOptional(), ...is.inspectionAnswered }),
+      ]),
     ),
     about: (asked) => ({
       target: asked.target,

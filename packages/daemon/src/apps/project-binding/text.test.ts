@@ -22,11 +22,13 @@ test('a draft grants nothing, and stays one until it is completed', () => {
   assert.deepEqual([routed, changed(routed, { completes: true })].map(projectStage), ['draft', 'complete']);
 });
 
-test('a website is replayed and watched, and a TCP route is not', () => {
-  assert.match(changed(DRAFT, { website: 'app', route: {} }).document.text, /replay = "stop"[^]*roll_back = true/);
+test('a new project is compared and watched, with any route or none', () => {
   const stream = changed(DRAFT, { website: 'app:22', route: { protocol: 'tcp' } });
   assert.equal(stream.binding.route?.protocol, 'tcp');
-  assert.doesNotMatch(stream.document.text, /replay|roll_back/);
+  for (const { binding } of [DRAFT, stream, changed(DRAFT, { website: 'app', route: {} })]) {
+    const rehearsal = { compare: 'stop', replay: 'stop', logged_in: true };
+    assert.partialDeepStrictEqual(binding, { rehearsal, watch: { roll_back: true } });
+  }
 });
 
 test('grants and files are added to those of the binding, and a repeat changes no line', () => {

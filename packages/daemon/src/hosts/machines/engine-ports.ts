@@ -28,7 +28,8 @@ export function machinePorts(
         const keepReport = drivers.deploymentLogs.keepReport.bind(drivers.deploymentLogs);
         return { ...routeParts(context, drivers), host, settings, explicit, clock: machine.clock, keepReport };
       },
-      hidden: () => hiddenFromSteps(fleet.last.fleet),
+      // These are paths of this machine. An agent hides its own.
+      hidden: () => (host === hosts.local ? hiddenFromSteps(fleet.last.fleet) : []),
     });
   }
   function replayPorts(host: Host): PropertyDescriptorMap {
@@ -38,8 +39,11 @@ export function machinePorts(
     const rehearse: RehearseWithReplay = async (...order) => (await replays()).rehearse(...order);
     return {
       replay: { value: replay, configurable: true },
-      // Only the local host can replay during a rehearsal, because the call to an agent cannot carry the requests.
-      ...(host === hosts.local && { rehearseWithReplay: { value: rehearse, configurable: true } }),
+      // An older agent cannot inspect during a rehearsal, and the agent may be replaced while the daemon runs.
+      rehearseWithReplay: {
+        get: () => (host === hosts.local || host.migration?.inspect ? rehearse : undefined),
+        configurable: true,
+      },
     };
   }
   // Inherit instead of spreading. A spread would freeze the optional ports, which change when the agent reconnects.
