@@ -14,7 +14,7 @@ import { bad, type ProbeResult } from './model/reading.ts';
 import { ofItself } from './probes/of-itself.ts';
 import { lookAt } from './probes/probe.ts';
 import { askPage } from './replay/ask.ts';
-import { askInRounds } from './replay/rounds.ts';
+import { visitPages } from './replay/visit.ts';
 
 /**
  * Runs a program, probes it as the attendant would until it is healthy, and writes the result. The rehearser signs
@@ -65,6 +65,7 @@ const ordersSchema = z.strictObject({
           headers: z.record(z.string(), z.string()),
           timeoutMs: z.int(),
           isPrivate: z.literal(true).optional(),
+          follow: z.strictObject({ skipped: paths, patienceMs: z.int() }).optional(),
         }),
       ),
       repeated: z.enum(['failing', 'working']),
@@ -144,11 +145,11 @@ function replayAtOnce(): void {
 async function replay({ requests, repeated, restartMs }: NonNullable<Orders['replay']>): Promise<object> {
   const beganMs = machine.monotonicMs();
   const address = { host: '127.0.0.1', port: 0, ...orders.endpoint, socket: orders.socket };
-  const pages = await askInRounds(requests, repeated, {
-    ask(request, index) {
+  const pages = await visitPages(requests, repeated, {
+    ask(request, index, read) {
       // The mark tells which of the program's output belongs to the request.
       unlessRefused(() => writeSync(1, `idunn: request ${index}\n`));
-      return askPage(request, address, patientMachine);
+      return askPage(request, address, patientMachine, read);
     },
     recover: () => recover(restartMs),
     pause,

@@ -7,7 +7,8 @@ import type { ProbeResult } from './model/reading.ts';
 import { probeHttp } from './probes/http.ts';
 import { probeTcp } from './probes/tcp.ts';
 import { askPage, type PageRequest } from './replay/ask.ts';
-import { askInRounds, type ReplayTurn } from './replay/rounds.ts';
+import type { ReplayTurn } from './replay/rounds.ts';
+import { visitPages } from './replay/visit.ts';
 
 interface Order {
   readonly host: string;
@@ -44,13 +45,13 @@ function probeOnce({ host, port, probe, timeoutMs }: Order): Promise<ProbeResult
 /** `tries` says when each request began, so that its output can be found in a log. */
 async function replay(order: Order, { requests, repeated, turn }: NonNullable<Order['replay']>): Promise<object> {
   const tries: { index: number; atMs: number }[] = [];
-  const pages = await askInRounds(
+  const pages = await visitPages(
     requests,
     repeated,
     {
-      ask(request, index) {
+      ask(request, index, read) {
         tries.push({ index, atMs: realMachine.monotonicMs() });
-        return askPage(request, { host: order.host, port: order.port }, machine);
+        return askPage(request, { host: order.host, port: order.port }, machine, read);
       },
       recover: async () => (await probeOnce(order)).good,
       pause: (ms) => new Promise((resolve) => void realMachine.after(ms, resolve)),

@@ -64,6 +64,7 @@ export { isFurther, replicaIn, replicaName, targetOf } from './model/replica-nam
 export type * from './ports/channel-port.ts';
 export type * from './ports/companion-port.ts';
 export type { EngineOptions, EnginePorts, FleetPorts, MachinePorts } from './ports/engine-ports.ts';
+export type * from './ports/followed-page.ts';
 export type * from './ports/freeze-port.ts';
 export type * from './ports/graph-port.ts';
 export type { DriverHandle, ProcessHandle, WindowsHandle } from './ports/handle.ts';

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { type IncomingMessage, request } from 'node:http';
 import type { Machine } from '@idunn/workload/attending';
 import { type Address, connectTo } from '../probes/address.ts';
+import type { Content } from './content.ts';
 
 /** Only this much of a response is read, so that a large download does not delay the replay. */
 const BODY_BYTES = 1_048_576;
@@ -15,6 +16,8 @@ export interface PageRequest {
   readonly headers: Readonly<Record<string, string>>;
   readonly timeoutMs: number;
   readonly isPrivate?: true | undefined;
+  /** See `followOrderSchema`. */
+  readonly follow?: { readonly skipped: readonly string[]; readonly patienceMs: number } | undefined;
 }
 
 export interface PageResponse {
@@ -29,19 +32,26 @@ export interface PageResponse {
   readonly mediaType?: string;
 }
 
-/** Sends one request on a connection of its own. Follows no redirect. */
-export function askPage(page: PageRequest, at: Address, machine: Machine): Promise<PageResponse> {
+/** Sends one request on a connection of its own. Follows no redirect. `read` gets what no result may hold. */
+export function askPage(
+  page: PageRequest,
+  at: Address,
+  machine: Machine,
+  read?: (content: Content) => void,
+): Promise<PageResponse> {
   const { method, path, headers, timeoutMs } = page;
   const refusedBefore = refusedConnections();
   return new Promise((resolve) => {
     let response: IncomingMessage | undefined;
     let [bytes, dataAtMs] = [0, Number.NEGATIVE_INFINITY];
+    const chunks: Buffer[] = [];
     const socket = connectTo(at);
     const isFlowing = (): boolean => machine.monotonicMs() - dataAtMs < FLOWING_MS;
     const withdraw = machine.after(timeoutMs, () => finish(isFlowing() ? null : 'hang'));
     const finish = (fault: PageResponse['fault']): void => {
       withdraw();
       socket.destroy();
+      if (response !== undefined) read?.({ headers: response.headers, body: Buffer.concat(chunks) });
       const status = response?.statusCode ?? null;
       resolve({
         status,
@@ -52,11 +62,12 @@ export function askPage(page: PageRequest, at: Address, machine: Machine): Promi
         mediaType: response?.headers['content-type']?.split(';', 1)[0]?.trim().toLowerCase().slice(0, 100) ?? '',
       });
     };
-    const read = (begun: IncomingMessage): void => {
+    const receive = (begun: IncomingMessage): void => {
       response = begun;
       begun.on('error', () => finish('drop')).on('end', () => finish(null));
-      begun.on('data', ({ length }: Buffer) => {
-        [bytes, dataAtMs] = [bytes + length, machine.monotonicMs()];
+      begun.on('data', (chunk: Buffer) => {
+        if (read !== undefined) chunks.push(chunk);
+        [bytes, dataAtMs] = [bytes + chunk.length, machine.monotonicMs()];
         if (bytes >= BODY_BYTES) finish(null);
       });
       if (begun.headers['content-type']?.startsWith('text/event-stream')) finish(null);
@@ -70,7 +81,7 @@ export function askPage(page: PageRequest, at: Address, machine: Machine): Promi
       maxHeaderSize: BODY_BYTES,
     })
       .on('error', () => finish('drop'))
-      .on('response', read)
+      .on('response', receive)
       .end();
   });
 }

@@ -3,6 +3,7 @@ import type { Digest, Outcome } from '@idunn/kernel';
 import type { ReleaseProgress } from '@idunn/release';
 import { z } from 'zod';
 import type { UpRequest } from '../records/up.ts';
+import { followOrderSchema, landingSchema, pageAssetsSchema } from './followed-page.ts';
 
 /** The maximum number of requests from the access log in one replay. */
 export const REPLAY_LIMIT = 200;
@@ -43,6 +44,9 @@ export const replayedPageSchema = z.object({
   /** The size of the body, as far as it was read, and its media type. An older agent omits both. */
   bytes: z.int().exactOptional(),
   mediaType: z.string().exactOptional(),
+  /** Both need an order to follow the page. Only a web page has `assets`. */
+  landing: landingSchema.exactOptional(),
+  assets: pageAssetsSchema.exactOptional(),
 });
 export type ReplayedPage = z.infer<typeof replayedPageSchema>;
 
@@ -55,6 +59,7 @@ const inspectedRequest = replayedRequest.extend({
    * log or a result (S1).
    */
   isPrivate: z.literal(true).exactOptional(),
+  follow: followOrderSchema.exactOptional(),
 });
 
 /** What to observe while a version runs on a copy. There may be no requests. An older agent knows only a replay. */

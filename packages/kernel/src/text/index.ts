@@ -1,4 +1,5 @@
 export { type DecodedText, decodeText, type TextFault } from './decode.ts';
+export { type HtmlPage, type PageAsset, readHtml } from './html.ts';
 export { type DecodedJson, decodeJson } from './json.ts';
 export { lookalikeAt, lookalikeIn } from './lookalike.ts';
 export {
@@ -12,6 +13,7 @@ export {
 export { whyInstallReadsSource } from './npm-manifest.ts';
 export { PUSHED_TAG, PUSHED_TAGS_LIMIT } from './pushed-tags.ts';
 export { bareLine, SECRET_LIMIT_BYTES, SECRET_NAME, SECRET_NAME_RULE } from './secret.ts';
+export { isSkipped } from './skip-paths.ts';
 export { SNAPSHOT_ROOT } from './snapshot-root.ts';
 export { readTextFile } from './text-file.ts';
 export { zoneWarning } from './time-zone.ts';

@@ -16,13 +16,15 @@ export interface Coverage {
 export function coverageOf(observed: Observations, whyNoRequests?: string): Coverage {
   const byClass = Object.groupBy(publicPages(observed), classifyPage);
   const { tried = [], flaky = [], turnedAway = [], alike = [], unsure = [], offline = [], broken = [] } = byClass;
-  const counts = { tried: tried.length + broken.length, failed: broken.length, hasFailedAlike: alike.length > 0 };
+  const failed = broken.length + (byClass.vanished?.length ?? 0);
+  const counts = { tried: tried.length + failed, failed, hasFailedAlike: alike.length > 0 };
   if (whyNoRequests !== undefined) return { ...counts, text: whyNoRequests && MARKS.notReplayed + whyNoRequests };
 
   const counted = (pages: readonly PageComparison[], what: string): string[] =>
     pages[0] ? [`${pages.length} ${what}`] : [];
   const others = [
     ...counted(turnedAway, 'needed a login, a query or data that the copy lacks'),
+    ...counted(byClass.outdated ?? [], 'were scripts or styles of an earlier version'),
     ...counted(alike, 'failed there with the live version too'),
     ...counted(byClass.unreached ?? [], 'were for a website that did not run there, or found no time'),
     ...counted(flaky, 'failed only at times'),

@@ -3,6 +3,7 @@ import type { Binding } from '@idunn/config';
 import type { Clock } from '@idunn/kernel';
 import type { RehearsalReport } from '@idunn/schemas';
 import type { RouteParts } from '../../access/api/deps.ts';
+import type { PageMemory } from './memory.ts';
 
 export interface ReplayDeps extends Pick<RouteParts, 'accessLog'> {
   readonly host: Pick<MachinePorts, 'migration'>;
@@ -11,5 +12,6 @@ export interface ReplayDeps extends Pick<RouteParts, 'accessLog'> {
   /** See `explicitWaits`. */
   readonly explicit: readonly string[];
   readonly clock: Clock;
+  readonly memory?: PageMemory;
   readonly keepReport?: (target: string, transaction: string, report: RehearsalReport) => void;
 }

@@ -38,8 +38,9 @@ export async function scopeOf(deps: ReplayDeps, builds: ReplayedBuilds, signal: 
 
   const sample = plan.route?.protocol === 'http' ? await sampleFor(deps, builds, signal) : '';
   const visits = typeof sample === 'string' || rules.length === 0 ? [] : sample;
+  const follow = { skipped: deps.settings.skip_paths ?? [], patienceMs: 0 };
   return {
-    visits,
+    visits: rules.some(({ rule }) => rule.followsPages) ? visits.map((visit) => ({ ...visit, follow })) : visits,
     measures: measuresOf(rules),
     rules,
     deployment,

@@ -7,6 +7,7 @@ import type { ReplayDeps } from './deps.ts';
 import { clauseOf } from './mask.ts';
 import { inspectOnCopy, ordersOf, type Scope, scopeOf } from './orders.ts';
 import type { Observations } from './rules/rule.ts';
+import { withSecondStart } from './second-start.ts';
 import { notTried, verdictOn } from './verdict.ts';
 
 /** What the new version did in its rehearsal. */
@@ -36,8 +37,11 @@ export async function replay(
 
   const { pages: answers, ...measured } = inspected.value;
   const pages = visits.flatMap((visit, at) => (answers[at] ? [{ visit, candidate: answers[at] }] : []));
-  const observed = await withLiveVersion(deps, live, scope, { target, pages, candidate: measured }, signal, progress);
+  const alone = { target, pages, candidate: measured, remembered: deps.memory?.recall(live) };
+  const compared = await withLiveVersion(deps, live, scope, alone, signal, progress);
+  const observed = await withSecondStart(deps, candidate, scope, compared, signal, progress);
   const { outcome, report } = verdictOn(observed, scope);
+  if (outcome.ok && deployment !== undefined) deps.memory?.keep(builds, observed);
   const hasContent = report.pages.length + report.counts.length + report.findings.length > 0;
   if (deployment !== undefined && hasContent) deps.keepReport?.(target, deployment.transaction, report);
   return outcome;

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ConfinedReplay, RehearseWithReplay, ReplayedBuilds, ReplayedStart, ReplayPort } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { ReplayDeps } from './deps.ts';
+import { PageMemory } from './memory.ts';
 import { ordersOf, scopeOf } from './orders.ts';
 import { type RehearsalAnswers, replay } from './replay.ts';
 import { notTried } from './verdict.ts';
@@ -28,6 +29,7 @@ export class Replays {
   readonly #startMs = new Map<string, number>();
   /** The targets whose last start passed only outside the sandbox of a replay. */
   readonly #unconfined = new Set<string>();
+  readonly #memory = new PageMemory();
 
   constructor(deps: ReplaysDeps) {
     this.#deps = deps;
@@ -83,7 +85,7 @@ export class Replays {
     if (deps === null) return ok(notTried('its binding cannot be read'));
     const rehearsed = isDeepStrictEqual(cached?.builds, identityOf(builds)) ? cached : undefined;
     const begunMs = deps.clock.monotonicMs() - (rehearsed?.tookMs ?? 0);
-    const verdict = await replay(deps, builds, ...rest, rehearsed);
+    const verdict = await replay({ ...deps, memory: this.#memory }, builds, ...rest, rehearsed);
     if (!verdict.ok) return verdict;
     if (verdict.value.tried !== undefined) this.#unconfined.delete(target);
     return ok({ ...verdict.value, tookMs: deps.clock.monotonicMs() - begunMs });

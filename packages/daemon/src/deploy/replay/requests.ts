@@ -69,7 +69,7 @@ function whyUnfit(plan: Plan, live: Plan): string | null {
 
 /** Builds the request with the router's forwarding headers. Without them, an app that forces HTTPS would redirect. */
 export function requestOf(
-  { method, host, path, durationMs, website }: SampledRequest,
+  { method, host, path, durationMs, website, follow }: SampledRequest,
   { route }: Plan,
 ): InspectionOrders['requests'][number] {
   const address = websitesOf(route).find((one) => one.website === website);
@@ -94,5 +94,6 @@ export function requestOf(
     headers,
     timeoutMs,
     ...(website !== undefined && { website }),
+    ...(follow !== undefined && { follow }),
   };
 }

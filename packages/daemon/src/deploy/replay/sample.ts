@@ -1,12 +1,14 @@
 // Chooses a varied sample of requests from the access log, for a replay.
 
-import { REPLAY_LIMIT } from '@idunn/authority';
+import { type FollowOrder, REPLAY_LIMIT } from '@idunn/authority';
 import type { AccessRecord } from '@idunn/drivers';
+import { isSkipped } from '@idunn/kernel/text';
 
 export type SampledRequest = Extract<AccessRecord, { readonly path: string }> & {
   readonly method: 'GET' | 'HEAD';
   /** Only for a logged-in user's request. Nothing but the orders for the copy may take anything from it (S1). */
   readonly login?: { readonly query: string; readonly headers: Readonly<Record<string, string>> };
+  readonly follow?: FollowOrder;
 };
 
 export const SAMPLE_LIMITS = {
@@ -69,9 +71,8 @@ export const isRedirect = (status: number): boolean => status >= 300 && status <
 const visitScore = ({ status, method }: SampledRequest): number =>
   (isRedirect(status) ? 0 : 2) + (method === 'GET' ? 1 : 0);
 
-/** A `*` at the end of a pattern stands for any rest of the path. */
-export const isSkipped = (patterns: readonly string[], path: string): boolean =>
-  patterns.some((pattern) => (pattern.endsWith('*') ? path.startsWith(pattern.slice(0, -1)) : path === pattern));
+/** Whether the path names a script, a style, an image, a font or a download. */
+export const isAsset = (path: string): boolean => ASSET.test(path);
 
 /** The segments of a path, with `*` for an id or a token. */
 export const shapeOfPath = (path: string): readonly string[] => path.split('/', SAMPLE_LIMITS.segments).map(shapeOf);

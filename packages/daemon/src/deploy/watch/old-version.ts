@@ -1,12 +1,13 @@
 // Starts the last good version on a copy of today's data, and sends it requests.
 import type { ReplayedBuilds } from '@idunn/authority';
+import { isSkipped } from '@idunn/kernel/text';
 import type { ReplayDeps } from '../replay/deps.ts';
 import { requestText } from '../replay/mask.ts';
 import { inspectOnCopy, ordersOf } from '../replay/orders.ts';
 import { replay } from '../replay/replay.ts';
 import { whyNoReplay } from '../replay/requests.ts';
 import { isSuspect, lacksNetwork } from '../replay/rules/errors.ts';
-import { isRepeatable, isSkipped } from '../replay/sample.ts';
+import { isRepeatable } from '../replay/sample.ts';
 import { type OldVersionTrial, PASSED } from './obstacles.ts';
 import type { LoggedRequest } from './pages.ts';
 

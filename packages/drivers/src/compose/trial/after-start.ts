@@ -62,7 +62,9 @@ export async function afterStart(
   if (written === null || old === null) return { ...result, old: null };
 
   const hasWorked = (page: ReplayedPage | undefined): boolean => page?.fault === null && page.tries > 0;
-  const requests = (orders?.requests ?? []).filter((_, at) => hasWorked(replayed?.inspection.pages[at]));
+  const requests = (orders?.requests ?? [])
+    .filter((_, at) => hasWorked(replayed?.inspection.pages[at]))
+    .map(({ follow: _follow, ...request }) => request);
   const timeoutMs = Math.min(start.timeoutMs, OLD_START.leastMs + OLD_START.timesNew * startMs);
   return { ...result, old: await tryOld(copy, { ...start, ...old, runsOneOffs: false, timeoutMs }, requests, signal) };
 }

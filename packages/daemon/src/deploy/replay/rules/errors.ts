@@ -7,7 +7,8 @@ import { type Finding, listOf, type Observations, type PageComparison, type Rule
 const NAMED_PATTERNS = 5;
 /** A page must fail this often to count. It gets fewer tries only if the time has run out. */
 export const LEAST_TRIES = 2;
-const LOGIN = /log[-_]?[io]n|sign[-_]?in|auth|sso|session/i;
+export const LOGIN = /log[-_]?[io]n|sign[-_]?in|auth|sso|session/i;
+const SCRIPT_OR_STYLE = /\.(?:[cm]?js|css|map)$/i;
 /** How the common runtimes say that a host cannot be found or reached. */
 const NO_NETWORK = [
   /ENOTFOUND|EAI_AGAIN|getaddrinfo|name resolution|Name or service not known|UnknownHost/i,
@@ -23,13 +24,29 @@ export const lacksNetwork = ({ neededNetwork, status, output }: ReplayedPage): b
 /** Whether the old version must be asked for the page. */
 export const isSuspect = ({ fault, tries }: ReplayedPage): boolean => fault !== null && tries >= LEAST_TRIES;
 
-export type PageClass = 'tried' | 'unreached' | 'flaky' | 'turnedAway' | 'alike' | 'unsure' | 'offline' | 'broken';
+/** Whether the version answered with the page itself. */
+export const isServed = (page: ReplayedPage | undefined): boolean =>
+  page?.landing !== undefined && page.landing.to === undefined && page.landing.status < 300;
+
+export type PageClass =
+  | 'tried'
+  | 'vanished'
+  | 'outdated'
+  | 'unreached'
+  | 'flaky'
+  | 'turnedAway'
+  | 'alike'
+  | 'unsure'
+  | 'offline'
+  | 'broken';
 
 export function classifyPage({ visit, candidate, live }: PageComparison): PageClass {
   const { fault, status, location, tries } = candidate;
   if (tries === 0) return 'unreached';
   if (fault === null) {
     if (tries > 1) return 'flaky';
+    if (status === 404 && SCRIPT_OR_STYLE.test(visit.path)) return 'outdated';
+    if (isServed(live)) return (candidate.landing?.status ?? status ?? 0) < 400 ? 'tried' : 'vanished';
     if (isRedirect(status ?? 0))
       return isRedirect(visit.status) && !LOGIN.test(location ?? '') ? 'tried' : 'turnedAway';
     return (status ?? 0) < 400 ? 'tried' : 'turnedAway';

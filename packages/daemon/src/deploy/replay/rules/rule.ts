@@ -12,6 +12,13 @@ export interface PageComparison {
   readonly live?: ReplayedPage | undefined;
 }
 
+/** What the live version showed in its own rehearsal. */
+export interface Remembered {
+  /** For each pattern of paths, the ways in which it did not serve them. The set is empty if it served all. */
+  readonly ways: ReadonlyMap<string, ReadonlySet<string>>;
+  readonly missingAssets: ReadonlySet<string>;
+}
+
 /** What the two versions did, each on a fresh copy. The live version runs only if a rule has a suspicion. */
 export interface Observations {
   readonly target: string;
@@ -20,6 +27,7 @@ export interface Observations {
   readonly live?: Omit<Inspection, 'pages'> | undefined;
   /** Why the live version did not run, although a rule asked for that. */
   readonly whyNoLive?: string | undefined;
+  readonly remembered?: Remembered | undefined;
 }
 
 /** The orders beside the requests. */
@@ -40,6 +48,8 @@ export interface Finding extends Omit<RehearsalFinding, 'rule'> {
   readonly detail?: Readonly<Record<string, Json>>;
   /** The pages that the finding is about. The report marks them. */
   readonly pages?: readonly PageComparison[];
+  /** If set, the new version first gets a second start, and this long there to mend those pages. */
+  readonly patienceMs?: number;
 }
 
 export interface Judgement {
@@ -53,6 +63,8 @@ export interface Rule {
   readonly name: string;
   /** The key under `[rehearsal]` that says whether its stops count. Without one, they always do. */
   readonly setting: 'replay' | 'compare' | null;
+  /** The machine must follow each page's redirects, and load its scripts and styles. */
+  readonly followsPages?: true;
   /** What the machine must measure of the new version. */
   measures?(plan: Plan): Measures;
   /** `null` if the live version need not run for this rule. */

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '@idunn/kernel';
+import { readHtml } from '@idunn/kernel/text';
 import type { ObservedPage } from '@idunn/release';
 import type { ExplorerOrders } from './orders.ts';
 
@@ -82,12 +83,6 @@ function onSameHost(link: string, base: URL): URL | null {
 
 /** The paths of the scripts and styles that a page links on its own host. */
 function assetsOf(html: string, page: URL): readonly string[] {
-  const tags = html.replaceAll(/<!--.{0,20000}?-->/gs, '').match(/<(?:script|link|base)\s[^<>]*>/gi) ?? [];
-  const linkOf = (tag = '') => /\s(?:src|href)=["']?([^"'\s>]+)/i.exec(tag)?.[1]?.replaceAll('&amp;', '&');
-  const base = URL.parse(linkOf(tags.find((tag) => /^<base/i.test(tag))) ?? '', page.href) ?? page;
-  const links = tags.filter((tag) => /^<script|\srel=["']?stylesheet/i.test(tag)).flatMap((tag) => linkOf(tag) ?? []);
-  const urls = links
-    .flatMap((link) => URL.parse(link, base.href) ?? [])
-    .filter((url) => url.hostname === page.hostname);
+  const urls = readHtml(html, page).assets.flatMap(({ url }) => (url.hostname === page.hostname ? [url] : []));
   return [...new Set(urls.map((url) => url.pathname + url.search))].slice(0, LIMITS.assets);
 }

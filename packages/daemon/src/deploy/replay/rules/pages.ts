@@ -1,0 +1,117 @@
+// The rule on public pages that the live version serves, and that vanish or all lead to one page in the new version.
+import { maskPath, onWebsite, requestText } from '../mask.ts';
+import { isServed, LOGIN } from './errors.ts';
+import { LEAST_PATTERNS, type Loss, lastingWay, lossesOf, patternOf, publicDocuments } from './losses.ts';
+import { type Finding, listOf, type Observations, type PageComparison, type Rule } from './rule.ts';
+
+/** A program may answer its health check while it still migrates or loads its routes. */
+const PATIENCE_MS = { stop: 15_000, warning: 2_000 } as const;
+const INSTALLER = /install|setup|wizard|onboard/i;
+/** Any other 4xx of a single page may come from the query that the access log lacks. */
+const GONE = new Set([401, 403, 404, 410]);
+
+interface LostPage {
+  readonly page: PageComparison;
+  readonly loss: Loss;
+}
+
+export const pages: Rule = {
+  name: 'pages',
+  setting: 'compare',
+  followsPages: true,
+  suspicion(observed) {
+    const losses = [...lossesOf(publicDocuments(observed))];
+    const isNew = losses.some(([page, loss]) => !isUsual(observed, page, loss));
+    return isNew ? { pages: losses.map(([page]) => page) } : null;
+  },
+  judge(observed) {
+    const websites = Map.groupBy(publicDocuments(observed), ({ visit }) => visit.website);
+    return { findings: [...websites].flatMap(([website, own]) => findingsOn(observed.target, website, own)) };
+  },
+};
+
+/**
+ * Whether the live version did the same in its own rehearsal. The log has no cookies, so it is full of pages that turn
+ * the copy's visitor away. A page that is new in the log is usual if it leads to the known login.
+ */
+function isUsual({ remembered }: Observations, page: PageComparison, loss: Loss): boolean {
+  const way = lastingWay(loss);
+  const earlier = remembered?.ways.get(patternOf(page));
+  if (earlier !== undefined) return earlier.has(way);
+  return way !== '404' && [...(remembered?.ways.values() ?? [])].some((ways) => ways.has(way));
+}
+
+function findingsOn(target: string, website: string | undefined, all: readonly PageComparison[]): Finding[] {
+  const losses = lossesOf(all);
+  const lost = lostPages(all, losses);
+  const lostSet = new Set(lost.map(({ page }) => page));
+  const kept = all.filter((page) => !lostSet.has(page) && (isServed(page.candidate) || isServed(page.live)));
+
+  // The app's own scripts call its API, and both change together. So only web pages count, as long as some are left.
+  const keepsWebPages = kept.some(({ candidate }) => isHtml(candidate) && isServed(candidate));
+  const counts = ({ candidate, live }: PageComparison): boolean => !keepsWebPages || isHtml(live ?? candidate);
+  const keptPatterns = new Set(kept.filter(counts).map(patternOf));
+  const lostPatterns = new Set([...lostSet].filter(counts).map(patternOnLive)).difference(keptPatterns);
+  const isMost = lostPatterns.size >= LEAST_PATTERNS && lostPatterns.size > keptPatterns.size;
+
+  const named = isMost ? lost : lost.filter(({ loss }) => loss.kind !== 'gone' || GONE.has(loss.status));
+  if (named.length === 0) return [];
+  const evidence = listOf([...new Set(named.map(describeLoss))]);
+  const found = { pages: named.map(({ page }) => page) };
+  if (!isMost) {
+    const text = `On a copy, the new version no longer serves what the live version does: ${evidence}.`;
+    return [{ ...found, severity: 'warning', text, patienceMs: PATIENCE_MS.warning }];
+  }
+  const share = `${lostSet.size} of ${lostSet.size + kept.length} public pages${onWebsite(website)}`;
+  const finding: Finding = {
+    ...found,
+    severity: 'stop',
+    text: `On a copy, the new version has lost ${share} that the live version serves: ${evidence}.`,
+    remedy:
+      `Check that the new version of ${target} finds its data and its settings. ` +
+      'An app that does not often shows its installer.',
+    patienceMs: PATIENCE_MS.stop,
+  };
+  return [finding];
+}
+
+/** The pages that the live version serves and the new one does not. A page that has only moved is not lost. */
+function lostPages(all: readonly PageComparison[], losses: ReadonlyMap<PageComparison, Loss>): readonly LostPage[] {
+  const asLive = all.flatMap((page) => (page.live ? [{ ...page, candidate: page.live }] : []));
+  const mergedOnLive = new Set([...lossesOf(asLive).keys()].map(({ visit }) => visit));
+  const changed = [...losses]
+    .filter(([page, { kind }]) => isServed(page.live) && !(kind === 'same' && mergedOnLive.has(page.visit)))
+    .map(([page, loss]) => ({ page, loss }));
+  return [...Map.groupBy(changed, ({ loss }) => loss.way).values()].flatMap((alike) => {
+    const areMany = new Set(alike.map(({ page }) => patternOf(page))).size >= LEAST_PATTERNS;
+    return alike.filter(({ page, loss }) => {
+      if (loss.kind === 'moved') return areMany || (isGate(loss.to) && !isGate(page.visit.path));
+      return loss.kind !== 'same' || areMany;
+    });
+  });
+}
+
+const isGate = (path: string): boolean => LOGIN.test(path) || INSTALLER.test(path);
+
+const isHtml = ({ mediaType }: PageComparison['candidate']): boolean => mediaType?.includes('html') === true;
+
+/** A single-page app answers every path that a scanner tries. All of those are one page. */
+const patternOnLive = (page: PageComparison): string => (page.live?.landing?.isShell ? 'shell' : patternOf(page));
+
+function describeLoss({ page: { visit }, loss }: LostPage): string {
+  const request = requestText(visit);
+  switch (loss.kind) {
+    case 'gone':
+      return loss.to === undefined
+        ? `${request} answered ${loss.status}`
+        : `${request} led to ${maskPlace(loss.to)}, which answered ${loss.status}`;
+    case 'moved':
+      return `${request} led to ${maskPlace(loss.to)}`;
+    case 'loop':
+      return `${request} redirected without end`;
+    case 'same':
+      return `${request} showed the same page as the others`;
+  }
+}
+
+const maskPlace = (place: string): string => place.replace(/(?<=^|^https?:\/\/[^/]+)\/.*/, maskPath);
