@@ -63,6 +63,7 @@ export {
 export { isFurther, replicaIn, replicaName, targetOf } from './model/replica-name.ts';
 export type * from './ports/channel-port.ts';
 export type * from './ports/companion-port.ts';
+export type * from './ports/data-counts.ts';
 export type { EngineOptions, EnginePorts, FleetPorts, MachinePorts } from './ports/engine-ports.ts';
 export type * from './ports/followed-page.ts';
 export type * from './ports/freeze-port.ts';

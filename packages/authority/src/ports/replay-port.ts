@@ -3,6 +3,7 @@ import type { Digest, Outcome } from '@idunn/kernel';
 import type { ReleaseProgress } from '@idunn/release';
 import { z } from 'zod';
 import type { UpRequest } from '../records/up.ts';
+import { dataCountsSchema } from './data-counts.ts';
 import { followOrderSchema, landingSchema, pageAssetsSchema } from './followed-page.ts';
 
 /** The maximum number of requests from the access log in one replay. */
@@ -65,6 +66,8 @@ const inspectedRequest = replayedRequest.extend({
 /** What to observe while a version runs on a copy. There may be no requests. An older agent knows only a replay. */
 export const inspectionOrdersSchema = replayOrdersSchema.extend({
   requests: z.array(inspectedRequest).max(INSPECTION_LIMIT).readonly(),
+  /** Count the rows and the files, before and after the start. */
+  countsData: z.literal(true).exactOptional(),
 });
 export type InspectionOrders = z.infer<typeof inspectionOrdersSchema>;
 
@@ -72,6 +75,7 @@ export type InspectionOrders = z.infer<typeof inspectionOrdersSchema>;
 export const inspectionSchema = z.object({
   /** In the order of the requests. The list is cut short if time runs out. */
   pages: z.array(replayedPageSchema).readonly(),
+  data: dataCountsSchema.exactOptional(),
 });
 export type Inspection = z.infer<typeof inspectionSchema>;
 
