@@ -87,6 +87,7 @@ test('real requests on a copy stop a migration that breaks a page', { skip: need
     status: 500,
     lastLines: ['/reset/*** no such column: name'],
     requests: { tried: 3, failed: 1 },
+    override: {},
   });
   const log = await readFile(join(fleet.work, 'logs/daemon.log'), 'utf8');
   for (const text of [out, log, await output('history', 'shop', '--json')]) {

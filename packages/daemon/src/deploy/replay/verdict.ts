@@ -78,7 +78,7 @@ function refusalOf(
   const lastLines = [...(stops.find((stop) => stop.lastLines?.length)?.lastLines ?? [])];
   const detail = {
     ...first.detail,
-    ...(lastLines.length > 0 && { lastLines }),
+    ...(lastLines.length + failed > 0 && { lastLines }),
     ...(failed > 0 && { requests: { tried, failed } }),
     ...(override && { override }),
   };
