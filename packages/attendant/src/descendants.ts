@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 
-/** The ids of all descendants of this process. */
-export function descendants(): readonly number[] {
+/** The ids of all descendants of a process, by default of this one. */
+export function descendants(root: number = process.pid): readonly number[] {
   const all = readdirSync('/proc').flatMap((name) => (/^\d+$/.test(name) ? Number(name) : []));
   const children = Map.groupBy(all, parentOf);
-  const found = new Set(children.get(process.pid));
+  const found = new Set(children.get(root));
   for (const pid of found) for (const child of children.get(pid) ?? []) found.add(child);
   return [...found];
 }

@@ -15,6 +15,7 @@ import { ofItself } from './probes/of-itself.ts';
 import { lookAt } from './probes/probe.ts';
 import { askPage } from './replay/ask.ts';
 import { visitPages } from './replay/visit.ts';
+import { processOrders, RunningPrograms } from './running-programs.ts';
 
 /**
  * Runs a program, probes it as the attendant would until it is healthy, and writes the result. The rehearser signs
@@ -55,6 +56,7 @@ const ordersSchema = z.strictObject({
   successes: z.int().positive(),
   timeoutMs: z.int().positive(),
   result: z.string(),
+  processes: processOrders.optional(),
   search: z.strictObject({ stores: paths, own: paths, shared: paths, uid: z.int() }).optional(),
   replay: z
     .strictObject({
@@ -87,11 +89,13 @@ const machine = realMachine;
 let newest = bad('it has not been probed yet');
 let over = false;
 let isHealthy = false;
+let hasRecovered = false;
+const programs = new RunningPrograms(() => machine.monotonicMs());
 
 // The orders file was just written. Use its time, because a file's time compares exactly only with another file's.
 const begunMs = statSync(ordersFile).mtimeMs;
 const startedMs = machine.monotonicMs();
-let program = runsBesideFirst(orders) ? Object.assign(new EventEmitter() as ChildProcess, { pid: 1 }) : begin(orders);
+let program = runsBesideFirst(orders) ? Object.assign(new EventEmitter() as ChildProcess, { pid: 1 }) : beginMain();
 const waitedMs = watchCpuWait(machine, () => (program.pid === 1 ? [1, ...descendants()] : descendants()));
 /** A rehearsal has a low priority, so these timers do not count the time in which the program waits for CPU. */
 const patientMachine = { ...machine, ...withoutWaiting(machine, waitedMs) };
@@ -114,6 +118,14 @@ function begin({
   environment,
 }: Pick<Orders, 'argv' | 'cwd' | 'environment'>): ChildProcess {
   return spawn(file, args, { cwd, env: environment, stdio: ['ignore', 'inherit', 'inherit'] });
+}
+
+function beginMain(): ChildProcess {
+  return programs.start('main', (orders.endpoint ?? orders.socket) === null, () => begin(orders));
+}
+
+function beginCompanion({ name, argv, cwd }: Orders['companions'][number]): ChildProcess {
+  return programs.start(name, true, () => begin({ argv, cwd, environment: orders.environment }));
 }
 
 async function look(): Promise<void> {
@@ -159,7 +171,7 @@ async function replay({ requests, repeated, restartMs }: NonNullable<Orders['rep
 }
 
 function beginCompanions(): void {
-  for (const one of orders.companions) begin({ ...one, environment: orders.environment }).on('error', () => {});
+  for (const one of orders.companions) beginCompanion(one).on('error', () => {});
 }
 
 async function recover(restartMs: number): Promise<boolean> {
@@ -168,12 +180,13 @@ async function recover(restartMs: number): Promise<boolean> {
   // A blocked program still accepts connections, so only a request shows that it works.
   if (orders.probe.kind === 'http' && (await answers())) return true;
   if (program.pid === 1) return false;
+  hasRecovered = true;
   for (const pid of descendants()) unlessRefused(() => process.kill(pid, 'SIGKILL'));
   let isLate = false;
   patientMachine.after(restartMs, () => (isLate = true));
   const runs = (): boolean => (program.exitCode ?? program.signalCode) === null && !isLate;
   while (runs()) await pause(FIRST_PAUSE_MS);
-  program = begin(orders).on('error', () => {});
+  program = beginMain().on('error', () => {});
   do {
     await pause(RESTART_PAUSE_MS);
     if (!runs()) return false;
@@ -195,9 +208,9 @@ function unlessRefused(call: () => unknown): void {
 function accompany(): void {
   isHealthy = true;
   withdrawTimeout();
-  for (const { name, argv, cwd } of orders.companions) {
-    const failed = (how: string): void => end(false, bad(`its process ${name} ${how}`));
-    begin({ argv, cwd, environment: orders.environment })
+  for (const companion of orders.companions) {
+    const failed = (how: string): void => end(false, bad(`its process ${companion.name} ${how}`));
+    beginCompanion(companion)
       .on('error', (error) => failed(`cannot be started: ${error.message}`))
       .on('exit', (code, signal) => failed(howEnded(code, signal)));
   }
@@ -229,7 +242,8 @@ async function report(passed: boolean, last: ProbeResult): Promise<void> {
   const databases =
     orders.search === undefined ? [] : await strayDatabases(orders.search, { pids: descendants(), sinceMs: begunMs });
   const replayed = passed && orders.replay ? await replay(orders.replay) : {};
-  writeResult(orders.result, passed, last, { databases, programMs, ...replayed });
+  const processes = passed && orders.processes ? await programs.watch(orders.processes, hasRecovered) : undefined;
+  writeResult(orders.result, passed, last, { databases, programMs, processes, ...replayed });
   process.exit(0);
 }
 

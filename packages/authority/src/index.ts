@@ -70,6 +70,7 @@ export type * from './ports/freeze-port.ts';
 export type * from './ports/graph-port.ts';
 export type { DriverHandle, ProcessHandle, WindowsHandle } from './ports/handle.ts';
 export type * from './ports/home-port.ts';
+export { type InspectedProcess, inspectedProcessSchema, type ProcessOrders } from './ports/inspected-processes.ts';
 export type * from './ports/job-port.ts';
 export type * from './ports/lease-port.ts';
 export type * from './ports/link-port.ts';

@@ -5,6 +5,7 @@ import { z } from 'zod';
 import type { UpRequest } from '../records/up.ts';
 import { dataCountsSchema } from './data-counts.ts';
 import { followOrderSchema, landingSchema, pageAssetsSchema } from './followed-page.ts';
+import { inspectedProcessSchema, processOrdersSchema } from './inspected-processes.ts';
 
 /** The maximum number of requests from the access log in one replay. */
 export const REPLAY_LIMIT = 200;
@@ -68,6 +69,7 @@ export const inspectionOrdersSchema = replayOrdersSchema.extend({
   requests: z.array(inspectedRequest).max(INSPECTION_LIMIT).readonly(),
   /** Count the rows and the files, before and after the start. */
   countsData: z.literal(true).exactOptional(),
+  processes: processOrdersSchema.exactOptional(),
 });
 export type InspectionOrders = z.infer<typeof inspectionOrdersSchema>;
 
@@ -76,6 +78,7 @@ export const inspectionSchema = z.object({
   /** In the order of the requests. The list is cut short if time runs out. */
   pages: z.array(replayedPageSchema).readonly(),
   data: dataCountsSchema.exactOptional(),
+  processes: z.array(inspectedProcessSchema).readonly().exactOptional(),
 });
 export type Inspection = z.infer<typeof inspectionSchema>;
 

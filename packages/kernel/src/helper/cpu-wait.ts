@@ -23,6 +23,10 @@ export function sampleCpu(pids: readonly number[]): CpuSample {
   };
 }
 
+/** Whether a thread of these processes runs, or waits for a core or a disk. */
+export const isWorking = (pids: readonly number[]): boolean =>
+  pids.some((pid) => threadsOf(pid).some((id) => /^[RD]$/.test(statFields(`/proc/${pid}/task/${id}`)[0] ?? '')));
+
 /** The ids of a process's threads. None if it has ended. */
 export function threadsOf(pid: number): readonly number[] {
   try {

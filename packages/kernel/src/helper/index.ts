@@ -12,6 +12,7 @@ export { installedBuild } from './build.ts';
 export { ownBundles } from './bundles.ts';
 export { type CpuSample, CpuWaitMeter, sampleCpu, threadsOf } from './cpu-wait.ts';
 export * from './descriptors.ts';
+export * from './exits.ts';
 export { type IdunnInstallation, installationAt, installationOf, ownInstallation, ownVersion } from './installation.ts';
 export { readLines, writeLine } from './lines.ts';
 export * from './link.ts';

@@ -2,6 +2,7 @@
 import type { Inspection, InspectionOrders } from '@idunn/authority';
 import type { FreshStart } from './attempt.ts';
 import type { IsolatedCopy } from './copy.ts';
+import { watchContainers } from './processes.ts';
 import { sendRequests } from './requests.ts';
 
 export interface TimedInspection {
@@ -13,9 +14,16 @@ export async function inspectCopy(
   { context }: IsolatedCopy,
   started: FreshStart,
   orders: InspectionOrders,
-  _signal: AbortSignal,
+  signal: AbortSignal,
 ): Promise<TimedInspection> {
   const beganMs = context.clock.monotonicMs();
   const replayed = orders.requests.length === 0 ? null : await sendRequests(context, started, orders);
-  return { inspection: { pages: replayed?.pages ?? [] }, inspectionMs: context.clock.monotonicMs() - beganMs };
+  const pages = replayed?.pages ?? [];
+  // This comes last, so that the containers have had all the time of the other work to exit.
+  const processes =
+    orders.processes && (await watchContainers(context, started, { orders: orders.processes, pages }, signal));
+  return {
+    inspection: { pages, ...(processes && { processes }) },
+    inspectionMs: context.clock.monotonicMs() - beganMs,
+  };
 }

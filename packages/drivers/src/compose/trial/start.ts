@@ -34,7 +34,7 @@ export interface CopyStart {
   readonly progress?: ReleaseProgress | undefined;
 }
 
-export interface StartedCopy extends StartReport {
+export interface StartedCopy extends StartReport, Pick<CopyStart, 'changed'> {
   readonly ok: true;
   /** The project, with its isolated model. */
   readonly project: RunnableProject;
@@ -122,7 +122,7 @@ export async function startIsolated(
   const lateMs = overdue.signal.aborted ? tookMs : null;
   withdraw();
   overdue.abort();
-  if (started.ok) return { ok: true, ...started.value, project, visitor, tookMs };
+  if (started.ok) return { ok: true, ...started.value, project, changed: start.changed, visitor, tookMs };
   visitor.close();
   if (visitor.lost.aborted)
     return {

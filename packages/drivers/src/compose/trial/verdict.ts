@@ -71,7 +71,7 @@ export function nextStepOfMove(round: FailedRound, grants: readonly string[]): R
 /** Whether a container exited, and not for lack of the network. */
 export const endedByItself = (failure: StartFailure): boolean => failure.kind === 'ended' && !lacksNetwork(failure);
 
-const lacksNetwork = ({ lastLines }: StartFailure): boolean =>
+export const lacksNetwork = ({ lastLines }: Pick<StartFailure, 'lastLines'>): boolean =>
   NO_NETWORK.some((words) => words.test(lastLines.join('\n')));
 
 const ALLOW_NETWORK = 'set network = true under [rehearsal] in the binding; the copy then reaches real systems';

@@ -15,11 +15,14 @@ const NO_NETWORK = [
   /E(?:NET|HOST)UNREACH|ECONNREFUSED|fetch failed|network is unreachable|connection refused|dial (?:tcp|udp)/i,
 ];
 
+export const mentionsNetwork = (output: readonly string[]): boolean =>
+  NO_NETWORK.some((words) => words.test(output.join('\n')));
+
 /**
  * Whether a page failed for lack of a network. An attempt to connect is not enough, because error trackers make one.
  */
 export const lacksNetwork = ({ neededNetwork, status, output }: ReplayedPage): boolean =>
-  neededNetwork && ((status ?? 0) > 500 || NO_NETWORK.some((words) => words.test(output.join('\n'))));
+  neededNetwork && ((status ?? 0) > 500 || mentionsNetwork(output));
 
 /** Whether the old version must be asked for the page. */
 export const isSuspect = ({ fault, tries }: ReplayedPage): boolean => fault !== null && tries >= LEAST_TRIES;

@@ -3,7 +3,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { REPLAY_MS, type RehearsalPass, type RehearsalRequest } from '@idunn/authority';
 import { longestSettleMs, type ManagerContract } from '@idunn/config';
 import { type Json, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { noteKill } from '@idunn/kernel/helper';
+import { EXIT_WATCH_MS, noteKill } from '@idunn/kernel/helper';
 import type { ReleaseProgress } from '@idunn/release';
 import { type OverlayUse, onTrialCopy } from '@idunn/stores';
 import {
@@ -30,7 +30,7 @@ import { type TrialFacts, type TrialStartRequest, tryStart } from '../try/try-st
 import { keptToCopy } from './exposure.ts';
 import { strayWarning, withDatabaseHint } from './outside-stores.ts';
 import { RehearsalDirectories, type RehearsalPaths, removePlace } from './place.ts';
-import { notReplayed, whatIsReachable, withOutput } from './replay.ts';
+import { notReplayed, whatIsReachable, withLastLines, withOutput } from './replay.ts';
 import { reportProbes } from './report-probes.ts';
 import { readResult } from './result.ts';
 import { runStaged } from './run-staged.ts';
@@ -49,7 +49,7 @@ export interface RehearsalContext {
 }
 
 type WithTarget = Pick<RehearsalRequest, 'target'>;
-type RequestWithProgress = RehearsalRequest & { readonly progress: ReleaseProgress | undefined };
+type RequestWithProgress = Staging['request'] & { readonly progress: ReleaseProgress | undefined };
 
 /** A copy of the state, with all that a start on it needs. */
 interface ReadyCopy extends Pick<Staging, 'place' | 'manager' | 'sandbox' | 'secrets' | 'copy'> {
@@ -87,7 +87,7 @@ export class Rehearsals {
     await this.sweep();
     // Only requests need the stricter sandbox of a replay, so a start without any is a plain rehearsal.
     const { replay: orders, ...plain } = originalRequest;
-    const request = { ...(orders?.requests.length ? originalRequest : plain), progress };
+    const request = { ...(orders?.requests.length ? originalRequest : plain), processes: orders?.processes, progress };
     return runOnCopy<ReadyCopy, null, RehearsalPass>(signal, {
       copy: ({ overlayUse }, work) =>
         this.#inPlace(request, (place) => this.#onCopy(request, place, overlayUse, signal, work)),
@@ -254,7 +254,8 @@ export class Rehearsals {
     const { companions, limits } = request.launch;
     // A replay may restart the program after its last request, so allow time for one more start.
     const replayMs = request.replay ? REPLAY_MS + request.rehearsal.timeoutMs : 0;
-    const extraMs = replayMs + longestSettleMs(companions) + REHEARSER_MS[manager ? 'managed' : 'child'];
+    const watchMs = longestSettleMs(companions) + (request.processes ? EXIT_WATCH_MS : 0);
+    const extraMs = replayMs + watchMs + REHEARSER_MS[manager ? 'managed' : 'child'];
     const limitMs = request.rehearsal.timeoutMs + extraMs;
 
     this.logs.keep(place.log, { bytes: limits.logBytes, files: limits.logFiles });
@@ -275,7 +276,7 @@ export class Rehearsals {
 
   /** Combines the rehearser's result with the program's last output, redacted. */
   async #verdict(
-    request: RehearsalRequest,
+    request: RequestWithProgress,
     place: RehearsalPaths,
     staged: StagedRehearsal,
     hasTimedOut: boolean,
@@ -283,19 +284,21 @@ export class Rehearsals {
     const result = await readResult(staged.result);
     if (result === null && !hasTimedOut) noteKill('suspected');
     const time = request.timed && result && { programMs: result.programMs };
-    // A pass without a replay and without stray databases needs nothing from the log.
-    if (!request.replay && result?.passed === true && result.databases.length === 0)
+    // A pass without an inspection and without stray databases needs nothing from the log.
+    const isInspected = (request.replay ?? request.processes) !== undefined;
+    if (!isInspected && result?.passed === true && result.databases.length === 0)
       return ok(time ? { warnings: [], ...time } : 'passed');
 
-    if (request.replay || result?.passed !== true) await closeOutput(place.files, this.#context.options.timers);
+    if (isInspected || result?.passed !== true) await closeOutput(place.files, this.#context.options.timers);
     const redactor = await redactorFor(place.files.keptSecrets);
     const lastLines = await tailOf(place.log, LAST_LINES, redactor);
     const redact = (text: string): string => redactText(redactor, text);
     const warnings = (result?.databases ?? []).map((file) => redact(strayWarning(file, staged.seen)));
 
-    if (result?.pages !== undefined) {
-      const pages = withOutput(result.pages, await wholeLog(place.log, redactor));
-      return ok({ warnings, inspection: { pages }, ...(time && { ...time, inspectionMs: result.requestsMs }) });
+    if (result !== null && (result.pages ?? result.processes) !== undefined) {
+      const pages = withOutput(result.pages ?? [], await wholeLog(place.log, redactor));
+      const inspection = { pages, ...withLastLines(result.processes, lastLines) };
+      return ok({ warnings, inspection, ...(time && { ...time, inspectionMs: result.requestsMs }) });
     }
     if (request.replay) return refused(notReplayed(lastLines, redact(result?.said ?? NO_VERDICT)));
     if (result?.passed === true) return ok({ warnings, ...time });

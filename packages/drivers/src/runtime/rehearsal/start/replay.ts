@@ -1,4 +1,4 @@
-import type { RehearsalRequest, ReplayedPage } from '@idunn/authority';
+import type { Inspection, RehearsalRequest, ReplayedPage } from '@idunn/authority';
 import { type Refusal, refusal } from '@idunn/kernel';
 import { channelInGrants } from '@idunn/system';
 import { firstLinesOf, linesOf } from '../../logs/failure-log.ts';
@@ -36,6 +36,16 @@ export function withOutput(pages: readonly ReplayedPage[], log: string): readonl
     const output = [...firstLinesOf(lines, LAST_LINES), ...lines.slice(-LAST_LINES)];
     return { ...page, output: output.map((line) => line.slice(0, LINE_CHARACTERS).toWellFormed()) };
   });
+}
+
+/** Gives each process that has exited the end of the log, which all processes share. */
+export function withLastLines(
+  processes: Inspection['processes'],
+  log: readonly string[],
+): Pick<Inspection, 'processes'> {
+  if (processes === undefined) return {};
+  const lastLines = [...new Set(log.filter((line) => !MARK.test(`${line}\n`)))];
+  return { processes: processes.map((one) => (one.exit ? { ...one, exit: { ...one.exit, lastLines } } : one)) };
 }
 
 /** The refusal for a replay whose program did not start. That fails no deployment, so the log is not kept. */

@@ -1,4 +1,4 @@
-import { type InspectionOrders, replayedPageSchema } from '@idunn/authority';
+import { type InspectionOrders, inspectedProcessSchema, replayedPageSchema } from '@idunn/authority';
 import type { DatabaseSearch } from '@idunn/kernel/ownership';
 import { readIfThere } from '@idunn/system/files';
 import { z } from 'zod';
@@ -28,6 +28,7 @@ export interface RehearsalOrders {
   readonly timeoutMs: number;
   readonly result: string;
   readonly search?: DatabaseSearch;
+  readonly processes?: InspectionOrders['processes'];
   /** The requests to send. The companions are checked before them only if `isRehearsal`. */
   readonly replay?: Pick<InspectionOrders, 'requests' | 'repeated'> & {
     readonly restartMs: number;
@@ -49,6 +50,7 @@ const resultSchema = z.strictObject({
   /** The time from the program's start to the verdict, without the requests. */
   programMs: z.number().nonnegative().default(0),
   pages: z.array(replayedPageSchema).optional(),
+  processes: z.array(inspectedProcessSchema).optional(),
   requestsMs: z.number().nonnegative().default(0),
 });
 

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { RehearsalRequest } from '@idunn/authority';
+import type { ProcessOrders, RehearsalRequest } from '@idunn/authority';
 import type { LaunchContract } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
@@ -44,7 +44,7 @@ import { withStandIns } from './stand-ins.ts';
 const REHEARSER = { processes: 32, memoryBytes: 268_435_456 } as const;
 
 export interface Staging extends Pick<ProcessContext, 'options' | 'machine'> {
-  readonly request: RehearsalRequest;
+  readonly request: RehearsalRequest & { readonly processes?: ProcessOrders | undefined };
   readonly place: RehearsalPaths;
   readonly copy: OverlaidCopy;
   readonly port: number | null;
@@ -160,6 +160,7 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
       successes: health.successes,
       timeoutMs: Math.min(request.rehearsal.timeoutMs, request.replay?.rehearsalMs ?? Number.POSITIVE_INFINITY),
       result,
+      processes: request.processes,
       ...(request.replay && {
         replay: {
           requests: request.replay.requests,
