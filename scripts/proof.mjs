@@ -1,11 +1,12 @@
 // `npm run proof -- NAME [--quick]` runs one proof, `--all` every one; without words it lists them.
 // Builds first what they need.
 import { spawnSync } from 'node:child_process';
-import { installDockerHost, installMongodb, installNewestDocker } from './lib/docker-tools.mjs';
+import { installDockerHost, installMongodb, installNewestDocker, installPython } from './lib/docker-tools.mjs';
 import { installGuestTools } from './lib/guest-tools.mjs';
 import { OWN_NODE } from './lib/own-node.mjs';
 import {
   installDependencies,
+  installMysql,
   installNomad,
   installPostgres,
   installRegionTools,
@@ -30,13 +31,13 @@ if (words.includes('component')) installWasmTools();
 if (words.some((word) => word.endsWith('-wine'))) await installWineTools();
 if (words.includes('apparmor') || words.includes('--all')) installGuestTools();
 if (words.includes('nomad') || words.includes('--all')) installNomad();
-if (
-  ['postgres-fence', 'undo', 'compose', 'compose-life', 'many-websites', 'grow', '--all'].some((word) =>
-    words.includes(word),
-  )
-)
-  installPostgres();
-if (['compose', 'compose-life', 'many-websites', 'grow', '--all'].some((word) => words.includes(word))) {
+const ON_DOCKER = ['compose', 'compose-life', 'many-websites', 'grow', 'real-upgrades', '--all'];
+if (['postgres-fence', 'undo', ...ON_DOCKER].some((word) => words.includes(word))) installPostgres();
+if (words.includes('real-upgrades') || words.includes('--all')) {
+  installMysql();
+  installPython();
+}
+if (ON_DOCKER.some((word) => words.includes(word))) {
   installDockerHost();
   if (process.env['IDUNN_TEST_DOCKER'] === 'newest') installNewestDocker();
   installMongodb();

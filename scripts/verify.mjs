@@ -17,7 +17,7 @@ import {
 } from './lib/checkout.mjs';
 import { closingLines, countsLine, sumOf, timeLine } from './lib/closing-lines.mjs';
 import { DEBIAN_PACKAGES } from './lib/debian-packages.mjs';
-import { installDockerHost, installMongodb, installNewestDocker } from './lib/docker-tools.mjs';
+import { installDockerHost, installMongodb, installNewestDocker, installPython } from './lib/docker-tools.mjs';
 import { noteTiming, readDurations, secondsOf } from './lib/durations.mjs';
 import { installGuestTools } from './lib/guest-tools.mjs';
 import { howToInstall, installDebianPackages } from './lib/install-debian.mjs';
@@ -143,6 +143,7 @@ async function verify() {
       installPostgres();
       installMysql();
       installMongodb();
+      installPython();
     }
   }
   process.env['IDUNN_E2E_COMMAND'] = TESTED_COMMAND;

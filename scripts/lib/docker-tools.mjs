@@ -17,6 +17,8 @@ export const DOCKER_TOOLS = {
   /** Compose 5 and its buildx, as Docker's own packages bring them. Debian's Compose is 2.26. */
   newerPlugins: join(CACHE, 'plugins/cli-plugins'),
   mongod: join(CACHE, 'mongodb/bin/mongod'),
+  /** Python and uv, which install the real apps into their images. */
+  python: join(CACHE, 'python'),
   /** The layers of the images that tests have pulled. */
   images: join(CACHE, 'images'),
 };
@@ -61,6 +63,11 @@ echo '${metadata}'
 export function installMongodb() {
   if (process.geteuid?.() !== 0 || existsSync(DOCKER_TOOLS.mongod)) return;
   createEnvironment(join(CACHE, 'mongodb'), ['mongodb=7'], ['MongoDB']);
+}
+
+export function installPython() {
+  if (process.geteuid?.() !== 0 || existsSync(join(DOCKER_TOOLS.python, 'bin/uv'))) return;
+  createEnvironment(DOCKER_TOOLS.python, ['python=3.11', 'uv'], ['uv']);
 }
 
 /**

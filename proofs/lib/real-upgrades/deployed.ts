@@ -1,0 +1,130 @@
+// An app that Idunn runs with its default settings, in a fleet of its own.
+import assert from 'node:assert/strict';
+import { relative } from 'node:path';
+import { addProject, composeFleet, type Project } from '../../../tests/e2e/lib/compose-project.ts';
+import type { Scope } from '../../../tests/e2e/lib/fleet.ts';
+import { type App, type Site, use } from './app.ts';
+import { filesWith, secretOnes } from './leaks.ts';
+import { publish, type Release } from './release.ts';
+import { Visitor } from './visitor.ts';
+
+const LOG_LINES = '40';
+
+export interface Deployment {
+  readonly verdict: 'passed' | 'warned' | 'stopped';
+  /** Idunn's findings, or else its refusal or its summary. */
+  readonly text: string;
+}
+
+/** The part of a transaction's answer that tells of its rehearsal. A release without these rules has none. */
+interface Report {
+  readonly summary: string;
+  readonly findings: readonly { readonly rule: string; readonly severity: string; readonly text: string }[];
+}
+
+/** What the search for credentials has found, over all apps. */
+export class Search {
+  readonly leaks = new Set<string>();
+  /** Files of the apps' own data that hold a session. They show that the search can find one. */
+  readonly ownFiles = new Set<string>();
+}
+
+export class DeployedApp implements Site {
+  url = '';
+  readonly #project: Project;
+  readonly #search: Search;
+  readonly #credentials = new Set<string>();
+  #files: Release['files'] = {};
+
+  private constructor(project: Project, search: Search) {
+    this.#project = project;
+    this.#search = search;
+  }
+
+  /** Deploys the app for the first time, fills it with data, and uses it. */
+  static async start(scope: Scope, app: App, release: Release, search: Search): Promise<DeployedApp> {
+    const fleet = await composeFleet(scope);
+    await fleet.daemon();
+    const deployed = new DeployedApp(await addProject(fleet, app.name, {}), search);
+    scope.after(async () => {
+      if (!scope.passed) scope.diagnostic((await fleet.idunn('logs', app.name, '--lines', LOG_LINES)).out);
+    });
+    await deployed.commit(release);
+    await deployed.must('up', '--yes', '--allow-root');
+    deployed.url = await deployed.#project.url();
+    await app.seed(deployed);
+    await use(app, deployed);
+    return deployed;
+  }
+
+  visitor = (): Visitor => new Visitor(this.url, this.#credentials);
+
+  exec = (service: string, ...words: readonly string[]): Promise<string> =>
+    this.#project.must('exec', this.#project.name, service, '--', ...words);
+
+  async commit({ images, files }: Release): Promise<void> {
+    await publish(images);
+    const deleted = Object.fromEntries(Object.keys(this.#files).map((path) => [path, null]));
+    await this.#project.commit({ ...deleted, ...files });
+    this.#files = files;
+  }
+
+  /** Runs a command on the app's service, and searches its output. */
+  async idunn(command: string, ...flags: readonly string[]): Promise<{ code: number; output: string }> {
+    const { code, out, err } = await this.#project.idunn(command, this.#project.name, ...flags);
+    this.#searchIn(`the output of ${command}`, err + out);
+    return { code, output: err + out };
+  }
+
+  async must(command: string, ...flags: readonly string[]): Promise<string> {
+    const { code, output } = await this.idunn(command, ...flags);
+    assert.equal(code, 0, `idunn ${command} ${flags.join(' ')} ended with ${code}:\n${output}`);
+    return output;
+  }
+
+  /** Deploys the newest commit, and returns without waiting for the watch after the switch. */
+  async up(...flags: readonly string[]): Promise<Deployment> {
+    const earlier = await this.#transactions();
+    const { code, output } = await this.idunn('up', '--yes', ...flags);
+    const id = (await this.#transactions()).findLast((one) => !earlier.includes(one));
+    if (id === undefined)
+      return { verdict: code === 0 ? assert.fail(`up began nothing:\n${output}`) : 'stopped', text: output };
+    const answer = await this.#project.fleet.client.transaction(id);
+    assert.ok(answer.ok);
+    this.#searchIn('a transaction’s answer', JSON.stringify(answer.value));
+    const { summary = '', findings = [] } = (answer.value as { report?: Report }).report ?? {};
+    const found = findings.map(({ rule, severity, text }) => `[${rule}, ${severity}] ${text}`).join(' ');
+    const refusal = answer.value.result?.refusal;
+    if (code !== 0)
+      return { verdict: 'stopped', text: found || (refusal ? `[${refusal.code}] ${refusal.reason}` : output) };
+    return findings.length > 0 ? { verdict: 'warned', text: found } : { verdict: 'passed', text: summary };
+  }
+
+  /** Searches the fleet's directories, and what the commands and the API tell of the service. */
+  async searchEverywhere(): Promise<void> {
+    const { fleet, name } = this.#project;
+    for (const command of ['status', 'history']) await this.must(command);
+    await this.must('logs', '--access');
+    for (const answer of [await fleet.client.status(name), await fleet.client.incidents({ all: true })]) {
+      this.#searchIn('an answer of the API', JSON.stringify(answer));
+    }
+    const data = await this.#project.stateRoot();
+    for (const file of filesWith(secretOnes(this.#credentials), fleet.work)) {
+      const found = file.startsWith(`${data}/`) ? this.#search.ownFiles : this.#search.leaks;
+      found.add(`${name}: ${relative(fleet.work, file)}`);
+    }
+  }
+
+  /** The ids that the history names, newest first. */
+  async #transactions(): Promise<string[]> {
+    const history = JSON.stringify(await this.#project.fleet.client.history({ subject: this.#project.name }));
+    this.#searchIn('the history', history);
+    return [...history.matchAll(/"transaction":"([^"]+)"/g)].map(([, id = '']) => id);
+  }
+
+  #searchIn(place: string, text: string): void {
+    if (secretOnes(this.#credentials).some((value) => text.includes(value))) {
+      this.#search.leaks.add(`${this.#project.name}: ${place}`);
+    }
+  }
+}

@@ -1,0 +1,40 @@
+// Takes an app through its real versions, and then one step back.
+import assert from 'node:assert/strict';
+import type { Scope } from '../../../tests/e2e/lib/fleet.ts';
+import { type App, use } from './app.ts';
+import { DeployedApp, type Deployment } from './deployed.ts';
+import { soundRelease } from './release.ts';
+import type { Results } from './results.ts';
+
+/** Idunn's verdict does not decide what is sound: an upgrade counts once the app has worked after it. */
+export async function upgradeSoundly(scope: Scope, app: App, results: Results): Promise<void> {
+  const [first = '', ...later] = app.versions;
+  const deployed = await DeployedApp.start(scope, app, soundRelease(app, first), results.search);
+  results.note(`${app.name} ${first}: has its data, and its user has logged in`);
+  for (const [index, version] of later.entries()) {
+    const name = `${app.name} ${app.versions[index]} → ${version}`;
+    await deployed.commit(soundRelease(app, version));
+    const deployment: Deployment = await deployed.up();
+    results.note(`${name}: ${deployment.verdict === 'stopped' ? 'STOPPED' : deployment.verdict} ${deployment.text}`);
+    if (deployment.verdict === 'stopped') {
+      const { verdict, text } = await deployed.up('--deploy-anyway');
+      assert.notEqual(verdict, 'stopped', text);
+    }
+    await use(app, deployed);
+    results.sound.push({ name, app, verdict: deployment.verdict });
+  }
+  const way = await goBack(deployed);
+  await use(app, deployed);
+  results.rollbacks.push(app.name);
+  results.note(`${app.name}: went back to ${app.versions.at(-2)} by ${way}, and works`);
+  await deployed.searchEverywhere();
+}
+
+/** A refused rollback must name the restore that goes back instead. */
+async function goBack(deployed: DeployedApp): Promise<string> {
+  const { code, output } = await deployed.idunn('rollback');
+  if (code === 0) return 'a rollback';
+  const flags = /idunn restore \S+ (--[\w ./:-]*--with-code)/.exec(output)?.[1] ?? assert.fail(output);
+  await deployed.must('restore', ...flags.split(' '));
+  return 'the restore that the refused rollback named';
+}
