@@ -2,6 +2,7 @@ export { type AccessRecord, accessDirectory, accessFiles, parseAccessLine } from
 export { type Answers, type Ask, type Hello, type Notice, type Operation, PROTOCOL } from './control/protocol.ts';
 export { OBSERVE_HEADER } from './http/fields.ts';
 export { WAKE_MS } from './limits.ts';
+export type { SampledLogin } from './logins/model.ts';
 export { loginDigest, loginHash } from './model/password.ts';
 export { addressText, nameToAsk, placesOf, type RouteAddress, reachable } from './model/place.ts';
 export {

@@ -129,6 +129,7 @@ async function run(log: Log): Promise<Outcome<'serving'>> {
         logFile: options.log,
         busy: () => router.busy(),
         listener: (address) => router.socketOf(address),
+        logins: () => router.settings.logins(),
         async letGo() {
           await gate.close();
           await router.membership.file.pause();

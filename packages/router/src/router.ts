@@ -31,7 +31,7 @@ export interface RouterOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Log;
-  /** Where the sockets of a predecessor are found. */
+  /** What a predecessor has left. */
   readonly inheritance?: Inheritance;
 }
 
@@ -69,6 +69,8 @@ export class Router {
     this.#accessLog = new AccessLog({ ...options, directory: options.accessDirectory });
     this.settings = new SettingsCache(routeSettingsDirectory(options.stateFile), this.#accessLog, options);
     this.settings.reload(null);
+    for (const [target, logins] of Object.entries(options.inheritance?.logins ?? {}))
+      this.settings.of(target).logins?.inherit(logins);
     this.#observations = new Observations(options.clock);
     const surroundings = { ...options, inheritance: options.inheritance ?? NOTHING_INHERITED };
     this.#places = new Places({
@@ -243,6 +245,7 @@ export class Router {
       } else {
         this.#places.unbound.delete(route);
         this.#leaving.add(route);
+        route.settings?.logins?.clear();
         route.switchTo(null);
         route.staged = null;
         this.#places.closeUnused(route);

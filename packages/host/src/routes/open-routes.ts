@@ -10,7 +10,7 @@ import {
   readAccessLog,
   SiteRoutes,
 } from '@idunn/drivers';
-import { type Outcome, ok } from '@idunn/kernel';
+import { absent, type Outcome, ok } from '@idunn/kernel';
 import type { DigestMemo } from '@idunn/release';
 import type { HostOptions } from '../options.ts';
 import type { Runtime } from '../runtime/port.ts';
@@ -78,6 +78,7 @@ export async function openRoutes(
   const acme = createAcmeDriver(directories.state, timers);
   const port: TrafficPort = {
     accessLog: (target, ...asked) => readAccessLog({ files: router.files.accessFiles(target), timers }, ...asked),
+    logins: async (target) => (router.isUsed() ? router.driver.logins(target) : absent),
     checks: async () =>
       (await Promise.all([routerChecks(router), fileServerChecks(fileServer), allowChecks(routes.firewall())])).flat(),
     tryProxy: (route) => tryProxy(host, route),

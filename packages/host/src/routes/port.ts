@@ -1,6 +1,6 @@
 import type { ListenAddress, RouteContract } from '@idunn/config';
-import type { AccessBatches, AccessChoice, AcmeDriver, RouteSettings } from '@idunn/drivers';
-import type { Digest, Outcome, SealedBox } from '@idunn/kernel';
+import type { AccessBatches, AccessChoice, AcmeDriver, RouteSettings, SampledLogin } from '@idunn/drivers';
+import type { Digest, Evidence, Outcome, SealedBox } from '@idunn/kernel';
 import type { PortAccess } from '@idunn/release';
 import type { DriverTrial } from '@idunn/system';
 import type { HostCheck } from '../doctor/checks.ts';
@@ -9,6 +9,11 @@ import type { HostCheck } from '../doctor/checks.ts';
 export interface TrafficPort {
   /** The paths are not redacted. */
   accessLog(target: string, choice: AccessChoice, signal: AbortSignal): AccessBatches;
+  /**
+   * The router's sample of the target's logged-in requests, `absent` if it keeps none. The credentials may go only to a
+   * copy of that target (S1). An older agent lacks this call.
+   */
+  logins?(target: string): Promise<Evidence<readonly SampledLogin[]>>;
   /** Lines of `idunn doctor` about the router, the file server and the firewall, as far as they are in use. */
   checks(): Promise<readonly HostCheck[]>;
   /** Checks that the route's proxy is there and can carry it. */
@@ -43,7 +48,7 @@ export interface ErrorPageFile {
 
 /** The settings of a target's route that apply whichever build serves. */
 export interface WantedRouteSettings
-  extends Pick<RouteSettings, 'maintenance' | 'accessLog' | 'noindex' | 'compress' | 'realIp' | 'sleep'> {
+  extends Pick<RouteSettings, 'maintenance' | 'accessLog' | 'noindex' | 'compress' | 'realIp' | 'sampleLogins' | 'sleep'> {
   readonly pages?: readonly ErrorPageFile[];
 }
 

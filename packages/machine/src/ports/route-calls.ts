@@ -137,6 +137,7 @@ const wanted = object({
   compress: maybe(z.literal(true)),
   noindex: maybe(z.literal(true)),
   realIp: maybe(z.literal(true)),
+  sampleLogins: maybe(z.literal(true)),
   pages: maybe(list(object({ name, release: digest, path: inRelease, digest }))),
 });
 

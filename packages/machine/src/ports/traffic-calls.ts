@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import type { TrafficPort } from '@idunn/host';
 import { z } from 'zod';
-import { count, driverTrial, hostCheck, list, name, object, routeContract, text } from './common-shapes.ts';
+import { byName, count, driverTrial, evidence, hostCheck, list, name, object, routeContract, text } from './common-shapes.ts';
 import type { CallRows } from './row.ts';
 import { fromReadable, type RemoteStreams, type ServedStreams } from './streams.ts';
 
@@ -22,6 +22,26 @@ const entry = z.union([
   object({ atMs: ms, dropped: count }),
 ]);
 
+const sampledPage = object({
+  atMs: ms,
+  path: text,
+  query: text,
+  headers: byName(text),
+  status: count,
+  bytes: count,
+  durationMs: ms,
+  website: text.exactOptional(),
+});
+const sampledLogin = object({
+  address: text,
+  userAgent: text,
+  host: text,
+  lastMs: ms,
+  hasLoggedIn: z.boolean(),
+  credentials: byName(text),
+  pages: list(sampledPage),
+});
+
 const address = object({ host: text, port: count });
 const portAccess = object({
   listen: address,
@@ -36,6 +56,7 @@ export const trafficRows: CallRows<CarriedTraffic> = {
     answer: text,
     about: (target) => ({ target }),
   },
+  logins: { args: z.tuple([name]), answer: evidence(list(sampledLogin)), about: (target) => ({ target }), optional: true },
   checks: {
     args: z.tuple([]),
     answer: list(hostCheck),

@@ -52,6 +52,7 @@ const handlers: Handlers = {
     router.reloadSettings(ask.target);
     return ok('reloaded');
   },
+  logins: ({ router }, ask) => ok(router.settings.of(ask.target).logins?.read() ?? null),
   metrics: ({ router }) => ok(router.metrics()),
   stop: ({ stop }) => {
     stop();
@@ -71,6 +72,7 @@ const handlers: Handlers = {
 const PASSES: ReadonlySet<Operation> = new Set([
   'hello',
   'read',
+  'logins',
   'metrics',
   'tally',
   'region-ask',

@@ -2,6 +2,7 @@ import type { RouteEvent, RouteMember, RouteState, Staged, Tally } from '@idunn/
 import type { Refusal } from '@idunn/kernel';
 import { z } from 'zod';
 import { LIMITS } from '../limits.ts';
+import type { SampledLogin } from '../logins/model.ts';
 import { contractSchema, membersSchema, processSchema, shareSchema } from '../model/schema.ts';
 import type { MemberResponse } from '../proxy/observations.ts';
 import type { SwitchReport } from '../proxy/route-counts.ts';
@@ -65,6 +66,7 @@ export const asks = {
       .regex(/^[\w-]{1,256}$/)
       .nullable(),
   }),
+  logins: z.strictObject({ target: route }),
   metrics: z.strictObject({}),
   stop: z.strictObject({}),
   succeed: z.strictObject({ program: z.tuple([text], text), build: text }),
@@ -118,6 +120,8 @@ export interface Answers {
   readonly 'observe-stream': RouteMember | null;
   readonly 'reload-certificates': 'reloaded';
   readonly 'reload-settings': 'reloaded';
+  /** `null` if the target's settings ask for no sample. */
+  readonly logins: readonly SampledLogin[] | null;
   readonly metrics: RouterMetrics;
   readonly stop: 'stopping';
   /** Never sent: the connection closes once the successor is serving. */

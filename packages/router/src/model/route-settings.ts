@@ -15,6 +15,8 @@ const schema = z.object({
   compress: z.literal(true).exactOptional(),
   /** The router sets `X-Real-IP`. An older router ignores this. */
   realIp: z.literal(true).exactOptional(),
+  /** The router keeps a sample of logged-in requests in memory. An older router ignores this. */
+  sampleLogins: z.literal(true).exactOptional(),
   /** Every answer asks search engines not to index it. */
   noindex: z.literal(true).exactOptional(),
   /**

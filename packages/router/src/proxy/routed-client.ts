@@ -5,6 +5,7 @@ import { Compression } from '../compression/compression.ts';
 import type { CompressionBudget } from '../compression/time-budget.ts';
 import type { AnswerHead } from '../http/answer-head.ts';
 import type { RequestHead } from '../http/request-head.ts';
+import type { LoginSample } from '../logins/sample.ts';
 import type { PageName } from '../model/route-settings.ts';
 import { clientAddress } from './client-key.ts';
 import { NOINDEX_LINE } from './own-answer.ts';
@@ -26,6 +27,8 @@ const ASKS_FOR_JSON = /^accept:(?![^\r]*html)[^\r]*json/im;
 
 export interface ClientWebsite {
   readonly website: string;
+  /** Set if the router asks for the website's password. */
+  readonly gate?: object | null;
   readonly route: { readonly target: string; readonly clock: Clock; readonly trusts: TrustsPeer };
 }
 
@@ -37,23 +40,27 @@ export interface ClientSettings {
   readonly realIp?: true | undefined;
   /** Present if the route compresses. */
   readonly compression?: CompressionBudget | undefined;
+  /** Present if the route samples logged-in requests. */
+  readonly logins?: LoginSample | undefined;
 }
 
-/** Sits between a client and its exchange. It logs the request, compresses, and supplies the route's own pages. */
+/** Sits between a client and its exchange. It logs and samples the request, compresses, and supplies its own pages. */
 export class RoutedClient implements ClientSide, ClientEvents {
   readonly isCall: boolean;
   readonly passes: number;
   readonly #client: ClientSide;
   readonly #head: RequestHead;
   readonly #asked: string;
-  readonly #website: string;
-  readonly #route: ClientWebsite['route'];
+  readonly #website: ClientWebsite;
   readonly #settings: ClientSettings;
   readonly #begunMs: number;
   readonly #compression: Compression | undefined;
   #events: ClientEvents | null = null;
+  #answer: AnswerHead | null = null;
   #status = CLIENT_GONE;
   #bytes = 0;
+  /** The size of the body before the router compressed it. */
+  #plainBytes = 0;
   #isOver = false;
 
   /** `asked` is the target as the client sent it, with its prefix. */
@@ -61,7 +68,7 @@ export class RoutedClient implements ClientSide, ClientEvents {
     client: ClientSide,
     head: RequestHead,
     asked: string,
-    { route, website }: ClientWebsite,
+    website: ClientWebsite,
     settings: ClientSettings,
   ) {
     this.isCall = client.isCall === true;
@@ -70,10 +77,9 @@ export class RoutedClient implements ClientSide, ClientEvents {
     this.#head = head;
     this.#asked = asked;
     this.#website = website;
-    this.#route = route;
     this.#settings = settings;
     this.#compression = settings.compression && new Compression(head, settings.compression);
-    this.#begunMs = route.clock.monotonicMs();
+    this.#begunMs = website.route.clock.monotonicMs();
   }
 
   get halfClosed(): boolean {
@@ -87,7 +93,7 @@ export class RoutedClient implements ClientSide, ClientEvents {
   /** The request as the service gets it. */
   get forwarded(): RequestHead {
     const head = this.#compression?.forwarded ?? this.#head;
-    return this.#settings.realIp ? withRealIp(head, this.#route.trusts) : head;
+    return this.#settings.realIp ? withRealIp(head, this.#website.route.trusts) : head;
   }
 
   pageFor(name: PageName): Buffer | undefined {
@@ -114,12 +120,14 @@ export class RoutedClient implements ClientSide, ClientEvents {
 
   answer(head: AnswerHead, rest?: 'unwanted'): void {
     this.#status = head.status;
+    this.#answer = head;
     this.#client.answer(this.#marked(this.#compression?.answer(head) ?? head), rest);
   }
 
   write(plain: Buffer, trailers: string | null): boolean {
     const piece = this.#compression?.encode(plain, trailers !== null) ?? plain;
     this.#bytes += piece.length;
+    this.#plainBytes += plain.length;
     // Log before writing the last piece, which lets the client start its next request.
     if (trailers !== null) this.#end();
     return this.#client.write(piece, trailers);
@@ -167,18 +175,29 @@ export class RoutedClient implements ClientSide, ClientEvents {
   }
 
   #end(): void {
-    const { accessLog } = this.#settings;
-    if (this.#isOver || accessLog === null) return;
+    const { accessLog, logins } = this.#settings;
+    if (this.#isOver || (accessLog === null && logins === undefined)) return;
     this.#isOver = true;
-    const { target, clock, trusts } = this.#route;
-    const { method, host, lines } = this.#head;
+    const { route, website, gate } = this.#website;
+    const [head, answer] = [this.#head, this.#answer];
+    const [address, nowMs] = [clientAddress(head.lines, route.trusts), route.clock.monotonicMs()];
+    const durationMs = nowMs - this.#begunMs;
+    if (accessLog !== null) accessLog.add(route.target, this.#logLine(address, durationMs));
+    if (answer === null || logins?.admits(head.method, address, answer, nowMs) !== true) return;
+    const where = { website: website === FIRST_WEBSITE ? undefined : website, hasGate: Boolean(gate) };
+    logins.add(address, { head, asked: this.#asked, answer, bytes: this.#plainBytes, durationMs, ...where });
+  }
+
+  #logLine(address: string, durationMs: number): string {
+    const { route, website } = this.#website;
+    const { method, host } = this.#head;
     const end = this.#asked.search(PATH_END);
     const path = this.#asked.slice(0, end === -1 ? PATH_CHARACTERS : Math.min(end, PATH_CHARACTERS));
-    const who = `${word(clientAddress(lines, trusts))}\t${method}\t${word(host)}`;
-    const tookUs = Math.round((clock.monotonicMs() - this.#begunMs) * 1_000);
+    const who = `${word(address)}\t${method}\t${word(host)}`;
+    const tookUs = Math.round(durationMs * 1_000);
     const bytes = method === 'HEAD' ? 0 : this.#bytes;
-    const result = `${this.#status}\t${bytes}\t${tookUs}${this.#website === FIRST_WEBSITE ? '' : `\t${this.#website}`}`;
-    accessLog.add(target, `${Math.trunc(clock.wallMs())}\t${who}\t${path}\t${result}\n`);
+    const result = `${this.#status}\t${bytes}\t${tookUs}${website === FIRST_WEBSITE ? '' : `\t${website}`}`;
+    return `${Math.trunc(route.clock.wallMs())}\t${who}\t${path}\t${result}\n`;
   }
 }
 

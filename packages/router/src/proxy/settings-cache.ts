@@ -2,6 +2,8 @@ import type { Clock } from '@idunn/kernel';
 import type { AccessLog } from '../access/access-log.ts';
 import { CompressionBudget } from '../compression/time-budget.ts';
 import { type Log, whereOf } from '../log.ts';
+import type { SampledLogin } from '../logins/model.ts';
+import { LoginSample } from '../logins/sample.ts';
 import {
   type PageName,
   type RouteSettings,
@@ -24,6 +26,7 @@ export class SettingsCache {
   readonly #directory: string;
   readonly #accessLog: AccessLog;
   readonly #log: Log;
+  readonly #clock: Clock;
   readonly #compression: CompressionBudget;
   readonly #defaults: LiveSettings;
   readonly #settings = new Map<string, LiveSettings>();
@@ -32,12 +35,18 @@ export class SettingsCache {
     this.#directory = directory;
     this.#accessLog = accessLog;
     this.#log = log;
+    this.#clock = clock;
     this.#compression = new CompressionBudget(clock);
     this.#defaults = { inMaintenance: false, pages: new Map(), accessLog };
   }
 
   of(target: string): LiveSettings {
     return this.#settings.get(target) ?? this.#defaults;
+  }
+
+  /** The samples of logged-in requests, by target. */
+  logins(): Readonly<Record<string, readonly SampledLogin[]>> {
+    return Object.fromEntries([...this.#settings].flatMap(([target, { logins }]) => (logins ? [[target, logins.read()]] : [])));
   }
 
   /** Reads the file of one target, or with `null` of all. A file that cannot be read changes nothing. */
@@ -58,10 +67,10 @@ export class SettingsCache {
   #read(target: string): void {
     const settings = readRouteSettings(this.#directory, target);
     if (settings === null) this.#settings.delete(target);
-    else this.#settings.set(target, this.#liveOf(settings));
+    else this.#settings.set(target, this.#liveOf(settings, this.of(target)));
   }
 
-  #liveOf(settings: RouteSettings): LiveSettings {
+  #liveOf(settings: RouteSettings, before: LiveSettings): LiveSettings {
     const { maintenance, pages: own = {}, accessLog, transparent, noindex, sleep, compress, realIp } = settings;
     const pages = new Map<PageName, Buffer>();
     for (const name of [502, 503, 504, 'maintenance'] as const) {
@@ -74,6 +83,7 @@ export class SettingsCache {
       noindex,
       realIp,
       compression: compress && this.#compression,
+      logins: settings.sampleLogins && (before.logins ?? new LoginSample(this.#clock)),
       sleep,
       pages,
       accessLog: accessLog === false ? null : this.#accessLog,

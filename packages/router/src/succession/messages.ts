@@ -8,5 +8,5 @@ export type ToPredecessor =
   { readonly kind: 'up' } | { readonly kind: 'want'; readonly address: string };
 
 export type ToSuccessor =
-  /** The successor may now take the state, the lock and the control socket. */
-  { readonly kind: 'go' } | { readonly kind: 'listener'; readonly address: string };
+  /** The successor may now take the state, the lock and the control socket. An older router sends no `logins`. */
+  { readonly kind: 'go'; readonly logins?: unknown } | { readonly kind: 'listener'; readonly address: string };

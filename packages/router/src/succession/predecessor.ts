@@ -15,6 +15,8 @@ export interface Estate {
   readonly letGo: () => Promise<void>;
   /** The socket that listens on an address. */
   readonly listener: (address: string) => Server | null;
+  /** The samples of logged-in requests, which no file may hold (S1). */
+  readonly logins: () => unknown;
   /** Undoes `letGo`; `superseded` when another router has the lock by now. */
   readonly takeBack: () => Promise<'taken' | 'superseded'>;
 }
@@ -38,7 +40,7 @@ export async function handOver(estate: Estate, timers: Timers): Promise<Outcome<
         return say({ kind: 'listener', address: message.address }, estate.listener(message.address) ?? undefined);
       progress.letGo ??= estate.letGo().then(() => {
         const reason = estate.busy();
-        if (reason === null) say({ kind: 'go' });
+        if (reason === null) say({ kind: 'go', logins: estate.logins() });
         else child.kill('SIGKILL');
         return reason;
       });

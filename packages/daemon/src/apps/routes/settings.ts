@@ -12,6 +12,7 @@ import { builtLast } from '../../deploy/verify/dossier.ts';
 import type { Hosts } from '../../hosts/machines/hosts.ts';
 import { asRefused, notAttached, placesOfMachine } from '../../hosts/machines/refusals.ts';
 import { whyUnsupported } from './features.ts';
+import { samplesLogins } from './logins.ts';
 import { hasNeverServed, setsRealIp } from './real-ip.ts';
 
 type Maintenance = WantedRouteSettings['maintenance'];
@@ -174,6 +175,7 @@ export class RouteSettingsKeeper {
     const noindex = isHidden && exists;
     const [{ route, machine }, pages] = await Promise.all([this.placeOf(target), this.#pagesOf(target)]);
     const compress = exists && (bound ? bound.route?.compress : this.#stored(target)?.compress);
+    const sampleLogins = exists && (bound ? samplesLogins(bound) : this.#stored(target)?.sampleLogins);
 
     const baseSettings = {
       ...(maintenance && { maintenance }),
@@ -188,7 +190,9 @@ export class RouteSettingsKeeper {
     let isOlderAgent = false;
     for (const host of [this.#hosts.local, ...(hasOwnRouter ? [this.#hosts.on(machine)] : [])]) {
       const send = (settings: WantedRouteSettings) => host.routeSettings?.apply(target, settings).catch(asRefused);
-      let applied = await send({ ...baseSettings, ...newerSettings, ...(realIp && { realIp }) });
+      // An agent that cannot report the sample does not know its setting either.
+      const logins = sampleLogins && host.traffic?.logins !== undefined && { sampleLogins };
+      let applied = await send({ ...baseSettings, ...newerSettings, ...(realIp && { realIp }), ...logins });
       // An older agent refuses all settings for one unknown field, and those that it knows must still reach it.
       if (realIp && applied?.ok === false && applied.refusal.code === 'agent-too-old') {
         this.#context.log.warn({ target, machine }, 'the agent is too old to set X-Real-IP; upgrade it');

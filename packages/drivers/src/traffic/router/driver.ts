@@ -24,6 +24,7 @@ import {
   PROTOCOL,
   type RouterMetrics,
   routerProgram,
+  type SampledLogin,
   type StampHeard,
 } from '@idunn/router';
 import { HelperSupervisor, hungAt, withOutdated } from '@idunn/system';
@@ -103,6 +104,8 @@ export interface RouterDriver extends Omit<RoutePort, Offered>, Required<Pick<Ro
   reloadCertificates(): Promise<Outcome<'reloaded'>>;
   /** Reloads the route settings file of one target, or of every target if `target` is `null`. */
   reloadSettings(target: string | null): Promise<Outcome<'reloaded'>>;
+  /** The target's sample of logged-in requests, which holds credentials (S1). `absent` if the router keeps none. */
+  logins(target: string): Promise<Evidence<readonly SampledLogin[]>>;
   /** The router's counters, for metrics; `unknown` while it does not answer. */
   metrics(): Promise<Evidence<RouterMetrics>>;
   /** Ends the router itself: it stops listening and lets open requests end. */
@@ -321,6 +324,10 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
       const answer = await link.call('reload-settings', { target }, DURABLE_ANSWER_MS);
       if (!isUnknownTo(answer)) return outcomeOf(answer, ROUTER);
       return refused(refusal('router-outdated', 'The running router is of another build, which knows no maintenance.'));
+    },
+    async logins(target) {
+      const answer = await link.call('logins', { target }, ANSWER_MS);
+      return isUnknownTo(answer) ? absent : evidence(answer);
     },
     async metrics() {
       return evidence(await link.call('metrics', {}, ANSWER_MS));

@@ -8,6 +8,7 @@ export {
   type RouterMetrics,
   routerBuild,
   routerProgram,
+  type SampledLogin,
   type Sleep,
   type TrafficProblem,
   WAKE_MS,
