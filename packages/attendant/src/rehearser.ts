@@ -14,6 +14,7 @@ import { bad, type ProbeResult } from './model/reading.ts';
 import { ofItself } from './probes/of-itself.ts';
 import { lookAt } from './probes/probe.ts';
 import { askPage } from './replay/ask.ts';
+import { readRequests, withLogins } from './replay/private.ts';
 import { visitPages } from './replay/visit.ts';
 import { processOrders, RunningPrograms } from './running-programs.ts';
 
@@ -70,6 +71,7 @@ const ordersSchema = z.strictObject({
           follow: z.strictObject({ skipped: paths, patienceMs: z.int() }).optional(),
         }),
       ),
+      requestsFifo: z.string().optional(),
       repeated: z.enum(['failing', 'working']),
       restartMs: z.int().positive(),
       isRehearsal: z.boolean(),
@@ -85,6 +87,9 @@ const RESTART_PAUSE_MS = 100;
 
 const [, , ordersFile = ''] = process.argv;
 const orders = ordersSchema.parse(JSON.parse(readFileSync(ordersFile, 'utf8')));
+const { requests: listed = [], requestsFifo } = orders.replay ?? {};
+// Read before the program starts, so that it cannot take the requests from the fifo.
+const requests = requestsFifo === undefined ? listed : readRequests(requestsFifo);
 const machine = realMachine;
 let newest = bad('it has not been probed yet');
 let over = false;
@@ -154,15 +159,15 @@ function replayAtOnce(): void {
   end(true, newest);
 }
 
-async function replay({ requests, repeated, restartMs }: NonNullable<Orders['replay']>): Promise<object> {
+async function replay({ repeated, restartMs }: NonNullable<Orders['replay']>): Promise<object> {
   const beganMs = machine.monotonicMs();
   const address = { host: '127.0.0.1', port: 0, ...orders.endpoint, socket: orders.socket };
   const pages = await visitPages(requests, repeated, {
-    ask(request, index, read) {
+    ask: withLogins((request, index, read) => {
       // The mark tells which of the program's output belongs to the request.
       unlessRefused(() => writeSync(1, `idunn: request ${index}\n`));
       return askPage(request, address, patientMachine, read);
-    },
+    }),
     recover: () => recover(restartMs),
     pause,
     nowMs: () => machine.monotonicMs(),

@@ -7,6 +7,7 @@ import type { ProbeResult } from './model/reading.ts';
 import { probeHttp } from './probes/http.ts';
 import { probeTcp } from './probes/tcp.ts';
 import { askPage, type PageRequest } from './replay/ask.ts';
+import { withLogins } from './replay/private.ts';
 import type { ReplayTurn } from './replay/rounds.ts';
 import { visitPages } from './replay/visit.ts';
 
@@ -49,10 +50,10 @@ async function replay(order: Order, { requests, repeated, turn }: NonNullable<Or
     requests,
     repeated,
     {
-      ask(request, index, read) {
+      ask: withLogins((request, index, read) => {
         tries.push({ index, atMs: realMachine.monotonicMs() });
         return askPage(request, { host: order.host, port: order.port }, machine, read);
-      },
+      }),
       recover: async () => (await probeOnce(order)).good,
       pause: (ms) => new Promise((resolve) => void realMachine.after(ms, resolve)),
       nowMs: () => machine.monotonicMs(),

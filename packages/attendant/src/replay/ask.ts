@@ -30,6 +30,8 @@ export interface PageResponse {
   /** The size of the body, up to `BODY_BYTES`. */
   readonly bytes?: number;
   readonly mediaType?: string;
+  /** For a private request that worked: the response to the same request without its credentials. */
+  readonly withoutLogin?: { readonly status: number | null; readonly bytes: number };
 }
 
 /** Sends one request on a connection of its own. Follows no redirect. `read` gets what no result may hold. */

@@ -32,8 +32,8 @@ export type ReplayOrders = z.infer<typeof replayOrdersSchema>;
 export const replayedPageSchema = z.object({
   status: z.int().nullable(),
   /**
-   * `error` is a status of 500 or more. `hang` means that no complete response came in time. `drop` means that the
-   * connection ended before the response was complete.
+   * `error` is a status of 500 or more, or a private request's error page. `hang` means that no complete response came
+   * in time. `drop` means that the connection ended before the response was complete.
    */
   fault: z.enum(['error', 'hang', 'drop']).nullable(),
   location: z.string().nullable(),
@@ -49,6 +49,8 @@ export const replayedPageSchema = z.object({
   /** Both need an order to follow the page. Only a web page has `assets`. */
   landing: landingSchema.exactOptional(),
   assets: pageAssetsSchema.exactOptional(),
+  /** For a private request that worked: the response to the same request without its credentials. */
+  withoutLogin: z.object({ status: z.int().nullable(), bytes: z.int() }).exactOptional(),
 });
 export type ReplayedPage = z.infer<typeof replayedPageSchema>;
 

@@ -11,6 +11,7 @@ export {
   readMountModes,
 } from './mount-modes.ts';
 export { whyInstallReadsSource } from './npm-manifest.ts';
+export { isPlainHeader } from './plain-header.ts';
 export { PUSHED_TAG, PUSHED_TAGS_LIMIT } from './pushed-tags.ts';
 export { bareLine, SECRET_LIMIT_BYTES, SECRET_NAME, SECRET_NAME_RULE } from './secret.ts';
 export { isSkipped } from './skip-paths.ts';

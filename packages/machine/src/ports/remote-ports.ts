@@ -22,7 +22,7 @@ import type { SealSecret } from './secret-calls.ts';
 import { remoteBackups } from './state-calls.ts';
 import { remoteStreams } from './streams.ts';
 import { stubOf } from './stubs.ts';
-import { remoteTraffic } from './traffic-calls.ts';
+import { remoteAccessLog } from './traffic-calls.ts';
 import { remoteTransfers } from './transfer-calls.ts';
 
 export interface RemoteOptions {
@@ -227,7 +227,7 @@ export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts
     exec: remoteExec(stub('exec'), streams),
     transfers: remoteTransfers(stub('transfers'), streams),
     backups: remoteBackups(stub('backups'), streams),
-    traffic: remoteTraffic(stub('traffic'), streams),
+    traffic: over(stub('traffic'), remoteAccessLog(stub('traffic'), streams)),
   };
   for (const port of OPTIONAL_PORTS) {
     const calls = streamed[port] ?? stub(port);

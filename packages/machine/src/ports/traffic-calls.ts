@@ -86,9 +86,8 @@ export const serveAccessLog =
     return streams.opener()({ ...fromReadable(source), close: () => (closed.abort(), source.destroy()) });
   };
 
-/** The daemon's side of the traffic calls, which parses the access log's stream back into entries. */
-export const remoteTraffic = (calls: CarriedTraffic, streams: RemoteStreams): TrafficPort => ({
-  ...calls,
+/** The daemon's side of `accessLog`, which parses the stream back into entries. */
+export const remoteAccessLog = (calls: CarriedTraffic, streams: RemoteStreams): Pick<TrafficPort, 'accessLog'> => ({
   async *accessLog(target, choice, signal) {
     const id = await calls.accessLog(target, choice);
     if (signal.aborted) return streams.close(id);

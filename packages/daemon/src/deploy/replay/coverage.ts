@@ -14,7 +14,11 @@ export interface Coverage {
 
 /** Counts the public pages. `whyNoRequests` is empty if the service has no website. */
 export function coverageOf(observed: Observations, whyNoRequests?: string): Coverage {
-  const byClass = Object.groupBy(publicPages(observed), classifyPage);
+  const loggedIn = observed.pages.filter(({ visit, candidate }) => visit.login && candidate.withoutLogin);
+  // The access log has the requests of logged-in users too. Those count where they were tried with their login.
+  const isTriedWithLogin = (page: PageComparison): boolean =>
+    classifyPage(page) === 'turnedAway' && loggedIn.some(({ visit }) => visit.path === page.visit.path);
+  const byClass = Object.groupBy(publicPages(observed).filter((page) => !isTriedWithLogin(page)), classifyPage);
   const { tried = [], flaky = [], turnedAway = [], alike = [], unsure = [], offline = [], broken = [] } = byClass;
   const failed = broken.length + (byClass.vanished?.length ?? 0);
   const counts = { tried: tried.length + failed, failed, hasFailedAlike: alike.length > 0 };
@@ -30,6 +34,9 @@ export function coverageOf(observed: Observations, whyNoRequests?: string): Cove
     ...counted(flaky, 'failed only at times'),
     ...counted([...offline, ...unsure], 'failed for an unknown cause'),
   ].join(', ');
+  // The rule on logins then says what was tried.
+  const hasLogins = loggedIn.length > 0 || (others === '' && observed.pages.some(({ visit }) => visit.login));
+  if (counts.tried === 0 && hasLogins) return { ...counts, text: '' };
   if (counts.tried === 0)
     return { ...counts, text: `${MARKS.notReplayed}on the copy, ${others || 'none was answered'}` };
   const note = replayNote(counts.tried, counts.failed);

@@ -4,8 +4,9 @@ import type { Inspection, InspectionOrders, ReplayedBuild, ReplayedBuilds } from
 import { type Plan, replayStartMs } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ReplayDeps } from './deps.ts';
-import { requestOf, sampleFor, whyNoCopy } from './requests.ts';
+import { loggedInSampleFor, requestOf, sampleFor, whyNoCopy } from './requests.ts';
 import { RULES, RULES_FOR_GOING_BACK } from './rules/index.ts';
+import { loggedIn } from './rules/logged-in.ts';
 import type { Measures, Rule } from './rules/rule.ts';
 import type { SampledRequest } from './sample.ts';
 import type { Stakes } from './verdict.ts';
@@ -37,12 +38,13 @@ export async function scopeOf(deps: ReplayDeps, builds: ReplayedBuilds, signal: 
   const chosen = rules.filter(({ rule }) => rule.setting === null || deps.settings[rule.setting] !== undefined);
 
   const sample = plan.route?.protocol === 'http' ? await sampleFor(deps, builds, signal) : '';
-  const visits = typeof sample === 'string' || rules.length === 0 ? [] : sample;
+  const logins = rules.some(({ rule }) => rule === loggedIn) ? await loggedInSampleFor(deps, builds) : null;
+  const visits = [...(typeof sample === 'string' || rules.length === 0 ? [] : sample), ...(logins ?? [])];
   const follow = { skipped: deps.settings.skip_paths ?? [], patienceMs: 0 };
   return {
     visits: rules.some(({ rule }) => rule.followsPages) ? visits.map((visit) => ({ ...visit, follow })) : visits,
     measures: measuresOf(rules),
-    rules,
+    rules: rules.filter(({ rule }) => rule !== loggedIn || logins !== null),
     deployment,
     needsCopy: visits.length > 0 || Object.keys(measuresOf(chosen)).length > 0,
     ...(visits.length === 0 && { whyNoRequests: typeof sample === 'string' ? sample : '' }),

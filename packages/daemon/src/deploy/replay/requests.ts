@@ -2,7 +2,9 @@
 
 import type { InspectionOrders, ReplayedBuilds } from '@idunn/authority';
 import { healthOfWebsite, type Plan, projectWebsites, websitesOf } from '@idunn/config';
+import { whyUnsupported } from '../../apps/routes/features.ts';
 import type { ReplayDeps } from './deps.ts';
+import { chooseLoggedIn } from './logins.ts';
 import { clauseOf } from './mask.ts';
 import { chooseSample, countVisits, type SampledRequest, type VisitedPages } from './sample.ts';
 
@@ -38,6 +40,16 @@ export async function sampleFor(
   return sample.length === 0 ? 'the access log has none that the live version answered well' : sample;
 }
 
+/** Chooses the requests of logged-in users. Returns `null` if no router keeps a sample for these builds. */
+export async function loggedInSampleFor(deps: ReplayDeps, builds: ReplayedBuilds): Promise<readonly SampledRequest[] | null> {
+  const { plan } = builds.candidate;
+  if (deps.logins === undefined || whyNoReplay(deps, builds) !== null) return null;
+  // The router samples the routes for which it could write an access log.
+  if (whyUnsupported(plan.target, plan.route, 'access log', []) !== null) return null;
+  const logins = await deps.logins();
+  return logins?.kind === 'seen' ? chooseLoggedIn(logins.value, deps.settings.skip_paths ?? [], wantedOf(plan)) : null;
+}
+
 /**
  * Returns the test of whether a logged request is worth a replay. Its website must still exist. A health path is left
  * out: it has been tried already, and a monitor's requests are not visits.
@@ -67,9 +79,12 @@ function whyUnfit(plan: Plan, live: Plan): string | null {
   return whyNoCopy(plan, live) ?? (plan.route?.serviceProtocol === 'h2c' ? 'the app speaks only HTTP/2' : null);
 }
 
-/** Builds the request with the router's forwarding headers. Without them, an app that forces HTTPS would redirect. */
+/**
+ * Builds the request with the router's forwarding headers. Without them, an app that forces HTTPS would redirect. A
+ * logged-in request keeps its own headers, because an app may tie a session to the browser or its address.
+ */
 export function requestOf(
-  { method, host, path, durationMs, website, follow }: SampledRequest,
+  { method, host, path, durationMs, website, follow, login }: SampledRequest,
   { route }: Plan,
 ): InspectionOrders['requests'][number] {
   const address = websitesOf(route).find((one) => one.website === website);
@@ -90,8 +105,9 @@ export function requestOf(
   const timeoutMs = Math.ceil(REQUEST_TIMEOUT.leastMs + REQUEST_TIMEOUT.timesLive * durationMs);
   return {
     method,
-    path: path.slice(prefix?.length) || '/',
-    headers,
+    path: (path.slice(prefix?.length) || '/') + (login?.query ?? ''),
+    headers: login?.headers ?? headers,
+    ...(login && { isPrivate: true }),
     timeoutMs,
     ...(website !== undefined && { website }),
     ...(follow !== undefined && { follow }),

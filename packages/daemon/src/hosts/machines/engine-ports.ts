@@ -1,4 +1,5 @@
 import type { FleetPorts, MachinePorts, RehearseWithReplay, ReplayPort } from '@idunn/authority';
+import { samplesLogins } from '../../apps/routes/logins.ts';
 import { explicitWaits } from '@idunn/config';
 import type { Host } from '@idunn/host';
 import { routeParts } from '../../apps/routes/wiring.ts';
@@ -26,7 +27,8 @@ export function machinePorts(
         if (bound === undefined) return null;
         const [settings, explicit] = [bound.binding.rehearsal, explicitWaits(bound)];
         const keepReport = drivers.deploymentLogs.keepReport.bind(drivers.deploymentLogs);
-        return { ...routeParts(context, drivers), host, settings, explicit, clock: machine.clock, keepReport };
+        const logins = samplesLogins(bound.binding) ? async () => host.traffic?.logins?.(target) : undefined;
+        return { ...routeParts(context, drivers), host, logins, settings, explicit, clock: machine.clock, keepReport };
       },
       // These are paths of this machine. An agent hides its own.
       hidden: () => (host === hosts.local ? hiddenFromSteps(fleet.last.fleet) : []),

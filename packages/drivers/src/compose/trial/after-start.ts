@@ -4,6 +4,7 @@ import { containersOf } from '../run/engine-api.ts';
 import { isDeclaredOneOff } from '../run/services.ts';
 import type { FreshStart } from './attempt.ts';
 import type { IsolatedCopy } from './copy.ts';
+import { hidingCredentials } from './credentials.ts';
 import { inspectCopy, type TimedInspection } from './inspect.ts';
 import { sendRequests } from './requests.ts';
 import { type CopyStart, startIsolated } from './start.ts';
@@ -62,11 +63,11 @@ export async function afterStart(
   if (written === null || old === null) return { ...result, old: null };
 
   const hasWorked = (page: ReplayedPage | undefined): boolean => page?.fault === null && page.tries > 0;
-  const requests = (orders?.requests ?? [])
-    .filter((_, at) => hasWorked(replayed?.inspection.pages[at]))
-    .map(({ follow: _follow, ...request }) => request);
+  const sent = orders?.requests ?? [];
+  // The new version has used the sessions on this copy, so logged-in requests would prove nothing about the old one.
+  const requests = sent.filter(({ isPrivate }, at) => !isPrivate && hasWorked(replayed?.inspection.pages[at])).map(({ follow: _follow, ...request }) => request);
   const timeoutMs = Math.min(start.timeoutMs, OLD_START.leastMs + OLD_START.timesNew * startMs);
-  return { ...result, old: await tryOld(copy, { ...start, ...old, runsOneOffs: false, timeoutMs }, requests, signal) };
+  return { ...result, old: await tryOld(copy, { ...start, ...hidingCredentials(old, sent), runsOneOffs: false, timeoutMs }, requests, signal) };
 }
 
 /**

@@ -2,6 +2,7 @@
 import type { Inspection, InspectionOrders } from '@idunn/authority';
 import type { FreshStart } from './attempt.ts';
 import type { IsolatedCopy } from './copy.ts';
+import { hidingCredentials } from './credentials.ts';
 import { watchContainers } from './processes.ts';
 import { sendRequests } from './requests.ts';
 
@@ -12,10 +13,11 @@ export interface TimedInspection {
 
 export async function inspectCopy(
   { context }: IsolatedCopy,
-  started: FreshStart,
+  fresh: FreshStart,
   orders: InspectionOrders,
   signal: AbortSignal,
 ): Promise<TimedInspection> {
+  const started = hidingCredentials(fresh, orders.requests);
   const beganMs = context.clock.monotonicMs();
   const replayed = orders.requests.length === 0 ? null : await sendRequests(context, started, orders);
   const pages = replayed?.pages ?? [];

@@ -1,7 +1,7 @@
 // Hides the credentials of logged-in requests in what a program prints (S1). Pure.
 import { unescape } from 'node:querystring';
 import type { InspectionOrders } from '@idunn/authority';
-import { isPlainHeader } from '@idunn/kernel/web';
+import { isPlainHeader } from '@idunn/kernel/text';
 
 const MASK = '***';
 /** A shorter value also occurs in other text, so it is hidden only behind its name. */

@@ -31,6 +31,8 @@ export interface RehearsalOrders {
   readonly processes?: InspectionOrders['processes'];
   /** The requests to send. The companions are checked before them only if `isRehearsal`. */
   readonly replay?: Pick<InspectionOrders, 'requests' | 'repeated'> & {
+    /** A fifo with the requests, in place of `requests`. No file may hold private ones (S1). */
+    readonly requestsFifo?: string;
     readonly restartMs: number;
     readonly isRehearsal: boolean;
   };

@@ -37,6 +37,7 @@ import { NO_REDIS, toEmptyRedis } from './empty-redis.ts';
 import { namedFiles } from './named-files.ts';
 import { type ProgramView, searchFor, treeOf } from './outside-stores.ts';
 import type { RehearsalPaths } from './place.ts';
+import { privatePipes } from './private-pipes.ts';
 import type { RehearsalOrders } from './result.ts';
 import { withStandIns } from './stand-ins.ts';
 
@@ -110,9 +111,12 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   if (runs !== null && (await ownerOf(copy)) !== runs.uid) await giveTo(copy, runs);
   await placePrivate(files.launch, '{}\n');
 
+  const directory = manager ? files.directory : files.own;
+  const [requests, owner] = [request.replay?.requests ?? [], manager && runs];
+  const pipes = privatePipes({ requests, place, directory, owner, secrets: staging.secrets, timers: options.timers });
   const limits = { ...withRehearser(launch.limits), ...(manager === null && { openFiles: null }) };
   const launchRequest = { requestId: place.id, target, activation, release, launch: { ...launch, limits }, state };
-  const prepared = await prepareStart(options, { ...launchRequest, start: 'embedded' }, place.log);
+  const prepared = await prepareStart(options, { ...launchRequest, start: 'embedded' }, pipes?.log ?? place.log);
   if (!prepared.ok) return prepared;
   const companions = await companionWords(context, argvPrefix, (companionLaunch, [first = '', ...rest]) =>
     manager?.images?.program({
@@ -130,7 +134,6 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   const { request: start, called } = standIns;
 
   const seen = { launch, state, tree: treeOf(launch, (artifact) => artifactFile(artifact, '')) };
-  const directory = manager ? files.directory : files.own;
   const ordersFile = join(directory, 'rehearsal.json');
   const result = join(directory, 'result.json');
   const rehearser = manager ? ownProgram(staging.rehearser, manager) : { argv: staging.rehearser, read: [] };
@@ -163,7 +166,7 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
       processes: request.processes,
       ...(request.replay && {
         replay: {
-          requests: request.replay.requests,
+          ...(pipes === null ? { requests } : { requests: [], requestsFifo: pipes.requests }),
           repeated: request.replay.repeated,
           restartMs: request.rehearsal.timeoutMs,
           isRehearsal,
@@ -175,19 +178,19 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
     // the trial too.
     const withoutRedis = standIns.hasHostedRedis && !request.database ? toEmptyRedis(environment, NO_REDIS) : undefined;
     const trial = staging.trial && { ...staging.trial.orders, withoutRedis };
-    await placePrivate(ordersFile, JSON.stringify({ ...orders, trial }), (manager && runs) ?? undefined);
+    await placePrivate(ordersFile, JSON.stringify({ ...orders, trial }), owner ?? undefined);
     const rehearserVariables = { IDUNN_ACTIVATION: place.id, IDUNN_ACTIVATION_DIRECTORY: files.directory };
     return { argv: [...rehearser.argv, ordersFile], environment: rehearserVariables, entry: null, cwd };
   };
 
-  if (manager === null)
-    return ok({ seen, result, called, run: standIns.around(inSandbox(staging, start, runs, replace)) });
+  const around = (run: RunTask): RunTask => standIns.around(pipes?.around(run) ?? run);
+  if (manager === null) return ok({ seen, result, called, run: around(inSandbox(staging, start, runs, replace)) });
   await writeDurably(place.contract, JSON.stringify(launch.manager), 0o600);
   const interpreters = hostInterpreters(launch).map(({ path }) => path);
   const wrapper = { replace, read: [...rehearser.read, ...interpreters, ...namedFilesOf(staging, runs)] };
   const order = { role: 'service', request: start, files, runs, wrapper } as const;
   const run = underManager(manager, order, { ...reachOf(staging), copy: staging.copy }, options);
-  return ok({ seen, result, called, run: standIns.around(run) });
+  return ok({ seen, result, called, run: around(run) });
 }
 
 const activationOf = ({ request: { target, release, launch }, place, port }: Staging): Activation => ({
