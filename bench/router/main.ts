@@ -11,18 +11,20 @@ import type { Figure, Outcome } from '../lib/benchmark.ts';
 import { resultOf } from '../lib/result.ts';
 import { tablesOf } from '../lib/tables.ts';
 import { LOADS, type LoadName } from './loads.ts';
+import { SAMPLING, samplingClaims } from './logins.ts';
 import { type Contender, costsOf, switchingOf } from './measure.ts';
 import { isInstalled, lack, ON_LOAD_CORE, residentMib, run } from './programs.ts';
 import { floor, haproxy, haproxyDriver, idunn, kamalProxy, nginx, nginxDriver, type Starter } from './proxies.ts';
 import { startServices } from './services.ts';
 
 /** What is built, as it is installed: the reader of TypeScript takes memory of its own. */
-async function routerOf(checkout: string): Promise<Starter> {
+async function routerOf(checkout: string, settings?: Parameters<typeof idunn>[1]): Promise<Starter> {
   const built = pathToFileURL(join(checkout, 'packages/router/dist/program.js')).href;
   const { routerProgram } = (await import(built)) as { routerProgram: () => readonly string[] };
-  return idunn(routerProgram);
+  return idunn(routerProgram, settings);
 }
 
+const CHECKOUT = join(import.meta.dirname, '../..');
 const OTHER = BASELINE === null ? {} : { [BASELINE.commit]: await routerOf(BASELINE.checkout) };
 const PEERS: Readonly<Record<string, Starter>> = {
   nginx,
@@ -31,6 +33,7 @@ const PEERS: Readonly<Record<string, Starter>> = {
   'haproxy-driver': haproxyDriver,
   'kamal-proxy': kamalProxy,
   floor,
+  [SAMPLING]: await routerOf(CHECKOUT, { sampleLogins: true }),
   [RELEASE]: idunn(releasedRouter),
   ...OTHER,
 };
@@ -81,7 +84,7 @@ function runInNamespaces(): never {
   process.exit(status ?? 1);
 }
 
-const RUN_ON_NODE = ['Idunn', 'floor', RELEASE, ...Object.keys(OTHER)];
+const RUN_ON_NODE = ['Idunn', SAMPLING, 'floor', RELEASE, ...Object.keys(OTHER)];
 
 /** Why this peer cannot take part, if so. */
 function lackOf(peer: string): string | false {
@@ -92,10 +95,7 @@ function lackOf(peer: string): string | false {
 async function startProxies(peers: readonly string[]): Promise<readonly Contender[]> {
   const chosen = Object.entries(PEERS).filter(([name]) => peers.includes(name));
   // nginx comes first, so that each ratio is a multiple of nginx.
-  const order = chosen.toSpliced(peers.includes('nginx') ? 1 : 0, 0, [
-    'Idunn',
-    await routerOf(join(import.meta.dirname, '../..')),
-  ]);
+  const order = chosen.toSpliced(peers.includes('nginx') ? 1 : 0, 0, ['Idunn', await routerOf(CHECKOUT)]);
   const all: Contender[] = [];
   for (const [name, starter] of order) {
     const port = 8_000 + 10 * all.length;
@@ -125,7 +125,7 @@ async function contest(): Promise<Outcome> {
   }
   const HAProxy = /version ([\d.]+)/.exec(await run(['haproxy', '-v']))?.[1] ?? 'unknown';
   const conditions = absent.map((peer) => `${peer} is left out: ${lackOf(peer)}.`);
-  return { figures, versions: { ...pairVersions(), HAProxy }, conditions };
+  return { figures, versions: { ...pairVersions(), HAProxy }, conditions, claims: await samplingClaims(all, figures) };
 }
 
 const { loads, peers, rounds, json } = readOptions();

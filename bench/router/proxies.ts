@@ -4,6 +4,7 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { RoutePort } from '@idunn/authority';
+import { routeFiles } from '@idunn/drivers';
 import { contractOf, memberAt } from '@idunn/router/testing';
 import { FOR_A, pairIn } from '../../tests/router/lib/certificates.ts';
 import { haproxyRig } from '../../tests/router/lib/haproxy.ts';
@@ -22,6 +23,8 @@ export interface Running {
   readonly pid: number;
   /** `null` for the floor, which serves only the load `http2`. */
   readonly switchTo: Switch | null;
+  /** Whether the router's sample holds a logged-in request. */
+  readonly hasSampled?: () => Promise<boolean>;
 }
 
 export type Starter = (directory: string, port: number) => Promise<Running>;
@@ -48,10 +51,19 @@ async function driven(driver: RoutePort, directory: string, port: number): Promi
 const FOR_EVER = { after: () => undefined };
 
 export const idunn =
-  (program: (directory: string) => readonly string[]): Starter =>
+  (program: (directory: string) => readonly string[], { sampleLogins = false } = {}): Starter =>
   async (directory, port) => {
     const router = await rig(FOR_EVER, { program: [...ON_PROXY_CORE, ...program(directory)] });
-    return { pid: await router.pid(), switchTo: await driven(router.driver, directory, port) };
+    if (sampleLogins) {
+      const files = routeFiles({ stateFile: router.stateFile, logFile: join(router.directory, 'log', 'router.log') });
+      value(await files.write('web', { schema: 'idunn.route-settings/v1', sampleLogins }));
+      value(await router.driver.reloadSettings('web'));
+    }
+    const hasSampled = async (): Promise<boolean> => {
+      const logins = await router.driver.logins('web');
+      return logins.kind === 'seen' && logins.value.some(({ pages }) => pages.length > 0);
+    };
+    return { pid: await router.pid(), switchTo: await driven(router.driver, directory, port), hasSampled };
   };
 
 export const floor: Starter = async (directory, port) => {

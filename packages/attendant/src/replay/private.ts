@@ -6,7 +6,8 @@ import { type Content, textOf } from './content.ts';
 import type { ReplayedProgram } from './rounds.ts';
 
 /** The titles of the error pages of Gitea, Django, Rails and others. A page that fails halfway keeps its status 200. */
-const ERROR_TITLE = /<title>\s*(?:(?:500\W{1,3})?internal server error|server error \(500\)|[^<]{0,60}went wrong \(500\))/i;
+const ERROR_TITLE =
+  /<title>\s*(?:(?:500\W{1,3})?internal server error|server error \(500\)|[^<]{0,60}went wrong \(500\))/i;
 const NEWLINE = 0x0a;
 const CHUNK_BYTES = 65_536;
 

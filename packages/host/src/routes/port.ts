@@ -48,7 +48,10 @@ export interface ErrorPageFile {
 
 /** The settings of a target's route that apply whichever build serves. */
 export interface WantedRouteSettings
-  extends Pick<RouteSettings, 'maintenance' | 'accessLog' | 'noindex' | 'compress' | 'realIp' | 'sampleLogins' | 'sleep'> {
+  extends Pick<
+    RouteSettings,
+    'maintenance' | 'accessLog' | 'noindex' | 'compress' | 'realIp' | 'sampleLogins' | 'sleep'
+  > {
   readonly pages?: readonly ErrorPageFile[];
 }
 

@@ -1,7 +1,18 @@
 import { Readable } from 'node:stream';
 import type { TrafficPort } from '@idunn/host';
 import { z } from 'zod';
-import { byName, count, driverTrial, evidence, hostCheck, list, name, object, routeContract, text } from './common-shapes.ts';
+import {
+  byName,
+  count,
+  driverTrial,
+  evidence,
+  hostCheck,
+  list,
+  name,
+  object,
+  routeContract,
+  text,
+} from './common-shapes.ts';
 import type { CallRows } from './row.ts';
 import { fromReadable, type RemoteStreams, type ServedStreams } from './streams.ts';
 
@@ -56,7 +67,12 @@ export const trafficRows: CallRows<CarriedTraffic> = {
     answer: text,
     about: (target) => ({ target }),
   },
-  logins: { args: z.tuple([name]), answer: evidence(list(sampledLogin)), about: (target) => ({ target }), optional: true },
+  logins: {
+    args: z.tuple([name]),
+    answer: evidence(list(sampledLogin)),
+    about: (target) => ({ target }),
+    optional: true,
+  },
   checks: {
     args: z.tuple([]),
     answer: list(hostCheck),

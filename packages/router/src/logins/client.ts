@@ -62,7 +62,9 @@ export class SampledClient {
     // An app renews its token in the body of a response, where the router does not see it.
     const ownTokens = Object.entries(tokens).filter(([name]) => Object.hasOwn(this.#tokens, name));
     if (ownTokens.some(([name, value]) => isAtSameAddress || value === this.#tokens[name])) return true;
-    const known = sent.filter(([name, value]) => this.#cookies.get(name) === value || this.#formerCookies.includes(value));
+    const known = sent.filter(
+      ([name, value]) => this.#cookies.get(name) === value || this.#formerCookies.includes(value),
+    );
     const isAllKnown = known.length > 0 && known.length === sent.length;
     return known.some(([, value]) => UNIQUE.test(value)) || (isAtSameAddress && isAllKnown);
   }

@@ -64,13 +64,7 @@ export class RoutedClient implements ClientSide, ClientEvents {
   #isOver = false;
 
   /** `asked` is the target as the client sent it, with its prefix. */
-  constructor(
-    client: ClientSide,
-    head: RequestHead,
-    asked: string,
-    website: ClientWebsite,
-    settings: ClientSettings,
-  ) {
+  constructor(client: ClientSide, head: RequestHead, asked: string, website: ClientWebsite, settings: ClientSettings) {
     this.isCall = client.isCall === true;
     this.passes = client.passes ?? 0;
     this.#client = client;

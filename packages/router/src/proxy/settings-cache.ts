@@ -46,7 +46,9 @@ export class SettingsCache {
 
   /** The samples of logged-in requests, by target. */
   logins(): Readonly<Record<string, readonly SampledLogin[]>> {
-    return Object.fromEntries([...this.#settings].flatMap(([target, { logins }]) => (logins ? [[target, logins.read()]] : [])));
+    return Object.fromEntries(
+      [...this.#settings].flatMap(([target, { logins }]) => (logins ? [[target, logins.read()]] : [])),
+    );
   }
 
   /** Reads the file of one target, or with `null` of all. A file that cannot be read changes nothing. */

@@ -18,7 +18,10 @@ export function coverageOf(observed: Observations, whyNoRequests?: string): Cove
   // The access log has the requests of logged-in users too. Those count where they were tried with their login.
   const isTriedWithLogin = (page: PageComparison): boolean =>
     classifyPage(page) === 'turnedAway' && loggedIn.some(({ visit }) => visit.path === page.visit.path);
-  const byClass = Object.groupBy(publicPages(observed).filter((page) => !isTriedWithLogin(page)), classifyPage);
+  const byClass = Object.groupBy(
+    publicPages(observed).filter((page) => !isTriedWithLogin(page)),
+    classifyPage,
+  );
   const { tried = [], flaky = [], turnedAway = [], alike = [], unsure = [], offline = [], broken = [] } = byClass;
   const failed = broken.length + (byClass.vanished?.length ?? 0);
   const counts = { tried: tried.length + failed, failed, hasFailedAlike: alike.length > 0 };

@@ -7,7 +7,8 @@ const REQUESTS_OF_CLIENT = [30, 10, 10] as const;
 /** The most characters in all requests. Each repeats its client's cookies, and one call must carry them to an agent. */
 const ALL_CHARACTERS = 256 * 1_024;
 /** After such a request, the copy would turn the client's other requests away. */
-const LOGOUT = /(?:log|sign)[-_]?(?:out|off)|end[-_]?session|revoke|(?:session|auth)s?\/(?:destroy|delete|end|clear)\b/i;
+const LOGOUT =
+  /(?:log|sign)[-_]?(?:out|off)|end[-_]?session|revoke|(?:session|auth)s?\/(?:destroy|delete|end|clear)\b/i;
 /** Node's client throws on anything else. */
 const SENDABLE = { query: /^[!-~]*$/, header: /^[\t -~\x80-\xff]*$/ } as const;
 

@@ -41,7 +41,10 @@ export async function sampleFor(
 }
 
 /** Chooses the requests of logged-in users. Returns `null` if no router keeps a sample for these builds. */
-export async function loggedInSampleFor(deps: ReplayDeps, builds: ReplayedBuilds): Promise<readonly SampledRequest[] | null> {
+export async function loggedInSampleFor(
+  deps: ReplayDeps,
+  builds: ReplayedBuilds,
+): Promise<readonly SampledRequest[] | null> {
   const { plan } = builds.candidate;
   if (deps.logins === undefined || whyNoReplay(deps, builds) !== null) return null;
   // The router samples the routes for which it could write an access log.

@@ -1,7 +1,7 @@
 import type { FleetPorts, MachinePorts, RehearseWithReplay, ReplayPort } from '@idunn/authority';
-import { samplesLogins } from '../../apps/routes/logins.ts';
 import { explicitWaits } from '@idunn/config';
 import type { Host } from '@idunn/host';
+import { samplesLogins } from '../../apps/routes/logins.ts';
 import { routeParts } from '../../apps/routes/wiring.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import { type Drivers, hiddenFromSteps } from '../../core/drivers.ts';

@@ -65,9 +65,19 @@ export async function afterStart(
   const hasWorked = (page: ReplayedPage | undefined): boolean => page?.fault === null && page.tries > 0;
   const sent = orders?.requests ?? [];
   // The new version has used the sessions on this copy, so logged-in requests would prove nothing about the old one.
-  const requests = sent.filter(({ isPrivate }, at) => !isPrivate && hasWorked(replayed?.inspection.pages[at])).map(({ follow: _follow, ...request }) => request);
+  const requests = sent
+    .filter(({ isPrivate }, at) => !isPrivate && hasWorked(replayed?.inspection.pages[at]))
+    .map(({ follow: _follow, ...request }) => request);
   const timeoutMs = Math.min(start.timeoutMs, OLD_START.leastMs + OLD_START.timesNew * startMs);
-  return { ...result, old: await tryOld(copy, { ...start, ...hidingCredentials(old, sent), runsOneOffs: false, timeoutMs }, requests, signal) };
+  return {
+    ...result,
+    old: await tryOld(
+      copy,
+      { ...start, ...hidingCredentials(old, sent), runsOneOffs: false, timeoutMs },
+      requests,
+      signal,
+    ),
+  };
 }
 
 /**

@@ -9,5 +9,7 @@ interface Redacting {
 export function hidingCredentials<T extends Redacting>(start: T, requests: InspectionOrders['requests']): T {
   const { project } = start;
   const mask = credentialMask(requests);
-  return mask === null ? start : { ...start, project: { ...project, redact: (text: string) => mask(project.redact(text)) } };
+  return mask === null
+    ? start
+    : { ...start, project: { ...project, redact: (text: string) => mask(project.redact(text)) } };
 }

@@ -14,7 +14,8 @@ const READ_BYTES = 1_048_576;
 /** Two responses whose sizes differ by less are taken for the same page, with another time or nonce in it. */
 const SAME_SIZE_SHARE = 0.02;
 
-const isServed = ({ status, fault }: ReplayedPage): boolean => fault === null && (status ?? 0) >= 200 && (status ?? 0) < 300;
+const isServed = ({ status, fault }: ReplayedPage): boolean =>
+  fault === null && (status ?? 0) >= 200 && (status ?? 0) < 300;
 
 /** Whether the page was served, and a request without the credentials got something else. */
 function isBehindLogin(page: ReplayedPage): boolean {
@@ -34,7 +35,9 @@ const loggedInPages = ({ pages }: Observations): readonly PageComparison[] =>
 
 /** The pages that were turned away, if the new version has accepted no login at all. */
 const lockedOut = (pages: readonly PageComparison[]): readonly PageComparison[] =>
-  pages.some(({ candidate }) => isBehindLogin(candidate)) ? [] : pages.filter(({ candidate }) => isTurnedAway(candidate));
+  pages.some(({ candidate }) => isBehindLogin(candidate))
+    ? []
+    : pages.filter(({ candidate }) => isTurnedAway(candidate));
 
 export const loggedIn: Rule = {
   name: 'logged-in',
@@ -54,16 +57,37 @@ export const loggedIn: Rule = {
     const { offline = [], broken = [] } = Object.groupBy(worse, ({ candidate }) =>
       lacksNetwork(candidate) ? 'offline' : 'broken',
     );
-    const unsure = failing.filter(({ live }) => live === undefined || (live.fault === null && live.tries < LEAST_TRIES));
+    const unsure = failing.filter(
+      ({ live }) => live === undefined || (live.fault === null && live.tries < LEAST_TRIES),
+    );
     const loggedOut = lockedOut(pages).filter(({ live }) => live !== undefined && isBehindLogin(live));
-    const shrunk = pages.filter(({ candidate, live }) => live && isServed(live) && hasShrunk(candidate, live.bytes ?? 0, SHRUNK.share));
+    const shrunk = pages.filter(
+      ({ candidate, live }) => live && isServed(live) && hasShrunk(candidate, live.bytes ?? 0, SHRUNK.share),
+    );
     const whyNoLive = observed.whyNoLive ?? 'a replay is limited in time and pages';
     const findings = [
       ...brokenPages(observed, broken),
-      ...warning(offline, describe, (list) => `On the copy, behind the login, ${list}. That may be only because a copy has no network.`),
-      ...warning(unsure, describe, (list) => `On the copy, behind the login, ${list}. The live version was not compared: ${whyNoLive}.`),
-      ...warning(loggedOut, describe, (list) => `The new version logs everybody out: on a copy, ${list}. The live version accepts the same logins there.`),
-      ...warning(shrunk, describeSize, (list) => `On a copy, pages behind the login shrank to almost nothing: ${list}.`),
+      ...warning(
+        offline,
+        describe,
+        (list) => `On the copy, behind the login, ${list}. That may be only because a copy has no network.`,
+      ),
+      ...warning(
+        unsure,
+        describe,
+        (list) => `On the copy, behind the login, ${list}. The live version was not compared: ${whyNoLive}.`,
+      ),
+      ...warning(
+        loggedOut,
+        describe,
+        (list) =>
+          `The new version logs everybody out: on a copy, ${list}. The live version accepts the same logins there.`,
+      ),
+      ...warning(
+        shrunk,
+        describeSize,
+        (list) => `On a copy, pages behind the login shrank to almost nothing: ${list}.`,
+      ),
     ];
     return { findings, covered: covered(pages, [...worse, ...loggedOut, ...shrunk]) };
   },
@@ -92,7 +116,10 @@ function brokenPages({ target, pages: all }: Observations, broken: readonly Page
   const suggested = new Set(broken.map(({ visit }) => JSON.stringify(patternFor(visit.path) ?? '/THE-PATH')));
   const patterns = [...suggested].slice(0, NAMED_PATTERNS).join(', ');
   // The machine has hidden the credentials. This hides the tokens in paths.
-  const mask = outputMask([shown.visit.path], all.map(({ visit }) => visit.path));
+  const mask = outputMask(
+    [shown.visit.path],
+    all.map(({ visit }) => visit.path),
+  );
   const finding: Finding = {
     severity: 'stop',
     text: `On a copy, the new version fails behind the login, where the live version works: ${listed(broken, describe)}.`,

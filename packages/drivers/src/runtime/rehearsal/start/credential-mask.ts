@@ -40,7 +40,10 @@ function valuesOf({ path, headers }: Request): readonly NamedValue[] {
     ...fields.flatMap(([name, value]): readonly NamedValue[] => {
       if (name.toLowerCase() === 'cookie') return value.split(';').map(pairOf);
       const [, scheme = name, token = value] = /^(\w+) +(\S+)$/.exec(value) ?? [];
-      return [[name, value], [scheme, token]];
+      return [
+        [name, value],
+        [scheme, token],
+      ];
     }),
   ];
 }

@@ -77,7 +77,10 @@ export function privatePipes({ requests, place, directory, owner, secrets, timer
 }
 
 /** Passes on whole lines only, because a chunk may end within a credential. */
-export async function* maskLines(chunks: AsyncIterable<string>, mask: (text: string) => string): AsyncGenerator<string> {
+export async function* maskLines(
+  chunks: AsyncIterable<string>,
+  mask: (text: string) => string,
+): AsyncGenerator<string> {
   let rest = '';
   let isTooLong = false;
   for await (const chunk of chunks) {
