@@ -67,7 +67,10 @@ export async function breakBehindLogin(app: MembersApp): Promise<void> {
     if (wasRunning && (await app.isCopyRunning())) searchesOfCopy++;
   }
   const said = (await deploying).replace(/\s+/g, ' ');
-  assert.match(said, /fails behind the login, where the live version works: (?:GET \/(?:inbox|api\/me) answered 500[,.] ){2}/);
+  assert.match(
+    said,
+    /fails behind the login, where the live version works: (?:GET \/(?:inbox|api\/me) answered 500[,.] ){2}/,
+  );
   assert.match(said, /no such column: for \S+ with \[(?:"session=\*\*\*",null|null,"\*\*\*")\]/);
   assert.ok(searchesOfCopy > 0, 'no search saw the running copy');
   await visit('/inbox', { cookie: `session=${cookie}` });

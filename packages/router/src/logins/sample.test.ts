@@ -23,7 +23,14 @@ function route() {
   const sample = new LoginSample({ wallMs: () => time.nowMs });
   const linesOf = (fields: readonly string[]): string => fields.map((field) => `${field}\r\n`).join('');
   function ask(asked: string, exchange: Exchange = {}): void {
-    const { method = 'GET', address = '198.51.100.1', sent = [], status = 200, got = [], type = 'text/html' } = exchange;
+    const {
+      method = 'GET',
+      address = '198.51.100.1',
+      sent = [],
+      status = 200,
+      got = [],
+      type = 'text/html',
+    } = exchange;
     const { durationMs = 0, hasGate = false } = exchange;
     const head = { method, host: 'app.example', lines: linesOf(sent) } as RequestHead;
     const answer = { status, type, lines: linesOf(got) } as AnswerHead;
