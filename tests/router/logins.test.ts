@@ -25,7 +25,7 @@ async function sampled(driver: RouterDriver, target: string): Promise<unknown> {
   return logins.value.flatMap(({ credentials, pages }) => pages.map((page) => [page.path + page.query, credentials]));
 }
 
-test('a service’s sample needs its setting, passes to a successor, and ends with the setting or the route', async (t) => {
+test('a sample needs its setting, passes to a successor, and ends with the setting or the route', async (t) => {
   const router = await rig(t);
   const [shop, blog] = [await serve(router, 'shop'), await serve(router, 'blog')];
   await shop.sample(true);

@@ -25,7 +25,7 @@ export function withOwnTemporary({ work }: Fleet, t: { after(end: () => void): v
   t.after(() => (before === undefined ? delete process.env['TMPDIR'] : (process.env['TMPDIR'] = before)));
 }
 
-/** The files with one of the texts. `work` holds the state, logs and runtime directories of the daemon and its agent. */
+/** The files with one of the texts. `work` has all directories of the daemon and of its agent. */
 export const filesWith = ({ work }: Fleet, texts: readonly string[]): Promise<readonly string[]> =>
   new Promise((resolve) => {
     const words = ['-rlFs', '--devices=skip', ...texts.flatMap((text) => ['-e', text]), work];

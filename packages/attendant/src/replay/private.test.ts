@@ -18,7 +18,7 @@ function app(body = 'your inbox') {
   const ask = withLogins(async ({ headers }, _index, read) => {
     sent.push(headers);
     const response = { fault: null, neededNetwork: false, mediaType: 'text/html' };
-    if (headers['cookie']?.endsWith(`session=${session}`) !== true)
+    if (!headers['cookie']?.endsWith(`session=${session}`))
       return { ...response, status: 302, location: '/login?session=1', bytes: 0 };
     read?.({ headers: { 'set-cookie': [`session=${++session}; Path=/`] }, body: Buffer.from(body) });
     return { ...response, status: 200, location: null, bytes: body.length };
@@ -26,9 +26,9 @@ function app(body = 'your inbox') {
   return { ask, sent };
 }
 
-test('a private page is asked once without credentials, and again with the cookies that the copy has renewed', async () => {
+test('a private page is asked once without credentials, and then with the cookies that the copy has set', async () => {
   const { ask, sent } = app();
-  for (const _try of [1, 2, 3])
+  for (let round = 0; round < 3; round++)
     assert.partialDeepStrictEqual(await ask(REQUEST, 0), { status: 200, withoutLogin: { status: 302, bytes: 0 } });
   assert.deepEqual([sent.length, sent[1], sent[3]?.['cookie']], [4, { host: 'a' }, 'lang=en; session=3']);
 });

@@ -8,7 +8,7 @@ const ID = /^(?!v\d$).*\d/;
 const PATTERN_SEGMENTS = 8;
 const PAGE_BYTES = LOGIN_LIMITS.bytes / LOGIN_LIMITS.clients - LOGIN_LIMITS.credentialBytes;
 
-/** Identifies the paths that differ only in their ids. An id has a digit, unlike a word, and is no version like `v1`. */
+/** Identifies the paths that differ only in their ids. An id has a digit, and is no version such as `v1`. */
 export const patternOf = (host: string, path: string): number =>
   hashOf(
     path

@@ -120,9 +120,10 @@ function brokenPages({ target, pages: all }: Observations, broken: readonly Page
     [shown.visit.path],
     all.map(({ visit }) => visit.path),
   );
+  const list = listed(broken, describe);
   const finding: Finding = {
     severity: 'stop',
-    text: `On a copy, the new version fails behind the login, where the live version works: ${listed(broken, describe)}.`,
+    text: `On a copy, the new version fails behind the login, where the live version works: ${list}.`,
     lastLines: shown.candidate.output.map(mask),
     remedy:
       `Fix the page and deploy again. To leave it out from now on, add skip_paths = [${patterns}] ` +
