@@ -72,7 +72,8 @@ export function needsOf(call: CallParts): Required<AgentNeeds> {
     ...plannedSecrets({ ...(launch && { launch }), runners, state }),
     ...(call.secrets ?? []),
   ]);
-  const probe = health?.kind === 'attended' && health.probe.kind === 'command' ? health.probe.argv[0] : null;
+  const probe = health?.kind === 'attended' && health.probe.kind === 'command' ? health.probe.argv[0] : undefined;
+  const commands = launch?.program.kind === 'image' ? [] : [probe, launch?.check?.argv[0]];
   const features = featuresOfPlan(call);
   const runs = call.migrates === true || features.includes('migration') ? migrationRuns(call) : [];
   const launches = launch === undefined ? [] : [launch, ...runs.map((run) => companionLaunch(launch, run))];
@@ -102,7 +103,7 @@ export function needsOf(call: CallParts): Required<AgentNeeds> {
       ...hostRunners.flatMap(({ allowedPrograms }) => Object.values(allowedPrograms)),
       ...launches.flatMap(hostInterpreters).map(({ path }) => path),
       ...secrets.flatMap((secret) => ('command' in secret ? secret.command.slice(0, 1) : [])),
-      ...(probe !== null && 'literal' in probe && launch?.program.kind !== 'image' ? [probe.literal] : []),
+      ...commands.flatMap((word) => (word !== undefined && 'literal' in word ? [word.literal] : [])),
     ],
     paths: [
       ...(state ? [state.root, ...stores.filter(isOutsideRoot(state))] : []),

@@ -7,6 +7,7 @@ import { watchCpuWait, withoutWaiting } from '@idunn/kernel/helper';
 import { type Listener, listenerOf, runsBesideFirst, strayDatabases } from '@idunn/kernel/ownership';
 import { realMachine } from '@idunn/workload/attending';
 import { z } from 'zod';
+import { checkOrder, runCheck } from './check.ts';
 import { descendants } from './descendants.ts';
 import { LIMITS } from './limits.ts';
 import { healthOf, judge } from './model/health.ts';
@@ -58,6 +59,7 @@ const ordersSchema = z.strictObject({
   timeoutMs: z.int().positive(),
   result: z.string(),
   processes: processOrders.optional(),
+  check: checkOrder.optional(),
   search: z.strictObject({ stores: paths, own: paths, shared: paths, uid: z.int() }).optional(),
   replay: z
     .strictObject({
@@ -248,8 +250,16 @@ async function report(passed: boolean, last: ProbeResult): Promise<void> {
     orders.search === undefined ? [] : await strayDatabases(orders.search, { pids: descendants(), sinceMs: begunMs });
   const replayed = passed && orders.replay ? await replay(orders.replay) : {};
   const processes = passed && orders.processes ? await programs.watch(orders.processes, hasRecovered) : undefined;
-  writeResult(orders.result, passed, last, { databases, programMs, processes, ...replayed });
+  // The check comes last, because it may write.
+  const check = passed && orders.check ? await runCheck(orders.check, checkSetting()) : undefined;
+  writeResult(orders.result, passed, last, { databases, programMs, processes, check, ...replayed });
   process.exit(0);
+}
+
+function checkSetting(): Parameters<typeof runCheck>[1] {
+  const { cwd, environment, endpoint, socket } = orders;
+  const address = (endpoint ?? socket) === null ? null : { host: '127.0.0.1', port: 0, ...endpoint, socket };
+  return { cwd, environment, address, after: (ms, then) => patientMachine.after(ms, then) };
 }
 
 function writeResult(file: string, passed: boolean, { said, status, body }: ProbeResult, more: object): void {

@@ -311,6 +311,7 @@ export {
 export { differsOnlyInCounts, withCurrentCounts } from './project/current-counts.ts';
 export { unservedWebsiteWarnings } from './project/current-websites.ts';
 export { hasWebsite } from './project/health.ts';
+export { CHECK_PROFILE, checksMs, checksOf, RECIPE_CHECK } from './project/checks.ts';
 export { type BoundJob, boundJobsOf, servicesForJobs } from './project/jobs.ts';
 export { withCurrentNetworks } from './project/links.ts';
 export { boundGrants, idleLimitWarnings, outlineIn } from './project/outline.ts';

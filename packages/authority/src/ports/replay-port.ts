@@ -3,6 +3,7 @@ import type { Digest, Outcome } from '@idunn/kernel';
 import type { ReleaseProgress } from '@idunn/release';
 import { z } from 'zod';
 import type { UpRequest } from '../records/up.ts';
+import { checkOrdersSchema, checkResultSchema } from './check-result.ts';
 import { dataCountsSchema } from './data-counts.ts';
 import { followOrderSchema, landingSchema, pageAssetsSchema } from './followed-page.ts';
 import { inspectedProcessSchema, processOrdersSchema } from './inspected-processes.ts';
@@ -72,6 +73,7 @@ export const inspectionOrdersSchema = replayOrdersSchema.extend({
   /** Count the rows and the files, before and after the start. */
   countsData: z.literal(true).exactOptional(),
   processes: processOrdersSchema.exactOptional(),
+  checks: checkOrdersSchema.exactOptional(),
 });
 export type InspectionOrders = z.infer<typeof inspectionOrdersSchema>;
 
@@ -81,6 +83,7 @@ export const inspectionSchema = z.object({
   pages: z.array(replayedPageSchema).readonly(),
   data: dataCountsSchema.exactOptional(),
   processes: z.array(inspectedProcessSchema).readonly().exactOptional(),
+  checks: z.array(checkResultSchema).readonly().exactOptional(),
 });
 export type Inspection = z.infer<typeof inspectionSchema>;
 

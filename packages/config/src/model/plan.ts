@@ -175,6 +175,8 @@ export interface LaunchContract {
   readonly singleProcess: boolean;
   /** Additional processes, if any, with the same environment, secrets, user and limits. */
   readonly companions?: readonly Companion[];
+  /** The command that must succeed beside the program on a copy, before a deployment. */
+  readonly check?: { readonly argv: readonly LaunchValue[] };
   /** Omitted if there are no jobs. */
   readonly jobs?: readonly PlannedJob[];
   /** Omitted if the recipe lists none, or the binding does not allow them. */

@@ -169,6 +169,7 @@ function checkService({ recipe }: RecipeDocument, { binding }: BindingDocument, 
     operated(args, [...at, 'args']);
   }
   if (recipe.health?.kind === 'command') operated(recipe.health.argv, ['health', 'argv']);
+  operated(recipe.check?.argv ?? [], ['check', 'argv']);
   service.secrets.forEach((name, index) => {
     if (own(binding.secret, name) !== undefined) return;
     not(['service', 'secrets', index], ['secret'], `the binding has no secret "${name}"`);

@@ -24,7 +24,7 @@ import { checkRelations } from './declaration.ts';
 import { checkDockerfile, withDockerfile } from './dockerfile.ts';
 import { checkErrorPages, compileErrorPages, errorPageArtifacts } from './error-pages.ts';
 import { type GraphInputs, withGraph } from './graph.ts';
-import { compileHealth } from './health.ts';
+import { compileHealth, withCheck } from './health.ts';
 import { checkIsolation, checkSourceSecrets, withIsolation } from './isolation.ts';
 import { compileLaunch, INTERPRETER_ARTIFACT } from './launch.ts';
 import { withPodEndpoint } from './managers/kubernetes.ts';
@@ -117,7 +117,7 @@ export function compileAnyPlan(rawInputs: PlanInputs): Outcome<AnyPlan> {
   if (recipe.health === undefined) throw new TypeError('an unchecked recipe');
   const managed = compileManager({ fleet, bound, asked: recipeDocument, host: hostFacts });
   const unisolated = withPodEndpoint({ ...compileLaunch(fleet, recipe, binding, hostFacts), ...managed });
-  const launch = withIsolation(unisolated, binding);
+  const launch = withCheck(withIsolation(unisolated, binding), recipe, binding);
   const health = compileHealth(recipe.health, launch, binding);
   const state = compileState(recipe, binding);
   const { continuity, rollout } = compileBoundService(binding);

@@ -38,15 +38,22 @@ function compileProbe(asked: Exclude<AskedHealth, { kind: 'idunn' }>, launch: La
     case 'process':
     case 'tcp':
       return { kind: asked.kind };
-    case 'command': {
-      const [program, ...words] = asked.argv;
-      if (program === undefined) throw new TypeError('an unchecked probe');
-      return {
-        kind: 'command',
-        argv: [compileProgram(program, launch), ...words.map((word) => launchValue(word, binding))],
-      };
-    }
+    case 'command':
+      return { kind: 'command', argv: compileCommand(asked, launch, binding) };
   }
+}
+
+/** Adds the recipe's `[check]`, which starts its program as a probe does. */
+export const withCheck = (launch: LaunchContract, { check }: Recipe, binding: Binding): LaunchContract =>
+  check === undefined ? launch : { ...launch, check: { argv: compileCommand(check, launch, binding) } };
+
+function compileCommand(
+  { argv: [program, ...words] }: NonNullable<Recipe['check']>,
+  launch: LaunchContract,
+  binding: Binding,
+): readonly LaunchValue[] {
+  if (program === undefined) throw new TypeError('an unchecked command');
+  return [compileProgram(program, launch), ...words.map((word) => launchValue(word, binding))];
 }
 
 /**

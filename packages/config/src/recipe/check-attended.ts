@@ -18,8 +18,19 @@ export function checkAttended(document: Document, recipe: Sections<RecipeShape>)
     // The probe command of an image runs inside its container, and ends with it.
     ...(service === undefined || service.image !== undefined || health.kind !== 'command'
       ? []
-      : [...checkCommand(document, health, service), ...checkCommandBesideState(document, recipe)]),
+      : [...checkCommand(document, 'health', health, service), ...checkCommandBesideState(document, recipe)]),
   ];
+}
+
+/** The recipe's `[check]` runs beside the program on a copy, and only an attended program runs there. */
+export function checkOwnCheck(document: Document, recipe: Sections<RecipeShape>): readonly ConfigFault[] {
+  const { check, health, service } = recipe;
+  if (check === undefined) return [];
+  if (health?.kind === 'idunn' || recipe.static_release !== undefined) {
+    const message = '[check] runs on a copy, and a static site or an app that embeds Idunn gets none: use a test step';
+    return [faultAt(document, ['check'], 'invalid-value', message)];
+  }
+  return service === undefined || service.image !== undefined ? [] : checkCommand(document, 'check', check, service);
 }
 
 /** Two full probe cycles must fit into the freshness period, so one lost reading does not make the presence stale. */
@@ -76,10 +87,11 @@ function checkRoute(
   return [faultAt(document, ['health'], 'missing-field', message, document.place(['service', 'routed']))];
 }
 
-/** A probe command may start only what the service itself could start (I11). */
+/** A command may start only what the service itself could start (I11). */
 function checkCommand(
   document: Document,
-  { argv: [program] }: Extract<AttendedHealth, { kind: 'command' }>,
+  table: 'health' | 'check',
+  { argv: [program] }: NonNullable<Recipe['check']>,
   service: NonNullable<Recipe['service']>,
 ): readonly ConfigFault[] {
   if (program === undefined) return [];
@@ -89,9 +101,9 @@ function checkCommand(
     typeof program === 'string' && /^(?!\/)(?!.*(?:^|\/)\.\.?(?:\/|$)).*[^/]$/.test(program) && program.includes('/');
   if (isArtifact || isPackaged || (program === service.interpreter && program !== undefined)) return [];
   const message =
-    'health.argv: the first argument must be a slot artifact:ID, a path with a slash in the artifact of the ' +
+    `${table}.argv: the first argument must be a slot artifact:ID, a path with a slash in the artifact of the ` +
     'service, or its interpreter';
-  return [faultAt(document, ['health', 'argv', 0], 'invalid-value', message)];
+  return [faultAt(document, [table, 'argv', 0], 'invalid-value', message)];
 }
 
 /**

@@ -8,7 +8,7 @@ import type { Sections } from '../document/sections.ts';
 import { slotsOf, type TemplatePart } from '../document/slots.ts';
 import { isLoginSlot } from '../model/login.ts';
 import { isServerKind } from '../traits.ts';
-import { checkAttended } from './check-attended.ts';
+import { checkAttended, checkOwnCheck } from './check-attended.ts';
 import { checkDocuments } from './check-documents.ts';
 import { checkImage } from './check-image.ts';
 import { checkMigrations } from './check-migrations.ts';
@@ -43,6 +43,7 @@ export function checkRecipe(document: Document, recipe: Sections<RecipeShape>): 
     ...checkWritable(document, recipe),
     ...checkSlots(document, recipe),
     ...checkAttended(document, recipe),
+    ...checkOwnCheck(document, recipe),
     ...checkMigrations(document, recipe),
     ...checkReleaseCommand(document, recipe),
     ...checkDocuments(document, recipe),
@@ -207,6 +208,7 @@ function checkSlots(document: Document, recipe: Sections<RecipeShape>): readonly
       ...checkWords(args, [...at, 'args']),
     ]),
     ...checkWords(health?.kind === 'command' ? health.argv : [], ['health', 'argv']),
+    ...checkWords(recipe.check?.argv ?? [], ['check', 'argv']),
   ];
 }
 

@@ -293,6 +293,7 @@ export const recipeShape = {
   job: z.array(job).max(JOB_LIMIT).optional(),
   static_release: staticRelease.optional(),
   health: health.optional(),
+  check: z.strictObject({ argv: z.array(launchWord).min(1).max(1_024) }).optional(),
   state: state.optional(),
   migration: list(migration),
   release_command: releaseCommand.optional(),

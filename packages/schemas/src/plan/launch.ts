@@ -106,6 +106,8 @@ export const launch = z.object({
   singleProcess: z.boolean(),
   links: z.exactOptional(z.array(link)),
   compiled: z.exactOptional(z.array(compiledFile)),
+  /** The command that must succeed beside the program on a copy, before a deployment. */
+  check: z.exactOptional(z.object({ argv: z.array(launchValue) })),
   jobs: z.exactOptional(
     z.array(
       z.object({

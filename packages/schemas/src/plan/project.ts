@@ -35,6 +35,8 @@ export const projectFiles = z.object({
    * profiles.
    */
   jobServices: z.exactOptional(z.array(z.string())),
+  /** The services of the profile `idunn-check`. They get a container only on a copy. */
+  checks: z.exactOptional(z.array(z.string())),
   /** The services of the compose files that do not run. */
   leftOut: z.exactOptional(z.array(z.string())),
   untracked: z.record(z.string(), untrackedFile),

@@ -1,6 +1,7 @@
-import { differsOnlyInDomains, neededNoCopy, pinnedRef, traitsOf, withRehearsalTime } from '@idunn/config';
+import { checksMs, checksOf, differsOnlyInDomains, neededNoCopy, pinnedRef, traitsOf, withRehearsalTime } from '@idunn/config';
 import { digestJson } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
+import { checksNotRun } from '../../ports/check-result.ts';
 import { REPLAY_MS, type ReplaySummary } from '../../ports/replay-port.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
@@ -9,7 +10,6 @@ import type { EffectOf, ReplayAsks } from '../steps/effects.ts';
 import { can, type DeployEvidence, isRunning, planOf } from '../steps/evidence.ts';
 import { ask, type Fallible, fail } from '../steps/steps.ts';
 
-const notTried = (because: string): ReplaySummary => ({ note: MARKS.notReplayed + because, warnings: [] });
 
 /**
  * Returns the replay's effect, `'new-data'` if the build begins with new data and so cannot be replayed, or `null` if
@@ -33,8 +33,9 @@ function replayEffect(
   if (changesSettings && neededNoCopy(migration?.database)) return null;
   // Without a website there are no requests, but a rehearsal still has data and processes to compare.
   const hasWebsite = plan.route?.protocol === 'http';
-  if (!hasWebsite && plan.rehearsal === null) return null;
-  if (request.newState === true || migration?.kind === 'fresh-root') return hasWebsite ? 'new-data' : null;
+  const hasChecks = checksOf(plan.launch).length > 0;
+  if (!hasWebsite && !hasChecks && plan.rehearsal === null) return null;
+  if (request.newState === true || migration?.kind === 'fresh-root') return hasWebsite || hasChecks ? 'new-data' : null;
   const live = { plan: admitted.plan, release: admitted.release };
   const asks = { subject, live, migrations: migration?.migrations ?? [], from: migration?.from };
   const isRestart = changesSettings && !traitsOf(plan.state).keepsUnchanged;
@@ -51,11 +52,11 @@ export function replayInRehearsal(
   subject: Deployable,
 ): { readonly asks: { readonly replay?: ReplayAsks }; readonly moreMs: number } {
   const replay = replayEffect(tx, e, subject);
-  const { rehearsal, state } = withRehearsalTime(planOf(e, subject.plan), e.target.explicitWaits);
+  const { rehearsal, state, launch } = withRehearsalTime(planOf(e, subject.plan), e.target.explicitWaits);
   const { comparesEveryRelease, keepsUnchanged } = traitsOf(state);
   if (replay === null || replay === 'new-data' || rehearsal === null || (comparesEveryRelease && !keepsUnchanged))
     return { asks: {}, moreMs: 0 };
-  return { asks: { replay }, moreMs: REPLAY_MS + 2 * rehearsal.timeoutMs };
+  return { asks: { replay }, moreMs: REPLAY_MS + 2 * rehearsal.timeoutMs + checksMs({ launch, rehearsal }) };
 }
 
 /** `sealed`: a new build answers real requests on a copy, while the incumbent serves (I7). */
@@ -65,6 +66,13 @@ export function* replayRequests(
   subject: Deployable,
 ): Fallible<ReplaySummary | null> {
   const effect = replayEffect(tx, e, subject);
+  const checks = checksOf(planOf(e, subject.plan).launch);
+  const notTried = (because: string): ReplaySummary => ({
+    note: MARKS.notReplayed + because,
+    warnings: checksNotRun(checks, because),
+  });
+  if (tx.request.kind === 'up' && e.target.admitted === null && checks.length > 0)
+    return { note: '', warnings: checksNotRun(checks, 'Idunn runs checks from the second deployment on') };
   if (effect === null) return null;
   if (effect === 'new-data') return notTried('it begins with new data');
   // This wait needs no deadline, because each part of a replay has its own time limit.

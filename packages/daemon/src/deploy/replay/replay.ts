@@ -1,11 +1,13 @@
 // Inspects a new version on a copy of the data, before visitors reach that version.
 
-import type { Inspection, ReplayedBuild, ReplayPort } from '@idunn/authority';
+import { checksNotRun, type Inspection, type ReplayedBuild, type ReplayPort } from '@idunn/authority';
+import { checksOf } from '@idunn/config';
 import { ok } from '@idunn/kernel';
 import type { ReleaseProgress } from '@idunn/release';
 import type { ReplayDeps } from './deps.ts';
 import { clauseOf } from './mask.ts';
 import { inspectOnCopy, ordersOf, type Scope, scopeOf } from './orders.ts';
+import { whyNoCopy } from './requests.ts';
 import type { Observations } from './rules/rule.ts';
 import { withSecondStart } from './second-start.ts';
 import { notTried, verdictOn } from './verdict.ts';
@@ -25,19 +27,25 @@ export async function replay(
   const { target } = candidate.plan;
   const scope = rehearsed?.scope ?? (await scopeOf(deps, builds, signal));
   const { visits, whyNoRequests } = scope;
-  if (rehearsed === undefined && !scope.needsCopy)
-    return ok(whyNoRequests ? notTried(whyNoRequests) : { note: '', warnings: [] });
+  const checks = deployment === undefined ? [] : checksOf(candidate.plan.launch);
+  if (rehearsed === undefined && !scope.needsCopy) {
+    const warnings = checksNotRun(checks, whyNoCopy(candidate.plan, live.plan) ?? 'there was no copy');
+    return ok({ note: whyNoRequests ? notTried(whyNoRequests).note : '', warnings });
+  }
 
   const text = `${rehearsed ? 'asked' : 'asking'} the new version for ${visits.length} of the pages that visitors got`;
   if (visits.length > 0) progress({ step: 'replay', text });
   const inspected = rehearsed
     ? ok(rehearsed.inspection)
     : await inspectOnCopy(deps, candidate, ordersOf(scope, candidate.plan, 'failing'), signal);
-  if (!inspected.ok) return ok(notTried(clauseOf(inspected.refusal, visits)));
+  if (!inspected.ok) {
+    const because = clauseOf(inspected.refusal, visits);
+    return ok({ ...notTried(because), warnings: checksNotRun(checks, because) });
+  }
 
   const { pages: answers, ...measured } = inspected.value;
   const pages = visits.flatMap((visit, at) => (answers[at] ? [{ visit, candidate: answers[at] }] : []));
-  const alone = { target, pages, candidate: measured, remembered: deps.memory?.recall(live) };
+  const alone = { target, pages, checks, candidate: measured, remembered: deps.memory?.recall(live) };
   const compared = await withLiveVersion(deps, live, scope, alone, signal, progress);
   const observed = await withSecondStart(deps, candidate, scope, compared, signal, progress);
   const { outcome, report } = verdictOn(observed, scope);

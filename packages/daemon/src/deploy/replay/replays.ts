@@ -65,7 +65,8 @@ export class Replays {
     const deps = this.#deps.of(plan.target);
     if (deps === null || this.#unconfined.has(plan.target)) return null;
     const scope = await scopeOf(deps, builds, signal);
-    const hasRequests = scope.visits.length > 0;
+    // A check sends requests of its own.
+    const hasRequests = scope.visits.length > 0 || scope.measures.checks !== undefined;
     if (!hasRequests && Object.keys(scope.measures).length === 0) return null;
     const lastMs = this.#startMs.get(plan.target) ?? FIRST_TRY.assumedMs;
     const passed = await rehearse({

@@ -39,6 +39,12 @@ const modelFile = (context: ComposeContext, { target, job }: Named): string =>
 export const removeContainer = (context: ComposeContext, name: string): Promise<Outcome<unknown>> =>
   send(context, { method: 'DELETE', path: `/containers/${name}`, query: { force: 'true', v: 'true' }, allow: [404] });
 
+/** Compose's arguments to start one more container of a service. The long form of `-T` varies with its version. */
+export function runArguments(project: string, file: string, container: string, service: string): readonly string[] {
+  const options = ['--detach', '--no-deps', '-T', '--interactive=false', '--name', container];
+  return ['--compatibility', '--project-name', project, '--file', file, 'run', ...options, service];
+}
+
 /** Checks the service's mounts, and removes what an earlier run has left. Nothing runs yet. */
 export async function prepareContainer(
   context: ComposeContext,
@@ -74,18 +80,7 @@ export async function startContainer(
   const model = modelForCompose(guarded, { subnets: {}, numbers: {} }, await defaultLogging(context, project));
   await placePrivate(file, JSON.stringify(withJob(model, service, ticket.job, argv)));
 
-  // The long form of `-T` has two spellings among the versions of Compose.
-  const options = ['--detach', '--no-deps', '-T', '--interactive=false', '--name', name];
-  const args = [
-    '--compatibility',
-    '--project-name',
-    project.placement.name,
-    '--file',
-    file,
-    'run',
-    ...options,
-    service,
-  ];
+  const args = runArguments(project.placement.name, file, name, service);
   const variables = variablesForCompose(project);
   const ended = await context.compose.run({ args, variables, signal: AbortSignal.timeout(START_MS) });
   await unlinkIfThere(file);

@@ -14,6 +14,7 @@ import {
 import { type ComposeModel, escaped, modelSchema } from '../model.ts';
 import { HOME_PATH, TREE_PATH } from '../names.ts';
 import type { ProgramEnd } from '../program.ts';
+import { withCheckServices } from './check-services.ts';
 import { templateIn } from './coolify/in-tree.ts';
 import { TEMPLATE_ENV_FILE } from './coolify/override.ts';
 import { templateEnvFile } from './coolify/variables.ts';
@@ -46,7 +47,7 @@ export interface ConfigRequest {
 /** Compose reads `.env` beside the first compose file. */
 export const dotEnvOf = ({ files }: Pick<ProjectFiles, 'files'>): string => join(dirname(files[0] ?? ''), '.env');
 
-/** Runs `docker compose config`. The resolved model also gets the services that only a job names. */
+/** Runs `docker compose config`. The resolved model also gets the services that only a job names, and the checks. */
 export async function runConfig(
   context: ReadingContext,
   request: ConfigRequest,
@@ -56,7 +57,12 @@ export async function runConfig(
   const ended = await runOnce(context, request, options, signal);
   if (!ended.ok || options !== AS_JSON || request.substitute !== undefined) return ended;
   const readService = (name: string) => runOnce(context, request, [...AS_JSON, name], signal);
-  return withJobServices(ended.value, request.project.jobServices ?? [], readService);
+  const { project } = request;
+  const whole = await withJobServices(ended.value, project.jobServices ?? [], readService);
+  if (!whole.ok || project.checks === undefined) return whole;
+  return withCheckServices(whole.value, (profiles) =>
+    runOnce(context, { ...request, project: { ...project, profiles } }, AS_JSON, signal),
+  );
 }
 
 async function runOnce(

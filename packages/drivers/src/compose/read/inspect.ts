@@ -6,6 +6,7 @@ import type { ProjectDeclarations, ProjectOrder } from '@idunn/release';
 import { readSecret } from '@idunn/system';
 import { type ComposeModel, fileVariablesOf } from '../model.ts';
 import { TREE_PATH } from '../names.ts';
+import { mayHaveChecks } from './check-services.ts';
 import { chooseFiles } from './choose-files.ts';
 import { AS_JSON, type ConfigRequest, dotEnvOf, invalid, loneModel, modelOf, runConfig } from './config.ts';
 import { templateIn, writeContents } from './coolify/in-tree.ts';
@@ -85,6 +86,8 @@ export async function inspectProject(
       ...(order.servers && { servers: order.servers }),
       profiles,
       ...(order.jobServices && { jobServices: order.jobServices }),
+      // The outline fills in the names. A preview is not worth the build of a check.
+      ...(!order.isPreview && mayHaveChecks(text) && { checks: [] }),
       ...(order.leftOut && { leftOut: order.leftOut }),
       untracked: { ...Object.fromEntries([...madeFiles].map((path) => [path, madeEnvFile])), ...untracked },
     },

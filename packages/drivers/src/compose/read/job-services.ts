@@ -29,16 +29,17 @@ export async function withJobServices(
   return ok(result);
 }
 
-const modelIn = ({ code, stdout }: ProgramEnd): ComposeModel | undefined =>
+export const modelIn = ({ code, stdout }: ProgramEnd): ComposeModel | undefined =>
   code === 0 ? modelSchema.safeParse(parseJsonOrNull(stdout)).data : undefined;
 
 /** The service is then built, judged and given its volumes like any other, but no start makes it a container. Pure. */
-export function withIdleService(model: ComposeModel, other: ComposeModel, name: string): ComposeModel {
+export function withIdleService(model: ComposeModel, other: ComposeModel, name: string, more: ModelService = {}): ComposeModel {
   const service = other.services[name] ?? {};
   const idle: ModelService = {
     ...without(service, 'profiles', 'depends_on', 'ports'),
     ...(service['deploy'] !== undefined && { deploy: without(deployOf(service), 'replicas') }),
     scale: 0,
+    ...more,
   };
   const shared = SECTIONS.flatMap((key) => (other[key] ? [[key, { ...other[key], ...model[key] }] as const] : []));
   return { ...model, ...Object.fromEntries(shared), services: { ...model.services, [name]: idle } };

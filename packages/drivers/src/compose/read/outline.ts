@@ -5,9 +5,11 @@ import { type Outcome, ok, type Refusal, refused } from '@idunn/kernel';
 import { hostsOverlap, type ProjectOrder } from '@idunn/release';
 import { type ComposeModel, type ModelService, unescaped } from '../model.ts';
 import { DEFAULT_GRACE_MS } from '../run/services.ts';
-import { changesOf } from './changes.ts';
+import { about, changesOf } from './changes.ts';
+import { checksIn } from './check-services.ts';
 import { invalid } from './config.ts';
 import { unroutedWarnings, whyLacking } from './coolify/variables.ts';
+import { withoutServices } from './declared/left-out.ts';
 import { declarationWarnings } from './declared/warnings.ts';
 import { type TrackedAt, tableOf } from './grants/findings.ts';
 import { type GrantJudgement, judgeModel, whyRefused } from './grants/judge.ts';
@@ -54,9 +56,12 @@ export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt
   const templateRefusal = template && whyLacking(template, reading.values.variables, routed, order.websites);
   if (templateRefusal) return refused(templateRefusal);
 
-  const { model, used, unprotected, bypassesRoute } = judged;
+  const { used, unprotected, bypassesRoute } = judged;
+  const checks = reading.project.checks === undefined ? [] : checksIn(written);
+  // A check needs its grants and its files, but is no part of the live project.
+  const model = withoutServices(judged.model, checks);
   const uploaded = Object.keys(reading.project.untracked);
-  const missingFiles = untrackedSecretFiles(model, trackedAt).filter(({ path }) => !uploaded.includes(path));
+  const missingFiles = untrackedSecretFiles(judged.model, trackedAt).filter(({ path }) => !uploaded.includes(path));
   if (missingFiles.length > 0) {
     const paths = missingFiles.map(({ path }) => path);
     const remedy =
@@ -79,7 +84,8 @@ export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt
   return ok({
     contract: {
       driver: 'compose',
-      ...withOnlyIdleJobServices(reading.project, written),
+      ...withOnlyIdleJobServices(reading.project, withoutServices(written, checks)),
+      ...(checks.length > 0 && { checks }),
       grants: used,
       website: website.value,
       ...(order.websites && { websites: order.websites }),
@@ -88,6 +94,7 @@ export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt
       ports: ports.value,
       changes: [
         ...changesOf(facts),
+        ...about(checks, (names) => `From the second deployment on, ${names} must pass on a copy of the data.`),
         ...closed.map(({ grant, because }) => `${because}. It stays closed without --grant ${grant}.`),
       ],
     },
@@ -140,7 +147,7 @@ export function closedPorts(
 }
 
 /** A job in a service that runs anyway leaves no trace in the plan, so that adding it needs no deployment. */
-function withOnlyIdleJobServices({ jobServices = [], ...files }: ProjectFiles, model: ComposeModel): ProjectFiles {
+function withOnlyIdleJobServices({ jobServices = [], checks: _checks, ...files }: ProjectFiles, model: ComposeModel): ProjectFiles {
   const started = servicesOf(model).map(({ name }) => name);
   const idle = jobServices.filter((name) => Object.hasOwn(model.services, name) && !started.includes(name));
   return idle.length === 0 ? files : { ...files, jobServices: idle };

@@ -1,5 +1,6 @@
 // Reports what a Compose project contains, and which variables, files and grants it still needs.
 
+import { CHECK_PROFILE } from '@idunn/config';
 import { type Outcome, ok, refused } from '@idunn/kernel';
 import type { ProjectOrder, ProjectSurvey } from '@idunn/release';
 import type { ComposeModel } from '../model.ts';
@@ -62,7 +63,7 @@ export function surveyOf(
     unsetVariables: [...required, ...unset].map((name) => ({ name, required: required.includes(name) })),
     missingFiles: madeFiles.map((path) => ({ path, use: 'env_file' })),
     services: [],
-    otherProfiles: profiles.filter((name) => !project.profiles.includes(name)),
+    otherProfiles: profiles.filter((name) => name !== CHECK_PROFILE && !project.profiles.includes(name)),
     volumes: [],
     neededGrants: [],
     warnings: failure === undefined ? [] : [failure.reason],

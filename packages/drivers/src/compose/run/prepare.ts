@@ -1,10 +1,11 @@
 // Builds the model that Compose runs for a release at one placement. Changes neither data nor containers.
 import { availableParallelism } from 'node:os';
-import { PROJECT_ARTIFACTS, projectOf } from '@idunn/config';
+import { checksOf, PROJECT_ARTIFACTS, projectOf } from '@idunn/config';
 import { type Digest, digestJson, ok, refusal, refused } from '@idunn/kernel';
 import { ensureImages } from '../images/sealed.ts';
 import type { PrepareProject } from '../ports.ts';
 import { confinePreview } from '../preview/confine.ts';
+import { withoutServices } from '../read/declared/left-out.ts';
 import { loadProject } from '../read/load.ts';
 import { asFirstReplica, withScale } from './counts.ts';
 import { withDigests } from './digests.ts';
@@ -24,7 +25,8 @@ export const prepareProject: PrepareProject = async (context, release, placement
   ]);
   if (!loaded.ok) return loaded;
   if (!images.ok) return images;
-  const { model: written, variables, modes = {}, named = [], redact } = loaded.value;
+  const { variables, modes = {}, named = [], redact } = loaded.value;
+  const written = withoutServices(loaded.value.model, placement.isCopy ? [] : checksOf(launch));
   const { uploads, writableUploads } = splitUploads(tree, loaded.value);
   const unsealed = Object.keys(written.services).find((name) => images.value[name] === undefined);
   if (unsealed !== undefined) {

@@ -1,8 +1,10 @@
 // What a rehearsal finds out once the new version runs: its pages, its writes, and whether the old one survives.
 import type { InspectionOrders, ReplayedPage } from '@idunn/authority';
+import { checksOf } from '@idunn/config';
 import { containersOf } from '../run/engine-api.ts';
 import { isDeclaredOneOff } from '../run/services.ts';
 import type { FreshStart } from './attempt.ts';
+import { withChecks } from './checks.ts';
 import type { IsolatedCopy } from './copy.ts';
 import { hidingCredentials } from './credentials.ts';
 import { inspectCopy, type TimedInspection } from './inspect.ts';
@@ -43,14 +45,14 @@ export async function afterStart(
   signal: AbortSignal,
 ): Promise<PassedTrial> {
   const { project, data, copyMs, tookMs: startMs } = started;
-  const names = Object.keys(project.model.services);
+  const names = Object.keys(project.model.services).filter((name) => !checksOf(project.launch).includes(name));
   const starts = names.filter((name) =>
     isDeclaredOneOff(project.model, name) ? start.runsOneOffs : start.changed.includes(name),
   );
   const changedMs = starts.length === 0 ? 0 : startMs - (await headStartMs(copy, starts));
 
   if (orders?.requests.length) start.progress?.({ step: 'trial', text: 'sending real requests' });
-  const replayed = orders ? await inspectCopy(copy, started, orders, signal) : null;
+  const inspected = orders ? await inspectCopy(copy, started, orders, signal) : null;
   started.visitor.close();
 
   // Only the old version can show whether it still works with what the new one has left in a provider.
@@ -59,6 +61,8 @@ export async function afterStart(
   // Unchanged files prove nothing if a container keeps running, because it may have the new version's writes in memory.
   const keepsAny = names.some((name) => !isDeclaredOneOff(project.model, name) && !start.changed.includes(name));
   const written = paths.length === 0 && (!keepsAny || starts.length === 0) ? null : paths;
+  const checking = { context: copy.context, project, orders, progress: start.progress };
+  const replayed = inspected && (await withChecks(inspected, checking, signal));
   const result = { data, copyMs, startMs, changedMs, replayed, written };
   if (written === null || old === null) return { ...result, old: null };
 

@@ -1,6 +1,6 @@
 // `MigrationPort.rehearse` for a project: tries a release on a copy of the whole project, while the live one serves.
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
-import { projectOf, type RehearsalContract, type StateContract } from '@idunn/config';
+import { checksOf, projectOf, type RehearsalContract, type StateContract } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import type { ReleaseProgress } from '@idunn/release';
@@ -94,7 +94,8 @@ export async function rehearseProject(
     if (dataLoss !== null) return refused(dataLoss);
 
     const { model } = project.value;
-    const shape = { model, ...websiteServices(plan), changed: changedServices(old?.project.model ?? null, model) };
+    const changed = changedServices(old?.project.model ?? null, model).filter((one) => !checksOf(launch).includes(one));
+    const shape = { model, ...websiteServices(plan), changed };
     const memo = await readMemo(context, target, JSON.stringify([rehearsal.network, rehearsal.timeoutMs]));
     const trial = { copy, change, state, rehearsal, project: project.value, old, shape, memo, upgrade, progress };
     const [tried, writes] = await Promise.all([tryInRounds(trial, signal), projectWrites(context, target)]);

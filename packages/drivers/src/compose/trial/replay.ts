@@ -4,6 +4,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
 import { prepareProject } from '../run/prepare.ts';
 import { attempt } from './attempt.ts';
+import { withChecks } from './checks.ts';
 import { onCopy } from './copy.ts';
 import { inspectCopy } from './inspect.ts';
 import { readMemo } from './memo.ts';
@@ -44,7 +45,8 @@ export async function inspectProject(
     const hasNetwork = rehearsal.network === true && orders.requests.length === 0;
     const how = { hasNetwork, runsOneOffs: migrations.length > 0, timeoutMs: rehearsal.timeoutMs };
     const start = { ...how, project: project.value, health, state, leftOut, changed: [] };
-    const tried = await attempt(copy, start, signal, (started, stop) => inspectCopy(copy, started, orders, stop));
+    const tried = await attempt(copy, start, signal, async (started, stop) =>
+ withChecks(await inspectCopy(copy, started, orders, stop), { context, project: started.project, orders }, stop));
     if (!tried.ok) return tried;
     if (!tried.value.ok) return notReplayed(`on a copy, ${tried.value.failure.because}`, tried.value.failure.lastLines);
     return ok(tried.value.value.inspection);

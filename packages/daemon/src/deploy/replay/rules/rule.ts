@@ -27,6 +27,8 @@ export interface Observations {
   readonly live?: Omit<Inspection, 'pages'> | undefined;
   /** Why the live version did not run, although a rule asked for that. */
   readonly whyNoLive?: string | undefined;
+  /** The names of the new version's own checks. */
+  readonly checks?: readonly string[];
   readonly remembered?: Remembered | undefined;
 }
 

@@ -27,6 +27,7 @@ import { removeScratch } from '../../process/writable/scratch.ts';
 import { noMigration, runOnCopy, type WorkOnCopy } from '../sequence.ts';
 import { type EmptyCopy, makeEmptyCopy } from '../try/empty-copy.ts';
 import { type TrialFacts, type TrialStartRequest, tryStart } from '../try/try-start.ts';
+import { checksIn } from './check.ts';
 import { keptToCopy } from './exposure.ts';
 import { strayWarning, withDatabaseHint } from './outside-stores.ts';
 import { RehearsalDirectories, type RehearsalPaths, removePlace } from './place.ts';
@@ -85,9 +86,9 @@ export class Rehearsals {
     progress?: ReleaseProgress,
   ): Promise<Outcome<RehearsalPass>> {
     await this.sweep();
-    // Only requests need the stricter sandbox of a replay, so a start without any is a plain rehearsal.
+    // Only requests and a check need the stricter sandbox of a replay, so a start without them is a plain rehearsal.
     const { replay: orders, ...plain } = originalRequest;
-    const request = { ...(orders?.requests.length ? originalRequest : plain), processes: orders?.processes, progress };
+    const request = { ...(orders?.requests.length || orders?.checks ? originalRequest : plain), processes: orders?.processes, progress };
     return runOnCopy<ReadyCopy, null, RehearsalPass>(signal, {
       copy: ({ overlayUse }, work) =>
         this.#inPlace(request, (place) => this.#onCopy(request, place, overlayUse, signal, work)),
@@ -253,7 +254,7 @@ export class Rehearsals {
 
     const { companions, limits } = request.launch;
     // A replay may restart the program after its last request, so allow time for one more start.
-    const replayMs = request.replay ? REPLAY_MS + request.rehearsal.timeoutMs : 0;
+    const replayMs = request.replay ? REPLAY_MS + request.rehearsal.timeoutMs + (request.replay.checks?.timeoutMs ?? 0) : 0;
     const watchMs = longestSettleMs(companions) + (request.processes ? EXIT_WATCH_MS : 0);
     const extraMs = replayMs + watchMs + REHEARSER_MS[manager ? 'managed' : 'child'];
     const limitMs = request.rehearsal.timeoutMs + extraMs;
@@ -297,7 +298,7 @@ export class Rehearsals {
 
     if (result !== null && (result.pages ?? result.processes) !== undefined) {
       const pages = withOutput(result.pages ?? [], await wholeLog(place.log, redactor));
-      const inspection = { pages, ...withLastLines(result.processes, lastLines) };
+      const inspection = { pages, ...withLastLines(result.processes, lastLines), ...checksIn(result.check, redact) };
       return ok({ warnings, inspection, ...(time && { ...time, inspectionMs: result.requestsMs }) });
     }
     if (request.replay) return refused(notReplayed(lastLines, redact(result?.said ?? NO_VERDICT)));

@@ -3,6 +3,7 @@ import type { DatabaseSearch } from '@idunn/kernel/ownership';
 import { readIfThere } from '@idunn/system/files';
 import { z } from 'zod';
 import type { ProbeWords } from '../../activations/probe-command.ts';
+import { type CheckOrder, checkEndSchema } from './check.ts';
 
 /** The rehearser's instructions. */
 export interface RehearsalOrders {
@@ -28,6 +29,7 @@ export interface RehearsalOrders {
   readonly timeoutMs: number;
   readonly result: string;
   readonly search?: DatabaseSearch;
+  readonly check?: CheckOrder | undefined;
   readonly processes?: InspectionOrders['processes'];
   /** The requests to send. The companions are checked before them only if `isRehearsal`. */
   readonly replay?: Pick<InspectionOrders, 'requests' | 'repeated'> & {
@@ -53,6 +55,7 @@ const resultSchema = z.strictObject({
   programMs: z.number().nonnegative().default(0),
   pages: z.array(replayedPageSchema).optional(),
   processes: z.array(inspectedProcessSchema).optional(),
+  check: checkEndSchema.optional(),
   requestsMs: z.number().nonnegative().default(0),
 });
 

@@ -32,6 +32,7 @@ import type { View } from '../../process/writable/mounts.ts';
 import { prepareView } from '../../process/writable/view.ts';
 import type { ProcessManager } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
+import { checkOrderOf } from './check.ts';
 import { companionWords } from './companion-commands.ts';
 import { NO_REDIS, toEmptyRedis } from './empty-redis.ts';
 import { namedFiles } from './named-files.ts';
@@ -126,6 +127,8 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
     }),
   );
   if (!companions.ok) return companions;
+  const check = checkOrderOf(request.replay?.checks, context, argvPrefix);
+  if (!check.ok) return check;
 
   const hasSiblings = request.rehearsal.network === true;
   // A hosted Redis gets no stand-in under a manager, because a container may bring its own Redis on the same port.
@@ -164,6 +167,7 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
       timeoutMs: Math.min(request.rehearsal.timeoutMs, request.replay?.rehearsalMs ?? Number.POSITIVE_INFINITY),
       result,
       processes: request.processes,
+      check: check.value,
       ...(request.replay && {
         replay: {
           ...(pipes === null ? { requests } : { requests: [], requestsFifo: pipes.requests }),
