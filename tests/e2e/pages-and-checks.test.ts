@@ -118,11 +118,10 @@ test('a recipe is stopped by its own check, and by a missing script', { skip: ne
     ...(IS_ROOT && { user: 'irc' }),
     files: { 'server.mjs': server('nothing'), 'check.mjs': CHECK },
     service:
-      'path = "server.mjs"\ninterpreter = "node"\nargs = ["{state-root}", "{endpoint-port}", "127.0.0.1"]\n' +
+      'path = "server.mjs"\ninterpreter = "node"\nargs = ["{state-path:app}", "{endpoint-port}", "127.0.0.1"]\n' +
       'protocol = "http"\nrouted = true',
     health: 'kind = "http"\npath = "/"\ninterval_ms = 200',
-    recipe:
-      '[[state.store]]\nid = "app"\nkind = "files"\npath = "files"\n\n[check]\nargv = ["node", "check.mjs"]\n',
+    recipe: '[[state.store]]\nid = "app"\nkind = "files"\npath = "files"\n\n[check]\nargv = ["node", "check.mjs"]\n',
     interpreter: { name: 'node', path: realpathSync(process.execPath) },
     port,
     binding: `[state]\nroot = "${root}"\n\n[rehearsal]\ncompare = "stop"\n`,

@@ -64,7 +64,9 @@ export async function runCheck(
 /** A browser cannot reach a Unix socket, so a port of the copy's loopback leads there. */
 async function urlOf(address: Address): Promise<string> {
   if (!address.socket) return `http://${address.host}:${address.port}`;
-  const relay = createServer({ allowHalfOpen: true }, (client) => pipeline(client, connectTo(address), client, () => {}));
+  const relay = createServer({ allowHalfOpen: true }, (client) =>
+    pipeline(client, connectTo(address), client, () => {}),
+  );
   await once(relay.listen(0, '127.0.0.1').unref(), 'listening');
   return `http://127.0.0.1:${(relay.address() as AddressInfo).port}`;
 }

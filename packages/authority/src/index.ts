@@ -62,10 +62,10 @@ export {
 } from './model/phase-table.ts';
 export { isFurther, replicaIn, replicaName, targetOf } from './model/replica-name.ts';
 export type * from './ports/channel-port.ts';
+export { type CheckOrders, type CheckResult, checkResultSchema, checksNotRun } from './ports/check-result.ts';
 export type * from './ports/companion-port.ts';
 export type * from './ports/data-counts.ts';
 export type { EngineOptions, EnginePorts, FleetPorts, MachinePorts } from './ports/engine-ports.ts';
-export { type CheckOrders, type CheckResult, checkResultSchema, checksNotRun } from './ports/check-result.ts';
 export type * from './ports/followed-page.ts';
 export type * from './ports/freeze-port.ts';
 export type * from './ports/graph-port.ts';

@@ -300,6 +300,7 @@ export {
 } from './policy/policy.ts';
 export { checkStages, type ShareKind, shareOf } from './policy/share.ts';
 export { type Publisher, rawPublicKey, type TrustPolicy } from './policy/trust.ts';
+export { CHECK_PROFILE, checksMs, checksOf, RECIPE_CHECK } from './project/checks.ts';
 export {
   addressValue,
   addressVariableOf,
@@ -311,7 +312,6 @@ export {
 export { differsOnlyInCounts, withCurrentCounts } from './project/current-counts.ts';
 export { unservedWebsiteWarnings } from './project/current-websites.ts';
 export { hasWebsite } from './project/health.ts';
-export { CHECK_PROFILE, checksMs, checksOf, RECIPE_CHECK } from './project/checks.ts';
 export { type BoundJob, boundJobsOf, servicesForJobs } from './project/jobs.ts';
 export { withCurrentNetworks } from './project/links.ts';
 export { boundGrants, idleLimitWarnings, outlineIn } from './project/outline.ts';

@@ -1,4 +1,12 @@
-import { checksMs, checksOf, differsOnlyInDomains, neededNoCopy, pinnedRef, traitsOf, withRehearsalTime } from '@idunn/config';
+import {
+  checksMs,
+  checksOf,
+  differsOnlyInDomains,
+  neededNoCopy,
+  pinnedRef,
+  traitsOf,
+  withRehearsalTime,
+} from '@idunn/config';
 import { digestJson } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import { checksNotRun } from '../../ports/check-result.ts';
@@ -9,7 +17,6 @@ import { selfEndingWait } from '../steps/decision.ts';
 import type { EffectOf, ReplayAsks } from '../steps/effects.ts';
 import { can, type DeployEvidence, isRunning, planOf } from '../steps/evidence.ts';
 import { ask, type Fallible, fail } from '../steps/steps.ts';
-
 
 /**
  * Returns the replay's effect, `'new-data'` if the build begins with new data and so cannot be replayed, or `null` if

@@ -32,6 +32,9 @@ export async function withCheckServices(
   if (!read.ok || other === undefined) return read;
   const checks = checksIn(other);
   if (checks.length === 0) return ok(whole);
-  const completed = checks.reduce((sum, name) => withIdleService(sum, other, name, { profiles: [CHECK_PROFILE] }), model);
+  const completed = checks.reduce(
+    (sum, name) => withIdleService(sum, other, name, { profiles: [CHECK_PROFILE] }),
+    model,
+  );
   return ok({ code: 0, stdout: JSON.stringify(completed), stderr: whole.stderr + read.value.stderr });
 }

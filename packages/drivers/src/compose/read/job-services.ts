@@ -33,7 +33,12 @@ export const modelIn = ({ code, stdout }: ProgramEnd): ComposeModel | undefined 
   code === 0 ? modelSchema.safeParse(parseJsonOrNull(stdout)).data : undefined;
 
 /** The service is then built, judged and given its volumes like any other, but no start makes it a container. Pure. */
-export function withIdleService(model: ComposeModel, other: ComposeModel, name: string, more: ModelService = {}): ComposeModel {
+export function withIdleService(
+  model: ComposeModel,
+  other: ComposeModel,
+  name: string,
+  more: ModelService = {},
+): ComposeModel {
   const service = other.services[name] ?? {};
   const idle: ModelService = {
     ...without(service, 'profiles', 'depends_on', 'ports'),

@@ -147,7 +147,10 @@ export function closedPorts(
 }
 
 /** A job in a service that runs anyway leaves no trace in the plan, so that adding it needs no deployment. */
-function withOnlyIdleJobServices({ jobServices = [], checks: _checks, ...files }: ProjectFiles, model: ComposeModel): ProjectFiles {
+function withOnlyIdleJobServices(
+  { jobServices = [], checks: _checks, ...files }: ProjectFiles,
+  model: ComposeModel,
+): ProjectFiles {
   const started = servicesOf(model).map(({ name }) => name);
   const idle = jobServices.filter((name) => Object.hasOwn(model.services, name) && !started.includes(name));
   return idle.length === 0 ? files : { ...files, jobServices: idle };

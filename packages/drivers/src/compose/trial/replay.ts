@@ -46,7 +46,8 @@ export async function inspectProject(
     const how = { hasNetwork, runsOneOffs: migrations.length > 0, timeoutMs: rehearsal.timeoutMs };
     const start = { ...how, project: project.value, health, state, leftOut, changed: [] };
     const tried = await attempt(copy, start, signal, async (started, stop) =>
- withChecks(await inspectCopy(copy, started, orders, stop), { context, project: started.project, orders }, stop));
+      withChecks(await inspectCopy(copy, started, orders, stop), { context, project: started.project, orders }, stop),
+    );
     if (!tried.ok) return tried;
     if (!tried.value.ok) return notReplayed(`on a copy, ${tried.value.failure.because}`, tried.value.failure.lastLines);
     return ok(tried.value.value.inspection);

@@ -28,7 +28,8 @@ export const check: Rule = {
 
 function failureOf(target: string, { name, ending, exitCode, lastLines }: CheckResult): Finding {
   const how = ending === 'exited' ? `failed with exit code ${exitCode}` : HOW[ending];
-  const longer = ending === 'late' ? ` For more time, raise timeout_ms under [rehearsal] in the binding of ${target}.` : '';
+  const longer =
+    ending === 'late' ? ` For more time, raise timeout_ms under [rehearsal] in the binding of ${target}.` : '';
   return {
     severity: 'stop',
     text: `On a copy of the data, the check ${name} ${how}.`,

@@ -86,6 +86,8 @@ async function startAndInspect(
 
   const { inspection = { pages: [] } } = started.value === 'passed' ? {} : started.value;
   // A page that is missing or fails, or a check that fails, may need the rows that the small copy left out.
-  const lacksRows = inspection.pages.some(({ status, fault }) => status === 404 || fault !== null) || inspection.checks?.some(({ exitCode }) => exitCode !== 0);
+  const lacksRows =
+    inspection.pages.some(({ status, fault }) => status === 404 || fault !== null) ||
+    inspection.checks?.some(({ exitCode }) => exitCode !== 0);
   return hasLarger && lacksRows ? NEEDS_MORE_ROWS : ok(inspection);
 }

@@ -88,7 +88,11 @@ export class Rehearsals {
     await this.sweep();
     // Only requests and a check need the stricter sandbox of a replay, so a start without them is a plain rehearsal.
     const { replay: orders, ...plain } = originalRequest;
-    const request = { ...(orders?.requests.length || orders?.checks ? originalRequest : plain), processes: orders?.processes, progress };
+    const request = {
+      ...(orders?.requests.length || orders?.checks ? originalRequest : plain),
+      processes: orders?.processes,
+      progress,
+    };
     return runOnCopy<ReadyCopy, null, RehearsalPass>(signal, {
       copy: ({ overlayUse }, work) =>
         this.#inPlace(request, (place) => this.#onCopy(request, place, overlayUse, signal, work)),
@@ -254,7 +258,9 @@ export class Rehearsals {
 
     const { companions, limits } = request.launch;
     // A replay may restart the program after its last request, so allow time for one more start.
-    const replayMs = request.replay ? REPLAY_MS + request.rehearsal.timeoutMs + (request.replay.checks?.timeoutMs ?? 0) : 0;
+    const replayMs = request.replay
+      ? REPLAY_MS + request.rehearsal.timeoutMs + (request.replay.checks?.timeoutMs ?? 0)
+      : 0;
     const watchMs = longestSettleMs(companions) + (request.processes ? EXIT_WATCH_MS : 0);
     const extraMs = replayMs + watchMs + REHEARSER_MS[manager ? 'managed' : 'child'];
     const limitMs = request.rehearsal.timeoutMs + extraMs;
