@@ -15,6 +15,7 @@ import { composeError, modelForCompose, variablesForCompose } from '../run/compo
 import { inspectContainer, lastLines, send } from '../run/engine-api.ts';
 import { checkMounts, mountsInData } from '../run/mounts.ts';
 import { guardNestedMounts } from '../run/nested-mounts.ts';
+import { hidingCredentials } from './credentials.ts';
 import type { TimedInspection } from './inspect.ts';
 
 const LAST_LINES = 30;
@@ -32,10 +33,12 @@ interface CheckRun {
 /** Adds the results of the checks. Call it last, because a check may write. The first failure ends the run. */
 export async function withChecks(
   inspected: TimedInspection,
-  { context, project, orders, progress }: CheckRun,
+  run: CheckRun,
   signal: AbortSignal,
 ): Promise<TimedInspection> {
+  const { context, orders, progress } = run;
   if (orders?.checks === undefined) return inspected;
+  const { project } = hidingCredentials(run, orders.requests);
   const beganMs = context.clock.monotonicMs();
   const overdue = new AbortController();
   const withdraw = workTimers(context.timers).after(orders.checks.timeoutMs, () => overdue.abort());

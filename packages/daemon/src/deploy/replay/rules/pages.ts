@@ -51,7 +51,12 @@ function findingsOn(target: string, website: string | undefined, all: readonly P
   const keepsWebPages = kept.some(({ candidate }) => isHtml(candidate) && isServed(candidate));
   const counts = ({ candidate, live }: PageComparison): boolean => !keepsWebPages || isHtml(live ?? candidate);
   const keptPatterns = new Set(kept.filter(counts).map(patternOf));
-  const lostPatterns = new Set([...lostSet].filter(counts).map(patternOnLive)).difference(keptPatterns);
+  const lostPatterns = new Set(
+    [...lostSet]
+      .filter(counts)
+      .map(patternOnLive)
+      .filter((one) => !keptPatterns.has(one)),
+  );
   const isMost = lostPatterns.size >= LEAST_PATTERNS && lostPatterns.size > keptPatterns.size;
 
   const named = isMost ? lost : lost.filter(({ loss }) => loss.kind !== 'gone' || GONE.has(loss.status));

@@ -1,10 +1,11 @@
 // The order and the result of a recipe's own check, which the rehearser runs.
-import { type CheckOrders, type CheckResult, checkResultSchema } from '@idunn/authority';
+import { type CheckOrders, type CheckResult, checkResultSchema, type InspectionOrders } from '@idunn/authority';
 import { RECIPE_CHECK } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
 import { z } from 'zod';
 import { fillWords, type LaunchInput } from '../../activations/launch-command.ts';
 import { linesOf } from '../../logs/failure-log.ts';
+import { credentialMask } from './credential-mask.ts';
 
 const LAST_LINES = 30;
 const LINE_CHARACTERS = 500;
@@ -29,11 +30,13 @@ export function checkOrderOf(
 
 export function checksIn(
   ended: z.infer<typeof checkEndSchema> | undefined,
+  requests: InspectionOrders['requests'],
   redact: (text: string) => string,
 ): { readonly checks?: readonly CheckResult[] } {
   if (ended === undefined) return {};
   const { output, ...end } = ended;
-  const lines = end.exitCode === 0 ? [] : linesOf(redact(output)).filter((line) => line.trim() !== '');
+  const text = credentialMask(requests)?.(redact(output)) ?? redact(output);
+  const lines = end.exitCode === 0 ? [] : linesOf(text).filter((line) => line.trim() !== '');
   const lastLines = lines.slice(-LAST_LINES).map((line) => line.slice(0, LINE_CHARACTERS).toWellFormed());
   return { checks: [{ name: RECIPE_CHECK, ...end, lastLines }] };
 }

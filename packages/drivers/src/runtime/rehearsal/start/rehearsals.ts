@@ -304,7 +304,11 @@ export class Rehearsals {
 
     if (result !== null && (result.pages ?? result.processes) !== undefined) {
       const pages = withOutput(result.pages ?? [], await wholeLog(place.log, redactor));
-      const inspection = { pages, ...withLastLines(result.processes, lastLines), ...checksIn(result.check, redact) };
+      const inspection = {
+        pages,
+        ...withLastLines(result.processes, lastLines),
+        ...checksIn(result.check, request.replay?.requests ?? [], redact),
+      };
       return ok({ warnings, inspection, ...(time && { ...time, inspectionMs: result.requestsMs }) });
     }
     if (request.replay) return refused(notReplayed(lastLines, redact(result?.said ?? NO_VERDICT)));
