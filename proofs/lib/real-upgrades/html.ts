@@ -2,9 +2,12 @@
 
 type Attributes = Readonly<Record<string, string>>;
 
-const ENTITIES: Attributes = { amp: '&', quot: '"', lt: '<', gt: '>', '#39': "'", '#x27': "'", '#43': '+' };
+const ENTITIES: Attributes = { amp: '&', quot: '"', lt: '<', gt: '>' };
 
-const decode = (text: string): string => text.replace(/&(#?\w+);/g, (all, name: string) => ENTITIES[name] ?? all);
+const decode = (text: string): string =>
+  text
+    .replace(/&#(x?[0-9a-f]+);/gi, (_, code: string) => String.fromCodePoint(Number(`0${code}`)))
+    .replace(/&(\w+);/g, (all, name: string) => ENTITIES[name] ?? all);
 
 function attributesOf(text: string): Attributes {
   const pairs = [...text.matchAll(/([\w-]+)(?:=(?:"([^"]*)"|'([^']*)'|([^\s"']+)))?/g)];

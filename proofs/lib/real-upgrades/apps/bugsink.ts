@@ -120,7 +120,7 @@ services:
     for (const path of ['all/', 'resolved/', '?q=server%3Aweb1']) await user.open(`/issues/1/${path}`);
     const issue = /\/issues\/issue\/[0-9a-f-]{36}/.exec((await user.open('/issues/1/')).text)?.[0];
     await user.open(`${issue}/event/last/`, 'shop/cart.py');
-    for (const path of ['event/1/details', 'events', 'tags', 'history']) await user.open(`${issue}/${path}/`);
+    for (const path of ['event/first/details', 'events', 'tags', 'history']) await user.open(`${issue}/${path}/`);
   },
   async browseAnonymously(visitor) {
     for (const path of ['/', '/issues/1/', '/accounts/request-reset-password/']) await visitor.open(path);

@@ -5,7 +5,6 @@ import { answers, healthcheck } from '../compose.ts';
 import { dayOf, imageOf, python } from '../images.ts';
 
 const DAYS = {
-  '5.2.0': '2022-12-01',
   '6.0.1': '2023-07-24',
   '6.1.5': '2024-03-21',
   '7.0.1': '2026-03-06',
@@ -57,6 +56,8 @@ services:
       SQLALCHEMY_DATABASE_URI: mysql+pymysql://money:database-password@db/money
       SECRET_KEY: a-key-that-signs-the-sessions
       SESSION_COOKIE_SECURE: "False"
+    # Its pages ask for exchange rates. Without the internet that must fail at once, and not wait for a name server.
+    extra_hosts: ["api.exchangerate.host:127.0.0.1"]
     ports:
       - "8000:8000"
     depends_on:
