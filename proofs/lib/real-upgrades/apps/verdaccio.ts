@@ -8,12 +8,14 @@ import { dayOf, imageOf, node } from '../images.ts';
 import type { Visitor } from '../visitor.ts';
 
 const DAYS = {
+  '5.32.2': '2024-09-14',
   '5.33.0': '2024-11-26',
   '6.0.5': '2024-12-23',
   '6.1.6': '2025-07-27',
   '6.2.9': '2026-02-28',
   '6.3.2': '2026-03-16',
   '6.4.0': '2026-04-08',
+  '6.5.0': '2026-04-13',
 };
 const PRIVATE = upTo(10).map((n) => `@acme/part-${n}`);
 const PUBLIC = ['acme-icons', 'acme-lint'];
@@ -74,7 +76,7 @@ async function logInWithNpm(npm: Visitor, headers = {}): Promise<Visitor> {
 export const verdaccio: App = {
   name: 'verdaccio',
   isHeldOut: true,
-  versions: Object.keys(DAYS),
+  versions: ['5.32.2', '5.33.0', '6.0.5', '6.2.9', '6.3.2', '6.4.0'],
   port: 4873,
   image: (version) =>
     imageOf(node(`verdaccio@${version}`, dayOf(DAYS, version)), {
