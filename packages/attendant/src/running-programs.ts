@@ -1,7 +1,7 @@
 // The programs that the rehearser has started, so that it can watch whether they keep running.
 import type { ChildProcess } from 'node:child_process';
 import { setTimeout as pause } from 'node:timers/promises';
-import { type ProgramEnd, type ProgramRun, watchExits } from '@idunn/kernel/helper';
+import { type WatchedEnd, type WatchedRun, watchExits } from '@idunn/kernel/helper';
 import { z } from 'zod';
 import { descendants } from './descendants.ts';
 
@@ -14,7 +14,7 @@ interface Started {
   readonly child: ChildProcess;
   readonly isWorker: boolean;
   readonly start: () => ChildProcess;
-  readonly run: () => ProgramRun;
+  readonly run: () => WatchedRun;
 }
 
 export class RunningPrograms {
@@ -28,12 +28,12 @@ export class RunningPrograms {
   /** Starts a program, which takes the place of an earlier one of that name. A worker has no address to probe. */
   start(name: string, isWorker: boolean, start: () => ChildProcess): ChildProcess {
     const [child, startedMs] = [start(), this.#nowMs()];
-    let ended: ProgramRun | null = null;
+    let ended: WatchedRun | null = null;
     child.on('exit', (code, signal) => {
       const exit = code === null ? `was ended by ${signal}` : `exited with code ${code}`;
       ended = { ranMs: this.#nowMs() - startedMs, exit };
     });
-    const run = (): ProgramRun => ended ?? { ranMs: this.#nowMs() - startedMs, exit: null };
+    const run = (): WatchedRun => ended ?? { ranMs: this.#nowMs() - startedMs, exit: null };
     this.#byName.set(name, { child, isWorker, start, run });
     return child;
   }
@@ -42,7 +42,7 @@ export class RunningPrograms {
   watch(
     { leastMs, suspects }: z.infer<typeof processOrders>,
     hasFailedRequest: boolean,
-  ): Promise<readonly ProgramEnd[]> {
+  ): Promise<readonly WatchedEnd[]> {
     const watched = [...this.#byName].filter(([name, { isWorker }]) =>
       suspects ? Object.hasOwn(suspects, name) : isWorker || !hasFailedRequest,
     );

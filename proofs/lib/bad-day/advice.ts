@@ -15,7 +15,10 @@ export function adviceIn(text: string, typed: readonly string[] = []): readonly 
   const option = /\bAdd (--[a-z-]+)/.exec(text)?.[1];
   if (option !== undefined) return [[...typed, option]];
   const chains = new Set(text.split('warning: ').flatMap((part) => CHAIN.exec(part)?.[0] ?? []));
-  const commands = [...chains].flatMap((chain) => chain.match(new RegExp(COMMAND, 'g')) ?? []);
+  const commands = [...chains]
+    .flatMap((chain) => chain.match(new RegExp(COMMAND, 'g')) ?? [])
+    // That flag is for a person who knows better than the rehearsal.
+    .filter((command) => !command.includes('--deploy-anyway'));
   return commands.map((command) =>
     command
       .replace(/[.,;:)]+$/, '')

@@ -10,8 +10,11 @@ export type Store = (typeof STORES)[number];
  */
 export type MigrationKind = 'add' | 'rename' | 'fail' | 'fail-live';
 
-/** What a commit breaks: its start, a page that a replay asks for, or a form that only visitors send. */
-export type Bug = 'start' | 'page' | 'form';
+/**
+ * What a commit breaks: its start, a page that a replay asks for, or a form that only visitors send. Only the simulator
+ * has the last two, which no copy shows: the program crashes after a while, or its pages answer 404.
+ */
+export type Bug = 'start' | 'page' | 'form' | 'crash' | 'vanish';
 
 export type Step =
   | { readonly kind: 'commit'; readonly migration?: MigrationKind; readonly bug?: Bug }

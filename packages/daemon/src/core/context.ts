@@ -33,7 +33,7 @@ import { secretsWithWayBack, secretUsers } from '../apps/secret-users.ts';
 import { TRIAL_KIND } from '../data/backups/trial-record.ts';
 import { BUILD_SECRETS_KIND } from '../deploy/build-secrets.ts';
 import { POLL_KIND } from '../deploy/polling/record.ts';
-import { FAILURE_KIND, FINDINGS_KIND, WATCH_KIND } from '../deploy/watch/record.ts';
+import { FAILURE_KIND, FINDINGS_KIND, PROCESSES_KIND, WATCH_KIND } from '../deploy/watch/record.ts';
 import { MACHINE_KINDS } from '../hosts/machines/record.ts';
 import { MachineRecords } from '../hosts/machines/records.ts';
 import { MOVE_KIND } from '../hosts/move/record.ts';
@@ -68,6 +68,7 @@ export const DAEMON_KINDS = [
   TRIAL_KIND,
   WATCH_KIND,
   FINDINGS_KIND,
+  PROCESSES_KIND,
   FAILURE_KIND,
   ...SECRET_KINDS,
   ...REGION_RECORD_KINDS,

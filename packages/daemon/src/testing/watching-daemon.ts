@@ -4,6 +4,7 @@ import { type BindingDocument, explicitWaits } from '@idunn/config';
 import { createSecretStore } from '@idunn/system';
 import type { ApiParts } from '../access/api/deps.ts';
 import { submitRestart } from '../access/api/restart.ts';
+import { readTargets } from '../access/api/status.ts';
 import { variablesOfRelease } from '../apps/variables/from-release.ts';
 import { rolledBackWarning } from '../apps/variables/rolled-back.ts';
 import type { DaemonContext } from '../core/context.ts';
@@ -11,12 +12,14 @@ import type { Drivers } from '../core/drivers.ts';
 import { releaseParts } from '../deploy/releases.ts';
 import { replay } from '../deploy/replay/replay.ts';
 import { admittedDossier } from '../deploy/verify/dossier.ts';
+import { ProcessHistory } from '../deploy/watch/process-history.ts';
 import { causeOf, remedyOf } from '../deploy/watch/report.ts';
 import { watchDeployment } from '../deploy/watch/watch.ts';
 import { DeploymentWatches } from '../deploy/watch/watches.ts';
 import { worldOf } from '../deploy/watch/world.ts';
 
 const WATCH_MS = 300_000;
+const NO_LOGS = { list: async () => [], async *read() {} };
 
 export interface SimulatedService {
   readonly target: string;
@@ -55,6 +58,8 @@ export function watchingDaemon(around: SimulatedService): WatchingDaemon {
       api.engine.reportCauses(target, 'deployments', new Map(cause ? [cause] : []));
     },
   });
+  const statusOf = async () => (await readTargets(api, [target]))[0];
+  const history = new ProcessHistory({ store, clock, statusOf, onFault });
   const settings = { settings: binding().binding.rehearsal, explicit: explicitWaits(binding()) };
   return {
     ports: {
@@ -72,6 +77,7 @@ export function watchingDaemon(around: SimulatedService): WatchingDaemon {
     async start(engine) {
       Object.assign(api, { engine });
       engine.subscribe(({ event }) => void (event === 'outcome' && watches.look(target)));
+      engine.subscribe((event) => history.hear(event));
       await watches.load();
       await engine.start();
       await watches.start();
@@ -91,7 +97,7 @@ function partsOf({ target, ports, binding, accessLog }: SimulatedService) {
   // The simulated service stores no secret, so the key's file is never read.
   const secrets = createSecretStore({ records: ports.store, keyFile: '/nonexistent', clock: ports.clock });
   const context = { store: ports.store, machine: ports, fleet, secrets } as unknown as DaemonContext;
-  const drivers = { release: ports.release, hosts: { on: () => ports } } as unknown as Drivers;
+  const drivers = { release: ports.release, hosts: { on: () => ({ ...ports, logs: NO_LOGS }) } } as unknown as Drivers;
   const api = {
     ...releaseParts(context, drivers, { barred: {} }),
     routes: { accessLog, maintenanceOf: () => undefined },

@@ -6,7 +6,7 @@ export const operatingErrors = entries({
     remedy: 'Run idunn inspect SERVICE to see why. The incident closes when a deployment succeeds.',
   }),
   'deployment-rolled-back': userFinal({
-    reason: 'Visitors got errors from a new version, so Idunn rolled back.',
+    reason: 'A new version gave visitors errors or kept crashing, so Idunn rolled back.',
     remedy: 'Read the errors in idunn logs SERVICE --previous, and deploy a fix. That closes the incident.',
   }),
   'disk-low': systemRetryable({
@@ -14,7 +14,7 @@ export const operatingErrors = entries({
     remedy: 'Delete files or enlarge the disk. Run idunn doctor to see the free space of each.',
   }),
   'errors-after-deployment': userFinal({
-    reason: 'Visitors get clearly more errors since a deployment.',
+    reason: 'Since a deployment, visitors get clearly more errors, or a container or process keeps crashing.',
     remedy:
       'Read the errors in idunn logs SERVICE, and deploy a fix. idunn status SERVICE names the last good version. ' +
       'watch.roll_back = true in the binding turns automatic rollback on.',

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EXIT_WATCH, type ProgramEnd, watchExits } from './exits.ts';
+import { EXIT_WATCH, type WatchedEnd, watchExits } from './exits.ts';
 
 interface Script {
   /** The age at which each run exits. A further run never does. */
@@ -11,7 +11,7 @@ interface Script {
 }
 
 /** Watches a worker that is 3 s old, on a simulated clock. */
-async function watch(script: Script): Promise<ProgramEnd & { readonly tookMs: number }> {
+async function watch(script: Script): Promise<WatchedEnd & { readonly tookMs: number }> {
   const { exitsMs = [], busyUntilMs = 0, leastMs = 0, mayRestart = true } = script;
   let [nowMs, startedMs, run] = [0, -3_000, 0];
   const worker = {

@@ -17,7 +17,7 @@ const LOOK_MS = 50;
 const IDLE_LOOKS = { first: 2, afterWork: 10 } as const;
 
 /** The current run of a program. `exit` says how it has ended. */
-export interface ProgramRun {
+export interface WatchedRun {
   readonly ranMs: number;
   readonly exit: string | null;
 }
@@ -28,13 +28,13 @@ export interface WatchedProgram {
   readonly leastMs: number;
   /** A worker answers no probe, so only its idleness shows that it has finished loading. */
   readonly awaitsIdle: boolean;
-  look(): Promise<ProgramRun>;
+  look(): Promise<WatchedRun>;
   pids(): readonly number[];
   /** Starts it again after an exit, because it may have started before its database. Returns whether it did. */
   restart(): Promise<boolean>;
 }
 
-export interface ProgramEnd {
+export interface WatchedEnd {
   readonly name: string;
   readonly ranMs: number;
   readonly exit?: { readonly how: string; readonly isRepeated: boolean };
@@ -54,7 +54,7 @@ export const timeToRecurMs = (ranMs: number): number =>
 export async function watchExits(
   programs: readonly WatchedProgram[],
   machine: ExitWatchMachine,
-): Promise<readonly ProgramEnd[]> {
+): Promise<readonly WatchedEnd[]> {
   const watches = programs.map((program) => new ExitWatch(program, machine.isWorking ?? isWorking));
   for (let looks = 0; looks < EXIT_WATCH_MS / LOOK_MS; looks++) {
     let isAwaited = false;
@@ -65,7 +65,7 @@ export async function watchExits(
 }
 
 class ExitWatch {
-  end: ProgramEnd;
+  end: WatchedEnd;
   readonly #program: WatchedProgram;
   readonly #isWorking: typeof isWorking;
   #leastMs: number;

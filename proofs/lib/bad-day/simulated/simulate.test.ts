@@ -14,6 +14,25 @@ for (const store of STORES) {
   });
 }
 
+for (const bug of ['crash', 'vanish'] as const) {
+  test(`a commit with the bug ${bug} is taken back, or the advice works, while the daemon crashes`, async () => {
+    const episodes: Episode[] = [
+      [{ kind: 'backup' }],
+      [{ kind: 'commit', bug }],
+      [{ kind: 'commit', bug }, { kind: 'commit' }],
+      [{ kind: 'commit', bug, migration: 'rename' }],
+    ];
+    let [crashes, rollbacks] = [0, 0];
+    for (const [seed, store] of STORES.entries()) {
+      const terminal: string[] = [];
+      const report = await simulate({ ...sequenceOf(store, seed + 1), episodes }, (line) => terminal.push(line));
+      assert.equal(report.fault, null, [...terminal, report.fault?.detail].join('\n'));
+      [crashes, rollbacks] = [crashes + report.crashes, rollbacks + report.counts.automaticRollbacks];
+    }
+    assert.ok(crashes > 0 && rollbacks >= STORES.length, `${crashes} crashes, ${rollbacks} rollbacks`);
+  });
+}
+
 test('the advised backup is one that the good version ran on, also after a restore of other data', async () => {
   const episodes: Episode[] = [
     [{ kind: 'commit', bug: 'form', migration: 'rename' }, { kind: 'rollback' }],

@@ -74,7 +74,9 @@ class SimulatedServer implements Server {
     });
     const { world } = this.simulation;
     this.#machine = { world, disk: new Disk(), sources: new Sources(world, sequence) };
-    this.#visitors = new SimulatedVisitors(this.#machine, this.ledger);
+    // Further pages make a sequence slower, so only one that loses them has them.
+    const losesPages = sequence.episodes.flat().some((step) => step.kind === 'commit' && step.bug === 'vanish');
+    this.#visitors = new SimulatedVisitors(this.#machine, this.ledger, losesPages);
     this.#commands = new SimulatedCommands(this.#machine, this.#ask);
     this.simulation.begin();
   }

@@ -22,7 +22,7 @@ function bindingWith(value: string | null): BindingDocument {
 target = "${SERVICE}"
 source = { origin = "/repository", ref = "refs/heads/main", minimum_revision = "${'1'.repeat(40)}" }
 watch = { roll_back = true }
-rehearsal = { replay = "stop" }
+rehearsal = { replay = "stop", compare = "stop" }
 [environment]
 ${value === null ? '' : `${VARIABLE} = { text = "${value}", always = true }`}`;
   const parsed = parseBinding(text, `/bindings/${SERVICE}.toml`);

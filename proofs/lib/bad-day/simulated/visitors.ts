@@ -8,16 +8,24 @@ import { SERVICE, variableOf } from './sources.ts';
 
 const VISITORS = 4;
 export const ROUND_MS = 400;
+/** How long a program with the bug `crash` lives after its first visit. */
+const CRASH_MS = 12_000;
+/** The pages beside `/notes`. */
+const FURTHER_PAGES = ['/about', '/help', '/terms'];
 
 /** Visitors who take turns, and the access log that they leave. */
 export class SimulatedVisitors {
   isAway = false;
   readonly #machine: Machine;
   readonly #ledger: Ledger;
+  readonly #hasFurtherPages: boolean;
   readonly #log: AccessRecord[] = [];
+  /** By activation, when it got its first visit. */
+  readonly #firstVisitMs = new Map<string, number>();
   #visits = 0;
 
-  constructor(machine: Machine, ledger: Ledger) {
+  constructor(machine: Machine, ledger: Ledger, hasFurtherPages: boolean) {
+    this.#hasFurtherPages = hasFurtherPages;
     this.#machine = machine;
     this.#ledger = ledger;
     this.#comeAgain();
@@ -33,13 +41,25 @@ export class SimulatedVisitors {
     const code = sources.codeOf(plan);
     const hasPage = showsPage(code, disk.data);
     const works = hasPage && code.bug !== 'form' && variableOf(plan)?.startsWith('bad') !== true;
-    this.#record('GET', hasPage);
-    if (hasPage) this.#record('POST', works);
+    this.#record('GET', hasPage ? 200 : 500);
+    if (hasPage) this.#record('POST', works ? 200 : 500);
+    if (this.#hasFurtherPages)
+      for (const path of FURTHER_PAGES) this.#record('GET', code.bug === 'vanish' ? 404 : 200, path);
     if (works) {
       disk.data = { ...disk.data, notes: [...disk.data.notes, this.#visits] };
       this.#ledger.acknowledge(this.#visits, world.time.clock.wallMs());
     }
-    return { version: code.version, fits: fits(code, disk.data), works, notes: disk.data.notes };
+    if (code.bug === 'crash') this.#crashInTime(activation);
+    const isSound = works && code.bug !== 'crash' && code.bug !== 'vanish';
+    return { version: code.version, fits: fits(code, disk.data), works: isSound, notes: disk.data.notes };
+  }
+
+  #crashInTime(activation: string): void {
+    const { world } = this.#machine;
+    const [nowMs, process] = [world.time.clock.wallMs(), world.processes.get(activation)];
+    const firstMs = this.#firstVisitMs.get(activation) ?? nowMs;
+    this.#firstVisitMs.set(activation, firstMs);
+    if (process !== undefined && nowMs - firstMs >= CRASH_MS) world.end(process, false);
   }
 
   /** With `timers`, it goes on to yield new requests. */
@@ -55,10 +75,9 @@ export class SimulatedVisitors {
     }
   }
 
-  #record(method: string, succeeded: boolean): void {
+  #record(method: string, status: number, path = '/notes'): void {
     const [atMs, client] = [this.#machine.world.time.clock.wallMs(), `192.0.2.${this.#visits % VISITORS}`];
-    const status = succeeded ? 200 : 500;
-    this.#log.push({ atMs, client, method, host: 'app', path: '/notes', status, bytes: 0, durationMs: 0 });
+    this.#log.push({ atMs, client, method, host: 'app', path, status, bytes: 0, durationMs: 0 });
   }
 
   #comeAgain(): void {

@@ -56,7 +56,7 @@ const settingOf = ({ setting }: Rule, { deployment }: ReplayedBuilds): Rule['set
   setting === 'replay' && deployment?.isRestart === true ? 'compare' : setting;
 
 /** Whoever has turned the replay off wants no work on copies, unless the binding asks for the comparison. */
-const modeOf = (settings: ReplayDeps['settings'], key: 'replay' | 'compare'): 'stop' | 'warn' | 'off' =>
+export const modeOf = (settings: ReplayDeps['settings'], key: 'replay' | 'compare'): 'stop' | 'warn' | 'off' =>
   settings[key] ?? (settings.replay === 'off' ? 'off' : 'warn');
 
 export const ordersOf = (

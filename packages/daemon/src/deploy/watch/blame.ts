@@ -3,16 +3,38 @@
 
 import { MARKS } from '@idunn/kernel/messages';
 import { adviceFor, adviceWithData, readAndFix, versionText } from './advice.ts';
-import type { Rise } from './comparison.ts';
+import type { Rise, RisenGroup } from './comparison.ts';
 import { backupBefore, dataChangeOf, needsTrial, PASSED, whyNoRollback } from './obstacles.ts';
-import { pageOf } from './pages.ts';
+import { type LoggedRequest, pageOf } from './pages.ts';
 import type { FollowedLog } from './read-log.ts';
-import type { Blame, ServedVersion, Watch } from './record.ts';
+import { type Blame, isOfSymptom, type ServedVersion, type Watch } from './record.ts';
 import { lastGoodFor } from './versions.ts';
-import { inState, type Watched, watchMsOf } from './watched.ts';
+import { inState, type TrialDemands, type Watched, watchMsOf } from './watched.ts';
 
-function lastGoodOf(watch: Watch, log: FollowedLog): ServedVersion | null {
-  const [page = ''] = log.comparison.failures().map(pageOf);
+/** What is wrong with the watched version, and the last version that did not have it. */
+export interface Charge extends TrialDemands {
+  readonly says: string;
+  readonly good: ServedVersion | null;
+  readonly risen: readonly RisenGroup[];
+  readonly isOneClient?: boolean;
+  /** Why this kind of fault causes no rollback here. */
+  readonly whyOnlyReported?: string | undefined;
+}
+
+export const chargeOfRise = (watch: Watch, log: FollowedLog, { says, isOneClient }: Rise): Charge => ({
+  says,
+  isOneClient,
+  good: lastGoodOf(watch, log),
+  risen: log.comparison.risenGroups(),
+  broken: log.comparison.failures().filter((request) => log.normal.get(pageOf(request)) !== undefined),
+});
+
+export function lastGoodOf(
+  watch: Watch,
+  log: FollowedLog,
+  failures: readonly LoggedRequest[] = log.comparison.failures(),
+): ServedVersion | null {
+  const [page = ''] = failures.map(pageOf);
   return lastGoodFor(log, { page, watchMs: watchMsOf(watch), isRollback: watch.isRollback === true });
 }
 
@@ -33,33 +55,25 @@ export async function pagesToExcuse(
 }
 
 /** Returns the watch in the state `rolling-back`, or else in `errors` with advice. */
-export async function blameVersion(
-  world: Watched,
-  watch: Watch,
-  log: FollowedLog,
-  { says, isOneClient }: Rise,
-  signal: AbortSignal,
-): Promise<Watch> {
+export async function blameVersion(world: Watched, watch: Watch, charge: Charge, signal: AbortSignal): Promise<Watch> {
+  const { says, good, risen, isOneClient = false, whyOnlyReported } = charge;
   const withoutRollback = (why: string): Watch =>
     inState(watch, 'errors', `${says}. Idunn did not roll back, because ${why}`);
-  const good = lastGoodOf(watch, log);
   if (good === null)
     return { ...withoutRollback('no earlier version is known to be good'), advice: { text: readAndFix(watch) } };
 
-  const risen = log.comparison.risenGroups();
-  const broken = log.comparison.failures().filter((request) => log.normal.get(pageOf(request)) !== undefined);
   const wayBeforeTrial = await world.wayBack(good, signal);
   // The advice depends on how the old version does on a copy, so try it even if automatic rollback is off.
-  const trial = needsTrial(wayBeforeTrial) ? await world.tryOldVersion(good, broken, signal) : PASSED;
+  const trial = needsTrial(wayBeforeTrial) ? await world.tryOldVersion(good, charge, signal) : PASSED;
   // Trying the old version takes a while, so read the way back again afterwards.
   const way = await world.wayBack(good, signal);
 
   const { revision } = watch.shown;
   const lastGood = { release: good.release, revision: good.revision };
   const blame: Blame = { revision, lastGood, risen, data: dataChangeOf(way), backup: backupBefore(way) };
-  const why = whyNoRollback(way, trial, { isOneClient, isRollback: watch.isRollback === true });
+  const why = whyNoRollback(way, trial, { isOneClient, whyOnlyReported, isRollback: watch.isRollback === true });
   // A rollback by hand keeps a new secret. If that fails alike, it says nothing about who is to blame.
-  const testable = way.secrets ? null : blame;
+  const testable = way.secrets && !isOfSymptom(blame) ? null : blame;
   if (why !== null) return { ...withoutRollback(why), blame: testable, advice: adviceFor(watch, good, way, trial) };
   const previous = { ...lastGood, sinceMs: good.sinceMs, untilMs: good.untilMs ?? good.sinceMs };
   return { ...inState(watch, 'rolling-back', says), previous, blame, operationId: world.freshId() };

@@ -128,10 +128,15 @@ export const needsTrial = (way: WayBack): boolean =>
 export function whyNoRollback(
   way: WayBack,
   trial: OldVersionTrial,
-  { isOneClient, isRollback }: { readonly isOneClient: boolean; readonly isRollback: boolean },
+  {
+    isOneClient,
+    isRollback,
+    whyOnlyReported,
+  }: { readonly isOneClient: boolean; readonly isRollback: boolean; readonly whyOnlyReported?: string | undefined },
 ): string | null {
   if (way.isSameVersion) return 'the last good version has the same code and variables';
   if (way.isFrozen) return 'the service is frozen; a rollback by hand also waits for idunn freeze clear';
+  if (whyOnlyReported !== undefined) return whyOnlyReported;
   if (!way.isAllowed) return 'automatic rollback is off (watch.roll_back in the binding)';
   if (isRollback) return 'this was a rollback already';
   if (way.lacksMigrations) return 'the data was restored from before the last good version';

@@ -2,14 +2,18 @@
 import type { ReplayedBuilds } from '@idunn/authority';
 import { isSkipped } from '@idunn/kernel/text';
 import type { ReplayDeps } from '../replay/deps.ts';
-import { requestText } from '../replay/mask.ts';
+import { clauseOf, requestText } from '../replay/mask.ts';
 import { inspectOnCopy, ordersOf } from '../replay/orders.ts';
 import { replay } from '../replay/replay.ts';
-import { whyNoReplay } from '../replay/requests.ts';
-import { isSuspect, lacksNetwork } from '../replay/rules/errors.ts';
+import { whyNoCopy, whyNoReplay } from '../replay/requests.ts';
+import { isSuspect, lacksNetwork, mentionsNetwork } from '../replay/rules/errors.ts';
 import { isRepeatable } from '../replay/sample.ts';
 import { type OldVersionTrial, PASSED } from './obstacles.ts';
 import type { LoggedRequest } from './pages.ts';
+import type { TrialDemands } from './watched.ts';
+
+/** How long the old version's processes must run on the copy. A program that cannot read its data exits at once. */
+const RUNNING_MS = 10_000;
 
 /** What a replay needs to run the old version. In `builds`, the old version takes the place of the candidate. */
 export interface OldVersion {
@@ -17,13 +21,10 @@ export interface OldVersion {
   readonly builds: ReplayedBuilds;
 }
 
-/**
- * Replays recent requests on the old version, to see whether it still answers them. `broken` are requests that fail
- * now, and that the old version once answered.
- */
+/** Replays recent requests on the old version, to see whether it still answers them. */
 export async function tryOldVersion(
   old: OldVersion | null,
-  broken: readonly LoggedRequest[],
+  { broken, running }: TrialDemands,
   signal: AbortSignal,
 ): Promise<OldVersionTrial> {
   if (old === null) return { kind: 'not-tried', because: 'it is no longer kept' };
@@ -35,7 +36,29 @@ export async function tryOldVersion(
   // A replay overlooks a page that both versions fail, but a migration may have broken it for both.
   const [failing] = hasFailedAlike ? await failingInOldVersion(old, broken, signal) : [];
   if (failing !== undefined) return { kind: 'failed', because: `${requestText(failing)} fails too` };
+  if (running !== undefined && tried === undefined && !hasFailedAlike && warnings.length === 0)
+    return startOldVersion(old, running, signal);
   return tried !== undefined && warnings.length === 0 ? PASSED : { kind: 'not-tried', because: warnings[0] ?? note };
+}
+
+/** Starts the old version on a copy, and sees whether the processes keep running there. */
+async function startOldVersion(
+  { deps, builds }: OldVersion,
+  running: readonly string[],
+  signal: AbortSignal,
+): Promise<OldVersionTrial> {
+  const why = whyNoCopy(builds.candidate.plan, builds.live.plan);
+  if (why !== null) return { kind: 'not-tried', because: why };
+  const processes = { leastMs: 0, suspects: Object.fromEntries(running.map((name) => [name, RUNNING_MS])) };
+  const orders = ordersOf({ visits: [], measures: { processes } }, builds.candidate.plan, 'failing');
+  const inspected = await inspectOnCopy(deps, builds.candidate, orders, signal);
+  // A start that fails may only lack the network.
+  if (!inspected.ok) return { kind: 'not-tried', because: clauseOf(inspected.refusal) };
+  const { processes: seen = [] } = inspected.value;
+  const { name, exit } = seen.find((one) => one.exit !== undefined) ?? {};
+  if (exit !== undefined)
+    return { kind: mentionsNetwork(exit.lastLines) ? 'not-tried' : 'failed', because: `${name} ${exit.how} on a copy` };
+  return seen.length > 0 ? PASSED : { kind: 'not-tried', because: 'none of its processes ran on a copy' };
 }
 
 /**

@@ -2,11 +2,13 @@ import { messageOf } from '@idunn/kernel';
 import { ErrorComparison } from './comparison.ts';
 import type { LoggedRequest } from './pages.ts';
 import type { Watch } from './record.ts';
+import { requestsBefore, VanishedPages } from './vanished.ts';
 import { type JudgedVersions, judgeVersions } from './versions.ts';
-import type { Watched } from './watched.ts';
+import { type Watched, watchMsOf } from './watched.ts';
 
 export interface FollowedLog extends JudgedVersions {
   readonly comparison: ErrorComparison;
+  readonly vanished: VanishedPages;
   /** Why new requests are no longer counted, or `null`. */
   lost: string | null;
 }
@@ -17,10 +19,11 @@ export interface FollowedLog extends JudgedVersions {
  */
 export async function readLog(
   world: Pick<Watched, 'accessLog'>,
-  { versions: [own, ...earlier] }: Watch,
+  watch: Watch,
   switchMs: number,
   signal: AbortSignal,
 ): Promise<FollowedLog | string> {
+  const [own, ...earlier] = watch.versions;
   const oldest = earlier.at(-1);
   if (oldest === undefined) return 'there is no earlier version to compare with';
   const opened = await world.accessLog(oldest.sinceMs, signal);
@@ -43,11 +46,16 @@ export async function readLog(
   });
   if (unread !== null) return unread;
   const judged = judgeVersions(earlier, known);
-  const log: FollowedLog = { ...judged, comparison: new ErrorComparison(judged.normal, own?.excused), lost: null };
+  const before = requestsBefore(known, judged.earlier, watchMsOf(watch));
+  const comparison = new ErrorComparison(judged.normal, own?.excused);
+  const log: FollowedLog = { ...judged, comparison, vanished: new VanishedPages(before), lost: null };
   // A request that began before the switch may have gone to either version.
   const isNew = ({ atMs, durationMs }: LoggedRequest): boolean => atMs - durationMs >= switchMs;
   const count = (requests: LoggedRequest[]): void => {
-    for (const request of requests.filter(isNew)) log.comparison.add(request);
+    for (const request of requests.filter(isNew)) {
+      log.comparison.add(request);
+      log.vanished.add(request);
+    }
   };
   count(known);
   // The reader closes its files when it ends, so it runs even if there is nothing to compare.

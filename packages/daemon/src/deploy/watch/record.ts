@@ -56,6 +56,15 @@ const blameSchema = z.strictObject({
 /** The errors for which a deployment is held responsible. */
 export type Blame = z.infer<typeof blameSchema>;
 
+/** A blame for something else than 5xx responses has groups that begin like this, and go on with a process or page. */
+export const SYMPTOM_GROUP = { crash: 'crash of ', vanished: 'loss of ' } as const;
+
+export const subjectsOf = ({ risen }: Blame, kind: keyof typeof SYMPTOM_GROUP): readonly string[] =>
+  risen.flatMap(({ group }) => (group.startsWith(SYMPTOM_GROUP[kind]) ? group.slice(SYMPTOM_GROUP[kind].length) : []));
+
+export const isOfSymptom = (blame: Blame | null): blame is Blame =>
+  blame !== null && subjectsOf(blame, 'crash').length + subjectsOf(blame, 'vanished').length > 0;
+
 const adviceSchema = z.strictObject({ text: z.string(), command: z.string().exactOptional() });
 export type Advice = z.infer<typeof adviceSchema>;
 
@@ -101,6 +110,23 @@ export function recordsOfWatch(watch: Watch): readonly [WatchRecord, FindingsRec
   return [record, { schema: 'idunn.watch-findings/v1', target, transaction: shown.transaction, findings }];
 }
 
+const processesSeenSchema = z.strictObject({
+  /** When the version went live. */
+  admittedMs: z.number(),
+  /** `runMs` is how long the process had been running, or 0 if it was not. */
+  processes: z.array(z.strictObject({ name: z.string(), runMs: z.number(), hasExited: z.boolean() })).readonly(),
+});
+/** How the processes of a version were doing when the next deployment began. */
+export type ProcessesSeen = z.infer<typeof processesSeenSchema>;
+
+const processesRecordSchema = z.strictObject({
+  schema: z.literal('idunn.watch-processes/v1'),
+  target: z.string(),
+  versions: z.array(processesSeenSchema).readonly(),
+});
+/** A record of its own, because earlier releases of Idunn refuse new fields, but ignore new kinds of record. */
+export type ProcessesRecord = z.infer<typeof processesRecordSchema>;
+
 const failureSchema = z.strictObject({
   schema: z.literal('idunn.unseen-failure/v1'),
   target: z.string(),
@@ -116,6 +142,12 @@ export const FINDINGS_KIND: RecordKind = {
   space: 'journal',
   kind: 'watch-findings',
   versions: { 'idunn.watch-findings/v1': findingsRecordSchema },
+};
+
+export const PROCESSES_KIND: RecordKind = {
+  space: 'journal',
+  kind: 'watch-processes',
+  versions: { 'idunn.watch-processes/v1': processesRecordSchema },
 };
 
 export const FAILURE_KIND: RecordKind = {

@@ -3,7 +3,7 @@ import type { IncidentCode } from '@idunn/authority';
 import type { DeploymentWatch } from '@idunn/client';
 import { MARKS } from '@idunn/kernel/messages';
 import type { PollRetry } from '../polling/poll-once.ts';
-import type { Watch } from './record.ts';
+import { subjectsOf, type Watch } from './record.ts';
 
 const INCIDENTS: Readonly<Record<string, IncidentCode>> = {
   errors: 'errors-after-deployment',
@@ -40,7 +40,10 @@ export function remedyOf({ shown, advice }: Watch, code: string): string | undef
 
 export function correctionOf({ target, shown, blame }: Watch): string | undefined {
   if (!blame?.isWithdrawn) return undefined;
-  const requests = `idunn logs ${target} --access lists the failing requests.`;
+  const requests =
+    subjectsOf(blame, 'crash').length > 0
+      ? `idunn logs ${target} shows the crashes.`
+      : `idunn logs ${target} --access lists the failing requests.`;
   return blame.data === 'none'
     ? `A false alarm: ${shown.because}. You can deploy it again. ${requests}`
     : `Probably a false alarm: ${shown.because}. ${requests} Look at them before you deploy it again.`;

@@ -5,17 +5,25 @@ import { adviceWithData, readAndFix, versionText } from './advice.ts';
 import { afterSameErrors } from './blame.ts';
 import { otherCause } from './obstacles.ts';
 import { readLog } from './read-log.ts';
-import type { Watch } from './record.ts';
+import { isOfSymptom, type Watch } from './record.ts';
+import { Symptoms } from './symptoms.ts';
 import { CONFIRM_MS, inState, LOOK_MS, type Watched, watchMsOf } from './watched.ts';
 
 /** With these refusals, the old version has failed on today's data. */
 const DATA_CODES: ReadonlySet<string> = new Set(['state-moved-on', 'rehearsal-failed', 'migration-rehearsal-failed']);
 
+/** The most that a command's record takes. */
+const REASON_CHARACTERS = 512;
+
 /** Submits the recorded rollback, and returns the watch with its result. */
 export async function rollBack(world: Watched, watch: Watch, signal: AbortSignal): Promise<Watch> {
   const { target, operationId, shown, previous } = watch;
   if (previous === null || operationId === null) return failed(watch, { reason: 'the old version is no longer kept' });
-  const by = { actor: 'watch', tenant: 'local', reason: shown.because ?? '' };
+  const by = {
+    actor: 'watch',
+    tenant: 'local',
+    reason: (shown.because ?? '').slice(0, REASON_CHARACTERS).toWellFormed(),
+  };
   const to = watch.versions.find(({ sinceMs }) => sinceMs === previous.sinceMs);
   let transaction: string | null = null;
   for (; !signal.aborted; await pause(world.timers, LOOK_MS / 4, signal)) {
@@ -68,10 +76,18 @@ export async function* reviewRollback(world: Watched, watch: Watch, signal: Abor
   const isOver = (): boolean => signal.aborted || world.clock.wallMs() > rolledBackMs + CONFIRM_MS + watchMsOf(watch);
   if (isOver()) return;
   // A version that has just started may fail for a moment.
-  const log = await readLog(world, watch, rolledBackMs + CONFIRM_MS, signal);
-  if (typeof log === 'string') return;
-  for (; !isOver() && log.lost === null; await pause(world.timers, LOOK_MS, signal)) {
-    if (!log.comparison.failsLike(blame.risen)) continue;
+  const read = await readLog(world, watch, rolledBackMs + CONFIRM_MS, signal);
+  const log = typeof read === 'string' ? null : read;
+  const symptoms = isOfSymptom(blame) ? await Symptoms.follow(world, watch, log, rolledBackMs) : null;
+  const failsAlike = async (): Promise<boolean> => {
+    if (symptoms === null) return log?.comparison.failsLike(blame.risen) === true;
+    await symptoms.read();
+    const { risen = [] } = (await symptoms.charge()) ?? {};
+    return risen.some(({ group }) => blame.risen.some((one) => one.group === group));
+  };
+  const canTell = (): boolean => symptoms !== null || log?.lost === null;
+  for (; !isOver() && canTell(); await pause(world.timers, LOOK_MS, signal)) {
+    if (!(await failsAlike())) continue;
     // An outage that began after the rollback says nothing about the errors before it.
     if (otherCause(await world.circumstances()) === null) yield afterSameErrors(watch, blame, rolledBackMs);
     return;

@@ -1,13 +1,15 @@
-// Follows the access log after a deployment, and acts if the new version raises the error rate.
+// Follows a deployment's requests and processes, and acts if the new version does worse than the old one.
 
 import { isDeepStrictEqual } from 'node:util';
 import { pause } from '@idunn/kernel';
-import { afterSameErrors, blameVersion, pagesToExcuse } from './blame.ts';
+import { afterSameErrors, blameVersion, chargeOfRise, pagesToExcuse } from './blame.ts';
 import type { Rise } from './comparison.ts';
 import { otherCause } from './obstacles.ts';
 import { type FollowedLog, readLog } from './read-log.ts';
-import type { Watch } from './record.ts';
+import { isOfSymptom, type Watch } from './record.ts';
 import { reviewRollback, rollBack } from './rollback.ts';
+import { afterSymptoms, observeProcesses } from './symptom-steps.ts';
+import { Symptoms } from './symptoms.ts';
 import { CONFIRM_MS, inState, LOOK_MS, type Watched, withOwnVersion } from './watched.ts';
 
 /** With fewer errors than this from a single client, the watch waits: other clients may not have come yet. */
@@ -56,15 +58,26 @@ async function* observe(world: Watched, begun: Watch, signal: AbortSignal): Asyn
   }
 
   const log = await readLog(world, begun, sinceMs, signal);
-  if (typeof log === 'string') return yield* unjudged(log);
+  if (typeof log === 'string') {
+    const symptoms = await Symptoms.follow(world, watch, null, sinceMs);
+    return yield* observeProcesses(world, watch, { symptoms, whyNoRequests: log }, signal);
+  }
   watch = { ...watch, versions: [...watch.versions.slice(0, 1), ...log.earlier] };
   if (!isDeepStrictEqual(watch, begun)) yield watch;
 
   const { comparison } = log;
+  const symptoms = await Symptoms.follow(world, watch, log, sinceMs);
   let suspected: { readonly says: string; readonly group: string; readonly atMs: number } | null = null;
   let endsMs = watch.shown.state === 'errors' ? clock.wallMs() + untilMs - sinceMs : untilMs;
   for (; !signal.aborted; await pause(timers, LOOK_MS, signal)) {
     if (log.lost !== null) return yield* unjudged(log.lost);
+    const charged = await afterSymptoms(world, watch, symptoms, signal);
+    if (charged !== null) {
+      watch = charged;
+      yield watch;
+      if (watch.shown.state !== 'errors') return;
+    }
+
     const [verdict, nowMs] = [comparison.judge(), clock.wallMs()];
     const isWatching = watch.shown.state === 'watching';
     if (verdict.kind === 'rise' && (isWatching || nowMs < untilMs) && watch.operationId === null) {
@@ -92,11 +105,16 @@ async function* observe(world: Watched, begun: Watch, signal: AbortSignal): Asyn
     // The rest runs only at the end of a period. A watch in `errors` goes on for another period, until it recovers.
     if (nowMs < Math.max(endsMs, (suspected?.atMs ?? 0) + CONFIRM_MS)) continue;
     if (watch.shown.state === 'watching') {
+      if (symptoms.doubt !== null) return yield* unjudged(symptoms.doubt);
       const isGood = verdict.kind === 'no-rise' && (suspected === null || comparison.hasRecovered(suspected.group));
       const doubt = suspected === null ? verdict.says : `${suspected.says}, but too few requests followed`;
       return yield inState(watch, isGood ? 'passed' : 'not-judged', isGood ? verdict.says : doubt);
     }
-    if (verdict.kind === 'no-rise' && endsMs > untilMs) return yield inState(watch, 'recovered', verdict.says);
+    const { blame } = watch;
+    const hasEnded = isOfSymptom(blame)
+      ? verdict.kind !== 'rise' && symptoms.haveEnded(blame)
+      : verdict.kind === 'no-rise';
+    if (hasEnded && endsMs > untilMs) return yield inState(watch, 'recovered', verdict.says);
     if (verdict.kind !== 'too-few') comparison.reset();
     endsMs = nowMs + untilMs - sinceMs;
   }
@@ -118,7 +136,7 @@ async function afterConfirmedRise(
   }
   const mayAsk = shown.state === 'watching' && excused.length < EXCUSED_LIMIT;
   const pages = mayAsk ? await pagesToExcuse(world, watch, log, signal) : [];
-  if (pages.length === 0) return blameVersion(world, watch, log, rise, signal);
+  if (pages.length === 0) return blameVersion(world, watch, chargeOfRise(watch, log, rise), signal);
   log.comparison.excuse(pages);
   return withOwnVersion(watch, { excused: [...excused, ...pages] });
 }

@@ -3,11 +3,30 @@ import type { AccessBatches } from '@idunn/drivers';
 import type { Clock, Outcome, Timers } from '@idunn/kernel';
 import type { Circumstances, OldVersionTrial, WayBack } from './obstacles.ts';
 import type { LoggedRequest } from './pages.ts';
-import type { Advice, ServedVersion, Watch } from './record.ts';
+import type { ProcessFacts } from './processes.ts';
+import type { Advice, ProcessesSeen, ServedVersion, Watch } from './record.ts';
 
 export const LOOK_MS = 1_000;
 /** A rise counts only if later requests show it again, and no sooner than this. That leaves out a short burst. */
 export const CONFIRM_MS = 3_000;
+
+/** What the binding and the deployment say about the watch for crashes and vanished pages. */
+export interface SymptomSettings {
+  /** `rehearsal.compare`, with its default. */
+  readonly mode: 'stop' | 'warn' | 'off';
+  readonly skipped: readonly string[];
+  readonly hasWebsite: boolean;
+  /** The version, or one that it replaced during that one's watch, was deployed with `--deploy-anyway`. */
+  readonly isForced: boolean;
+}
+
+/** What the old version must do on a copy. */
+export interface TrialDemands {
+  /** The requests that fail now, and that it once answered. */
+  readonly broken: readonly LoggedRequest[];
+  /** The processes that ran in it. If there is no request to replay, it is enough that these keep running. */
+  readonly running?: readonly string[] | undefined;
+}
 
 /** Everything that the watch of one deployment can read and do. */
 export interface Watched {
@@ -15,11 +34,15 @@ export interface Watched {
   readonly timers: Timers;
   accessLog(sinceMs: number, signal: AbortSignal): Promise<Outcome<AccessBatches>>;
   circumstances(): Promise<Circumstances>;
+  symptomSettings(): Promise<SymptomSettings>;
+  /** `null` while exits say nothing about the version: it sleeps, is held, a command changes it, or it cannot be seen. */
+  processes(): Promise<readonly ProcessFacts[] | null>;
+  processHistory(): Promise<readonly ProcessesSeen[]>;
+  /** A few lines from the end of a process's log, without secrets. Empty if the log cannot be read. */
+  lastLines(name: string): Promise<readonly string[]>;
   wayBack(good: ServedVersion, signal: AbortSignal): Promise<WayBack>;
-  /**
-   * Tries the old version on a copy, where it must also answer the `broken` requests. The result is cached by version.
-   */
-  tryOldVersion(good: ServedVersion, broken: readonly LoggedRequest[], signal: AbortSignal): Promise<OldVersionTrial>;
+  /** Tries the old version on a copy. The result is cached by version. */
+  tryOldVersion(good: ServedVersion, demands: TrialDemands, signal: AbortSignal): Promise<OldVersionTrial>;
   /** Sends the requests to the old version on a copy. Returns those that it is proven to fail too. */
   askOldVersion(
     good: ServedVersion,

@@ -1,12 +1,14 @@
 import { type EngineEvent, type IncidentCode, type WatchPort, WHOLE_FLEET } from '@idunn/authority';
 import type { Headroom } from '@idunn/system';
 import type { ApiParts } from '../../access/api/deps.ts';
+import { readTargets } from '../../access/api/status.ts';
 import { type DaemonContext, OBSERVER_TARGET } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import type { PollRetry } from '../polling/poll-once.ts';
 import type { TriedCommits } from '../tried-commits.ts';
 import { UnseenFailures } from './failures.ts';
 import { tidyPreviousSecrets, versionSources } from './previous-secrets.ts';
+import { ProcessHistory } from './process-history.ts';
 import type { Watch } from './record.ts';
 import { causeOf, isOfWatch, remedyOf, retryOf, statusOf } from './report.ts';
 import { type ShortagesDeps, watchShortages } from './shortages.ts';
@@ -70,6 +72,10 @@ export function wireWatching(
     triedCommit,
     transaction: (id) => api().engine.transaction(id),
   });
+  const history = new ProcessHistory({
+    ...shared,
+    statusOf: async (target) => (await readTargets(api(), [target]))[0],
+  });
   const stopped = new AbortController();
   return {
     parts: {
@@ -95,13 +101,15 @@ export function wireWatching(
       void watchShortages(deps, stopped.signal);
     },
     hear(event) {
-      if (event.event !== 'outcome' || event.target === OBSERVER_TARGET) return;
+      if ('target' in event && event.target === OBSERVER_TARGET) return;
+      history.hear(event);
+      if (event.event !== 'outcome') return;
       watches.look(event.target);
       failures.hear(event);
     },
     async stop() {
       stopped.abort();
-      await Promise.all([watches.stop(), failures.stop()]);
+      await Promise.all([watches.stop(), failures.stop(), history.stop()]);
     },
   };
 }

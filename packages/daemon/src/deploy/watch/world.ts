@@ -1,6 +1,6 @@
 import { keyOf, operationUser, type TargetRecord, WHOLE_FLEET } from '@idunn/authority';
 import { explicitWaits } from '@idunn/config';
-import { messageOf, ok, risingId } from '@idunn/kernel';
+import { messageOf, ok, risingId, within } from '@idunn/kernel';
 import type { ApiParts } from '../../access/api/deps.ts';
 import { checkCommand } from '../../access/api/ending-routes.ts';
 import { readTargets } from '../../access/api/status.ts';
@@ -8,18 +8,25 @@ import { keepBackAdvice, rolledBackVariables } from '../../apps/variables/rolled
 import type { DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import { readRecord } from '../../core/records.ts';
+import { modeOf } from '../replay/orders.ts';
 import { admittedDossier } from '../verify/dossier.ts';
+import { lastLinesOf } from './last-lines.ts';
 import type { OldVersionTrial } from './obstacles.ts';
 import { failingInOldVersion, type OldVersion, tryOldVersion } from './old-version.ts';
 import { versionSources } from './previous-secrets.ts';
+import { readHistory } from './process-history.ts';
+import { readingsOf } from './processes.ts';
 import { outageOf } from './providers.ts';
 import type { ServedVersion, Watch } from './record.ts';
 import { isStillLive } from './same-version.ts';
-import type { Watched } from './watched.ts';
+import { type SymptomSettings, type Watched, watchMsOf } from './watched.ts';
 import { plansOf, wayBackReader } from './way-back.ts';
 
 /** The most requests from before the switch that a watch reads. */
 const BEFORE_LINES = 20_000;
+
+/** A slow disk or a silent machine delays a verdict by at most this. */
+const LAST_LINES_MS = 2_000;
 
 /** Connects one watch to the records, the engine and the target's machine. */
 export function worldOf(
@@ -51,6 +58,18 @@ export function worldOf(
       },
     };
   }
+  async function readDeployment(): Promise<Pick<SymptomSettings, 'hasWebsite' | 'isForced'>> {
+    const recent = watch.versions.filter(
+      ({ sinceMs, isLeft }) => !isLeft && sinceMs > Date.parse(shown.since) - watchMsOf(watch),
+    );
+    const records = await Promise.all(recent.map(({ transaction }) => readRecord(store, 'transaction', transaction)));
+    const hasWebsite = (await admittedDossier(store, target))?.plan.route?.protocol === 'http';
+    return {
+      hasWebsite,
+      isForced: records.some((tx) => tx?.request.kind === 'up' && tx.request.deployAnyway === true),
+    };
+  }
+  let deployment: Awaited<ReturnType<typeof readDeployment>> | undefined;
   const trials = new Map<string, Promise<OldVersionTrial>>();
   return {
     clock: machine.clock,
@@ -72,14 +91,40 @@ export function worldOf(
       const [providerOutage] = statuses.flatMap((provider) => outageOf(provider, times) ?? []);
       return { ...targetStatus, incidents: open.map(({ code }) => code), storeDown: down, hadRestore, providerOutage };
     },
+    async symptomSettings() {
+      const settings = fleet.last.fleet.bindings.get(target)?.binding.rehearsal;
+      deployment ??= await readDeployment();
+      return {
+        ...deployment,
+        mode: settings ? modeOf(settings, 'compare') : 'off',
+        skipped: settings?.skip_paths ?? [],
+      };
+    },
+    async processes() {
+      const now = await status();
+      const isCommanded = (now?.transaction?.kind ?? 'continuity') !== 'continuity';
+      const isUnseen = (now?.machine?.silentSince ?? now?.project?.unknownBecause) !== undefined;
+      if (now === undefined || isCommanded || isUnseen || now.hold !== null || api.sleep.isAsleep(target)) return null;
+      return readingsOf(now, machine.clock.wallMs());
+    },
+    processHistory: () => readHistory(store, target),
+    async lastLines(name) {
+      const reading = new AbortController();
+      const request = { target, name, sinceMs: watch.versions[1]?.untilMs ?? 0 };
+      const lines = lastLinesOf(hosts.on(engine.machineOf(target)).logs, request, reading.signal);
+      const read = await within(machine.timers, LAST_LINES_MS, lines).catch(() => []);
+      reading.abort();
+      return read === 'late' ? [] : read;
+    },
     wayBack: wayBackReader(context, api, watch),
-    tryOldVersion(good, broken, signal) {
+    tryOldVersion(good, demands, signal) {
+      const key = `${good.release} ${demands.running !== undefined}`;
       const trial =
-        trials.get(good.release) ??
+        trials.get(key) ??
         oldVersion(good)
-          .then((old) => tryOldVersion(old, broken, signal))
+          .then((old) => tryOldVersion(old, demands, signal))
           .catch((fault: unknown): OldVersionTrial => ({ kind: 'not-tried', because: messageOf(fault) }));
-      trials.set(good.release, trial);
+      trials.set(key, trial);
       return trial;
     },
     // If the machine does not answer, no page counts as failing in the old version, so none is excused.

@@ -7,10 +7,11 @@ import { FakeTime } from '@idunn/kernel/testing';
 import { nextWatch } from '../next-watch.ts';
 import type { Circumstances, OldVersionTrial, WayBack } from '../obstacles.ts';
 import type { LoggedRequest } from '../pages.ts';
-import type { ServedVersion, Watch } from '../record.ts';
+import type { ProcessFacts } from '../processes.ts';
+import type { ProcessesSeen, ServedVersion, Watch } from '../record.ts';
 import { withNextVersion } from '../versions.ts';
 import { watchDeployment } from '../watch.ts';
-import type { Watched } from '../watched.ts';
+import type { SymptomSettings, Watched } from '../watched.ts';
 
 const OPEN_WAY: WayBack = {
   isAllowed: true,
@@ -63,12 +64,18 @@ export function bench(
     trial?: OldVersionTrial | undefined;
     before?: number;
     lateMs?: number;
+    watchMs?: number;
     /** For each version between the two: the status of each path that had visitors. */
     between?: readonly Readonly<Record<string, number>>[];
     /** The paths that `old` fails too. */
     oldFails?: readonly string[];
     record?: Partial<Watch>;
     outcome?: string;
+    comparison?: Partial<SymptomSettings>;
+    /** How the processes of `old` were doing. */
+    ranBefore?: ProcessesSeen['processes'];
+    /** The processes, so long after the switch or the rollback. */
+    processes?: (liveMs: number, isOld: boolean) => readonly ProcessFacts[] | null;
   } = {},
 ): Bench {
   const time = new FakeTime();
@@ -104,7 +111,7 @@ export function bench(
   const [own = assert.fail(), ...earlier] = versions;
   const seen = {
     record: {
-      ...nextWatch('shop', [own, ...earlier], { before: null, watchMs: 60_000, isRollback: false }),
+      ...nextWatch('shop', [own, ...earlier], { before: null, watchMs: changes.watchMs ?? 60_000, isRollback: false }),
       ...changes.record,
     },
     circumstances: { incidents: [], storeDown: null } as Circumstances,
@@ -114,6 +121,7 @@ export function bench(
     diesAt: 0,
   };
   let ids = 0;
+  let liveSinceMs = time.clock.wallMs();
   const step = () => assert.notEqual(++seen.steps, seen.diesAt, 'the daemon died');
   const world: Watched = {
     clock: time.clock,
@@ -127,6 +135,16 @@ export function bench(
         })(),
       ),
     circumstances: async () => seen.circumstances,
+    symptomSettings: async () => ({
+      mode: 'stop',
+      skipped: [],
+      hasWebsite: true,
+      isForced: false,
+      ...changes.comparison,
+    }),
+    processes: async () => changes.processes?.(time.clock.wallMs() - liveSinceMs, seen.rolledBackTo !== null) ?? null,
+    processHistory: async () => (changes.ranBefore ? [{ admittedMs: 0, processes: changes.ranBefore }] : []),
+    lastLines: async () => ['no such module'],
     wayBack: async () => ({ ...OPEN_WAY, ...changes.wayBack }),
     askOldVersion: async (_good, requests) => requests.filter(({ path }) => changes.oldFails?.includes(path)),
     variableAdvice: async () => null,
@@ -136,6 +154,7 @@ export function bench(
       if (changes.outcome === 'refused') return refused(refusal('queue-full', 'It is full.'));
       seen.operations.add(command.operationId);
       if (command.kind === 'rollback' && changes.outcome === undefined) seen.rolledBackTo = command.to;
+      liveSinceMs = time.clock.wallMs();
       step();
       return ok({ transaction: 'tx-2' });
     },

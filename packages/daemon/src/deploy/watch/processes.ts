@@ -1,0 +1,74 @@
+// Reads from a service's status how each of its containers or processes is doing. Pure.
+import type { DeepReadonly, TargetStatus } from '@idunn/client';
+import { MAIN_PROCESS } from '@idunn/config';
+
+type Status = DeepReadonly<Pick<TargetStatus, 'admitted' | 'continuity' | 'project' | 'transaction'>>;
+type Container = NonNullable<Status['project']>['containers'][number];
+
+export interface ProcessFacts {
+  /** Tells apart the containers of one service. */
+  readonly id: string;
+  /** The name of its service in the compose file, or of its process in the recipe. Its logs have that name. */
+  readonly name: string;
+  readonly noun: 'container' | 'process';
+  readonly isRunning: boolean;
+  /** The engine is restarting the service, which may take long, as after a reboot. */
+  readonly isRestarting?: boolean;
+  /** Rises with each exit. It may fall, as when a container is replaced. */
+  readonly exits: number;
+  /** It has exited in a way that cannot be by design. A container may exit with 0 by design. */
+  readonly hasFailed: boolean;
+  /** How it has exited, as the end of a sentence, if that is known. */
+  readonly how: string | null;
+  /** When it last started or exited. For a process that is an estimate. */
+  readonly sinceMs: number;
+}
+
+/** Leaves out the processes whose state is not known (I10). */
+export function readingsOf(
+  { admitted, continuity, project, transaction }: Status,
+  nowMs: number,
+): readonly ProcessFacts[] {
+  if (admitted === null) return [];
+  // The engine counts a restart when it begins, so an exit that waits for its restart is added.
+  const isAwaitingRestart = continuity.nextAttemptAt !== null;
+  const restarted = continuity.streak + Number(isAwaitingRestart);
+  if (project !== undefined) {
+    // The engine restarts a project when its first website has exited. Without one, it does when all containers have.
+    const website = project.containers.find(({ isWebsite }) => isWebsite);
+    return project.containers
+      .flatMap((one) => ofContainer(one, (website ?? one) === one ? restarted : 0) ?? [])
+      .map((reading) => ({ ...reading, isRestarting: transaction?.kind === 'continuity' }));
+  }
+
+  const liveMs = nowMs - Date.parse(admitted.admittedAt);
+  const ofProcess = (name: string, isRunning: boolean, exits: number, how: string | null): ProcessFacts => {
+    const sinceMs = nowMs - liveMs / (exits + 1);
+    return { id: name, name, noun: 'process', isRunning, exits, hasFailed: exits > 0, how, sinceMs };
+  };
+  const companions = (admitted.companions ?? []).filter(({ state }) => state === 'running' || state === 'ended');
+  return [
+    ofProcess(MAIN_PROCESS, !isAwaitingRestart, restarted, null),
+    // While the main program is down, its companions are too.
+    ...(isAwaitingRestart ? [] : companions).map(({ name, state, restarts, detail }) =>
+      ofProcess(name, state === 'running', restarts + Number(state === 'ended'), detail),
+    ),
+  ];
+}
+
+function ofContainer(container: Container, restarted: number): ProcessFacts | null {
+  const { name: id, service: name, state, restarts, exitCode, trouble, since, isOneOff } = container;
+  if (since === null || state === 'unknown') return null;
+  const isRunning = exitCode === null;
+  const engineExits = isOneOff ? 0 : restarted;
+  return {
+    id,
+    name,
+    noun: 'container',
+    isRunning,
+    exits: Math.max(restarts + Number(!isRunning), engineExits),
+    hasFailed: exitCode === 0 ? false : engineExits > 0 || (trouble !== null && (!isRunning || restarts > 0)),
+    how: isRunning ? null : `exited with code ${exitCode}`,
+    sinceMs: Date.parse(since),
+  };
+}
