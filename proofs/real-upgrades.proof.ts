@@ -28,7 +28,7 @@ export const proof: Proof = {
     (!existsSync(DOCKER_TOOLS.python) && 'uv is not installed; npm run proof installs it with micromamba'),
   async run({ quick, note }) {
     const selection = await select(quick);
-    await buildImages(imagesOf(selection));
+    await buildImages([...imagesOf(selection), ...(quick ? [] : [browserImage()])]);
     await enterComposeHost();
     const results = new Results(note);
     const claims = await tryAll(selection, results);
@@ -67,7 +67,7 @@ function imagesOf({ parts, apps, groups }: Selection): Image[] {
     soundRelease(app, version),
     ...upgrades.map(brokenRelease),
   ]);
-  return [...[...sound, ...broken].flatMap(({ images }) => Object.values(images)), browserImage()];
+  return [...sound, ...broken].flatMap(({ images }) => Object.values(images));
 }
 
 /** Each claim says that one app got to the end of one part. An app that fails does not end the others. */
@@ -94,14 +94,8 @@ async function tryAll({ parts, apps, groups }: Selection, results: Results): Pro
         async (scope) => (await confirmBroken(scope, group, results.note)).length === group.upgrades.length,
       );
     }
-    if (parts.has('broken')) {
-      await attempt(`each broken upgrade of ${name} was tried`, (scope) => upgradeBadly(scope, group, false, results));
-    }
-    const upgrades = group.upgrades.filter((one) => !namesOf(results.broken, 'stopped').includes(one.name));
-    if (parts.has('check') && upgrades.length > 0) {
-      await attempt(`the others of ${name} were tried with a check in a browser`, (scope) =>
-        upgradeBadly(scope, { ...group, upgrades }, true, results),
-      );
+    if (parts.has('broken') || parts.has('check')) {
+      await attempt(`each broken upgrade of ${name} was tried`, (scope) => upgradeBadly(scope, group, parts, results));
     }
   }
   return [...claims, claim('something was tried', claims.length > 0)];

@@ -33,6 +33,7 @@ export const OWN_TOOLS: readonly (Listed & { readonly by: string })[] = [
   { page: 'docs/guides/installing.md', begins: 'npm run quickstart', by: 'tests/package/everywhere.test.ts' },
   { page: 'docs/contributing/testing.md', begins: 'npm run verify', by: 'scripts/verify.mjs' },
   { page: 'docs/contributing/proofs.md', begins: 'npm run proof', by: 'scripts/verify.mjs' },
+  { page: 'docs/contributing/real-upgrades.md', begins: 'npm run proof', by: 'scripts/verify.mjs' },
 ];
 
 /** Blocks that no test runs. Keep them few. */

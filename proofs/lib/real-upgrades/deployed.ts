@@ -9,6 +9,8 @@ import { publish, type Release } from './release.ts';
 import { Visitor } from './visitor.ts';
 
 const LOG_LINES = '40';
+/** A copy of the app's data, and the list of its files. Gitea names a session's file by the value of its cookie. */
+const COPY_OF_DATA = /^state\/projects\/[^/]+\/(?:copies\/[^/]+\/data\/|trial-copy\.index$)/;
 
 export interface Deployment {
   readonly verdict: 'passed' | 'warned' | 'stopped';
@@ -110,8 +112,9 @@ export class DeployedApp implements Site {
     }
     const data = await this.#project.stateRoot();
     for (const file of filesWith(secretOnes(this.#credentials), fleet.work)) {
-      const found = file.startsWith(`${data}/`) ? this.#search.ownFiles : this.#search.leaks;
-      found.add(`${name}: ${relative(fleet.work, file)}`);
+      const path = relative(fleet.work, file);
+      const isOwn = file.startsWith(`${data}/`) || COPY_OF_DATA.test(path);
+      (isOwn ? this.#search.ownFiles : this.#search.leaks).add(`${name}: ${path}`);
     }
   }
 

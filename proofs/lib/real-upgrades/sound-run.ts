@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { Scope } from '../../../tests/e2e/lib/fleet.ts';
 import { type App, use } from './app.ts';
-import { DeployedApp, type Deployment } from './deployed.ts';
+import { DeployedApp } from './deployed.ts';
 import { soundRelease } from './release.ts';
 import type { Results } from './results.ts';
 
@@ -14,7 +14,7 @@ export async function upgradeSoundly(scope: Scope, app: App, results: Results): 
   for (const [index, version] of later.entries()) {
     const name = `${app.name} ${app.versions[index]} → ${version}`;
     await deployed.commit(soundRelease(app, version));
-    const deployment: Deployment = await deployed.up();
+    const deployment = await deployed.up();
     results.note(`${name}: ${deployment.verdict === 'stopped' ? 'STOPPED' : deployment.verdict} ${deployment.text}`);
     if (deployment.verdict === 'stopped') {
       const { verdict, text } = await deployed.up('--deploy-anyway');
