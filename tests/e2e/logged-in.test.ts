@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { addAttended } from './lib/attended.ts';
 import { type Fleet, makeFleet } from './lib/fleet.ts';
 import { needsGroups } from './lib/groups.ts';
-import { breakBehindLogin, filesWith, MEMBERS_APP, withOwnTemporary } from './lib/members.ts';
+import { breakBehindLogin, hasMaskedLog, MEMBERS_APP, withOwnTemporary } from './lib/members.ts';
 import { makeFleetWithAgent, NODE } from './lib/routed-agent.ts';
 
 async function addClub(fleet: Fleet, root: string, route = ''): Promise<Parameters<typeof breakBehindLogin>[0]> {
@@ -25,10 +25,11 @@ async function addClub(fleet: Fleet, root: string, route = ''): Promise<Paramete
   });
   return {
     fleet,
+    target: 'club',
     url: `http://127.0.0.1:${port}`,
     idunn: (...words) => fleet.idunn(...words),
     commit: (program) => fleet.commit({ 'club/server.mjs': program }),
-    isCopyRunning: async () => (await filesWith(fleet, ['session=***'])).some((file) => file.endsWith('program.log')),
+    isCopyRunning: () => hasMaskedLog(fleet),
   };
 }
 

@@ -10,6 +10,7 @@ const QUERY_TOKEN = 'lemonsqueezer';
 
 export interface MembersApp {
   readonly fleet: Fleet;
+  readonly target: string;
   readonly url: string;
   idunn(...words: string[]): Promise<Ran>;
   commit(program: string): Promise<unknown>;
@@ -26,15 +27,19 @@ export function withOwnTemporary({ work }: Fleet, t: { after(end: () => void): v
 }
 
 /** The files with one of the texts. `work` has all directories of the daemon and of its agent. */
-export const filesWith = ({ work }: Fleet, texts: readonly string[]): Promise<readonly string[]> =>
+const filesWith = ({ work }: Fleet, texts: readonly string[]): Promise<readonly string[]> =>
   new Promise((resolve) => {
     const words = ['-rlFs', '--devices=skip', ...texts.flatMap((text) => ['-e', text]), work];
     execFile('grep', words, (_notFound, out) => resolve(out.split('\n').filter(Boolean)));
   });
 
-/** The service is named `club`, and is live. */
+/** Whether a recipe's program has printed a cookie on its copy, and Idunn's log of that is still there. */
+export const hasMaskedLog = async (fleet: Fleet): Promise<boolean> =>
+  (await filesWith(fleet, ['session=***'])).some((file) => file.endsWith('program.log'));
+
+/** The service must be live. */
 export async function breakBehindLogin(app: MembersApp): Promise<void> {
-  const { fleet, url } = app;
+  const { fleet, target, url } = app;
   const outputs: string[] = [];
   async function idunn(...words: string[]): Promise<string> {
     const { out, err } = await app.idunn(...words);
@@ -58,7 +63,7 @@ export async function breakBehindLogin(app: MembersApp): Promise<void> {
 
   await app.commit(MEMBERS_APP.replace('IS_BROKEN = false', 'IS_BROKEN = true'));
   const ended = new AbortController();
-  const deploying = idunn('up', 'club').finally(() => ended.abort());
+  const deploying = idunn('up', target).finally(() => ended.abort());
   const leaks = new Set<string>();
   let searchesOfCopy = 0;
   while (!ended.signal.aborted) {
@@ -76,13 +81,13 @@ export async function breakBehindLogin(app: MembersApp): Promise<void> {
   await visit('/inbox', { cookie: `session=${cookie}` });
 
   // With `--json`, a command prints the answer of the API.
-  for (const command of ['status', 'history', 'logs']) await idunn(command, 'club', '--json');
+  for (const command of ['status', 'history', 'logs']) await idunn(command, target, '--json');
   assert.match(await idunn('inspect', /tx-\w+/.exec(said)?.[0] ?? '', '--json'), /"isLoggedIn": ?true/);
-  await idunn('logs', 'club', '--access');
-  await idunn('logs', 'club', '--process', 'rehearsal');
+  await idunn('logs', target, '--access');
+  await idunn('logs', target, '--process', 'rehearsal');
 
   await app.commit(`${MEMBERS_APP}// Mended.\n`);
-  assert.match((await idunn('up', 'club')).replace(/\s+/g, ' '), /tried 2 pages behind a login/);
+  assert.match((await idunn('up', target)).replace(/\s+/g, ' '), /tried 2 pages behind a login/);
   assert.deepEqual([...leaks, ...(await filesWith(fleet, credentials))], []);
   assert.deepEqual(
     outputs.filter((output) => credentials.some((one) => output.includes(one))),

@@ -65,7 +65,7 @@ test('S1: no credential goes to a copy with a network, or to an earlier version'
 });
 
 test('S1: a preview and a staging have no sample', () => {
-  const bindings = [{}, { preview_of: 'shop' }, { staging_of: 'shop' }, { rehearsal: {} }];
+  const bindings: object[] = [{}, { preview_of: 'shop' }, { staging_of: 'shop' }, { rehearsal: {} }];
   const samples = bindings.map((more) => samplesLogins({ rehearsal: { logged_in: true }, ...more } as Binding));
   assert.deepEqual(samples, [true, false, false, false]);
 });

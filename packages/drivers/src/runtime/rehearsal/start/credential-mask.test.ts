@@ -11,6 +11,7 @@ const request = {
     host: 'mail.example.org',
     cookie: 'sid=s%3Aapplesauce.signedbyme; user=7',
     authorization: 'Bearer bananabread',
+    referer: 'https://mail.example.org/dashboard',
     'x-tenant': 'cherrypicker',
   },
   timeoutMs: 1,
@@ -29,7 +30,7 @@ test('S1: cookies, tokens and queries are hidden in each form that a program may
 });
 
 test('the rest of the output stays readable, and public requests need no mask', () => {
-  const line = 'idunn: request 7\nmail.example.org: 0012_add_user_profile_table failed in line 4711';
+  const line = 'idunn: request 7\nmail.example.org: 0012_add_user_profile_table failed in dashboard:4711';
   assert.equal(mask(line), line);
   assert.equal(credentialMask([request]), null);
 });

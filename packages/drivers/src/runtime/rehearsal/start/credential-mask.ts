@@ -56,7 +56,9 @@ function pairOf(text: string): NamedValue {
 /** A program may print a value decoded, encoded once more, or taken apart, as with the id in a signed cookie. */
 function spellingsOf(value: string): readonly string[] {
   const decoded = unescape(value.replace(/^"(.*)"$/, '$1'));
-  return [value, decoded, encodeURIComponent(value), ...decoded.split(/[^\w+-]/)];
+  // The words of an address, such as the referer, would also hide the names of templates and routes.
+  const pieces = /^https?:/.test(decoded) ? [] : decoded.split(/[^\w+-]/);
+  return [value, decoded, encodeURIComponent(value), ...pieces];
 }
 
 const literal = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
