@@ -31,9 +31,12 @@ export function furtherRequest(page: PageRequest, url: URL, accept: string): Pag
   return { ...page, path, headers: { ...Object.fromEntries(kept), Accept: accept } };
 }
 
-/** Adds the cookies that a response sets. Some apps redirect until they get their cookie back. */
+/**
+ * Adds the cookies that a response sets, because some apps redirect until they get theirs back. `withLogins` does that
+ * for a private request.
+ */
 export function withCookies(page: PageRequest, setCookies: readonly string[]): PageRequest {
-  if (setCookies.length === 0) return page;
+  if (setCookies.length === 0 || page.isPrivate) return page;
   const pairs = [...headerOf(page, 'cookie').split(/;\s*/), ...setCookies.map((one) => one.split(';', 1)[0] ?? '')];
   const jar = new Map(pairs.filter((pair) => /^[ -~]+$/.test(pair)).map((pair) => [pair.split('=', 1)[0], pair]));
   const others = Object.entries(page.headers).filter(([name]) => name.toLowerCase() !== 'cookie');

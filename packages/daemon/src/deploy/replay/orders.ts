@@ -21,6 +21,8 @@ export interface Survey {
 export interface Scope extends Survey, Stakes {
   /** Whether it is worth a copy of its own, if the rehearsal has not carried it out. */
   readonly needsCopy: boolean;
+  /** See `checkApart`. */
+  readonly checksApart?: Measures['checks'];
 }
 
 export async function scopeOf(deps: ReplayDeps, builds: ReplayedBuilds, signal: AbortSignal): Promise<Scope> {
@@ -40,10 +42,12 @@ export async function scopeOf(deps: ReplayDeps, builds: ReplayedBuilds, signal: 
   const sample = plan.route?.protocol === 'http' ? await sampleFor(deps, builds, signal) : '';
   const logins = rules.some(({ rule }) => rule === loggedIn) ? await loggedInSampleFor(deps, builds) : null;
   const visits = [...(typeof sample === 'string' || rules.length === 0 ? [] : sample), ...(logins ?? [])];
+  const { checks, ...others } = measuresOf(rules);
+  const isApart = checks !== undefined && plan.launch.check !== undefined && others.countsData === true;
   const follow = { skipped: deps.settings.skip_paths ?? [], patienceMs: 0 };
   return {
     visits: rules.some(({ rule }) => rule.followsPages) ? visits.map((visit) => ({ ...visit, follow })) : visits,
-    measures: measuresOf(rules),
+    ...(isApart ? { measures: others, checksApart: checks } : { measures: measuresOf(rules) }),
     rules: rules.filter(({ rule }) => rule !== loggedIn || logins !== null),
     deployment,
     needsCopy: visits.length > 0 || Object.keys(measuresOf(chosen)).length > 0,

@@ -4,6 +4,7 @@ import { checksNotRun, type Inspection, type ReplayedBuild, type ReplayPort } fr
 import { checksOf } from '@idunn/config';
 import { ok } from '@idunn/kernel';
 import type { ReleaseProgress } from '@idunn/release';
+import { checkApart } from './check-apart.ts';
 import type { ReplayDeps } from './deps.ts';
 import { clauseOf } from './mask.ts';
 import { inspectOnCopy, ordersOf, type Scope, scopeOf } from './orders.ts';
@@ -43,7 +44,8 @@ export async function replay(
     return ok({ ...notTried(because), warnings: checksNotRun(checks, because) });
   }
 
-  const { pages: answers, ...measured } = inspected.value;
+  const checked = await checkApart(deps, candidate, scope, signal, progress);
+  const { pages: answers, ...measured } = { ...inspected.value, ...checked };
   const pages = visits.flatMap((visit, at) => (answers[at] ? [{ visit, candidate: answers[at] }] : []));
   const alone = { target, pages, checks, candidate: measured, remembered: deps.memory?.recall(live) };
   const compared = await withLiveVersion(deps, live, scope, alone, signal, progress);
