@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { type IncomingMessage, request } from 'node:http';
 import type { Machine } from '@idunn/workload/attending';
 import { type Address, connectTo } from '../probes/address.ts';
-import type { Content } from './content.ts';
+import type { PageContent } from './content.ts';
 
 /** Only this much of a response is read, so that a large download does not delay the replay. */
 const BODY_BYTES = 1_048_576;
@@ -39,7 +39,7 @@ export function askPage(
   page: PageRequest,
   at: Address,
   machine: Machine,
-  read?: (content: Content) => void,
+  read?: (content: PageContent) => void,
 ): Promise<PageResponse> {
   const { method, path, headers, timeoutMs } = page;
   const refusedBefore = refusedConnections();

@@ -9,7 +9,7 @@ const UNPACKED_BYTES = 8 * 1_048_576;
 /** A single-page app shows at most a few words, such as "Loading", before its scripts run. */
 const SHELL_CHARACTERS = 100;
 
-export interface Content {
+export interface PageContent {
   readonly headers: IncomingHttpHeaders;
   /** As far as it was read. */
   readonly body: Buffer;
@@ -23,7 +23,7 @@ export interface Summary {
 }
 
 /** Unpacks the body. Returns an empty text if that fails. */
-export function textOf({ headers, body }: Content): string {
+export function textOf({ headers, body }: PageContent): string {
   const limit = { maxOutputLength: UNPACKED_BYTES };
   try {
     switch (headers['content-encoding']) {
@@ -43,10 +43,10 @@ export function textOf({ headers, body }: Content): string {
 }
 
 /** Some apps send scripts as `text/html`, and others send pages without a type. So the body must agree. */
-export const isWebPage = (content: Content): boolean =>
+export const isWebPage = (content: PageContent): boolean =>
   /html|^$/i.test(content.headers['content-type'] ?? '') && /^\s*</.test(textOf(content));
 
-export function summarize(content: Content, url: URL): Summary {
+export function summarize(content: PageContent, url: URL): Summary {
   const page = isWebPage(content) ? readHtml(textOf(content), url) : null;
   // One and the same page may still differ in a token of its markup, or in a time that it shows.
   const words = page === null ? textOf(content) : `${page.title}\n${page.text}`;

@@ -1,7 +1,7 @@
 // Does what a browser does with a page's response: it follows redirects within the site, and loads scripts and styles.
 import type { PageAsset } from '@idunn/kernel/text';
 import type { PageRequest } from './ask.ts';
-import { type Content, isWebPage, type Summary, summarize } from './content.ts';
+import { isWebPage, type PageContent, type Summary, summarize } from './content.ts';
 import { furtherRequest, isOfSite, reportedPath, urlOf, withCookies } from './site.ts';
 
 export const FOLLOW_LIMITS = {
@@ -15,7 +15,7 @@ const ACCEPT = { page: 'text/html,*/*;q=0.8', script: '*/*', style: 'text/css,*/
 const REDIRECTS = new Set([301, 302, 303, 307, 308]);
 
 /** A response without its body, which is too large to keep for every page. */
-export interface Answer {
+export interface PageAnswer {
   readonly status: number;
   readonly location: string | undefined;
   readonly cookies: readonly string[];
@@ -25,7 +25,9 @@ export interface Answer {
 }
 
 /** Sends one request. Returns `null` if the response shows nothing, as after a hang or for lack of a network. */
-export type Fetch = (request: PageRequest) => Promise<{ readonly status: number; readonly content: Content } | null>;
+export type Fetch = (
+  request: PageRequest,
+) => Promise<{ readonly status: number; readonly content: PageContent } | null>;
 
 interface MissingAsset {
   readonly kind: PageAsset['kind'];
@@ -34,14 +36,14 @@ interface MissingAsset {
 }
 
 /** See `landingSchema` and `pageAssetsSchema`. */
-export interface Followed {
+export interface FollowedPage {
   readonly landing?: { status: number; to?: string; loops?: true; digest?: string; isShell?: true };
   readonly assets?: { present: Record<PageAsset['kind'], number>; missing: readonly MissingAsset[] };
 }
 
 export const isSuccess = (status: number): boolean => status >= 200 && status < 300;
 
-export function answerOf(request: PageRequest, status: number, content: Content, as: 'page' | 'asset'): Answer {
+export function answerOf(request: PageRequest, status: number, content: PageContent, as: 'page' | 'asset'): PageAnswer {
   const hasSummary = as === 'page' && request.method === 'GET' && isSuccess(status);
   return {
     status,
@@ -53,10 +55,10 @@ export function answerOf(request: PageRequest, status: number, content: Content,
 }
 
 /** Follows pages at one moment. It asks for each asset once, however many pages name it. */
-export class Follower {
+export class PageFollower {
   readonly #assets = new Map<string, number | null>();
 
-  async follow(page: PageRequest, first: Answer, fetch: Fetch): Promise<Followed> {
+  async follow(page: PageRequest, first: PageAnswer, fetch: Fetch): Promise<FollowedPage> {
     // A redirect could lead a logged-in user's request to a page that logs out.
     if (page.isPrivate) return this.#assetsOf(page, first, fetch);
     const end = await walk(page, first, 'page', fetch);
@@ -72,7 +74,7 @@ export class Follower {
     return { landing, ...(await this.#assetsOf(request, answer, fetch)) };
   }
 
-  async #assetsOf(page: PageRequest, { summary, cookies }: Answer, fetch: Fetch): Promise<Followed> {
+  async #assetsOf(page: PageRequest, { summary, cookies }: PageAnswer, fetch: Fetch): Promise<FollowedPage> {
     if (!summary?.assets) return {};
     const present = { script: 0, style: 0 };
     const missing: MissingAsset[] = [];
@@ -91,13 +93,18 @@ export class Follower {
 
 interface WalkEnd {
   readonly request: PageRequest;
-  readonly answer: Answer;
+  readonly answer: PageAnswer;
   readonly to: URL | null;
   readonly loops?: true;
 }
 
 /** Follows the redirects that begin with `first`. Returns `null` if one of the responses showed nothing. */
-async function walk(start: PageRequest, first: Answer, as: 'page' | 'asset', fetch: Fetch): Promise<WalkEnd | null> {
+async function walk(
+  start: PageRequest,
+  first: PageAnswer,
+  as: 'page' | 'asset',
+  fetch: Fetch,
+): Promise<WalkEnd | null> {
   let end: WalkEnd = { request: start, answer: first, to: null };
   for (let redirects = 0; end.answer.location !== undefined; redirects++) {
     if (redirects === FOLLOW_LIMITS.redirects) return { ...end, loops: true };

@@ -2,7 +2,7 @@
 import { closeSync, openSync, readSync } from 'node:fs';
 import { isPlainHeader } from '@idunn/kernel/text';
 import type { PageRequest, PageResponse } from './ask.ts';
-import { type Content, textOf } from './content.ts';
+import { type PageContent, textOf } from './content.ts';
 import type { ReplayedProgram } from './rounds.ts';
 
 /** The titles of the error pages of Gitea, Django, Rails and others. A page that fails halfway keeps its status 200. */
@@ -22,7 +22,7 @@ export function withLogins(ask: Ask): Ask {
   const cookies = new RenewedCookies();
   return async (request, index, read) => {
     if (request.isPrivate !== true) return ask(request, index, read);
-    const contents: Content[] = [];
+    const contents: PageContent[] = [];
     const response = await ask(cookies.in(request), index, (content) => contents.push(content));
     const [content] = contents;
     if (content !== undefined) read?.(content);

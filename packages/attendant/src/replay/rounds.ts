@@ -1,5 +1,5 @@
 import type { PageRequest, PageResponse } from './ask.ts';
-import type { Content } from './content.ts';
+import type { PageContent } from './content.ts';
 
 export const ROUND_LIMITS = {
   /** No request begins after this time, and no page gets its first request after half of it. */
@@ -21,7 +21,7 @@ export interface PageResult extends PageResponse {
 }
 
 export interface ReplayedProgram {
-  ask(request: PageRequest, index: number, read?: (content: Content) => void): Promise<PageResponse>;
+  ask(request: PageRequest, index: number, read?: (content: PageContent) => void): Promise<PageResponse>;
   /** Starts the program again unless it is healthy. Returns whether it is healthy now. */
   recover(): Promise<boolean>;
   pause(ms: number): Promise<void>;

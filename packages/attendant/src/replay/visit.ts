@@ -1,13 +1,13 @@
 // Replays a website's requests, and then follows those pages for which the daemon has ordered it.
 import type { PageRequest, PageResponse } from './ask.ts';
-import type { Content } from './content.ts';
-import { type Answer, answerOf, type Fetch, type Followed, Follower, isSuccess } from './follow.ts';
+import type { PageContent } from './content.ts';
+import { answerOf, type Fetch, type FollowedPage, isSuccess, type PageAnswer, PageFollower } from './follow.ts';
 import { askInRounds, type PageResult, type ReplayedProgram, type ReplayTurn, ROUND_LIMITS } from './rounds.ts';
 
 /** How often a page is followed again: while it looks broken and there is patience, or while it keeps working. */
 const FURTHER_VISITS = { failing: 5, working: 2 } as const;
 
-export type VisitedPage = PageResult & Followed;
+export type VisitedPage = PageResult & FollowedPage;
 
 /** Like `askInRounds`, and within the same time. A page that found no time to be followed has only its response. */
 export async function visitPages(
@@ -17,7 +17,7 @@ export async function visitPages(
   turn: ReplayTurn = { spentMs: 0, websites: 1 },
 ): Promise<readonly VisitedPage[]> {
   const endMs = program.nowMs() + (ROUND_LIMITS.allRoundsMs - turn.spentMs) / turn.websites;
-  const answers = new Map<number, Answer | null>();
+  const answers = new Map<number, PageAnswer | null>();
   const ask: ReplayedProgram['ask'] = async (request, index) => {
     if (request.follow === undefined) return program.ask(request, index);
     const { response, content } = await askForContent(program, request, index);
@@ -44,7 +44,7 @@ export async function visitPages(
   let due = [...requests.entries()].filter(([index]) => answers.get(index));
   for (let visit = 0; visit <= furtherVisits && due.length > 0; visit++) {
     if (visit > 0) await program.pause(Math.max(0, Math.min(patienceMs / furtherVisits, endMs - program.nowMs())));
-    const follower = new Follower();
+    const follower = new PageFollower();
     for (const [index, request] of due) {
       const fetch = fetchFor(index);
       const first = visit === 0 ? answers.get(index) : await askAgain(request, fetch);
@@ -64,13 +64,13 @@ async function askForContent(
   program: ReplayedProgram,
   request: PageRequest,
   index: number,
-): Promise<{ response: PageResponse; content: Content }> {
-  let content: Content = { headers: {}, body: Buffer.alloc(0) };
+): Promise<{ response: PageResponse; content: PageContent }> {
+  let content: PageContent = { headers: {}, body: Buffer.alloc(0) };
   const response = await program.ask(request, index, (read) => void (content = read));
   return { response, content };
 }
 
-async function askAgain(request: PageRequest, fetch: Fetch): Promise<Answer | null> {
+async function askAgain(request: PageRequest, fetch: Fetch): Promise<PageAnswer | null> {
   const response = await fetch(request);
   return response === null || response.status >= 500
     ? null

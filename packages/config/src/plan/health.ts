@@ -51,7 +51,7 @@ function compileCommand(
   { argv: [program, ...words] }: NonNullable<Recipe['check']>,
   launch: LaunchContract,
   binding: Binding,
-): readonly LaunchValue[] {
+): readonly [LaunchValue, ...LaunchValue[]] {
   if (program === undefined) throw new TypeError('an unchecked command');
   return [compileProgram(program, launch), ...words.map((word) => launchValue(word, binding))];
 }

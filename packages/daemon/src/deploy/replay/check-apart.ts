@@ -1,5 +1,5 @@
-// Runs a recipe's check on a copy of its own. A recipe's data is counted after its sandbox has ended, so the counts of a
-// shared copy would blame the new version for what the check has deleted.
+// Runs a recipe's check on a copy of its own. A recipe's data is counted after its sandbox has ended, so the counts of
+// a shared copy would blame the new version for what the check has deleted.
 import type { Inspection, ReplayedBuild } from '@idunn/authority';
 import { RECIPE_CHECK } from '@idunn/config';
 import type { ReleaseProgress } from '@idunn/release';

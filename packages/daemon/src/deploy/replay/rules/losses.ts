@@ -12,7 +12,7 @@ const BUILT = /\/(?:_next|_nuxt|_app|assets|static|build|dist|locales?)\/.*\.\w+
 const ABOUT_THE_VISITOR = new Set([408, 429]);
 
 /** `way` is equal for pages that are answered alike. */
-export type Loss = { readonly way: string } & (
+export type PageLoss = { readonly way: string } & (
   | { readonly kind: 'gone'; readonly status: number; readonly to: string | undefined }
   | { readonly kind: 'moved'; readonly to: string }
   | { readonly kind: 'loop' }
@@ -20,7 +20,7 @@ export type Loss = { readonly way: string } & (
 );
 
 /** Like `way`, but equal for every page that is shown at many paths, because its words change with the version. */
-export const lastingWay = ({ kind, way }: Loss): string => (kind === 'same' ? kind : way);
+export const lastingWay = ({ kind, way }: PageLoss): string => (kind === 'same' ? kind : way);
 
 export const patternOf = ({ visit }: PageComparison): string => [visit.website, ...shapeOfPath(visit.path)].join('/');
 
@@ -31,12 +31,12 @@ export const publicDocuments = (observed: Pick<Observations, 'pages'>): readonly
   );
 
 /** The pages that the new version does not serve, or serves with the same words as several others. */
-export function lossesOf(pages: readonly PageComparison[]): ReadonlyMap<PageComparison, Loss> {
+export function lossesOf(pages: readonly PageComparison[]): ReadonlyMap<PageComparison, PageLoss> {
   const wordsOf = ({ visit, candidate }: PageComparison): string | null =>
     isServed(candidate) && candidate.landing?.digest !== undefined && !candidate.landing.isShell
       ? `${visit.website ?? ''} ${candidate.landing.digest}`
       : null;
-  const losses = new Map<PageComparison, Loss>();
+  const losses = new Map<PageComparison, PageLoss>();
   const byWords = Map.groupBy(pages, wordsOf);
   for (const page of pages) {
     const words = wordsOf(page);
@@ -47,7 +47,7 @@ export function lossesOf(pages: readonly PageComparison[]): ReadonlyMap<PageComp
   return losses;
 }
 
-function refusalOrRedirect({ landing }: ReplayedPage): Loss | null {
+function refusalOrRedirect({ landing }: ReplayedPage): PageLoss | null {
   if (landing === undefined || ABOUT_THE_VISITOR.has(landing.status)) return null;
   const { status, to, loops } = landing;
   if (loops) return { kind: 'loop', way: 'loops' };

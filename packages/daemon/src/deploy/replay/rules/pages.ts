@@ -1,7 +1,7 @@
 // The rule on public pages that the live version serves, and that vanish or all lead to one page in the new version.
 import { maskPath, onWebsite, requestText } from '../mask.ts';
 import { isServed, LOGIN } from './errors.ts';
-import { LEAST_PATTERNS, type Loss, lastingWay, lossesOf, patternOf, publicDocuments } from './losses.ts';
+import { LEAST_PATTERNS, lastingWay, lossesOf, type PageLoss, patternOf, publicDocuments } from './losses.ts';
 import { type Finding, listOf, type Observations, type PageComparison, type Rule } from './rule.ts';
 
 /** A program may answer its health check while it still migrates or loads its routes. */
@@ -12,7 +12,7 @@ const GONE = new Set([401, 403, 404, 410]);
 
 interface LostPage {
   readonly page: PageComparison;
-  readonly loss: Loss;
+  readonly loss: PageLoss;
 }
 
 export const pages: Rule = {
@@ -34,7 +34,7 @@ export const pages: Rule = {
  * Whether the live version did the same in its own rehearsal. The log has no cookies, so it is full of pages that turn
  * the copy's visitor away. A page that is new in the log is usual if it leads to the known login.
  */
-function isUsual({ remembered }: Observations, page: PageComparison, loss: Loss): boolean {
+function isUsual({ remembered }: Observations, page: PageComparison, loss: PageLoss): boolean {
   const way = lastingWay(loss);
   const earlier = remembered?.ways.get(patternOf(page));
   if (earlier !== undefined) return earlier.has(way);
@@ -81,7 +81,7 @@ function findingsOn(target: string, website: string | undefined, all: readonly P
 }
 
 /** The pages that the live version serves and the new one does not. A page that has only moved is not lost. */
-function lostPages(all: readonly PageComparison[], losses: ReadonlyMap<PageComparison, Loss>): readonly LostPage[] {
+function lostPages(all: readonly PageComparison[], losses: ReadonlyMap<PageComparison, PageLoss>): readonly LostPage[] {
   const asLive = all.flatMap((page) => (page.live ? [{ ...page, candidate: page.live }] : []));
   const mergedOnLive = new Set([...lossesOf(asLive).keys()].map(({ visit }) => visit));
   const changed = [...losses]
