@@ -3,7 +3,7 @@ import { type Cookies, type RequestHeaders, readCookies } from './headers.ts';
 import { LOGIN_LIMITS, type SampledLogin, type SampledPage } from './model.ts';
 
 /** A value that two browsers do not share by chance, unlike a language or a theme. */
-const UNIQUE = /(?=[a-z_/]{0,64}[\dA-Z])[\w+/-]{16}/;
+const isUnique = (value: string): boolean => value.match(/[\w+/-]{16,}/g)?.some((run) => /[\dA-Z]/.test(run)) === true;
 const ID = /^(?!v\d$).*\d/;
 const PATTERN_SEGMENTS = 8;
 const PAGE_BYTES = LOGIN_LIMITS.bytes / LOGIN_LIMITS.clients - LOGIN_LIMITS.credentialBytes;
@@ -51,8 +51,9 @@ export class SampledClient {
 
   /** Whether it has any credentials, and they are within their limit. */
   get hasCredentials(): boolean {
-    const bytes = JSON.stringify([this.name, this.#credentials]).length;
-    return Object.keys(this.#credentials).length > 0 && bytes <= LOGIN_LIMITS.credentialBytes;
+    const credentials = this.#credentials;
+    const bytes = JSON.stringify([this.name, credentials]).length;
+    return Object.keys(credentials).length > 0 && bytes <= LOGIN_LIMITS.credentialBytes;
   }
 
   /** An address alone says little: a household shares one, and a phone changes it. */
@@ -66,7 +67,7 @@ export class SampledClient {
       ([name, value]) => this.#cookies.get(name) === value || this.#formerCookies.includes(value),
     );
     const isAllKnown = known.length > 0 && known.length === sent.length;
-    return known.some(([, value]) => UNIQUE.test(value)) || (isAtSameAddress && isAllKnown);
+    return (isAtSameAddress && isAllKnown) || known.some(([, value]) => isUnique(value));
   }
 
   /** A request that began before a response set new cookies still has the old ones, so its cookies are ignored. */

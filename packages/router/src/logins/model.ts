@@ -18,7 +18,7 @@ export const LOGIN_LIMITS = {
   /** A client that has sent nothing for this long is forgotten. */
   ageMs: 7 * 86_400_000,
   /** How many requests of one kind are examined. This bounds the sample's cost on a busy route. */
-  examined: { perSecond: 50, atOnce: 500 },
+  examined: { perSecond: 20, atOnce: 500 },
 } as const;
 
 const headers = z.record(z.string(), z.string());

@@ -66,6 +66,7 @@ export class LoginSample {
     return others.take(nowMs);
   }
 
+  /** It costs more than a whole request otherwise does, so `admits` must have allowed it. */
   add(address: string, { head, asked, answer, bytes, durationMs, website, hasGate }: FinishedRequest): void {
     const headers = readHeaders(head.lines);
     const name = { address, userAgent: headers.others['user-agent'] ?? '', host: head.host };

@@ -103,6 +103,11 @@ export const DRIVERS: readonly Exception[] = [
   { path: `${drivers}/runtime/rehearsal/try/explorer.ts`, rule: 'wall-clock', because: 'limits its waits' },
   { path: `${drivers}/runtime/rehearsal/try/pages.ts`, rule: 'wall-clock', because: 'limits its requests' },
   { path: `${drivers}/runtime/rehearsal/start/place.ts`, rule: 'write', because: 'makes the places of rehearsals' },
+  {
+    path: `${drivers}/runtime/rehearsal/start/private-pipes.ts`,
+    rule: 'write',
+    because: 'opens the fifos of logged-in requests, and writes the masked log',
+  },
   { path: `${drivers}/runtime/process/gate/in-container.ts`, rule: 'environment', because: 'finds its directory' },
   {
     path: `${drivers}/runtime/nomad/starter.ts`,
