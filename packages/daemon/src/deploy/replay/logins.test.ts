@@ -27,7 +27,8 @@ const LOGIN: SampledLogin = {
 const plan = {
   target: 'shop',
   health: { kind: 'attended', probe: { kind: 'tcp' } },
-  launch: {},
+  launch: { limits: {}, companions: [] },
+  state: null,
   route: { protocol: 'http', prefixes: ['/shop'], stripPrefix: true },
 };
 const deps = {
