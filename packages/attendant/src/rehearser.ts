@@ -97,7 +97,7 @@ let newest = bad('it has not been probed yet');
 let over = false;
 let isHealthy = false;
 let hasRecovered = false;
-const programs = new RunningPrograms(() => machine.monotonicMs());
+const programs = new RunningPrograms(() => machine.monotonicMs(), pause);
 
 // The orders file was just written. Use its time, because a file's time compares exactly only with another file's.
 const begunMs = statSync(ordersFile).mtimeMs;

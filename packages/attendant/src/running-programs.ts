@@ -1,6 +1,5 @@
 // The programs that the rehearser has started, so that it can watch whether they keep running.
 import type { ChildProcess } from 'node:child_process';
-import { setTimeout as pause } from 'node:timers/promises';
 import { type WatchedEnd, type WatchedRun, watchExits } from '@idunn/kernel/helper';
 import { z } from 'zod';
 import { descendants } from './descendants.ts';
@@ -20,8 +19,10 @@ interface Started {
 export class RunningPrograms {
   readonly #byName = new Map<string, Started>();
   readonly #nowMs: () => number;
+  readonly #pause: (ms: number) => Promise<unknown>;
 
-  constructor(nowMs: () => number) {
+  constructor(nowMs: () => number, pause: (ms: number) => Promise<unknown>) {
+    this.#pause = pause;
     this.#nowMs = nowMs;
   }
 
@@ -60,6 +61,6 @@ export class RunningPrograms {
         },
       };
     });
-    return watchExits(programs, { pause: (ms) => pause(ms, true) });
+    return watchExits(programs, { pause: (ms) => this.#pause(ms).then(() => true) });
   }
 }

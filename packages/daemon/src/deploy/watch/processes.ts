@@ -1,9 +1,7 @@
 // Reads from a service's status how each of its containers or processes is doing. Pure.
 import type { DeepReadonly, TargetStatus } from '@idunn/client';
 import { MAIN_PROCESS } from '@idunn/config';
-
-type Status = DeepReadonly<Pick<TargetStatus, 'admitted' | 'continuity' | 'project' | 'transaction'>>;
-type Container = NonNullable<Status['project']>['containers'][number];
+import { containerFacts } from './projects/containers.ts';
 
 export interface ProcessFacts {
   /** Tells apart the containers of one service. */
@@ -25,21 +23,14 @@ export interface ProcessFacts {
 }
 
 /** Leaves out the processes whose state is not known (I10). */
-export function readingsOf(
-  { admitted, continuity, project, transaction }: Status,
-  nowMs: number,
-): readonly ProcessFacts[] {
+export function readingsOf(status: DeepReadonly<TargetStatus>, nowMs: number): readonly ProcessFacts[] {
+  const { admitted, continuity } = status;
   if (admitted === null) return [];
   // The engine counts a restart when it begins, so an exit that waits for its restart is added.
   const isAwaitingRestart = continuity.nextAttemptAt !== null;
   const restarted = continuity.streak + Number(isAwaitingRestart);
-  if (project !== undefined) {
-    // The engine restarts a project when its first website has exited. Without one, it does when all containers have.
-    const website = project.containers.find(({ isWebsite }) => isWebsite);
-    return project.containers
-      .flatMap((one) => ofContainer(one, (website ?? one) === one ? restarted : 0) ?? [])
-      .map((reading) => ({ ...reading, isRestarting: transaction?.kind === 'continuity' }));
-  }
+  const containers = containerFacts(status, restarted);
+  if (containers !== null) return containers;
 
   const liveMs = nowMs - Date.parse(admitted.admittedAt);
   const ofProcess = (name: string, isRunning: boolean, exits: number, how: string | null): ProcessFacts => {
@@ -54,21 +45,4 @@ export function readingsOf(
       ofProcess(name, state === 'running', restarts + Number(state === 'ended'), detail),
     ),
   ];
-}
-
-function ofContainer(container: Container, restarted: number): ProcessFacts | null {
-  const { name: id, service: name, state, restarts, exitCode, trouble, since, isOneOff } = container;
-  if (since === null || state === 'unknown') return null;
-  const isRunning = exitCode === null;
-  const engineExits = isOneOff ? 0 : restarted;
-  return {
-    id,
-    name,
-    noun: 'container',
-    isRunning,
-    exits: Math.max(restarts + Number(!isRunning), engineExits),
-    hasFailed: exitCode === 0 ? false : engineExits > 0 || (trouble !== null && (!isRunning || restarts > 0)),
-    how: isRunning ? null : `exited with code ${exitCode}`,
-    sinceMs: Date.parse(since),
-  };
 }

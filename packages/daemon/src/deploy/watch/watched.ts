@@ -35,7 +35,7 @@ export interface Watched {
   accessLog(sinceMs: number, signal: AbortSignal): Promise<Outcome<AccessBatches>>;
   circumstances(): Promise<Circumstances>;
   symptomSettings(): Promise<SymptomSettings>;
-  /** `null` while exits say nothing about the version: it sleeps, is held, a command changes it, or it cannot be seen. */
+  /** `null` while exits say nothing about the version: it is asleep, held or unseen, or a command changes it. */
   processes(): Promise<readonly ProcessFacts[] | null>;
   processHistory(): Promise<readonly ProcessesSeen[]>;
   /** A few lines from the end of a process's log, without secrets. Empty if the log cannot be read. */

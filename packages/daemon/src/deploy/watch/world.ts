@@ -16,6 +16,7 @@ import { failingInOldVersion, type OldVersion, tryOldVersion } from './old-versi
 import { versionSources } from './previous-secrets.ts';
 import { readHistory } from './process-history.ts';
 import { readingsOf } from './processes.ts';
+import { areContainersUnseen } from './projects/containers.ts';
 import { outageOf } from './providers.ts';
 import type { ServedVersion, Watch } from './record.ts';
 import { isStillLive } from './same-version.ts';
@@ -103,8 +104,8 @@ export function worldOf(
     async processes() {
       const now = await status();
       const isCommanded = (now?.transaction?.kind ?? 'continuity') !== 'continuity';
-      const isUnseen = (now?.machine?.silentSince ?? now?.project?.unknownBecause) !== undefined;
-      if (now === undefined || isCommanded || isUnseen || now.hold !== null || api.sleep.isAsleep(target)) return null;
+      const isUnseen = now === undefined || Boolean(now.machine?.silentSince) || areContainersUnseen(now);
+      if (isUnseen || isCommanded || now.hold !== null || api.sleep.isAsleep(target)) return null;
       return readingsOf(now, machine.clock.wallMs());
     },
     processHistory: () => readHistory(store, target),

@@ -54,7 +54,8 @@ function findingOf({ live, whyNoLive, pages }: Observations, { name, ranMs, exit
   const before = live?.processes?.filter((one) => one.name === name) ?? [];
   if (before.some((one) => one.exit !== undefined)) return null;
   const lastLines = exit.lastLines.map(outputMask(pages.map(({ visit }) => visit.path)));
-  const what = `On a copy, ${name} ${exit.how} after ${Math.max(1, Math.round(ranMs / 1_000))} s, in both of two starts.`;
+  const seconds = Math.max(1, Math.round(ranMs / 1_000));
+  const what = `On a copy, ${name} ${exit.how} after ${seconds} s, in both of two starts.`;
   const warning = (doubt: string): Finding => ({ severity: 'warning', text: `${what} ${doubt}`, lastLines });
   if (before.length === 0)
     return warning(`The live version was not compared: ${whyNoLive ?? `it ran no ${name} on its copy`}.`);
