@@ -124,6 +124,7 @@ export {
   type TargetRecord,
 } from './records/target.ts';
 export { type TransactionRecord, warningsSchema } from './records/transaction.ts';
+export type { WaitingVersion } from './records/waiting.ts';
 export { type StandingPlaces, standingStops } from './stops/list.ts';
 export { createStops, type StopPlaces, stewardCopyFile, stopFile } from './stops/port.ts';
 export { readStop, type StopFile } from './stops/read.ts';

@@ -65,6 +65,10 @@ const choices = {
   upgradeDatabase: z.exactOptional(z.literal(true)),
   /** What the rehearsal finds on the copy only warns this time. A version that does not start is still refused. */
   deployAnyway: z.exactOptional(z.literal(true)),
+  /** The deployment ends after its rehearsal with the outcome `done`, and its version waits for a look. */
+  look: z.exactOptional(z.literal(true)),
+  /** Deploys the version that waits. Both fields and `ref` are those of `waiting` in the status. */
+  goLive: z.exactOptional(z.strictObject({ release: sha256, replaces: sha256 })),
   /** The `movedTags` of a Compose project's status. The deployment takes the images that these tags name now. */
   images: z.exactOptional(z.record(z.string().max(512), sha256)),
   /** A trial of this commit has confirmed the guesses in its recipe, or none is possible. */

@@ -20,6 +20,7 @@ export * from './job.ts';
 export * from './ladder.ts';
 export * from './links.ts';
 export * from './live.ts';
+export * from './look.ts';
 export * from './machine.ts';
 export * from './machine-usage.ts';
 export * from './new-service.ts';

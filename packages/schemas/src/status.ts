@@ -4,6 +4,7 @@ import { batchAnswer } from './batch.ts';
 import { fault, incarnationKey, instant, refusal, rollout, waitNote } from './common.ts';
 import { dependencyStatus } from './graph.ts';
 import { jobStatus } from './job.ts';
+import { waitingStatus } from './look.ts';
 import { machineAnswer, targetMachine } from './machine.ts';
 import { possibleLoss } from './offsite.ts';
 import { admitted, continuity, incarnation, pods, presenceState, replica } from './process-status.ts';
@@ -144,6 +145,8 @@ export const targetStatus = z.object({
   possibleLoss: z.exactOptional(possibleLoss),
   /** The watch of the latest deployment. Omitted for a static site. */
   watch: z.exactOptional(deploymentWatch),
+  /** Set while a version waits for a look. */
+  waiting: z.exactOptional(waitingStatus),
   /** Set if the binding has `compose.follow_tags`. */
   followedTags: z.exactOptional(
     z.object({

@@ -1,4 +1,5 @@
 import type { PlannedDependency, StateContract } from '@idunn/config';
+import type { Discard } from './intake/discard.ts';
 import type { Outcome, Refusal } from '@idunn/kernel';
 import type { OperationReceiptAnswer, TransactionAnswer, TransactionResultAnswer } from '@idunn/schemas';
 import type { IncidentCode } from '../model/incident-code.ts';
@@ -138,6 +139,8 @@ export interface EngineApi {
    * the unused releases. `machine` defaults to the machine that builds the target.
    */
   withUnrecordedBuild<T>(target: string, work: () => Promise<T>, machine?: string): Promise<T>;
+  /** Gives up the release that waits for a look. */
+  discard(request: Discard): Promise<Outcome<'discarded'>>;
   /** The machine on which the target may have processes, whatever its binding says now. */
   machineOf(target: string): string;
   /**

@@ -31,6 +31,7 @@ import { RouteWatch } from './incidents/route-watch.ts';
 import { StopWatch } from './incidents/stop-watch.ts';
 import { UnrecordedWatch } from './incidents/unrecorded-watch.ts';
 import { VerdictWatch } from './incidents/verdict-watch.ts';
+import { discardWaiting } from './intake/discard.ts';
 import { submit } from './intake/submit.ts';
 import { JobScheduler } from './jobs/job-scheduler.ts';
 import { Journal } from './journal.ts';
@@ -269,6 +270,8 @@ export function createEngine(
     },
 
     submit: (command) => submit({ core, actors, actorOf }, command),
+
+    discard: (request) => discardWaiting(core, request).finally(() => actors.get(request.target)?.wake()),
 
     machineOf: (target) => ports.machineOf(targetOf(target)),
 

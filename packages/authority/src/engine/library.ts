@@ -82,7 +82,8 @@ export class Library {
     const isChoosing = request.kind === 'rollback' && state.phase === 'planned';
     // A stop needs the plan that served last, to know whether containers may have been left running.
     const last = state.phase === 'stopping' && down?.last;
-    const named = await this.#fill([state, admitted, stranded, last, isChoosing && admissions]);
+    const waiting = request.kind === 'up' && request.goLive && state.phase === 'planned' && target.waiting?.subject;
+    const named = await this.#fill([state, admitted, stranded, last, isChoosing && admissions, waiting]);
     const repeated = repeatedPlans(admissions ?? []).map((plan) => ({ plan }));
     const shelf = repeated.length === 0 ? named : { ...named, retainedPlans: (await this.#fill(repeated)).plans };
     if (shelf.whole) this.#shelves.set(state, { admitted, stranded, shelf });

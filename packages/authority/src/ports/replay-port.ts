@@ -104,6 +104,8 @@ export interface ReplaySummary {
   readonly tried?: number;
   /** Set if both builds failed a page. */
   readonly hasFailedAlike?: true;
+  /** Only for a look: the finding that would have stopped an ordinary deployment. */
+  readonly stoppedBy?: string;
   /** How long the work on the copies took. */
   readonly tookMs?: number;
 }

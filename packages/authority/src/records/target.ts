@@ -6,6 +6,7 @@ import { type Deployable, deployableSchema, type Replica, replicaSchema } from '
 import { ROLLOUT_LIMIT } from './rollout.ts';
 import { scaleSchema } from './scale.ts';
 import { flipSchema, type SiteFlip } from './site.ts';
+import { waitingSchema } from './waiting.ts';
 
 /** How many commands may wait behind the running one, per target. */
 export const QUEUE_LIMIT = 16;
@@ -114,6 +115,8 @@ export const targetSchema = z.strictObject({
   altered: z.strictObject({ activation: nameSchema, detail: z.string() }).exactOptional(),
   /** What an automatic restart did with added files. It keeps an incident open until the next command begins. */
   addedFiles: z.exactOptional(z.string()),
+  /** Absent unless a release waits for a look. */
+  waiting: waitingSchema.exactOptional(),
   /** The highest epoch that any intent of this target named. */
   highestEpoch: epochSchema,
   /** Oldest first. The first one is running. */

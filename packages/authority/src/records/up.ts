@@ -27,6 +27,10 @@ export const upRequestSchema = z.strictObject({
   upgradeDatabase: z.exactOptional(z.literal(true)),
   /** What the inspection of the copy finds only warns. */
   deployAnyway: z.exactOptional(z.literal(true)),
+  /** The deployment ends after its rehearsal, and its release waits for a look. */
+  look: z.exactOptional(z.literal(true)),
+  /** Deploys this waiting release, but only in place of the release that was live at its rehearsal. */
+  goLive: z.exactOptional(z.strictObject({ release: digestSchema, replaces: digestSchema })),
   ...allowance,
 });
 export type UpRequest = z.infer<typeof upRequestSchema>;

@@ -210,6 +210,8 @@ const rehearsal = z.strictObject({
   compare: z.enum(['stop', 'warn', 'off']).optional(),
   /** The router keeps recent requests of logged-in users in memory, for the replay (S1). */
   logged_in: z.boolean().optional(),
+  /** A deployment that nobody watches, of a new image or a polled commit, waits for a look before it goes live. */
+  look: z.boolean().optional(),
   skip_paths: z
     .array(z.string().regex(/^\/[^*?\s]*\*?$/, 'a path such as "/report" or "/admin/*"'))
     .max(256)

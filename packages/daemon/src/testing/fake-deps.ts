@@ -129,6 +129,7 @@ export class FakeEngine implements EngineApi {
   incidents = (): ReturnType<EngineApi['incidents']> => [];
   untold = (): ReturnType<EngineApi['untold']> => [];
   jobs: EngineApi['jobs'] = () => Promise.resolve([]);
+  discard: EngineApi['discard'] = () => Promise.resolve(ok('discarded'));
   runJob: EngineApi['runJob'] = () => Promise.resolve(ok('run-1'));
   noteTold = (): void => undefined;
   reportAdoption = (): void => undefined;

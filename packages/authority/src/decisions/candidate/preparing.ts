@@ -61,6 +61,7 @@ import {
 import type { EffectShapes } from '../steps/effects.ts';
 import { answerTo, can, type DeployEvidence, isGone, NOT_READ, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, failOn, outcomeOf, type Steps } from '../steps/steps.ts';
+import { endForLook, endIfWaiting, enterWithWaiting, outdatedLook, versionToGoLive, whyNoLook } from './look.ts';
 import { drainAhead, pauseNote, pauseOf, pauseWarnings } from './pause.ts';
 import { replayInRehearsal, replayRequests } from './replaying.ts';
 
@@ -88,9 +89,17 @@ export function planRecord(tx: TransactionRecord, plan: AnyPlan): { digest: Dige
 /** `planned`: the ref becomes an exact plan. Every check that can refuse it runs before the build. */
 export function* planDeployment(tx: TransactionRecord, e: DeployEvidence, ref: string | null): Fallible<Decision> {
   yield* failOn(whyNotMoved(e));
-  const { plan, explicitWaits } = yield* checkedPlan(tx, e, { ref, ...restoredImages(tx, e), ...buildChoices(tx) });
+  const waiting = yield* versionToGoLive(tx, e);
+  const choices = buildChoices(waiting === null ? tx : { ...waiting, id: waiting.transaction });
+  const { plan, explicitWaits } = yield* checkedPlan(tx, e, { ref, ...restoredImages(tx, e), ...choices });
   yield* failOn(whySourceRevoked(e, plan));
   if (!awaitsCarriedBuild(plan)) yield* failOn(whyIncomplete(plan));
+  yield* failOn(whyNoLook(tx, e, plan));
+  if (waiting !== null) {
+    const { plan: digest } = waiting.subject;
+    if (!isSamePlan(plan, planOf(e, digest))) yield fail(outdatedLook(tx.target, 'the settings have changed since'));
+    return enterWithWaiting(e, waiting, yield* planMigration(tx, e, planOf(e, digest), digest));
+  }
   yield* beginNewState(tx, e, plan);
 
   const { digest, extra } = planRecord(tx, plan);
@@ -101,7 +110,7 @@ export function* planDeployment(tx: TransactionRecord, e: DeployEvidence, ref: s
   return enter({ phase: 'materialized', plan: digest }, { ...unasked(plan), ...change, extra });
 }
 
-function buildChoices({ id, request, actor }: TransactionRecord): { readonly choices?: BuildChoices } {
+function buildChoices({ id, request, actor }: Pick<TransactionRecord, 'id' | 'request' | 'actor'>): { readonly choices?: BuildChoices } {
   if (request.kind === 'up' && request.promoted !== undefined) return { choices: { promoted: request.promoted } };
   if (request.kind === 'up' && request.images !== undefined && request.noCache !== true)
     return { choices: { images: request.images, ...(request.newState && { newState: request.newState }) } };
@@ -208,6 +217,7 @@ export const unasked = ({ unasked: names }: AnyPlan): { readonly note?: string }
  * restart is held, is delayed or takes too long, the deployment goes on, and later makes it yield.
  */
 function* endIfUnchanged(tx: TransactionRecord, e: DeployEvidence, admitted: Admitted, untilMs: number | null): Steps {
+  yield* endIfWaiting(tx, e);
   if (e.isTakingOff === true) {
     // The drain may outlast this phase's deadline, which would leave nothing serving. So the phase's clock restarts
     // whenever half of its time has passed.
@@ -262,6 +272,7 @@ export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'
   if (migration !== undefined) yield* rehearseMigration(tx, e, subject, migration);
   const foreignMs = migration === undefined ? yield* rehearse(tx, e, subject) : 0;
   const replayed = yield* replayRequests(tx, e, subject);
+  yield* endForLook(tx, e, subject, replayed);
 
   yield* awaitObserverUp(e);
   yield* awaitDisclosure(e, null);
@@ -288,11 +299,11 @@ export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'
 }
 
 /**
- * Checks the release's files against its seal. A rollback, a further replica and an arrival need the check, because
- * their release was sealed earlier (I2).
+ * Checks the release's files against its seal. A rollback, a further replica, an arrival and a version that has waited
+ * need the check, because their release was sealed earlier (I2).
  */
 function* passSealedFiles(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): Fallible {
-  if (tx.request.kind === 'up') return;
+  if (tx.request.kind === 'up' && tx.request.goLive === undefined) return;
   const files = yield* checkFiles(e, subject, planOf(e, subject.plan), tx.id);
   if (!files.ok) return yield fail(files.refusal);
   yield* recordWarning(tx, files.value);

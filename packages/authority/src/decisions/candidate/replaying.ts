@@ -17,6 +17,7 @@ import { selfEndingWait } from '../steps/decision.ts';
 import type { EffectOf, ReplayAsks } from '../steps/effects.ts';
 import { can, type DeployEvidence, isRunning, planOf } from '../steps/evidence.ts';
 import { ask, type Fallible, fail } from '../steps/steps.ts';
+import { asksForLook } from './look.ts';
 
 /**
  * Returns the replay's effect, `'new-data'` if the build begins with new data and so cannot be replayed, or `null` if
@@ -91,5 +92,7 @@ export function* replayRequests(
   const { outcome } = yield* ask(e, effect);
   if (outcome.ok) return outcome.value;
   const { code, reason } = outcome.refusal;
-  return code === 'rehearsal-failed' ? yield fail(outcome.refusal) : notTried(reason);
+  if (code !== 'rehearsal-failed') return notTried(reason);
+  // A person may look at a version that the findings would stop.
+  return asksForLook(tx) ? { note: '', warnings: [reason], stoppedBy: reason } : yield fail(outcome.refusal);
 }

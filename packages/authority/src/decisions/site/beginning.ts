@@ -5,6 +5,7 @@ import type { ArriveRequest } from '../../records/move.ts';
 import type { SiteFlip } from '../../records/site.ts';
 import { flipsOf, onDuty, servedSite } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
+import { asksForLook, noLook, versionToGoLive } from '../candidate/look.ts';
 import { isSamePlan, planRecord, recordPlanWarnings, unasked } from '../candidate/preparing.ts';
 import { isRevoked, passPermit, whySourceRevoked } from '../checks/permit.ts';
 import { moved, whyNotMoved, whyNotThere } from '../machine/moving.ts';
@@ -22,6 +23,8 @@ export function* beginSiteUp(
   e: DeployEvidence,
   { plan, warnings }: Pick<Planned<StaticPlan>, 'plan' | 'warnings'>,
 ): Fallible<Decision> {
+  if (asksForLook(tx)) yield fail(noLook(tx.target, 'it is a static site'));
+  yield* versionToGoLive(tx, e);
   yield* recordPlanWarnings(tx, warnings);
   if (onDuty(e.target) !== null) yield fail(kindChanged(tx.target, 'a service', 'a static release'));
   yield* failOn(whyNotMoved(e) ?? whyNotThere(e, plan));

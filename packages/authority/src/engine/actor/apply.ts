@@ -2,6 +2,7 @@
 
 import type { HistoryDraft, Json, Moment, Mutation } from '@idunn/kernel';
 import { startsWithMark } from '@idunn/kernel/messages';
+import { withoutOutdatedWaiting } from '../../decisions/candidate/look.ts';
 import { changeEntry } from '../../decisions/rollout/changes.ts';
 import type { Entered, Persist } from '../../decisions/steps/decision.ts';
 import { keyOf } from '../../records/kinds.ts';
@@ -81,7 +82,8 @@ export function applyPersist(
     ended: tx.ended || ended,
   };
 
-  const rest = dequeued(withAborted(changedTarget, tx, decision), tx.id, decision.leaves);
+  const settled = withoutOutdatedWaiting(withAborted(changedTarget, tx, decision), tx);
+  const rest = dequeued(settled, tx.id, decision.leaves);
   const after = decision.followedBy ? { ...rest, queue: [decision.followedBy.transaction, ...rest.queue] } : rest;
   return { tx: next, target: after, history: historyEntries({ tx, target }, next, decision, now) };
 }

@@ -48,7 +48,8 @@ export function commandRecords(
     request,
     intakeAt: now,
   });
-  const writesDesired = command.kind === 'up' || command.kind === 'rollback' || endsTarget(command);
+  // A look changes nothing about what should serve.
+  const writesDesired = (command.kind === 'up' && !command.look) || command.kind === 'rollback' || endsTarget(command);
   const operation: OperationRecord = {
     schema: 'idunn.operation/v1',
     operation: command.operationId,
@@ -104,6 +105,8 @@ export function requestOf(
         ...(command.withoutUndo === undefined ? {} : { withoutUndo: true }),
         ...(command.upgradeDatabase === undefined ? {} : { upgradeDatabase: true }),
         ...(command.deployAnyway === undefined ? {} : { deployAnyway: true }),
+        ...(command.look && { look: true }),
+        ...(command.goLive && { goLive: command.goLive }),
         ...allowanceOf(command),
       };
     case 'rollback':

@@ -11,12 +11,13 @@ import type { TargetActor } from '../actor/actor.ts';
 import type { EngineCore } from '../core.ts';
 
 /**
- * Every release that something may still need: admitted, stranded, named by an open transaction, or retained (F4).
+ * Every release that something may still need: admitted, stranded, waiting, named by an open transaction, or retained (F4).
  */
 export async function releasesToKeep(core: EngineCore): Promise<readonly Digest[]> {
   const keep = new Set<Digest>();
   for (const { value: target } of await core.journal.all('target')) {
     for (const body of [target.admitted, target.stranded]) if (body !== null) keep.add(body.release);
+    if (target.waiting !== undefined) keep.add(target.waiting.subject.release);
     const plan = target.admitted === null ? null : await core.library.plan(target.admitted.plan);
     const retained = target.retained.slice(0, plan?.retainReleases ?? target.retained.length);
     for (const release of retained) keep.add(release);
