@@ -307,7 +307,7 @@ const CALLS_BY_POWER = {
   secrets: 'secrets.give',
   contracts: 'contracts.check',
   keys: 'keys.create,newest,rotate',
-  exec: 'exec.start transfers.scrubbed',
+  exec: 'exec.start looks.start,connect transfers.scrubbed',
   compose: `projects.tryEngine,proposeRoot,createRoot,forgetDraft,outline,survey,abandoned
     containers.newerImages,probe,database`,
   uploads: 'transfers.prepare,upload',

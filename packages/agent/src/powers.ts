@@ -44,6 +44,8 @@ const BY_CALL: Readonly<Record<string, AgentPower>> = {
   contracts: 'contracts',
   keys: 'keys',
   exec: 'exec',
+  // A look shows the service's data to the operator, as a command beside the service could.
+  looks: 'exec',
   backups: 'backups',
   'backups.read': 'offsite',
   'backups.write': 'restore',

@@ -34,6 +34,7 @@ const LOGGED: ReadonlySet<string> = new Set([
   'workload.stopKept',
   'upkeep.removeState',
   'exec.start',
+  'looks.start',
   'backups.read',
   'backups.write',
   'backups.upload',

@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { EventEmitter } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { readFileSync, renameSync, statSync, writeFileSync, writeSync } from 'node:fs';
 // The machine's timers do not keep this process alive while its program is down.
 import { setTimeout as pause } from 'node:timers/promises';
@@ -10,6 +10,7 @@ import { z } from 'zod';
 import { checkOrder, runCheck } from './check.ts';
 import { descendants } from './descendants.ts';
 import { LIMITS } from './limits.ts';
+import { relayLook } from './look-relay.ts';
 import { healthOf, judge } from './model/health.ts';
 import { bad, type ProbeResult } from './model/reading.ts';
 import { ofItself } from './probes/of-itself.ts';
@@ -60,6 +61,7 @@ const ordersSchema = z.strictObject({
   result: z.string(),
   processes: processOrders.optional(),
   check: checkOrder.optional(),
+  door: z.string().optional(),
   search: z.strictObject({ stores: paths, own: paths, shared: paths, uid: z.int() }).optional(),
   replay: z
     .strictObject({
@@ -253,6 +255,7 @@ async function report(passed: boolean, last: ProbeResult): Promise<void> {
   // The check comes last, because it may write.
   const check = passed && orders.check ? await runCheck(orders.check, checkSetting()) : undefined;
   writeResult(orders.result, passed, last, { databases, programMs, processes, check, ...replayed });
+  if (passed && orders.door !== undefined) await serveLook(orders.door);
   process.exit(0);
 }
 
@@ -260,6 +263,12 @@ function checkSetting(): Parameters<typeof runCheck>[1] {
   const { cwd, environment, endpoint, socket } = orders;
   const address = (endpoint ?? socket) === null ? null : { host: '127.0.0.1', port: 0, ...endpoint, socket };
   return { cwd, environment, address, after: (ms, then) => patientMachine.after(ms, then) };
+}
+
+/** Relays a look's connections to the program, until either of them ends. */
+function serveLook(door: string): Promise<unknown> {
+  const app = orders.socket === null ? { host: '127.0.0.1', port: 0, ...orders.endpoint } : { path: orders.socket };
+  return Promise.race([relayLook(door, app), once(program, 'exit')]);
 }
 
 function writeResult(file: string, passed: boolean, { said, status, body }: ProbeResult, more: object): void {

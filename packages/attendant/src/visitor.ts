@@ -3,6 +3,7 @@
 import { createInterface } from 'node:readline';
 import { watchCpuWait, withoutWaiting } from '@idunn/kernel/helper';
 import { type AttendedProbe, realMachine } from '@idunn/workload/attending';
+import { relayLook } from './look-relay.ts';
 import type { ProbeResult } from './model/reading.ts';
 import { probeHttp } from './probes/http.ts';
 import { probeTcp } from './probes/tcp.ts';
@@ -18,6 +19,8 @@ interface Order {
   readonly timeoutMs: number;
   /** The time in which these processes wait for CPU does not count towards a timeout. */
   readonly pids: readonly number[];
+  /** For a look: the socket to which the visitor relays the website, until the daemon closes it. */
+  readonly door?: string;
   /** The requests to replay. If this is absent, the visitor sends one probe. */
   readonly replay?: {
     readonly requests: readonly PageRequest[];
@@ -32,6 +35,10 @@ const machine = { ...realMachine, ...withoutWaiting(realMachine, waitedMs) };
 
 for await (const line of createInterface({ input: process.stdin.on('end', () => process.exit(0)) })) {
   const order = JSON.parse(line) as Order;
+  if (order.door !== undefined) {
+    await relayLook(order.door, { host: order.host, port: order.port });
+    process.exit(0);
+  }
   watched = order.pids;
   const answer = await (order.replay === undefined ? probeOnce(order) : replay(order, order.replay));
   process.stdout.write(`${JSON.stringify(answer)}\n`);

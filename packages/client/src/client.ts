@@ -104,6 +104,12 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     /** Runs a trial on throwaway data. The last event is the observation or a refusal, unless the daemon dies. */
     try: (body: CallRequest<'try'>, signal: AbortSignal) => stream('try', { body, signal }),
     command: call('command'),
+    /** Runs the waiting version on a copy. The events are its progress, its address and its end, or a refusal. */
+    look: (target: string, body: CallRequest<'look'>, signal: AbortSignal) => stream('look', { of: target, body, signal }),
+    /** Sends what a browser writes to a copy. The response is what the copy writes back. */
+    connectToLook: (target: string, bytes: AsyncIterable<Uint8Array>, signal: AbortSignal) =>
+      open({ socket, method: 'POST', path: pathOf('connectToLook', target), bytes, signal, ...choice }),
+    discard: call('discard'),
     /** The target's newest rollout, ended or not. */
     rollout: call('getRollout'),
     steerRollout: (target: string, verb: SteerVerb, body: RolloutRequest): Answered<'pauseRollout'> =>

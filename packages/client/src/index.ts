@@ -11,6 +11,7 @@ export {
   REVOCATIONS,
   SOCKET_PATH_LIMIT_BYTES,
   THIS_MEMBER,
+  serviceOfLookHost,
 } from './api.ts';
 export { type Client, createClient, type LogQuery } from './client.ts';
 export {

@@ -13,6 +13,7 @@ export type * from './runtime/logs/port.ts';
 export { isBuildOutput } from './runtime/logs/port.ts';
 export * from './runtime/observer-link/index.ts';
 export * from './runtime/process/index.ts';
+export * from './runtime/rehearsal/look/port.ts';
 export * from './runtime/rehearsal/migrate/index.ts';
 export * from './runtime/removal/index.ts';
 export type * from './runtime/supervisor/executing.ts';

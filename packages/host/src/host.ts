@@ -17,6 +17,7 @@ import type { DriverTrial, Headroom } from '@idunn/system';
 import type { HostAdoption } from './adopt/adoption.ts';
 import type { HostBackups } from './backups/port.ts';
 import type { HostDoctor } from './doctor/checks.ts';
+import type { LookPort } from './looks/port.ts';
 import type { ExecPort } from './exec/port.ts';
 import type { HostKeys } from './keys/keys.ts';
 import type { TryBuild } from './migration/try-build.ts';
@@ -36,6 +37,8 @@ export interface Host extends MachinePorts {
   readonly keys?: HostKeys;
   /** Absent on Windows, and on an older agent. */
   readonly exec?: ExecPort;
+  /** Absent on Windows, and on an older agent. */
+  readonly looks?: LookPort;
   /** Absent on Windows and on an older agent, as are `restore` and `migration`. */
   readonly backups?: HostBackups;
   readonly certificates?: CertificatePort;

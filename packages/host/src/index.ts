@@ -8,6 +8,7 @@ export type * from './cluster/port.ts';
 export type * from './exec/port.ts';
 export type * from './host.ts';
 export type { HostKeys } from './keys/keys.ts';
+export type * from './looks/port.ts';
 export { openHost } from './open-host.ts';
 export type * from './options.ts';
 export { secretsOfProjects } from './projects/secrets.ts';

@@ -171,6 +171,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
       migration: { ...onLinux.migration, runningBy: (tasks) => migrations.runningBy(tasks) },
       restore: onLinux.restore,
       exec: onLinux.exec,
+      looks: onLinux.looks,
     }),
     ...(linux && {
       whyNotIsolated: linux.whyNotIsolated,

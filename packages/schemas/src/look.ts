@@ -32,7 +32,7 @@ export const lookAddress = z.object({
   schema: z.literal('idunn.look/v1'),
   target: z.string(),
   release: digest,
-  /** Whoever has this address can use the copy. Under a public domain it works once. */
+  /** Whoever has this address can use the copy. Under a public domain it expires after 10 minutes. */
   url: z.string(),
   /** For each address of the live service, the copy's. */
   websites: z.array(z.object({ live: z.string(), url: z.string() })),
@@ -40,7 +40,7 @@ export const lookAddress = z.object({
   warnings: z.array(z.string()),
 });
 
-/** One line of the response. After the address it stays open until the copy ends. */
+/** One line of the response. With `holds`, it stays open after the address, until the copy ends. */
 export const lookEvent = z.discriminatedUnion('schema', [
   z.object({ schema: z.literal('idunn.look-progress/v1'), step: z.string(), text: z.string() }),
   lookAddress,

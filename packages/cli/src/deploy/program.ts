@@ -12,6 +12,9 @@ import { noPreconditions } from '../program/preconditions.ts';
 import { projectOptions, SETTINGS } from '../project/options.ts';
 import { artifactOption } from './artifact-option.ts';
 
+/** The options that choose or build a version, which one that waits has behind it. */
+const OF_NEW_VERSION = ['look', 'at', 'from', 'artifact', 'image', 'cache', 'updateTools', 'newState'];
+
 export function upCommand(idunn: Command, environment: Environment, finish: Finish): void {
   const declared = withCommandOptions(
     idunn
@@ -35,6 +38,14 @@ export function upCommand(idunn: Command, environment: Environment, finish: Fini
       .addOption(
         new Option('--deploy-anyway', 'go on this time, whatever the rehearsal finds on the copy').conflicts('at'),
       )
+      .addOption(
+        new Option('--look', 'try the new version in a browser, on a copy of the data, before it goes live').conflicts([
+          'at',
+          'newState',
+        ]),
+      )
+      .addOption(new Option('--go-live', 'deploy the version that waits for a look').conflicts(OF_NEW_VERSION))
+      .addOption(new Option('--discard', 'give up the version that waits for a look').conflicts([...OF_NEW_VERSION, 'goLive']))
       .addOption(new Option('--watch', 'wait until the new version’s errors are judged').conflicts(['at', 'detach']))
       .option('--from <directory>', 'push and deploy the HEAD of this clone, or its branch, tag or commit of --ref')
       .addOption(parallel)
@@ -59,6 +70,9 @@ export function upCommand(idunn: Command, environment: Environment, finish: Fini
         'withoutUndo',
         'upgradeDatabase',
         'deployAnyway',
+        'look',
+        'goLive',
+        'discard',
         'watch',
         'updateTools',
         'image',

@@ -40,6 +40,9 @@ export interface UpOptions extends CommonOptions, FollowOptions, UpLinkOptions, 
   readonly withoutUndo?: true;
   readonly upgradeDatabase?: true;
   readonly deployAnyway?: true;
+  readonly look?: true;
+  readonly goLive?: true;
+  readonly discard?: true;
   readonly allowBreaking?: Digest;
   readonly artifact?: readonly ArtifactWord[];
 }
@@ -78,6 +81,8 @@ async function refFromHere(context: Context, target: string, options: UpOptions,
 
 /** `idunn up TARGET`. With `--from`, the request names the pushed commit, so a concurrent push cannot replace it. */
 export async function up(environment: Environment, target: string, options: UpOptions): Promise<number> {
+  if (options.goLive ?? options.discard)
+    return (await import('../look/waiting.ts')).decideWaiting(environment, target, options);
   const image = hasImage(options) ? { options, ...(await import('./image.ts')) } : null;
   const bindingExit = (await image?.writeBinding(environment, target, image.options)) ?? EXIT.done;
   if (bindingExit !== EXIT.done) return bindingExit;
@@ -176,12 +181,13 @@ export async function deploy(
     ...(options.withoutUndo && { withoutUndo: true }),
     ...(options.upgradeDatabase && { upgradeDatabase: true }),
     ...(options.deployAnyway && { deployAnyway: true }),
+    ...(options.look && { look: true }),
     ...(options.allowBreaking && { allowBreaking: options.allowBreaking }),
   };
 
   // A batch cannot carry these options, so the providers must be deployed beforehand.
-  const { newState, withoutUndo, deployAnyway, watch } = options;
-  const noBatch = options.allowBreaking !== undefined || newState || withoutUndo || deployAnyway || watch;
+  const { newState, withoutUndo, deployAnyway, look, watch } = options;
+  const noBatch = options.allowBreaking !== undefined || newState || withoutUndo || deployAnyway || look || watch;
   const parts = await readParts(context, [target]);
   if (!noBatch && !parts.every(staysAsItIs)) {
     const { upWithParts } = await import('../batches/batch.ts');

@@ -144,6 +144,8 @@ function repeatFlags(request: CommandRequest): string {
       withoutUndo === true ? ' --without-undo' : '',
       request.upgradeDatabase === true ? ' --upgrade-database' : '',
       request.deployAnyway === true ? ' --deploy-anyway' : '',
+      request.look === true ? ' --look' : '',
+      request.goLive === undefined ? '' : ' --go-live',
       allowed,
     ].join('');
   }

@@ -1,5 +1,6 @@
 import type { CommandRequest, OutcomeEvent } from '@idunn/client';
 import { replicasHeadline } from '../down/render-replicas.ts';
+import { waitsHeadline } from '../look/render.ts';
 import { duration, plural, short } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { renderRefusal } from '../render/refusal.ts';
@@ -19,6 +20,8 @@ export function renderOutcome(
     ...warningLines(event, style),
     ...(event.refusal === null ? [] : renderRefusal(event.refusal, style, event.target)),
   ];
+  const waitsLine = waitsHeadline(event, style, request);
+  if (waitsLine !== null) return [waitsLine, ...reason];
   const replicasLine = replicasHeadline(event, style, request);
   if (replicasLine !== null) return [replicasLine, ...reason];
   const siteLine = siteHeadline(event, style, request);

@@ -2,6 +2,7 @@ import type { OutcomeEvent } from '@idunn/client';
 import { mayHaveRun } from '@idunn/client/database-words';
 import { notesOf, seconds, waitedText } from '@idunn/client/steps';
 import { replicasHeadline } from '../down/render-replicas.ts';
+import { waitsHeadline } from '../look/render.ts';
 import { printable } from '../render/print.ts';
 import { renderRefusal } from '../render/refusal.ts';
 import { type Style, signsOf } from '../render/style.ts';
@@ -30,6 +31,8 @@ export function stageOutcome(progress: TransactionProgress, style: Style): strin
   const { outcome: event, request = 'up' } = progress;
   if (event === null) return [];
   const { refusal, target } = event;
+  const waitsLine = waitsHeadline(event, style, request);
+  if (waitsLine !== null) return [waitsLine, ...warningLines(event, style)];
   const head = replicasHeadline(event, style, request) ?? headline(progress, event, style);
   const migrationLines = migrationOutcome(event, mayHaveRun(progress.phases));
   const lines = [head, ...requestLines(event, style), ...migrationLines, ...warningLines(event, style)];

@@ -53,7 +53,10 @@ export async function run(
     options.onOutcome?.(event);
   };
   const accepted = { request: body, target, transaction };
-  const exit = exitOfOutcome(await followTransaction(context, accepted, { ...options, onOutcome }));
+  const outcome = await followTransaction(context, accepted, { ...options, onOutcome });
+  if (request.kind === 'up' && request.look && outcome === 'done')
+    return (await import('../look/look.ts')).look(context, target, options);
+  const exit = exitOfOutcome(outcome);
   if (exit !== EXIT.done) return exit;
 
   const certified = request.kind === 'up' ? await awaitCertificates(context, target, untilMs) : exit;

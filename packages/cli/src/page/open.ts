@@ -82,31 +82,39 @@ export async function open(environment: Environment, target: string | undefined,
 
 export const minuteOf = (instant: string): string => `${instant.slice(0, 10)} ${instant.slice(11, 16)}`;
 
+type Caller = Pick<Context, 'server'> & { environment: Pick<Environment, 'variable' | 'user' | 'root'> };
+
 /** The advice that is printed with the link. */
-export function adviceOn(
-  link: PageLink,
-  { environment, server }: Pick<Context, 'server'> & { environment: Pick<Environment, 'variable' | 'user' | 'root'> },
-  isRelayed: boolean,
-): string[] {
+export function adviceOn(link: PageLink, caller: Caller, isRelayed: boolean): string[] {
   const { protocol, host, port } = new URL(link.url);
   const until = `${minuteOf(link.expiresAt).slice(11)} UTC`;
-  const lines = [`The link logs in once, until ${until}, as ${link.actor} with the role ${link.roles.join(', ')}.`];
+  return [
+    `The link logs in once, until ${until}, as ${link.actor} with the role ${link.roles.join(', ')}.`,
+    ...(protocol === 'http:' ? forwardAdvice(caller, port, 'open', host) : []),
+    ...(isRelayed ? ['The page and its session last while this command runs; Ctrl-C ends them.'] : []),
+  ];
+}
 
+/** How a browser on another computer reaches a port on loopback. Empty unless the command runs in an ssh session. */
+export function forwardAdvice(
+  { environment, server }: Caller,
+  port: string,
+  command: string,
+  host: string = `127.0.0.1:${port}`,
+): string[] {
   const [, , address, sshPort = '22'] = environment.variable('SSH_CONNECTION')?.split(' ') ?? [];
   // sudo drops SSH_CONNECTION, so a command under sudo may also come from an ssh session.
   const sudoUser = environment.root ? environment.variable('SUDO_USER') : undefined;
-  if (protocol === 'http:' && server === undefined && (address ?? sudoUser) !== undefined) {
-    const user = sudoUser ?? environment.user.name;
-    const name = address?.includes(':') ? `[${address}]` : (address ?? 'SERVER');
-    const [flag, suffix] = sshPort === '22' ? ['', ''] : [` -p ${sshPort}`, `:${sshPort}`];
-    lines.push(
-      'If your browser is on another computer, run this there first:',
-      `  ssh -N -L ${port}:${host}${flag} ${user}@${address ?? name}`,
-      'Where Idunn is installed there, one command does it all:',
-      `  idunn --host ssh${sudoUser === undefined ? '' : '+sudo'}://${user}@${name}${suffix} open`,
-    );
-  }
-  return isRelayed ? [...lines, 'The page and its session last while this command runs; Ctrl-C ends them.'] : lines;
+  if (server !== undefined || (address ?? sudoUser) === undefined) return [];
+  const user = sudoUser ?? environment.user.name;
+  const name = address?.includes(':') ? `[${address}]` : (address ?? 'SERVER');
+  const [flag, suffix] = sshPort === '22' ? ['', ''] : [` -p ${sshPort}`, `:${sshPort}`];
+  return [
+    'If your browser is on another computer, run this there first:',
+    `  ssh -N -L ${port}:${host}${flag} ${user}@${address ?? name}`,
+    'Where Idunn is installed there, one command does it all:',
+    `  idunn --host ssh${sudoUser === undefined ? '' : '+sudo'}://${user}@${name}${suffix} ${command}`,
+  ];
 }
 
 function renderSessions({ sessions }: Sessions, emptyText: string): string[] {

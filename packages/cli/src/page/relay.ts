@@ -4,12 +4,12 @@ import { pipeline } from 'node:stream';
 import { type Answer, answered, type Client, declined, type RefusalAnswer } from '@idunn/client';
 import { digestBytes } from '@idunn/kernel';
 import { readUpTo } from '../edge/secret-input.ts';
+import { frontOf } from './front.ts';
 
 /** Below the ports that a fleet assigns to its services, and below Linux's ephemeral ports. */
 const PORTS = { from: 17_000, count: 2_900, tries: 20 };
 /** The largest request is one piece of an uploaded backup. */
 const BODY_LIMIT_BYTES = 1024 * 1024;
-const CONNECTIONS_LIMIT = 128;
 
 /** The only headers that are forwarded to the daemon. None of them frames a request or identifies the requester. */
 const PASSED = /^(?:host|origin|cookie|accept-encoding|content-type|last-event-id|sec-fetch-site|idunn-session-key)$/;
@@ -35,17 +35,20 @@ export function portsFor(fleet: string): readonly number[] {
   return Array.from({ length: PORTS.tries }, (_, more) => first + more);
 }
 
-/** Forwards browser requests from the first free port of 127.0.0.1 to the daemon. It grants them no rights. */
-export async function startRelay(client: Pick<Client, 'relayPage'>, ports: readonly number[]): Promise<Answer<Relay>> {
+/**
+ * Forwards browser requests from the first free port of 127.0.0.1 to the daemon: those for the page, and those for the
+ * copy of a look. It grants them no rights.
+ */
+export async function startRelay(client: Pick<Client, 'relayPage' | 'connectToLook'>, ports: readonly number[]): Promise<Answer<Relay>> {
   let why = '';
   for (const port of ports) {
-    const relay: Relay = { port, session: 'none', close: () => server.close().closeAllConnections() };
+    const relay: Relay = { port, session: 'none', close: () => front.close() };
     const server = createServer(
       (asked, answer) => void carry(client, relay, asked, answer).catch(() => answer.destroy()),
     );
-    server.maxConnections = CONNECTIONS_LIMIT;
+    const front = frontOf(client, server);
     try {
-      await once(server.listen({ host: '127.0.0.1', port }), 'listening');
+      await once(front.server.listen({ host: '127.0.0.1', port }), 'listening');
       return answered(relay);
     } catch (error) {
       why = (error as Error).message;

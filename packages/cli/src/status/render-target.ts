@@ -1,6 +1,7 @@
 // Renders one service for `idunn status`.
 
 import type { Status, TargetStatus } from '@idunn/client';
+import { waitingLines } from '../look/render.ts';
 import { remedyFor } from '@idunn/client/words';
 import { isReasonToLeave } from '@idunn/install/adopt';
 import { replicaLines } from '../down/render-replicas.ts';
@@ -100,6 +101,7 @@ export function branchLines(target: TargetStatus, nowMs: number, style: Style, s
     ...maintenanceLines(target, nowMs, style),
     ...detail(pollLines(target, nowMs, style), hasPollProblem(target)),
     ...tagLines(target, nowMs, style),
+    ...waitingLines(target, nowMs, style),
     ...dataLines(target, style),
     ...detail(trialLines(target, nowMs, style), hasTrialProblem(target)),
     ...detail(lossLines(target, nowMs, style)),

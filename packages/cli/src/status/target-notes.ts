@@ -52,8 +52,9 @@ export const closedPortLines = ({ closedPorts }: TargetStatus, style: Style): st
   closedPorts === undefined ? [] : warningLines(closedPorts, style);
 
 /** Whether the polled ref points to another commit than the one that serves, and no running command may change that. */
-const isBehind = ({ poll, admitted, static: site, transaction, queued }: TargetStatus): boolean =>
+const isBehind = ({ poll, admitted, static: site, transaction, queued, waiting }: TargetStatus): boolean =>
   poll?.state === 'watching' &&
+  poll.head !== waiting?.revision &&
   poll.head !== (admitted ?? site)?.revision &&
   transaction === null &&
   queued.length === 0;
@@ -76,12 +77,12 @@ export function pollLines(target: TargetStatus, nowMs: number, style: Style): st
   return [`${what}${checked}; ${short(head ?? '')} does not serve, and is not tried again: ${remedy}`];
 }
 
-export function tagLines({ target, followedTags }: TargetStatus, nowMs: number, style: Style): string[] {
+export function tagLines({ target, followedTags, waiting }: TargetStatus, nowMs: number, style: Style): string[] {
   if (followedTags === undefined) return [];
   const { at, checkedAt, failure, heldBack } = followedTags;
   const what = `updates daily at ${at}, ${checkedAt === null ? 'not checked yet' : `checked ${ago(checkedAt, nowMs)}`}`;
   if (failure !== null) return [`${what}: ${style.bad('failed')} ${printable(failure)}`];
-  if (heldBack.length === 0) return [what];
+  if (heldBack.length === 0 || waiting !== undefined) return [what];
   return [`${what}; ${style.note('held back')}: ${printable(heldBack.join(', '))}. idunn history ${target} says why`];
 }
 

@@ -28,6 +28,7 @@ const TITLES: Readonly<Record<string, string>> = {
   'variable.removed': 'Removed the variable {name}',
   'secret.set': 'Set the secret {name}',
   'secret.removed': 'Removed the secret {name}',
+  'look.discarded': 'Discarded the version that waited for a look',
   'maintenance.on': 'Turned maintenance on',
   'maintenance.off': 'Turned maintenance off',
   'freeze.engaged': 'Froze deployments',
@@ -118,6 +119,8 @@ export function operationTitle(kind: string, result: TransactionResultAnswer | n
   if (result === null) return { title: doing, tone: 'running' };
   const { outcome, refusal } = result;
   if (outcome === 'unchanged') return { title: `${noun} changed nothing`, tone: 'plain' };
+  if (outcome === 'done' && ['up', 'deploy', 'settings'].includes(kind))
+    return { title: 'Prepared for a look', tone: 'plain' };
   if (wentWell(outcome)) return { title: done, tone: 'good' };
   const failureText = refusal?.code.includes('rehearsal')
     ? 'stopped in the rehearsal'

@@ -84,7 +84,8 @@ function pour(bytes: AsyncIterable<Uint8Array>, outgoing: ClientRequest): void {
   source.on('error', (error) => outgoing.destroy(error));
   outgoing.on('close', () => source.destroy());
   outgoing.on('response', (response) => {
-    source.unpipe(outgoing);
+    // Bytes in both directions are a carried connection, on which the request goes on.
+    if (response.headers['content-type'] !== 'application/octet-stream') source.unpipe(outgoing);
     // An early response leaves the request unfinished, so its connection cannot be reused.
     if (!outgoing.writableEnded) response.on('close', () => outgoing.destroy());
   });

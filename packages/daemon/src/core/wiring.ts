@@ -22,6 +22,8 @@ import { wireBackups } from '../data/backups/wiring.ts';
 import { openBucketKnowledge, withBootWait, withMarkers } from '../data/offsite/marker-ports.ts';
 import { writeChecks, writeNotes } from '../data/writes.ts';
 import { wireForge } from '../deploy/forge/wiring.ts';
+import { Looks } from '../deploy/look/looks.ts';
+import { announceWaiting } from '../deploy/look/unattended.ts';
 import { noteCommit, wirePolling } from '../deploy/polling/wiring.ts';
 import { triedCommits } from '../deploy/tried-commits.ts';
 import { type DaemonWatches, wireWatching } from '../deploy/watch/wiring.ts';
@@ -152,8 +154,12 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
   const forge = wireForge(context, engine, tried);
   forge.onHint((service) => polling.look(service));
   const previews = previewSlot({ context, drivers }, () => served);
+  const looks = new Looks({ context, hosts: drivers.hosts, api: () => served });
+  const people = { ...notify, subjectOf: (target: string, commit: string) => drivers.subjects.of(target, commit) };
   engine.subscribe((event) => {
     watching.hear(event);
+    looks.hear(event);
+    announceWaiting(context, people, event).catch((err: unknown) => context.log.warn({ err }, 'nothing was announced'));
     tags.hear(event);
     if (event.event === 'outcome') polling.look(event.target);
     if (event.event === 'outcome') void release(event.target);
@@ -225,6 +231,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
     doctor,
     machines,
     moves,
+    looks,
     polling,
     tags,
     watching: watching.parts,
@@ -237,6 +244,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
     ids: context.machine.ids,
     fleet: () => context.fleet.last.fleet,
     domain: { context, host: drivers.hosts.local, certificates },
+    looks,
     webhook: (request, reply) => forge.receive(request, reply),
   });
   forge.routes(server, served, () => page.origin());
@@ -285,6 +293,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
     },
     async stop() {
       moves.stop();
+      await looks.stop();
       keeper.stop();
       forge.stop();
       bucket.watch.stop();

@@ -70,6 +70,7 @@ export function assembleClusterHost(given: ClusterHostOptions, local: LocalHost)
     keys: local.keys,
     backups: local.backups,
     ...(local.migration && { migration: local.migration.runningBy(migrations) }),
+    ...(local.looks && { looks: local.looks }),
     ...(local.restore && { restore: local.restore }),
     ...(local.contracts && { contracts: local.contracts }),
     upkeep: {

@@ -88,6 +88,7 @@ export const dispatchLinuxDrivers = ({
     discardUndo: (grant) => ofPlan(grant.plan).migration.discardUndo(grant),
     moveIn: (request, signal) => ofPlan(request.plan).migration.moveIn(request, signal),
   },
+  looks: { run: (orders, ...rest) => ofPlan(orders.plan).looks.run(orders, ...rest) },
   trials: {
     tryOut: (request, signal) => ofPlan(request.plan).trials.tryOut(request, signal),
     open: (request, signal, use) => ofPlan(request.plan).trials.open(request, signal, use),

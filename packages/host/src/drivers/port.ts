@@ -2,7 +2,7 @@
 // the rest. So a new method of a port does not compile until every driver has it.
 import type { ChannelPort, CompanionPort, MigrationPort, PodPort, RestorePort, WorkloadPort } from '@idunn/authority';
 import type { LaunchContract, StateContract } from '@idunn/config';
-import type { BackupTrialRunner, ScrubBackup } from '@idunn/drivers';
+import type { BackupTrialRunner, LookPort, ScrubBackup } from '@idunn/drivers';
 import type { HostBackups } from '../backups/port.ts';
 import type { ExecPort } from '../exec/port.ts';
 import type { HostUpkeep } from '../upkeep/port.ts';
@@ -42,6 +42,7 @@ export interface ServiceDriver {
 export interface LinuxServiceDriver {
   readonly exec: Required<ExecPort>;
   readonly migration: Required<MigrationPort>;
+  readonly looks: LookPort;
   readonly trials: Required<BackupTrialRunner>;
   readonly scrubBackup: ScrubBackup;
   readonly backups: DriverBackups;

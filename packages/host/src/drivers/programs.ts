@@ -53,6 +53,7 @@ export const linuxProgramDriver = (
     discardUndo: (grant) => migrations.discardUndo(grant),
     moveIn: async ({ plan }) => refused(refusal('invalid-value', `${plan.target} has nothing to take over.`)),
   },
+  looks: { run: (...request) => migrations.look(...request) },
   trials: migrations.trials,
   scrubBackup: migrations.scrubBackup,
 });

@@ -102,6 +102,7 @@ export function openProjectData(
   return {
     driver: (files) => ({
       migration: migrationOf(files.migration),
+      looks: { run: (...request) => load().then(({ driver, context }) => driver.lookAtProject(context, ...request)) },
       backups: backupsOf(files.backups),
       trials: {
         tryOut: (request, signal) =>

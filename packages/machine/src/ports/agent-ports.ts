@@ -15,6 +15,7 @@ import type {
   Host,
   HostBackups,
   HostKeys,
+  LookPort,
   RouteSettingsPort,
   TrafficPort,
 } from '@idunn/host';
@@ -59,6 +60,7 @@ export interface AgentPorts {
   readonly keys?: HostKeys;
   readonly upkeep: UpkeepPort;
   readonly exec?: ExecPort;
+  readonly looks?: LookPort;
   readonly transfers?: TransferPort;
   readonly tools?: AgentTools;
   readonly servers?: AgentServers;

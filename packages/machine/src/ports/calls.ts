@@ -7,6 +7,7 @@ import { contracts } from './contract-calls.ts';
 import { type CarriedExec, execRows } from './exec-calls.ts';
 import { keys } from './key-calls.ts';
 import { lease } from './lease-calls.ts';
+import { type CarriedLooks, lookRows } from './look-calls.ts';
 import { containers, projects } from './project-calls.ts';
 import { type CarriedRelease, host, release } from './release-calls.ts';
 import { type CarriedRoute, route, routeSettings } from './route-calls.ts';
@@ -25,7 +26,7 @@ import { type CarriedChannel, type CarriedWorkload, channel, jobs, workload } fr
 /** The ports as sent over the connection. Every method is one call. */
 export interface CarriedPorts
   extends Required<
-    Omit<AgentPorts, 'release' | 'workload' | 'channel' | 'route' | 'traffic' | 'exec' | 'transfers' | 'backups'>
+    Omit<AgentPorts, 'release' | 'workload' | 'channel' | 'route' | 'traffic' | 'exec' | 'looks' | 'transfers' | 'backups'>
   > {
   readonly release: CarriedRelease;
   readonly workload: CarriedWorkload;
@@ -33,6 +34,7 @@ export interface CarriedPorts
   readonly route: CarriedRoute;
   readonly traffic: CarriedTraffic;
   readonly exec: CarriedExec;
+  readonly looks: CarriedLooks;
   readonly transfers: CarriedTransfers;
   readonly backups: CarriedBackups;
   readonly agent: StreamCalls & {
@@ -71,6 +73,7 @@ const TABLE: { readonly [Port in keyof CarriedPorts]: CallRows<CarriedPorts[Port
   keys,
   upkeep,
   exec: execRows,
+  looks: lookRows,
   transfers: transferRows,
   projects,
   containers,
@@ -109,6 +112,7 @@ const SCHEMAS = ['idunn.plan/v1', 'idunn.expected/v1', 'idunn.activation/v1'];
 /** Ports that an agent may lack entirely, because the agent is older or its system has no such driver. */
 export const OPTIONAL_PORTS = [
   'exec',
+  'looks',
   'transfers',
   'jobs',
   'routeSettings',

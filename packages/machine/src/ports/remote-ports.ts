@@ -16,6 +16,7 @@ import type { AgentPorts, AgentReleasePort } from './agent-ports.ts';
 import { OPTIONAL_PORTS, TIMED_REHEARSAL } from './calls.ts';
 import { type AgentEvent, agentEventSchema } from './events.ts';
 import { remoteExec } from './exec-calls.ts';
+import { remoteLooks } from './look-calls.ts';
 import { PresenceCopy } from './presence-copy.ts';
 import { createRelayOutlet } from './relay.ts';
 import type { SealSecret } from './secret-calls.ts';
@@ -225,6 +226,7 @@ export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts
   const streams = remoteStreams(agent, machine);
   const streamed: Partial<AgentPorts> = {
     exec: remoteExec(stub('exec'), streams),
+    looks: remoteLooks(stub('looks'), streams),
     transfers: remoteTransfers(stub('transfers'), streams),
     backups: remoteBackups(stub('backups'), streams),
     traffic: over(stub('traffic'), remoteAccessLog(stub('traffic'), streams)),

@@ -7,6 +7,7 @@ import { AWAITED, CALLS, type CarriedPorts, PART_BYTES, readsOf } from './calls.
 import { readStrictly } from './common-shapes.ts';
 import type { AgentEvent } from './events.ts';
 import { serveExec } from './exec-calls.ts';
+import { serveLooks } from './look-calls.ts';
 import { createSharedWork, createTurns } from './order.ts';
 import { batchProgress } from './progress.ts';
 import { createRelayInlet } from './relay.ts';
@@ -84,6 +85,7 @@ export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPort
     },
     ...(ports.backups && { backups: serveBackups(ports.backups, streams) }),
     ...(ports.exec && { exec: serveExec(ports.exec, streams) }),
+    ...(ports.looks && { looks: serveLooks(ports.looks, streams) }),
     ...(ports.transfers && { transfers: serveTransfers(ports.transfers, streams) }),
     ...(ports.traffic && { traffic: { accessLog: serveAccessLog(ports.traffic, streams) } }),
     agent: {

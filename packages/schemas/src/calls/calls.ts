@@ -39,7 +39,7 @@ const deployments = {
   look: post('/v1/targets/:target/look', 'Run the waiting version on a copy', 'lookRequest', 'lookEvent', {
     as: 'application/x-ndjson',
   }),
-  connectToLook: post('/v1/targets/:target/look/connection', 'Carry a browser’s connection', 'bytes', 'backupBytes', {
+  connectToLook: post('/v1/targets/:target/look/connection', 'Carry a browser’s connection', 'bytes', 'lookBytes', {
     as: 'application/octet-stream',
   }),
   discard: post('/v1/targets/:target/look/discard', 'Give up the waiting version', 'discardRequest', 'discarded'),

@@ -31,6 +31,7 @@ export const logEntry = z.union([s.logLine, s.logEnd]);
 export const metricsText = z.string();
 export const requestCounts = z.object({ requests: z.record(z.string(), z.number()) });
 export const backupBytes = z.string();
+export const lookBytes = z.string();
 export const logText = z.string();
 export const openApi = z.looseObject({});
 export const inputTaken = z.object({ taken: z.boolean() });

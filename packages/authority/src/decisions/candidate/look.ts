@@ -96,9 +96,10 @@ export function enterWithWaiting(
 }
 
 /** Ends the wait in the write that makes any other release live, or the waiting one. */
-export function withoutOutdatedWaiting(target: TargetRecord, { id, request }: TransactionRecord): TargetRecord {
+export function withoutOutdatedWaiting(target: TargetRecord, tx: TransactionRecord, decision: Persist): TargetRecord {
   const { waiting, ...rest } = target;
   if (waiting === undefined) return target;
-  const hasGoneLive = request.kind === 'up' && target.admitted?.transaction === id;
+  // After a change of secrets, the waiting release may be the live one too.
+  const hasGoneLive = tx.request.kind === 'up' && decision.target?.admitted?.transaction === tx.id;
   return hasGoneLive || lastServed(target)?.release !== waiting.replaces ? rest : target;
 }

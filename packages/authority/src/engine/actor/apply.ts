@@ -82,7 +82,7 @@ export function applyPersist(
     ended: tx.ended || ended,
   };
 
-  const settled = withoutOutdatedWaiting(withAborted(changedTarget, tx, decision), tx);
+  const settled = withoutOutdatedWaiting(withAborted(changedTarget, tx, decision), tx, decision);
   const rest = dequeued(settled, tx.id, decision.leaves);
   const after = decision.followedBy ? { ...rest, queue: [decision.followedBy.transaction, ...rest.queue] } : rest;
   return { tx: next, target: after, history: historyEntries({ tx, target }, next, decision, now) };

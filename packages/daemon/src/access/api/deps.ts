@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import type { Looks } from '../../deploy/look/looks.ts';
 import type { EngineApi, GraphPort, Requester, TargetView } from '@idunn/authority';
 import type {
   AdoptionRequest,
@@ -223,6 +224,7 @@ export interface ApiParts {
   readonly forge?: Forge;
   previews?(): Promise<Previews>;
   readonly moves?: MoveParts;
+  readonly looks?: Looks;
   readonly deploymentLogs?: Pick<DeploymentLogs, 'read' | 'reportOf'>;
   readonly usage: Pick<Sampler, 'history' | 'lastHour' | 'symptomOf'> & Partial<Pick<Sampler, 'machines'>>;
   readonly projectOf?: ReadProject;

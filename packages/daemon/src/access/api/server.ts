@@ -20,6 +20,7 @@ import { backupTransferRoutes } from '../../data/backups/transfer-routes.ts';
 import { databaseRoutes } from '../../data/servers/database-routes.ts';
 import { batchRoutes, whyNotAlone } from '../../deploy/batches/routes.ts';
 import { firstDeploymentRoutes } from '../../deploy/first-deployment/routes.ts';
+import { lookRoutes } from '../../deploy/look/routes.ts';
 import { packagesRoute } from '../../deploy/registry/route.ts';
 import { tryRoute } from '../../deploy/try/route.ts';
 import { machineChecks } from '../../hosts/machines/checks.ts';
@@ -224,6 +225,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   adoptionRoute(server, parts, knows);
   planRoutes(server, parts, knows);
   tryRoute(server, parts, knows);
+  lookRoutes(server, parts, knows);
   rolloutRoutes(server, parts, knows);
   releaseRoutes(server, parts);
   pushRoutes(server, parts, knows);

@@ -124,6 +124,7 @@ async function readOnce(parts: ApiParts, only: readonly string[] | undefined): P
 
       const more = {
         ...(move && { move }),
+        ...(view.waiting && { waiting: withCopy(parts, view.target, view.waiting) }),
         ...(symptom && { symptom }),
         ...(watch && { watch }),
         ...(backupTrial && { backupTrial }),
@@ -148,6 +149,11 @@ async function readOnce(parts: ApiParts, only: readonly string[] | undefined): P
       );
       return { ...baseStatus, ...more, ...(project && { project, health: healthWith(baseStatus.health, project) }) };
     });
+}
+
+function withCopy({ looks, subjectOf }: ApiParts, target: string, waiting: NonNullable<TargetView['waiting']>) {
+  const [copy, commitSubject] = [looks?.stateOf(target), subjectOf?.(target, waiting.revision)];
+  return { ...waiting, ...(copy && { copy }), ...(commitSubject && { commitSubject }) };
 }
 
 async function viewsOf({ engine }: ApiParts, only?: readonly string[]): Promise<readonly TargetView[]> {

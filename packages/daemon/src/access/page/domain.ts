@@ -12,6 +12,7 @@ import { checkDns, provesAddress } from '../../apps/domains/dns.ts';
 import { domainOf } from '../../apps/domains/name.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import { listRecords } from '../../core/records.ts';
+import type { LookHosts } from '../../deploy/look/looks.ts';
 import { admittedDossier } from '../../deploy/verify/dossier.ts';
 import type { Hosts } from '../../hosts/machines/hosts.ts';
 import { DASHBOARD, DOMAIN_KEY, type DomainRecord, dashboardRoute, originOf, readDomain } from './domain-record.ts';
@@ -32,6 +33,7 @@ export function dashboardDomain(
   deps: DashboardDeps,
   sessions: SessionStore,
   enter: (origin: string) => RequestListener,
+  looks?: LookHosts,
 ) {
   const { context, host, certificates } = deps;
   const { store, fleet, log, machine } = context;
@@ -48,7 +50,7 @@ export function dashboardDomain(
       listener = null;
       if (domain === null) return host.route.remove(DASHBOARD);
       const settings = { listen: { host: '127.0.0.1', port: 0 }, origin: originOf(domain) };
-      const opened = await listenForPage(settings, enter(settings.origin), { timers: machine.timers, onFault });
+      const opened = await listenForPage(settings, enter(settings.origin), { timers: machine.timers, onFault, looks });
       if (!opened.ok) return opened;
       listener = opened.value;
     }
@@ -56,7 +58,9 @@ export function dashboardDomain(
     const backend = { host: '127.0.0.1', port: listener.port };
     const incarnation = `${DASHBOARD}@${digestJson({ backend, pid: process.pid })}` as const;
     const member = { incarnation, activation: OWN_ACTIVATION, backend };
-    const staged = await host.route.stage(DASHBOARD, dashboardRoute(domain), [member]);
+    // The names of copies are served by a wildcard certificate, so no certificate is ordered for them.
+    const names = [domain.name, ...(looks?.publicNames() ?? [])];
+    const staged = await host.route.stage(DASHBOARD, { ...dashboardRoute(domain), names }, [member]);
     if (staged.ok) return host.route.publish(staged.value);
     const remedy = 'Free that port, or choose another with --listen. Behind your own proxy, set [page] in fleet.toml.';
     return staged.refusal.code === 'route-listener-unavailable' ? refused({ ...staged.refusal, remedy }) : staged;
@@ -75,6 +79,7 @@ export function dashboardDomain(
         else cancelRetry = machine.timers.after(RETRY_MS, () => void resume());
       })
       .catch(onFault);
+  looks?.onPublicNames(resume);
   // A router may restart without its routes, so publish again whenever the link to it comes up.
   host.route.subscribe?.((event) => void (listener && event.kind === 'link' && event.state === 'up' && resume()));
 

@@ -3,6 +3,7 @@ import type { RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { PageSettings } from '@idunn/config';
 import { type Outcome, ok, RoundLoop, readPlainFile, refusal, refused, type Timers } from '@idunn/kernel';
+import type { LookHosts } from '../../deploy/look/looks.ts';
 
 const CONNECTIONS_LIMIT = 512;
 const PEM_LIMIT_BYTES = 256 * 1024;
@@ -14,6 +15,13 @@ export interface PageListener {
   readonly origin: string;
   readonly port: number;
   close(): void;
+}
+
+interface ListenerDeps {
+  readonly timers: Timers;
+  readonly onFault: (fault: unknown) => void;
+  /** The copies that are open for a look. They share the page's port, under host names of their own. */
+  readonly looks?: LookHosts | undefined;
 }
 
 export function originOfSettings({ origin, listen: { host, port } }: PageSettings): string {
@@ -29,9 +37,10 @@ async function readPem(file: string): Promise<Buffer> {
 /** Listens where `[page]` says. A certificate is read again every hour, so a renewal needs no restart. */
 export async function listenForPage(
   settings: PageSettings,
-  answer: RequestListener,
-  { timers, onFault }: { readonly timers: Timers; readonly onFault: (fault: unknown) => void },
+  answerForPage: RequestListener,
+  { timers, onFault, looks }: ListenerDeps,
 ): Promise<Outcome<PageListener>> {
+  const answer: RequestListener = (...exchange) => void (looks?.answer(...exchange) || answerForPage(...exchange));
   const { listen, cert_file, key_file = '' } = settings;
   const readPair = async (cert: string) => ({ cert: await readPem(cert), key: await readPem(key_file) });
   try {
@@ -41,6 +50,7 @@ export async function listenForPage(
         : process.getBuiltinModule('node:https').createServer({ ...LIMITS, ...(await readPair(cert_file)) }, answer);
     const server = secure ?? process.getBuiltinModule('node:http').createServer(LIMITS, answer);
     server.maxConnections = CONNECTIONS_LIMIT;
+    if (looks !== undefined) server.on('upgrade', (request, socket, head) => looks.upgrade(request, socket, head));
     await once(server.listen({ ...listen }), 'listening');
     server.on('error', onFault);
     const rereading = new RoundLoop(timers, () => {

@@ -4,6 +4,7 @@ import type { Requester } from '@idunn/authority';
 import type { LinkRequest, PageAddress, PageLink, Sessions } from '@idunn/client';
 import type { PageSettings } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { LookHosts } from '../../deploy/look/looks.ts';
 import { type DashboardDeps, dashboardDomain } from './domain.ts';
 import { type GateOptions, pageGate, sessionOf } from './gate.ts';
 import { listenForPage, originOfSettings, type PageListener } from './listener.ts';
@@ -20,6 +21,7 @@ export interface PageOptions
   /** The directory of the built page, if it is not the one of this installation. */
   readonly site?: string;
   readonly domain?: DashboardDeps;
+  readonly looks?: LookHosts;
 }
 
 const relayOrigin = (port: number): string => new URL(`http://127.0.0.1:${port}`).origin;
@@ -36,7 +38,7 @@ const describeSessions = (records: readonly SessionRecord[]): Sessions => ({
 
 /** Opens the web page's listener and its sessions. */
 export async function openPage(options: PageOptions) {
-  const { site = fileURLToPath(new URL('../../../../web/site', import.meta.url)), timers, log } = options;
+  const { site = fileURLToPath(new URL('../../../../web/site', import.meta.url)), timers, log, looks } = options;
   const sessionStore = new SessionStore(options);
   const people = new PeopleStore(options, sessionStore);
   let passkeys: Promise<Passkeys> | undefined;
@@ -54,7 +56,7 @@ export async function openPage(options: PageOptions) {
     gate.routing(request, response);
   };
   const domain =
-    options.domain && dashboardDomain(options.domain, sessionStore, (origin) => enter.bind(null, { origin }));
+    options.domain && dashboardDomain(options.domain, sessionStore, (origin) => enter.bind(null, { origin }), looks);
   const onFault = (err: unknown): void => log.error({ part: 'page', err }, 'the listener of the page has a fault');
 
   let listening: Promise<Outcome<PageListener | null>> = Promise.resolve(ok(null));
@@ -67,7 +69,7 @@ export async function openPage(options: PageOptions) {
       appliedSettingsJson = JSON.stringify(settings);
       if (settings === null) return ok(null);
       const origin = originOfSettings(settings);
-      return listenForPage(settings, (request, response) => enter({ origin }, request, response), { timers, onFault });
+      return listenForPage(settings, (request, response) => enter({ origin }, request, response), { timers, onFault, looks });
     }));
 
   async function currentOrigin(): Promise<string | null> {

@@ -110,6 +110,9 @@ export const ROUTES: Readonly<Record<string, PageRole | ((request: Routed) => Re
     'POST /v1/plan': (request) => (bringsArtifacts(request.body) ? null : bodySteward(request)),
     'POST /v1/plan/rollback': bodySteward,
     'POST /v1/commands': roleForCommand,
+    // A copy shows the service's data, so it needs the role that may download a backup.
+    'POST /v1/targets/:target/look': only('origin', pathSteward),
+    'POST /v1/targets/:target/look/discard': only('release reason', pathSteward),
     'POST /v1/targets/:target/rollout/pause': pathSteward,
     'POST /v1/targets/:target/rollout/resume': pathSteward,
     // Advancing a rollout overrules the operator's policy.

@@ -13,7 +13,7 @@ import type { PeopleStore } from './people.ts';
 import { NO_KEY, peopleRoutes } from './people-routes.ts';
 import { PERSON_KIND } from './record.ts';
 
-export interface PageContext extends Pick<PageOptions, 'store' | 'ids' | 'site' | 'domain' | 'webhook'> {
+export interface PageContext extends Pick<PageOptions, 'store' | 'ids' | 'site' | 'domain' | 'looks' | 'webhook'> {
   /** From the last reading of `fleet.toml`. */
   fleet(): { readonly id: string; readonly page?: PageSettings };
 }

@@ -68,6 +68,10 @@ export const TENANT_ROUTES: Readonly<Record<string, (asked: TenantRequest) => Su
   'POST /v1/targets/:target/rollout/pause': ofPath,
   'POST /v1/targets/:target/rollout/resume': ofPath,
   'POST /v1/targets/:target/rollout/abort': ofPath,
+  // Whoever may deploy can read the data.
+  'POST /v1/targets/:target/look': ofPath,
+  'POST /v1/targets/:target/look/connection': ofPath,
+  'POST /v1/targets/:target/look/discard': ofPath,
   'POST /v1/plan': unlessFetching,
   'POST /v1/plan/rollback': ofBody,
   'POST /v1/job-runs': ofBody,

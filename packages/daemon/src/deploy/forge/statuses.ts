@@ -63,7 +63,9 @@ export class Statuses {
       // Skip a redeployment of the live commit. A failed change of a variable says nothing about that commit.
       if (!COMMIT.test(commit) || commit === (await this.#servedBefore(service, id))) return;
       this.#pendingTransaction.set(service, id);
-      const state = end === null ? 'pending' : /^(?:admitted|unchanged)$/.test(end.outcome) ? 'success' : 'failure';
+      // A commit that waits for a look stays pending, until the deployment that takes it live.
+      const isPending = end === null || end.outcome === 'done';
+      const state = isPending ? 'pending' : /^(?:admitted|unchanged)$/.test(end.outcome) ? 'success' : 'failure';
       const url = (await this.#engine.target(service))?.url ?? null;
       const migration = end && (await migrationOf({ engine: this.#engine }, id));
       this.report({ service, commit, state, url, migration, refusal: end?.refusal }, 'production');

@@ -5,6 +5,7 @@ import { checkCommand } from '../../access/api/ending-routes.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import { whyNotAlone } from '../batches/routes.ts';
+import { withBoundLook } from '../look/unattended.ts';
 import type { TriedCommits } from '../tried-commits.ts';
 import { noteTried, type PollDeps, pollOnce } from './poll-once.ts';
 import { Poller } from './poller.ts';
@@ -23,7 +24,8 @@ export function wirePolling(
     clock,
     retryOf,
     head: (binding, signal) => drivers.release.head(binding, signal),
-    async submit(command, signal) {
+    async submit(polled, signal) {
+      const command = withBoundLook({ fleet }, polled);
       const checked = await checkCommand(api(), command, ok('known'));
       if (!checked.ok) return checked;
       return (await whyNotAlone(api(), command, signal)) ?? api().engine.submit(command);

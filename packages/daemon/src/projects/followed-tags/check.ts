@@ -27,7 +27,7 @@ export interface TagCheckDeps {
   /** `null` if the project is down or busy. */
   idle(target: string): Promise<IdleProject | null>;
   newerImages(target: string, release: Digest): Promise<Outcome<Images>>;
-  /** The code with which a transaction was refused. */
+  /** Why a transaction did not go live: the code of its refusal, or `waits-for-look`. */
   refusalOf(transaction: string): Promise<string | undefined>;
   submit(command: Command): Promise<Outcome<{ readonly transaction: string }>>;
   save(record: TagsRecord): Promise<void>;

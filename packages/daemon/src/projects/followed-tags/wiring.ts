@@ -6,6 +6,7 @@ import { checkCommand } from '../../access/api/ending-routes.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import { readServicePlan } from '../../core/records.ts';
+import { withBoundLook } from '../../deploy/look/unattended.ts';
 import { imageCheckMessage } from '../../monitoring/notify/message.ts';
 import type { Notify } from '../../monitoring/notify/wiring.ts';
 import { fleetContainers } from '../containers.ts';
@@ -41,9 +42,13 @@ export async function followTags(
       const signal = AbortSignal.any([stopped.signal, AbortSignal.timeout(PULL_LIMIT_MS)]);
       return fleetContainers(context, drivers.hosts, api().engine).newerImages(target, release, signal);
     },
-    refusalOf: async (id) => (await api().engine.transaction(id))?.result?.refusal?.code,
+    async refusalOf(id) {
+      const result = (await api().engine.transaction(id))?.result;
+      return result?.outcome === 'done' ? 'waits-for-look' : result?.refusal?.code;
+    },
     isRunning: async (id) => (await api().engine.transaction(id))?.result === null,
-    async submit(command) {
+    async submit(update) {
+      const command = withBoundLook(context, update);
       const checked = await checkCommand(api(), command, ok('known'));
       return checked.ok ? api().engine.submit(command) : checked;
     },

@@ -1,6 +1,6 @@
 // Gives one caller at a time access to a project's copy, and cleans up afterwards.
 import { rename } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { freeBytesAt, messageOf, type Outcome, ok } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
@@ -65,7 +65,7 @@ const copiesDirectory = (context: ComposeContext, target: string): string =>
  */
 export function onCopy<T>(
   context: ComposeContext,
-  request: { readonly target: string; readonly data?: string; readonly kind?: 'upgrade' },
+  request: { readonly target: string; readonly data?: string; readonly kind?: 'upgrade' | 'look' },
   work: (copy: IsolatedCopy) => Promise<T>,
 ): Promise<T> {
   const { target, data, kind = data === undefined ? 'trial' : 'backup' } = request;
@@ -128,8 +128,9 @@ async function removeCopy(copy: IsolatedCopy, directory: string): Promise<void> 
   const cleared = await clearCopy(copy);
   await removeTree(copy.placement.privateDirectory);
   if (!cleared.ok) throw new Error(`${cleared.refusal.reason} The next rehearsal removes it.`);
+  // What a person did on the copy of a look must not stay on the disk, and no rehearsal uses that directory.
   const isKept =
-    bytes >= KEEP_THRESHOLD.leastBytes && (await freeBytesAt(directory)) >= KEEP_THRESHOLD.freeTimes * bytes;
+    basename(directory) !== 'look' && bytes >= KEEP_THRESHOLD.leastBytes && (await freeBytesAt(directory)) >= KEEP_THRESHOLD.freeTimes * bytes;
   if (!isKept) await vacate(copy.context, directory);
 }
 
@@ -142,7 +143,7 @@ export function removeLeftoverCopies(context: ComposeContext): void {
     for (const target of await namesIn(dirname(projectDirectory(context, 'any')))) {
       const copies = copiesDirectory(context, target);
       for (const name of await namesIn(copies)) await vacate(context, join(copies, name));
-      for (const kind of ['trial', 'backup', 'upgrade'])
+      for (const kind of ['trial', 'backup', 'upgrade', 'look'])
         await removeTree(copyPlacement(context, target, kind, '').privateDirectory);
     }
   });

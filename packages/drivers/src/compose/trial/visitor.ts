@@ -112,6 +112,19 @@ export class CopyVisitor {
     return site === undefined ? null : this.#ask(site, { pids, replay }, replayedSchema);
   }
 
+  /** A process in a website's network, or `null` if that website was not reached. */
+  pidOf(website: string | undefined): number | null {
+    return this.#reached.get(website)?.address.pid ?? null;
+  }
+
+  /** Starts a further helper, which relays a website to the door of a look. */
+  relay(website: string | undefined, door: string, onEnd: () => void): void {
+    const site = this.#reached.get(website);
+    if (site === undefined) return onEnd();
+    const { child } = this.#enter(site.address);
+    child.on('close', onEnd).stdin?.write(`${JSON.stringify({ ...site.address, door })}\n`);
+  }
+
   close(): void {
     this.#helper?.child.kill('SIGKILL');
     this.#helper = null;

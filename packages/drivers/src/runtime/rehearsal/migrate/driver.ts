@@ -16,10 +16,11 @@ import { MARKS } from '@idunn/kernel/messages';
 import { type BackupFile, backUpFor, backupAt, type ServerMigration, serverFor, whyLiveUnshared } from '@idunn/stores';
 import { stateOf } from '@idunn/stores/backups/restore';
 import { closeState, inForeground, openState, urgently } from '@idunn/system';
+import type { LookPort } from '../look/port.ts';
 import type { MigrationDeps } from './deps.ts';
 import { GrantStore } from './grant-store.ts';
 import { rehearseChange } from './rehearse.ts';
-import { inspectOnCopy } from './replay.ts';
+import { inspectOnCopy, lookOnCopy } from './replay.ts';
 import { checkStores, finishAside, setAside, whyNotFenced } from './stores.ts';
 import { type LiveTasks, type PreparedTasks, programStepsOf, type TasksEnd } from './tasks.ts';
 import { databaseUndoOf, fingerprintFiles, fingerprintState, isAsBefore, prepareUndo } from './undo.ts';
@@ -75,6 +76,12 @@ export class Migrations implements MigrationPort {
     await this.#swept;
     const { inBackground = inForeground } = this.#deps;
     return inBackground('rehearsal', signal, (stop) => inspectOnCopy(this.#deps, change, stop));
+  };
+
+  look: LookPort['run'] = async (orders, signal, listener) => {
+    await this.#swept;
+    const { inBackground = inForeground } = this.#deps;
+    return inBackground('rehearsal', signal, (stop) => lookOnCopy(this.#deps, orders, stop, listener));
   };
 
   backUp(grant: MigrationGrant, outer: AbortSignal): Promise<Outcome<MigrationBackup>> {

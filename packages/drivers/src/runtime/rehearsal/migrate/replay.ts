@@ -2,10 +2,12 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import type { InspectedChange, Inspection } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
-import { type Outcome, ok } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type OverlaidCopy, serverFor } from '@idunn/stores';
 import { letPass } from '@idunn/system';
 import { makeDirectory } from '@idunn/system/files';
+import type { LookListener, LookOrders } from '../look/port.ts';
+import type { LookedRehearsal } from '../look/through-door.ts';
 import { NO_STORES } from '../no-stores.ts';
 import { NEEDS_MORE_ROWS, runOnCopy, type SequenceAttempt, type WorkOnCopy } from '../sequence.ts';
 import type { MigrationDeps } from './deps.ts';
@@ -20,11 +22,40 @@ interface ReplayRun extends TaskRun, Pick<SequenceAttempt, 'hasLarger'> {
 }
 
 /** Copies the state, migrates the copy, and observes the build on it. Each call has a copy of its own. */
-export async function inspectOnCopy(
+export const inspectOnCopy = (
   deps: MigrationDeps,
   change: InspectedChange,
   signal: AbortSignal,
-): Promise<Outcome<Inspection>> {
+): Promise<Outcome<Inspection>> =>
+  onMigratedCopy(deps, change, signal, (run) => startAndInspect(deps, change, run, signal));
+
+/** Keeps the build running on a migrated copy, until `signal` aborts. */
+export function lookOnCopy(
+  deps: MigrationDeps,
+  change: LookOrders,
+  signal: AbortSignal,
+  { ready, progress }: LookListener,
+): Promise<Outcome<unknown>> {
+  const { plan, release, rehearsal } = change;
+  progress({ step: 'copy', text: 'copying the data' });
+  return onMigratedCopy(deps, change, signal, async ({ id, state, copy, database, hasLarger }) => {
+    if (hasLarger) return NEEDS_MORE_ROWS;
+    const { target, launch, health } = plan;
+    const replay = { requests: [], repeated: 'failing', hidden: deps.hidden?.() ?? [] } as const;
+    const build = { requestId: id, target, release, launch, health, state, rehearsal, migrated: copy };
+    const request: LookedRehearsal = { ...build, replay, ...(database && { database }), onReady: ready };
+    progress({ step: 'copy', text: 'starting the new version' });
+    const ended = await deps.rehearse(request, signal, progress);
+    return ended.ok ? refused(refusal('look-unavailable', 'The app has ended on its copy.')) : ended;
+  });
+}
+
+async function onMigratedCopy<Result>(
+  deps: MigrationDeps,
+  change: LookOrders,
+  signal: AbortSignal,
+  start: (run: ReplayRun) => Promise<Outcome<Result | null>>,
+): Promise<Outcome<Result>> {
   const { scratch } = deps.backup;
   const { state } = change.plan;
   const id = `rehearsal-${randomUUID()}`;
@@ -52,11 +83,11 @@ export async function inspectOnCopy(
 
   try {
     const store = state && serverFor(deps.servers, state);
-    return await runOnCopy<ReplayRun, unknown, Inspection>(signal, {
+    return await runOnCopy<ReplayRun, unknown, Result>(signal, {
       server: state && store && { store, state, rehearsal: change.rehearsal },
       copy: onCopy,
       migrate,
-      start: (run) => startAndInspect(deps, change, run, signal),
+      start,
     });
   } finally {
     for (const name of [id, `${id}-files`]) await scratch.end(name);

@@ -24,6 +24,8 @@ import { closeOutput } from '../../process/output.ts';
 import { groupOf, type ProcessHost } from '../../process/start.ts';
 import { confinementBy, endTask, taskManager } from '../../process/tasks/runner.ts';
 import { removeScratch } from '../../process/writable/scratch.ts';
+import { LOOK_LIMIT_MS } from '../look/port.ts';
+import type { LookedRehearsal } from '../look/through-door.ts';
 import { noMigration, runOnCopy, type WorkOnCopy } from '../sequence.ts';
 import { type EmptyCopy, makeEmptyCopy } from '../try/empty-copy.ts';
 import { type TrialFacts, type TrialStartRequest, tryStart } from '../try/try-start.ts';
@@ -81,15 +83,15 @@ export class Rehearsals {
 
   /** Rehearses a start, on the request's migrated copy or else on a new one. */
   async run(
-    originalRequest: RehearsalRequest,
+    originalRequest: LookedRehearsal,
     signal: AbortSignal,
     progress?: ReleaseProgress,
   ): Promise<Outcome<RehearsalPass>> {
     await this.sweep();
-    // Only requests and a check need the stricter sandbox of a replay, so a start without them is a plain rehearsal.
+    // Only requests, a check and a look need the stricter sandbox of a replay. Any other start is a plain rehearsal.
     const { replay: orders, ...plain } = originalRequest;
     const request = {
-      ...(orders?.requests.length || orders?.checks ? originalRequest : plain),
+      ...(orders?.requests.length || orders?.checks || plain.onReady ? originalRequest : plain),
       processes: orders?.processes,
       progress,
     };
@@ -263,7 +265,7 @@ export class Rehearsals {
       : 0;
     const watchMs = longestSettleMs(companions) + (request.processes ? EXIT_WATCH_MS : 0);
     const extraMs = replayMs + watchMs + REHEARSER_MS[manager ? 'managed' : 'child'];
-    const limitMs = request.rehearsal.timeoutMs + extraMs;
+    const limitMs = request.rehearsal.timeoutMs + extraMs + (request.onReady ? LOOK_LIMIT_MS : 0);
 
     this.logs.keep(place.log, { bytes: limits.logBytes, files: limits.logFiles });
     const watched = { result: staged.value.result, secrets: place.files.keptSecrets };

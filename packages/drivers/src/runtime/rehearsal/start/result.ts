@@ -28,6 +28,8 @@ export interface RehearsalOrders {
   /** The time limit from the start of the program to its verdict. */
   readonly timeoutMs: number;
   readonly result: string;
+  /** For a look: the socket to which the rehearser relays the program, once that is healthy. */
+  readonly door?: string;
   readonly search?: DatabaseSearch;
   readonly check?: CheckOrder | undefined;
   readonly processes?: InspectionOrders['processes'];

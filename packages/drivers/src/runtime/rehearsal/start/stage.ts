@@ -33,6 +33,7 @@ import { prepareView } from '../../process/writable/view.ts';
 import type { ProcessManager } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
 import { checkOrderOf } from './check.ts';
+import { type LookedRehearsal, withDoor } from '../look/through-door.ts';
 import { companionWords } from './companion-commands.ts';
 import { NO_REDIS, toEmptyRedis } from './empty-redis.ts';
 import { namedFiles } from './named-files.ts';
@@ -46,7 +47,7 @@ import { withStandIns } from './stand-ins.ts';
 const REHEARSER = { processes: 32, memoryBytes: 268_435_456 } as const;
 
 export interface Staging extends Pick<ProcessContext, 'options' | 'machine'> {
-  readonly request: RehearsalRequest & { readonly processes?: ProcessOrders | undefined };
+  readonly request: LookedRehearsal & { readonly processes?: ProcessOrders | undefined };
   readonly place: RehearsalPaths;
   readonly copy: OverlaidCopy;
   readonly port: number | null;
@@ -139,6 +140,7 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   const seen = { launch, state, tree: treeOf(launch, (artifact) => artifactFile(artifact, '')) };
   const ordersFile = join(directory, 'rehearsal.json');
   const result = join(directory, 'result.json');
+  const door = join(directory, 'look.sock');
   const rehearser = manager ? ownProgram(staging.rehearser, manager) : { argv: staging.rehearser, read: [] };
   const isRehearsal = countsAsRehearsal(request);
   const replace: Replace = async ({ argv, environment, cwd }) => {
@@ -168,6 +170,7 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
       result,
       processes: request.processes,
       check: check.value,
+      ...(request.onReady && { door }),
       ...(request.replay && {
         replay: {
           ...(pipes === null ? { requests } : { requests: [], requestsFifo: pipes.requests }),
@@ -187,7 +190,7 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
     return { argv: [...rehearser.argv, ordersFile], environment: rehearserVariables, entry: null, cwd };
   };
 
-  const around = (run: RunTask): RunTask => standIns.around(pipes?.around(run) ?? run);
+  const around = (run: RunTask): RunTask => standIns.around(withDoor(pipes?.around(run) ?? run, door, request));
   if (manager === null) return ok({ seen, result, called, run: around(inSandbox(staging, start, runs, replace)) });
   await writeDurably(place.contract, JSON.stringify(launch.manager), 0o600);
   const interpreters = hostInterpreters(launch).map(({ path }) => path);

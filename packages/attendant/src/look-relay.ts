@@ -1,0 +1,21 @@
+// Carries a look's connections into the network of a copy, which nothing outside can enter.
+import { connect, type NetConnectOpts, type Socket } from 'node:net';
+import { pipeline } from 'node:stream';
+
+/**
+ * Keeps one spare connection to the daemon's `door`. The daemon takes it by sending one byte, and from then on it leads
+ * to the app. Resolves once the daemon has closed the door, or is gone.
+ */
+export async function relayLook(door: string, app: NetConnectOpts): Promise<void> {
+  for (;;) {
+    const spare = connect(door);
+    if (!(await isTaken(spare))) return;
+    pipeline(spare, connect(app), spare, () => {});
+  }
+}
+
+const isTaken = (spare: Socket): Promise<boolean> =>
+  new Promise((resolve) => {
+    spare.on('error', () => resolve(false));
+    spare.once('readable', () => resolve(spare.read(1) !== null));
+  });

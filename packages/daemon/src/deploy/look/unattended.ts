@@ -1,0 +1,38 @@
+// Makes a deployment that nobody watches wait for a look, if the binding asks for that, and tells people of it.
+import type { Command, EngineEvent } from '@idunn/authority';
+import type { DaemonContext } from '../../core/context.ts';
+import { readRecord } from '../../core/records.ts';
+import { commitText, type SubjectOf, titleOf } from '../../monitoring/notify/message.ts';
+import { tabPlace } from '../../monitoring/notify/page-link.ts';
+import type { Notify } from '../../monitoring/notify/wiring.ts';
+import { TAGS_ACTOR } from '../../projects/followed-tags/record.ts';
+
+const UNATTENDED: ReadonlySet<string> = new Set([TAGS_ACTOR, 'poll']);
+
+export const withBoundLook = ({ fleet }: Pick<DaemonContext, 'fleet'>, command: Command): Command =>
+  command.kind === 'up' && fleet.last.fleet.bindings.get(command.target)?.binding.rehearsal.look === true
+    ? { ...command, look: true }
+    : command;
+
+export async function announceWaiting(
+  { store, fleet }: DaemonContext,
+  { tellPeople, subjectOf }: Pick<Notify, 'tellPeople'> & { readonly subjectOf: SubjectOf },
+  event: EngineEvent,
+): Promise<void> {
+  if (event.event !== 'outcome' || event.outcome !== 'done') return;
+  const { target } = event;
+  const waiting = (await readRecord(store, 'target', target))?.waiting;
+  if (waiting?.transaction !== event.transaction || !UNATTENDED.has(waiting.actor)) return;
+  const { reason = 'a new version', stoppedBy, subject } = waiting;
+  const finding = stoppedBy === undefined ? '' : `\nThe rehearsal would have stopped it: ${stoppedBy}`;
+  tellPeople({
+    title: titleOf(fleet.last.fleet.id, target, 'A new version waits for your look'),
+    detail: `Idunn has prepared ${reason}. Visitors stay on the live version.${finding}`,
+    place: tabPlace(target, 'overview'),
+    footer: [
+      `Commit: ${commitText(subject.revision, subjectOf(target, subject.revision))}`,
+      `What to do: Try it on a copy of the data with idunn up ${target} --look. Then take it live, or discard it.`,
+    ],
+    isUrgent: false,
+  });
+}

@@ -1,0 +1,1 @@
+export type { LookListener, LookOrders, LookPort, RunningCopy } from '@idunn/drivers';
