@@ -105,7 +105,8 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     try: (body: CallRequest<'try'>, signal: AbortSignal) => stream('try', { body, signal }),
     command: call('command'),
     /** Runs the waiting version on a copy. The events are its progress, its address and its end, or a refusal. */
-    look: (target: string, body: CallRequest<'look'>, signal: AbortSignal) => stream('look', { of: target, body, signal }),
+    look: (target: string, body: CallRequest<'look'>, signal: AbortSignal) =>
+      stream('look', { of: target, body, signal }),
     /** Sends what a browser writes to a copy. The response is what the copy writes back. */
     connectToLook: (target: string, bytes: AsyncIterable<Uint8Array>, signal: AbortSignal) =>
       open({ socket, method: 'POST', path: pathOf('connectToLook', target), bytes, signal, ...choice }),

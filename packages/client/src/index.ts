@@ -10,8 +10,8 @@ export {
   PAGE_RELAY,
   REVOCATIONS,
   SOCKET_PATH_LIMIT_BYTES,
-  THIS_MEMBER,
   serviceOfLookHost,
+  THIS_MEMBER,
 } from './api.ts';
 export { type Client, createClient, type LogQuery } from './client.ts';
 export {

@@ -11,7 +11,7 @@ const run = promisify(execFile);
 const PLACES = [join(import.meta.dirname, '../../../node_modules/.cache/gitea/bin')].concat(
   (process.env['PATH'] ?? '').split(delimiter),
 );
-const GITEA = PLACES.flatMap((place) => [join(place, 'forgejo'), join(place, 'gitea')]).find(existsSync) ?? '';
+export const GITEA = PLACES.flatMap((place) => [join(place, 'forgejo'), join(place, 'gitea')]).find(existsSync) ?? '';
 
 export const NO_GITEA = GITEA === '' && 'neither forgejo nor gitea is on PATH, and micromamba brought none';
 

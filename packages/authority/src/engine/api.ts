@@ -1,5 +1,4 @@
 import type { PlannedDependency, StateContract } from '@idunn/config';
-import type { Discard } from './intake/discard.ts';
 import type { Outcome, Refusal } from '@idunn/kernel';
 import type { OperationReceiptAnswer, TransactionAnswer, TransactionResultAnswer } from '@idunn/schemas';
 import type { IncidentCode } from '../model/incident-code.ts';
@@ -10,6 +9,7 @@ import type { Requester } from '../records/requester.ts';
 import type { ExpectedPause } from '../records/transaction.ts';
 import type { UpRequest } from '../records/up.ts';
 import type { BatchesApi } from './batches/batches-api.ts';
+import type { Discard } from './intake/discard.ts';
 import type { ReleasesApi } from './life/releases-api.ts';
 import type { MovesApi, RegionTrouble } from './region/moves-api.ts';
 import type { RolloutsApi } from './rollout/rollouts-api.ts';

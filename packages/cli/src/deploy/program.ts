@@ -45,7 +45,9 @@ export function upCommand(idunn: Command, environment: Environment, finish: Fini
         ]),
       )
       .addOption(new Option('--go-live', 'deploy the version that waits for a look').conflicts(OF_NEW_VERSION))
-      .addOption(new Option('--discard', 'give up the version that waits for a look').conflicts([...OF_NEW_VERSION, 'goLive']))
+      .addOption(
+        new Option('--discard', 'give up the version that waits for a look').conflicts([...OF_NEW_VERSION, 'goLive']),
+      )
       .addOption(new Option('--watch', 'wait until the new version’s errors are judged').conflicts(['at', 'detach']))
       .option('--from <directory>', 'push and deploy the HEAD of this clone, or its branch, tag or commit of --ref')
       .addOption(parallel)

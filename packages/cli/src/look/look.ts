@@ -31,7 +31,8 @@ export async function look(context: Context, target: string, options: UpOptions)
   if (choice.ok && choice.value === 'go-live') {
     // The question has named the finding, so the answer overrides it.
     const anyway = waiting.value.stoppedBy !== undefined && ({ deployAnyway: true } as const);
-    const { operationId: _, ...asked } = options;
+    // The id and the preconditions belonged to the first of the two deployments.
+    const { operationId: _id, ifGeneration: _generation, ifState: _state, ...asked } = options;
     return goLive(context, target, waiting.value, { ...asked, ...anyway });
   }
 
@@ -77,6 +78,8 @@ async function whileOpen(
       return answered('wait');
     }
 
+    // The prompt takes Ctrl-C itself, and any other signal must end the command.
+    stopListening();
     const browser = browserOf(environment);
     if (browser !== null) void sendBrowser(environment, browser, address.value.url, stop.signal);
     const go = waiting.stoppedBy === undefined ? '[g]o live' : '[g]o live in spite of the warning';

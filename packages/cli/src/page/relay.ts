@@ -39,7 +39,10 @@ export function portsFor(fleet: string): readonly number[] {
  * Forwards browser requests from the first free port of 127.0.0.1 to the daemon: those for the page, and those for the
  * copy of a look. It grants them no rights.
  */
-export async function startRelay(client: Pick<Client, 'relayPage' | 'connectToLook'>, ports: readonly number[]): Promise<Answer<Relay>> {
+export async function startRelay(
+  client: Pick<Client, 'relayPage' | 'connectToLook'>,
+  ports: readonly number[],
+): Promise<Answer<Relay>> {
   let why = '';
   for (const port of ports) {
     const relay: Relay = { port, session: 'none', close: () => front.close() };

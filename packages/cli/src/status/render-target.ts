@@ -1,7 +1,6 @@
 // Renders one service for `idunn status`.
 
 import type { Status, TargetStatus } from '@idunn/client';
-import { waitingLines } from '../look/render.ts';
 import { remedyFor } from '@idunn/client/words';
 import { isReasonToLeave } from '@idunn/install/adopt';
 import { replicaLines } from '../down/render-replicas.ts';
@@ -9,6 +8,7 @@ import { migrationLabel, migrationText } from '../follow/migration.ts';
 import { waitText } from '../follow/phases.ts';
 import { dependencyLine } from '../graph/render.ts';
 import { hasFailed, jobLine } from '../jobs/render.ts';
+import { waitingLines } from '../look/render.ts';
 import { silenceLines } from '../machines/render.ts';
 import { moveStatusLines } from '../move/render.ts';
 import {

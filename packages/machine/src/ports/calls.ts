@@ -26,7 +26,10 @@ import { type CarriedChannel, type CarriedWorkload, channel, jobs, workload } fr
 /** The ports as sent over the connection. Every method is one call. */
 export interface CarriedPorts
   extends Required<
-    Omit<AgentPorts, 'release' | 'workload' | 'channel' | 'route' | 'traffic' | 'exec' | 'looks' | 'transfers' | 'backups'>
+    Omit<
+      AgentPorts,
+      'release' | 'workload' | 'channel' | 'route' | 'traffic' | 'exec' | 'looks' | 'transfers' | 'backups'
+    >
   > {
   readonly release: CarriedRelease;
   readonly workload: CarriedWorkload;

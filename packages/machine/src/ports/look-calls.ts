@@ -56,9 +56,9 @@ export function serveLooks(port: LookPort, streams: ServedStreams): CarriedLooks
           },
         })
         .catch((fault: unknown) => refused(refusal('look-unavailable', messageOf(fault))))
-        .then((ended) => {
+        .then((ended) => tell({ ended: ended.ok ? null : ended.refusal }))
+        .finally(() => {
           copies.delete(id);
-          tell({ ended: ended.ok ? null : ended.refusal });
           events.end();
         });
       return ok(id);
@@ -117,8 +117,12 @@ export const remoteLooks = (calls: CarriedLooks, streams: RemoteStreams): LookPo
 
 function duplexOf(id: string, streams: RemoteStreams): Duplex {
   const [chunks, send] = [streams.read(id), streams.writer(id)];
-  const write = (bytes: Buffer | null, done: (error?: Error) => void): void =>
-    void send(bytes).then((isTaken) => done(isTaken ? undefined : new Error('the copy has closed it')), done);
+  // If the copy takes no more, its response may still be on the way. The reading side then ends the connection.
+  const write = (bytes: Buffer | null, sent: () => void): void =>
+    void send(bytes).then(
+      () => sent(),
+      () => sent(),
+    );
   return new Duplex({
     allowHalfOpen: false,
     read() {
@@ -128,7 +132,7 @@ function duplexOf(id: string, streams: RemoteStreams): Duplex {
       );
     },
     write: (bytes: Buffer, _encoding, done) => write(bytes, done),
-    final: (done) => write(null, () => done()),
+    final: (done) => write(null, done),
     destroy(error, done) {
       streams.close(id);
       done(error);

@@ -1,10 +1,10 @@
-import type { TargetStatus } from '@idunn/client';
+import type { TargetStatus, WaitingStatus } from '@idunn/client';
 import { short } from '@idunn/client/words';
 
 export type Action =
   /**
    * Deploys `ref`, or the newest commit if `ref` is absent. `isStart` marks the start of a service that is down.
-   * `isForced` repeats a deployment that the rehearsal has stopped.
+   * `isForced` repeats a deployment that the rehearsal has stopped. With `isLook`, the version waits for a look.
    */
   | {
       readonly kind: 'up';
@@ -12,9 +12,12 @@ export type Action =
       readonly ref?: string | undefined;
       readonly isStart?: true;
       readonly isForced?: true;
+      readonly isLook?: true;
       readonly noCache?: true;
     }
   | { readonly kind: 'restart' | 'scale' | 'down' | 'maintenance' | 'end-maintenance'; readonly target: string }
+  /** `waiting` is the version that the user saw, so that a newer one is never taken in its place. */
+  | { readonly kind: 'go-live' | 'discard'; readonly target: string; readonly waiting: WaitingStatus }
   /** `to` names the release to roll back to. The default is the previous release. */
   | { readonly kind: 'rollback'; readonly target: string; readonly to?: string }
   | { readonly kind: 'cancel' | 'expire'; readonly target: string; readonly transaction: string }
@@ -39,6 +42,8 @@ export type ActionOf<Kind extends Action['kind']> = Action & { readonly kind: Ki
 
 const LABELS = {
   up: 'Deploy',
+  'go-live': 'Go live',
+  discard: 'Discard',
   rollback: 'Roll back',
   restart: 'Restart',
   scale: 'Scale',
@@ -64,6 +69,8 @@ const LABELS = {
 
 export function labelOf(action: Action): string {
   if ('isStart' in action) return 'Start';
+  if ('isLook' in action) return 'Look first';
+  if (action.kind === 'go-live' && action.waiting.stoppedBy !== undefined) return 'Go live anyway';
   if ('isForced' in action) return 'Deploy anyway';
   if (!('verb' in action)) return LABELS[action.kind];
   if (action.verb === 'clear') return `Clear ${action.target === null ? 'global ' : ''}${action.kind}`;

@@ -13,6 +13,7 @@ import { Drain, Move } from './moves.tsx';
 import { maintenanceOrder, plainOrder, scaleOrder, stopOrder } from './orders.ts';
 import { Ahead, Deploy, Rollback } from './planned.tsx';
 import { Steer } from './steer.tsx';
+import { DecideWaiting } from './waiting.tsx';
 
 const REPLICAS_LIMIT = 1_000;
 
@@ -40,6 +41,7 @@ export default function ActionDialog({ action, onClose }: FormProps) {
   const { kind } = action;
   if (kind === 'up') return <Deploy action={{ ...action, kind }} onClose={onClose} />;
   if (kind === 'rollback') return <Rollback action={action} onClose={onClose} />;
+  if (kind === 'go-live' || kind === 'discard') return <DecideWaiting action={action} onClose={onClose} />;
   if (kind === 'scale') return <Scale action={{ ...action, kind }} onClose={onClose} />;
   if (kind === 'pause' || kind === 'resume' || kind === 'advance' || kind === 'abort') {
     return <Steer action={{ ...action, kind }} onClose={onClose} />;

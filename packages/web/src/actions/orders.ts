@@ -29,6 +29,20 @@ export function forcedUpOrder(target: string, commit: string, noCache: boolean):
   return { path, body: { ...body, deployAnyway: true }, words: [...words, '--deploy-anyway'] };
 }
 
+export function lookOrder(target: string, commit: string, noCache: boolean): Order {
+  const { path, body, words } = upOrder(target, commit, null, noCache);
+  return { path, body: { ...body, look: true }, words: [...words, '--look'] };
+}
+
+export function waitingOrder({ kind, target, waiting }: ActionOf<'go-live' | 'discard'>): Order {
+  const { release, replaces, ref, stoppedBy } = waiting;
+  const words = ['up', target, `--${kind}`];
+  if (kind === 'discard') return { path: `/v1/targets/${target}/look/discard`, body: { release }, words };
+  const body = { kind: 'up', target, ref, goLive: { release, replaces } };
+  if (stoppedBy === undefined) return { path: COMMANDS, body, words };
+  return { path: COMMANDS, body: { ...body, deployAnyway: true }, words: [...words, '--deploy-anyway'] };
+}
+
 /** Pins the release, because "the previous one" changes with each admission. */
 export const rollbackOrder = (target: string, to: string): Order => ({
   path: COMMANDS,

@@ -15,7 +15,7 @@ import { useRecentCode } from '../views/timeline/deployments.ts';
 import type { ActionOf } from './action.ts';
 import { Dialog, type FormProps } from './dialog.tsx';
 import { KeepBack } from './keep-back.tsx';
-import { forcedUpOrder, rollbackOrder, upOrder } from './orders.ts';
+import { forcedUpOrder, lookOrder, rollbackOrder, upOrder } from './orders.ts';
 import { Plan } from './plan.tsx';
 
 /**
@@ -81,12 +81,20 @@ export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
   const earlier = entries?.find(
     (one) => one.commit === plan?.source.commit && !one.isOfSettings && one.tone !== 'plain',
   );
-  const orderFor = (commit: string) =>
-    action.isForced ? forcedUpOrder(target, commit, noCache) : upOrder(target, commit, batch, noCache);
+  const orderFor = (commit: string) => {
+    if (action.isLook) return lookOrder(target, commit, noCache);
+    return action.isForced ? forcedUpOrder(target, commit, noCache) : upOrder(target, commit, batch, noCache);
+  };
   const order =
     isShown && !needsFiles && typed.trim() === ref ? orderFor(plan.package?.digest ?? plan.source.commit) : null;
   return (
     <Dialog action={action} order={order} isRisky={action.isForced ?? earlier?.tone === 'bad'} onClose={onClose}>
+      {action.isLook && (
+        <p className="notice info">
+          Idunn builds and rehearses this version, and then stops. You can use it in your browser, on a copy of the real
+          data. Nothing below happens until you take it live.
+        </p>
+      )}
       {action.isForced && (
         <p className="notice warn">This version goes live even if the rehearsal finds it broken again.</p>
       )}
@@ -135,7 +143,7 @@ export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
           steps again
         </label>
       )}
-      <Ahead target={target} />
+      <Ahead target={target} isFrozen={!action.isLook} />
     </Dialog>
   );
 }

@@ -110,7 +110,9 @@ export function* planDeployment(tx: TransactionRecord, e: DeployEvidence, ref: s
   return enter({ phase: 'materialized', plan: digest }, { ...unasked(plan), ...change, extra });
 }
 
-function buildChoices({ id, request, actor }: Pick<TransactionRecord, 'id' | 'request' | 'actor'>): { readonly choices?: BuildChoices } {
+function buildChoices({ id, request, actor }: Pick<TransactionRecord, 'id' | 'request' | 'actor'>): {
+  readonly choices?: BuildChoices;
+} {
   if (request.kind === 'up' && request.promoted !== undefined) return { choices: { promoted: request.promoted } };
   if (request.kind === 'up' && request.images !== undefined && request.noCache !== true)
     return { choices: { images: request.images, ...(request.newState && { newState: request.newState }) } };

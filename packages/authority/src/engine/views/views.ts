@@ -36,8 +36,8 @@ import { isoAt, isoAtMs, kindOf, noteOf } from '../show.ts';
 import { observeSite } from '../site/site-watch.ts';
 import { dataView } from './data-view.ts';
 import { candidateOf, disagreeing, incarnations } from './incarnation-views.ts';
-import { waitingView } from './waiting-view.ts';
 import { urlOf } from './route-url.ts';
+import { waitingView } from './waiting-view.ts';
 
 /** The view of a target that was never deployed and has no record. Its freezes and hold are still shown. */
 async function undeployedView(core: EngineCore, target: string, stops: StopReader): Promise<TargetView> {
@@ -226,7 +226,9 @@ export async function targetView(
           },
     ...(pods?.kind === 'seen' && { pods: pods.value }),
     ...downView(record),
-    ...(record.waiting && { waiting: waitingView(record.waiting, await core.library.plan(record.waiting.subject.plan)) }),
+    ...(record.waiting && {
+      waiting: waitingView(record.waiting, await core.library.plan(record.waiting.subject.plan)),
+    }),
     ...awayView(core, target, admitted === null ? null : plan),
     incarnations: incarnations(core, actor, admitted, process?.kind === 'absent' || silence !== null, now).map((one) =>
       one.role === 'admitted' && managed?.kind === 'seen' ? disagreeing(one, managed.value) : one,

@@ -1,5 +1,4 @@
 import type { Socket } from 'node:net';
-import type { Looks } from '../../deploy/look/looks.ts';
 import type { EngineApi, GraphPort, Requester, TargetView } from '@idunn/authority';
 import type {
   AdoptionRequest,
@@ -61,6 +60,7 @@ import type { TrialOrder } from '../../data/backups/trials.ts';
 import type { StoredMarker } from '../../data/offsite/markers.ts';
 import type { Forge } from '../../deploy/forge/forge.ts';
 import type { GraphViews } from '../../deploy/graph/view.ts';
+import type { Looks } from '../../deploy/look/looks.ts';
 import type { Poller } from '../../deploy/polling/poller.ts';
 import type { PackageTransfers } from '../../deploy/registry/transfers.ts';
 import type { ChangeStop } from '../../deploy/stops.ts';

@@ -151,8 +151,8 @@ async function readOnce(parts: ApiParts, only: readonly string[] | undefined): P
     });
 }
 
-function withCopy({ looks, subjectOf }: ApiParts, target: string, waiting: NonNullable<TargetView['waiting']>) {
-  const [copy, commitSubject] = [looks?.stateOf(target), subjectOf?.(target, waiting.revision)];
+function withCopy(parts: ApiParts, target: string, waiting: NonNullable<TargetView['waiting']>) {
+  const [copy, commitSubject] = [parts.looks?.stateOf(target), parts.subjectOf?.(target, waiting.revision)];
   return { ...waiting, ...(copy && { copy }), ...(commitSubject && { commitSubject }) };
 }
 

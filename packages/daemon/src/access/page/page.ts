@@ -69,7 +69,11 @@ export async function openPage(options: PageOptions) {
       appliedSettingsJson = JSON.stringify(settings);
       if (settings === null) return ok(null);
       const origin = originOfSettings(settings);
-      return listenForPage(settings, (request, response) => enter({ origin }, request, response), { timers, onFault, looks });
+      return listenForPage(settings, (request, response) => enter({ origin }, request, response), {
+        timers,
+        onFault,
+        looks,
+      });
     }));
 
   async function currentOrigin(): Promise<string | null> {

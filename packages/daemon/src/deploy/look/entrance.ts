@@ -59,7 +59,9 @@ export class Entrance {
     if (place.domain === null) return { url: websites[0]?.url ?? '', websites };
     this.#domains.add(place.domain);
     const ticket = this.#machine.ids.fresh('ticket');
-    const [oldest = ''] = this.#tickets.set(digestBytes(ticket), this.#machine.clock.monotonicMs() + TICKETS.lifetimeMs).keys();
+    const [oldest = ''] = this.#tickets
+      .set(digestBytes(ticket), this.#machine.clock.monotonicMs() + TICKETS.lifetimeMs)
+      .keys();
     if (this.#tickets.size > TICKETS.limit) this.#tickets.delete(oldest);
     return { url: `${origins[0]}${OWN_PATH}enter?${ticket}`, websites };
   }

@@ -66,11 +66,13 @@ export class Looks {
     const look = begun.value;
     this.#looks.set(target, look);
     if (this.#isStopped) look.end('The daemon has stopped.');
-    void look.ended.then(async () => {
-      if (this.#looks.get(target) === look) this.#looks.delete(target);
-      if (look.entrance.publicNames.length > 0) await this.#publish();
-    });
+    void look.ended.then(() => this.#forget(target, look));
     return ok({ look, release });
+  }
+
+  async #forget(target: string, look: Look): Promise<void> {
+    if (this.#looks.get(target) === look) this.#looks.delete(target);
+    if (look.entrance.publicNames.length > 0) await this.#publish();
   }
 
   stateOf(target: string): 'starting' | 'running' | undefined {

@@ -5,7 +5,10 @@ export const OWN_PATH = '/.idunn-look/';
 const ACTIVE_EVERY_MS = 60_000;
 
 /** Puts the mark first into a document. Returns a fragment of HTML as it is, unless the browser shows it alone. */
-export function withMark(html: string, { isDocument, nonce }: { isDocument: boolean; nonce?: string | undefined }): string {
+export function withMark(
+  html: string,
+  { isDocument, nonce }: { isDocument: boolean; nonce?: string | undefined },
+): string {
   const start = /<head(?:\s[^>]*)?>/i.exec(html) ?? /<html(?:\s[^>]*)?>/i.exec(html) ?? /<!doctype[^>]*>/i.exec(html);
   if (start === null && !isDocument) return html;
   const at = start === null ? 0 : start.index + start[0].length;

@@ -14,7 +14,11 @@ export async function placeFor(deps: LookDeps, target: string, origin: string): 
 
   const byCommand = `On your own computer, run idunn --host ssh://USER@SERVER up ${target} --look.`;
   const noAddress = (because: string, way = ''): Outcome<never> =>
-    refused(refusal('look-unavailable', `The copy needs a host name of its own, and ${because}.`, { remedy: way + byCommand }));
+    refused(
+      refusal('look-unavailable', `The copy needs a host name of its own, and ${because}.`, {
+        remedy: way + byCommand,
+      }),
+    );
   const dashboard = await readDomain(deps.context.store);
   if (dashboard === null || originOf(dashboard) !== new URL(origin).origin)
     return noAddress(`Idunn can serve none beside ${hostname}`);

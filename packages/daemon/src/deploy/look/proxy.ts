@@ -96,7 +96,9 @@ export function proxyUpgrade(request: IncomingMessage, browser: Duplex, head: Bu
   const outgoing = ask(request, passage, { connection: 'Upgrade', upgrade: request.headers.upgrade });
   browser.on('close', () => passage.socket.destroy());
   outgoing.on('error', () => browser.destroy());
-  outgoing.on('response', ({ statusCode }) => browser.end(`HTTP/1.1 ${statusCode} Refused\r\nconnection: close\r\n\r\n`));
+  outgoing.on('response', ({ statusCode }) =>
+    browser.end(`HTTP/1.1 ${statusCode} Refused\r\nconnection: close\r\n\r\n`),
+  );
   outgoing.on('upgrade', ({ headers }, app, appHead) => {
     const all = { ...responseHeaders(headers, passage), connection: 'Upgrade', upgrade: headers.upgrade };
     const lines = Object.entries(all).flatMap(([name, value = []]) => [value].flat().map((one) => `${name}: ${one}`));

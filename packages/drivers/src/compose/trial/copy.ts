@@ -130,7 +130,9 @@ async function removeCopy(copy: IsolatedCopy, directory: string): Promise<void> 
   if (!cleared.ok) throw new Error(`${cleared.refusal.reason} The next rehearsal removes it.`);
   // What a person did on the copy of a look must not stay on the disk, and no rehearsal uses that directory.
   const isKept =
-    basename(directory) !== 'look' && bytes >= KEEP_THRESHOLD.leastBytes && (await freeBytesAt(directory)) >= KEEP_THRESHOLD.freeTimes * bytes;
+    basename(directory) !== 'look' &&
+    bytes >= KEEP_THRESHOLD.leastBytes &&
+    (await freeBytesAt(directory)) >= KEEP_THRESHOLD.freeTimes * bytes;
   if (!isKept) await vacate(copy.context, directory);
 }
 

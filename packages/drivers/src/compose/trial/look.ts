@@ -50,7 +50,15 @@ export function lookAtProject(
 
     progress({ step: 'copy', text: 'copying the data' });
     const how = { hasNetwork: false, runsOneOffs: migrations.length > 0, timeoutMs: rehearsal.timeoutMs, progress };
-    const start = { ...how, project: project.value, health, state, leftOut, changed: [], upgrade: upgrade?.value ?? null };
+    const start = {
+      ...how,
+      project: project.value,
+      health,
+      state,
+      leftOut,
+      changed: [],
+      upgrade: upgrade?.value ?? null,
+    };
     const tried = await attempt(copy, start, signal, ({ visitor }, stop) =>
       serve(copy, visitor, stop, (running) => ready({ ...running, warnings })),
     );

@@ -130,6 +130,10 @@ export function notesOf(status: TargetStatus, first?: string, shownFailure?: str
   if (status.failed && !isFailureShown && transaction === null && incidents.length === 0 && !isNotUp(status)) {
     add({ tone: 'warn', title: timed('Its last deployment failed', status.failed.at), children: why });
   }
+  if (status.waiting && transaction === null) {
+    const open = <Link href={serviceLink(target)}>Look at it</Link>;
+    add({ tone: 'wait', title: timed('A new version has waited', status.waiting.since, '', true), children: open });
+  }
   if (status.move) add({ tone: 'warn', title: 'Moving:', text: status.move.steps.at(-1) });
   if (status.maintenance) add({ tone: 'warn', title: 'In maintenance', text: status.maintenance.reason });
   if (symptomText(status)) add({ tone: 'bad', title: 'Failing:', text: symptomText(status) });

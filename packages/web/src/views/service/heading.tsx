@@ -66,6 +66,7 @@ function Actions({ status }: { readonly status: TargetStatus }) {
     <div className="row actions">
       {start && <ActionButton action={start} primary />}
       <ActionButton action={{ kind: 'up', target }} primary={!start} />
+      {admitted && status.url?.startsWith('http') && <ActionButton action={{ kind: 'up', target, isLook: true }} />}
       {(admitted || site || down || incidents.length > 0) && <ActionButton action={{ kind: 'rollback', target }} />}
       {admitted && <ActionButton action={{ kind: 'restart', target }} />}
       <Menu label="More">

@@ -9,6 +9,7 @@ import { mayOperate, useSession } from '../../session.ts';
 import { serviceLink } from './bits.tsx';
 import { Heading } from './heading.tsx';
 import { Troubles } from './troubles.tsx';
+import { Waiting } from './waiting.tsx';
 
 const TABS = [
   { name: 'overview', title: 'Overview', View: lazy(() => import('./overview.tsx')) },
@@ -74,11 +75,12 @@ function Known({ status }: { readonly status: TargetStatus }) {
   const session = useSession();
   const empty = emptyTabs(status, mayOperate(session, target), mayOperate(session));
   // A short transaction can begin and end between two messages of the status, but it leaves one of these changed.
-  const version = [transaction?.id, admitted?.activation, site?.flippedAt, asked?.since].join();
+  const version = [transaction?.id, admitted?.activation, site?.flippedAt, asked?.since, status.waiting?.since].join();
   return (
     <div className="stack service">
       <Heading status={status} version={version} />
       <Troubles status={status} showsFailure={/^(?:overview|timeline)$/.test(tab.name)} />
+      {status.waiting && <Waiting key={status.waiting.transaction} target={target} waiting={status.waiting} />}
       <Tabs label={target} current={tab.name}>
         {TABS.filter((one) => one === tab || !empty[one.name]).map(({ name, title }) => (
           <Link

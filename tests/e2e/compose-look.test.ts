@@ -1,0 +1,107 @@
+// `idunn up --look` with the real Gitea in a Compose project, in a real browser.
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { launchBrowser, NO_CHROMIUM } from '../../proofs/lib/page/browser.ts';
+import { imageNamed } from './lib/compose-host/images.ts';
+import { addImage } from './lib/compose-host/mirror.ts';
+import { enterComposeHost } from './lib/compose-host.ts';
+import { addProject, composeFleet, inEngine } from './lib/compose-project.ts';
+import { GITEA, NO_GITEA } from './lib/gitea.ts';
+import { openLook } from './lib/look.ts';
+import { until } from './lib/until.ts';
+
+const skip = (await enterComposeHost()) || NO_CHROMIUM || NO_GITEA;
+
+const LIVE = 'http://127.0.0.1:3000';
+const LOGIN = { name: 'ada', password: 'a-long-password' };
+
+/** Gitea writes its `ROOT_URL` into pages, scripts and redirects. */
+const ENTRYPOINT = `#!/bin/sh
+set -e
+mkdir -p /data/custom/conf
+if [ ! -e /data/custom/conf/app.ini ]; then
+  printf '%s\\n' 'I_AM_BEING_UNSAFE_RUNNING_AS_ROOT = true' '[server]' 'ROOT_URL = ${LIVE}/' 'DISABLE_SSH = true' \\
+    '[database]' 'DB_TYPE = sqlite3' '[security]' 'INSTALL_LOCK = true' > /data/custom/conf/app.ini
+  gitea migrate
+  gitea admin user create --username ${LOGIN.name} --password ${LOGIN.password} --email a@example.org --admin
+fi
+exec gitea web
+`;
+
+const composeOf = (release: string): string => `services:
+  web:
+    image: forge:stable
+    environment: { RELEASE: ${release} }
+    ports: ["127.0.0.1:3000:3000"]
+    volumes: ["data:/data"]
+volumes: { data: {} }
+`;
+
+async function api(path: string, body?: object): Promise<unknown> {
+  const headers = {
+    authorization: `Basic ${btoa(`${LOGIN.name}:${LOGIN.password}`)}`,
+    'content-type': 'application/json',
+  };
+  const response = await fetch(`${LIVE}/api/v1${path}`, {
+    headers,
+    ...(body && { method: 'POST', body: JSON.stringify(body) }),
+  });
+  assert.ok(response.ok, `${path} answered ${response.status}`);
+  return response.json();
+}
+
+const liveIssues = async (): Promise<string[]> =>
+  ((await api('/repos/ada/shop/issues')) as { title: string }[]).map(({ title }) => title);
+
+test('the operator uses Gitea on a copy, and production gets no write', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  const { layers, config } = imageNamed('busybox', 'latest') ?? assert.fail('no image of busybox');
+  const programs = { '/usr/bin/gitea': GITEA, '/usr/bin/git': '/usr/bin/git' };
+  const Env = ['PATH=/usr/bin:/bin', 'GITEA_WORK_DIR=/data', 'HOME=/data', 'USER=root'];
+  const layer = { programs, texts: { '/usr/bin/entrypoint': ENTRYPOINT } };
+  const image = { layers: [...layers, layer], config: { ...config, Env, Cmd: ['entrypoint'] } };
+  await Promise.all([addImage('forge', 'stable', image), fleet.daemon()]);
+  const forge = await addProject(fleet, 'forge', { 'compose.yaml': composeOf('one') });
+  await forge.firstUp();
+  await api('/user/repos', { name: 'shop', private: true });
+  await api('/repos/ada/shop/issues', { title: 'A real issue' });
+  const before = await forge.containers();
+
+  await forge.commit({ 'compose.yaml': composeOf('two') });
+  const look = await openLook(t, fleet, 'forge', forge.repository);
+  await using browser = await launchBrowser();
+  const page = await browser.newPage({ viewport: { width: 1200, height: 760 } });
+  page.setDefaultTimeout(60_000);
+  const reached: string[] = [];
+  page.on('request', (request) => request.url().startsWith(LIVE) && reached.push(request.url()));
+  await page.goto(`${look.address.url}user/login`);
+  await page.fill('[name=user_name]', LOGIN.name);
+  await page.fill('[name=password]', LOGIN.password);
+  await page.press('[name=password]', 'Enter');
+  await page.locator('#dashboard-repo-list').getByText('ada/shop').waitFor();
+  await page.goto(`${look.address.url}ada/shop/issues/new`);
+  await page.fill('#issue_title', 'Only on the copy');
+  await page.getByRole('button', { name: 'Create Issue' }).click();
+  await page.waitForURL(/issues\/2$/);
+  await page.goto(`${look.address.url}ada/shop/issues`);
+  for (const title of ['A real issue', 'Only on the copy']) await page.getByText(title).waitFor();
+  assert.match(await page.title(), /^\[COPY\] Issues/);
+  assert.ok(!(await page.content()).includes('127.0.0.1:3000'), 'no address of the live site is left in the page');
+  const shots = process.env['IDUNN_PAGE_REPORT'];
+  if (shots) await page.screenshot({ path: join(shots, 'look-gitea.png') });
+  assert.deepEqual(reached, []);
+  assert.deepEqual(await liveIssues(), ['A real issue']);
+  assert.deepEqual(await forge.containers(), before);
+
+  await api('/repos/ada/shop/issues', { title: 'Written during the look' });
+  await forge.must('up', 'forge', '--go-live');
+  assert.notEqual((await forge.containers())['web']?.id, before['web']?.id);
+  assert.deepEqual(await liveIssues(), ['Written during the look', 'A real issue']);
+  await look.ended;
+  await until(
+    () => inEngine(fleet, 'container'),
+    (containers) => containers.length === 1,
+    { againMs: 500 },
+  );
+});
