@@ -39,6 +39,7 @@ export const proof: Proof = {
       leaked: search.leaks.size,
       aims: AIMS,
       heldOut: results.figures((app) => app.isHeldOut === true),
+      brokenByRollback: results.brokenByRollback,
       missed: namesOf(broken, 'passed'),
       notStoppedWithCheck: namesOf(checked, 'passed', 'warned'),
       leaks: [...search.leaks],

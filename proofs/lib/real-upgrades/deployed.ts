@@ -18,12 +18,6 @@ export interface Deployment {
   readonly text: string;
 }
 
-/** The part of a transaction's answer that tells of its rehearsal. A release without these rules has none. */
-interface Report {
-  readonly summary: string;
-  readonly findings: readonly { readonly rule: string; readonly severity: string; readonly text: string }[];
-}
-
 /** What the search for credentials has found, over all apps. */
 export class Search {
   readonly leaks = new Set<string>();
@@ -33,6 +27,8 @@ export class Search {
 
 export class DeployedApp implements Site {
   url = '';
+  /** The backup that the last `up` took before its switch. */
+  snapshot: string | null = null;
   readonly #project: Project;
   readonly #search: Search;
   readonly #credentials = new Set<string>();
@@ -89,17 +85,19 @@ export class DeployedApp implements Site {
     const earlier = await this.#transactions();
     const { code, output } = await this.idunn('up', '--yes', ...flags);
     const id = (await this.#transactions()).findLast((one) => !earlier.includes(one));
-    if (id === undefined)
-      return { verdict: code === 0 ? assert.fail(`up began nothing:\n${output}`) : 'stopped', text: output };
+    if (id === undefined) {
+      assert.notEqual(code, 0, `up began nothing:\n${output}`);
+      return { verdict: 'stopped', text: output };
+    }
     const answer = await this.#project.fleet.client.transaction(id);
     assert.ok(answer.ok);
     this.#searchIn('a transaction’s answer', JSON.stringify(answer.value));
-    const { summary = '', findings = [] } = (answer.value as { report?: Report }).report ?? {};
-    const found = findings.map(({ rule, severity, text }) => `[${rule}, ${severity}] ${text}`).join(' ');
-    const refusal = answer.value.result?.refusal;
-    if (code !== 0)
-      return { verdict: 'stopped', text: found || (refusal ? `[${refusal.code}] ${refusal.reason}` : output) };
-    return findings.length > 0 ? { verdict: 'warned', text: found } : { verdict: 'passed', text: summary };
+    const { report, result, migration } = answer.value;
+    this.snapshot = migration?.backup ?? null;
+    const found = report?.findings.map(({ rule, severity, text }) => `[${rule}, ${severity}] ${text}`).join(' ');
+    const refusal = result?.refusal && `[${result.refusal.code}] ${result.refusal.reason}`;
+    if (code !== 0) return { verdict: 'stopped', text: found || refusal || output };
+    return found ? { verdict: 'warned', text: found } : { verdict: 'passed', text: report?.summary ?? '' };
   }
 
   /** Searches the fleet's directories, and what the commands and the API tell of the service. */

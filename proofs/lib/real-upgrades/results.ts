@@ -13,7 +13,9 @@ export class Results {
   readonly broken: Tried[] = [];
   /** The broken upgrades that were tried again with the owner's check. */
   readonly checked: Tried[] = [];
+  /** The apps that worked after `idunn rollback`, and those that failed although it succeeded. */
   readonly rollbacks: string[] = [];
+  readonly brokenByRollback: string[] = [];
   readonly search = new Search();
   readonly note: (text: string) => void;
 

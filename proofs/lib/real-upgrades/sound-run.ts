@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import type { Scope } from '../../../tests/e2e/lib/fleet.ts';
 import { type App, use } from './app.ts';
+import { fails } from './broken-upgrade.ts';
 import { DeployedApp } from './deployed.ts';
 import { soundRelease } from './release.ts';
 import type { Results } from './results.ts';
@@ -23,18 +24,22 @@ export async function upgradeSoundly(scope: Scope, app: App, results: Results): 
     await use(app, deployed);
     results.sound.push({ name, app, verdict: deployment.verdict });
   }
-  const way = await goBack(deployed);
-  await use(app, deployed);
-  results.rollbacks.push(app.name);
-  results.note(`${app.name}: went back to ${app.versions.at(-2)} by ${way}, and works`);
+  results.note(
+    `${app.name}: went back to ${app.versions.at(-2)} by ${await goBack(app, deployed, results)}, and works`,
+  );
   await deployed.searchEverywhere();
 }
 
-/** A refused rollback must name the restore that goes back instead. */
-async function goBack(deployed: DeployedApp): Promise<string> {
+/** If the rollback is refused, or leaves an app that fails on the migrated data, the guide says to restore. */
+async function goBack(app: App, deployed: DeployedApp, results: Results): Promise<string> {
   const { code, output } = await deployed.idunn('rollback');
-  if (code === 0) return 'a rollback';
-  const flags = /idunn restore \S+ (--[\w ./:-]*--with-code)/.exec(output)?.[1] ?? assert.fail(output);
-  await deployed.must('restore', ...flags.split(' '));
-  return 'the restore that the refused rollback named';
+  if (code === 0 && !(await fails(use(app, deployed)))) {
+    results.rollbacks.push(app.name);
+    return 'a rollback';
+  }
+  if (code === 0) results.brokenByRollback.push(app.name);
+  results.note(`${app.name}: the rollback ${code === 0 ? 'LEFT IT BROKEN' : `was refused: ${output}`}`);
+  await deployed.must('restore', '--from', deployed.snapshot ?? assert.fail('up took no snapshot'), '--with-code');
+  await use(app, deployed);
+  return 'a restore of the upgrade’s snapshot';
 }
