@@ -1,0 +1,136 @@
+// Counts a project's data around its start on a copy.
+import type { CountedPlace, DataCounts } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
+import { messageOf } from '@idunn/kernel';
+import { compareLooks, compareReadings, joinCounts, lookAtRoot, NO_COUNTS, type RootLook } from '@idunn/stores/counts';
+import type { ComposeContext } from '../context.ts';
+import { livePlacement } from '../names.ts';
+import type { RunnableProject } from '../ports.ts';
+import { mountsInData } from '../run/mounts.ts';
+import { isDeclaredOneOff } from '../run/services.ts';
+import { below } from '../run/storage.ts';
+import { containersAt, mounts } from './containers.ts';
+import { type ProjectRoot, rootsOf, withoutProvided } from './roots.ts';
+import { compareServer, countLiveServers, countServer, type LiveServer, serversAmong } from './servers.ts';
+import { countLayer, type ProjectSide, useOf } from './use.ts';
+
+export interface CountOrders {
+  readonly context: ComposeContext;
+  /** The whole version, also with the services that the copy leaves out. */
+  readonly project: RunnableProject;
+  readonly state: StateContract;
+  readonly signal: AbortSignal;
+}
+
+/** Counts after the start of `started`. Files wait for the `requests`, because an app may open its data only then. */
+export type CountAfter = (started: RunnableProject, requests: Promise<unknown>) => Promise<DataCounts | undefined>;
+
+interface Before {
+  readonly live: ProjectSide;
+  readonly servers: Promise<readonly LiveServer[]>;
+  readonly roots: readonly (ProjectRoot & { readonly look: RootLook })[];
+}
+
+/**
+ * Call this before the data is copied, and the returned function before anything changes the copy. A failure of the
+ * counting gives a warning in the daemon's log and no counts, so it stops no deployment.
+ */
+export function beginCounts(orders: CountOrders): () => Promise<CountAfter> {
+  const { context, project, state, signal } = orders;
+  const { target } = project;
+  const placement = livePlacement(context, target, state);
+  const containers = containersAt(context, placement);
+  const servers = containers.then((running) => countLiveServers(context, target, running, signal));
+  const giveUp = (error: unknown): undefined => {
+    if (!signal.aborted) context.warn(`The data of ${target} was not counted: ${messageOf(error)}`, target);
+    return undefined;
+  };
+
+  async function countBefore(): Promise<Before> {
+    const live = { containers: await containers, data: placement.data };
+    const roots = await withoutProvided(project, await rootsOf(project, live.containers));
+    const looked = roots.map(async (root) => ({ ...root, look: await lookAtRoot(root, signal) }));
+    return { live, servers, roots: await Promise.all(looked) };
+  }
+
+  return async () => {
+    const before = await countBefore().catch(giveUp);
+    return async (started, requests) => before && countAfter(orders, before, started, requests).catch(giveUp);
+  };
+}
+
+async function countAfter(
+  orders: CountOrders,
+  before: Before,
+  started: RunnableProject,
+  requests: Promise<unknown>,
+): Promise<DataCounts> {
+  const { context, project, signal } = orders;
+  const [inServers, inRoots] = await Promise.all([
+    compareServers(orders, before, started),
+    requests.then(() => compareRoots(orders, before)),
+  ]);
+  const parts = [...inServers, ...inRoots];
+  const isIdle = ({ places, folders }: DataCounts): boolean =>
+    places.some(({ use }) => use !== 'used') || folders.some(({ isNew }) => !isNew);
+  if (!parts.some(isIdle)) return joinCounts(parts);
+
+  // Some data is unchanged, which is usual. It matters only if the version has begun the same elsewhere.
+  const copy = { containers: await containersAt(context, project.placement), data: project.placement.data };
+  const liveServices = new Set(before.live.containers.map(({ service }) => service));
+  const servers = serversAmong(copy.containers);
+  const programs = copy.containers.filter((one) => !servers.some(({ container }) => container === one));
+  const newServers = servers.filter(({ container }) => !liveServices.has(container.service));
+  const elsewhere = await Promise.all([
+    ...programs.map((container) => countLayer(container, signal)),
+    ...newServers.map(async (server) => compareReadings([], (await countServer(context, server, signal)) ?? [])),
+  ]);
+  const counts = joinCounts([...parts, ...elsewhere]);
+
+  const hasBegunElsewhere = counts.folders.length > 0;
+  const places = counts.places.map(async (place): Promise<CountedPlace> => {
+    const root = before.roots.find(({ name }) => name === place.root);
+    if (place.kind !== 'sqlite' || place.use !== 'untouched' || root === undefined) return place;
+    const database = { root: root.path, path: place.path, hasBegunElsewhere };
+    return { ...place, use: await useOf(context, { live: before.live, copy }, database, signal) };
+  });
+  const lasting = Object.keys(project.model.services).filter((name) => !isDeclaredOneOff(project.model, name));
+  const addsPrograms = lasting.length > liveServices.size && { addsPrograms: true as const };
+  return { ...counts, places: await Promise.all(places), ...addsPrograms };
+}
+
+async function compareRoots({ project, signal }: CountOrders, before: Before): Promise<readonly DataCounts[]> {
+  const compared = (await withoutProvided(project, before.roots)).map(async ({ look, dropped, ...root }) => {
+    if (dropped === undefined) return compareLooks(look, await lookAtRoot(root, signal, look));
+    const counts = compareLooks(look, look);
+    return { ...counts, places: counts.places.map((place) => ({ ...place, use: dropped })) };
+  });
+  return Promise.all(compared);
+}
+
+/** Compares the servers whose files the copy has. The files of any other engine are named as not counted. */
+async function compareServers(
+  { context, project, signal }: CountOrders,
+  { roots, ...before }: Before,
+  started: RunnableProject,
+): Promise<readonly DataCounts[]> {
+  const servers = await before.servers;
+  const stores = roots.flatMap((root) =>
+    root.look.engines.map(({ path, engine }) => {
+      const live = servers.find((server) => server.engine === engine && mounts(server.container, root.path));
+      return { root, path, live };
+    }),
+  );
+  const uncounted = stores.flatMap(({ root, path, live }) => (live || root.dropped ? [] : { root: root.name, path }));
+
+  const compared = servers.flatMap((live) => {
+    const root = stores.find((store) => store.live === live)?.root;
+    const { service } = live.container;
+    if (root === undefined) return [];
+    const hasSameFiles = mountsInData(project, [service]).some(({ path }) => below(root.path, path) !== null);
+    const absence = service in project.model.services ? 'left-out' : 'removed';
+    const fate = service in started.model.services ? (hasSameFiles ? 'same-files' : 'other-files') : absence;
+    return compareServer(context, project.placement, { live, fate }, signal);
+  });
+  return [...(await Promise.all(compared)), { ...NO_COUNTS, uncounted }];
+}

@@ -1,0 +1,103 @@
+// Counts a project's database servers: the live ones while their files are copied, and those on the copy after the start.
+import type { DataCounts } from '@idunn/authority';
+import { pause, within } from '@idunn/kernel';
+import { compareReadings, NO_COUNTS, type Reading, readingsOf } from '@idunn/stores/counts';
+import type { ComposeContext } from '../context.ts';
+import type { Freezable } from '../data/freezer.ts';
+import { betweenFreezes } from '../data/thaw.ts';
+import type { ProjectPlacement } from '../names.ts';
+import { runIn } from '../postgres/containers.ts';
+import { listensOutward } from '../run/listeners.ts';
+import { COUNTERS } from './clients.ts';
+import { containersAt, engineIn, type ServerEngine } from './containers.ts';
+
+const COUNT_LIMIT_MS = 15_000;
+/** Docker starts no command in a frozen container, so the copy's freeze waits for the live count, but only this long. */
+const FREEZE_WAITS_MS = 1_000;
+/**
+ * How long a server may take to answer after the start. If it has the live one's files, nobody can have changed them
+ * before it answers. On other files, it first has to create a database.
+ */
+const SERVER_WAIT = { sameFilesMs: 3_000, otherFilesMs: 60_000, lookMs: 200 } as const;
+
+export interface LiveServer {
+  readonly container: Freezable;
+  readonly engine: ServerEngine;
+  /** `null` if it could not be counted. */
+  readonly readings: readonly Reading[] | null;
+}
+
+/** One container of each service that runs a server. */
+export function serversAmong(containers: readonly Freezable[]): readonly Omit<LiveServer, 'readings'>[] {
+  const byService = new Map(containers.map((container) => [container.service, container]));
+  return [...byService.values()].flatMap((container) => {
+    const engine = engineIn(container);
+    return engine === undefined ? [] : { container, engine };
+  });
+}
+
+export function countServer(
+  context: ComposeContext,
+  { container, engine }: Omit<LiveServer, 'readings'>,
+  outer: AbortSignal,
+): Promise<readonly Reading[] | null> {
+  const signal = AbortSignal.any([outer, AbortSignal.timeout(COUNT_LIMIT_MS)]);
+  return COUNTERS[engine]((argv, options = {}) => runIn(context, container.id, argv, options, signal))
+    .then((tables) => readingsOf(container.service, tables))
+    .catch(() => null);
+}
+
+/**
+ * The copy's files cannot be read without a server, and the new version's server may already differ. The live one gives
+ * the same rows at no cost in time.
+ */
+export async function countLiveServers(
+  context: ComposeContext,
+  target: string,
+  containers: readonly Freezable[],
+  signal: AbortSignal,
+): Promise<readonly LiveServer[]> {
+  const servers = serversAmong(containers);
+  if (servers.length === 0) return [];
+  const { counted } = await betweenFreezes(context, target, async () => {
+    const all = Promise.all(servers.map(async (one) => ({ ...one, readings: await countServer(context, one, signal) })));
+    await within(context.timers, FREEZE_WAITS_MS, all);
+    return { counted: all };
+  });
+  return counted;
+}
+
+export interface ServerOnCopy {
+  readonly live: LiveServer;
+  /** `removed`: the new version has no such service. `left-out`: it does not run on the copy. */
+  readonly fate: 'same-files' | 'other-files' | 'removed' | 'left-out';
+}
+
+/** Compares a live server with its successor on the copy. */
+export async function compareServer(
+  context: ComposeContext,
+  copy: ProjectPlacement,
+  { live: { container, readings: before }, fate }: ServerOnCopy,
+  signal: AbortSignal,
+): Promise<DataCounts> {
+  const { clock, timers } = context;
+  const uncounted = { ...NO_COUNTS, uncounted: [{ root: container.service, path: '' }] };
+  if (before === null || fate === 'left-out') return uncounted;
+  if (fate === 'removed') {
+    const { places } = compareReadings(before, before);
+    return { ...NO_COUNTS, places: places.map((place) => ({ ...place, use: 'retired' })) };
+  }
+  const untilMs = clock.monotonicMs() + (fate === 'same-files' ? SERVER_WAIT.sameFilesMs : SERVER_WAIT.otherFilesMs);
+  while (!signal.aborted) {
+    const own = (await containersAt(context, copy)).filter(({ service }) => service === container.service);
+    const [server] = serversAmong(own);
+    const isLate = clock.monotonicMs() >= untilMs;
+    // While an image's init scripts run, its server answers on its socket, but does not listen in the network yet.
+    const isReady = server !== undefined && (isLate || (await listensOutward(server.container.pid)));
+    const after = isReady ? await countServer(context, server, signal) : null;
+    if (after !== null) return compareReadings(before, after);
+    if (isLate) break;
+    await pause(timers, SERVER_WAIT.lookMs, signal);
+  }
+  return uncounted;
+}

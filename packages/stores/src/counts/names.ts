@@ -1,0 +1,34 @@
+// Tells by their names which files and folders hold data.
+
+/** Folders whose content an app makes again or may rightly delete. One word of the name is enough. */
+const PASSING_FOLDER = new RegExp(
+  `(?:^|[^a-z])(?:${[
+    'cached?|tmp|temp|session|queue|spool|log|lock|run|trash|backup|bak|old',
+    'index|indexe|indexer|indice|thumb|thumbnail|preview|compiled|generated',
+    'static|staticfile|dist|build|vendor|venv|plugin|npm',
+  ].join('|')})s?(?:$|[^a-z])`,
+  'i',
+);
+/** Folders of installed code, which are large. */
+const CODE_FOLDER = /^(?:node_modules|__pycache__|(?:site|dist)-packages|\.cache|\.npm|lost\+found)$/;
+const PASSING_FILE = /\.(?:log(?:\.[\w-]+)*|tmp|pid|lock|pyc|bak)$|-(?:wal|shm|journal)$|^\.(?:git)?keep$/;
+
+export const isCodeFolder = (name: string): boolean => CODE_FOLDER.test(name);
+export const isPassingFolder = (name: string): boolean => isCodeFolder(name) || PASSING_FOLDER.test(name);
+export const isPassingFile = (name: string): boolean => PASSING_FILE.test(name);
+
+export type Engine = 'postgres' | 'mysql' | 'mongodb' | 'other';
+
+/** `other` is Redis, LevelDB and its kin, Badger, Elasticsearch, ClickHouse and Prometheus. */
+const ENGINE_FILES: ReadonlyMap<string, Engine> = new Map([
+  ['PG_VERSION', 'postgres'],
+  ['ibdata1', 'mysql'],
+  ['WiredTiger', 'mongodb'],
+  ...['dump.rdb', 'appendonlydir', 'CURRENT', 'KEYREGISTRY', 'node.lock', 'preprocessed_configs', 'queries.active'].map(
+    (name) => [name, 'other'] as const,
+  ),
+]);
+
+/** The database engine that keeps its files in a folder with these names. Their number says nothing about its data. */
+export const engineOf = (names: readonly string[]): Engine | undefined =>
+  names.map((name) => ENGINE_FILES.get(name)).find(Boolean);

@@ -1,0 +1,73 @@
+// One look at a volume or a data directory: its files, and the rows of its SQLite databases.
+import { lstat } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { pin } from '@idunn/kernel/ownership';
+import { pinDirectory } from '@idunn/kernel/state-files';
+import { isSqlite } from './sqlite-pages.ts';
+import { countSqlite } from './sqlite-rows.ts';
+import type { Reading } from './tally.ts';
+import { readTree, type Tree, type TreeOrders } from './tree.ts';
+
+const DATABASE_LIMIT = 20;
+const TIME_LIMIT_MS = 10_000;
+
+export interface DataRoot extends Omit<TreeOrders, 'signal'> {
+  readonly name: string;
+  /** A directory that no app can replace, and the root's path below it. The root may be a single file. */
+  readonly base: string;
+  readonly path: string;
+}
+
+export interface RootLook extends Pick<Tree, 'layouts' | 'engines'> {
+  readonly root: DataRoot;
+  readonly readings: readonly Reading[];
+}
+
+/** Never throws: what cannot be read has no sizes. The databases of an `earlier` look are sought where they were. */
+export async function lookAtRoot(root: DataRoot, outer: AbortSignal, earlier?: RootLook): Promise<RootLook> {
+  const signal = AbortSignal.any([outer, AbortSignal.timeout(TIME_LIMIT_MS)]);
+  const tree = await treeOf(root, signal).catch(() => null);
+  const known = new Map(earlier?.readings.flatMap((one) => (one.kind === 'sqlite' ? [[one.path, one]] : [])));
+  const paths = [...new Set([...known.keys(), ...(tree?.databases ?? [])])];
+  const readings: Reading[] = [];
+  // After an earlier look has reached the limit, this one must still have room for new databases.
+  const limit = known.size + DATABASE_LIMIT;
+  for (const path of paths.slice(0, limit)) {
+    const unread = { kind: 'sqlite', root: root.name, path, sizes: null } as const;
+    const reading = await readDatabase(root, unread, known.get(path), signal).catch(() => unread);
+    if (reading !== null) readings.push(reading);
+  }
+  const { layouts = new Map(), engines = [], sizes = null } = tree ?? {};
+  const rest = { stamp: layouts.get('')?.stamp ?? '', skipped: paths.slice(limit) };
+  readings.push({ kind: 'files', root: root.name, path: '', sizes, ...rest });
+  return { root, readings, layouts, engines };
+}
+
+async function treeOf({ base, path, ...orders }: DataRoot, signal: AbortSignal): Promise<Tree> {
+  using parent = pinDirectory(base, dirname(path));
+  const name = `${parent?.path}/${basename(path)}`;
+  await using top = parent && (await pin(name));
+  if (top?.status.isDirectory()) return await readTree(top.path, { ...orders, signal });
+  if (top?.status.isFile() === false) throw new Error('it is neither a directory nor a file');
+  return { sizes: [], databases: top && (await isSqlite(name)) ? [''] : [], layouts: new Map(), engines: [] };
+}
+
+/** `null` if the database is gone. */
+async function readDatabase(
+  root: DataRoot,
+  unread: Reading,
+  earlier: Reading | undefined,
+  signal: AbortSignal,
+): Promise<Reading | null> {
+  const path = join(root.path, unread.path);
+  using directory = pinDirectory(root.base, dirname(path));
+  if (directory === null) return null;
+  const name = `${directory.path}/${basename(path)}`;
+  // A program that only reads a database in WAL mode still rewrites its `-shm`.
+  const files = await Promise.all(['', '-wal', '-shm'].map((side) => lstat(name + side).catch(() => null)));
+  if (!files[0]) return null;
+  const stamp = files.map((status) => status && `${status.ino} ${status.size} ${status.mtimeMs}`).join();
+  if (stamp === earlier?.stamp) return earlier;
+  const isEmpty = files[0].isFile() && files[0].size === 0;
+  return { ...unread, stamp, sizes: isEmpty ? [] : await countSqlite(name, signal) };
+}

@@ -1,0 +1,31 @@
+import type { CountedSize } from '@idunn/authority';
+
+/** A database with more tables is not counted. */
+export const TABLE_LIMIT = 2_000;
+const NAME_CHARACTERS = 200;
+
+/** What was seen of a table or a folder, and how much it may hold in all. */
+export interface Tally {
+  readonly count: number;
+  readonly estimate: number;
+  readonly isExact: boolean;
+}
+
+export const sizeOf = (name: string, { count, estimate, isExact }: Tally): CountedSize => ({
+  name: name.slice(0, NAME_CHARACTERS).toWellFormed(),
+  count,
+  ...(!isExact && { estimate: Math.round(Math.max(count, estimate)) }),
+});
+
+/** What one look at a database or at a root's files has found. */
+export interface Reading {
+  readonly kind: 'sqlite' | 'server' | 'files';
+  readonly root: string;
+  readonly path: string;
+  /** `null` if it could not be counted. */
+  readonly sizes: readonly CountedSize[] | null;
+  /** The tables that could not be counted, although the others were. */
+  readonly skipped?: readonly string[];
+  /** Changes when a program writes there. */
+  readonly stamp?: string;
+}
