@@ -62,7 +62,9 @@ export function joinCounts(parts: readonly DataCounts[]): DataCounts {
     if (sizes <= LIMITS.sizes) places.push(place);
     else uncounted.push({ root: place.root, path: place.path });
   }
-  const shallowFirst = parts.flatMap((part) => part.folders).toSorted((one, other) => one.path.length - other.path.length);
+  const shallowFirst = parts
+    .flatMap((part) => part.folders)
+    .toSorted((one, other) => one.path.length - other.path.length);
   const [begun = [], untouched = []] = [true, false].map((isNew) =>
     shallowFirst.filter((folder) => folder.isNew === isNew).slice(0, LIMITS.folders),
   );

@@ -5,6 +5,7 @@ import { type Reading, sizeOf, TABLE_LIMIT } from './tally.ts';
 /** No more rows of a table are read. For a larger one, the server's statistics give an estimate. */
 export const ROW_LIMIT = 10_000;
 
+/** `limits` keep a statement from waiting in a server that is in use. `tables` lists what is counted. */
 export const COUNTING = {
   postgres: {
     limits: ['SET lock_timeout = 100', 'SET statement_timeout = 1000'],
@@ -56,19 +57,20 @@ export function readingsOf(root: string, tables: readonly ServerTable[]): readon
   }));
 }
 
-/** Counts the tables that a session sees. It sets time limits, so the session must serve nothing else. */
+/** Counts the tables of a private copy. Its programs have ended or not yet begun, so nothing holds a lock. */
 export async function countInSession(
   session: Session,
   kind: keyof typeof COUNTING,
   signal: AbortSignal,
 ): Promise<readonly ServerTable[]> {
-  for (const limit of COUNTING[kind].limits) await session.query(limit).catch(() => []);
   const listed = await session.query<Omit<ServerTable, 'count'> & { quoted: string }>(COUNTING[kind].tables);
   const tables: ServerTable[] = [];
-  for (const { place, name, estimate, quoted } of listed) {
+  for (const { place, name, estimate, quoted } of listed.filter((table) => !table.name.startsWith('idunn_'))) {
     signal.throwIfAborted();
-    const [row] = await session.query<{ n: unknown }>(`SELECT count(*) AS n FROM ${firstRowsOf(quoted)}`).catch(() => []);
-    tables.push({ place, name, estimate: Number(estimate), count: row ? Number(row.n) : null });
+    const [row] = await session
+      .query<{ n: unknown }>(`SELECT count(*) AS n FROM ${firstRowsOf(quoted)}`)
+      .catch(() => []);
+    tables.push({ place, name, estimate, count: row ? Number(row.n) : null });
   }
   return tables;
 }

@@ -1,7 +1,7 @@
 // Counts the rows of a SQLite database by the cells of its B-trees. It reads no row but those of the schema.
 import type { CountedSize } from '@idunn/authority';
 import { type SqlitePages, withPages } from './sqlite-pages.ts';
-import { type Tally, TABLE_LIMIT, sizeOf } from './tally.ts';
+import { sizeOf, TABLE_LIMIT, type Tally } from './tally.ts';
 
 /** How many pages are read. Once the database's share is spent, each further table gets the least. */
 const PAGE_LIMITS = { table: 256, database: 4_096, least: 8, schema: 1_024 } as const;

@@ -85,7 +85,9 @@ class TreeWalk {
     const own = { count: files.length, estimate: files.length, isExact: listed.length < ENTRY_LIMIT };
 
     const isSkipped = entersAll ? isCodeFolder : isPassingFolder;
-    const folders = entries.flatMap((entry) => (entry.isDirectory() && !engine && !isSkipped(entry.name) ? entry.name : []));
+    const folders = entries.flatMap((entry) =>
+      entry.isDirectory() && !engine && !isSkipped(entry.name) ? entry.name : [],
+    );
     const namesEach = isNamed && depth < NAMED.depth && folders.length <= NAMED.siblings;
     const hash = createHash('sha256').update(JSON.stringify([files, folders, stamps]));
     const below = { count: 0, estimate: 0, isExact: true };

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { Outcome } from '@idunn/kernel';
+import { countInSession } from '../counts/server-rows.ts';
 import { compareCatalogs } from '../server/compare.ts';
 import { bytesOf, type Selection } from '../server/selection.ts';
 import { leftOutOf } from '../server/stages.ts';
@@ -68,6 +69,8 @@ export async function withTrialCopy<T>(
       const withRows = await tablesWithRows(db);
       return all.map((table) => table.name).filter((table) => filled.includes(table) && !withRows.includes(table));
     },
+    countRows: async (signal) =>
+      (await countInSession(db.session, 'mysql', signal)).filter(({ place }) => place === name),
     async watch(what) {
       const content = await contentOf(db);
       // From here on, a table is open only if a program has used it.

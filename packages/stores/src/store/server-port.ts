@@ -9,6 +9,7 @@ import type {
 import type { RehearsalContract, StateContract } from '@idunn/config';
 import type { Digest, Outcome, Refusal } from '@idunn/kernel';
 import type { RowCounts } from '../copy/copy-orders.ts';
+import type { ServerTable } from '../counts/server-rows.ts';
 import type { DatabaseFingerprint } from './fingerprint.ts';
 import type { DatabaseLogins, StorePort } from './port.ts';
 
@@ -86,6 +87,8 @@ export interface TrialDatabase {
   differences(): Promise<readonly string[]>;
   /** The tables that had rows in the copy, and now have none. */
   emptiedTables(): Promise<readonly string[]>;
+  /** Counts the rows of each table, up to a limit. Throws if the tables cannot be listed. */
+  countRows(signal: AbortSignal): Promise<readonly ServerTable[]>;
   /** Refuses if a transaction of the live database has been open since the copy was made. */
   whyBusy(): Promise<Refusal | null>;
   /**

@@ -66,7 +66,9 @@ async function* bytesOf(text: string): AsyncGenerator<Uint8Array> {
  * For `mongosh` and for the older `mongo`. A collection's own count is wrong after a start on a copy, so it serves only
  * as the estimate.
  */
-const MONGO_COUNTS = `var setting = function (name) { return typeof process === 'object' ? process.env[name] : _getEnv(name); };
+const MONGO_COUNTS = `var setting = function (name) {
+  return typeof process === 'object' ? process.env[name] : _getEnv(name);
+};
 try { if (setting('IDUNN_USER')) db.getSiblingDB('admin').auth(setting('IDUNN_USER'), setting('IDUNN_PASSWORD')); }
 catch (error) {}
 var listed = db.adminCommand({ listDatabases: 1, nameOnly: true }).databases, left = ${TABLE_LIMIT + 1};
@@ -77,7 +79,8 @@ for (var database of listed) {
     if (info.name.indexOf('system.') === 0 || left-- <= 0) continue;
     var count = null, estimate = 0;
     try {
-      var counted = one.runCommand({ count: info.name, query: { _id: { $exists: true } }, limit: ${ROW_LIMIT}, maxTimeMS: 1000 });
+      var all = { _id: { $exists: true } };
+      var counted = one.runCommand({ count: info.name, query: all, limit: ${ROW_LIMIT}, maxTimeMS: 1000 });
       if (counted.ok) count = Number(counted.n);
       if (count === ${ROW_LIMIT}) estimate = Number(one.runCommand({ count: info.name }).n);
     } catch (error) {}
@@ -86,7 +89,8 @@ for (var database of listed) {
 }
 print('${END}');`;
 /** The shell writes its log below `HOME`, which is the data directory in the official image. */
-const MONGO_CLIENT = `export IDUNN_USER="\${MONGO_INITDB_ROOT_USERNAME:-$(cat "\${MONGO_INITDB_ROOT_USERNAME_FILE:-/dev/null}")}"
+const MONGO_CLIENT = `
+export IDUNN_USER="\${MONGO_INITDB_ROOT_USERNAME:-$(cat "\${MONGO_INITDB_ROOT_USERNAME_FILE:-/dev/null}")}"
 export IDUNN_PASSWORD="\${MONGO_INITDB_ROOT_PASSWORD:-$(cat "\${MONGO_INITDB_ROOT_PASSWORD_FILE:-/dev/null}")}"
 HOME=$(mktemp -d); export HOME; trap 'rm -rf "$HOME"' EXIT
 "$(command -v mongosh || echo mongo)" --quiet --norc --eval "$1"`;

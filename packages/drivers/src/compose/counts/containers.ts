@@ -38,14 +38,23 @@ export function engineIn(container: Freezable): ServerEngine | undefined {
   return undefined;
 }
 
-/** Whether a container mounts this path of the data directory, or a path inside it. */
-export function mounts({ pid }: Freezable, path: string): boolean {
+/** What a container mounts, as paths from the top of their file systems. */
+function sourcesOf({ pid }: Freezable): readonly string[] {
   const unescape = (text: string): string =>
     text.replaceAll(/\\(\d{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
-  const sources = kernelFile(`/proc/${pid}/mountinfo`)
+  return kernelFile(`/proc/${pid}/mountinfo`)
     .split('\n')
     .map((line) => unescape(line.split(' ')[3] ?? ''));
-  return sources.some((source) => `${source}/`.includes(`/${path}/`));
+}
+
+/** Whether a container mounts this path of the data directory, or a path inside it. */
+export const mounts = (container: Freezable, path: string): boolean =>
+  sourcesOf(container).some((source) => `${source}/`.includes(`/${path}/`));
+
+/** Whether a container mounts this path of the data directory, or a directory above it. */
+export function reaches(container: Freezable, path: string): boolean {
+  const above = path.split('/').map((_, at, names) => names.slice(0, at + 1).join('/'));
+  return sourcesOf(container).some((source) => above.some((one) => source.endsWith(`/${one}`)));
 }
 
 export async function holdsOpen(containers: readonly Freezable[], file: string): Promise<boolean> {

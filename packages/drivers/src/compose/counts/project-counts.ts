@@ -1,4 +1,5 @@
 // Counts a project's data around its start on a copy.
+import { join } from 'node:path';
 import type { CountedPlace, DataCounts } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
 import { messageOf } from '@idunn/kernel';
@@ -9,7 +10,7 @@ import type { RunnableProject } from '../ports.ts';
 import { mountsInData } from '../run/mounts.ts';
 import { isDeclaredOneOff } from '../run/services.ts';
 import { below } from '../run/storage.ts';
-import { containersAt, mounts } from './containers.ts';
+import { containersAt, reaches } from './containers.ts';
 import { type ProjectRoot, rootsOf, withoutProvided } from './roots.ts';
 import { compareServer, countLiveServers, countServer, type LiveServer, serversAmong } from './servers.ts';
 import { countLayer, type ProjectSide, useOf } from './use.ts';
@@ -117,17 +118,18 @@ async function compareServers(
   const servers = await before.servers;
   const stores = roots.flatMap((root) =>
     root.look.engines.map(({ path, engine }) => {
-      const live = servers.find((server) => server.engine === engine && mounts(server.container, root.path));
-      return { root, path, live };
+      const files = join(root.path, path);
+      const live = servers.find((server) => server.engine === engine && reaches(server.container, files));
+      return { root, path, files, live };
     }),
   );
-  const uncounted = stores.flatMap(({ root, path, live }) => (live || root.dropped ? [] : { root: root.name, path }));
+  const uncounted = stores.flatMap(({ root, path, live }) => (live ? [] : { root: root.name, path }));
 
   const compared = servers.flatMap((live) => {
-    const root = stores.find((store) => store.live === live)?.root;
+    const files = stores.find((store) => store.live === live)?.files;
     const { service } = live.container;
-    if (root === undefined) return [];
-    const hasSameFiles = mountsInData(project, [service]).some(({ path }) => below(root.path, path) !== null);
+    if (files === undefined) return [];
+    const hasSameFiles = mountsInData(project, [service]).some(({ path }) => below(path, files) !== null);
     const absence = service in project.model.services ? 'left-out' : 'removed';
     const fate = service in started.model.services ? (hasSameFiles ? 'same-files' : 'other-files') : absence;
     return compareServer(context, project.placement, { live, fate }, signal);

@@ -30,16 +30,24 @@ export async function rootsOf(project: RunnableProject, live: readonly Freezable
   return outermost.map((path) => {
     const root = { name: nameOf(path), base: placement.data, path };
     if (isMounted(path)) return root;
-    return { ...root, dropped: usersOf(path).some(({ service }) => service in model.services) ? 'unmounted' : 'retired' };
+    return {
+      ...root,
+      dropped: usersOf(path).some(({ service }) => service in model.services) ? 'unmounted' : 'retired',
+    };
   });
 }
 
 /** Leaves out the files that Git provides now, because a commit may rightly delete them. */
-export async function withoutProvided<Root extends DataRoot>({ placement }: RunnableProject, roots: readonly Root[]): Promise<readonly Root[]> {
+export async function withoutProvided<Root extends DataRoot>(
+  { placement }: RunnableProject,
+  roots: readonly Root[],
+): Promise<readonly Root[]> {
   const provided = await providedPaths(placement);
   return roots.map((root) => {
     const inTree = below('files', root.path);
-    return inTree === null ? root : { ...root, isGiven: (path: string) => provided.has(inTree ? `${inTree}/${path}` : path) };
+    return inTree === null
+      ? root
+      : { ...root, isGiven: (path: string) => provided.has(inTree ? `${inTree}/${path}` : path) };
   });
 }
 

@@ -1,4 +1,4 @@
-// Counts a project's database servers: the live ones while their files are copied, and those on the copy after the start.
+// Counts a project's database servers: the live ones during the copying, and those on the copy after the start.
 import type { DataCounts } from '@idunn/authority';
 import { pause, within } from '@idunn/kernel';
 import { compareReadings, NO_COUNTS, type Reading, readingsOf } from '@idunn/stores/counts';
@@ -12,7 +12,7 @@ import { COUNTERS } from './clients.ts';
 import { containersAt, engineIn, type ServerEngine } from './containers.ts';
 
 const COUNT_LIMIT_MS = 15_000;
-/** Docker starts no command in a frozen container, so the copy's freeze waits for the live count, but only this long. */
+/** Docker starts no command in a frozen container, so the copy's freeze waits this long for the live count. */
 const FREEZE_WAITS_MS = 1_000;
 /**
  * How long a server may take to answer after the start. If it has the live one's files, nobody can have changed them
@@ -60,7 +60,9 @@ export async function countLiveServers(
   const servers = serversAmong(containers);
   if (servers.length === 0) return [];
   const { counted } = await betweenFreezes(context, target, async () => {
-    const all = Promise.all(servers.map(async (one) => ({ ...one, readings: await countServer(context, one, signal) })));
+    const all = Promise.all(
+      servers.map(async (one) => ({ ...one, readings: await countServer(context, one, signal) })),
+    );
     await within(context.timers, FREEZE_WAITS_MS, all);
     return { counted: all };
   });

@@ -30,11 +30,18 @@ export interface FileSync {
   readonly id: string;
 }
 
+const manifestFile = ({ data }: Pick<ProjectPlacement, 'data'>): string => join(data, 'files.json');
+
+/** The paths in the tree that the last sync has provided. */
+export async function providedPaths(placement: Pick<ProjectPlacement, 'data'>): Promise<ReadonlySet<string>> {
+  return new Set((await readStored(manifestFile(placement), manifestSchema)).paths.map(([path]) => path));
+}
+
 /** Returns one sentence for each conflict. */
 export async function syncFiles(sync: FileSync): Promise<readonly string[]> {
   const { placement, tree, roots, writableUploads } = sync;
   const listAt = (root: string) => providedAt(tree, root, writableUploads);
-  const file = join(placement.data, 'files.json');
+  const file = manifestFile(placement);
   const manifest = new Map((await readStored(file, manifestSchema)).paths);
   const tracked = new Map((await Promise.all(roots.map(listAt))).flatMap((one) => [...one]));
   // A file that a container deleted stays deleted. But if a mount's root is gone, all its files are written again.

@@ -2,6 +2,7 @@
 
 import type { StateContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { beginCounts, type CountAfter } from '../counts/project-counts.ts';
 import { copyProjectData } from '../data/copy.ts';
 import { startProviders } from '../links/provider-copies.ts';
 import type { DataCopy } from '../ports.ts';
@@ -14,6 +15,8 @@ export interface FreshStart extends StartedCopy {
   readonly copyMs: number;
   /** The fingerprints of the data before the start. */
   readonly fingerprints: DataFingerprints;
+  /** Set if the data was counted before the start. */
+  readonly countAfter: CountAfter | undefined;
 }
 
 export type CopyAttempt<T> = { readonly ok: true; readonly value: T } | NotStarted;
@@ -53,6 +56,7 @@ export function attempt<T>(
   copy: IsolatedCopy,
   start: CopyStart & {
     readonly state: StateContract;
+    readonly countsData?: boolean;
     /** Converts the copy before the start. */
     readonly upgrade?: { run(signal: AbortSignal): Promise<Outcome<unknown>> } | null;
   },
@@ -65,16 +69,18 @@ export function attempt<T>(
     const cleared = await clearCopy(copy);
     if (!cleared.ok) return cleared;
     const beganMs = context.clock.monotonicMs();
+    const countBefore = start.countsData ? beginCounts({ context, project: start.project, state, signal }) : undefined;
     const request = { target: placement.target, state, destination: placement.data, progress };
     const data = await copyProjectData(context, { ...request, purpose: 'trial' }, signal);
     copy.bytes = data.ok ? data.value.bytes : 0;
     if (!data.ok) return data;
     const copyMs = context.clock.monotonicMs() - beganMs;
-    const fingerprints = await fingerprintsOf(await isolated(copy, start));
+    const [fingerprints, countAfter] = await Promise.all([isolated(copy, start).then(fingerprintsOf), countBefore?.()]);
     const upgraded = await start.upgrade?.run(signal);
     if (upgraded?.ok === false) return upgraded;
     const started = (await startProviders(copy, start, signal)) ?? (await startIsolated(copy, start, signal));
     if (!started.ok) return ok(started);
-    return ok({ ok: true, value: await then({ ...started, data: data.value, copyMs, fingerprints }, signal) });
+    const fresh = { ...started, data: data.value, copyMs, fingerprints, countAfter };
+    return ok({ ok: true, value: await then(fresh, signal) });
   });
 }

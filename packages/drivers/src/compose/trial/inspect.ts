@@ -19,13 +19,14 @@ export async function inspectCopy(
 ): Promise<TimedInspection> {
   const started = hidingCredentials(fresh, orders.requests);
   const beganMs = context.clock.monotonicMs();
-  const replayed = orders.requests.length === 0 ? null : await sendRequests(context, started, orders);
+  const sending = orders.requests.length === 0 ? Promise.resolve(null) : sendRequests(context, started, orders);
+  const [replayed, data] = await Promise.all([sending, started.countAfter?.(started.project, sending)]);
   const pages = replayed?.pages ?? [];
   // This comes last, so that the containers have had all the time of the other work to exit.
   const processes =
     orders.processes && (await watchContainers(context, started, { orders: orders.processes, pages }, signal));
   return {
-    inspection: { pages, ...(processes && { processes }) },
+    inspection: { pages, ...(data && { data }), ...(processes && { processes }) },
     inspectionMs: context.clock.monotonicMs() - beganMs,
   };
 }

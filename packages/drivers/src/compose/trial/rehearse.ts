@@ -156,10 +156,12 @@ async function tryInRounds(trial: Trial, signal: AbortSignal): Promise<Outcome<M
   const hostPaths = [...hostPathsOf(project.model, placement).keys()];
   const hasNetwork = rehearsal.network === true;
   const common = { state, hasNetwork, changed: shape.changed, runsOneOffs: change.migrations.length > 0, progress };
+  // With `newState`, the operator has accepted that data is left behind.
+  const countsData = orders?.countsData === true && change.newState !== true;
   let timeoutMs = Math.min(rehearsal.timeoutMs, memo.untried?.kind === 'late' ? SHORT_TIMEOUT_MS : Infinity);
   for (let leftOut: LeftOut = leftOutOrReason; ; ) {
     const start = { ...common, project, health: plan.health, leftOut, timeoutMs };
-    const tried = await attempt(copy, { ...start, upgrade }, signal, async (started, stop) => ({
+    const tried = await attempt(copy, { ...start, upgrade, countsData }, signal, async (started, stop) => ({
       steady: started.steady,
       findings: await afterStart(copy, started, { start, old: upgrade ? null : old, orders }, stop),
     }));

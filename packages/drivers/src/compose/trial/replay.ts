@@ -44,7 +44,8 @@ export async function inspectProject(
     // Requests are never sent to a copy with a network, where they could reach real systems.
     const hasNetwork = rehearsal.network === true && orders.requests.length === 0;
     const how = { hasNetwork, runsOneOffs: migrations.length > 0, timeoutMs: rehearsal.timeoutMs };
-    const start = { ...how, project: project.value, health, state, leftOut, changed: [] };
+    const countsData = orders.countsData === true;
+    const start = { ...how, project: project.value, health, state, leftOut, changed: [], countsData };
     const tried = await attempt(copy, start, signal, async (started, stop) =>
       withChecks(await inspectCopy(copy, started, orders, stop), { context, project: started.project, orders }, stop),
     );

@@ -1,4 +1,5 @@
 import type { Digest, Timers } from '@idunn/kernel';
+import { countInSession } from '../../counts/server-rows.ts';
 import { compareCatalogs } from '../../server/compare.ts';
 import { bytesOf } from '../../server/selection.ts';
 import { leftOutOf } from '../../server/stages.ts';
@@ -41,6 +42,7 @@ export async function trialDatabaseOf(copy: DatabaseCopy, stateId: string, timer
     endSessions: () => endCopySessions(copy, timers),
     differences: () => silentDifferences(copy),
     emptiedTables: async () => (await tablesWith(false, copy).catch(() => [])).filter((name) => filled.has(name)),
+    countRows: (signal) => inSession(copy.url, (session) => countInSession(session, 'postgres', signal)),
     async compare() {
       const catalog = await inSession(copy.url, readCatalog);
       const { changes, breaks, breaksRunning } = compareCatalogs(before, catalog);

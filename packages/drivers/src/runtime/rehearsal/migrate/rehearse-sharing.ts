@@ -17,6 +17,7 @@ export const NO_SERVER: TrialServer = {
   warnings: [],
   differences: async () => [],
   emptiedTables: async () => [],
+  countRows: async () => [],
   whyBusy: async () => null,
   watch: async () => async () => false,
   endSessions: async () => {},

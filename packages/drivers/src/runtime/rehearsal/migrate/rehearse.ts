@@ -17,6 +17,7 @@ import {
   whyImmovable,
 } from '@idunn/stores';
 import { stateOf } from '@idunn/stores/backups/restore';
+import { type AddCounts, beginCounts } from '../counts.ts';
 import { runOnCopy } from '../sequence.ts';
 import type { MigrationDeps } from './deps.ts';
 import { onCopyOfFiles } from './files-copy.ts';
@@ -75,6 +76,7 @@ interface FilesRun extends Omit<CopyRun, 'wasSound'> {
   readonly copy: TrialCopy;
   /** Takes the rehearsal's backup at the first call, and returns the same one at each later call. */
   readonly backUp: () => Promise<TriedBackup>;
+  readonly addCounts: AddCounts;
 }
 
 /** Rehearses the change of a state that has only files and SQLite, and one writer at a time. */
@@ -115,9 +117,10 @@ async function rehearseFiles(
     const isFresh = change.migrations.length === 0;
     return await runOnCopy<FilesRun, CopyMigrated, MigrationRehearsal>(signal, {
       copy: ({ overlayUse }, work) =>
-        onCopyOfFiles(deps, { id, change, overlayUse, isFresh }, signal, (copy, owned) =>
-          work({ id, log, backUp, change: owned, copy }),
-        ),
+        onCopyOfFiles(deps, { id, change, overlayUse, isFresh }, signal, async (copy, owned) => {
+          const addCounts = await beginCounts(change.replay, { state, copy, isMigrated: true }, signal);
+          return work({ id, log, backUp, addCounts, change: owned, copy });
+        }),
       migrate: (run) => migrateFiles(deps, run, signal),
       start: (run, migrated) => startOnFiles(deps, run, migrated, signal),
     });
@@ -164,7 +167,7 @@ async function migrateFiles(deps: MigrationDeps, run: FilesRun, signal: AbortSig
 /** Starts the new build on the migrated copy, and adds up the pause that the deployment will need. */
 async function startOnFiles(
   deps: MigrationDeps,
-  { id, change, copy, backUp }: FilesRun,
+  { id, change, copy, backUp, addCounts }: FilesRun,
   migrated: CopyMigrated,
   signal: AbortSignal,
 ): Promise<Outcome<MigrationRehearsal>> {
@@ -181,7 +184,7 @@ async function startOnFiles(
   if (taken?.ok === false) return taken;
   // A partial copy may have lacked a table's rows from the start, so it cannot show that the migration emptied it.
   const emptied = emptiedSince((copy.warnings.length === 0 && taken?.value.manifest.rows) || {}, rows);
-  const { programMs, warnings: startWarnings, ...replayed } = started.value;
+  const { programMs, warnings: startWarnings, ...replayed } = await addCounts(started.value);
   const warnings = [...copy.warnings, ...warnOfEmptied(emptied), ...startWarnings];
   return ok({
     ...replayed,

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import type { InspectedChange, Inspection } from '@idunn/authority';
+import type { InspectedChange, Inspection, ReplayedStart } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type OverlaidCopy, serverFor } from '@idunn/stores';
@@ -8,6 +8,7 @@ import { letPass } from '@idunn/system';
 import { makeDirectory } from '@idunn/system/files';
 import type { LookListener, LookOrders } from '../look/port.ts';
 import type { LookedRehearsal } from '../look/through-door.ts';
+import { type AddCounts, beginCounts } from '../counts.ts';
 import { NO_STORES } from '../no-stores.ts';
 import { NEEDS_MORE_ROWS, runOnCopy, type SequenceAttempt, type WorkOnCopy } from '../sequence.ts';
 import type { MigrationDeps } from './deps.ts';
@@ -19,6 +20,7 @@ import { programStepsOf, type TaskRun } from './tasks.ts';
 interface ReplayRun extends TaskRun, Pick<SequenceAttempt, 'hasLarger'> {
   readonly state: StateContract;
   readonly copy: OverlaidCopy;
+  readonly addCounts?: AddCounts;
 }
 
 /** Copies the state, migrates the copy, and observes the build on it. Each call has a copy of its own. */
@@ -71,9 +73,11 @@ async function onMigratedCopy<Result>(
       ...(database && { database: database.access }),
     };
     if (state === null) return work({ ...run, change, ...(await makeEmptyRoot(directory)) });
-    return onCopyOfFiles(deps, { id, change, overlayUse }, signal, (copy, owned) =>
-      work({ ...run, change: owned, state, copy }),
-    );
+    return onCopyOfFiles(deps, { id, change, overlayUse }, signal, async (copy, owned) => {
+      const isMigrated = programStepsOf(change).length > 0;
+      const addCounts = await beginCounts(change.orders, { state, copy, database, isMigrated }, signal);
+      return work({ ...run, change: owned, state, copy, addCounts });
+    });
   }
 
   async function migrate(run: ReplayRun): Promise<Outcome<unknown>> {
@@ -106,7 +110,7 @@ async function makeEmptyRoot(directory: string): Promise<Pick<ReplayRun, 'state'
 async function startAndInspect(
   deps: MigrationDeps,
   { plan, release, rehearsal, orders }: InspectedChange,
-  { id, state, copy, database, hasLarger }: ReplayRun,
+  { id, state, copy, database, hasLarger, addCounts }: ReplayRun,
   signal: AbortSignal,
 ): Promise<Outcome<Inspection | null>> {
   const { target, launch, health } = plan;
@@ -115,7 +119,8 @@ async function startAndInspect(
   const started = await deps.rehearse({ ...build, replay, ...(database && { database }) }, signal);
   if (!started.ok) return started;
 
-  const { inspection = { pages: [] } } = started.value === 'passed' ? {} : started.value;
+  const pass: ReplayedStart = started.value === 'passed' ? {} : started.value;
+  const { inspection = { pages: [] } } = (await addCounts?.(pass)) ?? pass;
   // A page that is missing or fails, or a check that fails, may need the rows that the small copy left out.
   const lacksRows =
     inspection.pages.some(({ status, fault }) => status === 404 || fault !== null) ||

@@ -26,6 +26,7 @@ import { confinementBy, endTask, taskManager } from '../../process/tasks/runner.
 import { removeScratch } from '../../process/writable/scratch.ts';
 import { LOOK_LIMIT_MS } from '../look/port.ts';
 import type { LookedRehearsal } from '../look/through-door.ts';
+import { beginCounts } from '../counts.ts';
 import { noMigration, runOnCopy, type WorkOnCopy } from '../sequence.ts';
 import { type EmptyCopy, makeEmptyCopy } from '../try/empty-copy.ts';
 import { type TrialFacts, type TrialStartRequest, tryStart } from '../try/try-start.ts';
@@ -100,9 +101,13 @@ export class Rehearsals {
         this.#inPlace(request, (place) => this.#onCopy(request, place, overlayUse, signal, work)),
       migrate: noMigration,
       start: async (copy) => {
+        // Whoever brings a migrated copy has counted it before the migration.
+        const counted = { state: request.state, copy: copy.copy, isMigrated: false };
+        const addCounts = await beginCounts(request.migrated ? undefined : orders, counted, signal);
         const started = withCopyWarnings(await this.#start(copy, signal), copy.warnings);
         if (!started.ok || orders === undefined) return started;
-        return ok({ inspection: { pages: [] }, ...(started.value === 'passed' ? { warnings: [] } : started.value) });
+        const pass = started.value === 'passed' ? { warnings: [] } : started.value;
+        return ok(await addCounts({ inspection: { pages: [] }, ...pass }));
       },
     });
   }

@@ -1,0 +1,148 @@
+// Finds the tables and folders that have lost data which turns up nowhere else.
+import type { CountedPlace, CountedSize } from '@idunn/authority';
+import { holdsAccounts, isBookkeeping, lastingIn } from './names.ts';
+
+/** A gain explains a loss of which it is this share, because a migration may drop duplicates as it moves rows. */
+const MOVED_SHARE = 0.9;
+const NEARLY_ALL = 0.9;
+/** The least loss that is worth a warning. Migrations often drop a small table on purpose. */
+const SHARP = { emptied: 3, halved: 10, dropped: 100, droppedShare: 0.25 } as const;
+/** The least loss that stops. Beside a database, a few files are mostly settings. */
+const GRAVE = { least: 3, filesBesideRows: 10, shareOfAll: 0.25 } as const;
+
+export interface Loss {
+  readonly name: string;
+  readonly before: number;
+  /** `null` if the table or the folder is gone. */
+  readonly after: number | null;
+}
+
+export interface Shrinking {
+  readonly place: CountedPlace;
+  /** `gone`: nearly all of the place is lost, and the place is a large part of the data. */
+  readonly extent: 'gone' | 'part';
+  readonly losses: readonly Loss[];
+}
+
+export const unitOf = ({ kind }: CountedPlace): 'rows' | 'files' => (kind === 'files' ? 'files' : 'rows');
+export const sumOf = (sizes: readonly CountedSize[]): number => sizes.reduce((sum, { count }) => sum + count, 0);
+const lostBy = ({ before, after }: Loss): number => before - (after ?? 0);
+const lostIn = (losses: readonly Loss[]): number => losses.reduce((sum, loss) => sum + lostBy(loss), 0);
+
+/** The lasting rows or files of all places. */
+export const totalOf = (places: readonly CountedPlace[], unit: 'rows' | 'files'): number =>
+  sumOf(places.filter((place) => unitOf(place) === unit).flatMap(lastingIn));
+
+/** Every lasting table or folder that is smaller than before. One that is still too large to count has lost nothing. */
+export function lossesIn(place: CountedPlace): readonly Loss[] {
+  const after = new Map(place.use === 'unmounted' ? [] : place.after?.map((size) => [size.name, size]));
+  return lastingIn(place).flatMap(({ name, count: before }) => {
+    const now = after.get(name);
+    // The machine lists no empty folder.
+    const count = now?.count ?? (place.kind === 'files' ? 0 : null);
+    return now?.estimate === undefined && (count ?? 0) < before ? { name, before, after: count } : [];
+  });
+}
+
+interface Gain {
+  readonly name: string;
+  left: number;
+}
+
+/** What a container has outside its volumes is no gain, because it ends with the container. */
+function gainsOf(places: readonly CountedPlace[], unit: 'rows' | 'files'): Gain[] {
+  return places.flatMap((place) => {
+    if (unitOf(place) !== unit || place.isInContainer) return [];
+    const before = new Map(place.before?.map((size) => [size.name, size]));
+    return (place.after ?? []).flatMap(({ name, count, estimate }) => {
+      const old = before.get(name);
+      const hasOutgrown = estimate !== undefined && old?.estimate === undefined;
+      const left = hasOutgrown ? Infinity : count - (old?.count ?? 0);
+      return left > 0 && (unit === 'files' || !isBookkeeping(name)) ? { name, left } : [];
+    });
+  });
+}
+
+/** The losses that no rename, move, split or merge explains. Each gain explains only as much as it holds. */
+function unexplained(losses: readonly Loss[], gains: readonly Gain[]): ReadonlySet<Loss> {
+  const open = new Set(losses.toSorted((one, other) => lostBy(other) - lostBy(one)));
+  // The likely pairs come first, so that a real loss does not take the gain of a rename.
+  const matches: readonly ((loss: Loss, gain: Gain) => boolean)[] = [
+    (loss, gain) => gain.name === loss.name,
+    (loss, gain) => loss.after === null && gain.left === lostBy(loss),
+    (loss) => loss.after === null,
+    () => true,
+  ];
+  for (const isMatch of matches) {
+    for (const loss of open) {
+      const matching = gains.filter((gain) => gain.left > 0 && isMatch(loss, gain));
+      if (matching.reduce((sum, { left }) => sum + left, 0) < MOVED_SHARE * lostBy(loss)) continue;
+      let needed = lostBy(loss);
+      for (const gain of matching) {
+        const taken = Math.min(needed, gain.left);
+        gain.left -= taken;
+        needed -= taken;
+      }
+      open.delete(loss);
+    }
+  }
+  return open;
+}
+
+/**
+ * Whether nearly all of a place is lost. Rows alone do not tell: one large table may be summed up, and a new database
+ * of a small site has as many rows of its framework as the old one.
+ */
+function isNearlyAll(lasting: readonly CountedSize[], losses: readonly Loss[]): boolean {
+  const share = lostIn(losses) / sumOf(lasting);
+  const emptied = losses.filter(({ after }) => !after);
+  const drained = losses.filter((loss) => lostBy(loss) >= NEARLY_ALL * loss.before);
+  if (share >= NEARLY_ALL && (2 * emptied.length >= lasting.length || 2 * drained.length > lasting.length)) return true;
+  if (share >= 0.5 && emptied.length >= 3 && 4 * emptied.length >= 3 * lasting.length) return true;
+  const hasLostAccounts = emptied.some(({ name }) => holdsAccounts(name));
+  return hasLostAccounts && emptied.length >= 3 && 3 * emptied.length >= lasting.length;
+}
+
+function isSharp(loss: Loss, total: number): boolean {
+  const lost = lostBy(loss);
+  if (loss.after === null) return lost >= SHARP.dropped || (lost >= SHARP.halved && lost >= SHARP.droppedShare * total);
+  if (loss.after === 0) return lost >= SHARP.emptied || holdsAccounts(loss.name);
+  return lost >= SHARP.halved && 2 * lost >= loss.before;
+}
+
+export function shrinkingIn(places: readonly CountedPlace[]): readonly Shrinking[] {
+  return (['rows', 'files'] as const).flatMap((unit) => {
+    const other = unit === 'rows' ? 'files' : 'rows';
+    const own = new Map(places.flatMap((place) => (unitOf(place) === unit ? [[place, lossesIn(place)]] : [])));
+    // A version cannot have moved anything out of a volume that it does not get.
+    const movable = [...own].flatMap(([{ use }, losses]) => (use === 'unmounted' ? [] : losses));
+    const gains = gainsOf(places, unit);
+    const open = unexplained(movable, gains);
+    const gainOf = (some: readonly Gain[]): number => some.reduce((sum, { left }) => sum + left, 0);
+
+    return [...own].flatMap(([place, all]): Shrinking[] => {
+      const isUnmounted = place.use === 'unmounted';
+      const losses = all.filter((loss) => isUnmounted || open.has(loss));
+      const [lasting, lost] = [lastingIn(place), lostIn(losses)];
+      if (losses.length === 0) return [];
+      if (!isNearlyAll(lasting, losses)) {
+        const isSaid = ({ after }: Loss): boolean => after === 0 && place.hasOwnWarning === true;
+        const sharp = losses.filter((loss) => isSharp(loss, sumOf(lasting)) && !isSaid(loss));
+        return sharp.length === 0 ? [] : [{ place, extent: 'part', losses: sharp }];
+      }
+      // Files may have become rows, or rows files. An image may fill the volume that replaces an unmounted one.
+      const elsewhere = isUnmounted
+        ? unit === 'files' && lost > 1
+          ? gainOf(gains)
+          : 0
+        : gainOf(gainsOf(places, other));
+      const hasRows = unit === 'files' && totalOf(places, 'rows') > 0;
+      const least = hasRows ? GRAVE.filesBesideRows : isUnmounted ? 1 : GRAVE.least;
+      const isGrave =
+        lost >= least && lost >= GRAVE.shareOfAll * totalOf(places, unit) && elsewhere < MOVED_SHARE * lost;
+      const isWorthSaying =
+        isUnmounted || lost >= SHARP.emptied || lost === totalOf(places, unit) + totalOf(places, other);
+      return isGrave || isWorthSaying ? [{ place, extent: isGrave ? 'gone' : 'part', losses }] : [];
+    });
+  });
+}

@@ -1,0 +1,95 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { enterComposeHost, noImages } from './lib/compose-host.ts';
+import { databaseService, INIT_SQL } from './lib/compose-postgres.ts';
+import { addProject, composeFleet, type Files, type Project } from './lib/compose-project.ts';
+
+const noHost = await enterComposeHost();
+
+/** Deploys a commit, and returns the output on one line. */
+async function up(project: Project, files: Files, expected: 'passes' | 'stops'): Promise<string> {
+  await project.commit(files);
+  const { code, out, err } = await project.idunn('up', project.name);
+  assert.equal(code === 0 ? 'passes' : 'stops', expected, err + out);
+  return (err + out).replaceAll(/\s+/g, ' ');
+}
+
+const app = (migration: string): string => `import { mkdirSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { DatabaseSync } from 'node:sqlite';
+mkdirSync(process.env.DATA + '/uploads', { recursive: true });
+const database = new DatabaseSync(process.env.DATA + '/notes');
+database.exec(\`PRAGMA journal_mode = WAL; CREATE TABLE IF NOT EXISTS users (name);
+  CREATE TABLE IF NOT EXISTS notes (text); CREATE TABLE IF NOT EXISTS tags (name); ${migration}\`);
+createServer(({ method, url }, response) => {
+  if (method === 'POST') {
+    for (const table of ['users', 'notes', 'tags']) database.exec(\`INSERT INTO \${table} VALUES (1)\`);
+    writeFileSync(process.env.DATA + '/uploads' + url, '');
+  }
+  response.end(String(database.prepare('SELECT count(*) AS n FROM notes').get().n));
+}).listen(80);
+`;
+const notes = (directory: string, volume = 'data'): string => `services:
+  web:
+    image: node:24
+    command: [node, /app/app.mjs]
+    stop_signal: SIGKILL
+    environment: { DATA: ${directory} }
+    ports: ["127.0.0.1:8080:80"]
+    volumes: ["${volume}:/data", "./app:/app"]
+volumes: { ${volume}: {} }
+`;
+
+test('a version that does not find its SQLite database is stopped, and lost rows give a warning', {
+  skip: noHost,
+}, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const pages = (text: string | null): Files => Object.fromEntries([1, 2, 3, 4].map((n) => [`app/pages/${n}`, text]));
+  const project = await addProject(fleet, 'notes', {
+    'compose.yaml': notes('/data'),
+    'app/app.mjs': app(''),
+    ...pages('text'),
+  });
+  await project.firstUp();
+  const url = await project.url();
+  for (const name of 'abcde') await fetch(`${url}/${name}`, { method: 'POST' });
+
+  const elsewhere = await up(project, { 'compose.yaml': notes('/var/lib/notes') }, 'stops');
+  assert.match(elsewhere, /second, empty database: \/var\/lib\/notes\/notes in the container web/);
+  assert.match(elsewhere, /does not use notes in data, which has 15 rows/);
+  assert.match(await up(project, { 'compose.yaml': notes('/data', 'store') }, 'stops'), /database: notes in store/);
+
+  const sound = await up(project, { 'compose.yaml': notes('/data'), ...pages(null) }, 'passes');
+  assert.match(sound, /rows and files are all there/);
+  const cascade = await up(project, { 'app/app.mjs': app('DELETE FROM tags') }, 'passes');
+  assert.match(cascade, /loses rows of notes in data: tags \(5 → 0 rows\)/);
+  assert.equal(await (await fetch(url)).text(), '5');
+});
+
+const shop = (statement: string): string => `services:
+  web:
+    image: busybox
+    command: [httpd, -f, -h, /etc]
+    stop_signal: SIGKILL
+    ports: ["127.0.0.1:8080:80"]
+    depends_on: { migrate: { condition: service_completed_successfully } }
+  migrate:
+    image: postgres:17
+    entrypoint: [psql, "postgres://shop:password-of-the-shop@db/shop", -c, "${statement}"]
+    depends_on: { db: { condition: service_healthy } }
+${databaseService('17')}`;
+
+test('a one-off migration that empties PostgreSQL is stopped, and one that renames is not', {
+  skip: noHost || noImages('postgres:17'),
+}, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const project = await addProject(fleet, 'shop', { 'compose.yaml': shop('SELECT 1'), 'init.sql': INIT_SQL });
+  await project.firstUp();
+  const emptied = await up(project, { 'compose.yaml': shop('TRUNCATE goods') }, 'stops');
+  assert.match(emptied, /loses nearly all rows of shop in db: goods \(at least 10,000 → 0 rows\)/);
+  const renamed = await up(project, { 'compose.yaml': shop('ALTER TABLE goods RENAME TO products') }, 'passes');
+  assert.match(renamed, /counted rows, of which 1 table or folder shrank or moved/);
+  assert.doesNotMatch(renamed, /loses/);
+});
