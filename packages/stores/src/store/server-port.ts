@@ -88,7 +88,7 @@ export interface TrialDatabase {
   /** The tables that had rows in the copy, and now have none. */
   emptiedTables(): Promise<readonly string[]>;
   /** Counts the rows of each table, up to a limit. Throws if the tables cannot be listed. */
-  countRows(signal: AbortSignal): Promise<readonly ServerTable[]>;
+  readonly countRows: (signal: AbortSignal) => Promise<readonly ServerTable[]>;
   /** Refuses if a transaction of the live database has been open since the copy was made. */
   whyBusy(): Promise<Refusal | null>;
   /**

@@ -75,9 +75,12 @@ export function storeContract(
       const found = await onTrialCopy(request, context, async ({ path: root }) =>
         server === null
           ? attempt({ root, url: '' })
-          : server.onTrialCopy({ state, rehearsal }, t.signal, ({ access }) =>
-              attempt({ root, url: bench.reach?.(access) ?? access.url }),
-            ),
+          : server.onTrialCopy({ state, rehearsal }, t.signal, async ({ access, countRows }) => {
+              const tried = await attempt({ root, url: bench.reach?.(access) ?? access.url });
+              const counts = (await countRows(t.signal)).map(({ name, count }) => [name, count]);
+              assert.deepEqual(counts, [[bench.table?.split(/[/.]/).at(-1), 2]]);
+              return tried;
+            }),
       );
       assert.deepEqual(must(found), ['a', 'trial']);
       assert.deepEqual(await list(old), ['a']);
