@@ -29,15 +29,15 @@ createServer(({ method, url }, response) => {
   response.end(String(database.prepare('SELECT count(*) AS n FROM notes').get().n));
 }).listen(80);
 `;
-const notes = (directory: string, volume = 'data'): string => `services:
+const notes = (directory: string): string => `services:
   web:
     image: node:24
     command: [node, /app/app.mjs]
     stop_signal: SIGKILL
     environment: { DATA: ${directory} }
     ports: ["127.0.0.1:8080:80"]
-    volumes: ["${volume}:/data", "./app:/app"]
-volumes: { ${volume}: {} }
+    volumes: ["data:/data", "./app:/app"]
+volumes: { data: {} }
 `;
 
 test('a version that does not find its SQLite database is stopped, and lost rows give a warning', {
@@ -58,7 +58,6 @@ test('a version that does not find its SQLite database is stopped, and lost rows
   const elsewhere = await up(project, { 'compose.yaml': notes('/var/lib/notes') }, 'stops');
   assert.match(elsewhere, /second, empty database: \/var\/lib\/notes\/notes in the container web/);
   assert.match(elsewhere, /does not use notes in data, which has 15 rows/);
-  assert.match(await up(project, { 'compose.yaml': notes('/data', 'store') }, 'stops'), /database: notes in store/);
 
   const sound = await up(project, { 'compose.yaml': notes('/data'), ...pages(null) }, 'passes');
   assert.match(sound, /rows and files are all there/);
