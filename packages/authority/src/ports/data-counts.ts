@@ -1,6 +1,7 @@
 // What a machine counts on a copy, before and after a version starts there. An app chose the paths and the names, so
 // they may be private.
 import { z } from 'zod';
+import { checkOrdersSchema } from './check-result.ts';
 
 /** The size of one table, collection or folder. */
 const countedSize = z.object({
@@ -29,11 +30,11 @@ const countedPlace = location.extend({
   before: z.array(countedSize).readonly().nullable(),
   after: z.array(countedSize).readonly().nullable(),
   /**
-   * What the version did with a place that existed. `used`: it wrote there, or holds it open. `untouched`: nothing shows
-   * a use. `avoided`: the same, although the live version holds it open. `unmounted`: its program remains, but no longer
-   * gets it. `retired`: its program is gone too. In the last two cases, `after` repeats `before`.
+   * What the version did with a place that existed. `used`: it wrote there, or holds it open. `untouched`: nothing
+   * shows a use. `avoided`: the same, although the live version holds it open. `retired`: the version lacks the
+   * server's service, and `after` only repeats `before`.
    */
-  use: z.enum(['used', 'untouched', 'avoided', 'unmounted', 'retired']),
+  use: z.enum(['used', 'untouched', 'avoided', 'retired']),
   /** The rehearsal of the migration warns of each table that is emptied here. */
   hasOwnWarning: z.literal(true).exactOptional(),
 });
@@ -57,5 +58,7 @@ export const dataCountsSchema = z.object({
   uncounted: z.array(location).readonly(),
   /** The version runs more programs than the live one. Those may rightly begin data of their own. */
   addsPrograms: z.literal(true).exactOptional(),
+  /** Set if the service's own check ran before the second count, and so may have changed the data. */
+  afterChecks: checkOrdersSchema.exactOptional(),
 });
 export type DataCounts = z.infer<typeof dataCountsSchema>;

@@ -117,7 +117,7 @@ export interface ReplayedBuilds {
   readonly deployment?: {
     readonly transaction: string;
     /** What the operator has asked for. With `deployAnyway`, no finding stops the deployment. */
-    readonly request: Pick<UpRequest, 'ref' | 'images' | 'deployAnyway'>;
+    readonly request: Pick<UpRequest, 'ref' | 'images' | 'deployAnyway' | 'newState'>;
     /** It keeps the live code, and restarts a program with other settings. */
     readonly isRestart: boolean;
   };

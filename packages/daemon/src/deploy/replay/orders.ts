@@ -5,6 +5,7 @@ import { type Plan, replayStartMs } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ReplayDeps } from './deps.ts';
 import { loggedInSampleFor, requestOf, sampleFor, whyNoCopy } from './requests.ts';
+import { data } from './rules/data.ts';
 import { RULES, RULES_FOR_GOING_BACK } from './rules/index.ts';
 import { loggedIn } from './rules/logged-in.ts';
 import type { Measures, Rule } from './rules/rule.ts';
@@ -32,6 +33,8 @@ export async function scopeOf(deps: ReplayDeps, builds: ReplayedBuilds, signal: 
   const rules = (deployment === undefined ? RULES_FOR_GOING_BACK : RULES).flatMap((rule) => {
     const setting = settingOf(rule, builds);
     const mode = setting === null ? 'stop' : modeOf(deps.settings, setting);
+    // With `--new-state`, the operator has accepted that data is left behind.
+    if (rule === data && deployment?.request.newState === true) return [];
     return mode === 'off' || !runsOnCopy ? [] : [{ rule, warnsWithout: mode === 'stop' ? null : setting }];
   });
   const measuresOf = (some: typeof rules): Measures =>

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { CountedPlace, DataCounts } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
 import { messageOf } from '@idunn/kernel';
-import { compareLooks, compareReadings, joinCounts, lookAtRoot, NO_COUNTS, type RootLook } from '@idunn/stores/counts';
+import { compareLooks, compareReadings, type DataRoot, joinCounts, lookAtRoot, NO_COUNTS, type RootLook } from '@idunn/stores/counts';
 import type { ComposeContext } from '../context.ts';
 import { livePlacement } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
@@ -11,7 +11,7 @@ import { mountsInData } from '../run/mounts.ts';
 import { isDeclaredOneOff } from '../run/services.ts';
 import { below } from '../run/storage.ts';
 import { containersAt, reaches } from './containers.ts';
-import { type ProjectRoot, rootsOf, withoutProvided } from './roots.ts';
+import { rootsOf, withoutProvided } from './roots.ts';
 import { compareServer, countLiveServers, countServer, type LiveServer, serversAmong } from './servers.ts';
 import { countLayer, type ProjectSide, useOf } from './use.ts';
 
@@ -29,7 +29,7 @@ export type CountAfter = (started: RunnableProject, requests: Promise<unknown>) 
 interface Before {
   readonly live: ProjectSide;
   readonly servers: Promise<readonly LiveServer[]>;
-  readonly roots: readonly (ProjectRoot & { readonly look: RootLook })[];
+  readonly roots: readonly (DataRoot & { readonly look: RootLook })[];
 }
 
 /**
@@ -49,7 +49,7 @@ export function beginCounts(orders: CountOrders): () => Promise<CountAfter> {
 
   async function countBefore(): Promise<Before> {
     const live = { containers: await containers, data: placement.data };
-    const roots = await withoutProvided(project, await rootsOf(project, live.containers));
+    const roots = await withoutProvided(project, rootsOf(project));
     const looked = roots.map(async (root) => ({ ...root, look: await lookAtRoot(root, signal) }));
     return { live, servers, roots: await Promise.all(looked) };
   }
@@ -101,12 +101,8 @@ async function countAfter(
 }
 
 async function compareRoots({ project, signal }: CountOrders, before: Before): Promise<readonly DataCounts[]> {
-  const compared = (await withoutProvided(project, before.roots)).map(async ({ look, dropped, ...root }) => {
-    if (dropped === undefined) return compareLooks(look, await lookAtRoot(root, signal, look));
-    const counts = compareLooks(look, look);
-    return { ...counts, places: counts.places.map((place) => ({ ...place, use: dropped })) };
-  });
-  return Promise.all(compared);
+  const roots = await withoutProvided(project, before.roots);
+  return Promise.all(roots.map(async ({ look, ...root }) => compareLooks(look, await lookAtRoot(root, signal, look))));
 }
 
 /** Compares the servers whose files the copy has. The files of any other engine are named as not counted. */

@@ -1,40 +1,17 @@
 // Chooses the volumes and mounted paths that are counted.
 import type { DataRoot } from '@idunn/stores/counts';
-import type { Freezable } from '../data/freezer.ts';
 import { writtenPathOf } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
 import { mountsInData } from '../run/mounts.ts';
 import { below } from '../run/storage.ts';
-import { readLedger } from '../run/stored.ts';
 import { providedPaths } from '../run/sync-files.ts';
-import { mounts } from './containers.ts';
 
-export interface ProjectRoot extends DataRoot {
-  /** Set if the live version mounts the root, and this version does not. */
-  readonly dropped?: 'unmounted' | 'retired';
-}
-
-const overlaps = (one: string, other: string): boolean => (below(one, other) ?? below(other, one)) !== null;
-
-/** The outermost paths that the project may write, and those that only the `live` containers mount. */
-export async function rootsOf(project: RunnableProject, live: readonly Freezable[]): Promise<readonly ProjectRoot[]> {
-  const { model, placement } = project;
-  const mounted = mountsInData(project, Object.keys(model.services));
-  // The ledger also has the volumes that earlier versions have left behind.
-  const held = (await readLedger(placement)).volumes;
-  const isMounted = (path: string): boolean => mounted.some((mount) => overlaps(mount.path, path));
-  const usersOf = (path: string): readonly Freezable[] => live.filter((container) => mounts(container, path));
-  const dropped = held.filter((path) => !isMounted(path) && usersOf(path).length > 0);
-  const paths = [...new Set([...mounted.flatMap(({ path, isWritable }) => (isWritable ? path : [])), ...dropped])];
+/** The outermost paths that the project may write. Planning has refused a version that drops one with data. */
+export function rootsOf(project: RunnableProject): readonly DataRoot[] {
+  const mounted = mountsInData(project, Object.keys(project.model.services));
+  const paths = [...new Set(mounted.flatMap(({ path, isWritable }) => (isWritable ? path : [])))];
   const outermost = paths.filter((path) => !paths.some((other) => other !== path && below(other, path) !== null));
-  return outermost.map((path) => {
-    const root = { name: nameOf(path), base: placement.data, path };
-    if (isMounted(path)) return root;
-    return {
-      ...root,
-      dropped: usersOf(path).some(({ service }) => service in model.services) ? 'unmounted' : 'retired',
-    };
-  });
+  return outermost.map((path) => ({ name: nameOf(path), base: project.placement.data, path }));
 }
 
 /** Leaves out the files that Git provides now, because a commit may rightly delete them. */

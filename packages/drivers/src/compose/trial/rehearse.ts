@@ -156,8 +156,7 @@ async function tryInRounds(trial: Trial, signal: AbortSignal): Promise<Outcome<M
   const hostPaths = [...hostPathsOf(project.model, placement).keys()];
   const hasNetwork = rehearsal.network === true;
   const common = { state, hasNetwork, changed: shape.changed, runsOneOffs: change.migrations.length > 0, progress };
-  // With `newState`, the operator has accepted that data is left behind.
-  const countsData = orders?.countsData === true && change.newState !== true;
+  const countsData = orders?.countsData === true;
   let timeoutMs = Math.min(rehearsal.timeoutMs, memo.untried?.kind === 'late' ? SHORT_TIMEOUT_MS : Infinity);
   for (let leftOut: LeftOut = leftOutOrReason; ; ) {
     const start = { ...common, project, health: plan.health, leftOut, timeoutMs };

@@ -58,8 +58,8 @@ const SOUND: Readonly<Record<string, readonly CountedPlace[]>> = {
   'adds a second database beside a used one': [rows(SITE, { ...SITE }), rows(null, FRESH, { path: 'test.db' })],
   'rebuilds its search index': [rows(SITE, SITE), rows({ words: 5e3 }, null, { path: 'search.db' })],
   'moves files': [files({ uploads: 80, '': 2 }, { 'media/originals': 80, '': 2 })],
-  'drops a cache volume': [files({ '': 80 }, { '': 80 }, { root: 'model-cache', use: 'unmounted' })],
-  'removes a service with its volume': [rows(SITE, SITE, { use: 'retired' })],
+  'empties a cache volume': [files({ '': 80 }, {}, { root: 'model-cache' })],
+  'renames its server': [rows(SITE, SITE, { use: 'retired' }), rows(null, SITE, { root: 'postgres' })],
   'changes a table that is too large to count': [
     { ...rows({ post: 20_000 }, {}), after: [{ name: 'post', count: 4_000, estimate: 4_500 }] },
   ],
@@ -105,10 +105,10 @@ test('it stops at a second, empty database, also of another kind', () => {
   assert.match(saidOf(...tenants, begun), /^warning/);
 });
 
-test('an unmounted volume is one finding', () => {
-  const old = [rows(SITE, SITE, { use: 'unmounted' }), files({ up: 20 }, { up: 20 }, { use: 'unmounted' })];
-  assert.equal(saidOf(...old), 'stop: The new version no longer mounts data, which has 49 rows (app.db in data).');
-  assert.match(saidOf(...old, rows(null, FRESH, { root: 'store' })), /^stop: [^\n]*second, empty database[^\n]*$/);
+test('the live version also runs the check that may have deleted the rows', () => {
+  const checks = { timeoutMs: 1_000 };
+  const candidate = { data: countsOf([rows(SITE, FRESH)], { afterChecks: checks }) };
+  assert.deepEqual(data.suspicion?.({ target: 'blog', pages: [], candidate }), { measures: { countsData: true, checks } });
 });
 
 test('a database that the version avoids stops it only if the live version uses it on a copy', () => {

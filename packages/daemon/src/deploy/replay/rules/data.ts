@@ -18,7 +18,8 @@ export const data: Rule = {
   measures: ({ state }) => (state === null ? {} : { countsData: true }),
   suspicion({ candidate }) {
     const { fresh = [], shrunk = [] } = candidate.data ? harmIn(candidate.data) : {};
-    return fresh.length + shrunk.length === 0 ? null : { measures: { countsData: true } };
+    const checks = candidate.data?.afterChecks;
+    return fresh.length + shrunk.length === 0 ? null : { measures: { countsData: true, ...(checks && { checks }) } };
   },
   judge({ target, candidate: { data: counts }, live, whyNoLive }) {
     if (counts === undefined) return { findings: [] };
@@ -36,10 +37,7 @@ export const data: Rule = {
     }
     const findings = [
       ...fresh.map((one) => findingOn(one.old, one.isSure, describeFresh(one, namer), REMEDIES.elsewhere)),
-      ...shrunk.map((one) => {
-        const remedy = one.place.use === 'unmounted' ? REMEDIES.elsewhere : REMEDIES.deleted;
-        return findingOn(one.place, one.extent === 'gone', describeShrinking(one, namer), remedy);
-      }),
+      ...shrunk.map((one) => findingOn(one.place, one.extent === 'gone', describeShrinking(one, namer), REMEDIES.deleted)),
     ];
 
     const hasFinding = (place: CountedPlace, name: string): boolean =>
@@ -66,17 +64,7 @@ function harmIn(counts: DataCounts, live?: DataCounts): { fresh: readonly FreshS
     (begun === null && live?.places.some((one) => isSameLocation(one, old) && one.use !== 'used') === true);
   const fresh = freshStartsIn(counts).filter((one) => !isAlsoLive(one));
   const places = live === undefined ? counts.places : counts.places.map((place) => asLiveLeavesIt(place, live));
-
-  // An unmounted volume is one finding, whatever it holds.
-  const said = new Set(fresh.map(({ old }) => old.root));
-  const shrunk = shrinkingIn(places)
-    .toSorted((one, other) => Number(other.extent === 'gone') - Number(one.extent === 'gone'))
-    .filter(({ place: { use, root }, extent }) => {
-      const isSaid = said.has(root) && (extent === 'part' || fresh.every((one) => one.old.root !== root || one.isSure));
-      if (use === 'unmounted') said.add(root);
-      return use !== 'unmounted' || !isSaid;
-    });
-  return { fresh, shrunk };
+  return { fresh, shrunk: shrinkingIn(places) };
 }
 
 /** Lowers each count before the start to what the live version has left on its copy. */
@@ -86,7 +74,7 @@ function asLiveLeavesIt(place: CountedPlace, live: DataCounts): CountedPlace {
   const left = new Map(
     same.after?.map(({ name, count, estimate }) => [name, estimate === undefined ? count : Infinity]),
   );
-  const after = new Map(place.use === 'unmounted' ? [] : place.after?.map(({ name, count }) => [name, count]));
+  const after = new Map(place.after?.map(({ name, count }) => [name, count]));
   const before = place.before.map((size) => {
     // Not below what the new version has left, because the difference would count as a gain.
     const least = Math.max(left.get(size.name) ?? 0, after.get(size.name) ?? 0);
@@ -103,18 +91,14 @@ const atLeast = (sizes: readonly CountedSize[] | null | undefined): string =>
   sizes?.some(({ estimate }) => estimate !== undefined) ? 'at least ' : '';
 
 function describeFresh({ what, old, begun, size }: FreshStart, namer: Namer): string {
-  const held = `${namer.place(old)}, which has ${'before' in old ? atLeast(old.before) : ''}${amount(size, what === 'folder' ? 'files' : 'rows')}`;
+  const rowsOrFiles = 'before' in old ? atLeast(old.before) + amount(size, 'rows') : amount(size, 'files');
+  const held = `${namer.place(old)}, which has ${rowsOrFiles}`;
   if (begun === null) return `On a copy, the new version does not open ${held}. The live version holds it open.`;
   return `On a copy, the new version begins a second, empty ${what}: ${namer.place(begun)}. It does not use ${held}.`;
 }
 
 function describeShrinking({ place, extent, losses }: Shrinking, namer: Namer): string {
   const unit = unitOf(place);
-  const lost = losses.reduce((sum, { before, after }) => sum + before - (after ?? 0), 0);
-  if (place.use === 'unmounted') {
-    const where = place.path === '' ? '' : ` (${namer.place(place)})`;
-    return `The new version no longer mounts ${place.root}, which has ${atLeast(place.before)}${amount(lost, unit)}${where}.`;
-  }
   const parts = losses
     .toSorted((one, other) => other.before - one.before)
     .map(({ name, before, after }) => {

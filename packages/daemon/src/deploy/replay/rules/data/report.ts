@@ -30,7 +30,7 @@ export function reportedCounts(
   hasFinding: (place: CountedPlace, name: string) => boolean,
 ): readonly RehearsedCount[] {
   const counts = places.flatMap((place) => {
-    const [before, after] = [place.before, place.use === 'unmounted' ? null : place.after].map(
+    const [before, after] = [place.before, place.after].map(
       (sizes) => new Map(sizes?.map((size) => [size.name, size])),
     );
     const shown = (size: CountedSize | undefined): number | null => size?.estimate ?? size?.count ?? null;

@@ -35,7 +35,7 @@ export const totalOf = (places: readonly CountedPlace[], unit: 'rows' | 'files')
 
 /** Every lasting table or folder that is smaller than before. One that is still too large to count has lost nothing. */
 export function lossesIn(place: CountedPlace): readonly Loss[] {
-  const after = new Map(place.use === 'unmounted' ? [] : place.after?.map((size) => [size.name, size]));
+  const after = new Map(place.after?.map((size) => [size.name, size]));
   return lastingIn(place).flatMap(({ name, count: before }) => {
     const now = after.get(name);
     // The machine lists no empty folder.
@@ -114,15 +114,12 @@ export function shrinkingIn(places: readonly CountedPlace[]): readonly Shrinking
   return (['rows', 'files'] as const).flatMap((unit) => {
     const other = unit === 'rows' ? 'files' : 'rows';
     const own = new Map(places.flatMap((place) => (unitOf(place) === unit ? [[place, lossesIn(place)]] : [])));
-    // A version cannot have moved anything out of a volume that it does not get.
-    const movable = [...own].flatMap(([{ use }, losses]) => (use === 'unmounted' ? [] : losses));
-    const gains = gainsOf(places, unit);
-    const open = unexplained(movable, gains);
-    const gainOf = (some: readonly Gain[]): number => some.reduce((sum, { left }) => sum + left, 0);
+    const open = unexplained([...own.values()].flat(), gainsOf(places, unit));
+    // Files may have become rows, or rows files.
+    const converted = gainsOf(places, other).reduce((sum, { left }) => sum + left, 0);
 
     return [...own].flatMap(([place, all]): Shrinking[] => {
-      const isUnmounted = place.use === 'unmounted';
-      const losses = all.filter((loss) => isUnmounted || open.has(loss));
+      const losses = all.filter((loss) => open.has(loss));
       const [lasting, lost] = [lastingIn(place), lostIn(losses)];
       if (losses.length === 0) return [];
       if (!isNearlyAll(lasting, losses)) {
@@ -130,18 +127,12 @@ export function shrinkingIn(places: readonly CountedPlace[]): readonly Shrinking
         const sharp = losses.filter((loss) => isSharp(loss, sumOf(lasting)) && !isSaid(loss));
         return sharp.length === 0 ? [] : [{ place, extent: 'part', losses: sharp }];
       }
-      // Files may have become rows, or rows files. An image may fill the volume that replaces an unmounted one.
-      const elsewhere = isUnmounted
-        ? unit === 'files' && lost > 1
-          ? gainOf(gains)
-          : 0
-        : gainOf(gainsOf(places, other));
       const hasRows = unit === 'files' && totalOf(places, 'rows') > 0;
-      const least = hasRows ? GRAVE.filesBesideRows : isUnmounted ? 1 : GRAVE.least;
+      const least = hasRows ? GRAVE.filesBesideRows : GRAVE.least;
       const isGrave =
-        lost >= least && lost >= GRAVE.shareOfAll * totalOf(places, unit) && elsewhere < MOVED_SHARE * lost;
+        lost >= least && lost >= GRAVE.shareOfAll * totalOf(places, unit) && converted < MOVED_SHARE * lost;
       const isWorthSaying =
-        isUnmounted || lost >= SHARP.emptied || lost === totalOf(places, unit) + totalOf(places, other);
+        lost >= SHARP.emptied || lost === totalOf(places, unit) + totalOf(places, other);
       return isGrave || isWorthSaying ? [{ place, extent: isGrave ? 'gone' : 'part', losses }] : [];
     });
   });
