@@ -3,7 +3,15 @@ import { join } from 'node:path';
 import type { CountedPlace, DataCounts } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
 import { messageOf } from '@idunn/kernel';
-import { compareLooks, compareReadings, type DataRoot, joinCounts, lookAtRoot, NO_COUNTS, type RootLook } from '@idunn/stores/counts';
+import {
+  compareLooks,
+  compareReadings,
+  type DataRoot,
+  joinCounts,
+  lookAtRoot,
+  NO_COUNTS,
+  type RootLook,
+} from '@idunn/stores/counts';
 import type { ComposeContext } from '../context.ts';
 import { livePlacement } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';

@@ -108,7 +108,9 @@ test('it stops at a second, empty database, also of another kind', () => {
 test('the live version also runs the check that may have deleted the rows', () => {
   const checks = { timeoutMs: 1_000 };
   const candidate = { data: countsOf([rows(SITE, FRESH)], { afterChecks: checks }) };
-  assert.deepEqual(data.suspicion?.({ target: 'blog', pages: [], candidate }), { measures: { countsData: true, checks } });
+  assert.deepEqual(data.suspicion?.({ target: 'blog', pages: [], candidate }), {
+    measures: { countsData: true, checks },
+  });
 });
 
 test('a database that the version avoids stops it only if the live version uses it on a copy', () => {

@@ -37,7 +37,9 @@ export const data: Rule = {
     }
     const findings = [
       ...fresh.map((one) => findingOn(one.old, one.isSure, describeFresh(one, namer), REMEDIES.elsewhere)),
-      ...shrunk.map((one) => findingOn(one.place, one.extent === 'gone', describeShrinking(one, namer), REMEDIES.deleted)),
+      ...shrunk.map((one) =>
+        findingOn(one.place, one.extent === 'gone', describeShrinking(one, namer), REMEDIES.deleted),
+      ),
     ];
 
     const hasFinding = (place: CountedPlace, name: string): boolean =>

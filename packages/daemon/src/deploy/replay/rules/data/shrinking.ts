@@ -131,8 +131,7 @@ export function shrinkingIn(places: readonly CountedPlace[]): readonly Shrinking
       const least = hasRows ? GRAVE.filesBesideRows : GRAVE.least;
       const isGrave =
         lost >= least && lost >= GRAVE.shareOfAll * totalOf(places, unit) && converted < MOVED_SHARE * lost;
-      const isWorthSaying =
-        lost >= SHARP.emptied || lost === totalOf(places, unit) + totalOf(places, other);
+      const isWorthSaying = lost >= SHARP.emptied || lost === totalOf(places, unit) + totalOf(places, other);
       return isGrave || isWorthSaying ? [{ place, extent: isGrave ? 'gone' : 'part', losses }] : [];
     });
   });
