@@ -1,14 +1,17 @@
 // `idunn up --look` with the real Gitea in a Compose project, in a real browser.
 import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { withWebsite } from '@idunn/config';
 import { launchBrowser, NO_CHROMIUM } from '../../proofs/lib/page/browser.ts';
+import { ALL_ON_AGENT } from './lib/compose-agent.ts';
 import { imageNamed } from './lib/compose-host/images.ts';
 import { addImage } from './lib/compose-host/mirror.ts';
 import { enterComposeHost } from './lib/compose-host.ts';
 import { addProject, composeFleet, inEngine } from './lib/compose-project.ts';
 import { GITEA, NO_GITEA } from './lib/gitea.ts';
-import { openLook } from './lib/look.ts';
+import { askCopy, openLook } from './lib/look.ts';
 import { until } from './lib/until.ts';
 
 const skip = (await enterComposeHost()) || NO_CHROMIUM || NO_GITEA;
@@ -104,4 +107,54 @@ test('the operator uses Gitea on a copy, and production gets no write', { skip }
     (containers) => containers.length === 1,
     { againMs: 500 },
   );
+});
+
+const SHOP = `services:
+  web:
+    image: shop:stable
+    init: true
+    command: sh -c 'echo web $$VERSION > /tmp/index.html; head -c 3000000 /dev/zero > /tmp/large.bin; exec httpd -f -h /tmp'
+    ports: ["127.0.0.1:8080:80"]
+    volumes: ["data:/data"]
+  api:
+    image: shop:stable
+    init: true
+    command: sh -c 'echo api $$VERSION of http://127.0.0.1:8080/ > /tmp/index.html; date >> /data/starts; exec httpd -f -h /tmp'
+    volumes: ["data:/data"]
+volumes: { data: {} }
+`;
+
+async function publishShop(version: number): Promise<void> {
+  const { layers, config } = imageNamed('busybox', 'latest') ?? assert.fail('no image of busybox');
+  await addImage('shop', 'stable', { layers, config: { ...config, Env: ['PATH=/usr/bin:/bin', `VERSION=${version}`] } });
+}
+
+test('a followed tag waits for a look at all its websites', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  await Promise.all([publishShop(1), fleet.daemon()]);
+  const shop = await addProject(fleet, 'shop', { 'compose.yaml': SHOP });
+  await shop.firstUp();
+  // The owner of an agent's machine grants `exec` when a command first needs it.
+  if (ALL_ON_AGENT) await shop.must('exec', 'shop', '--container', 'web', '--', 'true');
+  const file = join(fleet.directory, 'bindings/shop.toml');
+  const binding = withWebsite(await readFile(file, 'utf8'), 'api', { to: 'api:80', listen: { host: '127.0.0.1', port: 8081 } });
+  await writeFile(file, binding.replace(/^\[rehearsal\]\n/m, '$&look = true\n'));
+  const liveText = async () => (await fetch(await shop.url())).text();
+
+  await publishShop(2);
+  await shop.must('up', 'shop', '--follow-tags', `${new Date().toISOString().slice(11, 16)} UTC`);
+  await until(
+    () => shop.must('status', 'shop'),
+    (status) => /waits for a look: .*a new image for shop:stable/.test(status),
+    { limitMs: 180_000, againMs: 3_000 },
+  );
+  assert.equal(await liveText(), 'web 1\n');
+
+  const look = await openLook(t, fleet, 'shop', shop.repository);
+  const [web = '', api = ''] = look.address.websites.map(({ url }) => url);
+  assert.match(await askCopy(web), /web 2/);
+  assert.ok((await askCopy(api)).includes(`api 2 of ${web}`));
+  assert.equal((await askCopy(`${web}large.bin`)).length, 3_000_000);
+  await shop.must('up', 'shop', '--go-live');
+  assert.equal(await liveText(), 'web 2\n');
 });

@@ -1,18 +1,15 @@
 // `idunn up --look` and the page, in a real browser, with an app that has a fixed root URL.
 import assert from 'node:assert/strict';
-import { realpathSync } from 'node:fs';
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { launchBrowser, NO_CHROMIUM } from '../../proofs/lib/page/browser.ts';
 import { linkOf } from '../../proofs/lib/page/visit.ts';
-import { addAttended } from './lib/attended.ts';
 import { makeFleet } from './lib/fleet.ts';
 import { needsGroups } from './lib/groups.ts';
-import { boardServer, openLook } from './lib/look.ts';
+import { addBoard, boardServer, openLook } from './lib/look.ts';
 import { until } from './lib/until.ts';
-import { IS_ROOT } from './lib/users.ts';
 
 const SHOTS = process.env['IDUNN_PAGE_REPORT'];
 const shoot = (page: Page, name: string) => SHOTS && page.screenshot({ path: join(SHOTS, `look-${name}.png`) });
@@ -21,22 +18,7 @@ const markOf = (page: Page) => page.evaluate<string>("getComputedStyle(document.
 test('a look at a new version, on a copy of the data', { skip: NO_CHROMIUM || needsGroups }, async (t) => {
   const fleet = await makeFleet(t);
   await fleet.daemon();
-  const port = Number(new URL(fleet.url).port) + 18;
-  const [root, live] = [join(fleet.work, 'board'), `http://127.0.0.1:${port}`];
-  await mkdir(root);
-  await addAttended(fleet, {
-    target: 'board',
-    ...(IS_ROOT && { user: 'irc' }),
-    files: { 'server.mjs': boardServer('one', live) },
-    service:
-      'path = "server.mjs"\ninterpreter = "node"\nargs = ["{state-root}", "{endpoint-port}"]\n' +
-      'protocol = "http"\nrouted = true',
-    health: 'kind = "http"\npath = "/health"\ninterval_ms = 200',
-    recipe: '[[state.store]]\nid = "app"\nkind = "sqlite"\npath = "app.db"\n',
-    interpreter: { name: 'node', path: realpathSync(process.execPath) },
-    port,
-    binding: `[state]\nroot = "${root}"\n`,
-  });
+  const live = await addBoard(fleet);
   const exits = async (expected: number, line: string): Promise<string> => {
     const { code, out, err } = await fleet.idunn(...line.split(' '));
     assert.equal(code, expected, out + err);

@@ -56,6 +56,5 @@ export const discardRequest = z.strictObject({
 export const discarded = z.object({ schema: z.literal('idunn.discarded/v1'), target: z.string(), release: digest });
 
 export type WaitingStatus = z.infer<typeof waitingStatus>;
-export type LookRequest = z.infer<typeof lookRequest>;
 export type LookAddress = z.infer<typeof lookAddress>;
 export type LookEvent = z.infer<typeof lookEvent>;

@@ -2,9 +2,16 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { realpathSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
+import { get, type IncomingMessage } from 'node:http';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { text } from 'node:stream/consumers';
 import { type LookAddress, lookAddress } from '@idunn/schemas';
+import { addAttended } from './attended.ts';
 import type { Fleet, Scope } from './fleet.ts';
+import { IS_ROOT } from './users.ts';
 
 /** It accepts only its own `Host` and `Origin`, and its script also spells the root URL in a way that nobody can find. */
 export const boardServer = (version: string, root: string): string => `import { createHash } from 'node:crypto';
@@ -61,6 +68,35 @@ createServer(async (request, response) => {
   .listen(Number(process.argv[3]), '127.0.0.1');
 process.on('SIGTERM', () => process.exit(0));
 `;
+
+/** Adds the service `board`, and returns its root URL. */
+export async function addBoard(fleet: Fleet): Promise<string> {
+  const port = Number(new URL(fleet.url).port) + 16;
+  const [root, live] = [join(fleet.work, 'board'), `http://127.0.0.1:${port}`];
+  await mkdir(root);
+  await addAttended(fleet, {
+    target: 'board',
+    ...(IS_ROOT && { user: 'irc' }),
+    files: { 'server.mjs': boardServer('one', live) },
+    service:
+      'path = "server.mjs"\ninterpreter = "node"\nargs = ["{state-root}", "{endpoint-port}"]\n' +
+      'protocol = "http"\nrouted = true',
+    health: 'kind = "http"\npath = "/health"\ninterval_ms = 200',
+    recipe: '[[state.store]]\nid = "app"\nkind = "sqlite"\npath = "app.db"\n',
+    interpreter: { name: 'node', path: realpathSync(process.execPath) },
+    port,
+    binding: `[state]\nroot = "${root}"\n`,
+  });
+  return live;
+}
+
+/** Unlike a browser, Node does not resolve a name under `.localhost`. */
+export async function askCopy(url: string): Promise<string> {
+  const { host, port, pathname: path } = new URL(url);
+  const asked = get({ host: '127.0.0.1', port, path, headers: { host }, agent: false });
+  const [response] = (await once(asked, 'response')) as [IncomingMessage];
+  return text(response);
+}
 
 export interface OpenLook {
   readonly address: LookAddress;

@@ -9,7 +9,7 @@ import type { Requester } from '../records/requester.ts';
 import type { ExpectedPause } from '../records/transaction.ts';
 import type { UpRequest } from '../records/up.ts';
 import type { BatchesApi } from './batches/batches-api.ts';
-import type { Discard } from './intake/discard.ts';
+import type { DiscardOrder } from './intake/discard.ts';
 import type { ReleasesApi } from './life/releases-api.ts';
 import type { MovesApi, RegionTrouble } from './region/moves-api.ts';
 import type { RolloutsApi } from './rollout/rollouts-api.ts';
@@ -140,7 +140,7 @@ export interface EngineApi {
    */
   withUnrecordedBuild<T>(target: string, work: () => Promise<T>, machine?: string): Promise<T>;
   /** Gives up the release that waits for a look. */
-  discard(request: Discard): Promise<Outcome<'discarded'>>;
+  discard(request: DiscardOrder): Promise<Outcome<'discarded'>>;
   /** The machine on which the target may have processes, whatever its binding says now. */
   machineOf(target: string): string;
   /**

@@ -10,7 +10,10 @@ const responseWith = (statusCode: number) =>
 
 test('the relay names its server to the page, but not to a site that the daemon refuses', async (t) => {
   const relay = await startRelay(
-    { relayPage: ({ url }) => Promise.resolve(answered(responseWith(Number(url.slice(1))))) },
+    {
+      relayPage: ({ url }) => Promise.resolve(answered(responseWith(Number(url.slice(1))))),
+      connectToLook: () => assert.fail('no request names a copy'),
+    },
     portsFor(import.meta.url),
   );
   assert.ok(relay.ok);

@@ -1,1 +1,1 @@
-export type { LookListener, LookOrders, LookPort, RunningCopy } from '@idunn/drivers';
+export type { LookListener, LookOrders, LookPort, ServingCopy } from '@idunn/drivers';

@@ -1,6 +1,6 @@
 import { Duplex, PassThrough } from 'node:stream';
 import { digestSchema as digest, MachineSilent, refusalSchema } from '@idunn/authority';
-import type { LookOrders, LookPort, RunningCopy } from '@idunn/host';
+import type { LookOrders, LookPort, ServingCopy } from '@idunn/host';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { z } from 'zod';
 import { count, list, object, outcome, plan, rehearsal, text } from './common-shapes.ts';
@@ -39,7 +39,7 @@ export const lookRows: CallRows<CarriedLooks> = {
 
 /** The agent's side of a look. It ends the copy when the connection is lost. */
 export function serveLooks(port: LookPort, streams: ServedStreams): CarriedLooks {
-  const copies = new Map<string, RunningCopy>();
+  const copies = new Map<string, ServingCopy>();
   return {
     async start(orders) {
       const [over, events] = [new AbortController(), new PassThrough({ objectMode: true })];

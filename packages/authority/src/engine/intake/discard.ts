@@ -5,13 +5,13 @@ import type { EngineCore } from '../core.ts';
 import { put } from '../journal.ts';
 import { INTAKE_ATTEMPTS } from './intake.ts';
 
-export interface Discard extends Requester {
+export interface DiscardOrder extends Requester {
   readonly target: string;
   readonly release: Digest;
 }
 
 /** Ends the wait of a release. One write does that, so it needs no transaction and waits behind none. */
-export async function discardWaiting({ journal, ports }: EngineCore, request: Discard): Promise<Outcome<'discarded'>> {
+export async function discardWaiting({ journal, ports }: EngineCore, request: DiscardOrder): Promise<Outcome<'discarded'>> {
   const { target, release } = request;
   for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
     const stored = await journal.read('target', target);

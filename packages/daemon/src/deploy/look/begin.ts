@@ -8,8 +8,8 @@ import { readRecord, readServicePlan } from '../../core/records.ts';
 import type { Hosts } from '../../hosts/machines/hosts.ts';
 import { refusalOfAgent } from '../../hosts/machines/refusals.ts';
 import { tooOldFor } from '../../hosts/machines/too-old.ts';
-import { Entrance } from './entrance.ts';
-import { Look } from './look.ts';
+import { CopyEntrance } from './entrance.ts';
+import { OpenLook } from './look.ts';
 import { liveSitesOf, type VisitedHost } from './sites.ts';
 
 const LOG_LINES = 1_000;
@@ -20,7 +20,7 @@ export interface LookDeps {
   readonly api: () => Pick<ApiParts, 'engine' | 'routes' | 'certificates'>;
 }
 
-export async function beginLook(deps: LookDeps, target: string, waiting: WaitingVersion): Promise<Outcome<Look>> {
+export async function beginLook(deps: LookDeps, target: string, waiting: WaitingVersion): Promise<Outcome<OpenLook>> {
   const { store, fleet, machine } = deps.context;
   const { subject, transaction, migration, request } = waiting;
   const [plan, bound] = [await readServicePlan(store, subject.plan), fleet.last.fleet.bindings.get(target)];
@@ -49,10 +49,10 @@ export async function beginLook(deps: LookDeps, target: string, waiting: Waiting
   const asRefusal = (fault: unknown): Outcome<never> =>
     refused(refusalOfAgent(fault) ?? refusal('look-unavailable', `The copy does not run: ${messageOf(fault)}.`));
   return ok(
-    new Look({
+    new OpenLook({
       transaction,
       title: `COPY of ${target} at ${subject.revision.slice(0, 7)}`,
-      entrance: new Entrance(target, liveSitesOf(plan.route, await visitedHosts(deps, plan)), machine),
+      entrance: new CopyEntrance(target, liveSitesOf(plan.route, await visitedHosts(deps, plan)), machine),
       timers: machine.timers,
       run: (signal, listener) => looks.run(orders, signal, listener).catch(asRefusal),
     }),

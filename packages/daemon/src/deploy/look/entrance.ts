@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { LookAddress } from '@idunn/client';
 import { type Clock, digestBytes, type Ids } from '@idunn/kernel';
 import { copyAddresses } from './addresses.ts';
-import type { Exchange } from './headers.ts';
+import type { CopyExchange } from './headers.ts';
 import { OWN_PATH } from './mark.ts';
 import { type LiveSite, startPathOf } from './sites.ts';
 
@@ -12,13 +12,13 @@ const TICKETS = { limit: 32, lifetimeMs: 10 * 60_000 } as const;
 const COOKIE = '__Host-idunn-look';
 
 /** Where a browser reaches copies: under `.localhost` if `domain` is `null`, and otherwise by HTTPS under `domain`. */
-export interface Place {
+export interface LookPlace {
   readonly domain: string | null;
   /** Empty for the scheme's default. */
   readonly port: string;
 }
 
-export interface Visit extends Exchange {
+export interface CopyVisit extends CopyExchange {
   readonly isPublic: boolean;
 }
 
@@ -26,7 +26,7 @@ export interface Visit extends Exchange {
  * A name under `.localhost` never leaves the browser's computer, so the name itself is the secret. DNS and TLS give a
  * public name away, so there a browser needs a cookie, which it gets for a ticket.
  */
-export class Entrance {
+export class CopyEntrance {
   readonly #target: string;
   readonly #sites: readonly LiveSite[];
   readonly #machine: { readonly ids: Ids; readonly clock: Clock };
@@ -50,7 +50,7 @@ export class Entrance {
   }
 
   /** Returns the addresses for somebody who may look. */
-  invite(place: Place): Pick<LookAddress, 'url' | 'websites'> {
+  invite(place: LookPlace): Pick<LookAddress, 'url' | 'websites'> {
     const origins = this.#originsAt(place);
     const websites = this.#sites.map((site, at) => {
       const path = startPathOf(site);
@@ -67,7 +67,7 @@ export class Entrance {
   }
 
   /** `null` if the `Host` header names no site of this copy. */
-  visitOf(host: string): Visit | null {
+  visitOf(host: string): CopyVisit | null {
     const [hostname = '', port = ''] = host.toLowerCase().split(':');
     if (!/^\d{0,5}$/.test(port) || Number(port) > 65_535) return null;
     for (const domain of [null, ...this.#domains]) {
@@ -81,13 +81,13 @@ export class Entrance {
     return null;
   }
 
-  admits({ isPublic }: Visit, { cookie = '' }: IncomingHttpHeaders): boolean {
+  admits({ isPublic }: CopyVisit, { cookie = '' }: IncomingHttpHeaders): boolean {
     const expected = digestBytes(`${COOKIE}=${this.#pass}`);
     return !isPublic || cookie.split(/;\s*/).some((one) => digestBytes(one) === expected);
   }
 
   /** Takes a ticket, and sends the browser on: to the next site for its cookie, and at last to the first page. */
-  enter({ site, addresses: { origins } }: Visit, ticket: string): { location: string; 'set-cookie': string } | null {
+  enter({ site, addresses: { origins } }: CopyVisit, ticket: string): { location: string; 'set-cookie': string } | null {
     if ((this.#tickets.get(digestBytes(ticket)) ?? -Infinity) < this.#machine.clock.monotonicMs()) return null;
     const next = origins[this.#sites.indexOf(site) + 1];
     const start = `${origins[0]}${startPathOf(this.#sites[0] ?? site)}`;
@@ -105,7 +105,7 @@ export class Entrance {
     });
   }
 
-  #originsAt({ domain, port }: Place): readonly string[] {
+  #originsAt({ domain, port }: LookPlace): readonly string[] {
     const scheme = domain === null ? 'http' : 'https';
     return this.#namesUnder(domain).map((name) => new URL(`${scheme}://${name}:${port}`).origin);
   }

@@ -1,7 +1,7 @@
 // Rewrites the headers between a browser and a copy, so that the app sees its live address. Pure.
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http';
 import type { CopyAddresses } from './addresses.ts';
-import type { Destination, LiveSite } from './sites.ts';
+import type { CopyDestination, LiveSite } from './sites.ts';
 
 /** The client address that the app sees, from the range for documentation (RFC 5737). Some apps trust loopback. */
 const VISITOR = '192.0.2.1';
@@ -11,7 +11,7 @@ const OF_PROXIES = /^(?:forwarded|x-forwarded-.*|x-real-ip|idunn-.*)$/;
 const BEYOND_COPY = /^(?:strict-transport-security|alt-svc|clear-site-data|nel|report-to|reporting-endpoints)$/;
 const OWN_COOKIE = /^(?:__Host-)?idunn-/i;
 
-export interface Exchange {
+export interface CopyExchange {
   readonly site: LiveSite;
   readonly addresses: CopyAddresses;
   /** The copy's origin that the browser has asked. */
@@ -25,8 +25,8 @@ const without = (headers: IncomingHttpHeaders, ...dropped: readonly RegExp[]): I
 
 export function requestHeaders(
   headers: IncomingHttpHeaders,
-  { site, addresses }: Exchange,
-  { strippedPrefix }: Destination,
+  { site, addresses }: CopyExchange,
+  { strippedPrefix }: CopyDestination,
 ): OutgoingHttpHeaders {
   // A page's policy is derived from its text, so a page is never answered from the browser's cache.
   const conditions = headers.accept?.includes('text/html') ? [/^if-(?:none-match|modified-since)$/] : [];
@@ -49,14 +49,14 @@ export function requestHeaders(
 }
 
 /** Any header may name the live address: `Location`, `Link`, `Refresh`, `HX-Redirect`, or one of CORS. */
-export function responseHeaders(headers: IncomingHttpHeaders, exchange: Exchange): IncomingHttpHeaders {
+export function responseHeaders(headers: IncomingHttpHeaders, exchange: CopyExchange): IncomingHttpHeaders {
   const { 'set-cookie': cookies = [], ...rest } = without(headers, HOP_BY_HOP, BEYOND_COPY, /^transfer-encoding$/);
   const translated = Object.entries(rest).map(([name, value]) => [name, exchange.addresses.toCopy(String(value))]);
   const kept = cookies.filter((line) => !OWN_COOKIE.test(line)).map((line) => cookieOnCopy(line, exchange));
   return { ...Object.fromEntries(translated), 'set-cookie': kept, 'x-robots-tag': 'noindex' };
 }
 
-function cookieOnCopy(line: string, { origin, cookieDomain }: Exchange): string {
+function cookieOnCopy(line: string, { origin, cookieDomain }: CopyExchange): string {
   const [pair = '', ...attributes] = line.split(/;\s*/);
   // Not every browser takes a `Secure` cookie from `http://NAME.localhost`. One with a prefix must keep the attribute.
   const isRelaxed = origin.startsWith('http:') && !/^__(?:Secure|Host)-/i.test(pair);

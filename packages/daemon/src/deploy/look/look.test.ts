@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { test } from 'node:test';
 import { ok } from '@idunn/kernel';
-import { Entrance } from './entrance.ts';
-import { IDLE_MS, Look } from './look.ts';
+import { CopyEntrance } from './entrance.ts';
+import { IDLE_MS, OpenLook } from './look.ts';
 import type { LiveSite } from './sites.ts';
 
 const siteAt = (host: string): LiveSite =>
@@ -22,8 +22,8 @@ function bench() {
   };
   const clock = { bootId: 'boot', monotonicMs: () => nowMs, wallMs: () => nowMs };
   const ids = { fresh: (prefix: string) => `${prefix}-${String(++count).padStart(32, '0')}` };
-  const entrance = new Entrance('shop', [siteAt('shop.example'), siteAt('admin.example')], { ids, clock });
-  const look = new Look({
+  const entrance = new CopyEntrance('shop', [siteAt('shop.example'), siteAt('admin.example')], { ids, clock });
+  const look = new OpenLook({
     transaction: 'tx-1',
     title: 'COPY of shop',
     entrance,

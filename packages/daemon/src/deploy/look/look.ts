@@ -2,12 +2,12 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { LOOK_LIMIT_MS } from '@idunn/drivers';
-import type { LookListener, RunningCopy } from '@idunn/host';
+import type { LookListener, ServingCopy } from '@idunn/host';
 import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import type { ReleaseProgress } from '@idunn/release';
-import type { Entrance, Visit } from './entrance.ts';
+import type { CopyEntrance, CopyVisit } from './entrance.ts';
 import { markScript, markStyle, OWN_PATH } from './mark.ts';
-import { type Passage, proxyRequest, proxyUpgrade, sendNotice } from './proxy.ts';
+import { type CopyPassage, proxyRequest, proxyUpgrade, sendNotice } from './proxy.ts';
 import { destinationOf } from './sites.ts';
 
 export const IDLE_MS = 30 * 60_000;
@@ -17,28 +17,28 @@ export interface LookSetting {
   readonly transaction: string;
   /** The beginning of the mark, such as `Copy of shop at 1a2b3c4`. */
   readonly title: string;
-  readonly entrance: Entrance;
+  readonly entrance: CopyEntrance;
   readonly timers: Timers;
   readonly run: (signal: AbortSignal, listener: LookListener) => Promise<Outcome<unknown>>;
 }
 
-export class Look {
+export class OpenLook {
   readonly transaction: string;
-  readonly entrance: Entrance;
+  readonly entrance: CopyEntrance;
   /** Resolves once the copy serves, or with the reason why it never did. */
-  readonly started: Promise<Outcome<RunningCopy>>;
+  readonly started: Promise<Outcome<ServingCopy>>;
   /** Resolves with a sentence that says why the copy has ended. */
   readonly ended: Promise<string>;
   readonly #setting: LookSetting;
   readonly #over = new AbortController();
   readonly #followers = new Set<ReleaseProgress>();
-  #copy: RunningCopy | null = null;
+  #copy: ServingCopy | null = null;
   #holders = 0;
   #cancelIdle = (): void => {};
 
   constructor(setting: LookSetting) {
     [this.#setting, this.transaction, this.entrance] = [setting, setting.transaction, setting.entrance];
-    const started = Promise.withResolvers<Outcome<RunningCopy>>();
+    const started = Promise.withResolvers<Outcome<ServingCopy>>();
     const cancelLimit = setting.timers.after(LOOK_LIMIT_MS, () => this.end('A copy runs for at most 8 hours.'));
     const running = setting.run(this.#over.signal, {
       progress: (note) => this.#followers.forEach((follower) => follower(note)),
@@ -86,7 +86,7 @@ export class Look {
     else signal?.addEventListener('abort', release, { once: true });
   }
 
-  async answer(visit: Visit, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async answer(visit: CopyVisit, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { url = '/', headers } = request;
     const [path, ticket = ''] = url.split('?');
     const entered = path === `${OWN_PATH}enter` ? this.entrance.enter(visit, ticket) : null;
@@ -109,7 +109,7 @@ export class Look {
     else proxyRequest(request, response, passage);
   }
 
-  async upgrade(visit: Visit, request: IncomingMessage, browser: Duplex, head: Buffer): Promise<void> {
+  async upgrade(visit: CopyVisit, request: IncomingMessage, browser: Duplex, head: Buffer): Promise<void> {
     const isAdmitted = this.entrance.admits(visit, request.headers);
     const passage = isAdmitted ? await this.#passageFor(visit, request.url ?? '/') : null;
     if (passage !== null && !browser.destroyed) return proxyUpgrade(request, browser, head, passage);
@@ -117,7 +117,7 @@ export class Look {
     browser.destroy();
   }
 
-  async #passageFor(visit: Visit, url: string): Promise<Passage | null> {
+  async #passageFor(visit: CopyVisit, url: string): Promise<CopyPassage | null> {
     const destination = destinationOf(visit.site, url);
     const socket = destination && (await this.#copy?.connect(destination.website));
     return destination && socket ? { ...visit, destination, socket: socket.on('error', () => {}) } : null;

@@ -7,11 +7,11 @@ import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
 import type { ReleaseProgress } from '@idunn/release';
 import { readRecord } from '../../core/records.ts';
 import type { LookDeps } from './begin.ts';
-import type { Visit } from './entrance.ts';
-import type { Look } from './look.ts';
+import type { CopyVisit } from './entrance.ts';
+import type { OpenLook } from './look.ts';
 import { noticePage } from './mark.ts';
 
-export interface Opening {
+export interface LookOpening {
   readonly origin: string;
   readonly holds: boolean;
   /** Aborts when the caller is gone. */
@@ -24,7 +24,7 @@ export type LookHosts = Pick<Looks, 'answer' | 'upgrade' | 'publicNames' | 'onPu
 
 export class Looks {
   readonly #deps: LookDeps;
-  readonly #looks = new Map<string, Look>();
+  readonly #looks = new Map<string, OpenLook>();
   readonly #turns = new Turns();
   #publish = async (): Promise<void> => {};
   #isStopped = false;
@@ -34,7 +34,7 @@ export class Looks {
   }
 
   /** Starts the copy unless it runs, and returns its address once it serves. */
-  async open(target: string, opening: Opening): Promise<Outcome<{ address: LookAddress; ended: Promise<string> }>> {
+  async open(target: string, opening: LookOpening): Promise<Outcome<{ address: LookAddress; ended: Promise<string> }>> {
     const place = await (await import('./place.ts')).placeFor(this.#deps, target, opening.origin);
     if (!place.ok) return place;
     const found = await this.#turns.take(target, () => this.#findOrBegin(target));
@@ -50,7 +50,7 @@ export class Looks {
     return ok({ address: { schema: 'idunn.look/v1', target, release, ...invitation, warnings }, ended: look.ended });
   }
 
-  async #findOrBegin(target: string): Promise<Outcome<{ look: Look; release: string }>> {
+  async #findOrBegin(target: string): Promise<Outcome<{ look: OpenLook; release: string }>> {
     const waiting = (await readRecord(this.#deps.context.store, 'target', target))?.waiting;
     if (waiting === undefined) {
       const remedy = `Run idunn up ${target} --look.`;
@@ -70,7 +70,7 @@ export class Looks {
     return ok({ look, release });
   }
 
-  async #forget(target: string, look: Look): Promise<void> {
+  async #forget(target: string, look: OpenLook): Promise<void> {
     if (this.#looks.get(target) === look) this.#looks.delete(target);
     if (look.entrance.publicNames.length > 0) await this.#publish();
   }
@@ -119,7 +119,7 @@ export class Looks {
     else found.look.upgrade(found.visit, request, browser, head).catch(() => browser.destroy());
   }
 
-  #visitOf({ headers: { host = '' } }: IncomingMessage): { look: Look; visit: Visit } | null {
+  #visitOf({ headers: { host = '' } }: IncomingMessage): { look: OpenLook; visit: CopyVisit } | null {
     for (const look of this.#looks.values()) {
       const visit = look.state === 'running' ? look.entrance.visitOf(host) : null;
       if (visit !== null) return { look, visit };

@@ -5,10 +5,10 @@ import { getDomain } from 'tldts';
 import { originOf, readDomain } from '../../access/page/domain-record.ts';
 import { checkDns } from '../../apps/domains/dns.ts';
 import type { LookDeps } from './begin.ts';
-import type { Place } from './entrance.ts';
+import type { LookPlace } from './entrance.ts';
 import { isLoopback } from './sites.ts';
 
-export async function placeFor(deps: LookDeps, target: string, origin: string): Promise<Outcome<Place>> {
+export async function placeFor(deps: LookDeps, target: string, origin: string): Promise<Outcome<LookPlace>> {
   const { protocol, hostname, port } = new URL(origin);
   if (protocol === 'http:' && isLoopback(hostname)) return ok({ domain: null, port });
 

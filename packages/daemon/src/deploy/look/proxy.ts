@@ -2,10 +2,10 @@
 import type { ClientRequest, IncomingMessage, ServerResponse } from 'node:http';
 import { type Duplex, pipeline, type Readable } from 'node:stream';
 import { createBrotliDecompress, createUnzip } from 'node:zlib';
-import { type Exchange, requestHeaders, responseHeaders } from './headers.ts';
+import { type CopyExchange, requestHeaders, responseHeaders } from './headers.ts';
 import { noticePage, withMark } from './mark.ts';
 import { appPolicies, copyPolicy, scriptNonceIn } from './policy.ts';
-import type { Destination } from './sites.ts';
+import type { CopyDestination } from './sites.ts';
 
 const { request: send } = process.getBuiltinModule('node:http');
 
@@ -19,8 +19,8 @@ const DECODERS: Readonly<Record<string, () => Duplex>> = {
   br: createBrotliDecompress,
 };
 
-export interface Passage extends Exchange {
-  readonly destination: Destination;
+export interface CopyPassage extends CopyExchange {
+  readonly destination: CopyDestination;
   readonly socket: Duplex;
 }
 
@@ -29,14 +29,14 @@ export function sendNotice(response: ServerResponse, status: number, ...page: Pa
   response.writeHead(status, headers).end(noticePage(...page));
 }
 
-function ask({ method, headers }: IncomingMessage, passage: Passage, more: object = {}): ClientRequest {
+function ask({ method, headers }: IncomingMessage, passage: CopyPassage, more: object = {}): ClientRequest {
   const { destination, socket, addresses } = passage;
   const path = addresses.toLive(destination.url);
   const sent = { ...requestHeaders(headers, passage, destination), ...more };
   return send({ createConnection: () => socket, method, path, headers: sent });
 }
 
-export function proxyRequest(request: IncomingMessage, response: ServerResponse, passage: Passage): void {
+export function proxyRequest(request: IncomingMessage, response: ServerResponse, passage: CopyPassage): void {
   const fail = (error: Error): void => {
     if (response.headersSent) response.destroy();
     else sendNotice(response, 502, 'The copy did not answer', `The new version dropped the request: ${error.message}.`);
@@ -47,7 +47,7 @@ export function proxyRequest(request: IncomingMessage, response: ServerResponse,
   request.pipe(outgoing);
 }
 
-async function relay(request: IncomingMessage, answer: IncomingMessage, response: ServerResponse, passage: Passage) {
+async function relay(request: IncomingMessage, answer: IncomingMessage, response: ServerResponse, passage: CopyPassage) {
   const { origins, toCopy } = passage.addresses;
   const status = answer.statusCode ?? 502;
   const { 'content-security-policy': appPolicy = '', ...headers } = responseHeaders(answer.headers, passage);
@@ -92,7 +92,7 @@ async function readBeginning(body: Readable): Promise<Buffer> {
 }
 
 /** Carries a WebSocket. Its messages pass unchanged. */
-export function proxyUpgrade(request: IncomingMessage, browser: Duplex, head: Buffer, passage: Passage): void {
+export function proxyUpgrade(request: IncomingMessage, browser: Duplex, head: Buffer, passage: CopyPassage): void {
   const outgoing = ask(request, passage, { connection: 'Upgrade', upgrade: request.headers.upgrade });
   browser.on('close', () => passage.socket.destroy());
   outgoing.on('error', () => browser.destroy());

@@ -60,7 +60,7 @@ function namelessSite(website: RoutedWebsite, visited: string | undefined): Live
   return { origin, authorities: [authority, ...direct], websites: [website] };
 }
 
-export interface Destination {
+export interface CopyDestination {
   readonly website: string | undefined;
   /** The path and query as the app gets them. */
   readonly url: string;
@@ -68,7 +68,7 @@ export interface Destination {
 }
 
 /** Routes a request as the router would. `null` if its path belongs to another service. */
-export function destinationOf({ websites }: LiveSite, url: string): Destination | null {
+export function destinationOf({ websites }: LiveSite, url: string): CopyDestination | null {
   const [path = ''] = url.split('?');
   const [match] = websites
     .flatMap((website) => (website.prefixes ?? ['']).map((prefix) => ({ website, prefix })))

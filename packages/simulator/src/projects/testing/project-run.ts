@@ -37,6 +37,7 @@ export function projectRun(
     containers,
     sim,
     run: async (command: ScalingCommand): Promise<TransactionResult> => operator.resultOf(await operator.give(command)),
+    until: <T>(ask: () => Promise<T | null>): Promise<T> => operator.until(ask),
     /** The ref of each website that runs, and the other containers. */
     running(): string {
       const websites = [...world.processes.values()].filter(({ alive, gate }) => alive && gate === 'passed');

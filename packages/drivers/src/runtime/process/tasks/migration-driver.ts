@@ -9,7 +9,7 @@ import { MigrationPrograms, type ProgramDeps } from './migration-programs.ts';
 export function createMigrationDriver(
   options: ProgramDeps & Omit<MigrationDriverOptions, 'programs' | 'clock'>,
 ): Required<Omit<MigrationPort, 'moveIn'>> &
-  Pick<Migrations, 'runningBy'> & { readonly trials: BackupTrialRunner; readonly scrubBackup: ScrubBackup } {
+  Pick<Migrations, 'runningBy' | 'look'> & { readonly trials: BackupTrialRunner; readonly scrubBackup: ScrubBackup } {
   const programs = new MigrationPrograms({ ...options, directory: join(options.directory, 'runs') });
   const deps = { ...options, programs, clock: options.options.clock };
   return Object.assign(new Migrations(deps), { trials: backupTrialRunner(deps), scrubBackup: backupScrubber(deps) });

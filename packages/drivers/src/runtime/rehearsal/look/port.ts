@@ -10,7 +10,7 @@ export const LOOK_LIMIT_MS = 8 * 3_600_000;
 export type LookOrders = Omit<ReplayChange, 'orders'> & Pick<StateChange, 'incumbent'>;
 
 /** A version that is healthy on its copy. */
-export interface RunningCopy {
+export interface ServingCopy {
   /** What the copy lacks. */
   readonly warnings: readonly string[];
   /** Opens a connection to a further website, or else to the first. `null` if that website does not run. */
@@ -19,7 +19,7 @@ export interface RunningCopy {
 
 export interface LookListener {
   readonly progress: ReleaseProgress;
-  readonly ready: (copy: RunningCopy) => void;
+  readonly ready: (copy: ServingCopy) => void;
 }
 
 export interface LookPort {
