@@ -75,7 +75,7 @@ test('a look at a new version, on a copy of the data', { skip: NO_CHROMIUM || ne
     await exits(0, 'up board --go-live');
     assert.match(await liveText('/'), /<h1>two/);
     assert.equal(await liveText('/notes'), 'real');
-    assert.match((await look.ended).output, /idunn\.look-ended/);
+    assert.match((await look.ended).output, /look-ended.*A deployment or a rollback has begun/);
     assert.equal(await waiting(), undefined);
   });
 

@@ -41,7 +41,8 @@ export class OpenLook {
     const started = Promise.withResolvers<Outcome<ServingCopy>>();
     const cancelLimit = setting.timers.after(LOOK_LIMIT_MS, () => this.end('A copy runs for at most 8 hours.'));
     const running = setting.run(this.#over.signal, {
-      progress: (note) => this.#followers.forEach((follower) => follower(note)),
+      // A driver may report a late probe after the start. A response has no progress after its address.
+      progress: (note) => void (this.#copy === null && this.#followers.forEach((follower) => follower(note))),
       ready: (copy) => {
         this.#copy = copy;
         this.#noteActivity();
