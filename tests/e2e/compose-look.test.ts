@@ -126,7 +126,10 @@ volumes: { data: {} }
 
 async function publishShop(version: number): Promise<void> {
   const { layers, config } = imageNamed('busybox', 'latest') ?? assert.fail('no image of busybox');
-  await addImage('shop', 'stable', { layers, config: { ...config, Env: ['PATH=/usr/bin:/bin', `VERSION=${version}`] } });
+  await addImage('shop', 'stable', {
+    layers,
+    config: { ...config, Env: ['PATH=/usr/bin:/bin', `VERSION=${version}`] },
+  });
 }
 
 test('a followed tag waits for a look at all its websites', { skip }, async (t) => {
@@ -137,7 +140,10 @@ test('a followed tag waits for a look at all its websites', { skip }, async (t) 
   // The owner of an agent's machine grants `exec` when a command first needs it.
   if (ALL_ON_AGENT) await shop.must('exec', 'shop', '--container', 'web', '--', 'true');
   const file = join(fleet.directory, 'bindings/shop.toml');
-  const binding = withWebsite(await readFile(file, 'utf8'), 'api', { to: 'api:80', listen: { host: '127.0.0.1', port: 8081 } });
+  const binding = withWebsite(await readFile(file, 'utf8'), 'api', {
+    to: 'api:80',
+    listen: { host: '127.0.0.1', port: 8081 },
+  });
   await writeFile(file, binding.replace(/^\[rehearsal\]\n/m, '$&look = true\n'));
   const liveText = async () => (await fetch(await shop.url())).text();
 

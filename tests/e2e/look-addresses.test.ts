@@ -72,27 +72,35 @@ test('the address of a copy', { skip: needsGroups }, async (t) => {
     assert.match(err, /The copy has ended\. Its version was discarded/);
   });
 
-  await t.test('a dashboard with a domain needs a wildcard, and keeps strangers out', { skip: NO_LEGO || NO_CHROMIUM }, async () => {
-    assert.equal((await fleet.idunn('up', 'board', '--look', '--detach')).code, 4);
-    await must(`dashboard domain idunn.example.localhost --listen 127.0.0.1:${sitePorts(fleet).tlsPort}`);
-    await using browser = await launchBrowser();
-    const page = await (await browser.newContext({ ignoreHTTPSErrors: true })).newPage();
-    page.setDefaultTimeout(90_000);
-    await page.goto((await must('open board --print')).trim());
-    await page.getByText('Open the copy').click();
-    await page.getByText('the server has no wildcard certificate').waitFor();
+  await t.test(
+    'a dashboard with a domain needs a wildcard, and keeps strangers out',
+    { skip: NO_LEGO || NO_CHROMIUM },
+    async () => {
+      assert.equal((await fleet.idunn('up', 'board', '--look', '--detach')).code, 4);
+      await must(`dashboard domain idunn.example.localhost --listen 127.0.0.1:${sitePorts(fleet).tlsPort}`);
+      await using browser = await launchBrowser();
+      const page = await (await browser.newContext({ ignoreHTTPSErrors: true })).newPage();
+      page.setDefaultTimeout(90_000);
+      await page.goto((await must('open board --print')).trim());
+      await page.getByText('Open the copy').click();
+      await page.getByText('the server has no wildcard certificate').waitFor();
 
-    await fleet.client.setWildcard({ name: WILDCARD, provider: 'cloudflare', credentials: { CF_DNS_API_TOKEN: DNS_TOKEN } });
-    await until(
-      () => certificateOf(fleet, WILDCARD),
-      (certificate) => certificate?.valid === true,
-      { limitMs: 120_000, againMs: 1_000 },
-    );
-    const [copy] = await Promise.all([page.waitForEvent('popup'), page.getByText('Open the copy').click()]);
-    await copy.getByText('Log in').click({ timeout: 90_000 });
-    await copy.getByText('pushed').waitFor();
-    assert.match(copy.url(), /^https:\/\/copy-\w+\.apps\.localhost:\d+\/$/);
-    const stranger = await (await browser.newContext({ ignoreHTTPSErrors: true })).newPage();
-    assert.equal((await stranger.goto(copy.url()))?.status(), 403);
-  });
+      await fleet.client.setWildcard({
+        name: WILDCARD,
+        provider: 'cloudflare',
+        credentials: { CF_DNS_API_TOKEN: DNS_TOKEN },
+      });
+      await until(
+        () => certificateOf(fleet, WILDCARD),
+        (certificate) => certificate?.valid === true,
+        { limitMs: 120_000, againMs: 1_000 },
+      );
+      const [copy] = await Promise.all([page.waitForEvent('popup'), page.getByText('Open the copy').click()]);
+      await copy.getByText('Log in').click({ timeout: 90_000 });
+      await copy.getByText('pushed').waitFor();
+      assert.match(copy.url(), /^https:\/\/copy-\w+\.apps\.localhost:\d+\/$/);
+      const stranger = await (await browser.newContext({ ignoreHTTPSErrors: true })).newPage();
+      assert.equal((await stranger.goto(copy.url()))?.status(), 403);
+    },
+  );
 });

@@ -11,7 +11,10 @@ export interface DiscardOrder extends Requester {
 }
 
 /** Ends the wait of a release. One write does that, so it needs no transaction and waits behind none. */
-export async function discardWaiting({ journal, ports }: EngineCore, request: DiscardOrder): Promise<Outcome<'discarded'>> {
+export async function discardWaiting(
+  { journal, ports }: EngineCore,
+  request: DiscardOrder,
+): Promise<Outcome<'discarded'>> {
   const { target, release } = request;
   for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
     const stored = await journal.read('target', target);

@@ -87,7 +87,10 @@ export class CopyEntrance {
   }
 
   /** Takes a ticket, and sends the browser on: to the next site for its cookie, and at last to the first page. */
-  enter({ site, addresses: { origins } }: CopyVisit, ticket: string): { location: string; 'set-cookie': string } | null {
+  enter(
+    { site, addresses: { origins } }: CopyVisit,
+    ticket: string,
+  ): { location: string; 'set-cookie': string } | null {
     if ((this.#tickets.get(digestBytes(ticket)) ?? -Infinity) < this.#machine.clock.monotonicMs()) return null;
     const next = origins[this.#sites.indexOf(site) + 1];
     const start = `${origins[0]}${startPathOf(this.#sites[0] ?? site)}`;

@@ -47,7 +47,12 @@ export function proxyRequest(request: IncomingMessage, response: ServerResponse,
   request.pipe(outgoing);
 }
 
-async function relay(request: IncomingMessage, answer: IncomingMessage, response: ServerResponse, passage: CopyPassage) {
+async function relay(
+  request: IncomingMessage,
+  answer: IncomingMessage,
+  response: ServerResponse,
+  passage: CopyPassage,
+) {
   const { origins, toCopy } = passage.addresses;
   const status = answer.statusCode ?? 502;
   const { 'content-security-policy': appPolicy = '', ...headers } = responseHeaders(answer.headers, passage);
