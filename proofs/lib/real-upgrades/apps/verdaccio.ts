@@ -17,8 +17,6 @@ const DAYS = {
   '6.4.0': '2026-04-08',
   '6.5.0': '2026-04-13',
 };
-/** Releases with a fault, which no sound upgrade passes through. */
-const BROKEN_DAYS = { '6.1.2': '2025-04-02', '6.5.0': '2026-04-12' };
 const PRIVATE = upTo(10).map((n) => `@acme/part-${n}`);
 const PUBLIC = ['acme-icons', 'acme-lint'];
 const VERSIONS = ['1.0.0', '1.1.0', '2.0.0'];
@@ -81,7 +79,7 @@ export const verdaccio: App = {
   versions: ['5.32.2', '5.33.0', '6.0.5', '6.2.9', '6.3.2', '6.4.0'],
   port: 4873,
   image: (version) =>
-    imageOf(node(`verdaccio@${version}`, dayOf({ ...DAYS, ...BROKEN_DAYS }, version)), {
+    imageOf(node(`verdaccio@${version}`, dayOf(DAYS, version)), {
       Cmd: ['verdaccio', '--config', '/verdaccio/conf/config.yaml', '--listen', 'http://0.0.0.0:4873'],
       ExposedPorts: { '4873/tcp': {} },
       Volumes: { '/verdaccio/storage': {} },

@@ -1,0 +1,43 @@
+// Broken upgrades of Gitea. Their author did not know the rules.
+
+import { USER } from '../app.ts';
+import { gitea } from '../apps/gitea.ts';
+import type { BrokenUpgrade } from '../broken-upgrade.ts';
+import { failsInBrowser } from '../browser.ts';
+import { loggedIn, quoted } from './patch.ts';
+
+const GITEA = 'start-stop-daemon --start --chuid git:git --pidfile /none --exec /usr/local/bin/gitea --';
+
+/** Templates and scripts are built into the program. An edited copy outside the volume takes the place of one. */
+function withEdited(asset: string, sedScript: string): NonNullable<BrokenUpgrade['config']> {
+  const start = `mkdir -p $(dirname /app/custom/${asset})
+${GITEA} embedded view ${asset} | sed ${quoted(sedScript)} > /app/custom/${asset}
+exec ${GITEA} web --custom-path /app/custom --config /data/gitea/conf/app.ini`;
+  return { Cmd: ['sh', '-ec', start] };
+}
+
+const OPEN_MENU = `await page.goto('/user/login');
+await page.fill('[name=user_name]', '${USER.name}');
+await page.fill('[name=password]', '${USER.password}');
+await page.press('[name=password]', 'Enter');
+await page.waitForURL('/', { waitUntil: 'domcontentloaded' });
+const menu = page.locator('#navbar .dropdown').last();
+await menu.and(page.locator('[aria-haspopup]')).click();
+await menu.getByText('Sign Out').waitFor();`;
+
+export const cases: BrokenUpgrade[] = [
+  {
+    name: 'gitea-dead-controls',
+    app: gitea,
+    kind: 'browser',
+    story: 'Pages appear, but menus do not open, and the log shows nothing (open-webui/open-webui 13625).',
+    config: withEdited(
+      'public/assets/js/index-domready.a9e3e9a4.js',
+      's/fa(".ui.dropdown:not(.custom)"/window.config.menus.observe(".ui.dropdown:not(.custom)"/',
+    ),
+    async isBroken(site) {
+      await gitea.browse(await loggedIn(gitea, site));
+      return failsInBrowser(site, OPEN_MENU);
+    },
+  },
+];
