@@ -1,7 +1,6 @@
 // What a machine counts on a copy, before and after a version starts there. An app chose the paths and the names, so
 // they may be private.
 import { z } from 'zod';
-import { checkOrdersSchema } from './check-result.ts';
 
 /** The size of one table, collection or folder. */
 const countedSize = z.object({
@@ -58,7 +57,5 @@ export const dataCountsSchema = z.object({
   uncounted: z.array(location).readonly(),
   /** The version runs more programs than the live one. Those may rightly begin data of their own. */
   addsPrograms: z.literal(true).exactOptional(),
-  /** Set if the service's own check ran before the second count, and so may have changed the data. */
-  afterChecks: checkOrdersSchema.exactOptional(),
 });
 export type DataCounts = z.infer<typeof dataCountsSchema>;

@@ -29,15 +29,14 @@ export type AddCounts = <Start extends ReplayedStart>(started: Start) => Promise
 
 /** Call this before a migration or the program has touched the copy. It counts only if the orders say so. */
 export async function beginCounts(
-  orders: Pick<InspectionOrders, 'countsData' | 'checks'> | undefined,
+  orders: Pick<InspectionOrders, 'countsData'> | undefined,
   counted: CountedCopy,
   signal: AbortSignal,
 ): Promise<AddCounts> {
   if (orders?.countsData !== true) return async (started) => started;
   const counters = await Promise.all([beginFiles(counted, signal), beginServer(counted, signal)]);
   return async (started) => {
-    const counts = joinCounts(await Promise.all(counters.flatMap((countAfter) => countAfter?.() ?? [])));
-    const data = { ...counts, ...(orders.checks && { afterChecks: orders.checks }) };
+    const data = joinCounts(await Promise.all(counters.flatMap((countAfter) => countAfter?.() ?? [])));
     return { ...started, inspection: { pages: [], ...started.inspection, data } };
   };
 }

@@ -105,14 +105,6 @@ test('it stops at a second, empty database, also of another kind', () => {
   assert.match(saidOf(...tenants, begun), /^warning/);
 });
 
-test('the live version also runs the check that may have deleted the rows', () => {
-  const checks = { timeoutMs: 1_000 };
-  const candidate = { data: countsOf([rows(SITE, FRESH)], { afterChecks: checks }) };
-  assert.deepEqual(data.suspicion?.({ target: 'blog', pages: [], candidate }), {
-    measures: { countsData: true, checks },
-  });
-});
-
 test('a database that the version avoids stops it only if the live version uses it on a copy', () => {
   const counts = countsOf([rows(SITE, SITE, { use: 'avoided' })]);
   assert.match(said(counts), /^stop: On a copy, the new version does not open app.db in data, which has 49 rows/);

@@ -18,8 +18,7 @@ export const data: Rule = {
   measures: ({ state }) => (state === null ? {} : { countsData: true }),
   suspicion({ candidate }) {
     const { fresh = [], shrunk = [] } = candidate.data ? harmIn(candidate.data) : {};
-    const checks = candidate.data?.afterChecks;
-    return fresh.length + shrunk.length === 0 ? null : { measures: { countsData: true, ...(checks && { checks }) } };
+    return fresh.length + shrunk.length === 0 ? null : { measures: { countsData: true } };
   },
   judge({ target, candidate: { data: counts }, live, whyNoLive }) {
     if (counts === undefined) return { findings: [] };

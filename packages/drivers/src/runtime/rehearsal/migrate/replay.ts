@@ -54,7 +54,7 @@ export function lookOnCopy(
 
 async function onMigratedCopy<Result>(
   deps: MigrationDeps,
-  change: LookOrders,
+  change: LookOrders & Partial<Pick<InspectedChange, 'orders'>>,
   signal: AbortSignal,
   start: (run: ReplayRun) => Promise<Outcome<Result | null>>,
 ): Promise<Outcome<Result>> {
