@@ -32,6 +32,7 @@ const STARTERS: Readonly<Record<string, readonly string[]>> = {
     'stores/src/server/temporary.ts',
   ],
   'streams to or from the child': [
+    'attendant/src/check.ts',
     'cli/src/edge/clone.ts',
     'cli/src/region/upgrade/member.ts',
     'cli/src/remote/ssh.ts',

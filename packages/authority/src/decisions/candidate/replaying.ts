@@ -31,8 +31,8 @@ function replayEffect(
   const { admitted } = e.target;
   if (request.kind !== 'up' || admitted === null || can(e).replays !== true) return null;
   const [livePlan, plan] = [planOf(e, admitted.plan), planOf(e, subject.plan)];
-  // A change of settings arrives as an `up` of the live commit and images. It is replayed like a commit, because a wrong
-  // password often breaks only the pages that use the database.
+  // A change of settings arrives as an `up` of the live commit and images. It is replayed like a commit, because a
+  // wrong password often breaks only the pages that use the database.
   const changesSettings = request.ref === pinnedRef(livePlan) && subject.imagesMark === admitted.imagesMark;
   // A plan holds no secret's value. If it differs only in the binding's text, a secret may still have changed.
   const changesDomains = digestJson(plan.route) !== digestJson(livePlan.route) && differsOnlyInDomains(livePlan, plan);

@@ -5,12 +5,12 @@ import { RECIPE_CHECK } from '@idunn/config';
 import type { ReleaseProgress } from '@idunn/release';
 import type { ReplayDeps } from './deps.ts';
 import { clauseOf } from './mask.ts';
-import { inspectOnCopy, type Scope } from './orders.ts';
+import { type InspectionScope, inspectOnCopy } from './orders.ts';
 
 export async function checkApart(
   deps: ReplayDeps,
   candidate: ReplayedBuild,
-  { checksApart: checks }: Scope,
+  { checksApart: checks }: InspectionScope,
   signal: AbortSignal,
   progress: ReleaseProgress,
 ): Promise<Pick<Inspection, 'checks'>> {

@@ -1,7 +1,7 @@
 // Says how many of the replayed requests show anything about the new version. Pure.
 import { MARKS, replayNote } from '@idunn/kernel/messages';
 import { classifyPage, publicPages } from './rules/errors.ts';
-import type { Observations, PageComparison } from './rules/rule.ts';
+import type { CopyObservations, PageComparison } from './rules/rule.ts';
 
 export interface Coverage {
   /** The first clause of the summary. Empty for a service without a website. */
@@ -13,7 +13,7 @@ export interface Coverage {
 }
 
 /** Counts the public pages. `whyNoRequests` is empty if the service has no website. */
-export function coverageOf(observed: Observations, whyNoRequests?: string): Coverage {
+export function coverageOf(observed: CopyObservations, whyNoRequests?: string): Coverage {
   const loggedIn = observed.pages.filter(({ visit, candidate }) => visit.login && candidate.withoutLogin);
   // The access log has the requests of logged-in users too. Those count where they were tried with their login.
   const isTriedWithLogin = (page: PageComparison): boolean =>

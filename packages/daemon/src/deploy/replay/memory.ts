@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ReplayedBuild, ReplayedBuilds } from '@idunn/authority';
 import { lastingWay, lossesOf, patternOf, publicDocuments } from './rules/losses.ts';
-import type { Observations, Remembered } from './rules/rule.ts';
+import type { CopyObservations, Remembered } from './rules/rule.ts';
 
 interface Entry {
   readonly build: Pick<ReplayedBuild, 'plan' | 'release'>;
@@ -19,7 +19,7 @@ export class PageMemory {
   }
 
   /** Call this only if the candidate has passed. It may differ from the live version in nothing but a secret. */
-  keep({ candidate: { plan, release }, live }: ReplayedBuilds, observed: Observations): void {
+  keep({ candidate: { plan, release }, live }: ReplayedBuilds, observed: CopyObservations): void {
     const entry = { build: { plan, release }, remembered: rememberedOf(observed) };
     const ofLive = this.#entryOf(live);
     this.#entries.set(plan.target, ofLive ? [entry, ofLive] : [entry]);
@@ -30,7 +30,7 @@ export class PageMemory {
   }
 }
 
-export function rememberedOf(observed: Pick<Observations, 'pages'>): Remembered {
+export function rememberedOf(observed: Pick<CopyObservations, 'pages'>): Remembered {
   const documents = publicDocuments(observed);
   const losses = new Map([...lossesOf(documents)].map(([page, loss]) => [page, lastingWay(loss)]));
   const ways = [...Map.groupBy(documents, patternOf)].map(

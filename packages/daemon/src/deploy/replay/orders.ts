@@ -8,25 +8,25 @@ import { loggedInSampleFor, requestOf, sampleFor, whyNoCopy } from './requests.t
 import { data } from './rules/data.ts';
 import { RULES, RULES_FOR_GOING_BACK } from './rules/index.ts';
 import { loggedIn } from './rules/logged-in.ts';
-import type { Measures, Rule } from './rules/rule.ts';
+import type { InspectionRule, Measures } from './rules/rule.ts';
 import type { SampledRequest } from './sample.ts';
 import type { Stakes } from './verdict.ts';
 
 /** What a version is tried for on its copy. */
-export interface Survey {
+export interface InspectionWork {
   /** Public requests come first, because an older agent answers only those. */
   readonly visits: readonly SampledRequest[];
   readonly measures: Measures;
 }
 
-export interface Scope extends Survey, Stakes {
+export interface InspectionScope extends InspectionWork, Stakes {
   /** Whether it is worth a copy of its own, if the rehearsal has not carried it out. */
   readonly needsCopy: boolean;
   /** See `checkApart`. */
   readonly checksApart?: Measures['checks'];
 }
 
-export async function scopeOf(deps: ReplayDeps, builds: ReplayedBuilds, signal: AbortSignal): Promise<Scope> {
+export async function scopeOf(deps: ReplayDeps, builds: ReplayedBuilds, signal: AbortSignal): Promise<InspectionScope> {
   const { candidate, live, deployment } = builds;
   const { plan } = candidate;
   const runsOnCopy = whyNoCopy(plan, live.plan) === null;
@@ -59,7 +59,7 @@ export async function scopeOf(deps: ReplayDeps, builds: ReplayedBuilds, signal: 
 }
 
 /** `replay` was released without restarts, so their errors count as part of the comparison. */
-const settingOf = ({ setting }: Rule, { deployment }: ReplayedBuilds): Rule['setting'] =>
+const settingOf = ({ setting }: InspectionRule, { deployment }: ReplayedBuilds): InspectionRule['setting'] =>
   setting === 'replay' && deployment?.isRestart === true ? 'compare' : setting;
 
 /** Whoever has turned the replay off wants no work on copies, unless the binding asks for the comparison. */
@@ -67,7 +67,7 @@ export const modeOf = (settings: ReplayDeps['settings'], key: 'replay' | 'compar
   settings[key] ?? (settings.replay === 'off' ? 'off' : 'warn');
 
 export const ordersOf = (
-  { visits, measures }: Survey,
+  { visits, measures }: InspectionWork,
   plan: Plan,
   repeated: InspectionOrders['repeated'],
 ): InspectionOrders => ({
@@ -91,7 +91,7 @@ export async function inspectOnCopy(
   const { migration } = host;
   if (migration?.inspect !== undefined) return migration.inspect({ ...change, orders }, signal);
 
-  // An older agent only replays requests, and refuses a field that it does not know. It would write credentials to disk.
+  // An older agent only replays requests, and refuses unknown fields. It would also write credentials to disk (S1).
   const requests = orders.requests
     .filter(({ isPrivate }) => isPrivate !== true)
     .map(({ method, path, headers, timeoutMs, website }) => ({

@@ -7,15 +7,15 @@ import type { ReleaseProgress } from '@idunn/release';
 import { checkApart } from './check-apart.ts';
 import type { ReplayDeps } from './deps.ts';
 import { clauseOf } from './mask.ts';
-import { inspectOnCopy, ordersOf, type Scope, scopeOf } from './orders.ts';
+import { type InspectionScope, inspectOnCopy, ordersOf, scopeOf } from './orders.ts';
 import { whyNoCopy } from './requests.ts';
-import type { Observations } from './rules/rule.ts';
+import type { CopyObservations } from './rules/rule.ts';
 import { withSecondStart } from './second-start.ts';
 import { notTried, verdictOn } from './verdict.ts';
 
 /** What the new version did in its rehearsal. */
 export interface RehearsalAnswers {
-  readonly scope: Scope;
+  readonly scope: InspectionScope;
   readonly inspection: Inspection;
 }
 
@@ -61,11 +61,11 @@ export async function replay(
 async function withLiveVersion(
   deps: ReplayDeps,
   live: ReplayedBuild,
-  { rules, visits: sent }: Scope,
-  observed: Observations,
+  { rules, visits: sent }: InspectionScope,
+  observed: CopyObservations,
   signal: AbortSignal,
   progress: ReleaseProgress,
-): Promise<Observations> {
+): Promise<CopyObservations> {
   const suspicions = rules.flatMap(({ rule }) => rule.suspicion?.(observed) ?? []);
   if (suspicions.length === 0) return observed;
   const suspects = new Set(suspicions.flatMap(({ pages = [] }) => pages));

@@ -3,18 +3,18 @@
 import type { ReplayedBuild } from '@idunn/authority';
 import type { ReleaseProgress } from '@idunn/release';
 import type { ReplayDeps } from './deps.ts';
-import { inspectOnCopy, ordersOf, type Scope } from './orders.ts';
-import type { Observations } from './rules/rule.ts';
+import { type InspectionScope, inspectOnCopy, ordersOf } from './orders.ts';
+import type { CopyObservations } from './rules/rule.ts';
 
 /** Replaces the responses of the pages that a finding wants to see again. They stay if the second start fails. */
 export async function withSecondStart(
   deps: ReplayDeps,
   candidate: ReplayedBuild,
-  { rules }: Scope,
-  observed: Observations,
+  { rules }: InspectionScope,
+  observed: CopyObservations,
   signal: AbortSignal,
   progress: ReleaseProgress,
-): Promise<Observations> {
+): Promise<CopyObservations> {
   const findings = rules.flatMap(({ rule, warnsWithout }) =>
     rule.judge(observed).findings.map((one) => ({ ...one, stops: one.severity === 'stop' && warnsWithout === null })),
   );

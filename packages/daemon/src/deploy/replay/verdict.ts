@@ -6,35 +6,35 @@ import { MARKS } from '@idunn/kernel/messages';
 import type { RehearsalReport, RehearsedPage } from '@idunn/schemas';
 import { type Coverage, coverageOf } from './coverage.ts';
 import { maskPath } from './mask.ts';
-import type { Finding, Observations, PageComparison, Rule } from './rules/rule.ts';
+import type { CopyObservations, InspectionRule, PageComparison, RuleFinding } from './rules/rule.ts';
 
 const LINE_CHARACTERS = 400;
 
 export interface Stakes {
   /** The rules that apply, each with the setting that would make it stop a deployment, or `null` if it does. */
-  readonly rules: readonly { readonly rule: Rule; readonly warnsWithout: string | null }[];
+  readonly rules: readonly { readonly rule: InspectionRule; readonly warnsWithout: string | null }[];
   readonly deployment?: ReplayedBuilds['deployment'];
   /** Why no request was sent. */
   readonly whyNoRequests?: string | undefined;
 }
 
-export interface Verdict {
+export interface InspectionVerdict {
   readonly outcome: Outcome<ReplaySummary>;
   readonly report: RehearsalReport;
 }
 
-interface RuleFinding extends Finding {
+interface JudgedFinding extends RuleFinding {
   readonly rule: string;
   readonly warnsWithout: string | null;
 }
 
 export const notTried = (because: string): ReplaySummary => ({ note: MARKS.notReplayed + because, warnings: [] });
 
-export function verdictOn(observed: Observations, { rules, deployment, whyNoRequests }: Stakes): Verdict {
+export function verdictOn(observed: CopyObservations, { rules, deployment, whyNoRequests }: Stakes): InspectionVerdict {
   const isForced = deployment?.request.deployAnyway === true;
   const judged = rules.map(({ rule, warnsWithout }) => ({ rule: rule.name, warnsWithout, ...rule.judge(observed) }));
   const findings = judged.flatMap(({ rule, warnsWithout, findings: own }) =>
-    own.map((finding): RuleFinding => ({ ...finding, rule, warnsWithout })),
+    own.map((finding): JudgedFinding => ({ ...finding, rule, warnsWithout })),
   );
   const stops = findings.filter(isStop);
   const coverage = coverageOf(observed, whyNoRequests);
@@ -58,11 +58,11 @@ export function verdictOn(observed: Observations, { rules, deployment, whyNoRequ
   return { report, outcome: ok({ note: summary, warnings: findings.map(warningOf), ...facts }) };
 }
 
-const isStop = ({ severity, warnsWithout }: RuleFinding): boolean => severity === 'stop' && warnsWithout === null;
+const isStop = ({ severity, warnsWithout }: JudgedFinding): boolean => severity === 'stop' && warnsWithout === null;
 
 function refusalOf(
   target: string,
-  stops: readonly [Finding, ...Finding[]],
+  stops: readonly [RuleFinding, ...RuleFinding[]],
   { tried, failed }: Coverage,
   deployment: Stakes['deployment'],
 ): Refusal {
@@ -98,7 +98,7 @@ function overrideOf({ ref, images = {} }: NonNullable<Stakes['deployment']>['req
   return { ...(ref !== null && (isUpdate || names.length === 0) && { ref }), ...(isUpdate && { noCache: true }) };
 }
 
-function warningOf({ severity, text, lastLines = [], hint, warnsWithout }: RuleFinding): string {
+function warningOf({ severity, text, lastLines = [], hint, warnsWithout }: JudgedFinding): string {
   const whyNoStop =
     warnsWithout === null
       ? 'Without --deploy-anyway, this would have stopped the deployment.'
@@ -108,7 +108,7 @@ function warningOf({ severity, text, lastLines = [], hint, warnsWithout }: RuleF
   return [text, ...output, advice].filter(Boolean).join('\n');
 }
 
-function reportedPage(page: PageComparison, findings: readonly RuleFinding[]): RehearsedPage {
+function reportedPage(page: PageComparison, findings: readonly JudgedFinding[]): RehearsedPage {
   const { visit, candidate, live } = page;
   const rule = findings.find(({ pages }) => pages?.includes(page))?.rule;
   return {

@@ -11,8 +11,8 @@ const REPORT = '.report';
 type Unwritten = Record<'progress' | 'wait', EngineEvent[]>;
 
 /**
- * Keeps the output, the waits and the rehearsal's report of each deployment, which its record lacks. Only the waits show
- * when it was tried on a copy. Nothing is decided from these files, so a lost one costs only its lines.
+ * Keeps the output, the waits and the rehearsal's report of each deployment, which its record lacks. Only the waits
+ * show when it was tried on a copy. Nothing is decided from these files, so a lost one costs only its lines.
  */
 export class DeploymentLogs {
   readonly #directory: string;

@@ -10,7 +10,7 @@ import type { ComposeContext } from '../context.ts';
 import { type EngineImage, inspectImage } from '../images/engine.ts';
 import { LABEL, projectDirectory } from '../names.ts';
 import { dotEnvOf } from '../read/config.ts';
-import type { Inspection } from '../read/inspect.ts';
+import type { InspectedProject } from '../read/inspect.ts';
 import { readMoveNote } from './note.ts';
 import {
   allContainers,
@@ -37,7 +37,7 @@ export async function surveyEngine(
   context: ComposeContext,
   order: Order,
   survey: Pick<ProjectSurvey, 'files' | 'missingFiles'>,
-  { names }: Inspection,
+  { names }: InspectedProject,
 ): Promise<Pick<ProjectSurvey, 'plainProjects' | 'oldProject'>> {
   const next = { names: [order.target, names?.project ?? order.target], services: names?.services ?? [] };
   return { plainProjects: await findPlainProjects(context, next), ...(await surveyOldProject(context, order, survey)) };

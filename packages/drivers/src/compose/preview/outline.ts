@@ -4,7 +4,7 @@ import type { ProjectOutline } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ProjectOrder } from '@idunn/release';
 import type { TrackedAt } from '../read/grants/findings.ts';
-import type { Inspection } from '../read/inspect.ts';
+import type { InspectedProject } from '../read/inspect.ts';
 import { judgeFor, outlineOf, websiteOf } from '../read/outline.ts';
 import { PREVIEW_GRANTS, withoutGrants } from './model.ts';
 
@@ -13,7 +13,7 @@ const WITHHELD_LIMIT = { grants: 64, characters: 200 } as const;
 
 export function outlinePreview(
   asked: ProjectOrder,
-  inspection: Inspection,
+  inspection: InspectedProject,
   trackedAt: TrackedAt,
 ): Outcome<ProjectOutline> {
   const { model: written, required } = inspection;

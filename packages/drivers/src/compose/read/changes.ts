@@ -4,7 +4,7 @@ import { writtenPathOf } from '../names.ts';
 import { countOf } from '../run/services.ts';
 import type { GrantJudgement } from './grants/judge.ts';
 import { type Publication, publicationsOf } from './grants/ports.ts';
-import type { Inspection } from './inspect.ts';
+import type { InspectedProject } from './inspect.ts';
 import { keptVolumes, type MountedDataPath } from './paths.ts';
 
 /** How many names a sentence lists. */
@@ -19,7 +19,7 @@ interface Facts {
   readonly mounted: readonly MountedDataPath[];
   /** The uploaded files whose changes are kept. */
   readonly writable: readonly string[];
-  readonly inspection: Inspection;
+  readonly inspection: InspectedProject;
 }
 
 export function listed(names: readonly string[]): string {

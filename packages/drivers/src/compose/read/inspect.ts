@@ -29,7 +29,7 @@ const READING_LIMIT = 128;
  */
 const STAND_IN = '1';
 
-export interface Inspection {
+export interface InspectedProject {
   /** The request that Compose got. Its `untracked` also lists the env files that Idunn has made up. */
   readonly reading: ConfigRequest;
   /** `null` while a required variable is unset. */
@@ -58,7 +58,7 @@ export async function inspectProject(
   order: ProjectOrder,
   tree: string,
   signal: AbortSignal,
-): Promise<Outcome<Inspection>> {
+): Promise<Outcome<InspectedProject>> {
   const values = await valuesFor(context, order);
   if (!values.ok) return values;
   const chosen = chooseFiles(tree, order, values.value.variables);
@@ -96,7 +96,7 @@ export async function inspectProject(
       variables: { ...values.value.variables, ...Object.fromEntries([...required].map((name) => [name, STAND_IN])) },
     },
   });
-  const inspection = (model: ComposeModel | null, unset: readonly string[]): Inspection => ({
+  const inspection = (model: ComposeModel | null, unset: readonly string[]): InspectedProject => ({
     reading: reading(),
     model,
     required: [...required].toSorted(),

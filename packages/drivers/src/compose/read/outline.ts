@@ -15,7 +15,7 @@ import { type TrackedAt, tableOf } from './grants/findings.ts';
 import { type GrantJudgement, judgeModel, whyRefused } from './grants/judge.ts';
 import { outsideServerNeeds } from './grants/outside.ts';
 import { openedBy, type Publication, publicationsOf } from './grants/ports.ts';
-import type { Inspection } from './inspect.ts';
+import type { InspectedProject } from './inspect.ts';
 import { dataPaths, mountedPaths, stateVolumes, untrackedSecretFiles, writableUploadPaths } from './paths.ts';
 import { countsOf } from './replicas.ts';
 import { warningsOf } from './warnings.ts';
@@ -28,7 +28,11 @@ const UNIT_MS: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 
 
 type Website = ProjectContract['website'];
 
-export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt: TrackedAt): Outcome<ProjectOutline> {
+export function outlineOf(
+  order: ProjectOrder,
+  inspection: InspectedProject,
+  trackedAt: TrackedAt,
+): Outcome<ProjectOutline> {
   const { target } = order;
   const { model: written, required, failure, reading, template, declared } = inspection;
   if (written === null) {

@@ -3,7 +3,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import type { ProjectOrder } from '@idunn/release';
 import { outlinePreview } from '../preview/outline.ts';
 import { type LimitKinds, withEnforcement } from '../run/enforcement.ts';
-import { type Inspection, inspectProject } from './inspect.ts';
+import { type InspectedProject, inspectProject } from './inspect.ts';
 import { outlineOf } from './outline.ts';
 import type { ReadingContext } from './sandboxed.ts';
 import { trackedAt } from './tree.ts';
@@ -18,7 +18,7 @@ export async function outlineProject(
   tree: string,
   signal: AbortSignal,
   unenforced: LimitKinds = [],
-  more?: (inspection: Inspection) => Promise<Partial<ProjectOutline>>,
+  more?: (inspection: InspectedProject) => Promise<Partial<ProjectOutline>>,
 ): Promise<Outcome<ProjectOutline>> {
   const inspected = await inspectProject(context, order, tree, signal);
   if (!inspected.ok) return inspected;

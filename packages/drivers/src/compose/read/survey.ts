@@ -12,7 +12,7 @@ import { declarationWarnings } from './declared/warnings.ts';
 import { type TrackedAt, tableOf, textOf } from './grants/findings.ts';
 import { whyRefused } from './grants/judge.ts';
 import { publicationOf } from './grants/ports.ts';
-import { type Inspection, inspectProject } from './inspect.ts';
+import { type InspectedProject, inspectProject } from './inspect.ts';
 import { closedPorts, judgeFor, servicesOf, websiteOf } from './outline.ts';
 import { keptVolumes, type MountedDataPath, mountedPaths, untrackedSecretFiles, writableUploadPaths } from './paths.ts';
 import type { ReadingContext } from './sandboxed.ts';
@@ -29,7 +29,7 @@ export async function surveyProject(
   order: ProjectOrder,
   tree: string,
   signal: AbortSignal,
-  more?: (survey: Survey, inspection: Inspection) => Promise<Partial<Survey>>,
+  more?: (survey: Survey, inspection: InspectedProject) => Promise<Partial<Survey>>,
 ): Promise<Outcome<Survey>> {
   const inspected = await inspectProject(context, order, tree, signal);
   if (!inspected.ok) return inspected;
@@ -54,7 +54,7 @@ export async function surveyProject(
 
 export function surveyOf(
   order: ProjectOrder,
-  { reading: { project, values }, model, required, unset, madeFiles, failure, template, declared }: Inspection,
+  { reading: { project, values }, model, required, unset, madeFiles, failure, template, declared }: InspectedProject,
   profiles: readonly string[],
   tracked: TrackedAt,
 ): Outcome<Survey> {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Inspection } from './inspect.ts';
+import type { InspectedProject } from './inspect.ts';
 import { unusedVariables } from './unused-variables.ts';
 
-function inspectionOf(text: string, hasDotEnv = false): Inspection {
+function inspectionOf(text: string, hasDotEnv = false): InspectedProject {
   const project = { files: ['compose.yaml'], profiles: [], untracked: { 'app.env': { variables: ['MAIL'] } } };
   const values = { variables: { PORT: '', HOST: '', MAIL: '', COMPOSE_PROFILES: '' }, secrets: [], redact: String };
   const reading = { target: 'shop', tree: '', project, values };

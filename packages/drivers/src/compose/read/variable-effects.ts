@@ -8,7 +8,7 @@ import { below, pathsOf } from '../run/storage.ts';
 import { AS_JSON, runConfig } from './config.ts';
 import { assignedIn } from './env-file.ts';
 import { tableOf } from './grants/findings.ts';
-import type { Inspection } from './inspect.ts';
+import type { InspectedProject } from './inspect.ts';
 import type { ReadingContext } from './sandboxed.ts';
 import { untrackedContents } from './values.ts';
 
@@ -16,7 +16,7 @@ type Effects = Required<Pick<ProjectSurvey, 'unusedVariables' | 'overriddenVaria
 
 export async function variableEffects(
   context: ReadingContext,
-  inspection: Inspection,
+  inspection: InspectedProject,
   signal: AbortSignal,
 ): Promise<Effects> {
   const { reading, model } = inspection;
@@ -61,7 +61,7 @@ const mayBeRead = (model: ComposeModel, path: string): boolean =>
 /** Leaves out the names that a running service interpolates. Comments and services of other profiles do not count. */
 async function notReferenced(
   context: ReadingContext,
-  { reading, text }: Inspection,
+  { reading, text }: InspectedProject,
   model: ComposeModel,
   names: readonly string[],
   signal: AbortSignal,
@@ -82,7 +82,7 @@ async function notReferenced(
  */
 async function withoutEffect(
   context: ReadingContext,
-  { reading }: Inspection,
+  { reading }: InspectedProject,
   names: readonly string[],
   signal: AbortSignal,
 ): Promise<readonly string[]> {

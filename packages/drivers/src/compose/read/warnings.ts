@@ -2,7 +2,7 @@
 import type { ComposeModel } from '../model.ts';
 import { about, pathName } from './changes.ts';
 import { itemsOf } from './grants/findings.ts';
-import type { Inspection } from './inspect.ts';
+import type { InspectedProject } from './inspect.ts';
 import type { MountedDataPath } from './paths.ts';
 import { unusedVariables } from './unused-variables.ts';
 
@@ -13,7 +13,7 @@ const DEVELOPMENT_SERVER = new RegExp(
 
 export function warningsOf(
   target: string,
-  inspection: Inspection,
+  inspection: InspectedProject,
   mounted: readonly MountedDataPath[],
 ): readonly string[] {
   const remedy = `To give a value, run idunn env set ${target} NAME=VALUE.`;

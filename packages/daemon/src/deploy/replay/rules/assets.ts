@@ -2,7 +2,7 @@
 import type { PageAssets } from '@idunn/authority';
 import { maskPath, outputMask, requestText } from '../mask.ts';
 import { isAsset } from '../sample.ts';
-import { type Finding, listOf, type PageComparison, type Rule } from './rule.ts';
+import { type InspectionRule, listOf, type PageComparison, type RuleFinding } from './rule.ts';
 
 /** A program may still be writing its assets when it first answers. */
 const PATIENCE_MS = 3_000;
@@ -13,7 +13,7 @@ type MissingAsset = PageAssets['missing'][number];
 
 const missingOf = ({ candidate }: PageComparison): readonly MissingAsset[] => candidate.assets?.missing ?? [];
 
-export const assets: Rule = {
+export const assets: InspectionRule = {
   name: 'assets',
   setting: 'compare',
   followsPages: true,
@@ -37,7 +37,7 @@ export const assets: Rule = {
       return { findings: [], covered: areComplete ? 'scripts and styles load' : undefined };
     }
     const missing = new Set(worse.flatMap((page) => newlyMissing(page).map((asset) => describeAsset(page, asset))));
-    const finding: Finding = {
+    const finding: RuleFinding = {
       severity: stop.length > 0 ? 'stop' : 'warning',
       text:
         `On a copy, the new version’s pages, such as ${requestText(first.visit)}, name scripts or styles ` +

@@ -1,9 +1,9 @@
 // The rule on a service's own checks. Whoever writes one wants it to count, so no setting weakens it.
 import { type CheckResult, checksNotRun } from '@idunn/authority';
 import { checksMs } from '@idunn/config';
-import type { Finding, Rule } from './rule.ts';
+import type { InspectionRule, RuleFinding } from './rule.ts';
 
-export const check: Rule = {
+export const check: InspectionRule = {
   name: 'check',
   setting: null,
   measures(plan) {
@@ -20,13 +20,13 @@ export const check: Rule = {
         const why = results.find((result) => result.name === name)?.lastLines.join(' ');
         return checksNotRun([name], why ?? 'the agent of its machine is too old');
       })
-      .map((text): Finding => ({ severity: 'warning', text }));
+      .map((text): RuleFinding => ({ severity: 'warning', text }));
     const covered = `the check${passed.length > 1 ? 's' : ''} ${passed.join(', ')} passed`;
     return { findings, covered: passed.length === 0 ? undefined : covered };
   },
 };
 
-function failureOf(target: string, { name, ending, exitCode, lastLines }: CheckResult): Finding {
+function failureOf(target: string, { name, ending, exitCode, lastLines }: CheckResult): RuleFinding {
   const how = ending === 'exited' ? `failed with exit code ${exitCode}` : HOW[ending];
   const longer =
     ending === 'late' ? ` For more time, raise timeout_ms under [rehearsal] in the binding of ${target}.` : '';

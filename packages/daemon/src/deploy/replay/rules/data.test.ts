@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { CountedFolder, CountedPlace, DataCounts } from '@idunn/authority';
 import { data } from './data.ts';
-import type { Judgement } from './rule.ts';
+import type { RuleResult } from './rule.ts';
 
 type Sizes = Readonly<Record<string, number>> | null;
 
@@ -33,7 +33,7 @@ const countsOf = (places: readonly CountedPlace[], more: Partial<DataCounts> = {
 const keeping = ({ places }: DataCounts): DataCounts =>
   countsOf(places.flatMap((one) => (one.before ? { ...one, after: one.before, use: 'used' } : [])));
 
-function judge(counts: DataCounts, live = keeping(counts)): Judgement {
+function judge(counts: DataCounts, live = keeping(counts)): RuleResult {
   const observed = { target: 'blog', pages: [], candidate: { data: counts } };
   return data.judge(data.suspicion?.(observed) ? { ...observed, live: { data: live } } : observed);
 }

@@ -4,7 +4,7 @@ import { type FreshStart, freshStartsIn, isSameLocation } from './data/fresh-sta
 import { type Namer, namerOf } from './data/names.ts';
 import { coveredBy, reportedCounts } from './data/report.ts';
 import { type Shrinking, shrinkingIn, unitOf } from './data/shrinking.ts';
-import { type Finding, listOf, type Rule } from './rule.ts';
+import { type InspectionRule, listOf, type RuleFinding } from './rule.ts';
 
 const REMEDIES = {
   elsewhere:
@@ -12,7 +12,7 @@ const REMEDIES = {
   deleted: 'Your data is untouched. Check the new version’s migrations, and where it expects its data.',
 } as const;
 
-export const data: Rule = {
+export const data: InspectionRule = {
   name: 'data',
   setting: 'compare',
   measures: ({ state }) => (state === null ? {} : { countsData: true }),
@@ -26,7 +26,7 @@ export const data: Rule = {
     const { fresh, shrunk } = harmIn(counts, live?.data);
 
     /** Only what the live version has kept or used on a copy of its own can stop a deployment. */
-    function findingOn(location: DataLocation, isGrave: boolean, text: string, remedy: string): Finding {
+    function findingOn(location: DataLocation, isGrave: boolean, text: string, remedy: string): RuleFinding {
       const isCompared = live?.data?.uncounted.every(
         (one) => !isSameLocation(one, location) && !isServerOf(one, location),
       );

@@ -2,7 +2,7 @@
 import type { ReplayedPage } from '@idunn/authority';
 import { maskPath, outputMask, patternFor, requestText } from '../mask.ts';
 import { isRedirect, type SampledRequest } from '../sample.ts';
-import { type Finding, listOf, type Observations, type PageComparison, type Rule } from './rule.ts';
+import { type CopyObservations, type InspectionRule, listOf, type PageComparison, type RuleFinding } from './rule.ts';
 
 const NAMED_PATTERNS = 5;
 /** A page must fail this often to count. It gets fewer tries only if the time has run out. */
@@ -59,10 +59,10 @@ export function classifyPage({ visit, candidate, live }: PageComparison): PageCl
   return lacksNetwork(candidate) ? 'offline' : 'broken';
 }
 
-export const publicPages = ({ pages }: Pick<Observations, 'pages'>): readonly PageComparison[] =>
+export const publicPages = ({ pages }: Pick<CopyObservations, 'pages'>): readonly PageComparison[] =>
   pages.filter(({ visit }) => visit.login === undefined);
 
-export const errors: Rule = {
+export const errors: InspectionRule = {
   name: 'errors',
   setting: 'replay',
   suspicion(observed) {
@@ -71,7 +71,7 @@ export const errors: Rule = {
   },
   judge(observed) {
     const { unsure = [], offline = [], broken = [] } = Object.groupBy(publicPages(observed), classifyPage);
-    const doubt = (pages: readonly PageComparison[], because: string): Finding[] =>
+    const doubt = (pages: readonly PageComparison[], because: string): RuleFinding[] =>
       pages.length === 0
         ? []
         : [{ severity: 'warning', text: `On the copy, ${listOf(pages.map(describeFault))}. ${because}`, pages }];
@@ -86,7 +86,7 @@ export const errors: Rule = {
   },
 };
 
-function brokenPages({ target, pages: all }: Observations, broken: readonly PageComparison[]): Finding[] {
+function brokenPages({ target, pages: all }: CopyObservations, broken: readonly PageComparison[]): RuleFinding[] {
   const shown = broken.find(({ candidate }) => candidate.output.length > 0) ?? broken[0];
   if (shown === undefined) return [];
   const pages = broken.map(describeFault);
@@ -94,7 +94,7 @@ function brokenPages({ target, pages: all }: Observations, broken: readonly Page
   const suggested = new Set(broken.map(({ visit }) => patternFor(visit.path) ?? '/THE-PATH'));
   const patterns = [...suggested].slice(0, NAMED_PATTERNS).map((pattern) => JSON.stringify(pattern));
   const { path, website } = shown.visit;
-  const finding: Finding = {
+  const finding: RuleFinding = {
     severity: 'stop',
     text: `On a copy, the new version fails where the live version works: ${listOf(pages)}.`,
     lastLines: shown.candidate.output.map(outputMask([path], paths)),

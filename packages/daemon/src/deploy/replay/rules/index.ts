@@ -5,10 +5,10 @@ import { errors } from './errors.ts';
 import { loggedIn } from './logged-in.ts';
 import { pages } from './pages.ts';
 import { processes } from './processes.ts';
-import type { Rule } from './rule.ts';
+import type { InspectionRule } from './rule.ts';
 
 /** The rules of a deployment. A refusal leads with the first stop, so causes come before their symptoms. */
-export const RULES: readonly Rule[] = [data, processes, pages, assets, errors, loggedIn, check];
+export const RULES: readonly InspectionRule[] = [data, processes, pages, assets, errors, loggedIn, check];
 
 /** An earlier version rightly lacks pages and tables, so only its errors count. */
-export const RULES_FOR_GOING_BACK: readonly Rule[] = [errors];
+export const RULES_FOR_GOING_BACK: readonly InspectionRule[] = [errors];

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReplayedPage } from '@idunn/authority';
 import { loggedIn } from './logged-in.ts';
-import type { Observations, PageComparison } from './rule.ts';
+import type { CopyObservations, PageComparison } from './rule.ts';
 
 const VISIT = { atMs: 1, client: '', method: 'GET', host: 'a', status: 200, bytes: 5_000, durationMs: 1 } as const;
 const BASE = { fault: null, location: null, neededNetwork: false, tries: 10, output: [] } as const;
@@ -17,7 +17,7 @@ const page = (path: string, candidate: ReplayedPage, live?: ReplayedPage): PageC
   live,
 });
 function judged(...pages: PageComparison[]) {
-  const observed = { target: 'shop', pages, candidate: {} } as Observations;
+  const observed = { target: 'shop', pages, candidate: {} } as CopyObservations;
   const { findings, covered } = loggedIn.judge(observed);
   const said = findings.map(({ severity, text }) => `${severity}: ${text}`).join('\n');
   return { said, covered, asksLive: loggedIn.suspicion?.(observed) !== null };

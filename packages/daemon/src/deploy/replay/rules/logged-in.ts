@@ -2,7 +2,7 @@
 import type { ReplayedPage } from '@idunn/authority';
 import { outputMask, patternFor, requestText } from '../mask.ts';
 import { describeFault, isSuspect, LEAST_TRIES, lacksNetwork } from './errors.ts';
-import { type Finding, listOf, type Observations, type PageComparison, type Rule } from './rule.ts';
+import { type CopyObservations, type InspectionRule, listOf, type PageComparison, type RuleFinding } from './rule.ts';
 
 const NAMED_PATTERNS = 5;
 /** A page has shrunk to almost nothing if at most `share` is left of `leastBytes` or more. */
@@ -30,7 +30,7 @@ const isTurnedAway = ({ status, fault }: ReplayedPage): boolean => fault === nul
 const hasShrunk = (page: ReplayedPage, fromBytes: number, share: number): boolean =>
   isServed(page) && fromBytes >= SHRUNK.leastBytes && (page.bytes ?? fromBytes) <= share * fromBytes;
 
-const loggedInPages = ({ pages }: Observations): readonly PageComparison[] =>
+const loggedInPages = ({ pages }: CopyObservations): readonly PageComparison[] =>
   pages.filter(({ visit, candidate }) => visit.login !== undefined && candidate.tries > 0);
 
 /** The pages that were turned away, if the new version has accepted no login at all. */
@@ -39,7 +39,7 @@ const lockedOut = (pages: readonly PageComparison[]): readonly PageComparison[] 
     ? []
     : pages.filter(({ candidate }) => isTurnedAway(candidate));
 
-export const loggedIn: Rule = {
+export const loggedIn: InspectionRule = {
   name: 'logged-in',
   setting: 'compare',
   suspicion(observed) {
@@ -106,11 +106,11 @@ function warning(
   pages: readonly PageComparison[],
   describePage: (page: PageComparison) => string,
   sentence: (list: string) => string,
-): Finding[] {
+): RuleFinding[] {
   return pages.length === 0 ? [] : [{ severity: 'warning', text: sentence(listed(pages, describePage)), pages }];
 }
 
-function brokenPages({ target, pages: all }: Observations, broken: readonly PageComparison[]): Finding[] {
+function brokenPages({ target, pages: all }: CopyObservations, broken: readonly PageComparison[]): RuleFinding[] {
   const shown = broken.find(({ candidate }) => candidate.output.length > 0) ?? broken[0];
   if (shown === undefined) return [];
   const suggested = new Set(broken.map(({ visit }) => JSON.stringify(patternFor(visit.path) ?? '/THE-PATH')));
@@ -121,7 +121,7 @@ function brokenPages({ target, pages: all }: Observations, broken: readonly Page
     all.map(({ visit }) => visit.path),
   );
   const list = listed(broken, describe);
-  const finding: Finding = {
+  const finding: RuleFinding = {
     severity: 'stop',
     text: `On a copy, the new version fails behind the login, where the live version works: ${list}.`,
     lastLines: shown.candidate.output.map(mask),

@@ -2,7 +2,7 @@
 import type { ReplayedPage } from '@idunn/authority';
 import { isAsset, isRedirect, shapeOfPath } from '../sample.ts';
 import { isServed, publicPages } from './errors.ts';
-import type { Observations, PageComparison } from './rule.ts';
+import type { CopyObservations, PageComparison } from './rule.ts';
 
 /** Fewer patterns than this may vanish, or lead to one page, by design. */
 export const LEAST_PATTERNS = 3;
@@ -25,7 +25,7 @@ export const lastingWay = ({ kind, way }: PageLoss): string => (kind === 'same' 
 export const patternOf = ({ visit }: PageComparison): string => [visit.website, ...shapeOfPath(visit.path)].join('/');
 
 /** The public pages that visitors got without a redirect. Scripts, styles and images are no pages. */
-export const publicDocuments = (observed: Pick<Observations, 'pages'>): readonly PageComparison[] =>
+export const publicDocuments = (observed: Pick<CopyObservations, 'pages'>): readonly PageComparison[] =>
   publicPages(observed).filter(
     ({ visit }) => !isRedirect(visit.status) && !isAsset(visit.path) && !BUILT.test(visit.path),
   );

@@ -5,7 +5,7 @@ import { coverageOf } from '../coverage.ts';
 import { rememberedOf } from '../memory.ts';
 import { assets } from './assets.ts';
 import { pages } from './pages.ts';
-import type { Observations, PageComparison, Rule } from './rule.ts';
+import type { CopyObservations, InspectionRule, PageComparison } from './rule.ts';
 
 const VISIT = { atMs: 0, client: '', method: 'GET', host: '', status: 200, bytes: 0, durationMs: 1 } as const;
 const PATHS = ['/explore', '/about', '/help'];
@@ -26,8 +26,8 @@ const page = (path: string, candidate = own(path), live = own(path)): PageCompar
 });
 const each = (candidate: ReplayedPage, live?: ReplayedPage): PageComparison[] =>
   PATHS.map((path) => page(path, candidate, live));
-const observed = (...all: PageComparison[]): Observations => ({ target: 'shop', pages: all, candidate: {} });
-const judged = (rule: Rule, ...all: PageComparison[]): string =>
+const observed = (...all: PageComparison[]): CopyObservations => ({ target: 'shop', pages: all, candidate: {} });
+const judged = (rule: InspectionRule, ...all: PageComparison[]): string =>
   rule
     .judge(observed(...all))
     .findings.map(({ severity, text }) => `${severity}: ${text}`)

@@ -2,7 +2,7 @@
 import { maskPath, onWebsite, requestText } from '../mask.ts';
 import { isServed, LOGIN } from './errors.ts';
 import { LEAST_PATTERNS, lastingWay, lossesOf, type PageLoss, patternOf, publicDocuments } from './losses.ts';
-import { type Finding, listOf, type Observations, type PageComparison, type Rule } from './rule.ts';
+import { type CopyObservations, type InspectionRule, listOf, type PageComparison, type RuleFinding } from './rule.ts';
 
 /** A program may answer its health check while it still migrates or loads its routes. */
 const PATIENCE_MS = { stop: 15_000, warning: 2_000 } as const;
@@ -15,7 +15,7 @@ interface LostPage {
   readonly loss: PageLoss;
 }
 
-export const pages: Rule = {
+export const pages: InspectionRule = {
   name: 'pages',
   setting: 'compare',
   followsPages: true,
@@ -34,14 +34,14 @@ export const pages: Rule = {
  * Whether the live version did the same in its own rehearsal. The log has no cookies, so it is full of pages that turn
  * the copy's visitor away. A page that is new in the log is usual if it leads to the known login.
  */
-function isUsual({ remembered }: Observations, page: PageComparison, loss: PageLoss): boolean {
+function isUsual({ remembered }: CopyObservations, page: PageComparison, loss: PageLoss): boolean {
   const way = lastingWay(loss);
   const earlier = remembered?.ways.get(patternOf(page));
   if (earlier !== undefined) return earlier.has(way);
   return way !== '404' && [...(remembered?.ways.values() ?? [])].some((ways) => ways.has(way));
 }
 
-function findingsOn(target: string, website: string | undefined, all: readonly PageComparison[]): Finding[] {
+function findingsOn(target: string, website: string | undefined, all: readonly PageComparison[]): RuleFinding[] {
   const losses = lossesOf(all);
   const lost = lostPages(all, losses);
   const lostSet = new Set(lost.map(({ page }) => page));
@@ -68,7 +68,7 @@ function findingsOn(target: string, website: string | undefined, all: readonly P
     return [{ ...found, severity: 'warning', text, patienceMs: PATIENCE_MS.warning }];
   }
   const share = `${lostSet.size} of ${lostSet.size + kept.length} public pages${onWebsite(website)}`;
-  const finding: Finding = {
+  const finding: RuleFinding = {
     ...found,
     severity: 'stop',
     text: `On a copy, the new version has lost ${share} that the live version serves: ${evidence}.`,

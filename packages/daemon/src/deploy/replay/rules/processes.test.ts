@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { InspectedProcess } from '@idunn/authority';
 import { processes } from './processes.ts';
-import type { Observations } from './rule.ts';
+import type { CopyObservations } from './rule.ts';
 
 const RUNS: InspectedProcess = { name: 'bot', ranMs: 11_000 };
 const exits = (line: string, isRepeated = true): InspectedProcess => ({
@@ -10,13 +10,13 @@ const exits = (line: string, isRepeated = true): InspectedProcess => ({
   ranMs: 4_000,
   exit: { how: 'exited with code 0', isRepeated, lastLines: [line] },
 });
-const observed = (candidate: InspectedProcess, live?: InspectedProcess): Observations => ({
+const observed = (candidate: InspectedProcess, live?: InspectedProcess): CopyObservations => ({
   target: 'shop',
   pages: [],
   candidate: { processes: [candidate] },
   live: live && { processes: [live] },
 });
-const severities = (seen: Observations): string[] => processes.judge(seen).findings.map(({ severity }) => severity);
+const severities = (seen: CopyObservations): string[] => processes.judge(seen).findings.map(({ severity }) => severity);
 
 test('an exit that recurs stops the deployment, if the live version outlasts it', () => {
   const seen = observed(exits('no such module'), RUNS);

@@ -4,7 +4,7 @@ import { processTypesOf } from '@idunn/config';
 import { timeToRecurMs } from '@idunn/kernel/helper';
 import { outputMask } from '../mask.ts';
 import { mentionsNetwork } from './errors.ts';
-import { type Finding, listOf, type Observations, type Rule } from './rule.ts';
+import { type CopyObservations, type InspectionRule, listOf, type RuleFinding } from './rule.ts';
 
 /**
  * Without a website, only the workers' survival says anything about a version. Docker too takes a container for
@@ -15,15 +15,15 @@ const WITHOUT_WEBSITE_MS = 10_000;
 type Exited = InspectedProcess & Required<Pick<InspectedProcess, 'exit'>>;
 
 /** One entry for each name, because a service may have several containers. */
-function exitedOf({ candidate: { processes = [] } }: Observations): readonly Exited[] {
+function exitedOf({ candidate: { processes = [] } }: CopyObservations): readonly Exited[] {
   const exited = processes.filter((one): one is Exited => one.exit !== undefined);
   return [...new Map(exited.map((one) => [one.name, one])).values()];
 }
 
-const suspectsOf = (observed: Observations): readonly Exited[] =>
+const suspectsOf = (observed: CopyObservations): readonly Exited[] =>
   exitedOf(observed).filter(({ exit }) => exit.isRepeated);
 
-export const processes: Rule = {
+export const processes: InspectionRule = {
   name: 'processes',
   setting: 'compare',
   measures({ launch, route }) {
@@ -42,7 +42,7 @@ export const processes: Rule = {
   },
 };
 
-function coverageOf(observed: Observations): string | undefined {
+function coverageOf(observed: CopyObservations): string | undefined {
   const excused = exitedOf(observed).map(({ name }) => name);
   if (excused.length > 0) return `${listOf(excused)} cannot run on a copy, and will be watched after the switch`;
   const names = [...new Set(observed.candidate.processes?.map(({ name }) => name))];
@@ -50,13 +50,13 @@ function coverageOf(observed: Observations): string | undefined {
 }
 
 /** `null` if the live version exits on a copy too. */
-function findingOf({ live, whyNoLive, pages }: Observations, { name, ranMs, exit }: Exited): Finding | null {
+function findingOf({ live, whyNoLive, pages }: CopyObservations, { name, ranMs, exit }: Exited): RuleFinding | null {
   const before = live?.processes?.filter((one) => one.name === name) ?? [];
   if (before.some((one) => one.exit !== undefined)) return null;
   const lastLines = exit.lastLines.map(outputMask(pages.map(({ visit }) => visit.path)));
   const seconds = Math.max(1, Math.round(ranMs / 1_000));
   const what = `On a copy, ${name} ${exit.how} after ${seconds} s, in both of two starts.`;
-  const warning = (doubt: string): Finding => ({ severity: 'warning', text: `${what} ${doubt}`, lastLines });
+  const warning = (doubt: string): RuleFinding => ({ severity: 'warning', text: `${what} ${doubt}`, lastLines });
   if (before.length === 0)
     return warning(`The live version was not compared: ${whyNoLive ?? `it ran no ${name} on its copy`}.`);
   if (mentionsNetwork(exit.lastLines))

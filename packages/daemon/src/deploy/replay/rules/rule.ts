@@ -20,7 +20,7 @@ export interface Remembered {
 }
 
 /** What the two versions did, each on a fresh copy. The live version runs only if a rule has a suspicion. */
-export interface Observations {
+export interface CopyObservations {
   readonly target: string;
   readonly pages: readonly PageComparison[];
   readonly candidate: Omit<Inspection, 'pages'>;
@@ -41,7 +41,7 @@ export interface Suspicion {
   readonly measures?: Measures;
 }
 
-export interface Finding extends Omit<RehearsalFinding, 'rule'> {
+export interface RuleFinding extends Omit<RehearsalFinding, 'rule'> {
   /** For a stop: what to do, apart from the flag that overrides it. */
   readonly remedy?: string;
   /** Where to learn more. It is shown whether the finding stops or only warns. */
@@ -54,14 +54,14 @@ export interface Finding extends Omit<RehearsalFinding, 'rule'> {
   readonly patienceMs?: number;
 }
 
-export interface Judgement {
-  readonly findings: readonly Finding[];
+export interface RuleResult {
+  readonly findings: readonly RuleFinding[];
   /** A clause for the summary, such as `rows and files are all there`. */
   readonly covered?: string | undefined;
   readonly counts?: readonly RehearsedCount[];
 }
 
-export interface Rule {
+export interface InspectionRule {
   readonly name: string;
   /** The key under `[rehearsal]` that says whether its stops count. Without one, they always do. */
   readonly setting: 'replay' | 'compare' | null;
@@ -70,8 +70,8 @@ export interface Rule {
   /** What the machine must measure of the new version. */
   measures?(plan: Plan): Measures;
   /** `null` if the live version need not run for this rule. */
-  suspicion?(observed: Observations): Suspicion | null;
-  judge(observed: Observations): Judgement;
+  suspicion?(observed: CopyObservations): Suspicion | null;
+  judge(observed: CopyObservations): RuleResult;
 }
 
 const NAMED_ITEMS = 5;
