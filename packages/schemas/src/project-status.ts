@@ -22,6 +22,8 @@ export const containerStatus = z.object({
   since: instant.nullable(),
   /** How often the container has restarted since it was created. */
   restarts: z.int(),
+  /** How many of its exits followed a signal through Docker, as by `docker stop`. Absent if none did. */
+  stops: z.exactOptional(z.int()),
   exitCode: z.int().nullable(),
   /** The container runs to completion in each deployment. Restarts and rollbacks skip it. */
   isOneOff: z.boolean(),

@@ -40,6 +40,8 @@ export function lastVersionWithout(
     const { runMs, hasExited } = before(one) ?? { runMs: null, hasExited: false };
     // A container that stays down may have ended before the switch, or be a long job that the old version began.
     if (crash.exits === 1 && crash.firstSinceMs < switchMs && !(crash.hasFailed && runMs !== 0)) return false;
+    // A worker may exit with 0 after a number of jobs, and so more often when there is more to do.
+    if (!crash.hasFailed && hasExited) return false;
     return (crash.hasFailed && !hasExited) || (runMs !== null && runMs > TIMES.shorter * crash.runMs);
   }
   // A version that was replaced during its watch may have had the same fault, without a verdict.

@@ -55,7 +55,8 @@ export class CrashCount {
       if (added > 0 && tally.exits === 0) tally.firstExitMs = nowMs;
       if (added > 0) tally.lastExitMs = nowMs;
       tally.exits += added;
-      const isDown = !reading.isRunning && reading.isRestarting !== true;
+      // One that is down without an exit was stopped by hand.
+      const isDown = !reading.isRunning && reading.exits > 0 && reading.isRestarting !== true;
       tally.downSinceMs = !isDown ? null : added > 0 ? nowMs : (tally.downSinceMs ?? nowMs);
       tally.hasFailed ||= reading.hasFailed;
       [tally.last, tally.isFollowed, tally.how] = [reading, true, reading.how ?? tally.how];

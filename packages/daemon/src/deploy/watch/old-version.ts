@@ -1,12 +1,12 @@
 // Starts the last good version on a copy of today's data, and sends it requests.
-import type { ReplayedBuilds } from '@idunn/authority';
+import type { InspectedProcess, ReplayedBuilds } from '@idunn/authority';
 import { isSkipped } from '@idunn/kernel/text';
 import type { ReplayDeps } from '../replay/deps.ts';
 import { clauseOf, requestText } from '../replay/mask.ts';
 import { inspectOnCopy, ordersOf } from '../replay/orders.ts';
 import { replay } from '../replay/replay.ts';
 import { whyNoCopy, whyNoReplay } from '../replay/requests.ts';
-import { isSuspect, lacksNetwork, mentionsNetwork } from '../replay/rules/errors.ts';
+import { isSuspect, lacksNetwork } from '../replay/rules/errors.ts';
 import { isRepeatable } from '../replay/sample.ts';
 import { type OldVersionTrial, PASSED } from './obstacles.ts';
 import type { LoggedRequest } from './pages.ts';
@@ -54,11 +54,19 @@ async function startOldVersion(
   const inspected = await inspectOnCopy(deps, builds.candidate, orders, signal);
   // A start that fails may only lack the network.
   if (!inspected.ok) return { kind: 'not-tried', because: clauseOf(inspected.refusal) };
-  const { processes: seen = [] } = inspected.value;
+  return trialOfProcesses(running, inspected.value.processes ?? []);
+}
+
+/**
+ * Passes only if every process that must be `running` has kept running on the copy. It never fails, because a failure
+ * leads to the advice to restore a backup: a bot may exit on every copy, and a job does so by design.
+ */
+export function trialOfProcesses(running: readonly string[], seen: readonly InspectedProcess[]): OldVersionTrial {
   const { name, exit } = seen.find((one) => one.exit !== undefined) ?? {};
-  if (exit !== undefined)
-    return { kind: mentionsNetwork(exit.lastLines) ? 'not-tried' : 'failed', because: `${name} ${exit.how} on a copy` };
-  return seen.length > 0 ? PASSED : { kind: 'not-tried', because: 'none of its processes ran on a copy' };
+  if (exit !== undefined) return { kind: 'not-tried', because: `${name} ${exit.how} on a copy` };
+  if (seen.length === 0) return { kind: 'not-tried', because: 'none of its processes ran on a copy' };
+  const absent = running.find((wanted) => !seen.some((one) => one.name === wanted));
+  return absent === undefined ? PASSED : { kind: 'not-tried', because: `${absent} did not run on a copy` };
 }
 
 /**

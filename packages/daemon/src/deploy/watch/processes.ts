@@ -12,7 +12,7 @@ export interface ProcessFacts {
   readonly isRunning: boolean;
   /** The engine is restarting the service, which may take long, as after a reboot. */
   readonly isRestarting?: boolean;
-  /** Rises with each exit. It may fall, as when a container is replaced. */
+  /** Rises with each exit, unless somebody is known to have stopped it. It may fall, as when a container is replaced. */
   readonly exits: number;
   /** It has exited in a way that cannot be by design. A container may exit with 0 by design. */
   readonly hasFailed: boolean;

@@ -15,8 +15,9 @@ export async function afterSymptoms(
   signal: AbortSignal,
 ): Promise<Watch | null> {
   const { state, until } = watch.shown;
-  await symptoms.read();
   const mayAct = watch.operationId === null && (state === 'watching' || world.clock.wallMs() < Date.parse(until));
+  // An incident may stay open for days, and only one about a symptom needs the readings to end.
+  if (mayAct || isOfSymptom(watch.blame)) await symptoms.read();
   const charge = mayAct ? await symptoms.charge() : null;
   if (charge === null) return null;
   const cause = otherCause(await world.circumstances());

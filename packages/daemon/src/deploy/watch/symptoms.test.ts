@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ContainerStatus } from '@idunn/schemas';
+import { trialOfProcesses } from './old-version.ts';
 import type { ProcessFacts } from './processes.ts';
+import { containerFacts } from './projects/containers.ts';
 import { bench } from './testing/bench.ts';
 
 const bot = (exits: number, more: Partial<ProcessFacts> = {}): ProcessFacts[] => [
@@ -16,6 +19,13 @@ const bot = (exits: number, more: Partial<ProcessFacts> = {}): ProcessFacts[] =>
     ...more,
   },
 ];
+/** What the watch reads from the status of a project with one container. */
+function inProject(more: Partial<ContainerStatus>, restarted = 0): readonly ProcessFacts[] | null {
+  const names = { name: 'bot', service: 'bot', image: null, imageId: null, isOneOff: false, isWebsite: false };
+  const run = { since: '2100-01-01T00:00:00Z', restarts: 0, exitCode: null, health: null, trouble: null, ports: [] };
+  const containers = [{ ...names, ...run, state: 'running' as const, ...more }];
+  return containerFacts({ project: { containers, unprotected: [] }, transaction: null }, restarted);
+}
 const diesEvery = (ms: number, more?: Partial<ProcessFacts>) => (liveMs: number, isOld: boolean) =>
   isOld ? bot(0) : bot(Math.floor(liveMs / ms), more);
 const ran = (runMs: number, hasExited = false) => [{ name: 'bot', runMs, hasExited }];
@@ -54,6 +64,21 @@ for (const [what, changes] of Object.entries({
   'crashed as often before': { ranBefore: ran(3_000, true), processes: diesEvery(4_000) },
   'was down before': { ranBefore: ran(0, true), processes: () => bot(1, { isRunning: false }) },
   'exits with 0 by design': { ranBefore: ran(20_000), processes: diesEvery(60_000, { hasFailed: false }) },
+  'exits with 0 after a number of jobs, as before': {
+    ranBefore: ran(3_600_000, true),
+    processes: diesEvery(20_000, { hasFailed: false }),
+  },
+  'is stopped by hand again and again': {
+    processes: (liveMs: number) => {
+      const stops = Math.floor(liveMs / 20_000);
+      return inProject({ isWebsite: true, restarts: stops, stops }, stops);
+    },
+  },
+  'is kept down by hand': { processes: () => inProject({ state: 'exited', exitCode: 143, trouble: 'down', stops: 1 }) },
+  'has become a one-off': {
+    ranBefore: ran(86_400_000),
+    processes: () => inProject({ isOneOff: true, state: 'completed', exitCode: 0 }),
+  },
   'completes a job that the old version began': {
     ranBefore: ran(3_600_000),
     processes: (liveMs: number) =>
@@ -70,6 +95,30 @@ for (const [what, changes] of Object.entries({
     assert.equal(await bench({ ...BOT, ...changes }).pass(301), 'passed');
   });
 }
+
+test('a website that crashes is taken back, although somebody has also stopped it once', async () => {
+  const processes = (liveMs: number) => {
+    const restarts = 1 + Math.floor(liveMs / 20_000);
+    return inProject({ isWebsite: true, restarts, stops: 1 }, restarts);
+  };
+  assert.equal(await bench({ ...BOT, processes }).pass(65), 'rolled-back');
+});
+
+test('the old version is proven on migrated data only by all its processes, and an exit blames no data', () => {
+  const [db, worker] = [
+    { name: 'db', ranMs: 10_000 },
+    { name: 'worker', ranMs: 10_000 },
+  ];
+  const exited = { ...worker, exit: { how: 'exited with code 1', isRepeated: false, lastLines: ['cannot log in'] } };
+  assert.deepEqual(
+    [[db, worker], [db], [db, exited]].map((seen) => trialOfProcesses(['db', 'worker'], seen)),
+    [
+      { kind: 'passed' },
+      { kind: 'not-tried', because: 'worker did not run on a copy' },
+      { kind: 'not-tried', because: 'worker exited with code 1 on a copy' },
+    ],
+  );
+});
 
 test('a container that ran for days and now exits with 0 again and again is taken back', async () => {
   const processes = diesEvery(4_000, { hasFailed: false });
@@ -111,8 +160,13 @@ test('the blame is withdrawn if the old version crashes too', async () => {
 const PAGES = ['/', '/about', '/blog/one', '/shop/7'];
 
 /** Each second, two clients ask for each path. The old version has answered `PAGES`, and all that is in `known`. */
-async function visitFor(answers: Readonly<Record<string, number>>, known = Object.keys(answers), client?: string) {
+async function visitFor(
+  answers: Readonly<Record<string, number>>,
+  known = Object.keys(answers),
+  { client, limitsAddresses = false }: { client?: string; limitsAddresses?: boolean } = {},
+) {
   const { pass, visit, because } = bench({
+    comparison: { limitsAddresses },
     between: [Object.fromEntries([...PAGES, ...known].map((one) => [one, 200]))],
   });
   let state = '';
@@ -132,10 +186,11 @@ test('a version in which most pages have vanished is taken back', async () => {
   }
 });
 
-test('a scanner, one client, expired logins, old assets and one removed section are no vanished pages', async () => {
+test('a scanner, one client, barred addresses, expired logins, old assets and one removed section are no vanished pages', async () => {
   const harmless = [
     await visitFor(all(['/wp-admin', '/phpmyadmin', '/backup', '/old'], 404), []),
-    await visitFor(all(PAGES, 404), [], 'one'),
+    await visitFor(all(PAGES, 404), [], { client: 'one' }),
+    await visitFor(all(PAGES, 403), [], { limitsAddresses: true }),
     await visitFor(all(PAGES, 401)),
     await visitFor(all(['/inbox', '/settings', '/orders'], 403)),
     await visitFor(all(['/app-1a.js', '/css/main-2b.css', '/_next/data/3c', '/api/v1/me'], 404)),

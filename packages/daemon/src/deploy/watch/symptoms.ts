@@ -103,7 +103,7 @@ export class Symptoms {
   async #ofPages(): Promise<Charge | null> {
     if (this.#log === null) return null;
     const [comparison, nowMs] = [await this.#world.symptomSettings(), this.#world.clock.wallMs()];
-    const vanished = comparison.isForced ? null : this.#log.vanished.judge(comparison.skipped);
+    const vanished = comparison.isForced ? null : this.#log.vanished.judge(comparison);
     this.#suspected = vanished && (this.#suspected ?? { atMs: nowMs, refusals: vanished.refusals });
     if (vanished === null || this.#suspected === null) return null;
     if (nowMs < this.#suspected.atMs + VANISHED_MS || vanished.refusals === this.#suspected.refusals) return null;

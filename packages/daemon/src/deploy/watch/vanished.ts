@@ -2,6 +2,7 @@
 import { isSkipped } from '@idunn/kernel/text';
 import { type LoggedRequest, pageOf, splitPage } from './pages.ts';
 import type { ServedVersion } from './record.ts';
+import type { SymptomSettings } from './watched.ts';
 
 const LEAST_SECTIONS = 3;
 const LIMITS = { sections: 2_000, refusalsOfSection: 16 } as const;
@@ -59,11 +60,11 @@ export class VanishedPages {
     this.#sections.set(section, [...(this.#sections.get(section) ?? []), request].slice(-LIMITS.refusalsOfSection));
   }
 
-  /** Judges each website by itself. `skipped` has the patterns of `rehearsal.skip_paths`. */
-  judge(skipped: readonly string[]): Vanished | null {
+  /** Judges each website by itself. */
+  judge({ skipped, limitsAddresses }: Pick<SymptomSettings, 'skipped' | 'limitsAddresses'>): Vanished | null {
     for (const sections of Map.groupBy(this.#sections, ([section]) => splitPage(section)[0]).values()) {
       // Some apps answer 403 to an expired login. That is not the cause if the front page is refused too.
-      const isClosed = sections.some(([, refused]) => refused.some(({ path }) => path === '/'));
+      const isClosed = !limitsAddresses && sections.some(([, refused]) => refused.some(({ path }) => path === '/'));
       const counts = ({ status, path }: LoggedRequest): boolean =>
         (status !== 403 || isClosed) && !isSkipped(skipped, path);
       const gone = sections.map(([, refused]) => refused.filter(counts)).filter((refused) => refused.length > 0);

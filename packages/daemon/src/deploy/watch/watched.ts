@@ -14,8 +14,11 @@ export const CONFIRM_MS = 3_000;
 export interface SymptomSettings {
   /** `rehearsal.compare`, with its default. */
   readonly mode: 'stop' | 'warn' | 'off';
+  /** The patterns of `rehearsal.skip_paths`. */
   readonly skipped: readonly string[];
   readonly hasWebsite: boolean;
+  /** A website lets in only some addresses, so the router itself answers 403 to the others. */
+  readonly limitsAddresses?: boolean;
   /** The version, or one that it replaced during that one's watch, was deployed with `--deploy-anyway`. */
   readonly isForced: boolean;
 }

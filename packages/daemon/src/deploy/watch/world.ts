@@ -1,5 +1,5 @@
 import { keyOf, operationUser, type TargetRecord, WHOLE_FLEET } from '@idunn/authority';
-import { explicitWaits } from '@idunn/config';
+import { explicitWaits, websitesOf } from '@idunn/config';
 import { messageOf, ok, risingId, within } from '@idunn/kernel';
 import type { ApiParts } from '../../access/api/deps.ts';
 import { checkCommand } from '../../access/api/ending-routes.ts';
@@ -59,14 +59,15 @@ export function worldOf(
       },
     };
   }
-  async function readDeployment(): Promise<Pick<SymptomSettings, 'hasWebsite' | 'isForced'>> {
+  async function readDeployment(): Promise<Pick<SymptomSettings, 'hasWebsite' | 'limitsAddresses' | 'isForced'>> {
     const recent = watch.versions.filter(
       ({ sinceMs, isLeft }) => !isLeft && sinceMs > Date.parse(shown.since) - watchMsOf(watch),
     );
     const records = await Promise.all(recent.map(({ transaction }) => readRecord(store, 'transaction', transaction)));
-    const hasWebsite = (await admittedDossier(store, target))?.plan.route?.protocol === 'http';
+    const route = (await admittedDossier(store, target))?.plan.route;
     return {
-      hasWebsite,
+      hasWebsite: route?.protocol === 'http',
+      limitsAddresses: websitesOf(route).some(({ allow }) => allow !== undefined),
       isForced: records.some((tx) => tx?.request.kind === 'up' && tx.request.deployAnyway === true),
     };
   }

@@ -74,7 +74,8 @@ test('three crashes are trouble while the container runs again, until it has bee
   assert.equal(described(web, { note })[0], 'web running keeps crashing, and last was killed for lack of memory');
   assert.equal(described(web, { note, nowMs: 60_000 })[0], 'web running null');
   assert.equal(described(web, { note, admittedMs: 1 })[0], 'web running null');
-  assert.deepEqual(noteOf('start kill die start kill die start kill die start').crashes, []);
+  const stopped = noteOf('start kill die start kill die start kill die start');
+  assert.deepEqual([stopped.crashes, stopped.stops, note.stops], [[], 3, undefined]);
 });
 
 test('a command runs in the named container or the website’s, and a wrong name lists the right ones', () => {

@@ -19,7 +19,7 @@ export interface ContainerCircumstances {
 
 export interface NotedContainer {
   readonly container: InspectedContainer;
-  readonly note: Pick<ContainerNote, 'restarts' | 'crashes'>;
+  readonly note: Pick<ContainerNote, 'restarts' | 'stops' | 'crashes'>;
   /** What is wrong with the further websites that it serves. */
   readonly websiteFaults?: readonly string[];
 }
@@ -109,6 +109,7 @@ function describe(name: string, noted: NotedContainer, circumstances: ContainerC
     imageId: Image,
     since: state === 'created' ? null : new Date(hasEnded ? State.FinishedAt : State.StartedAt).toJSON(),
     restarts: note.restarts,
+    ...(note.stops !== undefined && { stops: note.stops }),
     exitCode: hasEnded ? State.ExitCode : null,
     ports: [...planned.ports, ...dockerPorts(container)],
   };

@@ -45,13 +45,14 @@ export async function followEvents(
   });
 }
 
-/** Counts restarts and crashes. `before` has the actions since the container last started. */
+/** Counts restarts, stops and crashes. `before` has the actions since the container last started. */
 export function noteAfter(note: ContainerNote, event: ContainerEvent, before: ReadonlySet<string>): ContainerNote {
   const { action, atMs, exitCode } = event;
   if (action === 'start') return { ...note, hasEnded: false, restarts: note.restarts + Number(note.hasEnded) };
   if (action !== 'die') return note;
   // A container that was told to stop has not crashed.
-  if (exitCode === 0 || before.has('kill')) return { ...note, hasEnded: true };
+  if (before.has('kill')) return { ...note, hasEnded: true, stops: (note.stops ?? 0) + 1 };
+  if (exitCode === 0) return { ...note, hasEnded: true };
   const crashes = [...note.crashes, { atMs, exitCode, isOutOfMemory: before.has('oom') }];
   return { ...note, hasEnded: true, crashes: crashes.slice(-CRASH_LOOP.crashes) };
 }

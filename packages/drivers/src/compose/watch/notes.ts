@@ -19,6 +19,8 @@ const containerNote = z.object({
   /** The time of the last line in its log file, in nanoseconds. */
   loggedNs: z.string().regex(/^\d+$/),
   restarts: z.int(),
+  /** How often it has exited after a signal through Docker. */
+  stops: z.int().exactOptional(),
   hasEnded: z.boolean(),
   /** Its last crashes, oldest first. */
   crashes: z.array(z.object({ atMs: z.number(), exitCode: z.int(), isOutOfMemory: z.boolean() })),

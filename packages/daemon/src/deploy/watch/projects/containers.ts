@@ -18,17 +18,18 @@ export function containerFacts({ project, transaction }: Status, restarted: numb
 }
 
 function ofContainer(container: Container, restarted: number): ProcessFacts | null {
-  const { name: id, service: name, state, restarts, exitCode, trouble, since, isOneOff } = container;
-  if (since === null || state === 'unknown') return null;
+  const { name: id, service: name, state, restarts, stops = 0, exitCode, trouble, since, isOneOff } = container;
+  // A one-off is meant to exit, and its failure has already failed the deployment.
+  if (since === null || state === 'unknown' || isOneOff) return null;
   const isRunning = exitCode === null;
-  const engineExits = isOneOff ? 0 : restarted;
   return {
     id,
     name,
     noun: 'container',
     isRunning,
-    exits: Math.max(restarts + Number(!isRunning), engineExits),
-    hasFailed: exitCode === 0 ? false : engineExits > 0 || (trouble !== null && (!isRunning || restarts > 0)),
+    // An operator who stops a container sees it come back, and may well stop it again.
+    exits: Math.max(0, Math.max(restarts + Number(!isRunning), restarted) - stops),
+    hasFailed: exitCode === 0 ? false : restarted > stops || (trouble !== null && (!isRunning || restarts > 0)),
     how: isRunning ? null : `exited with code ${exitCode}`,
     sinceMs: Date.parse(since),
   };
