@@ -74,14 +74,17 @@ async function countAfter(
   started: RunnableProject,
   requests: Promise<unknown>,
 ): Promise<DataCounts> {
-  const { context, project, signal } = orders;
+  const { context, project, state, signal } = orders;
   const [inServers, inRoots] = await Promise.all([
     compareServers(orders, before, started),
     requests.then(() => compareRoots(orders, before)),
   ]);
-  const parts = [...inServers, ...inRoots];
+  // The copy has only a stand-in for a host path or an external volume.
+  const outside = (state.project?.unprotected ?? []).map((root) => ({ root, path: '' }));
+  const parts = [...inServers, ...inRoots, { ...NO_COUNTS, uncounted: outside }];
+  // The rows of a database that is gone may have moved to a new server.
   const isIdle = ({ places, folders }: DataCounts): boolean =>
-    places.some(({ use }) => use !== 'used') || folders.some(({ isNew }) => !isNew);
+    places.some(({ use, after }) => use !== 'used' || after === null) || folders.some(({ isNew }) => !isNew);
   if (!parts.some(isIdle)) return joinCounts(parts);
 
   // Some data is unchanged, which is usual. It matters only if the version has begun the same elsewhere.

@@ -70,7 +70,7 @@ async function beginFiles({ state, copy, isMigrated }: CountedCopy, signal: Abor
   };
 }
 
-async function beginServer({ database }: CountedCopy, signal: AbortSignal): Promise<CountAfter | null> {
+async function beginServer({ database, isMigrated }: CountedCopy, signal: AbortSignal): Promise<CountAfter | null> {
   if (!database) return null;
   const root = ROOT_NAMES.server;
   const count = () =>
@@ -85,6 +85,7 @@ async function beginServer({ database }: CountedCopy, signal: AbortSignal): Prom
     if (before === null || after === null || database.leftOut.length > 0)
       return { ...NO_COUNTS, uncounted: [{ root, path: '' }] };
     const counts = compareReadings(before, after);
+    if (!isMigrated) return counts;
     return { ...counts, places: counts.places.map((place) => ({ ...place, hasOwnWarning: true })) };
   };
 }

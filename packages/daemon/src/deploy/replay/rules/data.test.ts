@@ -92,6 +92,13 @@ test('it only warns of a cascading delete, a summed-up table, a small database a
   assert.equal(saidOf(rows(SITE, { ...SITE, comment: 0 }, { hasOwnWarning: true })), '');
 });
 
+test('a backup that the version makes hides no loss, but a database that it sets aside only warns', () => {
+  const backup = rows(null, SITE, { path: 'app.db.backup-1' });
+  assert.match(saidOf(rows(SITE, FRESH), backup), /^stop: .*loses nearly all rows of app.db/);
+  assert.match(saidOf(rows(SITE, null), backup), /^warning: .*loses rows of app.db/);
+  assert.equal(saidOf(rows(SITE, { ...SITE }), backup), '');
+});
+
 test('it stops at a second, empty database, also of another kind', () => {
   const server = rows(SITE, SITE, { kind: 'server', root: 'db', path: 'blog' });
   const begun = rows(null, FRESH, { root: 'web', path: 'app/db.sqlite3', isInContainer: true });
@@ -157,6 +164,16 @@ test('the summary claims only what was counted', () => {
   assert.equal(judge(countsOf([])).covered, undefined);
   const smaller = judge(countsOf([rows(SITE, { ...SITE, post: 29 })]));
   assert.equal(smaller.covered, 'counted rows, of which 1 table or folder shrank or moved');
+});
+
+test('the summary does not hide an emptied table with a passing name, or one that was too large to count', () => {
+  const board = rows({ ...SITE, jobs: 500 }, { ...SITE, jobs: 0 });
+  assert.equal(judge(countsOf([board])).covered, 'rows are all there, except in jobs');
+  const large = [{ name: 'post', count: 10_000, estimate: 2e6 }];
+  assert.equal(
+    judge(countsOf([rows({}, {}, { before: large, after: large })])).covered,
+    'rows are all there (too large to count in full: 1 table or folder)',
+  );
 });
 
 test('the report leads with findings, is bounded, and masks the names of people', () => {

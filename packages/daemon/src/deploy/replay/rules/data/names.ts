@@ -9,6 +9,8 @@ const setOf = (words: string): ReadonlySet<string> => new Set(words.split(/\s+/)
 const PASSING = setOf(`attempt audit backup bak cache cached celery challenge cron deleted expired fts heartbeat index
   indexes job lock log logging metric modules nonce notification old outbox queue queued schedule scheduled scheduler
   search session stat static statistic temp throttle thumbnail tmp token trash`);
+/** The words with which an app names a database that it has copied, or has put out of use. */
+const SET_ASIDE = setOf('backup bak broken corrupt corrupted old orig');
 /** What migration tools and frameworks write into every new database. */
 const BOOKKEEPING =
   /migrat|changelog|(?:^|_)(?:schema|version|alembic|seq(?:uence)?|permission|content_?type)s?(?:_|$)/i;
@@ -30,6 +32,8 @@ const wordsOf = (name: string): readonly string[] =>
 
 const isPassing = (name: string): boolean => wordsOf(name).some((word) => PASSING.has(word));
 export const isBookkeeping = (name: string): boolean => BOOKKEEPING.test(name);
+export const isSetAside = ({ before, path }: CountedPlace): boolean =>
+  before === null && wordsOf(path).some((word) => SET_ASIDE.has(word));
 export const holdsAccounts = (name: string): boolean => ACCOUNTS.test(name);
 
 /** The tables or folders of a place that had lasting data. The machine has already left out passing folders. */

@@ -16,11 +16,28 @@ export function coveredBy({ places, uncounted }: DataCounts, namer: Namer, hasFi
   const left = [...new Set([...uncounted, ...places.filter(({ use }) => use === 'retired')].map(namer.place))];
   if (units === '') return left.length === 0 ? undefined : `not counted: ${listOf(left)}`;
 
-  const smaller = counted.flatMap(lossesIn).length;
-  const changes = `${smaller} ${smaller === 1 ? 'table or folder' : 'tables or folders'} shrank or moved`;
-  const whole = hasFindings ? `counted ${units}` : `${units} are all there`;
+  const smaller = counted.flatMap((place) => lossesIn(place)).length;
+  const changes = `${tablesOrFolders(smaller)} shrank or moved`;
+  const whole = hasFindings ? `counted ${units}` : `${units} are all there${exceptionsIn(counted, namer)}`;
   const text = smaller === 0 ? whole : `counted ${units}, of which ${changes}`;
-  return left.length === 0 ? text : `${text} (not counted: ${listOf(left)})`;
+  const large = counted.flatMap(({ after }) => after ?? []).filter(({ estimate }) => estimate !== undefined).length;
+  const gaps = [
+    ...(large === 0 ? [] : [`too large to count in full: ${tablesOrFolders(large)}`]),
+    ...(left.length === 0 ? [] : [`not counted: ${listOf(left)}`]),
+  ];
+  return gaps.length === 0 ? text : `${text} (${gaps.join('; ')})`;
+}
+
+const tablesOrFolders = (count: number): string => `${count} ${count === 1 ? 'table or folder' : 'tables or folders'}`;
+
+/** Names what has shrunk without a finding, because its name suggests passing data. A job board's `jobs` is none. */
+function exceptionsIn(places: readonly CountedPlace[], namer: Namer): string {
+  const names = places.flatMap((place) =>
+    lossesIn(place, place.before ?? []).map(({ name }) =>
+      place.kind === 'files' ? namer.place(place) : namer.part(place, name),
+    ),
+  );
+  return names.length === 0 ? '' : `, except in ${listOf([...new Set(names)])}`;
 }
 
 /** Those with a finding come first, then the changed ones, then the largest. */

@@ -1,6 +1,6 @@
 // Finds the tables and folders that have lost data which turns up nowhere else.
 import type { CountedPlace, CountedSize } from '@idunn/authority';
-import { holdsAccounts, isBookkeeping, lastingIn } from './names.ts';
+import { holdsAccounts, isBookkeeping, isSetAside, lastingIn } from './names.ts';
 
 /** A gain explains a loss of which it is this share, because a migration may drop duplicates as it moves rows. */
 const MOVED_SHARE = 0.9;
@@ -33,10 +33,10 @@ const lostIn = (losses: readonly Loss[]): number => losses.reduce((sum, loss) =>
 export const totalOf = (places: readonly CountedPlace[], unit: 'rows' | 'files'): number =>
   sumOf(places.filter((place) => unitOf(place) === unit).flatMap(lastingIn));
 
-/** Every lasting table or folder that is smaller than before. One that is still too large to count has lost nothing. */
-export function lossesIn(place: CountedPlace): readonly Loss[] {
+/** Those of the tables or folders that are smaller than before. One that is still too large to count shows no loss. */
+export function lossesIn(place: CountedPlace, sizes: readonly CountedSize[] = lastingIn(place)): readonly Loss[] {
   const after = new Map(place.after?.map((size) => [size.name, size]));
-  return lastingIn(place).flatMap(({ name, count: before }) => {
+  return sizes.flatMap(({ name, count: before }) => {
     const now = after.get(name);
     // The machine lists no empty folder.
     const count = now?.count ?? (place.kind === 'files' ? 0 : null);
@@ -48,6 +48,8 @@ interface Gain {
   readonly name: string;
   left: number;
 }
+
+const gainedIn = (gains: readonly Gain[]): number => gains.reduce((sum, { left }) => sum + left, 0);
 
 /** What a container has outside its volumes is no gain, because it ends with the container. */
 function gainsOf(places: readonly CountedPlace[], unit: 'rows' | 'files'): Gain[] {
@@ -114,9 +116,12 @@ export function shrinkingIn(places: readonly CountedPlace[]): readonly Shrinking
   return (['rows', 'files'] as const).flatMap((unit) => {
     const other = unit === 'rows' ? 'files' : 'rows';
     const own = new Map(places.flatMap((place) => (unitOf(place) === unit ? [[place, lossesIn(place)]] : [])));
-    const open = unexplained([...own.values()].flat(), gainsOf(places, unit));
+    // Many apps copy their database before they migrate it. Rows that are only in that copy are lost to their users.
+    const inUse = places.filter((place) => !isSetAside(place));
+    const open = unexplained([...own.values()].flat(), gainsOf(inUse, unit));
+    const setAside = gainedIn(gainsOf(places.filter(isSetAside), unit));
     // Files may have become rows, or rows files.
-    const converted = gainsOf(places, other).reduce((sum, { left }) => sum + left, 0);
+    const converted = gainedIn(gainsOf(inUse, other));
 
     return [...own].flatMap(([place, all]): Shrinking[] => {
       const losses = all.filter((loss) => open.has(loss));
@@ -129,8 +134,10 @@ export function shrinkingIn(places: readonly CountedPlace[]): readonly Shrinking
       }
       const hasRows = unit === 'files' && totalOf(places, 'rows') > 0;
       const least = hasRows ? GRAVE.filesBesideRows : GRAVE.least;
+      // An app may set its database aside after it has moved the rows to where they cannot be counted.
+      const elsewhere = converted + (place.after === null ? setAside : 0);
       const isGrave =
-        lost >= least && lost >= GRAVE.shareOfAll * totalOf(places, unit) && converted < MOVED_SHARE * lost;
+        lost >= least && lost >= GRAVE.shareOfAll * totalOf(places, unit) && elsewhere < MOVED_SHARE * lost;
       const isWorthSaying = lost >= SHARP.emptied || lost === totalOf(places, unit) + totalOf(places, other);
       return isGrave || isWorthSaying ? [{ place, extent: isGrave ? 'gone' : 'part', losses }] : [];
     });
