@@ -40,8 +40,10 @@ test('S1: only a public request reports where it was redirected', async () => {
   assert.equal((await ask({ ...stranger, isPrivate }, 1)).location, null);
 });
 
-test('an error page with status 200 is a fault, and a page about an error is none', async () => {
+test('an error page after half a page is a fault, and a page about an error is none', async () => {
   const faultOf = async (body: string): Promise<unknown> => (await app(body).ask(REQUEST, 0)).fault;
-  assert.equal(await faultOf('<title>Dashboard</title><div><title>Internal Server Error - Gitea</title>'), 'error');
-  assert.equal(await faultOf('<title>#7 - Internal Server Error</title><h1>Internal Server Error</h1>'), null);
+  const begun = '<html><title>Dashboard</title><div><!DOCTYPE html><html lang="en">';
+  assert.equal(await faultOf(`${begun}<title>Internal Server Error - Gitea</title>`), 'error');
+  assert.equal(await faultOf(`${begun}<title>Serverfehler</title><div class="page-content status-page-500">`), 'error');
+  assert.equal(await faultOf('<html><title>Internal Server Error: /orders/ - Bugsink</title>'), null);
 });

@@ -5,9 +5,11 @@ import type { PageRequest, PageResponse } from './ask.ts';
 import { type PageContent, textOf } from './content.ts';
 import type { ReplayedProgram } from './rounds.ts';
 
-/** The titles of the error pages of Gitea, Django, Rails and others. A page that fails halfway keeps its status 200. */
-const ERROR_TITLE =
-  /<title>\s*(?:(?:500\W{1,3})?internal server error|server error \(500\)|[^<]{0,60}went wrong \(500\))/i;
+/** The titles of the error pages of Gitea, Django, Rails and others. Gitea may translate its own, but not its class. */
+const ERROR_PAGE = [
+  /<title>\s*(?:(?:500\W{1,3})?internal server error|server error \(500\)|[^<]{0,60}went wrong \(500\))/i,
+  /class="page-content status-page-500"/,
+];
 const NEWLINE = 0x0a;
 const CHUNK_BYTES = 65_536;
 
@@ -29,13 +31,22 @@ export function withLogins(ask: Ask): Ask {
 
     const isServed = response.fault === null && (response.status ?? 0) < 300;
     if (!isServed || content === undefined) return { ...response, location: null };
-    if (response.mediaType === 'text/html' && ERROR_TITLE.test(textOf(content)))
+    if (response.mediaType === 'text/html' && hasFailedHalfway(textOf(content)))
       return { ...response, location: null, fault: 'error' };
     cookies.renew(request, content.headers['set-cookie'] ?? []);
     const { status, bytes = 0 } = withoutLogin.get(index) ?? (await ask(asStranger(request), index));
     withoutLogin.set(index, { status, bytes });
     return { ...response, location: null, withoutLogin: { status, bytes } };
   };
+}
+
+/**
+ * A page that fails halfway keeps its status 200, and the app appends its error page as a second document. The first
+ * document's title proves nothing: an error tracker names its pages after its users' errors.
+ */
+function hasFailedHalfway(html: string): boolean {
+  const [, , ...appended] = html.split(/<html\b/i);
+  return appended.some((document) => ERROR_PAGE.some((sign) => sign.test(document)));
 }
 
 const asStranger = (request: PageRequest): PageRequest => ({
