@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { type Answer, answered, declined } from '@idunn/client';
+import { LOGINS_KEPT } from '@idunn/client/steps';
 import {
   hasImage,
   imageBindingText,
@@ -22,7 +23,7 @@ import { chooseUsers, createUsers, setUpFleet } from '../setup/target-users.ts';
 import { textAt } from './again.ts';
 import { checkNamesFree, domainDoubts, namesAuthority, withAuthority } from './domains.ts';
 import type { InitOptions } from './init.ts';
-import type { InitReport } from './render.ts';
+import { type InitReport, keepsLogins } from './render.ts';
 
 export interface ImageOptions extends InitOptions {
   readonly image: string;
@@ -35,13 +36,17 @@ export interface ImageOptions extends InitOptions {
   readonly forUp?: true;
 }
 
-type ImageReport = Pick<InitReport, 'target' | 'written' | 'files' | 'doubts'>;
+interface ImageReport extends Pick<InitReport, 'target' | 'written' | 'files' | 'doubts'> {
+  /** This command has turned the sample of logged-in requests on. */
+  readonly beginsSample: boolean;
+}
 
 /** `idunn init --image`: writes the binding of a ready-made image, or applies the given options to an existing one. */
 export async function initImage(environment: Environment, args: readonly string[], options: ImageOptions) {
   const report = await bindImage(environment, args, options);
   if (!report.ok) return refuse(environment, options.json ?? false, report.refusal);
-  const { target, written, files, doubts } = report.value;
+  const { beginsSample, ...shown } = report.value;
+  const { target, written, files, doubts } = shown;
   const out = options.forUp ? environment.err : environment.out;
   const style = styleOf(environment, out);
   const signs = signsOf(style);
@@ -49,13 +54,13 @@ export async function initImage(environment: Environment, args: readonly string[
     ...(options.registryUser ? [`secret set ${target} ${registrySecretOf(options.image)}`] : []),
     `up ${target}`,
   ];
-  if (options.json === true && !options.forUp)
-    printJson(environment, { schema: 'idunn.init-image/v1', ...report.value });
+  if (options.json === true && !options.forUp) printJson(environment, { schema: 'idunn.init-image/v1', ...shown });
   else if (options.json !== true) {
     printLines(out, [
       ...files.flatMap(({ path, text }) =>
         written ? `${style.good(signs.yes)} wrote ${path}` : [style.bold(`── ${path}`), ...text.split('\n')],
       ),
+      ...(beginsSample ? [LOGINS_KEPT] : []),
       ...doubts.flatMap(({ what, remedy }) => [
         `${style.note(signs.doubt)} ${what}`,
         ...remedy.split('\n').map((line) => `    ${line}`),
@@ -119,7 +124,8 @@ async function bindImage(
     return declined('init-not-written', `${domain[0]} needs a certificate authority; nothing was written`, remedy);
   }
   const doubts = before === null ? domainDoubts(domain, lacksAuthority, fleet.directory) : [];
-  if (print === true) return answered({ target, written: false, files, doubts });
+  const report = { target, files, doubts, beginsSample: keepsLogins(text) && !keepsLogins(before ?? '') };
+  if (print === true) return answered({ ...report, written: false });
 
   try {
     for (const one of files) {
@@ -130,5 +136,5 @@ async function bindImage(
     return declined('init-not-written', String(error), 'Run it as the user whose fleet it is; for root, with sudo.');
   }
   const created = createsUsers ? await createUsers(environment, fleet.directory, target) : answered(null);
-  return created.ok ? answered({ target, written: true, files, doubts }) : created;
+  return created.ok ? answered({ ...report, written: true }) : created;
 }

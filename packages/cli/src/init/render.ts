@@ -97,7 +97,7 @@ export function renderInit(report: InitReport, style: Style): string[] {
     ...faults.flatMap((fault) => ['', ...renderFault(fault, style)]),
     ...(state === null ? [] : [`  the only files that Idunn keeps are in ${report.stores?.join(', ') ?? state}`]),
     ...(state === null && report.postgres === undefined ? [] : backupLines(files.map(({ text }) => text))),
-    ...(files.some(({ text }) => valueAt(tomlOrEmpty(text), ['rehearsal', 'logged_in'])) ? [`  ${LOGINS_KEPT}`] : []),
+    ...(files.some(({ text }) => keepsLogins(text)) ? [`  ${LOGINS_KEPT}`] : []),
     ...(asked.length === 0 ? [] : ['', style.bold('It needs these values from you')]),
     ...asked.map(({ name, why }) => `  ${name}  ${style.dim(why)}`),
     '',
@@ -169,3 +169,6 @@ function startText({ start, postgres }: InitReport): string[] {
       return [];
   }
 }
+
+export const keepsLogins = (binding: string): boolean =>
+  valueAt(tomlOrEmpty(binding), ['rehearsal', 'logged_in']) === true;

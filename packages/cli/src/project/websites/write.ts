@@ -1,5 +1,4 @@
 // Writes a new project's websites into its binding, and says what they have become.
-
 import { type Answer, answered, type DeepReadonly, type ProjectSettings } from '@idunn/client';
 import { LOGINS_KEPT } from '@idunn/client/steps';
 import { needsProtection, portsOf } from '@idunn/init';
