@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ReplayedBuilds } from '@idunn/authority';
+import type { InspectedChange, ReplayedBuild, ReplayedBuilds } from '@idunn/authority';
 import type { Binding } from '@idunn/config';
 import type { SampledLogin } from '@idunn/drivers';
 import { ok, seen } from '@idunn/kernel';
 import { samplesLogins } from '../../apps/routes/logins.ts';
 import type { ReplayDeps } from './deps.ts';
-import { ordersOf, scopeOf } from './orders.ts';
+import { inspectOnCopy, ordersOf, scopeOf } from './orders.ts';
 
 const PAGE = { atMs: 1, query: '', headers: { 'user-agent': 'Firefox' }, status: 200, bytes: 1, durationMs: 1 };
 const LOGIN: SampledLogin = {
@@ -38,14 +38,14 @@ const deps = {
   logins: async () => seen([LOGIN]),
 } as unknown as ReplayDeps;
 
-async function requestsOf(more: object) {
+async function requestsOf(more: object, settings = deps.settings) {
   const builds = { candidate: { plan }, live: { plan }, ...more } as unknown as ReplayedBuilds;
-  const scope = await scopeOf(deps, builds, new AbortController().signal);
+  const scope = await scopeOf({ ...deps, settings }, builds, new AbortController().signal);
   return ordersOf(scope, builds.candidate.plan, 'failing').requests;
 }
 
 test('logged-in requests follow the public ones, without logouts, long polls and skipped paths', async () => {
-  const requests = await requestsOf({ deployment: {} });
+  const requests = await requestsOf({ deployment: { request: {} } });
   assert.deepEqual(
     requests.map(({ path, isPrivate }) => [path, isPrivate]),
     [
@@ -58,11 +58,29 @@ test('logged-in requests follow the public ones, without logouts, long polls and
 
 test('S1: no credential goes to a copy with a network, or to an earlier version', async () => {
   const candidate = { plan: { ...plan, rehearsal: { network: true } } };
-  assert.deepEqual(await requestsOf({ deployment: {}, candidate }), []);
+  assert.deepEqual(await requestsOf({ deployment: { request: {} }, candidate }), []);
   assert.deepEqual(
     (await requestsOf({})).map(({ path }) => path),
     ['/about'],
   );
+});
+
+test('S1: a live version that had a network loses it for the requests', async () => {
+  const networks: unknown[] = [];
+  async function inspect({ rehearsal }: InspectedChange) {
+    networks.push(rehearsal.network);
+    return ok({ pages: [] });
+  }
+  const machine = { ...deps, explicit: [], host: { migration: { inspect } } } as unknown as ReplayDeps;
+  const live = { plan: { ...plan, deadlines: {}, rehearsal: { network: true } } } as unknown as ReplayedBuild;
+  for (const requests of [await requestsOf({ deployment: { request: {} } }), []])
+    await inspectOnCopy(machine, live, { requests, repeated: 'working' }, new AbortController().signal);
+  assert.deepEqual(networks, [undefined, true]);
+});
+
+test('a restart sends no request if the comparison is off', async () => {
+  const settings = { ...deps.settings, replay: 'stop', compare: 'off' } as const;
+  assert.deepEqual(await requestsOf({ deployment: { request: {}, isRestart: true } }, settings), []);
 });
 
 test('S1: a preview and a staging have no sample', () => {

@@ -44,7 +44,9 @@ export async function scopeOf(deps: ReplayDeps, builds: ReplayedBuilds, signal: 
 
   const sample = plan.route?.protocol === 'http' ? await sampleFor(deps, builds, signal) : '';
   const logins = rules.some(({ rule }) => rule === loggedIn) ? await loggedInSampleFor(deps, builds) : null;
-  const visits = [...(typeof sample === 'string' || rules.length === 0 ? [] : sample), ...(logins ?? [])];
+  // The rule on checks is always on, and judges no request.
+  const isJudged = rules.some(({ rule }) => rule.setting !== null);
+  const visits = [...(typeof sample === 'string' || !isJudged ? [] : sample), ...(logins ?? [])];
   const { checks, ...others } = measuresOf(rules);
   const isApart = checks !== undefined && plan.launch.check !== undefined && others.countsData === true;
   const follow = { skipped: deps.settings.skip_paths ?? [], patienceMs: 0 };
@@ -85,7 +87,8 @@ export async function inspectOnCopy(
 ): Promise<Outcome<Inspection>> {
   const { plan } = build;
   const timeoutMs = replayStartMs(plan, settings.timeout_ms, explicit);
-  const network = plan.rehearsal?.network === true && { network: true as const };
+  // The live version's plan may still grant the network that the new one has given up. No request may reach it (S1).
+  const network = plan.rehearsal?.network === true && orders.requests.length === 0 && { network: true as const };
   const rehearsal = { timeoutMs, copyLimitBytes: settings.copy_limit_bytes, ...network };
   const change = { ...build, from: build.from ?? plan.state?.schema ?? '', rehearsal };
   const { migration } = host;
