@@ -45,10 +45,18 @@ test('it warns of fewer', () => {
   assert.match(judged(pages, page('/'), page('/a'), page('/b'), ...each(GONE)), /^warning/);
   assert.match(judged(pages, ...[1, 2, 3, 4].map((id) => page(`/posts/${id}`, GONE))), /^warning/);
   assert.match(judged(pages, page('/', leadsTo('/install'))), /^warning: .*led to \/install/);
+  assert.match(judged(pages, page('/', leadsTo('/users/sign_in'))), /^warning/);
   const api = PATHS.map((path) => page(`/api${path}`, GONE, own(path, 'application/json')));
   assert.match(judged(pages, page('/'), ...api), /^warning/);
   assert.match(judged(pages, ...api), /^stop/);
   assert.match(judged(pages, page('/'), ...each(GONE, SHELL)), /^warning/);
+  assert.match(judged(pages, page('/'), ...each(GONE, own('catch-all'))), /^warning/);
+});
+
+test('pages that were answered, but found no time to be followed, count as kept', () => {
+  const { landing: _landing, ...answered } = own('');
+  const kept = ['/', '/a', '/b'].map((path) => ({ ...page(path, answered), live: undefined }));
+  assert.match(judged(pages, ...each(GONE), ...kept), /^warning/);
 });
 
 test('what a sound upgrade does is no finding', () => {
@@ -61,6 +69,7 @@ test('what a sound upgrade does is no finding', () => {
     PATHS.map((path) => page(path, leadsTo(`/en${path}`))),
     ['/a.1.js', '/b.css', '/logo.png', '/_next/data/x/index.json'].map((path) => page(path, GONE)),
     [page('/login', leadsTo('/accounts/login')), page('/search', answer({ status: 400 }))],
+    [page('/team', leadsTo('/authors')), page('/courses', leadsTo('/lessons'))],
     each(GONE).map((one) => ({ ...one, live: undefined })),
   ];
   for (const [at, all] of sound.entries()) assert.equal(judged(pages, ...all), '', `case ${at}`);

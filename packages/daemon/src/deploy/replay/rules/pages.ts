@@ -1,12 +1,14 @@
 // The rule on public pages that the live version serves, and that vanish or all lead to one page in the new version.
 import { maskPath, onWebsite, requestText } from '../mask.ts';
-import { isServed, LOGIN } from './errors.ts';
+import { isServed } from './errors.ts';
 import { LEAST_PATTERNS, lastingWay, lossesOf, type PageLoss, patternOf, publicDocuments } from './losses.ts';
 import { type CopyObservations, type InspectionRule, listOf, type PageComparison, type RuleFinding } from './rule.ts';
 
 /** A program may answer its health check while it still migrates or loads its routes. */
 const PATIENCE_MS = { stop: 15_000, warning: 2_000 } as const;
-const INSTALLER = /install|setup|wizard|onboard/i;
+/** These match whole words only, so neither `/authors` nor `/lessons` is a login. */
+const LOGIN = /(?<![a-z])(?:log[-_]?[io]n|sign[-_]?in|o?auth(?:orize)?|sso|sessions?\/new)(?![a-z])/i;
+const INSTALLER = /(?<![a-z])(?:install(?:er|ation)?|setup|wizard|onboard(?:ing)?)(?![a-z])/i;
 /** Any other 4xx of a single page may come from the query that the access log lacks. */
 const GONE = new Set([401, 403, 404, 410]);
 
@@ -42,19 +44,20 @@ function isUsual({ remembered }: CopyObservations, page: PageComparison, loss: P
 }
 
 function findingsOn(target: string, website: string | undefined, all: readonly PageComparison[]): RuleFinding[] {
-  const losses = lossesOf(all);
-  const lost = lostPages(all, losses);
+  const merged = mergedOnLive(all);
+  const lost = lostPages(lossesOf(all), merged);
   const lostSet = new Set(lost.map(({ page }) => page));
-  const kept = all.filter((page) => !lostSet.has(page) && (isServed(page.candidate) || isServed(page.live)));
+  const kept = all.filter((page) => !lostSet.has(page) && (isKept(page) || isServed(page.live)));
 
   // The app's own scripts call its API, and both change together. So only web pages count, as long as some are left.
-  const keepsWebPages = kept.some(({ candidate }) => isHtml(candidate) && isServed(candidate));
+  const keepsWebPages = kept.some((page) => isHtml(page.candidate) && isKept(page));
   const counts = ({ candidate, live }: PageComparison): boolean => !keepsWebPages || isHtml(live ?? candidate);
   const keptPatterns = new Set(kept.filter(counts).map(patternOf));
   const lostPatterns = new Set(
     [...lostSet]
       .filter(counts)
-      .map(patternOnLive)
+      // A single-page app or a catch-all page answers every path that a scanner tries. All of those are one page.
+      .map((page) => (page.live?.landing?.isShell ? 'shell' : (merged.get(page.visit)?.way ?? patternOf(page))))
       .filter((one) => !keptPatterns.has(one)),
   );
   const isMost = lostPatterns.size >= LEAST_PATTERNS && lostPatterns.size > keptPatterns.size;
@@ -80,12 +83,18 @@ function findingsOn(target: string, website: string | undefined, all: readonly P
   return [finding];
 }
 
-/** The pages that the live version serves and the new one does not. A page that has only moved is not lost. */
-function lostPages(all: readonly PageComparison[], losses: ReadonlyMap<PageComparison, PageLoss>): readonly LostPage[] {
+type MergedPages = ReadonlyMap<PageComparison['visit'], PageLoss>;
+
+/** The requests that the live version answers with the same words as several others. */
+function mergedOnLive(all: readonly PageComparison[]): MergedPages {
   const asLive = all.flatMap((page) => (page.live ? [{ ...page, candidate: page.live }] : []));
-  const mergedOnLive = new Set([...lossesOf(asLive).keys()].map(({ visit }) => visit));
+  return new Map([...lossesOf(asLive)].flatMap(([{ visit }, loss]) => (loss.kind === 'same' ? [[visit, loss]] : [])));
+}
+
+/** The pages that the live version serves and the new one does not. A page that has only moved is not lost. */
+function lostPages(losses: ReadonlyMap<PageComparison, PageLoss>, merged: MergedPages): readonly LostPage[] {
   const changed = [...losses]
-    .filter(([page, { kind }]) => isServed(page.live) && !(kind === 'same' && mergedOnLive.has(page.visit)))
+    .filter(([page, { kind }]) => isServed(page.live) && !(kind === 'same' && merged.has(page.visit)))
     .map(([page, loss]) => ({ page, loss }));
   return [...Map.groupBy(changed, ({ loss }) => loss.way).values()].flatMap((alike) => {
     const areMany = new Set(alike.map(({ page }) => patternOf(page))).size >= LEAST_PATTERNS;
@@ -100,8 +109,9 @@ const isGate = (path: string): boolean => LOGIN.test(path) || INSTALLER.test(pat
 
 const isHtml = ({ mediaType }: PageComparison['candidate']): boolean => mediaType?.includes('html') === true;
 
-/** A single-page app answers every path that a scanner tries. All of those are one page. */
-const patternOnLive = (page: PageComparison): string => (page.live?.landing?.isShell ? 'shell' : patternOf(page));
+/** Whether the new version has served the page. One that found no time to be followed has only its status. */
+const isKept = ({ candidate: { fault, status } }: PageComparison): boolean =>
+  fault === null && status !== null && status < 300;
 
 function describeLoss({ page: { visit }, loss }: LostPage): string {
   const request = requestText(visit);
