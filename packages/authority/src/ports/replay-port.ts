@@ -116,8 +116,10 @@ export interface ReplayedBuilds {
   /** The deployment that asks. Absent if the candidate is an earlier version, which may rightly lack pages and data. */
   readonly deployment?: {
     readonly transaction: string;
+    /** Selects the candidate's source again, even if its branch or tag has moved since. */
+    readonly ref: string;
     /** What the operator has asked for. With `deployAnyway`, no finding stops the deployment. */
-    readonly request: Pick<UpRequest, 'ref' | 'images' | 'deployAnyway' | 'newState'>;
+    readonly request: Omit<UpRequest, 'kind' | 'ref'>;
     /** It keeps the live code, and restarts a program with other settings. */
     readonly isRestart: boolean;
   };

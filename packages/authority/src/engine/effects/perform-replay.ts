@@ -1,3 +1,4 @@
+import { pinnedRef } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
 import type { ReplayAsks } from '../../decisions/steps/effects.ts';
 import type { ConfinedReplay, ReplayedBuilds, ReplayedStart } from '../../ports/replay-port.ts';
@@ -9,11 +10,12 @@ export async function buildsOf(
   { subject, live, migrations, from, isRestart }: ReplayAsks,
 ): Promise<ReplayedBuilds> {
   const { tx } = context;
+  const plan = await launchedPlanOf(context, subject);
   return {
     ...(tx?.request.kind === 'up' && {
-      deployment: { transaction: tx.id, request: tx.request, isRestart: isRestart === true },
+      deployment: { transaction: tx.id, ref: pinnedRef(plan), request: tx.request, isRestart: isRestart === true },
     }),
-    candidate: { plan: await launchedPlanOf(context, subject), release: subject.release, migrations, from },
+    candidate: { plan, release: subject.release, migrations, from },
     live: { plan: await livePlanOf(context, live), release: live.release, migrations: [] },
   };
 }

@@ -47,7 +47,8 @@ export async function replay(
   const checked = await checkApart(deps, candidate, scope, signal, progress);
   const { pages: answers, ...measured } = { ...inspected.value, ...checked };
   const pages = visits.flatMap((visit, at) => (answers[at] ? [{ visit, candidate: answers[at] }] : []));
-  const alone = { target, pages, checks, candidate: measured, remembered: deps.memory?.recall(live) };
+  const hasLogins = visits.some(({ login }) => login !== undefined);
+  const alone = { target, pages, hasLogins, checks, candidate: measured, remembered: deps.memory?.recall(live) };
   const compared = await withLiveVersion(deps, live, scope, alone, signal, progress);
   const observed = await withSecondStart(deps, candidate, scope, compared, signal, progress);
   const { outcome, report } = verdictOn(observed, scope);

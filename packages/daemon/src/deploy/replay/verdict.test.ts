@@ -19,12 +19,12 @@ const GOOD: ReplayedPage = { status: 200, fault: null, location: null, neededNet
 const STEADY = { ...GOOD, tries: 10 };
 const BAD: ReplayedPage = { ...STEADY, status: 500, fault: 'error', output: ['no such column'] };
 
-const judge = (pages: PageComparison[], { stops = true, request = {} }) =>
+const judge = (pages: PageComparison[], { stops = true, request = {}, whyNoLive = '' }) =>
   verdictOn(
-    { target: 'shop', pages, candidate: {} },
+    { target: 'shop', pages, candidate: {}, whyNoLive: whyNoLive || undefined },
     {
       rules: [{ rule: errors, warnsWithout: stops ? null : 'replay' }],
-      deployment: { transaction: 'tx-1', request: { ref: null, ...request }, isRestart: false },
+      deployment: { transaction: 'tx-1', ref: 'c0ffee', request, isRestart: false },
     },
   );
 
@@ -72,7 +72,7 @@ test('no verdict has a token, and each says where to find the whole path', () =>
 test('a stop names the flag that overrides it, and the flag leaves a warning', () => {
   const pages = [{ visit: VISIT, candidate: BAD, live: STEADY }];
   const stopped = judge(pages, {});
-  assert.match(stopped.outcome.ok ? '' : stopped.outcome.refusal.remedy, /idunn up shop --deploy-anyway$/);
+  assert.match(stopped.outcome.ok ? '' : stopped.outcome.refusal.remedy, /idunn up shop --ref c0ffee --deploy-anyway$/);
   assert.equal(stopped.report.verdict, 'stopped');
   assert.deepEqual(stopped.report.pages, [{ path: '/a', isLoggedIn: false, before: 200, after: 500, rule: 'errors' }]);
   const forced = judge(pages, { request: { deployAnyway: true } });
@@ -83,12 +83,25 @@ test('a stop names the flag that overrides it, and the flag leaves a warning', (
 test('the command that overrides a stop asks for the same version', () => {
   const commandFor = (request: object): string | undefined => {
     const { outcome } = judge([{ visit: VISIT, candidate: BAD, live: STEADY }], { request });
-    return outcome.ok ? undefined : outcome.refusal.remedy.split('run ').at(-1);
+    return outcome.ok ? undefined : outcome.refusal.remedy.split(/anyway, (?:run )?/).at(-1);
   };
-  assert.equal(commandFor({ ref: 'c0ffee' }), 'idunn up shop --ref c0ffee --deploy-anyway');
-  assert.equal(commandFor({ ref: 'c0ffee', images: { web: 'sha256:1' } }), 'idunn up shop --deploy-anyway');
+  assert.equal(commandFor({}), 'idunn up shop --ref c0ffee --deploy-anyway');
+  assert.equal(commandFor({ noCache: true }), 'idunn up shop --ref c0ffee --no-cache --deploy-anyway');
+  assert.equal(commandFor({ upgradeDatabase: true }), 'repeat your command with --deploy-anyway');
+  assert.equal(commandFor({ images: { web: 'sha256:1' } }), 'idunn up shop --deploy-anyway');
   assert.equal(
-    commandFor({ ref: 'c0ffee', images: { web: 'wiki@sha256:1' } }),
+    commandFor({ images: { web: 'wiki@sha256:1' } }),
     'idunn up shop --ref c0ffee --no-cache --deploy-anyway',
   );
+});
+
+test('the report shows no change for a page that only needs a login', () => {
+  const page = { visit: VISIT, candidate: { ...GOOD, status: 302, location: '/login' } };
+  assert.deepEqual(judge([page], {}).report.pages, []);
+  assert.partialDeepStrictEqual(judge([{ ...page, live: STEADY }], {}).report.pages, [{ before: 200, after: 302 }]);
+});
+
+test('the summary says if the live version could not settle a suspicion', () => {
+  const { report } = judge([{ visit: VISIT, candidate: GOOD }], { whyNoLive: 'it did not start' });
+  assert.match(report.summary, /; the live version was not compared: it did not start$/);
 });

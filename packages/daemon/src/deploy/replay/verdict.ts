@@ -6,6 +6,8 @@ import { MARKS } from '@idunn/kernel/messages';
 import type { RehearsalReport, RehearsedPage } from '@idunn/schemas';
 import { type Coverage, coverageOf } from './coverage.ts';
 import { maskPath } from './mask.ts';
+import { overrideOf } from './override.ts';
+import { classifyPage } from './rules/errors.ts';
 import type { CopyObservations, InspectionRule, PageComparison, RuleFinding } from './rules/rule.ts';
 
 const LINE_CHARACTERS = 400;
@@ -38,7 +40,10 @@ export function verdictOn(observed: CopyObservations, { rules, deployment, whyNo
   );
   const stops = findings.filter(isStop);
   const coverage = coverageOf(observed, whyNoRequests);
-  const summary = [coverage.text, ...judged.map(({ covered }) => covered)].filter(Boolean).join('; ');
+  // A suspicion that the live version could not settle gives no finding, and must not pass for a clean result.
+  const doubt =
+    findings.length === 0 && observed.whyNoLive && `the live version was not compared: ${observed.whyNoLive}`;
+  const summary = [coverage.text, ...judged.map(({ covered }) => covered), doubt].filter(Boolean).join('; ');
   const report: RehearsalReport = {
     summary,
     verdict: stops.length > 0 ? (isForced ? 'overridden' : 'stopped') : findings.length > 0 ? 'warned' : 'passed',
@@ -46,7 +51,7 @@ export function verdictOn(observed: CopyObservations, { rules, deployment, whyNo
       const { rule, text, lastLines = [] } = finding;
       return { rule, severity: isStop(finding) ? 'stop' : 'warning', text, ...(lastLines.length > 0 && { lastLines }) };
     }),
-    pages: observed.pages.filter(({ candidate }) => candidate.tries > 0).map((page) => reportedPage(page, findings)),
+    pages: observed.pages.filter(isReported).map((page) => reportedPage(page, findings)),
     counts: judged.flatMap(({ counts = [] }) => counts),
   };
 
@@ -67,35 +72,22 @@ function refusalOf(
   deployment: Stakes['deployment'],
 ): Refusal {
   const [first] = stops;
-  const override = deployment && overrideOf(deployment.request);
-  const flags = [override?.ref && `--ref ${override.ref}`, override?.noCache && '--no-cache', '--deploy-anyway'];
+  const override = deployment && overrideOf(target, deployment);
   const remedy = [
     first.remedy,
     first.hint,
     deployment && `idunn inspect ${deployment.transaction} shows all that the rehearsal saw.`,
-    `To deploy this version anyway, run idunn up ${target} ${flags.filter(Boolean).join(' ')}`,
+    override?.advice,
   ];
   const lastLines = [...(stops.find((stop) => stop.lastLines?.length)?.lastLines ?? [])];
   const detail = {
     ...first.detail,
     ...(lastLines.length + failed > 0 && { lastLines }),
     ...(failed > 0 && { requests: { tried, failed } }),
-    ...(override && { override }),
+    ...(override?.options && { override: override.options }),
   };
   const reason = stops.map(({ text }) => text).join(' ');
   return refusal('rehearsal-failed', reason, { remedy: remedy.filter(Boolean).join(' '), detail });
-}
-
-/** The options with which `idunn up` asks for the same version again. */
-function overrideOf({ ref, images = {} }: NonNullable<Stakes['deployment']>['request']): {
-  ref?: string;
-  noCache?: true;
-} {
-  // An update of a followed tag names each image with its repository, and only `--no-cache` pulls those. A tag that was
-  // moved on the machine is named by an id, and only a command without `--ref` takes it.
-  const names = Object.values(images);
-  const isUpdate = names.some((name) => name.includes('@'));
-  return { ...(ref !== null && (isUpdate || names.length === 0) && { ref }), ...(isUpdate && { noCache: true }) };
 }
 
 function warningOf({ severity, text, lastLines = [], hint, warnsWithout }: JudgedFinding): string {
@@ -107,6 +99,10 @@ function warningOf({ severity, text, lastLines = [], hint, warnsWithout }: Judge
   const output = lastLines.map((line) => `  | ${line.slice(0, LINE_CHARACTERS)}`);
   return [text, ...output, advice].filter(Boolean).join('\n');
 }
+
+/** A public request that is turned away may have had cookies when it was logged, so that status compares nothing. */
+const isReported = (page: PageComparison): boolean =>
+  page.candidate.tries > 0 && ((page.live ?? page.visit.login) !== undefined || classifyPage(page) !== 'turnedAway');
 
 function reportedPage(page: PageComparison, findings: readonly JudgedFinding[]): RehearsedPage {
   const { visit, candidate, live } = page;

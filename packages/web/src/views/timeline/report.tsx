@@ -17,7 +17,7 @@ export function Report({ id, phase }: { readonly id: string; readonly phase: str
   return (
     <section className="rehearsal-report" aria-label="What the rehearsal saw">
       <Disclosure summary="What the rehearsal saw" isOpen={report.verdict !== 'passed'}>
-        <p className="sentence">{report.summary}.</p>
+        {report.summary !== '' && <p className="sentence">{report.summary}.</p>}
         <Rows title="Page" rows={pages} />
         <Rows title="Data" rows={counts} />
       </Disclosure>

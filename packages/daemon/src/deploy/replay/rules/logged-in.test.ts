@@ -55,3 +55,8 @@ test('a page that shrank warns only if the live version’s is still large', () 
   assert.equal(judged(page('/api/items', empty, empty)).said, '');
   assert.equal(judged(page('/api/items', { ...SERVED, bytes: 1_500 }, SERVED)).said, '');
 });
+
+test('a login that was never tried is not called missing', () => {
+  const { covered } = loggedIn.judge({ target: 'shop', pages: [], candidate: {}, hasLogins: true });
+  assert.match(covered ?? '', /^nothing was tried behind a login, .* found no time$/);
+});

@@ -89,14 +89,17 @@ export const loggedIn: InspectionRule = {
         (list) => `On a copy, pages behind the login shrank to almost nothing: ${list}.`,
       ),
     ];
-    return { findings, covered: covered(pages, [...worse, ...loggedOut, ...shrunk]) };
+    return { findings, covered: covered(observed, [...worse, ...loggedOut, ...shrunk]) };
   },
 };
 
-function covered(pages: readonly PageComparison[], worse: readonly PageComparison[]): string {
+function covered(observed: Observations, worse: readonly PageComparison[]): string {
+  const pages = loggedInPages(observed);
   const tried = pages.filter((page) => isBehindLogin(page.candidate) || worse.includes(page));
   const { size } = new Set(tried.map(({ visit: { host, path } }) => host + path));
   if (size > 0) return `tried ${size} ${size === 1 ? 'page' : 'pages'} behind a login`;
+  if (pages.length === 0 && observed.hasLogins === true)
+    return 'nothing was tried behind a login, because its website did not run on the copy or found no time';
   return pages.some(({ candidate }) => !isServed(candidate))
     ? 'nothing was tried behind a login, because no recent login worked on the copy'
     : 'no login was at hand (use the app before the next deployment to supply one)';

@@ -27,6 +27,8 @@ export interface CopyObservations {
   readonly live?: Omit<Inspection, 'pages'> | undefined;
   /** Why the live version did not run, although a rule asked for that. */
   readonly whyNoLive?: string | undefined;
+  /** Logged-in requests were ordered. `pages` lacks those that found no time. */
+  readonly hasLogins?: boolean;
   /** The names of the new version's own checks. */
   readonly checks?: readonly string[];
   readonly remembered?: Remembered | undefined;

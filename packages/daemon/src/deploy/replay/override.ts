@@ -1,0 +1,26 @@
+// Says how to deploy a version that the rehearsal has stopped. Pure.
+import type { ReplayedBuilds } from '@idunn/authority';
+
+export interface Override {
+  readonly advice: string;
+  /** The options with which `idunn up` asks for the same version again. Absent if it needs more than these. */
+  readonly options?: { readonly ref?: string; readonly noCache?: true };
+}
+
+export function overrideOf(target: string, { ref, request }: NonNullable<ReplayedBuilds['deployment']>): Override {
+  // Only the operator's own command has its files and consents.
+  const { artifacts, allowBreaking, newState, withoutUndo, upgradeDatabase } = request;
+  if ((artifacts ?? allowBreaking ?? newState ?? withoutUndo ?? upgradeDatabase) !== undefined)
+    return { advice: 'To deploy this version anyway, repeat your command with --deploy-anyway' };
+
+  // An update of a followed tag names each image with its repository, and only `--no-cache` pulls those. A tag that was
+  // moved on the machine is named by an id, and only a command without `--ref` takes it.
+  const images = Object.values(request.images ?? {});
+  const noCache = request.noCache === true || images.some((name) => name.includes('@'));
+  const hasRef = noCache || images.length === 0;
+  const flags = [hasRef && `--ref ${ref}`, noCache && '--no-cache', '--deploy-anyway'].filter(Boolean).join(' ');
+  return {
+    advice: `To deploy this version anyway, run idunn up ${target} ${flags}`,
+    options: { ...(hasRef && { ref }), ...(noCache && { noCache }) },
+  };
+}
