@@ -4,7 +4,7 @@ import type { ReplayedBuilds } from '@idunn/authority';
 export interface Override {
   readonly advice: string;
   /** The options with which `idunn up` asks for the same version again. Absent if it needs more than these. */
-  readonly options?: { readonly ref?: string; readonly noCache?: true };
+  readonly options?: { readonly ref: string; readonly noCache?: true };
 }
 
 export function overrideOf(target: string, { ref, request }: NonNullable<ReplayedBuilds['deployment']>): Override {
@@ -13,14 +13,12 @@ export function overrideOf(target: string, { ref, request }: NonNullable<Replaye
   if ((artifacts ?? allowBreaking ?? newState ?? withoutUndo ?? upgradeDatabase) !== undefined)
     return { advice: 'To deploy this version anyway, repeat your command with --deploy-anyway' };
 
-  // An update of a followed tag names each image with its repository, and only `--no-cache` pulls those. A tag that was
-  // moved on the machine is named by an id, and only a command without `--ref` takes it.
+  const command = `To deploy this version anyway, run idunn up ${target}`;
+  // An update of a followed tag names each image with its repository, and only `--no-cache` pulls those.
   const images = Object.values(request.images ?? {});
-  const noCache = request.noCache === true || images.some((name) => name.includes('@'));
-  const hasRef = noCache || images.length === 0;
-  const flags = [hasRef && `--ref ${ref}`, noCache && '--no-cache', '--deploy-anyway'].filter(Boolean).join(' ');
-  return {
-    advice: `To deploy this version anyway, run idunn up ${target} ${flags}`,
-    options: { ...(hasRef && { ref }), ...(noCache && { noCache }) },
-  };
+  if (request.noCache === true || images.some((name) => name.includes('@')))
+    return { advice: `${command} --ref ${ref} --no-cache --deploy-anyway`, options: { ref, noCache: true } };
+  // A tag that was moved on the machine is named by an id. Only a command without `--ref` takes it, and no page does.
+  if (images.length > 0) return { advice: `${command} --deploy-anyway` };
+  return { advice: `${command} --ref ${ref} --deploy-anyway`, options: { ref } };
 }

@@ -93,7 +93,7 @@ export const loggedIn: InspectionRule = {
   },
 };
 
-function covered(observed: Observations, worse: readonly PageComparison[]): string {
+function covered(observed: CopyObservations, worse: readonly PageComparison[]): string {
   const pages = loggedInPages(observed);
   const tried = pages.filter((page) => isBehindLogin(page.candidate) || worse.includes(page));
   const { size } = new Set(tried.map(({ visit: { host, path } }) => host + path));

@@ -88,7 +88,8 @@ type MergedPages = ReadonlyMap<PageComparison['visit'], PageLoss>;
 /** The requests that the live version answers with the same words as several others. */
 function mergedOnLive(all: readonly PageComparison[]): MergedPages {
   const asLive = all.flatMap((page) => (page.live ? [{ ...page, candidate: page.live }] : []));
-  return new Map([...lossesOf(asLive)].flatMap(([{ visit }, loss]) => (loss.kind === 'same' ? [[visit, loss]] : [])));
+  const same = [...lossesOf(asLive)].filter(([, { kind }]) => kind === 'same');
+  return new Map(same.map(([{ visit }, loss]) => [visit, loss] as const));
 }
 
 /** The pages that the live version serves and the new one does not. A page that has only moved is not lost. */
