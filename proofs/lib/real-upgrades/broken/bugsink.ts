@@ -1,7 +1,7 @@
 // Broken upgrades of Bugsink. Their author did not know the rules.
 import { bugsink } from '../apps/bugsink.ts';
 import { type BrokenUpgrade, fails } from '../broken-upgrade.ts';
-import { loggedIn, PYTHON_PACKAGES, patched, statusOf } from './patch.ts';
+import { PYTHON_PACKAGES, patched, statusOf } from './patch.ts';
 
 export const cases: BrokenUpgrade[] = [
   {
