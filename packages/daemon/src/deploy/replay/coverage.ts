@@ -1,6 +1,7 @@
 // Says how many of the replayed requests show anything about the new version. Pure.
 import { MARKS, replayNote } from '@idunn/kernel/messages';
 import { classifyPage, publicPages } from './rules/errors.ts';
+import { patternOf } from './rules/losses.ts';
 import type { CopyObservations, PageComparison } from './rules/rule.ts';
 
 export interface Coverage {
@@ -15,9 +16,9 @@ export interface Coverage {
 /** Counts the public pages. `whyNoRequests` is empty if the service has no website. */
 export function coverageOf(observed: CopyObservations, whyNoRequests?: string): Coverage {
   const loggedIn = observed.pages.filter(({ visit, candidate }) => visit.login && candidate.withoutLogin);
-  // The access log has the requests of logged-in users too. Those count where they were tried with their login.
+  // The access log has the requests of logged-in users too. Those count where their pattern was tried with a login.
   const isTriedWithLogin = (page: PageComparison): boolean =>
-    classifyPage(page) === 'turnedAway' && loggedIn.some(({ visit }) => visit.path === page.visit.path);
+    classifyPage(page) === 'turnedAway' && loggedIn.some((one) => patternOf(one) === patternOf(page));
   const byClass = Object.groupBy(
     publicPages(observed).filter((page) => !isTriedWithLogin(page)),
     classifyPage,

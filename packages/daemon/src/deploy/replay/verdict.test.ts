@@ -105,3 +105,13 @@ test('the summary says if the live version could not settle a suspicion', () => 
   const { report } = judge([{ visit: VISIT, candidate: GOOD }], { whyNoLive: 'it did not start' });
   assert.match(report.summary, /; the live version was not compared: it did not start$/);
 });
+
+test('a page is not called untried if its pattern was tried with a login', () => {
+  const own = {
+    visit: { ...VISIT, path: '/issues/1', login: { query: '', headers: {} } },
+    candidate: { ...GOOD, withoutLogin: { status: 401, bytes: 0 } },
+  };
+  const logged = { visit: { ...VISIT, path: '/issues/2' }, candidate: { ...GOOD, status: 401 } };
+  const { report } = judge([{ visit: VISIT, candidate: GOOD }, logged, own], {});
+  assert.equal(report.summary, 'tried 1 real request on the copy');
+});
