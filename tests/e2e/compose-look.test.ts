@@ -113,13 +113,17 @@ const SHOP = `services:
   web:
     image: shop:stable
     init: true
-    command: sh -c 'echo web $$VERSION > /tmp/index.html; head -c 3000000 /dev/zero > /tmp/large.bin; exec httpd -f -h /tmp'
+    command: >-
+      sh -c 'echo web $$VERSION > /tmp/index.html;
+      head -c 3000000 /dev/zero > /tmp/large.bin; exec httpd -f -h /tmp'
     ports: ["127.0.0.1:8080:80"]
     volumes: ["data:/data"]
   api:
     image: shop:stable
     init: true
-    command: sh -c 'echo api $$VERSION of http://127.0.0.1:8080/ > /tmp/index.html; date >> /data/starts; exec httpd -f -h /tmp'
+    command: >-
+      sh -c 'echo api $$VERSION of http://127.0.0.1:8080/ > /tmp/index.html;
+      date >> /data/starts; exec httpd -f -h /tmp'
     volumes: ["data:/data"]
 volumes: { data: {} }
 `;

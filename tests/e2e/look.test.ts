@@ -99,7 +99,8 @@ test('a look at a new version, on a copy of the data', { skip: NO_CHROMIUM || ne
     const [copy] = await Promise.all([page.waitForEvent('popup'), card.getByText('Open the copy').click()]);
     await copy.getByRole('heading', { name: 'later' }).waitFor();
     assert.equal(await copy.evaluate('window.opener'), null);
-    const call = `fetch('${new URL(page.url()).origin}/v1/status', { mode: 'no-cors' }).then(() => 'sent', () => 'blocked')`;
+    const dashboard = new URL(page.url()).origin;
+    const call = `fetch('${dashboard}/v1/status', { mode: 'no-cors' }).then(() => 'sent', () => 'blocked')`;
     assert.equal(await copy.evaluate(call), 'blocked');
     await card.getByText('The copy is running').waitFor();
     await shoot(page, 'card');

@@ -21,6 +21,8 @@ const NOT_STORED_BY_DEFAULT: Readonly<Record<string, string>> = {
   'container-root-unmapped': 'needs workload.container_root',
   'container-unknown': 'needs compose; for another service, only the answer to exec has it',
   'isolation-unavailable': 'needs preview_of',
+  'look-outdated': 'needs up --go-live',
+  'look-unavailable': 'needs up --look or rehearsal.look',
   'scrub-failed': 'needs previews.data or copy',
   'update-not-tried': 'needs compose',
   'mysql-busy': 'needs state.mysql',

@@ -3,12 +3,12 @@ import { connect, type NetConnectOpts, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
 
 /**
- * Keeps one spare connection to the daemon's `door`. The daemon takes it by sending one byte, and from then on it leads
- * to the app. Resolves once the daemon has closed the door, or is gone.
+ * Keeps one spare connection to the daemon's `inlet`. The daemon takes it by sending one byte, and it then leads
+ * to the app. Resolves once the daemon has closed the inlet, or is gone.
  */
-export async function relayLook(door: string, app: NetConnectOpts): Promise<void> {
+export async function relayLook(inlet: string, app: NetConnectOpts): Promise<void> {
   for (;;) {
-    const spare = connect(door);
+    const spare = connect(inlet);
     if (!(await isTaken(spare))) return;
     pipeline(spare, connect(app), spare, () => {});
   }

@@ -61,7 +61,7 @@ const ordersSchema = z.strictObject({
   result: z.string(),
   processes: processOrders.optional(),
   check: checkOrder.optional(),
-  door: z.string().optional(),
+  inlet: z.string().optional(),
   search: z.strictObject({ stores: paths, own: paths, shared: paths, uid: z.int() }).optional(),
   replay: z
     .strictObject({
@@ -255,7 +255,7 @@ async function report(passed: boolean, last: ProbeResult): Promise<void> {
   // The check comes last, because it may write.
   const check = passed && orders.check ? await runCheck(orders.check, checkSetting()) : undefined;
   writeResult(orders.result, passed, last, { databases, programMs, processes, check, ...replayed });
-  if (passed && orders.door !== undefined) await serveLook(orders.door);
+  if (passed && orders.inlet !== undefined) await serveLook(orders.inlet);
   process.exit(0);
 }
 
@@ -266,9 +266,9 @@ function checkSetting(): Parameters<typeof runCheck>[1] {
 }
 
 /** Relays a look's connections to the program, until either of them ends. */
-function serveLook(door: string): Promise<unknown> {
+function serveLook(inlet: string): Promise<unknown> {
   const app = orders.socket === null ? { host: '127.0.0.1', port: 0, ...orders.endpoint } : { path: orders.socket };
-  return Promise.race([relayLook(door, app), once(program, 'exit')]);
+  return Promise.race([relayLook(inlet, app), once(program, 'exit')]);
 }
 
 function writeResult(file: string, passed: boolean, { said, status, body }: ProbeResult, more: object): void {

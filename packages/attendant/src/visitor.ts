@@ -20,7 +20,7 @@ interface Order {
   /** The time in which these processes wait for CPU does not count towards a timeout. */
   readonly pids: readonly number[];
   /** For a look: the socket to which the visitor relays the website, until the daemon closes it. */
-  readonly door?: string;
+  readonly inlet?: string;
   /** The requests to replay. If this is absent, the visitor sends one probe. */
   readonly replay?: {
     readonly requests: readonly PageRequest[];
@@ -35,8 +35,8 @@ const machine = { ...realMachine, ...withoutWaiting(realMachine, waitedMs) };
 
 for await (const line of createInterface({ input: process.stdin.on('end', () => process.exit(0)) })) {
   const order = JSON.parse(line) as Order;
-  if (order.door !== undefined) {
-    await relayLook(order.door, { host: order.host, port: order.port });
+  if (order.inlet !== undefined) {
+    await relayLook(order.inlet, { host: order.host, port: order.port });
     process.exit(0);
   }
   watched = order.pids;

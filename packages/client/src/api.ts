@@ -18,10 +18,6 @@ export const THIS_MEMBER = '.';
 /** Where the relay of `idunn open` sends a browser's request; the header holds the relay's port and the real path. */
 export const PAGE_RELAY = { path: '/v1/page/relay', header: 'idunn-relayed' } as const;
 
-/** The service whose copy a `Host` header under `.localhost` names, or `null` for any other host. */
-export const serviceOfLookHost = (host: string): string | null =>
-  /^(?:site-\d+\.)?([a-z0-9-]+)\.copy-[0-9a-f]+\.localhost(?::\d+)?$/.exec(host.toLowerCase())?.[1] ?? null;
-
 /** File name of the operator's socket in the runtime directory. */
 export const OPERATOR_SOCKET = 'operator.sock';
 

@@ -10,7 +10,6 @@ export {
   PAGE_RELAY,
   REVOCATIONS,
   SOCKET_PATH_LIMIT_BYTES,
-  serviceOfLookHost,
   THIS_MEMBER,
 } from './api.ts';
 export { type Client, createClient, type LogQuery } from './client.ts';

@@ -22,7 +22,7 @@ export const waitingStatus = z.object({
 });
 
 export const lookRequest = z.strictObject({
-  /** Where the browser reaches the caller: a relay on loopback, or the dashboard. The copy's address follows from it. */
+  /** Where the browser reaches the caller: a relay on loopback, or the dashboard. It decides the copy's address. */
   origin: z.url({ protocol: /^https?$/ }).max(300),
   /** The copy ends with this request, unless somebody else has opened it too. */
   holds: z.exactOptional(z.literal(true)),

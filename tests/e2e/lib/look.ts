@@ -13,7 +13,7 @@ import { addAttended } from './attended.ts';
 import type { Fleet, Scope } from './fleet.ts';
 import { IS_ROOT } from './users.ts';
 
-/** It accepts only its own `Host` and `Origin`, and its script also spells the root URL in a way that nobody can find. */
+/** It accepts only its own `Host` and `Origin`. Its script also has the root URL in base64, where no proxy finds it. */
 export const boardServer = (version: string, root: string): string => `import { createHash } from 'node:crypto';
 import { createServer } from 'node:http';
 import { DatabaseSync } from 'node:sqlite';
@@ -40,8 +40,8 @@ createServer(async (request, response) => {
   if (method === 'POST' && headers.origin !== ROOT) return response.writeHead(403).end('wrong origin');
   if (url === '/notes' && method === 'GET') return response.end(notes());
   if (url === '/sso') return response.writeHead(302, { location: 'https://login.invalid/' }).end();
-  if (url === '/app.js')
-    return response.writeHead(200, { 'content-type': 'text/javascript', 'content-encoding': 'gzip' }).end(gzipSync(SCRIPT));
+  const packed = { 'content-type': 'text/javascript', 'content-encoding': 'gzip' };
+  if (url === '/app.js') return response.writeHead(200, packed).end(gzipSync(SCRIPT));
   if (url === '/login' && method === 'POST') {
     const cookie = 'user=ada; Secure; HttpOnly; Domain=' + new URL(ROOT).hostname;
     return response.writeHead(303, { location: ROOT + '/', 'set-cookie': cookie }).end();
@@ -50,7 +50,8 @@ createServer(async (request, response) => {
     database.prepare('INSERT INTO notes VALUES (?)').run(new URLSearchParams(await text(request)).get('note'));
     return response.writeHead(303, { location: ROOT + '/' }).end();
   }
-  response.writeHead(200, { 'content-type': 'text/html', 'content-security-policy': "script-src 'nonce-n' 'strict-dynamic'; style-src 'none'" });
+  const policy = "script-src 'nonce-n' 'strict-dynamic'; style-src 'none'";
+  response.writeHead(200, { 'content-type': 'text/html', 'content-security-policy': policy });
   if (headers.cookie !== 'user=ada')
     return response.end(page('<form method="post" action="' + ROOT + '/login"><button>Log in</button></form>'));
   response.end(page(\`<p id="notes">\${notes()}</p><p id="pushed"></p>

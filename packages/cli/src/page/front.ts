@@ -2,7 +2,8 @@
 import type { Server as HttpServer } from 'node:http';
 import { createServer, type Server, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
-import { type Client, serviceOfLookHost } from '@idunn/client';
+import type { Client } from '@idunn/client';
+import { serviceOfLookHost } from '@idunn/kernel/text';
 
 const CONNECTIONS_LIMIT = 128;
 

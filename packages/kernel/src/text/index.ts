@@ -1,6 +1,7 @@
 export { type DecodedText, decodeText, type TextFault } from './decode.ts';
 export { type HtmlPage, type PageAsset, readHtml } from './html.ts';
 export { type DecodedJson, decodeJson } from './json.ts';
+export { serviceOfLookHost } from './look-host.ts';
 export { lookalikeAt, lookalikeIn } from './lookalike.ts';
 export {
   MOUNT_MODES_FILE,

@@ -1,4 +1,5 @@
 import { type ApiCall, get, post } from './call.ts';
+import { looks } from './look-calls.ts';
 
 const status = {
   getVersion: get('/v1/version', 'The daemon and its helpers', 'version'),
@@ -36,13 +37,7 @@ const deployments = {
     as: 'application/x-ndjson',
   }),
   command: post('/v1/commands', 'Begin a transaction, or end one', 'commandRequest', 'operationReceipt'),
-  look: post('/v1/targets/:target/look', 'Run the waiting version on a copy', 'lookRequest', 'lookEvent', {
-    as: 'application/x-ndjson',
-  }),
-  connectToLook: post('/v1/targets/:target/look/connection', 'Carry a browser’s connection', 'bytes', 'lookBytes', {
-    as: 'application/octet-stream',
-  }),
-  discard: post('/v1/targets/:target/look/discard', 'Give up the waiting version', 'discardRequest', 'discarded'),
+  ...looks,
   getTransaction: get('/v1/transactions/:id', 'One transaction', 'transactionAnswer'),
   listReleases: get('/v1/targets/:target/releases', 'What a rollback can go to', 'releases'),
   getRollout: get('/v1/targets/:target/rollout', 'The newest rollout, ended or not', 'rolloutAnswer'),

@@ -2,8 +2,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { EngineEvent } from '@idunn/authority';
-import { type LookAddress, serviceOfLookHost } from '@idunn/client';
+import type { LookAddress } from '@idunn/client';
 import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
+import { serviceOfLookHost } from '@idunn/kernel/text';
 import type { ReleaseProgress } from '@idunn/release';
 import { readRecord } from '../../core/records.ts';
 import type { LookDeps } from './begin.ts';

@@ -30,7 +30,7 @@ export function copyPolicy(origins: readonly string[], html: string): string {
   ].join('; ');
 }
 
-/** The app's own policies stay in force, because a wrong one breaks pages. They only come to allow the copy and mark. */
+/** Lets the app's own policies allow the copy and the mark. They stay in force, because a wrong one breaks pages. */
 export function appPolicies(header: string, origins: readonly string[]): string[] {
   function adapted(directive: string): string[] {
     const [name = '', ...sources] = directive.trim().split(/\s+/);

@@ -44,7 +44,7 @@ export function proxyRequest(request: IncomingMessage, response: ServerResponse,
   const outgoing = ask(request, passage).on('error', fail);
   outgoing.on('response', (answer) => void relay(request, answer, response, passage).catch(fail));
   response.on('close', () => passage.socket.destroy());
-  request.pipe(outgoing);
+  pipeline(request, outgoing, () => {});
 }
 
 async function relay(

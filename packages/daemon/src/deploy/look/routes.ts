@@ -1,5 +1,5 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
-import { duplexPair } from 'node:stream';
+import { duplexPair, pipeline } from 'node:stream';
 import { API_HEADER, API_VERSION } from '@idunn/client';
 import { ok, refusal, refused } from '@idunn/kernel';
 import { routeOf } from '@idunn/schemas/calls';
@@ -15,12 +15,14 @@ const BYTES = 'application/octet-stream';
 const CONNECTIONS_LIMIT = 256;
 
 export function lookRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
-  const { looks } = parts;
-  if (looks === undefined) return;
+  function looks(): Looks {
+    if (parts.looks === undefined) throw new TypeError('this API has no hosts');
+    return parts.looks;
+  }
   const serve = serving(server, parts);
   serve('look', { knows }, async ({ params: { target }, body: { origin, holds = false }, signal, reply }) =>
     answerWithProgress(reply, async (note) => {
-      const opened = await looks.open(target, {
+      const opened = await looks().open(target, {
         origin,
         holds,
         signal,
@@ -35,7 +37,7 @@ export function lookRoutes(server: FastifyInstance, parts: ApiParts, knows: Know
   serve('discard', { knows }, async ({ params: { target }, body: { release }, by }) => {
     const discarded = await parts.engine.discard({ target, release, ...(await by()) });
     if (!discarded.ok) return discarded;
-    looks.end(target, 'Its version was discarded.');
+    looks().end(target, 'Its version was discarded.');
     return ok({ schema: 'idunn.discarded/v1', target, release });
   });
   connectionRoute(server, looks);
@@ -45,7 +47,7 @@ export function lookRoutes(server: FastifyInstance, parts: ApiParts, knows: Know
  * A relay sends all that a browser writes as one request's body, and gets the copy's bytes as the response. So a
  * WebSocket passes wherever the API does: over ssh, and to another member of a region.
  */
-function connectionRoute(server: FastifyInstance, looks: Looks): void {
+function connectionRoute(server: FastifyInstance, looks: () => Looks): void {
   const open = new Set<ServerResponse>();
   let gateway: Server | undefined;
   server.addHook('preClose', async () => open.forEach((response) => void response.destroy()));
@@ -53,8 +55,8 @@ function connectionRoute(server: FastifyInstance, looks: Looks): void {
   function carry(request: IncomingMessage, response: ServerResponse): void {
     gateway ??= process
       .getBuiltinModule('node:http')
-      .createServer((asked, answer) => void (looks.answer(asked, answer) || answer.writeHead(404).end()))
-      .on('upgrade', (...upgrade) => looks.upgrade(...upgrade));
+      .createServer((asked, answer) => void (looks().answer(asked, answer) || answer.writeHead(404).end()))
+      .on('upgrade', (...upgrade) => looks().upgrade(...upgrade));
     const [inner, outer] = duplexPair();
     open.add(response);
     response.on('close', () => {
@@ -64,7 +66,7 @@ function connectionRoute(server: FastifyInstance, looks: Looks): void {
     inner.on('close', () => outer.push(null));
     for (const side of [inner, outer]) side.on('error', () => response.destroy());
     response.writeHead(200, { 'content-type': BYTES, connection: 'close', [API_HEADER]: API_VERSION }).flushHeaders();
-    request.pipe(outer).pipe(response);
+    pipeline(request, outer, response, () => {});
     gateway.emit('connection', inner);
   }
 

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { digestBytes, type Outcome, refusal, refused } from '@idunn/kernel';
 import { makeDirectory } from '@idunn/system/files';
-import { CopyDoor } from '../../runtime/rehearsal/look/door.ts';
+import { CopyInlet } from '../../runtime/rehearsal/look/inlet.ts';
 import type { LookListener, LookOrders } from '../../runtime/rehearsal/look/port.ts';
 import type { ComposeContext } from '../context.ts';
 import { upgradeTrialFor } from '../postgres/trial.ts';
@@ -18,7 +18,7 @@ import { freeMemoryBytes, memoryOfServices } from './usage.ts';
 import type { CopyVisitor } from './visitor.ts';
 
 /** A socket's path is short, so a digest stands for the names of the copy and its website. */
-const DOOR_DIGITS = 16;
+const INLET_DIGITS = 16;
 
 const notRunning = (because: string, lastLines: readonly string[] = []): Outcome<never> =>
   refused(refusal('look-unavailable', `The copy does not run: ${because}.`, { detail: { lastLines: [...lastLines] } }));
@@ -78,15 +78,15 @@ async function serve(
   visitor.close();
   const directory = join(context.directories.runtime, 'looks');
   await makeDirectory(directory);
-  const doors = new Map<string | undefined, Promise<CopyDoor>>();
+  const inlets = new Map<string | undefined, Promise<CopyInlet>>();
   const lost = new AbortController();
   const over = AbortSignal.any([signal, lost.signal]);
 
-  async function openDoor(website: string | undefined): Promise<CopyDoor> {
-    const path = join(directory, digestBytes(`${placement.name} ${website}`).slice(-DOOR_DIGITS));
-    const door = await CopyDoor.open(path);
+  async function openInlet(website: string | undefined): Promise<CopyInlet> {
+    const path = join(directory, digestBytes(`${placement.name} ${website}`).slice(-INLET_DIGITS));
+    const inlet = await CopyInlet.open(path);
     visitor.relay(website, path, () => lost.abort());
-    return door;
+    return inlet;
   }
 
   ready({
@@ -95,12 +95,12 @@ async function serve(
       const pid = visitor.pidOf(website);
       if (pid !== null && !existsSync(`/proc/${pid}`)) lost.abort();
       if (pid === null || over.aborted) return null;
-      const door = doors.get(website) ?? openDoor(website);
-      doors.set(website, door);
-      return (await door).connect();
+      const inlet = inlets.get(website) ?? openInlet(website);
+      inlets.set(website, inlet);
+      return (await inlet).connect();
     },
   });
   if (!over.aborted) await once(over, 'abort');
-  for (const door of await Promise.allSettled(doors.values()))
-    if (door.status === 'fulfilled') door.value[Symbol.dispose]();
+  for (const inlet of await Promise.allSettled(inlets.values()))
+    if (inlet.status === 'fulfilled') inlet.value[Symbol.dispose]();
 }

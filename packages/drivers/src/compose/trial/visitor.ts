@@ -117,12 +117,12 @@ export class CopyVisitor {
     return this.#reached.get(website)?.address.pid ?? null;
   }
 
-  /** Starts a further helper, which relays a website to the door of a look. */
-  relay(website: string | undefined, door: string, onEnd: () => void): void {
+  /** Starts a further helper, which relays a website to the inlet of a look. */
+  relay(website: string | undefined, inlet: string, onEnd: () => void): void {
     const site = this.#reached.get(website);
     if (site === undefined) return onEnd();
     const { child } = this.#enter(site.address);
-    child.on('close', onEnd).stdin?.write(`${JSON.stringify({ ...site.address, door })}\n`);
+    child.on('close', onEnd).stdin?.write(`${JSON.stringify({ ...site.address, inlet })}\n`);
   }
 
   close(): void {

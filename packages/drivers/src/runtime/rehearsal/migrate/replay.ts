@@ -8,7 +8,7 @@ import { letPass } from '@idunn/system';
 import { makeDirectory } from '@idunn/system/files';
 import { type AddCounts, beginCounts } from '../counts.ts';
 import type { LookListener, LookOrders } from '../look/port.ts';
-import type { LookedRehearsal } from '../look/through-door.ts';
+import type { LookedRehearsal } from '../look/with-inlet.ts';
 import { NO_STORES } from '../no-stores.ts';
 import { NEEDS_MORE_ROWS, runOnCopy, type SequenceAttempt, type WorkOnCopy } from '../sequence.ts';
 import type { MigrationDeps } from './deps.ts';

@@ -26,7 +26,7 @@ import { confinementBy, endTask, taskManager } from '../../process/tasks/runner.
 import { removeScratch } from '../../process/writable/scratch.ts';
 import { beginCounts } from '../counts.ts';
 import { LOOK_LIMIT_MS } from '../look/port.ts';
-import type { LookedRehearsal } from '../look/through-door.ts';
+import type { LookedRehearsal } from '../look/with-inlet.ts';
 import { noMigration, runOnCopy, type WorkOnCopy } from '../sequence.ts';
 import { type EmptyCopy, makeEmptyCopy } from '../try/empty-copy.ts';
 import { type TrialFacts, type TrialStartRequest, tryStart } from '../try/try-start.ts';

@@ -29,7 +29,7 @@ export interface RehearsalOrders {
   readonly timeoutMs: number;
   readonly result: string;
   /** For a look: the socket to which the rehearser relays the program, once that is healthy. */
-  readonly door?: string;
+  readonly inlet?: string;
   readonly search?: DatabaseSearch;
   readonly check?: CheckOrder | undefined;
   readonly processes?: InspectionOrders['processes'];

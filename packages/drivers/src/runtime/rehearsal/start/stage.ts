@@ -32,7 +32,7 @@ import type { View } from '../../process/writable/mounts.ts';
 import { prepareView } from '../../process/writable/view.ts';
 import type { ProcessManager } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
-import { type LookedRehearsal, withDoor } from '../look/through-door.ts';
+import { type LookedRehearsal, withInlet } from '../look/with-inlet.ts';
 import { checkOrderOf } from './check.ts';
 import { companionWords } from './companion-commands.ts';
 import { NO_REDIS, toEmptyRedis } from './empty-redis.ts';
@@ -140,7 +140,7 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   const seen = { launch, state, tree: treeOf(launch, (artifact) => artifactFile(artifact, '')) };
   const ordersFile = join(directory, 'rehearsal.json');
   const result = join(directory, 'result.json');
-  const door = join(directory, 'look.sock');
+  const inlet = join(directory, 'look.sock');
   const rehearser = manager ? ownProgram(staging.rehearser, manager) : { argv: staging.rehearser, read: [] };
   const isRehearsal = countsAsRehearsal(request);
   const replace: Replace = async ({ argv, environment, cwd }) => {
@@ -170,7 +170,7 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
       result,
       processes: request.processes,
       check: check.value,
-      ...(request.onReady && { door }),
+      ...(request.onReady && { inlet }),
       ...(request.replay && {
         replay: {
           ...(pipes === null ? { requests } : { requests: [], requestsFifo: pipes.requests }),
@@ -190,7 +190,7 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
     return { argv: [...rehearser.argv, ordersFile], environment: rehearserVariables, entry: null, cwd };
   };
 
-  const around = (run: RunTask): RunTask => standIns.around(withDoor(pipes?.around(run) ?? run, door, request));
+  const around = (run: RunTask): RunTask => standIns.around(withInlet(pipes?.around(run) ?? run, inlet, request));
   if (manager === null) return ok({ seen, result, called, run: around(inSandbox(staging, start, runs, replace)) });
   await writeDurably(place.contract, JSON.stringify(launch.manager), 0o600);
   const interpreters = hostInterpreters(launch).map(({ path }) => path);

@@ -10,7 +10,7 @@ const CONNECTIONS_LIMIT = 256;
  * The way into a copy, for a look. A relay inside the copy's network connects to this socket (see `relayLook`). The
  * daemon never connects to a path there, because the program could replace that path with a link to a real socket.
  */
-export class CopyDoor implements Disposable {
+export class CopyInlet implements Disposable {
   readonly #server: Server = createServer((socket) => this.#accept(socket));
   readonly #sockets = new Set<Socket>();
   readonly #spare = new Set<Socket>();
@@ -18,12 +18,12 @@ export class CopyDoor implements Disposable {
   readonly #entered = Promise.withResolvers<void>();
 
   /** The socket is open to every user, so `path` must lie in a directory that only the relay's user can enter. */
-  static async open(path: string): Promise<CopyDoor> {
-    const door = new CopyDoor();
-    door.#server.maxConnections = CONNECTIONS_LIMIT;
+  static async open(path: string): Promise<CopyInlet> {
+    const inlet = new CopyInlet();
+    inlet.#server.maxConnections = CONNECTIONS_LIMIT;
     await unlinkIfThere(path);
-    await once(door.#server.listen({ path, writableAll: true }), 'listening');
-    return door;
+    await once(inlet.#server.listen({ path, writableAll: true }), 'listening');
+    return inlet;
   }
 
   /** Resolves once the relay has connected. */
@@ -31,7 +31,7 @@ export class CopyDoor implements Disposable {
     return this.#entered.promise;
   }
 
-  /** Returns a connection to the app, or `null` once the door is closed. */
+  /** Returns a connection to the app, or `null` once the inlet is closed. */
   connect(): Promise<Socket | null> {
     if (!this.#server.listening || this.#callers.length >= CONNECTIONS_LIMIT) return Promise.resolve(null);
     return new Promise((resolve) => {
