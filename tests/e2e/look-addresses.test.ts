@@ -1,4 +1,4 @@
-// The ways to a copy's address: a terminal, a laptop over ssh, and a dashboard with a domain.
+// The ways to a copy's address: a terminal, a laptop over ssh, a dashboard with a domain, and an agent.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -10,9 +10,10 @@ import { launchBrowser, NO_CHROMIUM } from '../../proofs/lib/page/browser.ts';
 import { DNS_TOKEN, NO_LEGO, useDnsProvider } from './lib/dns-provider.ts';
 import { makeFleet } from './lib/fleet.ts';
 import { needsGroups } from './lib/groups.ts';
-import { addBoard, askCopy, boardServer } from './lib/look.ts';
+import { addBoard, askCopy, boardServer, openLook } from './lib/look.ts';
 import { certificateOf, sitePorts } from './lib/named-sites.ts';
 import { startPebble } from './lib/pebble.ts';
+import { makeFleetWithAgent } from './lib/routed-agent.ts';
 import { NO_SSHD, startSshd } from './lib/sshd.ts';
 import { until } from './lib/until.ts';
 
@@ -103,4 +104,26 @@ test('the address of a copy', { skip: needsGroups }, async (t) => {
       assert.equal((await stranger.goto(copy.url()))?.status(), 403);
     },
   );
+});
+
+test('a copy on an agent needs its power exec, and is reached over its connection', {
+  skip: needsGroups,
+}, async (t) => {
+  const raven = await makeFleetWithAgent(t);
+  const { fleet, succeeds, fails, grant } = raven;
+  const live = await addBoard(fleet);
+  await raven.place('board');
+  await raven.add();
+  await grant(['board'], ['route'], [fleet.work]);
+  await raven.start();
+  await succeeds('up', 'board');
+  await fleet.commit({ 'board/server.mjs': boardServer('two', live) });
+  assert.match(await fails('up', 'board', '--look'), /agent-not-granted[^]*"exec"/);
+
+  await grant(['board'], ['route', 'exec'], [fleet.work]);
+  const look = await openLook(t, fleet, 'board');
+  assert.match(await askCopy(look.address.url), /<h1>two/);
+  await succeeds('up', 'board', '--go-live');
+  assert.match(await (await fetch(live)).text(), /<h1>two/);
+  assert.match((await look.ended).output, /A deployment or a rollback has begun/);
 });
