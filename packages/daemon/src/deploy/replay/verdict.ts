@@ -82,11 +82,11 @@ function refusalOf(
   const lastLines = [...(stops.find((stop) => stop.lastLines?.length)?.lastLines ?? [])];
   const detail = {
     ...first.detail,
-    ...(lastLines.length + failed > 0 && { lastLines }),
+    ...(lastLines.length > 0 && { lastLines }),
     ...(failed > 0 && { requests: { tried, failed } }),
     ...(override?.options && { override: override.options }),
   };
-  const reason = stops.map(({ text }) => text).join(' ');
+  const reason = stops.map(({ text }) => text).join('\n');
   return refusal('rehearsal-failed', reason, { remedy: remedy.filter(Boolean).join(' '), detail });
 }
 

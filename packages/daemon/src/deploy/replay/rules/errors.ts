@@ -106,6 +106,8 @@ function brokenPages({ target, pages: all }: CopyObservations, broken: readonly 
       page: maskPath(path),
       ...(website !== undefined && { website }),
       status: shown.candidate.status,
+      // Scripts may rely on this field, also if the page has printed nothing.
+      lastLines: [],
       ...(pages.length > NAMED_PATTERNS && { pages }),
     },
     pages: broken,
