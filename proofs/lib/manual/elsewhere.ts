@@ -56,7 +56,9 @@ export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
   { page: 'docs/guides/containers.md', begins: 'idunn up', because: 'tests/e2e/image-source.test.ts does the same' },
   { page: 'docs/guides/look.md', begins: 'idunn up', because: 'tests/e2e/look-addresses.test.ts does the same' },
   { page: 'docs/guides/contracts.md', begins: 'idunn up', because: 'it needs oasdiff' },
-  { page: 'docs/guides/rehearsal.md', begins: 'idunn up', because: 'the proof grow does the same' },
+  { page: 'docs/guides/health.md', begins: 'idunn up', because: 'the proof grow does the same' },
+  { page: 'docs/guides/rehearsal.md', begins: 'idunn up', because: 'tests/e2e/rehearsal-report.test.ts does the same' },
+  { page: 'docs/guides/checks.md', begins: 'idunn up', because: 'tests/e2e/pages-and-checks.test.ts does the same' },
   { page: 'docs/guides/jobs.md', begins: 'idunn job add', because: 'tests/e2e/compose-jobs.test.ts does the same' },
   { page: 'docs/guides/ladder.md', begins: 'idunn ladder promote', because: 'the proof grow does the same' },
   {
