@@ -7,6 +7,7 @@ import { type OverlaidCopy, serverFor } from '@idunn/stores';
 import { letPass } from '@idunn/system';
 import { makeDirectory } from '@idunn/system/files';
 import { type AddCounts, beginCounts } from '../counts.ts';
+import { gapsOf } from '../look/gaps.ts';
 import type { LookListener, LookOrders } from '../look/port.ts';
 import type { LookedRehearsal } from '../look/with-inlet.ts';
 import { NO_STORES } from '../no-stores.ts';
@@ -21,6 +22,8 @@ interface ReplayRun extends TaskRun, Pick<SequenceAttempt, 'hasLarger'> {
   readonly state: StateContract;
   readonly copy: OverlaidCopy;
   readonly addCounts?: AddCounts;
+  /** Sentences about the data that the copy lacks. */
+  readonly gaps?: readonly string[];
 }
 
 /** Copies the state, migrates the copy, and observes the build on it. Each call has a copy of its own. */
@@ -40,12 +43,13 @@ export function lookOnCopy(
 ): Promise<Outcome<unknown>> {
   const { plan, release, rehearsal } = change;
   progress({ step: 'copy', text: 'copying the data' });
-  return onMigratedCopy(deps, change, signal, async ({ id, state, copy, database, hasLarger }) => {
+  return onMigratedCopy(deps, change, signal, async ({ id, state, copy, database, hasLarger, gaps = [] }) => {
     if (hasLarger) return NEEDS_MORE_ROWS;
     const { target, launch, health } = plan;
     const replay = { requests: [], repeated: 'failing', hidden: deps.hidden?.() ?? [] } as const;
     const build = { requestId: id, target, release, launch, health, state, rehearsal, migrated: copy };
-    const request: LookedRehearsal = { ...build, replay, ...(database && { database }), onReady: ready };
+    const onReady: LookListener['ready'] = (serving) => ready({ ...serving, warnings: gaps });
+    const request: LookedRehearsal = { ...build, replay, ...(database && { database }), onReady };
     progress({ step: 'copy', text: 'starting the new version' });
     const ended = await deps.rehearse(request, signal, progress);
     return ended.ok ? refused(refusal('look-unavailable', 'The app has ended on its copy.')) : ended;
@@ -76,7 +80,7 @@ async function onMigratedCopy<Result>(
     return onCopyOfFiles(deps, { id, change, overlayUse }, signal, async (copy, owned) => {
       const isMigrated = programStepsOf(change).length > 0;
       const addCounts = await beginCounts(change.orders, { state, copy, database, isMigrated }, signal);
-      return work({ ...run, change: owned, state, copy, addCounts });
+      return work({ ...run, change: owned, state, copy, addCounts, gaps: gapsOf(copy, database) });
     });
   }
 
