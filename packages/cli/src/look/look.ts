@@ -67,7 +67,7 @@ async function whileOpen(
 
     if (json) printJson(environment, address.value);
     else {
-      printLines(environment.out, addressLines(address.value, context.style));
+      printLines(environment.out, addressLines(address.value, waiting, context.style));
       printLines(environment.err, forwardAdvice(context, String(port), `up ${target} --look`));
     }
     const ended = reportEnd(context, events, stop.signal);

@@ -13,24 +13,32 @@ export const waitsHeadline = (event: OutcomeEvent, style: Style, request: string
       'look. Visitors stay on the live version.'
     : null;
 
-export function addressLines({ url, websites, warnings }: LookAddress, style: Style): string[] {
+/** `stoppedBy` is repeated here, because the rehearsal may have run in another command, or unattended. */
+export function addressLines(
+  { url, websites, warnings }: LookAddress,
+  { stoppedBy }: WaitingStatus,
+  style: Style,
+): string[] {
+  const finding = stoppedBy === undefined ? [] : [`The rehearsal would have stopped it: ${stoppedBy}`];
   const several = websites.flatMap((website) => [`  ${style.bold(website.url)}`, `    for ${printable(website.live)}`]);
   return [
     '',
     ...(websites.length > 1 ? several : [`  ${style.bold(url)}`]),
     '',
     'Log in as usual, and try what you like. The copy reaches nothing real, and nothing that you do there is kept.',
-    ...warnings.map((warning) => `${style.note('warning:')} ${printable(warning)}`),
+    ...[...warnings, ...finding].map((warning) => `${style.note('warning:')} ${printable(warning)}`),
   ];
 }
 
 export function waitingAdvice({ server }: Pick<Context, 'server'>, target: string, waiting: WaitingStatus): string[] {
   const up = `${server?.idunn ?? 'idunn'} up ${target}`;
+  // A newer version may wait by the time that the user decides.
+  const ref = `--ref ${commitOf(waiting.revision)}`;
   return [
     `${target} at ${commitOf(waiting.revision)} still waits, and the live version stays as it is.`,
     `  look again:  ${up} --look`,
-    `  go live:     ${up} --go-live${waiting.stoppedBy === undefined ? '' : ' --deploy-anyway'}`,
-    `  discard it:  ${up} --discard`,
+    `  go live:     ${up} --go-live ${ref}${waiting.stoppedBy === undefined ? '' : ' --deploy-anyway'}`,
+    `  discard it:  ${up} --discard ${ref}`,
   ];
 }
 
