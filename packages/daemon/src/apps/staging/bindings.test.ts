@@ -99,6 +99,12 @@ test('a project’s staging has production’s jobs, and a preview has none', ()
   );
 });
 
+test('a staging rehearses like production, and its updates wait for no look', () => {
+  const [app] = staged(parsed(`${START}[rehearsal]\ncompare = "stop"\nlook = true\n`));
+  const { compare, look } = app?.bound.binding.rehearsal ?? {};
+  assert.deepEqual([compare, look], ['stop', undefined]);
+});
+
 test('a new staging builds with production’s variables and secrets', () => {
   const app = staged(SHOP, REDIS)[1];
   assert.deepEqual(app?.bound.binding.runner['build']?.environment, {

@@ -87,7 +87,8 @@ function adapted(
   const hasUser = member.from === null ? isRoot : binding.workload.user !== undefined;
   const ofProcess = {
     ...pick(written, 'process'),
-    rehearsal: written['rehearsal'],
+    // Only production's updates wait for a look. People look at the staging itself.
+    rehearsal: unlessEmpty({ ...Object(written['rehearsal']), look: undefined }),
     workload: extended('workload', 'driver relax', {
       user: hasUser ? member.user : undefined,
       workers: binding.workload.workers,
