@@ -19,6 +19,8 @@ export const OPERATOR = 'operator';
 /** A session of the page, or a caller on a tenant's socket. The API routes a request before it calls these checks. */
 export interface ApiVisitor extends Requester {
   readonly rights: Exclude<ForwardedCaller['rights'], 'operator'>;
+  /** Set for a session that has logged in on this machine. */
+  readonly session?: { readonly id: string; readonly expiresAtMs: number };
   whyNotListed(request: FastifyRequest): Refusal | null;
   whyNotPermitted(request: FastifyRequest): Promise<Refusal | null>;
   /** Whether the caller may see a target's events. If omitted, the caller sees all. */

@@ -91,7 +91,7 @@ export function pageGate(options: GateOptions): FastifyInstance {
   }
 
   function passOn(record: SessionRecord, request: FastifyRequest, reply: FastifyReply): FastifyReply {
-    const { id, roles } = record;
+    const { id, actor, tenant, roles, expiresAtMs } = record;
     // The response has already closed, so no event would remove it from the list.
     if (reply.raw.destroyed) return reply.hijack();
     const responses = open.get(id) ?? new Set();
@@ -100,13 +100,14 @@ export function pageGate(options: GateOptions): FastifyInstance {
       return send(reply, refused(refusal('session-limit', reason, { remedy: 'Close some tabs of the page.' })));
     }
     open.set(id, responses.add(reply.raw));
-    const withdraw = timers.after(Math.min(record.expiresAtMs - clock.wallMs(), TIMER_LIMIT_MS), () => cutOff(id));
+    const withdraw = timers.after(Math.min(expiresAtMs - clock.wallMs(), TIMER_LIMIT_MS), () => cutOff(id));
     reply.raw.once('close', () => {
       withdraw();
       if (responses.delete(reply.raw) && responses.size === 0) open.delete(id);
     });
     const services = record.person?.services;
-    visitors.set(request.raw, sessionVisitor(record, services ? { roles, services } : roles, options));
+    const rights = services ? { roles, services } : roles;
+    visitors.set(request.raw, sessionVisitor({ actor, tenant, session: { id, expiresAtMs } }, rights, options));
     void reply.hijack();
     api.routing(request.raw, reply.raw);
     return reply;

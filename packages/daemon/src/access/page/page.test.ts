@@ -7,13 +7,15 @@ import { type TestContext, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { KEY_HEADER, type Login, PAGE_RELAY, type PageLink, type PageRole, type Sessions } from '@idunn/client';
 import { parseBinding } from '@idunn/config';
-import { type HistoryDraft, randomIds, risingId, type StoredRecord } from '@idunn/kernel';
+import { type HistoryDraft, ok, randomIds, risingId, type StoredRecord } from '@idunn/kernel';
 import { FakeTime } from '@idunn/kernel/testing';
 import * as schemas from '@idunn/schemas';
 import { CALLS, LOGIN } from '@idunn/schemas/calls';
 import type { LightMyRequestResponse as Response } from 'fastify';
 import { pino } from 'pino';
+import type { LookOpening, Looks } from '../../deploy/look/looks.ts';
 import { FakeEngine, fakeParts } from '../../testing/fake-deps.ts';
+import type { ApiParts } from '../api/deps.ts';
 import { EventLog } from '../api/event-log.ts';
 import { shapeOf } from '../api/serve.ts';
 import { apiServer } from '../api/server.ts';
@@ -49,7 +51,7 @@ function memoryStore() {
 }
 
 /** The API with the page. `browser` asks as the relay does. */
-function daemon(t: TestContext, kept = memoryStore()) {
+function daemon(t: TestContext, kept = memoryStore(), withLooks: Pick<ApiParts, 'looks'> = {}) {
   const directory = mkdtempDisposableSync(join(tmpdir(), 'idunn-page-'));
   const site = join(directory.path, 'site');
   mkdirSync(join(site, 'assets'), { recursive: true });
@@ -58,9 +60,15 @@ function daemon(t: TestContext, kept = memoryStore()) {
   writeFileSync(join(directory.path, 'beside.js'), 'not of the page');
   const time = new FakeTime();
   const engine = new FakeEngine();
-  const parts = { ...fakeParts(engine), clock: time.clock, timers: time, requester: async () => 'login:ada' };
+  const parts = {
+    ...fakeParts(engine),
+    ...withLooks,
+    clock: time.clock,
+    timers: time,
+    requester: async () => 'login:ada',
+  };
   const api = apiServer(parts, new EventLog('life'), pino({ level: 'silent' }));
-  pageRoutes(api, parts, { store: kept.store, ids: randomIds, site, fleet: () => ({ id: 'home' }) });
+  pageRoutes(api, parts, { ...withLooks, store: kept.store, ids: randomIds, site, fleet: () => ({ id: 'home' }) });
   t.after(() => api.close().then(() => directory.remove()));
   const browser = (route: string, more: Headers = {}, payload?: object, { port = PORT, stream = false } = {}) => {
     const [method, url] = route.split(' ') as ['GET' | 'POST', string];
@@ -353,6 +361,23 @@ test('a stream ends when its session is ended or expires, and no other does', as
   await boEnded;
   assert.equal(await code('GET /v1/status', bo), 'login-needed');
   assert.deepEqual(await sessions(), []);
+});
+
+test('a look learns which session has opened it, and when that ends', async (t) => {
+  const told: unknown[] = [];
+  const looks = {
+    async open(_target: string, { session }: LookOpening) {
+      told.push(session?.id);
+      return ok({ address: { schema: 'idunn.look/v1' } });
+    },
+    endOpenedBy: (session: string) => void told.push(session),
+  } as unknown as Looks;
+  const { logIn, browser, sessions } = daemon(t, memoryStore(), { looks });
+  const ada = await logIn('operate');
+  const [{ id } = assert.fail()] = await sessions();
+  await browser('POST /v1/targets/ghostlight/look', ada, { origin: ORIGIN });
+  await browser('POST /v1/session/end', ada, {});
+  assert.deepEqual(told, [id, id]);
 });
 
 test('the page’s files, and only those, are served with its policy', async (t) => {

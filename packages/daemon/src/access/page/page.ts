@@ -5,6 +5,7 @@ import type { LinkRequest, PageAddress, PageLink, Sessions } from '@idunn/client
 import type { PageSettings } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { LookHosts } from '../../deploy/look/looks.ts';
+import { isLocalOrigin } from '../../deploy/look/sites.ts';
 import { type DashboardDeps, dashboardDomain } from './domain.ts';
 import { type GateOptions, pageGate, sessionOf } from './gate.ts';
 import { listenForPage, originOfSettings, type PageListener } from './listener.ts';
@@ -40,6 +41,7 @@ const describeSessions = (records: readonly SessionRecord[]): Sessions => ({
 export async function openPage(options: PageOptions) {
   const { site = fileURLToPath(new URL('../../../../web/site', import.meta.url)), timers, log, looks } = options;
   const sessionStore = new SessionStore(options);
+  sessionStore.onEnd((id) => looks?.endOpenedBy(id));
   const people = new PeopleStore(options, sessionStore);
   let passkeys: Promise<Passkeys> | undefined;
   const entrances = new WeakMap<IncomingMessage, Entrance>();
@@ -72,7 +74,8 @@ export async function openPage(options: PageOptions) {
       return listenForPage(settings, (request, response) => enter({ origin }, request, response), {
         timers,
         onFault,
-        looks,
+        // A page tells a copy's local name to the hosts of its fonts and scripts, so no stranger may use that name.
+        looks: isLocalOrigin(origin) ? looks : undefined,
       });
     }));
 

@@ -12,7 +12,7 @@ export interface AppLookup {
 
 /** A session of the page as the API checks it, whether it logged in here or on another member. */
 export function sessionVisitor(
-  { actor, tenant }: Requester,
+  { actor, tenant, session }: Requester & Pick<ApiVisitor, 'session'>,
   rights: Exclude<ApiVisitor['rights'], 'tenant'>,
   deps: Pick<Routed, 'targetOf'> & AppLookup & { readonly clock: Pick<Clock, 'wallMs'> },
 ): ApiVisitor {
@@ -31,6 +31,7 @@ export function sessionVisitor(
     actor,
     tenant,
     rights,
+    ...(session && { session }),
     get services() {
       return visibleServices();
     },

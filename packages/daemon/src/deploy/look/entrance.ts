@@ -86,12 +86,18 @@ export class CopyEntrance {
     return !isPublic || cookie.split(/;\s*/).some((one) => digestBytes(one) === expected);
   }
 
-  /** Takes a ticket, and sends the browser on: to the next site for its cookie, and at last to the first page. */
+  /**
+   * Takes a ticket, and sends the browser on: to the next site for its cookie, and at last to the first page. A browser
+   * that has the cookie may bring an expired ticket, as from the dashboard's link.
+   */
   enter(
-    { site, addresses: { origins } }: CopyVisit,
+    visit: CopyVisit,
     ticket: string,
+    headers: IncomingHttpHeaders,
   ): { location: string; 'set-cookie': string } | null {
-    if ((this.#tickets.get(digestBytes(ticket)) ?? -Infinity) < this.#machine.clock.monotonicMs()) return null;
+    const isValid = (this.#tickets.get(digestBytes(ticket)) ?? -Infinity) >= this.#machine.clock.monotonicMs();
+    if (!isValid && !(visit.isPublic && this.admits(visit, headers))) return null;
+    const [site, origins] = [visit.site, visit.addresses.origins];
     const next = origins[this.#sites.indexOf(site) + 1];
     const start = `${origins[0]}${startPathOf(this.#sites[0] ?? site)}`;
     return {

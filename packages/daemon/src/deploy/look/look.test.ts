@@ -94,4 +94,5 @@ test('under a public name, only a browser that brought a fresh ticket gets in', 
   assert.equal((await ask(`${start}.idunn-look/mark.css`, { cookie })).status, 200);
   pass(11 * 60_000);
   assert.equal((await ask(url)).status, 403);
+  assert.equal((await ask(url, { cookie })).status, 303);
 });

@@ -32,6 +32,8 @@ export class OpenLook {
   readonly #setting: LookSetting;
   readonly #over = new AbortController();
   readonly #followers = new Set<ReleaseProgress>();
+  /** For each dashboard session that has opened the copy, the function that cancels the wait for its expiry. */
+  readonly #sessions = new Map<string, () => void>();
   #copy: ServingCopy | null = null;
   #holders = 0;
   #cancelIdle = (): void => {};
@@ -54,7 +56,7 @@ export class OpenLook {
       const { aborted, reason } = this.#over.signal;
       const why = outcome.ok || aborted ? refusal('look-unavailable', String(reason ?? 'It ended.')) : outcome.refusal;
       this.#over.abort();
-      cancelLimit();
+      for (const cancel of [cancelLimit, ...this.#sessions.values()]) cancel();
       this.#cancelIdle();
       started.resolve(refused(why));
       return why.reason;
@@ -87,10 +89,21 @@ export class OpenLook {
     else signal?.addEventListener('abort', release, { once: true });
   }
 
+  /** The copy ends with each dashboard session that has opened it, because its address would outlast that access. */
+  noteSession(session: string, leftMs: number): void {
+    if (this.#sessions.has(session) || this.state === 'over') return;
+    const cancel = this.#setting.timers.after(Math.min(leftMs, LOOK_LIMIT_MS), () => this.endIfOpenedBy(session));
+    this.#sessions.set(session, cancel);
+  }
+
+  endIfOpenedBy(session: string): void {
+    if (this.#sessions.has(session)) this.end('The dashboard session that opened it has ended.');
+  }
+
   async answer(visit: CopyVisit, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { url = '/', headers } = request;
     const [path, ticket = ''] = url.split('?');
-    const entered = path === `${OWN_PATH}enter` ? this.entrance.enter(visit, ticket) : null;
+    const entered = path === `${OWN_PATH}enter` ? this.entrance.enter(visit, ticket, headers) : null;
     if (entered !== null) return void response.writeHead(303, { ...entered, 'cache-control': 'no-store' }).end();
     if (path === `${OWN_PATH}enter` || !this.entrance.admits(visit, headers))
       return sendNotice(response, 403, 'This copy is private', 'Open it from its service’s page in the dashboard.');

@@ -1,11 +1,12 @@
 // The looks of this daemon, at most one for each service. They are only in memory.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
-import type { EngineEvent } from '@idunn/authority';
+import type { EngineEvent, WaitingVersion } from '@idunn/authority';
 import type { LookAddress } from '@idunn/client';
 import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
 import { serviceOfLookHost } from '@idunn/kernel/text';
 import type { ReleaseProgress } from '@idunn/release';
+import type { ApiVisitor } from '../../access/api/requester.ts';
 import { readRecord } from '../../core/records.ts';
 import type { LookDeps } from './begin.ts';
 import type { CopyVisit } from './entrance.ts';
@@ -17,11 +18,12 @@ export interface LookOpening {
   readonly holds: boolean;
   /** Aborts when the caller is gone. */
   readonly signal: AbortSignal;
+  readonly session?: ApiVisitor['session'];
   readonly progress: ReleaseProgress;
 }
 
 /** What a listener of the page needs, to serve copies beside the dashboard. */
-export type LookHosts = Pick<Looks, 'answer' | 'upgrade' | 'publicNames' | 'onPublicNames'>;
+export type LookHosts = Pick<Looks, 'answer' | 'upgrade' | 'endOpenedBy' | 'publicNames' | 'onPublicNames'>;
 
 export class Looks {
   readonly #deps: LookDeps;
@@ -43,6 +45,8 @@ export class Looks {
     const { look, release } = found.value;
     look.follow(opening.progress, opening.signal);
     look.hold(opening.holds ? opening.signal : null);
+    const { session } = opening;
+    if (session) look.noteSession(session.id, session.expiresAtMs - this.#deps.context.machine.clock.wallMs());
     const copy = await look.started;
     if (!copy.ok) return copy;
     const invitation = look.entrance.invite(place.value);
@@ -52,7 +56,7 @@ export class Looks {
   }
 
   async #findOrBegin(target: string): Promise<Outcome<{ look: OpenLook; release: string }>> {
-    const waiting = (await readRecord(this.#deps.context.store, 'target', target))?.waiting;
+    const waiting = await this.#waitingOf(target);
     if (waiting === undefined) {
       const remedy = `Run idunn up ${target} --look.`;
       return refused(refusal('look-outdated', `No version of ${target} waits for a look.`, { remedy }));
@@ -71,6 +75,10 @@ export class Looks {
     return ok({ look, release });
   }
 
+  async #waitingOf(target: string): Promise<WaitingVersion | undefined> {
+    return (await readRecord(this.#deps.context.store, 'target', target))?.waiting;
+  }
+
   async #forget(target: string, look: OpenLook): Promise<void> {
     if (this.#looks.get(target) === look) this.#looks.delete(target);
     if (look.entrance.publicNames.length > 0) await this.#publish();
@@ -85,8 +93,27 @@ export class Looks {
     this.#looks.get(target)?.end(because);
   }
 
+  endOpenedBy(session: string): void {
+    for (const look of this.#looks.values()) look.endIfOpenedBy(session);
+  }
+
+  /**
+   * Ends a copy whose version no longer waits. It may have been opened during the deployment that has replaced that
+   * version, and nobody must take it for a copy of the new one.
+   */
+  #endIfOutdated(target: string): Promise<void> {
+    return this.#turns.take(target, async () => {
+      const look = this.#looks.get(target);
+      if (look === undefined || look.transaction === (await this.#waitingOf(target))?.transaction) return;
+      look.end('Its version no longer waits.');
+    });
+  }
+
   /** A deployment or a rollback needs the copy's memory for its own rehearsal. The version may go on waiting. */
   hear(event: EngineEvent): void {
+    const { log } = this.#deps.context;
+    if (event.event === 'outcome')
+      this.#endIfOutdated(event.target).catch((err: unknown) => log.warn({ err }, 'a copy was not checked'));
     if (event.event !== 'phase') return;
     if (event.phase === 'materialized') this.end(event.target, 'A deployment or a rollback has begun.');
     if (event.phase === 'removing') this.end(event.target, 'The service is being removed.');

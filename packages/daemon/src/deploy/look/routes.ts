@@ -6,6 +6,7 @@ import { routeOf } from '@idunn/schemas/calls';
 import type { FastifyInstance } from 'fastify';
 import { send } from '../../access/api/answer.ts';
 import type { ApiParts } from '../../access/api/deps.ts';
+import { visitors } from '../../access/api/requester.ts';
 import { type KnowsTarget, serving } from '../../access/api/serve.ts';
 import { answerWithProgress } from '../../access/api/with-progress.ts';
 import type { Looks } from './looks.ts';
@@ -26,6 +27,7 @@ export function lookRoutes(server: FastifyInstance, parts: ApiParts, knows: Know
         origin,
         holds,
         signal,
+        session: visitors.get(reply.request.raw)?.session,
         progress: ({ step, text }) => void (text === '' || note({ schema: 'idunn.look-progress/v1', step, text })),
       });
       if (!opened.ok) return opened;

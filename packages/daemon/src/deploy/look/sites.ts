@@ -18,7 +18,13 @@ export interface LiveSite {
 /** For a website without names: the host that most of its visitors asked for. */
 export type VisitedHost = (website: string | undefined) => string | undefined;
 
-export const isLoopback = (hostname: string): boolean => LOOPBACK.test(hostname);
+const isLoopback = (hostname: string): boolean => LOOPBACK.test(hostname);
+
+/** Whether a browser that reaches this origin also reaches its port under the names below `.localhost`. */
+export function isLocalOrigin(origin: string): boolean {
+  const { protocol, hostname } = new URL(origin);
+  return protocol === 'http:' && isLoopback(hostname);
+}
 
 export function liveSitesOf(route: RouteContract | null, visited: VisitedHost): readonly LiveSite[] {
   const each = websitesOf(route).flatMap((website) =>

@@ -1,5 +1,5 @@
 // Makes a deployment that nobody watches wait for a look, if the binding asks for that, and tells people of it.
-import type { Command, EngineEvent } from '@idunn/authority';
+import type { Command, EngineEvent, TargetRecord } from '@idunn/authority';
 import type { DaemonContext } from '../../core/context.ts';
 import { readRecord } from '../../core/records.ts';
 import { commitText, type SubjectOf, titleOf } from '../../monitoring/notify/message.ts';
@@ -9,10 +9,20 @@ import { TAGS_ACTOR } from '../../projects/followed-tags/record.ts';
 
 const UNATTENDED: ReadonlySet<string> = new Set([TAGS_ACTOR, 'poll']);
 
-export const withBoundLook = ({ fleet }: Pick<DaemonContext, 'fleet'>, command: Command): Command =>
-  command.kind === 'up' && fleet.last.fleet.bindings.get(command.target)?.binding.rehearsal.look === true
-    ? { ...command, look: true }
-    : command;
+type WithFleet = Pick<DaemonContext, 'fleet'>;
+
+const wantsLook = ({ fleet }: WithFleet, target: string): boolean =>
+  fleet.last.fleet.bindings.get(target)?.binding.rehearsal.look === true;
+
+export const withBoundLook = (context: WithFleet, command: Command): Command =>
+  command.kind === 'up' && wantsLook(context, command.target) ? { ...command, look: true } : command;
+
+/**
+ * Whether an update of followed tags may begin. One that waits for a look would take the place of a waiting commit,
+ * which polling never offers again.
+ */
+export const mayReplaceWaiting = (context: WithFleet, { target, waiting }: TargetRecord): boolean =>
+  waiting === undefined || waiting.actor === TAGS_ACTOR || !wantsLook(context, target);
 
 export async function announceWaiting(
   { store, fleet }: DaemonContext,

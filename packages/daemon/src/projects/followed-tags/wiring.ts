@@ -6,7 +6,7 @@ import { checkCommand } from '../../access/api/ending-routes.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import { readServicePlan } from '../../core/records.ts';
-import { withBoundLook } from '../../deploy/look/unattended.ts';
+import { mayReplaceWaiting, withBoundLook } from '../../deploy/look/unattended.ts';
 import { imageCheckMessage } from '../../monitoring/notify/message.ts';
 import type { Notify } from '../../monitoring/notify/wiring.ts';
 import { fleetContainers } from '../containers.ts';
@@ -75,7 +75,8 @@ export async function followTags(
   };
 }
 
-async function idleProject({ store }: DaemonContext, api: ApiParts, target: string): Promise<IdleProject | null> {
+async function idleProject(context: DaemonContext, api: ApiParts, target: string): Promise<IdleProject | null> {
+  const { store } = context;
   // A frozen project counts as busy. Its update would wait for the freeze, and then run at an hour that nobody chose.
   if ((await api.engine.target(target))?.freezes.length !== 0) return null;
   const stored = await store.get(keyOf('target', target));
@@ -83,6 +84,7 @@ async function idleProject({ store }: DaemonContext, api: ApiParts, target: stri
   const record = stored.value as unknown as TargetRecord;
   const live = onDuty(record);
   if (live === null || record.down !== undefined || record.queue.length > 0) return null;
+  if (!mayReplaceWaiting(context, record)) return null;
   const { incarnation, release, revision, imagesMark } = live;
   const withOtherImages = record.admissions?.find((admission) => admission.imagesMark !== imagesMark);
   const project = withOtherImages && projectOf((await readServicePlan(store, withOtherImages.plan))?.launch);
