@@ -5,9 +5,10 @@ import { compareReadings, NO_COUNTS, type Reading, readingsOf } from '@idunn/sto
 import type { ComposeContext } from '../context.ts';
 import type { Freezable } from '../data/freezer.ts';
 import { betweenFreezes } from '../data/thaw.ts';
-import type { ProjectPlacement } from '../names.ts';
+import { type ProjectPlacement, projectName } from '../names.ts';
 import { runIn } from '../postgres/containers.ts';
 import { listensOutward } from '../run/listeners.ts';
+import { usageOf } from '../trial/usage.ts';
 import { COUNTERS } from './clients.ts';
 import { containersAt, engineIn, type ServerEngine } from './containers.ts';
 
@@ -19,6 +20,8 @@ const FREEZE_WAITS_MS = 1_000;
  * before it answers. On other files, it first has to create a database.
  */
 const SERVER_WAIT = { sameFilesMs: 3_000, otherFilesMs: 60_000, lookMs: 200 } as const;
+/** `mongosh` is a Node program, and runs within the server's memory limit. The other clients are small. */
+const MONGO_SHELL_BYTES = 320 * 1_024 ** 2;
 
 export interface LiveServer {
   readonly container: Freezable;
@@ -59,14 +62,31 @@ export async function countLiveServers(
 ): Promise<readonly LiveServer[]> {
   const servers = serversAmong(containers);
   if (servers.length === 0) return [];
+  const usage = servers.some(({ engine }) => engine === 'mongodb')
+    ? await usageOf(context, projectName(context, target))
+    : [];
+  const count = async (server: Omit<LiveServer, 'readings'>): Promise<LiveServer['readings']> =>
+    hasRoomForClient(
+      server.engine,
+      usage.find(({ id }) => id === server.container.id),
+    )
+      ? countServer(context, server, signal)
+      : null;
   const { counted } = await betweenFreezes(context, target, async () => {
-    const all = Promise.all(
-      servers.map(async (one) => ({ ...one, readings: await countServer(context, one, signal) })),
-    );
+    const all = Promise.all(servers.map(async (one) => ({ ...one, readings: await count(one) })));
     await within(context.timers, FREEZE_WAITS_MS, all);
     return { counted: all };
   });
   return counted;
+}
+
+/** A client that exceeds the container's limit could get the live server killed (I7). */
+export function hasRoomForClient(
+  engine: ServerEngine,
+  usage?: { readonly memoryBytes: number | null; readonly limitBytes?: number | undefined },
+): boolean {
+  const freeBytes = (usage?.limitBytes || Number.POSITIVE_INFINITY) - (usage?.memoryBytes ?? 0);
+  return engine !== 'mongodb' || freeBytes >= MONGO_SHELL_BYTES;
 }
 
 export interface ServerOnCopy {

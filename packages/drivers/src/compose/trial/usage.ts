@@ -13,7 +13,7 @@ import { usageOfProcesses } from '../watch/process-usage.ts';
 const IDLE = { share: 0.05, samples: 4 } as const;
 
 const statsSchema = z.object({
-  memory_stats: z.object({ stats: z.record(z.string(), z.number()).default({}) }),
+  memory_stats: z.object({ stats: z.record(z.string(), z.number()).default({}), limit: z.number().optional() }),
   cpu_stats: z.object({ cpu_usage: z.object({ total_usage: z.number() }) }),
 });
 
@@ -22,6 +22,8 @@ interface ContainerUsage {
   readonly service: string;
   /** The memory in use, without caches that the kernel can drop. `null` if Docker does not report it. */
   readonly memoryBytes: number | null;
+  /** Its memory limit, or the machine's memory if it has none. */
+  readonly limitBytes?: number | undefined;
   /** The CPU time since the container's start, or 0 if it is not known. */
   readonly cpuMs: number;
 }
@@ -44,7 +46,8 @@ export async function usageOf(context: ComposeContext, project: string): Promise
       total_shmem: sharedBytes = shmem,
     } = read.value.memory_stats.stats;
     const cpuMs = read.value.cpu_stats.cpu_usage.total_usage / 1e6 || (await cpuOfProcesses(context, id));
-    return { id, service, memoryBytes: privateBytes === undefined ? null : privateBytes + sharedBytes, cpuMs };
+    const memoryBytes = privateBytes === undefined ? null : privateBytes + sharedBytes;
+    return { id, service, memoryBytes, limitBytes: read.value.memory_stats.limit, cpuMs };
   });
   return Promise.all(reads);
 }
