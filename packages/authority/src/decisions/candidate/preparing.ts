@@ -4,7 +4,6 @@
 import {
   type AnyPlan,
   awaitsCarriedBuild,
-  type BuildChoices,
   imagesMarkOfLaunch,
   traitsOf,
   whyIncomplete,
@@ -61,6 +60,7 @@ import {
 import type { EffectShapes } from '../steps/effects.ts';
 import { answerTo, can, type DeployEvidence, isGone, NOT_READ, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, failOn, outcomeOf, type Steps } from '../steps/steps.ts';
+import { buildChoices } from './build-choices.ts';
 import { endForLook, endIfWaiting, enterWithWaiting, outdatedLook, versionToGoLive, whyNoLook } from './look.ts';
 import { drainAhead, pauseNote, pauseOf, pauseWarnings } from './pause.ts';
 import { replayInRehearsal, replayRequests } from './replaying.ts';
@@ -108,18 +108,6 @@ export function* planDeployment(tx: TransactionRecord, e: DeployEvidence, ref: s
   const target = waits && { target: { ...moved(e, plan).target, ...waits } };
   const change = { ...moved(e, plan), ...target, ...(yield* planMigration(tx, e, plan, digest)) };
   return enter({ phase: 'materialized', plan: digest }, { ...unasked(plan), ...change, extra });
-}
-
-function buildChoices({ id, request, actor }: Pick<TransactionRecord, 'id' | 'request' | 'actor'>): {
-  readonly choices?: BuildChoices;
-} {
-  if (request.kind === 'up' && request.promoted !== undefined) return { choices: { promoted: request.promoted } };
-  if (request.kind === 'up' && request.images !== undefined && request.noCache !== true)
-    return { choices: { images: request.images, ...(request.newState && { newState: request.newState }) } };
-  if (request.kind !== 'up' || (request.artifacts ?? request.noCache ?? request.newState) === undefined) return {};
-  const prebuilt = (request.artifacts ?? []).map((artifact) => ({ ...artifact, broughtBy: actor }));
-  const newState = request.newState && { newState: request.newState };
-  return { choices: { prebuilt, ...(request.noCache === true ? { clearCache: id } : {}), ...newState } };
 }
 
 export function* recordPlanWarnings(tx: TransactionRecord, warnings: Planned['warnings']): Steps {

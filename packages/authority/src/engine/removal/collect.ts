@@ -11,7 +11,8 @@ import type { TargetActor } from '../actor/actor.ts';
 import type { EngineCore } from '../core.ts';
 
 /**
- * Every release that something may still need: admitted, stranded, waiting, named by an open transaction, or retained (F4).
+ * Every release that something may still need: admitted, stranded, waiting for a look, named by an open transaction, or
+ * retained (F4).
  */
 export async function releasesToKeep(core: EngineCore): Promise<readonly Digest[]> {
   const keep = new Set<Digest>();
