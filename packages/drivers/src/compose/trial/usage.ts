@@ -8,6 +8,7 @@ import type { ComposeContext } from '../context.ts';
 import { LABEL, projectName } from '../names.ts';
 import { inspectContainer, readJson } from '../run/engine-api.ts';
 import { usageOfProcesses } from '../watch/process-usage.ts';
+import { watchCrashLoops } from './crash-loops.ts';
 
 /** Probes, health checks and idle servers use less than this share of a core. A migration or a recovery uses more. */
 const IDLE = { share: 0.05, samples: 4 } as const;
@@ -90,7 +91,10 @@ export function wasIdle(before: CpuSample, after: CpuSample, elapsedMs: number):
   return used.length > 0 && used.reduce((sum, ms) => sum + ms) < IDLE.share * elapsedMs;
 }
 
-/** Resolves once the projects' containers have been idle for `idleMs`, or when the signal aborts. */
+/**
+ * Resolves once the projects' containers have been idle for `idleMs`, or when the signal aborts. The work of a
+ * container that only repeats a failure does not count.
+ */
 export async function untilIdle(
   context: ComposeContext,
   projects: readonly string[],
@@ -98,12 +102,16 @@ export async function untilIdle(
   signal: AbortSignal,
 ): Promise<void> {
   const timers = workTimers(context.timers);
+  const crashLoops = projects.map((project) => watchCrashLoops(context, project));
   let before: CpuSample = [];
   for (let idleSamples = 0; idleSamples < IDLE.samples; ) {
     await pause(timers, idleMs / IDLE.samples, signal);
     if (signal.aborted) return;
     const after = (await Promise.all(projects.map((project) => usageOf(context, project)))).flat();
-    idleSamples = wasIdle(before, after, idleMs / IDLE.samples) ? idleSamples + 1 : 0;
+    const looping = await Promise.all(crashLoops.map((look) => look()));
+    const working = after.filter(({ id }) => !looping.some((ids) => ids.has(id)));
+    const isIdle = working.length === 0 ? after.length > 0 : wasIdle(before, working, idleMs / IDLE.samples);
+    idleSamples = isIdle ? idleSamples + 1 : 0;
     before = after;
   }
 }
