@@ -11,6 +11,7 @@ const FLEET =
 /** Constants and functions of the drivers that touch nothing. */
 const PURE: ReadonlySet<string> = new Set([
   'CLAIM_FILE',
+  'LOOK_LIMIT_MS',
   'carrierFor',
   'containerOfLaunch',
   'fileNameOf',

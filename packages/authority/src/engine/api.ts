@@ -1,5 +1,5 @@
 import type { PlannedDependency, StateContract } from '@idunn/config';
-import type { Outcome, Refusal } from '@idunn/kernel';
+import type { Digest, Outcome, Refusal } from '@idunn/kernel';
 import type { OperationReceiptAnswer, TransactionAnswer, TransactionResultAnswer } from '@idunn/schemas';
 import type { IncidentCode } from '../model/incident-code.ts';
 import type { BackPhase, Phase, SitePhase } from '../model/phase.ts';
@@ -9,7 +9,6 @@ import type { Requester } from '../records/requester.ts';
 import type { ExpectedPause } from '../records/transaction.ts';
 import type { UpRequest } from '../records/up.ts';
 import type { BatchesApi } from './batches/batches-api.ts';
-import type { DiscardOrder } from './intake/discard.ts';
 import type { ReleasesApi } from './life/releases-api.ts';
 import type { MovesApi, RegionTrouble } from './region/moves-api.ts';
 import type { RolloutsApi } from './rollout/rollouts-api.ts';
@@ -126,6 +125,11 @@ export type TransactionEvent = {
   | { readonly event: 'progress'; readonly step: string; readonly text: string }
   | ({ readonly event: 'outcome' } & TransactionResult)
 );
+
+export interface DiscardOrder extends Requester {
+  readonly target: string;
+  readonly release: Digest;
+}
 
 /** The engine's public interface. */
 export interface EngineApi {

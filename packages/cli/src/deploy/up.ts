@@ -8,44 +8,25 @@ import {
   type OutcomeEvent,
   type RefusalAnswer,
 } from '@idunn/client';
-import type { Digest } from '@idunn/kernel';
 import { readParts, staysAsItIs } from '../apps/members.ts';
-import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
+import { type Context, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { offerDaemon } from '../fleet/offer-daemon.ts';
 import type { FollowOptions } from '../follow/follow.ts';
 import { reject, rejectTried, run } from '../follow/submit.ts';
-import type { UpLinkOptions } from '../links/options.ts';
 import { grantForDeployment } from '../machines/grant.ts';
 import { type EnteredProject, enterProject, LACKS_ANSWERS } from '../project/enter.ts';
 import { movedImages } from '../project/moved-images.ts';
 import type { NameMeaning } from '../project/name-meaning.ts';
-import type { ProjectOptions } from '../project/options.ts';
 import { dialogueOf } from '../project/questions.ts';
 import { offerToKeepBack } from '../variables/keep-back.ts';
-import type { ArtifactWord } from './artifact-option.ts';
 import { refToDeploy } from './ref.ts';
 import { suggestSharing } from './suggest-sharing.ts';
+import type { UpOptions } from './up-options.ts';
 
 /** The refusal codes that blame the deployed program. After such a first deployment, a trial may find a correction. */
 const PROGRAM_FAILURE = /^(?:candidate-|rehearsal-failed|migration-(?:rehearsal-)?failed|process-exited)/;
-
-export interface UpOptions extends CommonOptions, FollowOptions, UpLinkOptions, ProjectOptions {
-  readonly operationId?: string;
-  /** `false` with `--no-cache`. */
-  readonly cache?: boolean;
-  readonly updateTools?: true;
-  readonly newState?: true;
-  readonly withoutUndo?: true;
-  readonly upgradeDatabase?: true;
-  readonly deployAnyway?: true;
-  readonly look?: true;
-  readonly goLive?: true;
-  readonly discard?: true;
-  readonly allowBreaking?: Digest;
-  readonly artifact?: readonly ArtifactWord[];
-}
 
 const hasImage = (options: UpOptions): options is UpOptions & { readonly image: string } => 'image' in options;
 
@@ -159,10 +140,12 @@ export async function deploy(
   context: Context,
   asked: BatchRequest['targets'][number],
   meaning: NameMeaning,
-  options: UpOptions,
+  given: UpOptions,
 ): Promise<{ readonly exit: number; readonly failure?: string | undefined }> {
   const { environment } = context;
   const { target } = asked;
+  const onWaiting = async (): Promise<number> => (await import('../look/look.ts')).look(context, target, given);
+  const options: UpOptions = { ...given, ...(given.look && { onWaiting }) };
   const { operationId = environment.freshId('op') } = options;
   let failure: string | undefined;
   const onUntriedEnd = ({ targets }: BatchAnswer): void => {

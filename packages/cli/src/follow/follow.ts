@@ -17,6 +17,8 @@ export interface FollowOptions extends PreconditionOptions {
   readonly timeout?: number;
   /** After an `up`, wait for the verdict on the new version's errors. */
   readonly watch?: boolean;
+  /** Goes on after an `up` that has left its version waiting for a look. Returns the exit code. */
+  readonly onWaiting?: () => Promise<number>;
   /** Print plain lines even on a terminal. */
   readonly plain?: boolean;
   /** On a terminal, every phase instead of the stages. */

@@ -54,8 +54,7 @@ export async function run(
   };
   const accepted = { request: body, target, transaction };
   const outcome = await followTransaction(context, accepted, { ...options, onOutcome });
-  if (request.kind === 'up' && request.look && outcome === 'done')
-    return (await import('../look/look.ts')).look(context, target, options);
+  if (options.onWaiting && outcome === 'done') return options.onWaiting();
   const exit = exitOfOutcome(outcome);
   if (exit !== EXIT.done) return exit;
 

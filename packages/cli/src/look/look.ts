@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { type Answer, answered, declined, type LookAddress, type LookEvent, type WaitingStatus } from '@idunn/client';
 import { type Context, refuse } from '../context.ts';
-import type { UpOptions } from '../deploy/up.ts';
+import type { UpOptions } from '../deploy/up-options.ts';
 import { EXIT } from '../exit.ts';
 import { liveArea } from '../follow/live-area.ts';
 import { stepText } from '../follow/stage-reporter.ts';

@@ -1,7 +1,7 @@
 // Takes the version that waits for a look live, or discards it.
 import { type Answer, answered, declined, type WaitingStatus } from '@idunn/client';
 import { type Context, openContext, refuse, show } from '../context.ts';
-import type { UpOptions } from '../deploy/up.ts';
+import type { UpOptions } from '../deploy/up-options.ts';
 import type { Environment } from '../edge/environment.ts';
 import { shortCommit } from '../follow/stage-outcome.ts';
 import { reject, run } from '../follow/submit.ts';

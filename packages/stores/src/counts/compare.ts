@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { CountedFolder, CountedPlace, CountedSize, DataCounts, DataLocation } from '@idunn/authority';
 import type { RootLook } from './root.ts';
-import type { Reading } from './tally.ts';
+import type { PlaceReading } from './tally.ts';
 
 /** These keep the answer of an agent small. */
 const LIMITS = { sizes: 10_000, folders: 200, uncounted: 20 } as const;
@@ -12,9 +12,9 @@ const LEAST_NAMES = 2;
 
 export const NO_COUNTS: DataCounts = { places: [], folders: [], uncounted: [] };
 
-const keyOf = ({ kind, root, path }: Reading): string => JSON.stringify([kind, root, path]);
+const keyOf = ({ kind, root, path }: PlaceReading): string => JSON.stringify([kind, root, path]);
 
-export function compareReadings(before: readonly Reading[], after: readonly Reading[]): DataCounts {
+export function compareReadings(before: readonly PlaceReading[], after: readonly PlaceReading[]): DataCounts {
   const [earlier, later] = [before, after].map((all) => new Map(all.map((one) => [keyOf(one), one])));
   const places: CountedPlace[] = [];
   const uncounted: DataLocation[] = [];
@@ -24,7 +24,7 @@ export function compareReadings(before: readonly Reading[], after: readonly Read
     const isUnread = old?.sizes === null || now?.sizes === null;
     if (isUnread || skipped.size > 0) uncounted.push({ root, path });
     if (isUnread) continue;
-    const sizesOf = (reading?: Reading): readonly CountedSize[] | null =>
+    const sizesOf = (reading?: PlaceReading): readonly CountedSize[] | null =>
       reading?.sizes?.filter(({ name }) => !skipped.has(name)) ?? null;
     const sizes = { before: sizesOf(old), after: sizesOf(now) };
     if (!sizes.before?.length && !sizes.after?.length) continue;

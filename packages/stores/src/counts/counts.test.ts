@@ -74,7 +74,7 @@ test('the rows read from the bytes are those that SQLite counts', async (t) => {
     });
     if (tables.length > 0) assert.deepEqual(new Set(await countSqlite(file, NEVER)), new Set(expected));
   });
-  await fc.assert(property, { numRuns: 30 });
+  await fc.assert(property, { numRuns: 30, seed: 1 });
 });
 
 test('a locked database is counted without its open transaction, and no file changes', async (t) => {

@@ -1,4 +1,5 @@
 // Tells by their names which files and folders hold data.
+import type { ServerKind } from '@idunn/kernel/server-kinds';
 
 /** Folders whose content an app makes again or may rightly delete. One word of the name is enough. */
 const PASSING_FOLDER = new RegExp(
@@ -17,10 +18,10 @@ export const isCodeFolder = (name: string): boolean => CODE_FOLDER.test(name);
 export const isPassingFolder = (name: string): boolean => isCodeFolder(name) || PASSING_FOLDER.test(name);
 export const isPassingFile = (name: string): boolean => PASSING_FILE.test(name);
 
-export type Engine = 'postgres' | 'mysql' | 'mongodb' | 'other';
+export type DatabaseEngine = ServerKind | 'mongodb' | 'other';
 
 /** `other` is Redis, LevelDB and its kin, Badger, Elasticsearch, ClickHouse and Prometheus. */
-const ENGINE_FILES: ReadonlyMap<string, Engine> = new Map([
+const ENGINE_FILES: ReadonlyMap<string, DatabaseEngine> = new Map([
   ['PG_VERSION', 'postgres'],
   ['ibdata1', 'mysql'],
   ['WiredTiger', 'mongodb'],
@@ -30,5 +31,5 @@ const ENGINE_FILES: ReadonlyMap<string, Engine> = new Map([
 ]);
 
 /** The database engine that keeps its files in a folder with these names. Their number says nothing about its data. */
-export const engineOf = (names: readonly string[]): Engine | undefined =>
+export const engineOf = (names: readonly string[]): DatabaseEngine | undefined =>
   names.map((name) => ENGINE_FILES.get(name)).find(Boolean);

@@ -5,8 +5,8 @@ import { pin } from '@idunn/kernel/ownership';
 import { pinDirectory } from '@idunn/kernel/state-files';
 import { isSqlite } from './sqlite-pages.ts';
 import { countSqlite } from './sqlite-rows.ts';
-import type { Reading } from './tally.ts';
-import { readTree, type Tree, type TreeOrders } from './tree.ts';
+import type { PlaceReading } from './tally.ts';
+import { type CountedTree, readTree, type TreeOrders } from './tree.ts';
 
 const DATABASE_LIMIT = 20;
 const TIME_LIMIT_MS = 10_000;
@@ -18,9 +18,9 @@ export interface DataRoot extends Omit<TreeOrders, 'signal'> {
   readonly path: string;
 }
 
-export interface RootLook extends Pick<Tree, 'layouts' | 'engines'> {
+export interface RootLook extends Pick<CountedTree, 'layouts' | 'engines'> {
   readonly root: DataRoot;
-  readonly readings: readonly Reading[];
+  readonly readings: readonly PlaceReading[];
 }
 
 /** Never throws: what cannot be read has no sizes. The databases of an `earlier` look are sought where they were. */
@@ -29,7 +29,7 @@ export async function lookAtRoot(root: DataRoot, outer: AbortSignal, earlier?: R
   const tree = await treeOf(root, signal).catch(() => null);
   const known = new Map(earlier?.readings.flatMap((one) => (one.kind === 'sqlite' ? [[one.path, one]] : [])));
   const paths = [...new Set([...known.keys(), ...(tree?.databases ?? [])])];
-  const readings: Reading[] = [];
+  const readings: PlaceReading[] = [];
   // After an earlier look has reached the limit, this one must still have room for new databases.
   const limit = known.size + DATABASE_LIMIT;
   for (const path of paths.slice(0, limit)) {
@@ -43,7 +43,7 @@ export async function lookAtRoot(root: DataRoot, outer: AbortSignal, earlier?: R
   return { root, readings, layouts, engines };
 }
 
-async function treeOf({ base, path, ...orders }: DataRoot, signal: AbortSignal): Promise<Tree> {
+async function treeOf({ base, path, ...orders }: DataRoot, signal: AbortSignal): Promise<CountedTree> {
   using parent = pinDirectory(base, dirname(path));
   const name = `${parent?.path}/${basename(path)}`;
   await using top = parent && (await pin(name));
@@ -55,10 +55,10 @@ async function treeOf({ base, path, ...orders }: DataRoot, signal: AbortSignal):
 /** `null` if the database is gone. */
 async function readDatabase(
   root: DataRoot,
-  unread: Reading,
-  earlier: Reading | undefined,
+  unread: PlaceReading,
+  earlier: PlaceReading | undefined,
   signal: AbortSignal,
-): Promise<Reading | null> {
+): Promise<PlaceReading | null> {
   const path = join(root.path, unread.path);
   using directory = pinDirectory(root.base, dirname(path));
   if (directory === null) return null;

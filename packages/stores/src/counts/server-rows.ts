@@ -1,6 +1,6 @@
 // Counts the rows in a database server. Each table has a short statement of its own, so no lock is held for long.
 import type { Session } from '../server/session.ts';
-import { type Reading, sizeOf, TABLE_LIMIT } from './tally.ts';
+import { type PlaceReading, sizeOf, TABLE_LIMIT } from './tally.ts';
 
 /** No more rows of a table are read. For a larger one, the server's statistics give an estimate. */
 export const ROW_LIMIT = 10_000;
@@ -44,7 +44,7 @@ export interface ServerTable {
 }
 
 /** Groups a server's tables by their place. Throws if the list was cut short. */
-export function readingsOf(root: string, tables: readonly ServerTable[]): readonly Reading[] {
+export function readingsOf(root: string, tables: readonly ServerTable[]): readonly PlaceReading[] {
   if (tables.length > TABLE_LIMIT) throw new RangeError(`${root} has too many tables`);
   return [...Map.groupBy(tables, ({ place }) => place)].map(([path, own]) => ({
     kind: 'server',

@@ -1,7 +1,7 @@
 // Counts the rows of a SQLite database by the cells of its B-trees. It reads no row but those of the schema.
 import type { CountedSize } from '@idunn/authority';
 import { type SqlitePages, withPages } from './sqlite-pages.ts';
-import { sizeOf, TABLE_LIMIT, type Tally } from './tally.ts';
+import { type SizeTally, sizeOf, TABLE_LIMIT } from './tally.ts';
 
 /** How many pages are read. Once the database's share is spent, each further table gets the least. */
 const PAGE_LIMITS = { table: 256, database: 4_096, least: 8, schema: 1_024 } as const;
@@ -39,7 +39,12 @@ async function countTables(pages: SqlitePages): Promise<readonly CountedSize[]> 
 }
 
 /** Counts the rows below a page. Once the budget is spent, the unread children count as much as the read ones. */
-async function countCells(pages: SqlitePages, page: number, budget: { pages: number }, depth: number): Promise<Tally> {
+async function countCells(
+  pages: SqlitePages,
+  page: number,
+  budget: { pages: number },
+  depth: number,
+): Promise<SizeTally> {
   if (depth > DEPTH_LIMIT) throw new Error('its pages form a circle');
   budget.pages--;
   const { type, cells, children } = await readNode(pages, page);

@@ -5,20 +5,20 @@ export const TABLE_LIMIT = 2_000;
 const NAME_CHARACTERS = 200;
 
 /** What was seen of a table or a folder, and how much it may hold in all. */
-export interface Tally {
+export interface SizeTally {
   readonly count: number;
   readonly estimate: number;
   readonly isExact: boolean;
 }
 
-export const sizeOf = (name: string, { count, estimate, isExact }: Tally): CountedSize => ({
+export const sizeOf = (name: string, { count, estimate, isExact }: SizeTally): CountedSize => ({
   name: name.slice(0, NAME_CHARACTERS).toWellFormed(),
   count,
   ...(!isExact && { estimate: Math.round(Math.max(count, estimate)) }),
 });
 
 /** What one look at a database or at a root's files has found. */
-export interface Reading {
+export interface PlaceReading {
   readonly kind: 'sqlite' | 'server' | 'files';
   readonly root: string;
   readonly path: string;

@@ -7,9 +7,9 @@ import type { CountedSize } from '@idunn/authority';
 import { DATABASE_NAME, pin } from '@idunn/kernel/ownership';
 import { OWN_FILES } from '@idunn/kernel/state-files';
 import { bytesOf, readable } from '../exact/names.ts';
-import { type Engine, engineOf, isCodeFolder, isPassingFile, isPassingFolder } from './names.ts';
+import { type DatabaseEngine, engineOf, isCodeFolder, isPassingFile, isPassingFolder } from './names.ts';
 import { isSqlite } from './sqlite-pages.ts';
-import { sizeOf, type Tally } from './tally.ts';
+import { type SizeTally, sizeOf } from './tally.ts';
 
 /** The work that a tree may take, and what each step costs of it. A folder with a count of its own gets the least. */
 const WORK = { tree: 20_000, least: 200, directory: 20, status: 3, entry: 1 } as const;
@@ -36,15 +36,15 @@ export interface FolderLayout {
   readonly stamp: string;
 }
 
-export interface Tree {
+export interface CountedTree {
   readonly sizes: CountedSize[];
   readonly databases: string[];
   readonly layouts: Map<string, FolderLayout>;
-  readonly engines: { readonly path: string; readonly engine: Engine }[];
+  readonly engines: { readonly path: string; readonly engine: DatabaseEngine }[];
 }
 
 /** `directory` is the path of a pinned directory. Throws if a folder cannot be read. */
-export async function readTree(directory: string, orders: TreeOrders): Promise<Tree> {
+export async function readTree(directory: string, orders: TreeOrders): Promise<CountedTree> {
   const walk = new TreeWalk(orders);
   await walk.visit(directory, { path: '', depth: 0, isNamed: true, workLimit: WORK.tree });
   return walk.tree;
@@ -59,7 +59,7 @@ interface Visit {
 }
 
 class TreeWalk {
-  readonly tree: Tree = { sizes: [], databases: [], layouts: new Map(), engines: [] };
+  readonly tree: CountedTree = { sizes: [], databases: [], layouts: new Map(), engines: [] };
   readonly #orders: TreeOrders;
   #work = 0;
 
@@ -67,7 +67,7 @@ class TreeWalk {
     this.#orders = orders;
   }
 
-  async visit(directory: string, { path, depth, isNamed, workLimit }: Visit): Promise<Tally & { stamp: string }> {
+  async visit(directory: string, { path, depth, isNamed, workLimit }: Visit): Promise<SizeTally & { stamp: string }> {
     const { signal, isGiven, entersAll } = this.#orders;
     signal.throwIfAborted();
     const listed = await list(directory);

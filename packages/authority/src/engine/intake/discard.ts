@@ -1,14 +1,10 @@
-import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { outdatedLook } from '../../decisions/candidate/look.ts';
-import { askedEntry, type Requester } from '../../records/requester.ts';
+import { askedEntry } from '../../records/requester.ts';
+import type { DiscardOrder } from '../api.ts';
 import type { EngineCore } from '../core.ts';
 import { put } from '../journal.ts';
 import { INTAKE_ATTEMPTS } from './intake.ts';
-
-export interface DiscardOrder extends Requester {
-  readonly target: string;
-  readonly release: Digest;
-}
 
 /** Ends the wait of a release. One write does that, so it needs no transaction and waits behind none. */
 export async function discardWaiting(

@@ -1,8 +1,9 @@
 // Has the service's machine start the waiting version on a copy.
-import { lastServed, type WaitingVersion } from '@idunn/authority';
+import { type EngineApi, lastServed, type WaitingVersion } from '@idunn/authority';
 import { explicitWaits, type Plan, replayStartMs, websitesOf } from '@idunn/config';
+import type { AccessBatches } from '@idunn/drivers';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ApiParts } from '../../access/api/deps.ts';
+import type { CertificateParts } from '../../apps/certificates/wiring.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import { readRecord, readServicePlan } from '../../core/records.ts';
 import type { Hosts } from '../../hosts/machines/hosts.ts';
@@ -17,7 +18,13 @@ const LOG_LINES = 1_000;
 export interface LookDeps {
   readonly context: DaemonContext;
   readonly hosts: Hosts;
-  readonly api: () => Pick<ApiParts, 'engine' | 'routes' | 'certificates'>;
+  readonly api: () => {
+    readonly engine: EngineApi;
+    readonly certificates: CertificateParts;
+    readonly routes: {
+      accessLog(target: string, choice: { lines: number }, signal: AbortSignal): Promise<Outcome<AccessBatches>>;
+    };
+  };
 }
 
 export async function beginLook(deps: LookDeps, target: string, waiting: WaitingVersion): Promise<Outcome<OpenLook>> {

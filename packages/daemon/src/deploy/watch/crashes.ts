@@ -1,5 +1,5 @@
 // Finds the containers and processes that keep crashing after a deployment, or stay down. Pure.
-import type { ProcessFacts } from './processes.ts';
+import type { ProcessFacts } from './process-facts.ts';
 
 export const CRASHING = {
   /** Many workers crash until their database is up, so trouble counts only if it lasts this long. */

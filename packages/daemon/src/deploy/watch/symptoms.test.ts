@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ContainerStatus } from '@idunn/schemas';
 import { trialOfProcesses } from './old-version.ts';
-import type { ProcessFacts } from './processes.ts';
+import type { ProcessFacts } from './process-facts.ts';
 import { containerFacts } from './projects/containers.ts';
 import { bench } from './testing/bench.ts';
 
@@ -186,7 +186,7 @@ test('a version in which most pages have vanished is taken back', async () => {
   }
 });
 
-test('a scanner, one client, barred addresses, expired logins, old assets and one removed section are no vanished pages', async () => {
+test('no pages vanish by a scanner, one client, barred addresses, logins, old assets or one removed section', async () => {
   const harmless = [
     await visitFor(all(['/wp-admin', '/phpmyadmin', '/backup', '/old'], 404), []),
     await visitFor(all(PAGES, 404), [], { client: 'one' }),

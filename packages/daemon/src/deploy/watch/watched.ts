@@ -3,7 +3,7 @@ import type { AccessBatches } from '@idunn/drivers';
 import type { Clock, Outcome, Timers } from '@idunn/kernel';
 import type { Circumstances, OldVersionTrial, WayBack } from './obstacles.ts';
 import type { LoggedRequest } from './pages.ts';
-import type { ProcessFacts } from './processes.ts';
+import type { ProcessFacts } from './process-facts.ts';
 import type { Advice, ProcessesSeen, ServedVersion, Watch } from './record.ts';
 
 export const LOOK_MS = 1_000;

@@ -1,7 +1,7 @@
 // What the kernel shows of running containers: their mounts, their open files and their database servers.
 import { readdir, readlink, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
-import type { Engine } from '@idunn/stores/counts';
+import type { DatabaseEngine } from '@idunn/stores/counts';
 import { kernelFile } from '@idunn/system';
 import type { ComposeContext } from '../context.ts';
 import { type Freezable, processesOf } from '../data/freezer.ts';
@@ -11,7 +11,7 @@ import type { ProjectPlacement } from '../names.ts';
 /** The most open files of a container that are looked at. */
 const OPEN_FILE_LIMIT = 4_096;
 
-export type ServerEngine = Exclude<Engine, 'other'>;
+export type ServerEngine = Exclude<DatabaseEngine, 'other'>;
 
 const SERVER_PROGRAMS: ReadonlyMap<string, ServerEngine> = new Map([
   ['postgres', 'postgres'],

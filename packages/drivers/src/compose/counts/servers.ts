@@ -1,7 +1,7 @@
 // Counts a project's database servers: the live ones during the copying, and those on the copy after the start.
 import type { DataCounts } from '@idunn/authority';
 import { pause, within } from '@idunn/kernel';
-import { compareReadings, NO_COUNTS, type Reading, readingsOf } from '@idunn/stores/counts';
+import { compareReadings, NO_COUNTS, type PlaceReading, readingsOf } from '@idunn/stores/counts';
 import type { ComposeContext } from '../context.ts';
 import type { Freezable } from '../data/freezer.ts';
 import { betweenFreezes } from '../data/thaw.ts';
@@ -27,7 +27,7 @@ export interface LiveServer {
   readonly container: Freezable;
   readonly engine: ServerEngine;
   /** `null` if it could not be counted. */
-  readonly readings: readonly Reading[] | null;
+  readonly readings: readonly PlaceReading[] | null;
 }
 
 /** One container of each service that runs a server. */
@@ -43,7 +43,7 @@ export function countServer(
   context: ComposeContext,
   { container, engine }: Omit<LiveServer, 'readings'>,
   outer: AbortSignal,
-): Promise<readonly Reading[] | null> {
+): Promise<readonly PlaceReading[] | null> {
   const signal = AbortSignal.any([outer, AbortSignal.timeout(COUNT_LIMIT_MS)]);
   return COUNTERS[engine]((argv, options = {}) => runIn(context, container.id, argv, options, signal))
     .then((tables) => readingsOf(container.service, tables))

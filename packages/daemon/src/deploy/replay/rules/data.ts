@@ -1,6 +1,6 @@
 // The rule on rows and files that vanish when the new version starts.
 import type { CountedPlace, CountedSize, DataCounts, DataLocation } from '@idunn/authority';
-import { type FreshStart, freshStartsIn, isSameLocation } from './data/fresh-starts.ts';
+import { freshStartsIn, isSameLocation, type NewBeginning } from './data/fresh-starts.ts';
 import { type Namer, namerOf } from './data/names.ts';
 import { coveredBy, reportedCounts } from './data/report.ts';
 import { type Shrinking, shrinkingIn, unitOf } from './data/shrinking.ts';
@@ -58,9 +58,12 @@ const isSamePlace = (one: CountedPlace, other: CountedPlace): boolean =>
 const isServerOf = (one: DataLocation, inner: DataLocation): boolean => one.path === '' && one.root === inner.root;
 
 /** What the new version has done to the data, without what the `live` one does too. */
-function harmIn(counts: DataCounts, live?: DataCounts): { fresh: readonly FreshStart[]; shrunk: readonly Shrinking[] } {
+function harmIn(
+  counts: DataCounts,
+  live?: DataCounts,
+): { fresh: readonly NewBeginning[]; shrunk: readonly Shrinking[] } {
   const ofLive = live === undefined ? [] : freshStartsIn(live);
-  const isAlsoLive = ({ old, begun }: FreshStart): boolean =>
+  const isAlsoLive = ({ old, begun }: NewBeginning): boolean =>
     ofLive.some((one) => isSameLocation(one.old, old)) ||
     (begun === null && live?.places.some((one) => isSameLocation(one, old) && one.use !== 'used') === true);
   const fresh = freshStartsIn(counts).filter((one) => !isAlsoLive(one));
@@ -91,7 +94,7 @@ const amount = (count: number, unit: 'rows' | 'files'): string =>
 const atLeast = (sizes: readonly CountedSize[] | null | undefined): string =>
   sizes?.some(({ estimate }) => estimate !== undefined) ? 'at least ' : '';
 
-function describeFresh({ what, old, begun, size }: FreshStart, namer: Namer): string {
+function describeFresh({ what, old, begun, size }: NewBeginning, namer: Namer): string {
   const rowsOrFiles = 'before' in old ? atLeast(old.before) + amount(size, 'rows') : amount(size, 'files');
   const held = `${namer.place(old)}, which has ${rowsOrFiles}`;
   if (begun === null) return `On a copy, the new version does not open ${held}. The live version holds it open.`;

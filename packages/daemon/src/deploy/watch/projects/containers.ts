@@ -1,6 +1,6 @@
 // Reads from the status of a project how each of its containers is doing. Pure.
 import type { DeepReadonly, TargetStatus } from '@idunn/client';
-import type { ProcessFacts } from '../processes.ts';
+import type { ProcessFacts } from '../process-facts.ts';
 
 type Status = DeepReadonly<Pick<TargetStatus, 'project' | 'transaction'>>;
 type Container = NonNullable<Status['project']>['containers'][number];

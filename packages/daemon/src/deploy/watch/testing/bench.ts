@@ -7,7 +7,7 @@ import { FakeTime } from '@idunn/kernel/testing';
 import { nextWatch } from '../next-watch.ts';
 import type { Circumstances, OldVersionTrial, WayBack } from '../obstacles.ts';
 import type { LoggedRequest } from '../pages.ts';
-import type { ProcessFacts } from '../processes.ts';
+import type { ProcessFacts } from '../process-facts.ts';
 import type { ProcessesSeen, ServedVersion, Watch } from '../record.ts';
 import { withNextVersion } from '../versions.ts';
 import { watchDeployment } from '../watch.ts';

@@ -10,7 +10,7 @@ const SURE_NAMES = 3;
 /** An avoided database stops a deployment if it is the app's main one. */
 const MAIN = { share: 0.9, tables: 3 } as const;
 
-export interface FreshStart {
+export interface NewBeginning {
   readonly what: 'database' | 'folder';
   readonly old: CountedPlace | CountedFolder;
   /** `null` if the version only avoids the old place. */
@@ -23,7 +23,7 @@ export interface FreshStart {
 export const isSameLocation = (one: DataLocation, other: DataLocation): boolean =>
   one.root === other.root && one.path === other.path && one.isInContainer === other.isInContainer;
 
-export function freshStartsIn(counts: DataCounts): readonly FreshStart[] {
+export function freshStartsIn(counts: DataCounts): readonly NewBeginning[] {
   const databases = counts.places.filter(({ kind }) => kind !== 'files');
   const begun = databases.flatMap((place) => (place.before?.length ? [] : secondDatabase(place, databases)));
   const found = [...begun, ...secondFolders(counts)].map((one) => ({
@@ -38,7 +38,7 @@ export function freshStartsIn(counts: DataCounts): readonly FreshStart[] {
 }
 
 /** A new database that has the tables of an old one, but not its rows. A copy, or one for another purpose, is none. */
-function secondDatabase(begun: CountedPlace, databases: readonly CountedPlace[]): FreshStart[] {
+function secondDatabase(begun: CountedPlace, databases: readonly CountedPlace[]): NewBeginning[] {
   const counts = new Map(begun.after?.map(({ name, count, estimate }) => [name, estimate ? Infinity : count]));
   const alike = databases.filter((place) => {
     const lasting = lastingIn(place);
@@ -58,7 +58,7 @@ function secondDatabase(begun: CountedPlace, databases: readonly CountedPlace[])
 }
 
 /** A new folder that has mostly the names of an untouched one, but fewer files. */
-function secondFolders({ folders, places }: DataCounts): FreshStart[] {
+function secondFolders({ folders, places }: DataCounts): NewBeginning[] {
   const isIdle = ({ root }: CountedFolder): boolean =>
     places.some((place) => place.root === root && !place.isInContainer && lastingIn(place).length > 0) &&
     !places.some((place) => place.root === root && place.kind === 'sqlite' && place.before && place.use === 'used');
@@ -77,7 +77,7 @@ function secondFolders({ folders, places }: DataCounts): FreshStart[] {
 }
 
 /** An app that finds no data may show its installer, and begin no database until somebody has filled that in. */
-function avoided(old: CountedPlace, places: readonly CountedPlace[]): FreshStart[] {
+function avoided(old: CountedPlace, places: readonly CountedPlace[]): NewBeginning[] {
   const lasting = lastingIn(old);
   const size = sumOf(lasting);
   if (old.use !== 'avoided' || size === 0 || size < MAIN.share * totalOf(places, 'rows')) return [];

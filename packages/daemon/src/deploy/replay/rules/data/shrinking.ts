@@ -10,7 +10,7 @@ const SHARP = { emptied: 3, halved: 10, dropped: 100, droppedShare: 0.25 } as co
 /** The least loss that stops. Beside a database, a few files are mostly settings. */
 const GRAVE = { least: 3, filesBesideRows: 10, shareOfAll: 0.25 } as const;
 
-export interface Loss {
+export interface DataLoss {
   readonly name: string;
   readonly before: number;
   /** `null` if the table or the folder is gone. */
@@ -21,20 +21,20 @@ export interface Shrinking {
   readonly place: CountedPlace;
   /** `gone`: nearly all of the place is lost, and the place is a large part of the data. */
   readonly extent: 'gone' | 'part';
-  readonly losses: readonly Loss[];
+  readonly losses: readonly DataLoss[];
 }
 
 export const unitOf = ({ kind }: CountedPlace): 'rows' | 'files' => (kind === 'files' ? 'files' : 'rows');
 export const sumOf = (sizes: readonly CountedSize[]): number => sizes.reduce((sum, { count }) => sum + count, 0);
-const lostBy = ({ before, after }: Loss): number => before - (after ?? 0);
-const lostIn = (losses: readonly Loss[]): number => losses.reduce((sum, loss) => sum + lostBy(loss), 0);
+const lostBy = ({ before, after }: DataLoss): number => before - (after ?? 0);
+const lostIn = (losses: readonly DataLoss[]): number => losses.reduce((sum, loss) => sum + lostBy(loss), 0);
 
 /** The lasting rows or files of all places. */
 export const totalOf = (places: readonly CountedPlace[], unit: 'rows' | 'files'): number =>
   sumOf(places.filter((place) => unitOf(place) === unit).flatMap(lastingIn));
 
 /** Those of the tables or folders that are smaller than before. One that is still too large to count shows no loss. */
-export function lossesIn(place: CountedPlace, sizes: readonly CountedSize[] = lastingIn(place)): readonly Loss[] {
+export function lossesIn(place: CountedPlace, sizes: readonly CountedSize[] = lastingIn(place)): readonly DataLoss[] {
   const after = new Map(place.after?.map((size) => [size.name, size]));
   return sizes.flatMap(({ name, count: before }) => {
     const now = after.get(name);
@@ -66,10 +66,10 @@ function gainsOf(places: readonly CountedPlace[], unit: 'rows' | 'files'): Gain[
 }
 
 /** The losses that no rename, move, split or merge explains. Each gain explains only as much as it holds. */
-function unexplained(losses: readonly Loss[], gains: readonly Gain[]): ReadonlySet<Loss> {
+function unexplained(losses: readonly DataLoss[], gains: readonly Gain[]): ReadonlySet<DataLoss> {
   const open = new Set(losses.toSorted((one, other) => lostBy(other) - lostBy(one)));
   // The likely pairs come first, so that a real loss does not take the gain of a rename.
-  const matches: readonly ((loss: Loss, gain: Gain) => boolean)[] = [
+  const matches: readonly ((loss: DataLoss, gain: Gain) => boolean)[] = [
     (loss, gain) => gain.name === loss.name,
     (loss, gain) => loss.after === null && gain.left === lostBy(loss),
     (loss) => loss.after === null,
@@ -95,7 +95,7 @@ function unexplained(losses: readonly Loss[], gains: readonly Gain[]): ReadonlyS
  * Whether nearly all of a place is lost. Rows alone do not tell: one large table may be summed up, and a new database
  * of a small site has as many rows of its framework as the old one.
  */
-function isNearlyAll(lasting: readonly CountedSize[], losses: readonly Loss[]): boolean {
+function isNearlyAll(lasting: readonly CountedSize[], losses: readonly DataLoss[]): boolean {
   const share = lostIn(losses) / sumOf(lasting);
   const emptied = losses.filter(({ after }) => !after);
   const drained = losses.filter((loss) => lostBy(loss) >= NEARLY_ALL * loss.before);
@@ -105,7 +105,7 @@ function isNearlyAll(lasting: readonly CountedSize[], losses: readonly Loss[]): 
   return hasLostAccounts && emptied.length >= 3 && 3 * emptied.length >= lasting.length;
 }
 
-function isSharp(loss: Loss, total: number): boolean {
+function isSharp(loss: DataLoss, total: number): boolean {
   const lost = lostBy(loss);
   if (loss.after === null) return lost >= SHARP.dropped || (lost >= SHARP.halved && lost >= SHARP.droppedShare * total);
   if (loss.after === 0) return lost >= SHARP.emptied || holdsAccounts(loss.name);
@@ -128,7 +128,7 @@ export function shrinkingIn(places: readonly CountedPlace[]): readonly Shrinking
       const [lasting, lost] = [lastingIn(place), lostIn(losses)];
       if (losses.length === 0) return [];
       if (!isNearlyAll(lasting, losses)) {
-        const isSaid = ({ after }: Loss): boolean => after === 0 && place.hasOwnWarning === true;
+        const isSaid = ({ after }: DataLoss): boolean => after === 0 && place.hasOwnWarning === true;
         const sharp = losses.filter((loss) => isSharp(loss, sumOf(lasting)) && !isSaid(loss));
         return sharp.length === 0 ? [] : [{ place, extent: 'part', losses: sharp }];
       }
