@@ -4,7 +4,7 @@ import { USER } from '../app.ts';
 import { gitea } from '../apps/gitea.ts';
 import type { BrokenUpgrade } from '../broken-upgrade.ts';
 import { failsInBrowser } from '../browser.ts';
-import { loggedIn, quoted } from './patch.ts';
+import { loggedIn, quoted, statusOf } from './patch.ts';
 
 const GITEA = 'start-stop-daemon --start --chuid git:git --pidfile /none --exec /usr/local/bin/gitea --';
 
@@ -16,6 +16,12 @@ exec ${GITEA} web --custom-path /app/custom --config /data/gitea/conf/app.ini`;
   return { Cmd: ['sh', '-ec', start] };
 }
 
+/** The report's cause was a template. This version would answer 200 for that, so Git fails in its place. */
+const FAILING_GIT = `#!/bin/sh
+case " $* " in *" rev-list "*) echo 'fatal: unrecognized argument' >&2; exit 128 ;; esac
+exec /usr/bin/git "$@"
+`;
+
 const OPEN_MENU = `await page.goto('/user/login');
 await page.fill('[name=user_name]', '${USER.name}');
 await page.fill('[name=password]', '${USER.password}');
@@ -26,6 +32,30 @@ await menu.and(page.locator('[aria-haspopup]')).click();
 await menu.getByText('Sign Out').waitFor();`;
 
 export const cases: BrokenUpgrade[] = [
+  {
+    name: 'gitea-repository-pages',
+    app: gitea,
+    kind: 'public errors',
+    story: 'Opening any repository answers 500, while the lists of repositories work (go-gitea/gitea 17062).',
+    layer: { texts: { '/usr/local/bin/git': FAILING_GIT }, script: 'chmod +x usr/local/bin/git' },
+    async isBroken(site) {
+      await site.visitor().open('/explore/repos', 'website');
+      return (await statusOf(site.visitor(), '/ada/website')) === 500;
+    },
+  },
+  {
+    name: 'gitea-admin-dashboard',
+    app: gitea,
+    kind: 'logged-in reads',
+    story: 'A template fails, so the administrator’s dashboard shows the error page (go-gitea/gitea 19074).',
+    config: withEdited('templates/admin/dashboard.tmpl', 's/{{if .NeedUpdate}}/{{if .SignedUser.NeedUpdate}}/'),
+    async isBroken(site) {
+      const user = await loggedIn(gitea, site);
+      await gitea.checkData(user);
+      // Gitea sends the status 200 before it renders a template.
+      return (await user.fetch('/-/admin')).text.includes('Internal Server Error');
+    },
+  },
   {
     name: 'gitea-dead-controls',
     app: gitea,
