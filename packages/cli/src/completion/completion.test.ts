@@ -30,7 +30,7 @@ test('bash completes commands, options, choices and the targets of the fleet', a
   };
   assert.deepEqual(await complete('st'), ['status']);
   assert.deepEqual(await complete('up', 'gh'), ['ghostlight']);
-  assert.deepEqual(await complete('--fleet', '/tmp', 'up', '--de'), ['--detach']);
+  assert.deepEqual(await complete('--fleet', '/tmp', 'up', '--de'), ['--deploy-anyway', '--detach']);
   assert.deepEqual(await complete('completion', 'z'), ['zsh']);
   assert.deepEqual(await complete('key', 'c'), ['create']);
   assert.deepEqual(await complete('key', ''), ['list', 'show', 'create', 'authorizer', 'publisher', 'rotate']);
