@@ -78,7 +78,7 @@ test('real requests on a copy stop a migration that breaks a page', { skip: need
     (log) => log.includes(TOKEN),
   );
 
-  await fleet.commit({ 'shop/release.mjs': migration('ALTER TABLE users DROP COLUMN name') });
+  const ref = await fleet.commit({ 'shop/release.mjs': migration('ALTER TABLE users DROP COLUMN name') });
   const { out } = await fleet.idunn('up', 'shop', '--json');
   const { reason, detail } = refusalOf(JSON.parse(out.trim().split('\n').at(-1) ?? '') as Outcome);
   assert.match(reason, /: GET \/reset\/\*\*\* answered 500\.$/);
@@ -87,7 +87,7 @@ test('real requests on a copy stop a migration that breaks a page', { skip: need
     status: 500,
     lastLines: ['/reset/*** no such column: name'],
     requests: { tried: 3, failed: 1 },
-    override: {},
+    override: { ref },
   });
   const log = await readFile(join(fleet.work, 'logs/daemon.log'), 'utf8');
   for (const text of [out, log, await output('history', 'shop', '--json')]) {

@@ -186,7 +186,7 @@ test('a version in which most pages have vanished is taken back', async () => {
   }
 });
 
-test('no pages vanish by a scanner, one client, barred addresses, logins, old assets or one removed section', async () => {
+test('no pages vanish by a scanner, one client, barred addresses, logins, old assets or one section', async () => {
   const harmless = [
     await visitFor(all(['/wp-admin', '/phpmyadmin', '/backup', '/old'], 404), []),
     await visitFor(all(PAGES, 404), [], { client: 'one' }),
