@@ -13,15 +13,15 @@ import {
   type RootLook,
 } from '@idunn/stores/counts';
 import type { ComposeContext } from '../context.ts';
-import { livePlacement } from '../names.ts';
+import { livePlacement, projectName } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
+import { containersOf } from '../run/engine-api.ts';
 import { mountsInData } from '../run/mounts.ts';
-import { isDeclaredOneOff } from '../run/services.ts';
 import { below } from '../run/storage.ts';
 import { containersAt, reaches } from './containers.ts';
 import { rootsOf, withoutProvided } from './roots.ts';
 import { compareServer, countLiveServers, countServer, type LiveServer, serversAmong } from './servers.ts';
-import { countLayer, type ProjectSide, useOf } from './use.ts';
+import { addsServices, countLayer, type ProjectSide, useOf } from './use.ts';
 
 export interface CountOrders {
   readonly context: ComposeContext;
@@ -106,8 +106,9 @@ async function countAfter(
     const database = { root: root.path, path: place.path, hasBegunElsewhere };
     return { ...place, use: await useOf(context, { live: before.live, copy }, database, signal) };
   });
-  const lasting = Object.keys(project.model.services).filter((name) => !isDeclaredOneOff(project.model, name));
-  const addsPrograms = lasting.length > liveServices.size && { addsPrograms: true as const };
+  const live = await containersOf(context, projectName(context, project.target));
+  const known = live.ok ? live.value.map(({ service }) => service) : [...liveServices];
+  const addsPrograms = addsServices(project.model, known) && { addsPrograms: true as const };
   return { ...counts, places: await Promise.all(places), ...addsPrograms };
 }
 

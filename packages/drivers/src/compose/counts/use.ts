@@ -6,6 +6,8 @@ import { compareLooks, lookAtRoot, NO_COUNTS } from '@idunn/stores/counts';
 import { kernelFile } from '@idunn/system';
 import type { ComposeContext } from '../context.ts';
 import type { Freezable } from '../data/freezer.ts';
+import type { ComposeModel } from '../model.ts';
+import { countOf, isDeclaredOneOff } from '../run/services.ts';
 import { layersIn } from '../watch/layer.ts';
 import { holdsOpen, mounts } from './containers.ts';
 
@@ -24,6 +26,16 @@ export async function countLayer({ pid, service }: Freezable, signal: AbortSigna
     folders: folders.flatMap((folder) => (folder.path === '' ? [] : { ...folder, ...inContainer })),
     uncounted: [],
   };
+}
+
+/**
+ * Whether the model runs more services than have a live container, running or not. A renamed service adds none, and
+ * neither does a check or a job, which has no container of its own.
+ */
+export function addsServices(model: ComposeModel, live: readonly string[]): boolean {
+  const lasts = (name: string): boolean => !isDeclaredOneOff(model, name);
+  const running = Object.entries(model.services).filter(([name, service]) => lasts(name) && countOf(service) > 0);
+  return running.length > new Set(live.filter(lasts)).size;
 }
 
 /** The running containers of one side, and its data directory. */
