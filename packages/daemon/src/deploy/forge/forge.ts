@@ -19,4 +19,6 @@ export interface Forge {
   onHint(listener: (service: string) => void): void;
   /** Sets the status of a preview's commit in the background, if the service has a token. Never throws. */
   report(report: CommitReport): void;
+  /** Ends the status of the commit that waited for a look. A discard has no transaction, and so no event. */
+  hearDiscard?(service: string): void;
 }

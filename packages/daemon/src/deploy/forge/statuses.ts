@@ -1,4 +1,4 @@
-import { admissionsOf, type EngineApi, flipsOf, type TransactionEvent } from '@idunn/authority';
+import { admissionsOf, type EngineApi, flipsOf, lastServed, type TransactionEvent } from '@idunn/authority';
 import type { DoctorCheck } from '@idunn/client';
 import { describeMigration } from '@idunn/client/database-words';
 import { shownCode } from '@idunn/client/words';
@@ -19,6 +19,7 @@ const HEADLINES = {
   production: { pending: 'Deploying', success: 'Deployed', failure: 'The deployment failed' },
   preview: { pending: 'Deploying the preview', success: 'The preview is ready', failure: 'The preview failed' },
 } as const;
+const OF_LOOKS = { pending: 'Waiting for a look', failure: 'Discarded or replaced before it went live' } as const;
 
 type Engine = Pick<EngineApi, 'transaction' | 'target'>;
 
@@ -29,18 +30,23 @@ export class Statuses {
   readonly #tried: Pick<TriedCommits, 'of'>;
   readonly #stopped: AbortSignal;
   readonly #turns = new Turns();
-  /** The three maps below are keyed by service. */
+  /** The maps below are keyed by service. */
   readonly #outboxes = new Map<string, (status: CommitStatus) => void>();
   readonly #pendingTransaction = new Map<string, string>();
+  readonly #waitingCommit = new Map<string, string>();
   readonly #last = new Map<string, SendResult & { readonly atMs: number }>();
 
   constructor(context: DaemonContext, engine: Engine, tried: Pick<TriedCommits, 'of'>, stopped: AbortSignal) {
     [this.#context, this.#engine, this.#tried, this.#stopped] = [context, engine, tried, stopped];
   }
 
-  report({ service, commit, state, url, migration, refusal }: CommitReport, environment: keyof typeof HEADLINES): void {
+  report(
+    { service, commit, state, url, migration, refusal }: CommitReport,
+    environment: keyof typeof HEADLINES,
+    words: string = HEADLINES[environment][state],
+  ): void {
     if (!COMMIT.test(commit)) return;
-    const headline = HEADLINES[environment][state] + (refusal ? ` (${shownCode(refusal.code)})` : '');
+    const headline = words + (refusal ? ` (${shownCode(refusal.code)})` : '');
     const description = migration ? `${headline}. ${describeMigration(migration)}` : headline;
     const send = (status: CommitStatus): Promise<SendResult> => this.#send(service, status);
     const queue = this.#outboxes.get(service) ?? outbox(send, this.#context.machine.timers, this.#stopped);
@@ -54,6 +60,7 @@ export class Statuses {
     const { target: service, transaction: id } = event;
     const end = event.event === 'outcome' ? event : null;
     return this.#turns.take(service, async () => {
+      if (end !== null) await this.#reportEndedWait(service);
       if (event.replica !== undefined || (end === null && this.#pendingTransaction.get(service) === id)) return;
       const record = await readRecord(this.#context.store, 'transaction', id);
       // After a restart of the daemon, a phase may follow an outcome that was reported long ago.
@@ -63,13 +70,29 @@ export class Statuses {
       // Skip a redeployment of the live commit. A failed change of a variable says nothing about that commit.
       if (!COMMIT.test(commit) || commit === (await this.#servedBefore(service, id))) return;
       this.#pendingTransaction.set(service, id);
-      // A commit that waits for a look stays pending, until the deployment that takes it live.
-      const isPending = end === null || end.outcome === 'done';
-      const state = isPending ? 'pending' : /^(?:admitted|unchanged)$/.test(end.outcome) ? 'success' : 'failure';
+      const waits = end?.outcome === 'done';
+      if (waits) this.#waitingCommit.set(service, commit);
+      const state =
+        end === null || waits ? 'pending' : /^(?:admitted|unchanged)$/.test(end.outcome) ? 'success' : 'failure';
       const url = (await this.#engine.target(service))?.url ?? null;
       const migration = end && (await migrationOf({ engine: this.#engine }, id));
-      this.report({ service, commit, state, url, migration, refusal: end?.refusal }, 'production');
+      const report = { service, commit, state, url, migration, refusal: end?.refusal } as const;
+      this.report(report, 'production', waits ? OF_LOOKS.pending : undefined);
     });
+  }
+
+  hearDiscard(service: string): Promise<void> {
+    return this.#turns.take(service, () => this.#reportEndedWait(service));
+  }
+
+  /** Ends the status of a commit that no longer waits for a look. If it went live, its deployment reports that. */
+  async #reportEndedWait(service: string): Promise<void> {
+    const commit = this.#waitingCommit.get(service);
+    const target = commit === undefined ? null : await readRecord(this.#context.store, 'target', service);
+    if (commit === undefined || target === null || target.waiting?.subject.revision === commit) return;
+    this.#waitingCommit.delete(service);
+    if (lastServed(target)?.revision !== commit)
+      this.report({ service, commit, state: 'failure', url: null }, 'production', OF_LOOKS.failure);
   }
 
   async #servedBefore(service: string, transaction: string): Promise<string | undefined> {

@@ -49,6 +49,7 @@ export function wireForge(context: DaemonContext, engine: EngineApi, tried: Trie
     hear(event) {
       if (event.event === 'phase' || event.event === 'outcome') inBackground(event.target, (one) => one.hear(event));
     },
+    hearDiscard: (service) => inBackground(service, (one) => one.hearDiscard(service)),
     receive: async (request, reply) => (await webhooks()).receive(request, reply),
     routes: (server, parts, origin) =>
       serving(server, parts)('makeWebhook', NO_KEY, async ({ params: { target }, body, by }) => {

@@ -40,6 +40,7 @@ export function lookRoutes(server: FastifyInstance, parts: ApiParts, knows: Know
     const discarded = await parts.engine.discard({ target, release, ...(await by()) });
     if (!discarded.ok) return discarded;
     looks().end(target, 'Its version was discarded.');
+    parts.forge?.hearDiscard?.(target);
     return ok({ schema: 'idunn.discarded/v1', target, release });
   });
   connectionRoute(server, looks);
