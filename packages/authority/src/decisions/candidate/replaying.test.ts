@@ -3,8 +3,9 @@ import { test } from 'node:test';
 import { pinnedRef } from '@idunn/config';
 import { keepingUnchanged } from '@idunn/config/testing';
 import { DEFAULT_CAPABILITIES } from '../../ports/capabilities.ts';
+import type { Deployable } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import { answered, evidence, NEW, OLD, transaction } from '../../testing/samples.ts';
+import { answered, evidence, NEW, NOW, OLD, TARGET, transaction } from '../../testing/samples.ts';
 import { decide } from '../decide.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { MIGRATION } from '../testing/migration.ts';
@@ -72,4 +73,14 @@ test('a release that only scales gets no copy for a replay', () => {
     return replayRequests(tx, e, NEW.subject).next().done !== true;
   }
   assert.deepEqual([isReplayed(0), isReplayed(20)], [false, true]);
+});
+
+test('a new version of a service that is down gets a warning that nothing was compared', () => {
+  function warningsAfter(last: Deployable | null): readonly string[] {
+    const target = { ...TARGET, admitted: null, down: { last, actor: 'ada', tenant: 'local', at: NOW } };
+    const { done, value } = replayRequests(sealed, evidence({ target }), NEW.subject).next();
+    return done === true ? (value?.warnings ?? []) : assert.fail('there is no live version to ask');
+  }
+  assert.match(warningsAfter(OLD.subject).join(), /not compared with the old one, because \S+ was down/);
+  assert.deepEqual([warningsAfter(NEW.subject), warningsAfter(null)], [[], []]);
 });

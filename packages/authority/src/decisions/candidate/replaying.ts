@@ -1,6 +1,7 @@
 import {
   checksMs,
   checksOf,
+  codeVersionOf,
   differsOnlyInDomains,
   neededNoCopy,
   pinnedRef,
@@ -67,6 +68,20 @@ export function replayInRehearsal(
   return { asks: { replay }, moreMs: REPLAY_MS + 2 * rehearsal.timeoutMs + checksMs({ launch, rehearsal }) };
 }
 
+/** Says what a deployment goes without if no version is live. Its rehearsal then shows only that the build starts. */
+function warningsWithoutLiveVersion(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): readonly string[] {
+  const plan = planOf(e, subject.plan);
+  const checks = checksOf(plan.launch);
+  const last = e.target.down?.last ?? null;
+  if (last === null) return checksNotRun(checks, 'Idunn runs checks from the second deployment on');
+  if (codeVersionOf(last) === codeVersionOf(subject)) return [];
+  const isComparable = plan.route?.protocol === 'http' || plan.rehearsal !== null;
+  const notCompared =
+    `The new version was not compared with the old one, because ${tx.target} was down. ` +
+    'Lost data or broken pages would not have stopped it.';
+  return [...(isComparable ? [notCompared] : []), ...checksNotRun(checks, `${tx.target} was down`)];
+}
+
 /** `sealed`: a new build answers real requests on a copy, while the incumbent serves (I7). */
 export function* replayRequests(
   tx: TransactionRecord,
@@ -79,8 +94,10 @@ export function* replayRequests(
     note: MARKS.notReplayed + because,
     warnings: checksNotRun(checks, because),
   });
-  if (tx.request.kind === 'up' && e.target.admitted === null && checks.length > 0)
-    return { note: '', warnings: checksNotRun(checks, 'Idunn runs checks from the second deployment on') };
+  if (tx.request.kind === 'up' && e.target.admitted === null) {
+    const warnings = warningsWithoutLiveVersion(tx, e, subject);
+    return warnings.length === 0 ? null : { note: '', warnings };
+  }
   if (effect === null) return null;
   if (effect === 'new-data') return notTried('it begins with new data');
   // This wait needs no deadline, because each part of a replay has its own time limit.

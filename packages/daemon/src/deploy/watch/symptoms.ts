@@ -120,7 +120,7 @@ export class Symptoms {
 }
 
 function whyOnlyReported({ mode, isForced }: SymptomSettings): string | undefined {
-  if (isForced) return 'the change was deployed with --deploy-anyway';
+  if (isForced) return 'this change, or one shortly before it, was deployed with --deploy-anyway';
   if (mode === 'stop') return undefined;
   return 'that needs compare = "stop" under [rehearsal] and roll_back = true under [watch] in the binding';
 }
