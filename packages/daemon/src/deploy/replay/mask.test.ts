@@ -54,3 +54,8 @@ test('a word in the path of another request stays in the error', () => {
   const mask = outputMask(['/cart'], ['/orders/total', '/s/x7f3']);
   assert.equal(mask('no column total, after /orders/total and x7f3'), 'no column total, after /orders/*** and ***');
 });
+
+test('the names of scripts and styles stay in a stack trace, unless they look like tokens', () => {
+  const mask = outputMask(['/static/admin/js/core.js', '/static/admin/css/base.css', '/embed/x7f3.js']);
+  assert.equal(mask('django/core/management/base.py: x7f3'), 'django/core/management/base.py: ***');
+});

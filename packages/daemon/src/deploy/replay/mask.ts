@@ -71,7 +71,11 @@ export function patternFor(path: string): string | null {
   return pattern === '/*' ? null : pattern;
 }
 
-const tokensOf = (path: string): string[] => path.split('/').filter((segment, at, all) => !isShown(segment, at, all));
+/** A file such as `core.js`. Frameworks have the same words in their own paths, which stack traces show. */
+const isPlainAsset = (segment: string): boolean => isWord(/^(\w+)\.(?:[cm]?js|css)$/.exec(segment)?.[1] ?? '');
+
+const tokensOf = (path: string): string[] =>
+  path.split('/').filter((segment, at, all) => !isShown(segment, at, all) && !isPlainAsset(segment));
 
 /**
  * Returns a function that hides the tokens of these paths, query values and e-mail addresses in an app's output. A
