@@ -46,7 +46,8 @@ export function runFindings({ seen }: TrialStart): readonly TrialFinding[] {
     if (run.kind === 'process') return [{ id: `${id} runs`, kind: 'seen', what: `${subject} keeps running` }];
     if (!hasAnswered(seen)) {
       const slow =
-        'Its output may say why. If it was starting, raise warming_ms and ready_ms in the binding’s [deadlines].';
+        'Its output may say why. If it was starting, raise warming_ms and ready_ms in the binding’s [deadlines]. ' +
+        'If it needs no port, as a bot does, see docs/guides/jobs.md#a-bot-without-a-website.';
       return [{ id, kind: 'fault', what: 'the app runs, but answers on no port', output, remedy: slow }];
     }
     const said = DEVELOPMENT_SERVER.exec(run.output)?.[0];
