@@ -9,7 +9,7 @@ import { ALL_ON_AGENT } from './lib/compose-agent.ts';
 import { imageNamed } from './lib/compose-host/images.ts';
 import { addImage } from './lib/compose-host/mirror.ts';
 import { enterComposeHost } from './lib/compose-host.ts';
-import { addProject, composeFleet, inEngine } from './lib/compose-project.ts';
+import { addProject, composeFleet, inEngine, type Project } from './lib/compose-project.ts';
 import { GITEA, NO_GITEA } from './lib/gitea.ts';
 import { askCopy, openLook } from './lib/look.ts';
 import { until } from './lib/until.ts';
@@ -54,6 +54,11 @@ async function api(path: string, body?: object): Promise<unknown> {
   return response.json();
 }
 
+/** On an agent, a look needs the power `exec`. The tests' owner grants that when `idunn exec` asks for it. */
+async function allowLooks(project: Project): Promise<void> {
+  if (ALL_ON_AGENT) await project.must('exec', project.name, '--container', 'web', '--', 'true');
+}
+
 const liveIssues = async (): Promise<string[]> =>
   ((await api('/repos/ada/shop/issues')) as { title: string }[]).map(({ title }) => title);
 
@@ -67,6 +72,7 @@ test('the operator uses Gitea on a copy, and production gets no write', { skip }
   await Promise.all([addImage('forge', 'stable', image), fleet.daemon()]);
   const forge = await addProject(fleet, 'forge', { 'compose.yaml': composeOf('one') });
   await forge.firstUp();
+  await allowLooks(forge);
   await api('/user/repos', { name: 'shop', private: true });
   await api('/repos/ada/shop/issues', { title: 'A real issue' });
   const before = await forge.containers();
@@ -141,8 +147,7 @@ test('a followed tag waits for a look at all its websites', { skip }, async (t) 
   await Promise.all([publishShop(1), fleet.daemon()]);
   const shop = await addProject(fleet, 'shop', { 'compose.yaml': SHOP });
   await shop.firstUp();
-  // The owner of an agent's machine grants `exec` when a command first needs it.
-  if (ALL_ON_AGENT) await shop.must('exec', 'shop', '--container', 'web', '--', 'true');
+  await allowLooks(shop);
   const file = join(fleet.directory, 'bindings/shop.toml');
   const binding = withWebsite(await readFile(file, 'utf8'), 'api', {
     to: 'api:80',
