@@ -79,7 +79,7 @@ const shop = (statement: string): string => `services:
     depends_on: { db: { condition: service_healthy } }
 ${databaseService('17')}`;
 
-test('a one-off migration that empties PostgreSQL is stopped, and one that renames is not', {
+test('a one-off migration that empties PostgreSQL is stopped, also after down, and one that renames is not', {
   skip: noHost || noImages('postgres:17'),
 }, async (t) => {
   const fleet = await composeFleet(t);
@@ -91,4 +91,9 @@ test('a one-off migration that empties PostgreSQL is stopped, and one that renam
   const renamed = await up(project, { 'compose.yaml': shop('ALTER TABLE goods RENAME TO products') }, 'passes');
   assert.match(renamed, /counted rows, of which 1 table or folder shrank or moved/);
   assert.doesNotMatch(renamed, /loses/);
+
+  await project.must('down', 'shop');
+  const whileDown = await up(project, { 'compose.yaml': shop('TRUNCATE products') }, 'stops');
+  assert.match(whileDown, /loses nearly all rows of shop in db: products \(at least 10,000 → 0 rows\)/);
+  assert.match(await up(project, { 'compose.yaml': shop('SELECT 2') }, 'passes'), /rows are all there/);
 });

@@ -37,4 +37,9 @@ test('a bot that exits is stopped on the copy, or taken back if only the network
   const status = (await project.idunn('status', 'bot')).out;
   assert.match(status, new RegExp(`^bot .*${good.slice(0, 7)}`, 'm'));
   assert.match(status, /its container bot keeps crashing.*token refused.*Idunn rolled back/s);
+
+  await project.must('down', 'bot');
+  await project.commit(bot('sleep 4; echo no such file; exit 1'));
+  const whileDown = await project.idunn('up', 'bot');
+  assert.match(whileDown.err + whileDown.out, /On a copy, bot exited with code 1 .*bot stays down/s);
 });

@@ -61,6 +61,12 @@ test('a service with a recipe is stopped if its start or its migration loses the
   const deleted = await up(`rmSync(uploads + '/photos', { recursive: true });`, 'SELECT 1', 'stops');
   assert.match(deleted, /loses nearly all files of the data directory: uploads\/photos\/ \(12 → 0 files\)/);
   assert.match(await up('', 'DROP TABLE notes; DROP TABLE tags', 'stops'), /loses nearly all rows of app\.db/);
+
+  await fleet.idunn('down', 'notes');
+  const whileDown = await up('', 'DELETE FROM notes; DROP TABLE tags', 'stops');
+  const [, advice = ''] = /notes stays down\. idunn (rollback notes --to \w+) starts/.exec(whileDown) ?? [];
+  assert.equal((await fleet.idunn(...advice.split(' '))).code, 0, whileDown);
+  assert.equal((await fetch(`http://127.0.0.1:${port}/`)).status, 200);
   assert.match(await up('', 'SELECT 3', 'passes'), /rows and files are all there/);
 
   const emptied = await up('', 'DELETE FROM tags', 'passes');

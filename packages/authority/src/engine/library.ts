@@ -80,8 +80,9 @@ export class Library {
   async shelf({ state, request }: TransactionRecord, target: TargetRecord): Promise<Shelf> {
     const { admitted, stranded, admissions, down } = target;
     const isChoosing = request.kind === 'rollback' && state.phase === 'planned';
-    // A stop needs the plan that served last, to know whether containers may have been left running.
-    const last = state.phase === 'stopping' && down?.last;
+    // A stop needs the plan that served last, to know whether containers may have been left running. A rehearsal
+    // compares the new build with it.
+    const last = (state.phase === 'stopping' || (state.phase === 'sealed' && request.kind === 'up')) && down?.last;
     const waiting = request.kind === 'up' && request.goLive && state.phase === 'planned' && target.waiting?.subject;
     const named = await this.#fill([state, admitted, stranded, last, isChoosing && admissions, waiting]);
     const repeated = repeatedPlans(admissions ?? []).map((plan) => ({ plan }));

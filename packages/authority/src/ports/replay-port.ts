@@ -122,6 +122,8 @@ export interface ReplayedBuilds {
     readonly request: Omit<UpRequest, 'kind' | 'ref'>;
     /** It keeps the live code, and restarts a program with other settings. */
     readonly isRestart: boolean;
+    /** Set if the service is down. `live` is then the version that served last, which has this commit. */
+    readonly lastCommit?: string;
   };
 }
 

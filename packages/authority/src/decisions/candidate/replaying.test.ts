@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { pinnedRef } from '@idunn/config';
 import { keepingUnchanged } from '@idunn/config/testing';
 import { DEFAULT_CAPABILITIES } from '../../ports/capabilities.ts';
-import type { Deployable } from '../../records/replica.ts';
+import type { TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { answered, evidence, NEW, NOW, OLD, TARGET, transaction } from '../../testing/samples.ts';
 import { decide } from '../decide.ts';
@@ -75,12 +75,22 @@ test('a release that only scales gets no copy for a replay', () => {
   assert.deepEqual([isReplayed(0), isReplayed(20)], [false, true]);
 });
 
-test('a new version of a service that is down gets a warning that nothing was compared', () => {
-  function warningsAfter(last: Deployable | null): readonly string[] {
-    const target = { ...TARGET, admitted: null, down: { last, actor: 'ada', tenant: 'local', at: NOW } };
-    const { done, value } = replayRequests(sealed, evidence({ target }), NEW.subject).next();
-    return done === true ? (value?.warnings ?? []) : assert.fail('there is no live version to ask');
+const DOWN = { ...TARGET, admitted: null, down: { last: OLD.subject, actor: 'ada', tenant: 'local', at: NOW } };
+
+test('a new version of a service that is down is compared with the one that served last', () => {
+  const rehearsal = withRehearsal({ target: DOWN });
+  assert.partialDeepStrictEqual(rehearsal, { ...REHEARSE, replay: { ...REPLAY, wasDown: true } });
+});
+
+test('nothing is compared for whoever has stopped a service to go back, or to restore its data', () => {
+  function warningsOf(target: TargetRecord): readonly string[] {
+    const capabilities = { ...DEFAULT_CAPABILITIES, replays: true };
+    const { done, value } = replayRequests(sealed, evidence({ target, capabilities }), NEW.subject).next();
+    return done === true ? (value?.warnings ?? []) : assert.fail('it was compared');
   }
-  assert.match(warningsAfter(OLD.subject).join(), /not compared with the old one, because \S+ was down/);
-  assert.deepEqual([warningsAfter(NEW.subject), warningsAfter(null)], [[], []]);
+  const admissions = [{ ...NEW.subject, transaction: 'tx-earlier', admittedAt: NOW }];
+  assert.deepEqual(warningsOf({ ...DOWN, admissions }), []);
+  assert.deepEqual(warningsOf({ ...DOWN, down: { ...DOWN.down, last: NEW.subject } }), []);
+  assert.deepEqual(warningsOf({ ...DOWN, down: { ...DOWN.down, last: null } }), []);
+  assert.match(warningsOf({ ...DOWN, restoredAt: NOW }).join(), /not compared with the old one/);
 });

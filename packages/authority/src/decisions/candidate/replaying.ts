@@ -13,7 +13,11 @@ import { MARKS } from '@idunn/kernel/messages';
 import { checksNotRun } from '../../ports/check-result.ts';
 import { REPLAY_MS, type ReplaySummary } from '../../ports/replay-port.ts';
 import type { Deployable } from '../../records/replica.ts';
+import { lastServed, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
+import { admissionsOf } from '../checks/retention.ts';
+import { recordedVersion } from '../data-version/version.ts';
+import { goesBack } from '../operator/restore-code.ts';
 import { selfEndingWait } from '../steps/decision.ts';
 import type { EffectOf, ReplayAsks } from '../steps/effects.ts';
 import { can, type DeployEvidence, isRunning, planOf } from '../steps/evidence.ts';
@@ -21,20 +25,34 @@ import { ask, type Fallible, fail } from '../steps/steps.ts';
 import { asksForLook } from './look.ts';
 
 /**
+ * The version with which a build is compared. People often stop a service to upgrade it, so that may be the last one of
+ * a service that is down. Nothing may block whoever has stopped it to restore data, or to go back to earlier code.
+ */
+function versionToCompare(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): Deployable | null {
+  const { admitted, down, restoredAt, cut } = e.target;
+  if (admitted !== null || !down?.last || down.left || e.plans[down.last.plan] === undefined) return admitted;
+  const isRestored = goesBack(tx, recordedVersion(e)) || (restoredAt?.wallMs ?? -Infinity) >= down.at.wallMs;
+  return isRestored || cut !== undefined || hasServed(e.target, subject) ? null : down.last;
+}
+
+const hasServed = (target: TargetRecord, subject: Deployable): boolean =>
+  [lastServed(target), ...admissionsOf(target)].some((one) => one && codeVersionOf(one) === codeVersionOf(subject));
+
+/**
  * Returns the replay's effect, `'new-data'` if the build begins with new data and so cannot be replayed, or `null` if
  * no replay applies. Rollbacks and restarts are the way out of trouble, so no replay may block them.
  */
 function replayEffect(
-  { request, migration }: TransactionRecord,
+  tx: TransactionRecord,
   e: DeployEvidence,
   subject: Deployable,
 ): EffectOf<'replay'> | 'new-data' | null {
-  const { admitted } = e.target;
-  if (request.kind !== 'up' || admitted === null || can(e).replays !== true) return null;
-  const [livePlan, plan] = [planOf(e, admitted.plan), planOf(e, subject.plan)];
+  const [{ request, migration }, old] = [tx, versionToCompare(tx, e, subject)];
+  if (request.kind !== 'up' || old === null || can(e).replays !== true) return null;
+  const [livePlan, plan] = [planOf(e, old.plan), planOf(e, subject.plan)];
   // A change of settings arrives as an `up` of the live commit and images. It is replayed like a commit, because a
   // wrong password often breaks only the pages that use the database.
-  const changesSettings = request.ref === pinnedRef(livePlan) && subject.imagesMark === admitted.imagesMark;
+  const changesSettings = request.ref === pinnedRef(livePlan) && subject.imagesMark === old.imagesMark;
   // A plan holds no secret's value. If it differs only in the binding's text, a secret may still have changed.
   const changesDomains = digestJson(plan.route) !== digestJson(livePlan.route) && differsOnlyInDomains(livePlan, plan);
   if (changesSettings && changesDomains) return null;
@@ -45,10 +63,15 @@ function replayEffect(
   const hasChecks = checksOf(plan.launch).length > 0;
   if (!hasWebsite && !hasChecks && plan.rehearsal === null) return null;
   if (request.newState === true || migration?.kind === 'fresh-root') return hasWebsite || hasChecks ? 'new-data' : null;
-  const live = { plan: admitted.plan, release: admitted.release };
+  const live = { plan: old.plan, release: old.release };
   const asks = { subject, live, migrations: migration?.migrations ?? [], from: migration?.from };
   const isRestart = changesSettings && !traitsOf(plan.state).keepsUnchanged;
-  return { kind: 'replay', ...asks, ...(isRestart && { isRestart }) };
+  return {
+    kind: 'replay',
+    ...asks,
+    ...(isRestart && { isRestart }),
+    ...(e.target.admitted === null && { wasDown: true }),
+  };
 }
 
 /**
@@ -68,18 +91,17 @@ export function replayInRehearsal(
   return { asks: { replay }, moreMs: REPLAY_MS + 2 * rehearsal.timeoutMs + checksMs({ launch, rehearsal }) };
 }
 
-/** Says what a deployment goes without if no version is live. Its rehearsal then shows only that the build starts. */
-function warningsWithoutLiveVersion(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): readonly string[] {
+/** Says what a deployment goes without if it has no version to compare. Its rehearsal shows only that it starts. */
+function warningsWithoutComparison(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): readonly string[] {
   const plan = planOf(e, subject.plan);
   const checks = checksOf(plan.launch);
-  const last = e.target.down?.last ?? null;
-  if (last === null) return checksNotRun(checks, 'Idunn runs checks from the second deployment on');
-  if (codeVersionOf(last) === codeVersionOf(subject)) return [];
+  if (lastServed(e.target) === null) return checksNotRun(checks, 'Idunn runs checks from the second deployment on');
+  if (hasServed(e.target, subject) || goesBack(tx, recordedVersion(e))) return [];
   const isComparable = plan.route?.protocol === 'http' || plan.rehearsal !== null;
   const notCompared =
-    `The new version was not compared with the old one, because ${tx.target} was down. ` +
+    `The new version was not compared with the old one, which has not run on this data. ` +
     'Lost data or broken pages would not have stopped it.';
-  return [...(isComparable ? [notCompared] : []), ...checksNotRun(checks, `${tx.target} was down`)];
+  return [...(isComparable ? [notCompared] : []), ...checksNotRun(checks, 'no version was live')];
 }
 
 /** `sealed`: a new build answers real requests on a copy, while the incumbent serves (I7). */
@@ -94,8 +116,8 @@ export function* replayRequests(
     note: MARKS.notReplayed + because,
     warnings: checksNotRun(checks, because),
   });
-  if (tx.request.kind === 'up' && e.target.admitted === null) {
-    const warnings = warningsWithoutLiveVersion(tx, e, subject);
+  if (tx.request.kind === 'up' && versionToCompare(tx, e, subject) === null) {
+    const warnings = warningsWithoutComparison(tx, e, subject);
     return warnings.length === 0 ? null : { note: '', warnings };
   }
   if (effect === null) return null;

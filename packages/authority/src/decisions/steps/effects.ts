@@ -85,6 +85,7 @@ export type ReplayAsks = Pick<ReplayedBuild, 'migrations' | 'from'> & {
   subject: Deployable;
   live: Pick<Deployable, 'plan' | 'release'>;
   isRestart?: true;
+  wasDown?: true;
 };
 
 /** With `next`, a stop spares the processes that the next build leaves unchanged. */

@@ -7,16 +7,23 @@ import { launchedPlanOf, livePlanOf } from './secret-values.ts';
 
 export async function buildsOf(
   context: Performing,
-  { subject, live, migrations, from, isRestart }: ReplayAsks,
+  { subject, live, migrations, from, isRestart, wasDown }: ReplayAsks,
 ): Promise<ReplayedBuilds> {
   const { tx } = context;
   const plan = await launchedPlanOf(context, subject);
+  const livePlan = await livePlanOf(context, live);
   return {
     ...(tx?.request.kind === 'up' && {
-      deployment: { transaction: tx.id, ref: pinnedRef(plan), request: tx.request, isRestart: isRestart === true },
+      deployment: {
+        transaction: tx.id,
+        ref: pinnedRef(plan),
+        request: tx.request,
+        isRestart: isRestart === true,
+        ...(wasDown && { lastCommit: livePlan.source.commit }),
+      },
     }),
     candidate: { plan, release: subject.release, migrations, from },
-    live: { plan: await livePlanOf(context, live), release: live.release, migrations: [] },
+    live: { plan: livePlan, release: live.release, migrations: [] },
   };
 }
 

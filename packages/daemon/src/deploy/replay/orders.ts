@@ -60,9 +60,9 @@ export async function scopeOf(deps: ReplayDeps, builds: ReplayedBuilds, signal: 
   };
 }
 
-/** `replay` was released without restarts, so their errors count as part of the comparison. */
+/** `replay` was released without restarts and services that are down, so their errors count under `compare`. */
 const settingOf = ({ setting }: InspectionRule, { deployment }: ReplayedBuilds): InspectionRule['setting'] =>
-  setting === 'replay' && deployment?.isRestart === true ? 'compare' : setting;
+  setting === 'replay' && (deployment?.isRestart || deployment?.lastCommit) ? 'compare' : setting;
 
 /** Whoever has turned the replay off wants no work on copies, unless the binding asks for the comparison. */
 export const modeOf = (settings: ReplayDeps['settings'], key: 'replay' | 'compare'): 'stop' | 'warn' | 'off' =>

@@ -77,6 +77,9 @@ function refusalOf(
     first.remedy,
     first.hint,
     deployment && `idunn inspect ${deployment.transaction} shows all that the rehearsal saw.`,
+    deployment?.lastCommit &&
+      `${target} stays down. ` +
+        `idunn rollback ${target} --to ${deployment.lastCommit.slice(0, 12)} starts its last version.`,
     override?.advice,
   ];
   const lastLines = [...(stops.find((stop) => stop.lastLines?.length)?.lastLines ?? [])];

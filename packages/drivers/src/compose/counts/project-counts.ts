@@ -21,6 +21,7 @@ import { below } from '../run/storage.ts';
 import { containersAt, reaches } from './containers.ts';
 import { rootsOf, withoutProvided } from './roots.ts';
 import { compareServer, countLiveServers, countServer, type LiveServer, serversAmong } from './servers.ts';
+import { countStoppedServers, type StartServices } from './stopped-servers.ts';
 import { addsServices, countLayer, type ProjectSide, useOf } from './use.ts';
 
 export interface CountOrders {
@@ -44,7 +45,7 @@ interface Before {
  * Call this before the data is copied, and the returned function before anything changes the copy. A failure of the
  * counting gives a warning in the daemon's log and no counts, so it stops no deployment.
  */
-export function beginCounts(orders: CountOrders): () => Promise<CountAfter> {
+export function beginCounts(orders: CountOrders): (start: StartServices) => Promise<CountAfter> {
   const { context, project, state, signal } = orders;
   const { target } = project;
   const placement = livePlacement(context, target, state);
@@ -55,15 +56,16 @@ export function beginCounts(orders: CountOrders): () => Promise<CountAfter> {
     return undefined;
   };
 
-  async function countBefore(): Promise<Before> {
+  async function countBefore(start: StartServices): Promise<Before> {
     const live = { containers: await containers, data: placement.data };
     const roots = await withoutProvided(project, rootsOf(project));
-    const looked = roots.map(async (root) => ({ ...root, look: await lookAtRoot(root, signal) }));
-    return { live, servers, roots: await Promise.all(looked) };
+    const looked = await Promise.all(roots.map(async (root) => ({ ...root, look: await lookAtRoot(root, signal) })));
+    if (live.containers.length > 0) return { live, servers, roots: looked };
+    return { live, servers: Promise.resolve(await countStoppedServers(orders, looked, start)), roots: looked };
   }
 
-  return async () => {
-    const before = await countBefore().catch(giveUp);
+  return async (start) => {
+    const before = await countBefore(start).catch(giveUp);
     return async (started, requests) => before && countAfter(orders, before, started, requests).catch(giveUp);
   };
 }
@@ -89,7 +91,8 @@ async function countAfter(
 
   // Some data is unchanged, which is usual. It matters only if the version has begun the same elsewhere.
   const copy = { containers: await containersAt(context, project.placement), data: project.placement.data };
-  const liveServices = new Set(before.live.containers.map(({ service }) => service));
+  const earlier = [...before.live.containers, ...(await before.servers).map(({ container }) => container)];
+  const liveServices = new Set(earlier.map(({ service }) => service));
   const servers = serversAmong(copy.containers);
   const programs = copy.containers.filter((one) => !servers.some(({ container }) => container === one));
   const newServers = servers.filter(({ container }) => !liveServices.has(container.service));

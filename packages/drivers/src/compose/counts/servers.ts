@@ -17,9 +17,9 @@ const COUNT_LIMIT_MS = 15_000;
 const FREEZE_WAITS_MS = 1_000;
 /**
  * How long a server may take to answer after the start. If it has the live one's files, nobody can have changed them
- * before it answers. On other files, it first has to create a database.
+ * before it answers. On other files, it first has to create a database. `firstStartMs` is for a server that starts alone.
  */
-const SERVER_WAIT = { sameFilesMs: 3_000, otherFilesMs: 60_000, lookMs: 200 } as const;
+const SERVER_WAIT = { sameFilesMs: 3_000, otherFilesMs: 60_000, firstStartMs: 15_000, lookMs: 200 } as const;
 /** `mongosh` is a Node program, and runs within the server's memory limit. The other clients are small. */
 const MONGO_SHELL_BYTES = 320 * 1_024 ** 2;
 
@@ -102,24 +102,36 @@ export async function compareServer(
   { live: { container, readings: before }, fate }: ServerOnCopy,
   signal: AbortSignal,
 ): Promise<DataCounts> {
-  const { clock, timers } = context;
   const uncounted = { ...NO_COUNTS, uncounted: [{ root: container.service, path: '' }] };
   if (before === null || fate === 'left-out') return uncounted;
   if (fate === 'removed') {
     const { places } = compareReadings(before, before);
     return { ...NO_COUNTS, places: places.map((place) => ({ ...place, use: 'retired' })) };
   }
-  const untilMs = clock.monotonicMs() + (fate === 'same-files' ? SERVER_WAIT.sameFilesMs : SERVER_WAIT.otherFilesMs);
+  const waitMs = fate === 'same-files' ? SERVER_WAIT.sameFilesMs : SERVER_WAIT.otherFilesMs;
+  const counted = await countOnCopy(context, copy, { service: container.service, waitMs }, signal);
+  return counted?.readings ? compareReadings(before, counted.readings) : uncounted;
+}
+
+/** Counts a server that is starting on the copy, once it answers. `null` if it does not within `waitMs`. */
+export async function countOnCopy(
+  context: ComposeContext,
+  copy: ProjectPlacement,
+  { service, waitMs = SERVER_WAIT.firstStartMs }: { readonly service: string; readonly waitMs?: number },
+  signal: AbortSignal,
+): Promise<LiveServer | null> {
+  const { clock, timers } = context;
+  const untilMs = clock.monotonicMs() + waitMs;
   while (!signal.aborted) {
-    const own = (await containersAt(context, copy)).filter(({ service }) => service === container.service);
+    const own = (await containersAt(context, copy)).filter((container) => container.service === service);
     const [server] = serversAmong(own);
     const isLate = clock.monotonicMs() >= untilMs;
     // While an image's init scripts run, its server answers on its socket, but does not listen in the network yet.
     const isReady = server !== undefined && (isLate || (await listensOutward(server.container.pid)));
-    const after = isReady ? await countServer(context, server, signal) : null;
-    if (after !== null) return compareReadings(before, after);
+    const readings = isReady ? await countServer(context, server, signal) : null;
+    if (isReady && readings !== null) return { ...server, readings };
     if (isLate) break;
     await pause(timers, SERVER_WAIT.lookMs, signal);
   }
-  return uncounted;
+  return null;
 }

@@ -3,10 +3,12 @@
 import type { StateContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { beginCounts, type CountAfter } from '../counts/project-counts.ts';
+import type { StartServices } from '../counts/stopped-servers.ts';
 import { copyProjectData } from '../data/copy.ts';
 import { startProviders } from '../links/provider-copies.ts';
 import type { DataCopy } from '../ports.ts';
 import { clearCopy, type IsolatedCopy } from './copy.ts';
+import { withDependencies, withoutServices } from './services.ts';
 import { type CopyStart, isolated, type NotStarted, type StartedCopy, startIsolated, yieldCopy } from './start.ts';
 import { type DataFingerprints, fingerprintsOf } from './written.ts';
 
@@ -48,6 +50,23 @@ export async function yielding<T>(
     : outcome;
 }
 
+/** Starts some services and what they need. They keep running when the whole project starts. */
+async function startAlone(
+  copy: IsolatedCopy,
+  start: CopyStart,
+  services: readonly string[],
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { model } = start.project;
+  const needed = withDependencies(model, services);
+  const others = Object.keys(model.services).filter((name) => !needed.has(name));
+  const project = { ...start.project, model: withoutServices(model, others) };
+  const started = await startIsolated(copy, { ...start, project, progress: undefined }, signal);
+  if (started.ok) started.visitor.close();
+  else await clearCopy(copy);
+  return started.ok;
+}
+
 /**
  * Copies the data, starts the project, and calls `then` while the containers run. The outer outcome is a refusal if the
  * machine or the live data is at fault. The inner `CopyAttempt` says whether the build started.
@@ -75,7 +94,11 @@ export function attempt<T>(
     copy.bytes = data.ok ? data.value.bytes : 0;
     if (!data.ok) return data;
     const copyMs = context.clock.monotonicMs() - beganMs;
-    const [fingerprints, countAfter] = await Promise.all([isolated(copy, start).then(fingerprintsOf), countBefore?.()]);
+    const measuring = isolated(copy, start).then(fingerprintsOf);
+    // A new server cannot start on files that still await their upgrade.
+    const startServers: StartServices = async (services) =>
+      !start.upgrade && measuring.then(() => startAlone(copy, start, services, signal));
+    const [fingerprints, countAfter] = await Promise.all([measuring, countBefore?.(startServers)]);
     const upgraded = await start.upgrade?.run(signal);
     if (upgraded?.ok === false) return upgraded;
     const started = (await startProviders(copy, start, signal)) ?? (await startIsolated(copy, start, signal));

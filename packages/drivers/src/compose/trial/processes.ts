@@ -10,6 +10,7 @@ import { ContainerFeed } from '../run/feed.ts';
 import { listensOutward } from '../run/listeners.ts';
 import { outlineOf, type ServiceOutline } from '../run/outline.ts';
 import { describeExit, restartContainer } from '../run/starting.ts';
+import { readLedger } from '../run/stored.ts';
 import type { StartedCopy } from './start.ts';
 import { lacksNetwork } from './verdict.ts';
 
@@ -38,7 +39,13 @@ export async function watchContainers(
     containersOf(context, projectName(context, project.target)),
   ]);
   if (!onCopy.ok || !live.ok) return [];
-  const runsLive = (name: string): boolean => live.value.some((one) => one.service === name && one.isRunning);
+  const running = live.value.filter(({ isRunning }) => isRunning);
+  // Of a project that is down or asleep, the ledger knows which containers did not last.
+  const ledger = running.length === 0 ? await readLedger(project.placement) : null;
+  const runsLive = (name: string): boolean =>
+    ledger === null
+      ? running.some(({ service }) => service === name)
+      : !ledger.failing?.includes(name) && !ledger.oneOffs.some(({ service }) => service === name);
   // A website that a request has brought down is judged by its pages.
   const hasFaults = pages.some(({ fault }) => fault === 'drop' || fault === 'hang');
   const services = outlineOf(project).filter(({ name, isOneOff, isWebsite }) =>
