@@ -75,7 +75,12 @@ test('a release that only scales gets no copy for a replay', () => {
   assert.deepEqual([isReplayed(0), isReplayed(20)], [false, true]);
 });
 
-const DOWN = { ...TARGET, admitted: null, down: { last: OLD.subject, actor: 'ada', tenant: 'local', at: NOW } };
+const DOWN = {
+  ...TARGET,
+  admitted: null,
+  admissions: [{ ...OLD.subject, transaction: 'tx-last', admittedAt: NOW }],
+  down: { last: OLD.subject, actor: 'ada', tenant: 'local', at: NOW },
+};
 
 test('a new version of a service that is down is compared with the one that served last', () => {
   const rehearsal = withRehearsal({ target: DOWN });
@@ -88,9 +93,10 @@ test('nothing is compared for whoever has stopped a service to go back, or to re
     const { done, value } = replayRequests(sealed, evidence({ target, capabilities }), NEW.subject).next();
     return done === true ? (value?.warnings ?? []) : assert.fail('it was compared');
   }
-  const admissions = [{ ...NEW.subject, transaction: 'tx-earlier', admittedAt: NOW }];
+  const admissions = [...DOWN.admissions, { ...NEW.subject, transaction: 'tx-earlier', admittedAt: NOW }];
   assert.deepEqual(warningsOf({ ...DOWN, admissions }), []);
   assert.deepEqual(warningsOf({ ...DOWN, down: { ...DOWN.down, last: NEW.subject } }), []);
   assert.deepEqual(warningsOf({ ...DOWN, down: { ...DOWN.down, last: null } }), []);
   assert.match(warningsOf({ ...DOWN, restoredAt: NOW }).join(), /not compared with the old one/);
+  assert.match(warningsOf({ ...DOWN, admissions: [] }).join(), /not compared with the old one/);
 });

@@ -32,7 +32,9 @@ function versionToCompare(tx: TransactionRecord, e: DeployEvidence, subject: Dep
   const { admitted, down, restoredAt, cut } = e.target;
   if (admitted !== null || !down?.last || down.left || e.plans[down.last.plan] === undefined) return admitted;
   const isRestored = goesBack(tx, recordedVersion(e)) || (restoredAt?.wallMs ?? -Infinity) >= down.at.wallMs;
-  return isRestored || cut !== undefined || hasServed(e.target, subject) ? null : down.last;
+  // A stranded build was never admitted. It is no standard, and no rollback could start it after a stop.
+  const wasAdmitted = admissionsOf(e.target).some(({ release }) => release === down.last?.release);
+  return isRestored || !wasAdmitted || cut !== undefined || hasServed(e.target, subject) ? null : down.last;
 }
 
 const hasServed = (target: TargetRecord, subject: Deployable): boolean =>
@@ -99,7 +101,7 @@ function warningsWithoutComparison(tx: TransactionRecord, e: DeployEvidence, sub
   if (hasServed(e.target, subject) || goesBack(tx, recordedVersion(e))) return [];
   const isComparable = plan.route?.protocol === 'http' || plan.rehearsal !== null;
   const notCompared =
-    `The new version was not compared with the old one, which has not run on this data. ` +
+    'The new version was not compared with the old one, which may not run on this data. ' +
     'Lost data or broken pages would not have stopped it.';
   return [...(isComparable ? [notCompared] : []), ...checksNotRun(checks, 'no version was live')];
 }

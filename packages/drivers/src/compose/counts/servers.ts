@@ -17,7 +17,8 @@ const COUNT_LIMIT_MS = 15_000;
 const FREEZE_WAITS_MS = 1_000;
 /**
  * How long a server may take to answer after the start. If it has the live one's files, nobody can have changed them
- * before it answers. On other files, it first has to create a database. `firstStartMs` is for a server that starts alone.
+ * before it answers. On other files, it first has to create a database. `firstStartMs` is for a server that starts
+ * alone.
  */
 const SERVER_WAIT = { sameFilesMs: 3_000, otherFilesMs: 60_000, firstStartMs: 15_000, lookMs: 200 } as const;
 /** `mongosh` is a Node program, and runs within the server's memory limit. The other clients are small. */
