@@ -25,10 +25,12 @@ const NPM = { 'user-agent': 'npm/10.9.0 node/v22.12.0 linux x64' };
 /** An empty archive. */
 const TARBALL = gzipSync(Buffer.alloc(1_024));
 
+/** With its cache of HTML, 6.0 sends every browser to the address of its first request, which is not the check's. */
 const CONFIG = `storage: /verdaccio/storage/data
 web:
   title: Packages of Acme
   gravatar: false
+  html_cache: false
 auth:
   htpasswd:
     file: /verdaccio/storage/htpasswd
