@@ -2,6 +2,7 @@ export { type ForeignStore, packOriginals, startHelper, withOriginals } from './
 export { returnStores, whyNoWayBack } from './adopt/return-stores.ts';
 export { type AssembleRequest, assembleBackup } from './backups/assemble.ts';
 export { backUpFor, prepareFor } from './backups/before-migration.ts';
+export { positionOf, type StateCopyRequest } from './backups/copy-state.ts';
 export { type BackupCounts, uncompared, whyCountsDiffer } from './backups/counts.ts';
 export {
   type BackupFile,
@@ -35,7 +36,7 @@ export type { Scratch } from './backups/scratch.ts';
 export { isSnapshotNote, snapshotNote } from './backups/snapshot-note.ts';
 export type { QuickUnpack, SnapshotImport } from './backups/staging.ts';
 export { stateOf } from './backups/stores.ts';
-export { positionOf, type TakeRequest } from './backups/take.ts';
+export type { TakeRequest } from './backups/take.ts';
 export { type BackupUploadOrder, keepUploadedBackup, readAsOneFile } from './backups/transfer.ts';
 export type { VerifyRequest } from './backups/verify.ts';
 export { isObstacle } from './backups/warnings.ts';
@@ -73,7 +74,7 @@ export { INCOMING, isRestoring, replacedIn } from './sqlite-lease/exchange.ts';
 export { inspectRoot, makeStoreDirectory } from './sqlite-lease/store-file.ts';
 export { deleteState, stateEntries } from './store/delete-state.ts';
 export { databaseFingerprintSchema, isSameDatabase } from './store/fingerprint.ts';
-export type { DatabaseLogin, DatabaseLogins, StorePort } from './store/port.ts';
+export type { DatabaseLogin, DatabaseLogins, HeldCopy, StorePort } from './store/port.ts';
 export { seedStore } from './store/seed.ts';
 export type { LoadedDump, ServerMigration, ServerStorePort, ServerUndo, TrialDatabase } from './store/server-port.ts';
 export { loginsOf, type ServerStores, serverFor, storesFor } from './store/stores.ts';

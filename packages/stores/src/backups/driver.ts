@@ -2,8 +2,10 @@ import type { Replaced, RestorePort } from '@idunn/authority';
 import { messageOf, type Outcome, ok, type Timers } from '@idunn/kernel';
 import { queued } from '@idunn/kernel/helper';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
+import { failed } from '../store/root-snapshot.ts';
+import { copyState, type StateCopyRequest } from './copy-state.ts';
 import type { BackupFile } from './directory.ts';
-import { withWarnings } from './manifest.ts';
+import { type BackupFacts, withWarnings } from './manifest.ts';
 import { type PrepareRequest, prepareParts } from './prepare.ts';
 import { type ReplaceOrder, type RestoreDeps, Restorer, stateOf } from './restore.ts';
 import { Scratch } from './scratch.ts';
@@ -26,7 +28,10 @@ export interface BackupDriver extends RestorePort {
   readonly scratch: Scratch;
   /** Runs work on a state after the backups and restores of it that are under way. */
   inTurn<T>(stateRoot: string, work: () => Promise<T>): Promise<T>;
-  /** Takes a backup. It queues behind other work on the state at once, even if the file's name is not known yet. */
+  /**
+   * Takes a backup. It queues behind other work on the state at once, even if the file's name is not known yet. Later
+   * work waits for its copy, but not for the packing.
+   */
   take(
     request: Omit<TakeRequest, 'file' | 'lacks'> & {
       readonly file: string | Promise<string>;
@@ -34,6 +39,15 @@ export interface BackupDriver extends RestorePort {
     },
     signal: AbortSignal,
   ): Promise<Outcome<BackupFile>>;
+  /**
+   * Copies a state as `take` does, and lets `use` read the copy instead of packing it. `use` may be aborted and called
+   * again, as `HeldCopy.read` describes.
+   */
+  withCopy<T>(
+    request: Omit<StateCopyRequest, 'shared'>,
+    signal: AbortSignal,
+    use: (directory: string, facts: BackupFacts, signal: AbortSignal) => Promise<Outcome<T>>,
+  ): Promise<Outcome<T>>;
   /** Packs the shared parts ahead of a backup, while the program still runs. */
   prepare(request: PrepareRequest, signal: AbortSignal): Promise<Outcome<unknown>>;
   /** Checks a file as a restore would, and keeps nothing of it. */
@@ -62,16 +76,41 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
   const closed = new AbortController();
   const orClosed = (signal: AbortSignal): AbortSignal => AbortSignal.any([signal, closed.signal]);
   const turns = new Map<string, Promise<unknown>>();
+  const running = new Set<Promise<unknown>>();
 
-  /** One piece of work at a time for each state, so that no backup copies half of a restore. */
-  async function inTurn<T>(stateRoot: string, work: () => Promise<T>): Promise<T> {
-    const turn = (turns.get(stateRoot) ?? swept).then(queued(work));
-    const settled = turn.catch(() => {});
-    turns.set(stateRoot, settled);
+  /**
+   * One piece of work at a time for each state, so that no backup copies half of a restore. Work that no longer needs
+   * the state may end its turn early.
+   */
+  async function inTurn<T>(stateRoot: string, work: (endTurn: () => void) => Promise<T>): Promise<T> {
+    const turn = Promise.withResolvers<void>();
+    const result = (turns.get(stateRoot) ?? swept).then(queued(() => work(turn.resolve)));
+    const settled = result.catch(() => {});
+    turns.set(stateRoot, turn.promise);
+    running.add(settled);
     await settled;
-    if (turns.get(stateRoot) === settled) turns.delete(stateRoot);
-    return turn;
+    turn.resolve();
+    running.delete(settled);
+    if (turns.get(stateRoot) === turn.promise) turns.delete(stateRoot);
+    return result;
   }
+
+  const withCopy: BackupDriver['withCopy'] = (request, outer, use) =>
+    inTurn(request.state.root, async (endTurn) => {
+      const signal = orClosed(outer);
+      try {
+        await scratch.begin(request.id);
+        const copied = await copyState({ scratch, ...deps }, request, signal);
+        if (!copied.ok) return copied;
+        endTurn();
+        const { copy, facts } = copied.value;
+        return await copy.read(signal, (directory, stop) => use(directory, facts, stop)).finally(copy.release);
+      } catch (error) {
+        return failed(request, messageOf(error));
+      } finally {
+        await scratch.end(request.id);
+      }
+    });
 
   // The turn is named after the request and not the state, so it waits for no backup.
   const withUnpacked: BackupDriver['withUnpacked'] = (request, outer, work) =>
@@ -93,14 +132,16 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
     scratch,
     inTurn,
     take: (request, signal) =>
-      inTurn(request.state.root, async () => {
+      inTurn(request.state.root, async (endTurn) => {
         await staging.sweep(request.state);
         return takeBackup(
           { scratch, ...deps },
           { ...request, file: await request.file, lacks: (await request.lacks) ?? [] },
           orClosed(signal),
+          endTurn,
         );
       }),
+    withCopy,
     prepare: (request, signal) => inTurn(request.state.root, () => prepareParts(scratch, request, orClosed(signal))),
     check: (request, signal) => withUnpacked(request, signal, async (backup) => ok(backup)),
     withUnpacked,
@@ -111,7 +152,7 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
     discard: (id) => void staging.discard(id).catch((error: unknown) => log(messageOf(error))),
     async close() {
       closed.abort();
-      await Promise.all(turns.values());
+      await Promise.all(running);
     },
   };
 }

@@ -8,7 +8,7 @@ import { serverFor, storesFor } from '../store/stores.ts';
 import { type BackupManifest, migrationFacts, pulledImages } from './manifest.ts';
 import { whyImmovable } from './obstacles.ts';
 import { restoresOnly, stateOf } from './stores.ts';
-import type { BackupDeps } from './take.ts';
+import type { BackupDeps } from './copy-state.ts';
 import { unpackedIn, verifyBackup } from './verify.ts';
 
 /**

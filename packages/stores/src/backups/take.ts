@@ -1,87 +1,52 @@
 import { existsSync } from 'node:fs';
-import { mkdir, open, realpath, rename, unlink } from 'node:fs/promises';
+import { mkdir, open, realpath, rename, truncate, unlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import type { LeasePort } from '@idunn/authority';
-import type { StateContract } from '@idunn/config';
 import { isErrno, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { backgroundWork, type CopyContext } from '@idunn/kernel/helper';
-import { pinDirectory } from '@idunn/kernel/state-files';
+import { backgroundWork } from '@idunn/kernel/helper';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
-import { isRestoring } from '../sqlite-lease/exchange.ts';
-import { type SnapshotOrder, type StorePort, type StoreSnapshot } from '../store/port.ts';
 import { failed } from '../store/root-snapshot.ts';
-import { type ServerStores, storesFor } from '../store/stores.ts';
+import { type BackupDeps, type CopiedState, copyState, type StateCopyRequest } from './copy-state.ts';
 import { type BackupFile, bytesOf } from './directory.ts';
-import { type BackupFacts, recordedRows, withWarnings } from './manifest.ts';
-import type { PartsOrders } from './parts/changes.ts';
+import { type BackupManifest, withWarnings } from './manifest.ts';
 import { inParts } from './parts/layout.ts';
 import { runArchiver } from './run-archiver.ts';
 import type { Scratch } from './scratch.ts';
-import { backedUpStores } from './stores.ts';
 import { obstaclesTo } from './warnings.ts';
 
 /** Whether the backup is known to hold every byte of its stores. */
 export const isComplete = ({ manifest }: BackupFile): boolean =>
   manifest.unverified !== true && (manifest.losses ?? manifest.flaws).length === 0;
 
-export interface TakeRequest extends Omit<SnapshotOrder, 'work' | 'copy'> {
-  /** Names the scratch directory and the temporary file. */
-  readonly id: string;
+export interface TakeRequest extends StateCopyRequest {
   /** A new file in a directory that exists. */
   readonly file: string;
-  /** Back up the state even if none of its stores exists yet. */
-  readonly mayBeEmpty?: boolean;
-  /** Notes about data of the program that is outside its state. */
-  readonly lacks?: readonly string[];
-  /** Takes the place of the copy of the root's files, for a state that is a running server's or a project's. */
-  readonly root?: Pick<StorePort, 'snapshot'>;
-  readonly about: Pick<
-    BackupFacts,
-    'fleet' | 'target' | 'kind' | 'takenAt' | 'actor' | 'reason' | 'revision' | 'migratedBy' | 'afterFailure'
-  >;
-}
-
-export interface BackupDeps {
-  readonly scratch: Scratch;
-  readonly lease: Pick<LeasePort, 'read'>;
-  /** Needed for a state with a server. */
-  readonly servers?: ServerStores;
 }
 
 /**
  * Copies and packs a state while its program may write. The file gets its final name only after it was read back and
- * verified.
+ * verified. `onCopied` is called once the rest of the work no longer needs the state's turn.
  */
 export async function takeBackup(
   deps: BackupDeps,
   request: TakeRequest,
   signal: AbortSignal,
+  onCopied: () => void = () => {},
 ): Promise<Outcome<BackupFile>> {
   const { scratch } = deps;
-  const { id, state } = request;
+  const { id } = request;
   const draft = join(dirname(request.file), `.${id}.partial`);
   try {
-    const copy = join(await scratch.begin(id, draft), 'copy', 'state');
+    await scratch.begin(id, draft);
     const whyUnwritable = await beginDraft(request, draft);
     if (whyUnwritable !== null) return unwritable(request.file, whyUnwritable);
     await backgroundWork.getStore()?.addDisk(dirname(draft));
-    if (isRestoring(state)) return failed(request, 'a restore is exchanging its stores');
-    const hasStore = storesFor(deps.servers, state).some((store) => store.exists(state));
-    if (request.mayBeEmpty !== true && !hasStore) {
-      return refused(refusal('nothing-to-back-up', `No store of ${request.about.target} is in ${state.root}.`));
-    }
 
-    const context = scratch.contextOf(id, signal);
-    const copied = await copyWithFacts(deps, request, copy, context);
+    const copied = await copyState(deps, request, signal);
     if (!copied.ok) return copied;
-
-    // A backup in parts is a directory, so a directory replaces the draft file.
-    const { facts, parts, exactCopy } = copied.value;
-    if (parts !== null) await unlink(draft).then(() => mkdir(draft, { mode: 0o700 }));
-    const packMode = parts === null ? ({ kind: 'pack' } as const) : ({ kind: 'pack-changes', ...parts } as const);
-    const packOrder =
-      exactCopy === undefined ? { ...packMode, copy } : ({ kind: 'pack-exact', copy: exactCopy } as const);
-    const packed = await runArchiver({ ...packOrder, file: draft, facts }, context);
+    const { parts } = copied.value;
+    // Shared parts change only in the state's turn.
+    if (parts === null) onCopied();
+    const packed = await pack(scratch, id, copied.value, draft, signal).finally(copied.value.copy.release);
     if (!packed.ok) return packed;
 
     const file = parts === null ? request.file : inParts(request.file);
@@ -95,6 +60,24 @@ export async function takeBackup(
   } finally {
     await scratch.end(id);
   }
+}
+
+async function pack(
+  scratch: Scratch,
+  id: string,
+  { facts, parts, isExact, copy: held }: CopiedState,
+  draft: string,
+  signal: AbortSignal,
+): Promise<Outcome<BackupManifest>> {
+  // A backup in parts is a directory, so a directory replaces the draft file.
+  if (parts !== null) await unlink(draft).then(() => mkdir(draft, { mode: 0o700 }));
+  const whole = isExact ? ({ kind: 'pack-exact' } as const) : ({ kind: 'pack' } as const);
+  const how = parts === null ? whole : ({ kind: 'pack-changes', ...parts } as const);
+  return held.read(signal, async (copy, stop) => {
+    // An interrupted attempt may have written a part of the file.
+    if (parts === null) await truncate(draft);
+    return runArchiver({ ...how, copy, file: draft, facts }, scratch.contextOf(id, stop));
+  });
 }
 
 const EXISTS = 'it exists, and a backup replaces nothing';
@@ -111,62 +94,6 @@ async function beginDraft({ file, state, shared }: TakeRequest, draft: string): 
   } catch (error) {
     return isErrno(error, 'ENOENT') ? 'its directory does not exist' : messageOf(error);
   }
-}
-
-async function copyWithFacts(
-  deps: BackupDeps,
-  request: TakeRequest,
-  copy: string,
-  context: CopyContext,
-): Promise<Outcome<Readonly<{ facts: BackupFacts; parts: PartsOrders | null; exactCopy: string | undefined }>>> {
-  const { lease, scratch } = deps;
-  const { id, state, about } = request;
-  const positionBefore = await positionOf(lease, state);
-  const snapshots: StoreSnapshot[] = [];
-  for (const store of request.root ? [request.root] : storesFor(deps.servers, state)) {
-    const snapshot = await store.snapshot({ ...request, work: scratch.pathOf(id), copy }, context);
-    if (!snapshot.ok) return snapshot;
-    snapshots.push(snapshot.value);
-  }
-  for (const { dump } of snapshots) if (dump !== undefined) await addDump(dump, copy);
-  const position = await positionOf(lease, state);
-  if (position.stateSchema !== positionBefore.stateSchema)
-    return failed(request, 'a deployment changed its schema meanwhile');
-
-  const flaws = [...snapshots.flatMap((result) => result.flaws ?? []), ...(request.lacks ?? [])];
-  const { project, exactCopy } = snapshots.find((result) => result.exactCopy !== undefined) ?? {};
-  const facts: BackupFacts = {
-    schema: 'idunn.backup-manifest/v1',
-    ...about,
-    ...position,
-    stateId: state.stateId,
-    stores: backedUpStores(state),
-    rows: recordedRows(Object.fromEntries(snapshots.flatMap((result) => Object.entries(result.rows ?? {})))),
-    flaws,
-    ...(flaws.length > 0 && { losses: snapshots.flatMap((result) => result.losses ?? []) }),
-    ...(snapshots.some((result) => result.unverified) && { unverified: true }),
-    ...(project && { project }),
-  };
-  const warnings = snapshots.flatMap((result) => result.warnings ?? []);
-  const parts = snapshots.find((result) => result.parts)?.parts ?? null;
-  return ok({ facts: withWarnings(facts, warnings), parts, exactCopy });
-}
-
-/** Puts the dump beside the copied stores. The service's user made that copy, so no link is followed. */
-async function addDump(file: string, copy: string): Promise<void> {
-  using top = pinDirectory(dirname(copy), basename(copy));
-  if (top === null) throw new Error(`${copy} has gone`);
-  await rename(file, join(top.path, basename(file)));
-}
-
-/** Reads the epoch and last written schema from the lease row. A state without a row has its build's schema. */
-export async function positionOf(
-  lease: BackupDeps['lease'],
-  state: StateContract,
-): Promise<Pick<BackupFacts, 'epoch' | 'stateSchema'>> {
-  const rows = await lease.read(state);
-  const [row] = rows.kind === 'seen' ? Object.values(rows.value) : [];
-  return { epoch: row?.epoch ?? 0, stateSchema: row?.stateSchema ?? state.schema };
 }
 
 const unwritable = (file: string, because: string): Outcome<never> =>

@@ -1,4 +1,5 @@
 export { type BlockWatch, hasSameBytes } from './blocks.ts';
+export { linkTree } from './link-tree.ts';
 export { applyMetadata, metadataOf } from './metadata.ts';
 export { mirror, type PassOrders } from './mirror.ts';
 export {

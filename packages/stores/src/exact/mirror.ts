@@ -39,6 +39,8 @@ export interface PassOrders extends BlockWatch {
   readonly mapped: ReadonlySet<number>;
   /** Something else may have changed the copy since the last pass. */
   readonly checksCopy: boolean;
+  /** No program runs on the copy, but `linkTree` may give its files further names, which moves their ctimes. */
+  readonly mayBeLinked?: boolean | undefined;
   /** Directories whose copy stays as it is. */
   readonly skipped?: ReadonlySet<RawPath>;
   /** Called for each entry whose copy may have changed. */
@@ -68,6 +70,9 @@ export async function mirror(orders: PassOrders, known: MirrorEntry | undefined)
 }
 
 const statusOf = (path: Buffer): Stats | undefined => lstatSync(path, { throwIfNoEntry: false });
+
+const looksAlike = (one: Stats, other: Stats): boolean =>
+  (['size', 'mode', 'uid', 'gid', 'mtimeMs'] as const).every((key) => Math.floor(one[key]) === Math.floor(other[key]));
 
 class Pass {
   changes = 0;
@@ -155,7 +160,10 @@ class Pass {
     if (status.isFile() && this.#orders.mapped.has(status.ino)) return false;
     if (copy === null || !this.#orders.checksCopy) return true;
     const present = statusOf(copy);
-    return present !== undefined && stampOf(present) === last.copy;
+    if (present === undefined) return false;
+    if (stampOf(present) === last.copy) return true;
+    const isSameFile = !status.isDirectory() && last.copy.startsWith(`${present.ino} `);
+    return this.#orders.mayBeLinked === true && isSameFile && looksAlike(present, status);
   }
 
   /**

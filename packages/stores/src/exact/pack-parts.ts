@@ -116,8 +116,9 @@ async function survey(
   const indexByPath = new Map<string, { readonly use: PartUsage; readonly entry: IndexEntry }>();
   for (const use of uses.toReversed()) for (const entry of use.part.entries) indexByPath.set(entry[0], { use, entry });
   const fresh: ScannedEntry[] = [];
+  const linked = inodesWithSeveralNames(root);
   for (const item of walkTree(root, PROJECT_STORE.path)) {
-    if (!item.status.isFile() || item.status.nlink > 1) continue;
+    if (!item.status.isFile() || linked.has(item.status.ino)) continue;
     const path = encodePath(item.path);
     const stamp = stampOf(item.status);
     const indexed = indexByPath.get(path);
@@ -131,6 +132,14 @@ async function survey(
     else fresh.push({ path, stamp });
   }
   return { uses, fresh };
+}
+
+/** Only names inside the data count. A file's count of links also includes those of `linkTree`. */
+function inodesWithSeveralNames(root: string): ReadonlySet<number> {
+  const [seen, several] = [new Set<number>(), new Set<number>()];
+  for (const { status } of walkTree(root, PROJECT_STORE.path))
+    if (status.isFile() && status.nlink > 1) (seen.has(status.ino) ? several : seen).add(status.ino);
+  return several;
 }
 
 /** Drops the parts that are mostly outdated, and packs their remaining files and the fresh ones into a new part. */

@@ -39,10 +39,23 @@ export interface SnapshotOrder {
   readonly isLive?: boolean;
 }
 
+/** A finished copy with the layout of a state root. Reading it keeps no deployment waiting. */
+export interface HeldCopy {
+  /**
+   * Runs `work` on the copy. If a deployment needs that directory, `work` is aborted. Once it has returned a refusal,
+   * it is called again with the same files in another directory.
+   */
+  read<T>(
+    signal: AbortSignal,
+    work: (directory: string, signal: AbortSignal) => Promise<Outcome<T>>,
+  ): Promise<Outcome<T>>;
+  release(): Promise<void>;
+}
+
 export interface StoreSnapshot
   extends Partial<Pick<BackupFacts, 'rows' | 'flaws' | 'losses' | 'warnings' | 'unverified' | 'project'>> {
-  /** A directory with the layout of a state root. It is packed exactly as it is, in place of the order's `copy`. */
-  readonly exactCopy?: string;
+  /** It is packed exactly as it is, in place of the order's `copy`. */
+  readonly exactCopy?: HeldCopy;
   /** A file in `work`, which belongs at the top of the copy under the same name. */
   readonly dump?: string;
   /** Set if the copy lacks what the shared parts hold. */

@@ -7,6 +7,7 @@ import { freeBytesAtSync, isErrno, messageOf, systemClock } from '@idunn/kernel/
 import {
   distrust,
   dropIndex,
+  linkTree,
   mirror,
   type PassOrders,
   type RawPath,
@@ -67,6 +68,7 @@ async function copyPass(checksCopy: boolean): Promise<CopiedPass> {
     beganMs,
     mapped: mappedInodes(containers),
     checksCopy,
+    mayBeLinked: orders.mayBeLinked,
     skipped,
     onChunk,
     onWritten,
@@ -115,6 +117,11 @@ async function runOrders(): Promise<CopierAnswer> {
     return {
       kind: copiedTree !== undefined && isAsCopied(orders, copiedTree, mappedInodes(containers)) ? 'same' : 'different',
     };
+  if (orders.kind === 'link') {
+    linkTree(from, to);
+    if (orders.isDurable) syncCopy(to, null);
+    return { kind: 'done' };
+  }
   if (orders.kind === 'base-backup') {
     // Mark the directory as stale first. After an interruption, a snapshot must not trust the half-written copy.
     if (index !== null && copiedTree !== undefined) {

@@ -13,6 +13,8 @@ export interface MirrorPaths {
   readonly from: string;
   readonly to: string;
   readonly index: string | null;
+  /** The copy is a snapshot, whose files may get further names. */
+  readonly mayBeLinked?: boolean | undefined;
 }
 
 export interface CopierSetting extends MirrorPaths {
@@ -30,6 +32,8 @@ export type CopierStep =
   /** Runs one more live pass, unless the copy `isNear`. Then runs a pass in a freeze, unless nothing has changed. */
   | { readonly kind: 'finish'; readonly limitMs: number; readonly checksCopy: boolean; readonly isNear: boolean }
   | { readonly kind: 'base-backup'; readonly path: string }
+  /** Makes `to` from hard links. `from` is a copy that nothing changes meanwhile. */
+  | { readonly kind: 'link' }
   /** Checks whether the copy is current, and changes nothing. */
   | { readonly kind: 'compare' };
 

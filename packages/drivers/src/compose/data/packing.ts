@@ -33,7 +33,7 @@ import { makeDirectory, namesIn, readIfThere, unlinkIfThere } from '@idunn/syste
 import { z } from 'zod';
 import type { ComposeContext } from '../context.ts';
 import { dataDirectory, projectDirectory } from '../names.ts';
-import { snapshotRoot } from './snapshot-place.ts';
+import { HELD_PREFIX, snapshotRoot } from './snapshot-place.ts';
 
 const jobSchema = z.object({
   target: z.string(),
@@ -41,7 +41,10 @@ const jobSchema = z.object({
   takenBy: z.string(),
   file: z.string(),
   stateRoot: z.string(),
-  /** The directory to pack, laid out like a state root: the snapshot, or the data that a restore has set aside. */
+  /**
+   * The directory to pack, laid out like a state root: the snapshot, hard links to what the snapshot was, or the data
+   * that a restore has set aside.
+   */
   copy: z.string(),
 });
 export type PackingJob = z.infer<typeof jobSchema>;
@@ -54,6 +57,12 @@ const jobFile = (context: ComposeContext, { target, file }: PackingJob): string 
   join(jobsIn(context, target), `${basename(file)}.json`);
 
 export const holdsSnapshot = ({ copy, stateRoot }: PackingJob): boolean => copy === snapshotRoot({ root: stateRoot });
+
+const isSetAside = (job: PackingJob): boolean => !holdsSnapshot(job) && !basename(job.copy).startsWith(HELD_PREFIX);
+
+/** Records that a job's files now lie in `copy`, which must be synced already. */
+export const moveJob = (context: ComposeContext, job: PackingJob, copy: string): Promise<void> =>
+  writeDurably(jobFile(context, job), { ...job, copy });
 
 /** Lists a target's backups that wait to be packed, oldest first. */
 export async function packingJobs(context: ComposeContext, target: string): Promise<readonly PackingJob[]> {
@@ -90,7 +99,7 @@ async function writeDurably(file: string, value: object): Promise<void> {
   if (written.kind !== 'durable') throw new Error(written.because);
 }
 
-/** Packs the backup and deletes its job. Call it inside `backup.inTurn`. A repeat finishes an interrupted call. */
+/** Packs the backup and deletes its job. Call it for one job of a target at a time. It is safe to repeat. */
 export async function pack(
   context: ComposeContext,
   scratch: Scratch,
@@ -113,7 +122,7 @@ export async function pack(
         file,
         facts,
         shared: sharedIn(dirname(file), facts),
-        renewsParts: holdsSnapshot(job),
+        renewsParts: !isSetAside(job),
       };
       const packed = await runArchiver(
         { kind: 'pack-exact-parts', ...orders },
@@ -122,7 +131,7 @@ export async function pack(
       if (!packed.ok) throw new Error(packed.refusal.reason.replace(/^[^:]*: |\.$/g, ''));
     }
     // Delete the data that a restore has set aside only if a backup now contains it.
-    if (manifest !== null && !holdsSnapshot(job)) await removeTree(copy);
+    if (isSetAside(job) ? manifest !== null : !holdsSnapshot(job)) await removeTree(copy);
     await unlinkIfThere(jobFile(context, job));
     return ok(null);
   } catch (error) {

@@ -105,6 +105,12 @@ export class ProjectDataCopy {
     return this.#finish(SNAPSHOT_EXPECTED_MS, { checksCopy: false, isNear: true });
   }
 
+  /** Makes the copy from hard links, which takes no room. Nothing may write to either side afterwards. */
+  async link(): Promise<Outcome<unknown>> {
+    const answer = await this.#run({ kind: 'link' }, []);
+    return answer.kind === 'done' ? ok(null) : this.#refusal(answer);
+  }
+
   /** Whether the copy still equals the live data. Returns false if that is not certain. */
   async isCurrent(): Promise<boolean> {
     return (await this.#run({ kind: 'compare' }, await this.#containers())).kind === 'same';
@@ -153,8 +159,9 @@ export class ProjectDataCopy {
   }
 
   async #run(step: CopierStep, containers: readonly Freezable[]): Promise<CopierAnswer> {
-    const [{ engine, timers, ids }, { from, to, index, isDurable = false }] = [this.#context, this.#request];
-    const setting = { from, to, index, isDurable, socket: engine.socket, containers, daemon: process.pid };
+    const [{ engine, timers, ids }, { from, to, index, mayBeLinked, isDurable = false }] = [this.#context, this.#request];
+    const copy = { from, to, index, mayBeLinked, isDurable };
+    const setting = { ...copy, socket: engine.socket, containers, daemon: process.pid };
     const how = { activation: ids.fresh('copy'), timers, signal: this.#signal, limitMs: STEP_LIMIT_MS };
     const skipped = [...this.#skipped, ...(this.#request.skipped ?? [])];
     return runDataCopier({ ...setting, ...step, skipped }, how);

@@ -16,4 +16,10 @@ export const snapshotPaths = (state: Rooted): MirrorPaths => ({
   from: dataDirectory(state),
   to: dataDirectory({ root: snapshotRoot(state) }),
   index: join(snapshotRoot(state), 'index'),
+  mayBeLinked: true,
 });
+
+export const HELD_PREFIX = `${OWN_FILES}held-`;
+
+/** Where a backup's files lie until it is packed, if the next backup needs the snapshot before that. */
+export const heldRoot = ({ root }: Rooted, id: string): string => join(root, HELD_PREFIX + id);

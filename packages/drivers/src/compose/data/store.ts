@@ -1,4 +1,4 @@
-// Manages a project's backups. All are packed from its snapshot, which may be touched only in the state's turn, that
+// Manages a project's backups. All are packed from its snapshot, which may be changed only in the state's turn, that
 // is, inside `backup.inTurn`.
 import { join } from 'node:path';
 import type { LeasePort } from '@idunn/authority';
@@ -12,7 +12,8 @@ import type { ComposeContext } from '../context.ts';
 import { addPlainProject } from '../move/move-out.ts';
 import { stagingRoot } from '../move/note.ts';
 import { factsOfCopy } from './facts.ts';
-import { holdsSnapshot, type PackingJob, pack, packingJobs } from './packing.ts';
+import { SnapshotHolds } from './holds.ts';
+import { type PackingJob, pack, packingJobs } from './packing.ts';
 import { type ProjectCopyRequest, ProjectDataCopy } from './project-copy.ts';
 import { snapshotPaths, snapshotRoot } from './snapshot-place.ts';
 
@@ -26,10 +27,12 @@ export interface ProjectStoreDeps {
 
 export class ProjectStore {
   readonly deps: ProjectStoreDeps;
+  readonly holds: SnapshotHolds;
   readonly #closed = new AbortController();
 
   constructor(deps: ProjectStoreDeps) {
     this.deps = deps;
+    this.holds = new SnapshotHolds(deps.context);
   }
 
   /** The store port for `BackupDriver.take`, which calls `snapshot` in the state's turn. */
@@ -42,31 +45,28 @@ export class ProjectStore {
         const facts = await factsOfCopy(this.deps.context, { state, release }, copied.value);
         const root = snapshotRoot(state);
         const lacks = await addPlainProject(this.deps.context, { target: about.target, release, launch, root }, signal);
-        return ok({ ...facts, flaws: [...facts.flaws, ...lacks], exactCopy: root });
+        return ok({ ...facts, flaws: [...facts.flaws, ...lacks], exactCopy: this.holds.hold(state) });
       },
     };
   }
 
-  /** Frees the snapshot for a new copy, by packing the backup that still depends on it. Call it in the state's turn. */
+  /** Frees the snapshot for a new copy. Call it in the state's turn. */
   async openSnapshot(
     target: string,
     state: StateContract,
     signal: AbortSignal,
     how: Pick<ProjectCopyRequest, 'isDurable'> = {},
   ): Promise<Outcome<ProjectDataCopy>> {
-    const { context, backup } = this.deps;
-    for (const job of await packingJobs(context, target)) {
-      const packed = job.copy === snapshotRoot(state) ? await pack(context, backup.scratch, job, signal) : null;
-      if (packed?.ok === false) return packed;
-    }
-    return ok(new ProjectDataCopy(context, { target, ...snapshotPaths(state), ...how }, signal));
+    const freed = await this.#free(target, state, signal);
+    if (!freed.ok) return freed;
+    return ok(new ProjectDataCopy(this.deps.context, { target, ...snapshotPaths(state), ...how }, signal));
   }
 
   /** Packs a target's waiting backups. Returns a refusal only if packing the backup `needed` fails. */
   async packWaiting(target: string, signal: AbortSignal, needed?: string): Promise<Outcome<unknown>> {
     for (const job of await packingJobs(this.deps.context, target)) {
       if (needed !== undefined && job.file !== needed) continue;
-      const packed = await this.#packInTurn(job, signal);
+      const packed = await this.#pack(job, signal);
       if (!packed.ok && needed !== undefined) return packed;
       if (!packed.ok) this.deps.context.warn(packed.refusal.reason, target);
     }
@@ -89,11 +89,12 @@ export class ProjectStore {
 
   /** Deletes the snapshot of a removed project. Its backups stay, so they are packed first. */
   async dropSnapshot(target: string, state: Pick<StateContract, 'root'>): Promise<void> {
-    const { context, backup } = this.deps;
     await this.packWaiting(target, this.#closed.signal);
     await removeTree(stagingRoot(state));
-    if (!isThere(snapshotRoot(state)) || (await packingJobs(context, target)).some(holdsSnapshot)) return;
-    await backup.inTurn(state.root, () => removeTree(snapshotRoot(state)));
+    if (!isThere(snapshotRoot(state))) return;
+    await this.deps.backup.inTurn(state.root, async () => {
+      if ((await this.#free(target, state, this.#closed.signal)).ok) await removeTree(snapshotRoot(state));
+    });
   }
 
   /** Stops the packing. The next daemon takes it up again. */
@@ -101,10 +102,20 @@ export class ProjectStore {
     this.#closed.abort();
   }
 
-  #packInTurn(job: PackingJob, outer: AbortSignal): Promise<Outcome<unknown>> {
+  async #free(target: string, state: Pick<StateContract, 'root'>, signal: AbortSignal): Promise<Outcome<unknown>> {
+    for (const job of await this.holds.free(target, state, signal)) {
+      const packed = await this.#pack(job, signal);
+      if (!packed.ok) return packed;
+    }
+    return ok(null);
+  }
+
+  #pack(job: PackingJob, outer: AbortSignal): Promise<Outcome<unknown>> {
     const { context, backup } = this.deps;
-    return backup.inTurn(job.stateRoot, () =>
-      pack(context, backup.scratch, job, AbortSignal.any([outer, this.#closed.signal])),
+    const signal = AbortSignal.any([outer, this.#closed.signal]);
+    // The backups share parts, so they are packed one at a time. That is not the state's turn, which a deployment needs.
+    return backup.inTurn(`${job.stateRoot} packing`, () =>
+      this.holds.readJob(job, signal, (current, stop) => pack(context, backup.scratch, current, stop)),
     );
   }
 }

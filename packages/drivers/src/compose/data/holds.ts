@@ -1,0 +1,122 @@
+// A backup reads the snapshot outside the state's turn, so a deployment may need the snapshot meanwhile. The backup's
+// files then get hard links in a directory of their own, and the backup starts again from there.
+import { join } from 'node:path';
+import type { StateContract } from '@idunn/config';
+import { type Outcome, ok } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
+import type { HeldCopy } from '@idunn/stores';
+import { namesIn } from '@idunn/system/files';
+import type { ComposeContext } from '../context.ts';
+import { dataDirectory } from '../names.ts';
+import { holdsSnapshot, moveJob, type PackingJob, packingJobs } from './packing.ts';
+import { ProjectDataCopy } from './project-copy.ts';
+import { CopyReaders } from './readers.ts';
+import { HELD_PREFIX, heldRoot, snapshotRoot } from './snapshot-place.ts';
+
+type Rooted = Pick<StateContract, 'root'>;
+
+/** A backup that somebody waits for. Unlike a packing job, it ends with the daemon. */
+interface Hold {
+  directory: string;
+  readonly released: Promise<void>;
+}
+
+export class SnapshotHolds {
+  readonly #context: ComposeContext;
+  readonly #readers = new CopyReaders();
+  readonly #holds = new Map<string, Hold>();
+
+  constructor(context: ComposeContext) {
+    this.#context = context;
+  }
+
+  /** Keeps the snapshot's present files until their release. Call it in the state's turn. */
+  hold(state: Rooted): HeldCopy {
+    const [id, released] = [this.#context.ids.fresh('backup'), Promise.withResolvers<void>()];
+    const hold: Hold = { directory: snapshotRoot(state), released: released.promise };
+    this.#holds.set(id, hold);
+    return {
+      read: (signal, work) => this.#readers.read(id, signal, (stop) => work(hold.directory, stop)),
+      release: () =>
+        this.#readers.interrupt(id, async () => {
+          this.#holds.delete(id);
+          released.resolve();
+          await removeTree(heldRoot(state, id));
+        }),
+    };
+  }
+
+  /** Runs long work on the files of a job, unless the job has ended. `interruptJob` makes it start again. */
+  readJob(
+    job: PackingJob,
+    signal: AbortSignal,
+    work: (job: PackingJob, signal: AbortSignal) => Promise<Outcome<unknown>>,
+  ): Promise<Outcome<unknown>> {
+    return this.#readers.read(job.file, signal, async (stop) => {
+      const current = await this.#current(job);
+      return current === undefined ? ok(null) : work(current, stop);
+    });
+  }
+
+  /** Runs work on the files of a job without waiting for its packing. Returns `null` if the job has ended. */
+  interruptJob<T>(job: PackingJob, work: (job: PackingJob) => Promise<T>): Promise<T | null> {
+    return this.#readers.interrupt(job.file, async () => {
+      const current = await this.#current(job);
+      return current === undefined ? null : work(current);
+    });
+  }
+
+  /**
+   * Moves every backup off the snapshot. Call it in the state's turn. Where no hard links can be made, it waits for
+   * the holds, and returns the jobs that must be packed first.
+   */
+  async free(target: string, state: Rooted, signal: AbortSignal): Promise<readonly PackingJob[]> {
+    for (const [id, hold] of this.#holds) {
+      if (hold.directory !== snapshotRoot(state)) continue;
+      await this.#readers.interrupt(id, async () => {
+        const held = heldRoot(state, id);
+        if (this.#holds.has(id) && (await this.#link({ target, state, held }, signal))) hold.directory = held;
+      });
+      if (hold.directory === snapshotRoot(state) && !signal.aborted) await hold.released;
+      signal.throwIfAborted();
+    }
+
+    const unmoved: PackingJob[] = [];
+    for (const job of await packingJobs(this.#context, target)) {
+      if (job.copy !== snapshotRoot(state)) continue;
+      await this.interruptJob(job, async (current) => {
+        if (!holdsSnapshot(current)) return;
+        const held = heldRoot(state, this.#context.ids.fresh('backup'));
+        const isLinked = await this.#link({ target, state, held, isDurable: true }, signal);
+        if (isLinked) await moveJob(this.#context, current, held);
+        else unmoved.push(current);
+      });
+    }
+    await this.#sweep(target, state);
+    return unmoved;
+  }
+
+  async #link(
+    { target, state, held, isDurable = false }: { target: string; state: Rooted; held: string; isDurable?: boolean },
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const paths = { from: dataDirectory({ root: snapshotRoot(state) }), to: dataDirectory({ root: held }) };
+    const linked = await new ProjectDataCopy(this.#context, { target, ...paths, index: null, isDurable }, signal).link();
+    if (!linked.ok) await removeTree(held);
+    return linked.ok;
+  }
+
+  /** Deletes the links that a dead daemon has left. */
+  async #sweep(target: string, state: Rooted): Promise<void> {
+    const used = [
+      ...(await packingJobs(this.#context, target)).map(({ copy }) => copy),
+      ...[...this.#holds.values()].map(({ directory }) => directory),
+    ];
+    for (const name of await namesIn(state.root))
+      if (name.startsWith(HELD_PREFIX) && !used.includes(join(state.root, name))) await removeTree(join(state.root, name));
+  }
+
+  async #current({ target, file }: PackingJob): Promise<PackingJob | undefined> {
+    return (await packingJobs(this.#context, target)).find((job) => job.file === file);
+  }
+}
