@@ -1,5 +1,5 @@
 import type { Plan, RehearsalContract } from '@idunn/config';
-import type { Digest, Evidence, Outcome } from '@idunn/kernel';
+import type { Digest, Evidence, Outcome, Refusal } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
 import type { ReleaseProgress } from '@idunn/release';
 import { z } from 'zod';
@@ -78,7 +78,7 @@ export interface MigrationGrant extends StateChange, Omit<BackupVersion, 'revisi
   readonly epoch: number;
   /** The incumbent keeps the lease under `epoch`, and serves during the backup and the run. */
   readonly overlap?: true;
-  /** The rehearsal changed nothing, so the run needs no backup. */
+  /** The run goes without a backup: the rehearsal changed nothing, or the disk has no room for one. */
   readonly withoutBackup?: true;
   /** The containers whose data the run converts, as the rehearsal did. The conversion needs `incumbent` to be set. */
   readonly upgrades?: readonly string[];
@@ -126,6 +126,8 @@ export interface MigrationRehearsal extends ReplayedStart {
   readonly warnings?: readonly string[];
   /** An older agent omits this field. */
   readonly undo?: UndoOutlook;
+  /** Why the backup before this change would not fit. An older agent refuses the rehearsal instead. */
+  readonly noRoomForBackup?: Refusal;
 }
 
 /**

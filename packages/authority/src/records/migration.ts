@@ -105,7 +105,7 @@ export const migrationSchema = z.strictObject({
   /** The epoch of the single-use grant, durable with the handover's intent (I6). */
   epoch: epochSchema.exactOptional(),
   digest: nameSchema.exactOptional(),
-  /** The rehearsal changed nothing, so Idunn takes no backup and restores none. */
+  /** Idunn takes no backup and restores none: the rehearsal changed nothing, or the disk has no room for one. */
   withoutBackup: z.literal(true).exactOptional(),
   /** Processes that are unchanged in the new build keep running and writing, so Idunn restores nothing (P6). */
   keepsUnchanged: z.literal(true).exactOptional(),

@@ -108,6 +108,7 @@ export const migration: CallRows<MigrationPort> = {
         programMs,
         warnings,
         undo,
+        noRoomForBackup: undoOutlookSchema.shape.obstacles.unwrap().element.exactOptional(),
         database: databaseFindingsSchema.exactOptional(),
         ...inspectionAnswered,
       }),

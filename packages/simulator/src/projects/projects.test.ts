@@ -18,6 +18,8 @@ const killWebsite: Deed = ({ sim }) => sim.kill('app');
 const BREAKING = { trial: 'breaks-old' } as const;
 const MOVING = { takeOver: 'works' } as const;
 const SHAREABLE = { isShareable: true } as const;
+const FULL = { outgrowsDisk: true } as const;
+const upAtRisk = (ref: string): Deed => ({ kind: 'up', ref, withoutUndo: true });
 const REINDEXING = { trial: 'reindexes' } as const;
 const [OLD, NEW] = ['good/1 database worker', 'good/2 database worker'];
 
@@ -169,6 +171,31 @@ const COURSES: Readonly<Record<string, Course>> = {
     starts: ['worker'],
     hasNoGap: true,
   },
+  'new code without room for a snapshot': { project: FULL, deeds: [FIRST, up('good/2')], running: OLD, starts: [] },
+  'a deployment without a snapshot': {
+    project: { ...FULL, ...BREAKING },
+    deeds: [FIRST, upAtRisk('good/2')],
+    running: NEW,
+    starts: ['migrate good/2', 'database', 'worker'],
+  },
+  'a failure without a snapshot': {
+    project: { ...FULL, ...BREAKING },
+    deeds: [FIRST, upAtRisk('exits-after-grant/2')],
+    running: OLD,
+  },
+  'an overlap without a snapshot': {
+    project: { ...FULL, ...SHAREABLE },
+    deeds: [FIRST, upAtRisk('good/2')],
+    running: NEW,
+    hasNoGap: true,
+  },
+  'a rollback without room for a snapshot': {
+    project: FULL,
+    deeds: [FIRST, upAtRisk('good/2'), { kind: 'rollback', to: null }],
+    running: OLD,
+    starts: ['worker'],
+  },
+  'a start without room for a snapshot': { project: FULL, deeds: [FIRST, { kind: 'down' }, up('good/1')], running: OLD },
   'a restart': { deeds: [FIRST, { kind: 'restart' }], running: OLD, starts: ['database', 'worker'] },
   'a death of the website': { deeds: [FIRST, killWebsite], running: OLD, starts: [] },
   'a restart of the engine': {

@@ -5,6 +5,8 @@ export interface SimulatedProject {
   /** What the trial finds of the old version on the migrated copy. By default it survives. */
   readonly trial?: 'breaks-old' | 'untried' | 'upgrades' | 'reindexes';
   readonly bypassesRoute?: true;
+  /** Once the project has run, the disk has no room for a snapshot. */
+  readonly outgrowsDisk?: true;
   /** Plain Compose runs the project, and the first deployment takes it over. */
   readonly takeOver?: 'works' | 'copy-fails';
   /** The website has no volume, so two of its containers may run at once. */

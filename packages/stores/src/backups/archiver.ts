@@ -9,6 +9,7 @@ import { neutraliseSqlite } from '../scrub/sqlite.ts';
 import { trimCopy } from '../scrub/trim-copy.ts';
 import { trimProject } from '../scrub/trim-project.ts';
 import { countUnpacked } from './counts.ts';
+import { NoRoomForArchive } from './packed-size.ts';
 import { findChanges, packChanges } from './parts/changes.ts';
 import { packPart, planPart } from './parts/new-part.ts';
 import { NOWHERE, readArchive } from './read-archive.ts';
@@ -64,6 +65,6 @@ async function follow(orders: ArchiverOrders): Promise<Outcome<ArchiverResult<Ar
 
 const answer: ArchiverAnswer<unknown> = await follow(JSON.parse(await text(process.stdin)) as ArchiverOrders).then(
   (outcome) => ({ kind: 'done', outcome }),
-  (error: unknown) => ({ kind: 'failed', because: messageOf(error) }),
+  (error: unknown) => ({ kind: error instanceof NoRoomForArchive ? 'no-space' : 'failed', because: messageOf(error) }),
 );
 writeSync(1, `${JSON.stringify(answer)}\n`);

@@ -61,7 +61,10 @@ export type ArchiverResult<Orders extends ArchiverOrders> = {
   'pack-changes': BackupManifest;
 }[Orders['kind']];
 
-export type ArchiverAnswer<Result> = { readonly kind: 'done'; readonly outcome: Outcome<Result> } | Failed;
+export type ArchiverAnswer<Result> =
+  | { readonly kind: 'done'; readonly outcome: Outcome<Result> }
+  | { readonly kind: 'no-space'; readonly because: string }
+  | Failed;
 
 const FAILURES = {
   pack: ['backup-failed', 'The backup could not be packed'],
@@ -87,5 +90,5 @@ export async function runArchiver<Orders extends ArchiverOrders>(
   const answer = await runProgram<ArchiverAnswer<ArchiverResult<Orders>>>(ARCHIVER, orders, context);
   if (answer.kind === 'done') return answer.outcome;
   const [code, what] = FAILURES[orders.kind];
-  return refused(refusal(code, `${what}: ${answer.because}.`));
+  return refused(refusal(answer.kind === 'no-space' ? 'backup-no-space' : code, `${what}: ${answer.because}.`));
 }

@@ -1,16 +1,17 @@
 import { existsSync } from 'node:fs';
-import { mkdir, open, realpath, rename, truncate, unlink } from 'node:fs/promises';
+import { mkdir, realpath, rename, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { isErrno, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { backgroundWork } from '@idunn/kernel/helper';
+import { backgroundWork, type CopyContext } from '@idunn/kernel/helper';
+import { removeTree } from '@idunn/kernel/ownership';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
 import { failed } from '../store/root-snapshot.ts';
 import { type BackupDeps, type CopiedState, copyState, type StateCopyRequest } from './copy-state.ts';
 import { type BackupFile, bytesOf } from './directory.ts';
 import { type BackupManifest, withWarnings } from './manifest.ts';
 import { inParts } from './parts/layout.ts';
+import { dropUnfinishedParts } from './parts/unfinished.ts';
 import { runArchiver } from './run-archiver.ts';
-import type { Scratch } from './scratch.ts';
 import { obstaclesTo } from './warnings.ts';
 
 /** Whether the backup is known to hold every byte of its stores. */
@@ -43,13 +44,21 @@ export async function takeBackup(
 
     const copied = await copyState(deps, request, signal);
     if (!copied.ok) return copied;
-    const { parts } = copied.value;
-    // Shared parts change only in the state's turn.
+    const { parts, isExact, copy } = copied.value;
+    // These shared parts change only in the state's turn. A project's have a turn of their own.
     if (parts === null) onCopied();
-    const packed = await pack(scratch, id, copied.value, draft, signal).finally(copied.value.copy.release);
+    const isInParts = parts !== null || (isExact && request.shared !== undefined);
+    const packed = await copy
+      .read(signal, async (directory, stop) => {
+        // A backup in parts is a directory. An interrupted attempt may have written a part of the draft.
+        await removeTree(draft);
+        await (isInParts ? mkdir(draft, { mode: 0o700 }) : createEmpty(draft));
+        return pack(request, copied.value, { copy: directory, file: draft }, scratch.contextOf(id, stop));
+      })
+      .finally(copy.release);
     if (!packed.ok) return packed;
 
-    const file = parts === null ? request.file : inParts(request.file);
+    const file = isInParts ? inParts(request.file) : request.file;
     if (existsSync(file)) return unwritable(file, EXISTS);
     await rename(draft, file);
     syncDirectory(dirname(file));
@@ -63,22 +72,21 @@ export async function takeBackup(
 }
 
 async function pack(
-  scratch: Scratch,
-  id: string,
-  { facts, parts, isExact, copy: held }: CopiedState,
-  draft: string,
-  signal: AbortSignal,
+  { shared }: TakeRequest,
+  { facts, parts, isExact }: CopiedState,
+  { copy, file }: Readonly<{ copy: string; file: string }>,
+  context: CopyContext,
 ): Promise<Outcome<BackupManifest>> {
-  // A backup in parts is a directory, so a directory replaces the draft file.
-  if (parts !== null) await unlink(draft).then(() => mkdir(draft, { mode: 0o700 }));
-  const whole = isExact ? ({ kind: 'pack-exact' } as const) : ({ kind: 'pack' } as const);
-  const how = parts === null ? whole : ({ kind: 'pack-changes', ...parts } as const);
-  return held.read(signal, async (copy, stop) => {
-    // An interrupted attempt may have written a part of the file.
-    if (parts === null) await truncate(draft);
-    return runArchiver({ ...how, copy, file: draft, facts }, scratch.contextOf(id, stop));
-  });
+  if (parts !== null) return runArchiver({ kind: 'pack-changes', ...parts, copy, file, facts }, context);
+  if (!isExact || shared === undefined)
+    return runArchiver({ kind: isExact ? 'pack-exact' : 'pack', copy, file, facts }, context);
+  const orders = { root: copy, file, facts, shared, renewsParts: true };
+  const packed = await runArchiver({ kind: 'pack-exact-parts', ...orders }, context);
+  if (!packed.ok) await dropUnfinishedParts(orders);
+  return packed;
 }
+
+const createEmpty = (file: string): Promise<void> => writeFile(file, '', { flag: 'wx', mode: 0o600 });
 
 const EXISTS = 'it exists, and a backup replaces nothing';
 
@@ -89,7 +97,7 @@ async function beginDraft({ file, state, shared }: TakeRequest, draft: string): 
     const realFile = join(await realpath(dirname(file)), basename(file));
     const root = await realpath(state.root).catch(() => state.root);
     if (realFile.startsWith(`${root}/`)) return 'it would lie inside the data directory';
-    await (await open(draft, 'wx', 0o600)).close();
+    await createEmpty(draft);
     return null;
   } catch (error) {
     return isErrno(error, 'ENOENT') ? 'its directory does not exist' : messageOf(error);

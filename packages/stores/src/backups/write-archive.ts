@@ -1,5 +1,6 @@
 import { constants, readFileSync, readlinkSync } from 'node:fs';
 import { open } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { fileChunks } from '@idunn/kernel/helper';
@@ -10,6 +11,7 @@ import { keptMode } from '../copy/copy-file.ts';
 import { holesIn, isSparse } from '../copy/sparse.ts';
 import { walk } from '../copy/walk.ts';
 import { type ArchiveEntry, ContentDigest, type EntryDetails, MANIFEST, SPARSE, STATE } from './manifest.ts';
+import { PackedSize } from './packed-size.ts';
 
 /** A restore waits for the backup of the old state, so speed matters more than size. */
 const GZIP = { level: 1, chunkSize: 131_072 };
@@ -36,7 +38,7 @@ export const writeArchive = (copy: string, to: string, facts: Facts): Promise<vo
 
 /** Packs the sources into an archive. `sources` is read twice, because the manifest with the digest comes first. */
 export async function writeSources(sources: () => Iterable<ArchiveSource>, to: string, facts: Facts): Promise<void> {
-  const content = new ContentDigest();
+  const [content, size] = [new ContentDigest(), new PackedSize()];
   let holeBytes = 0;
   for (const { entry, details, file } of sources()) {
     content.begin(entry);
@@ -44,9 +46,11 @@ export async function writeSources(sources: () => Iterable<ArchiveSource>, to: s
     const chunks = entry.size <= PIECE_BYTES ? [readFileSync(file)] : fileChunks(file, { highWaterMark: PIECE_BYTES });
     for await (const chunk of chunks) {
       content.take(chunk);
+      size.take(chunk);
       if (details.isSparse) holeBytes += holesIn(chunk);
     }
   }
+  size.checkRoomIn(dirname(to));
   const manifest = { ...facts, ...content.end(), ...(holeBytes === 0 ? {} : { holeBytes }) };
   await writeEntries(to, manifest, (add) => addSources(add, sources()));
 }

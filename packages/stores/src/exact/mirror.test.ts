@@ -17,6 +17,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { removeTree } from '@idunn/kernel/ownership';
+import { linkTree } from './link-tree.ts';
 import { mirror, type PassOrders } from './mirror.ts';
 import { distrust, type MirrorEntry } from './mirror-index.ts';
 import { decodePath, encodePath } from './names.ts';
@@ -45,6 +46,21 @@ test('a copy keeps owners, modes, times, holes, links, attributes and odd names'
   const { from, to, pass } = bench(t);
   assert.deepEqual((await pass()).flaws, []);
   assert.deepEqual(describeTree(to), describeTree(from));
+});
+
+test('links to a copy stay as they were, and cost the next pass no reading', async (t) => {
+  const { home, from, to, pass } = bench(t);
+  writeFileSync(join(from, 'table'), 'old rows');
+  await pass();
+  const [linked, before] = [join(home, 'linked'), describeTree(to)];
+  linkTree(to, linked);
+  assert.equal((await pass({ checksCopy: true, mayBeLinked: true })).readBytes, 0);
+
+  appendFileSync(join(from, 'table'), ' and new ones');
+  await pass({ checksCopy: true, mayBeLinked: true });
+  assert.equal(readFileSync(join(to, 'table'), 'utf8'), 'old rows and new ones');
+  await removeTree(to);
+  assert.deepEqual(describeTree(linked), before);
 });
 
 test('a second pass reads nothing, also if it checks the copy', async (t) => {

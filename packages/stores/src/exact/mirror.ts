@@ -55,7 +55,6 @@ export interface PassResult {
   readonly changes: number;
   readonly entries: number;
   readonly bytes: number;
-  readonly roomBytes: number;
   readonly flaws: readonly string[];
 }
 
@@ -65,8 +64,8 @@ export async function mirror(orders: PassOrders, known: MirrorEntry | undefined)
   if (top?.status.isDirectory() !== true) throw new Error(`${orders.from} is not a directory`);
   const pass = new Pass(orders);
   const entry = await pass.directory(top, '', known).finally(() => process.chdir('/'));
-  const { changes, entries, bytes, roomBytes, flaws } = pass;
-  return { top: entry, changes, entries, bytes, roomBytes, flaws };
+  const { changes, entries, bytes, flaws } = pass;
+  return { top: entry, changes, entries, bytes, flaws };
 }
 
 const statusOf = (path: Buffer): Stats | undefined => lstatSync(path, { throwIfNoEntry: false });
@@ -78,7 +77,6 @@ class Pass {
   changes = 0;
   entries = 0;
   bytes = 0;
-  roomBytes = 0;
   readonly flaws: string[] = [];
   readonly #orders: PassOrders;
   readonly #to: RawPath;
@@ -131,7 +129,6 @@ class Pass {
       if (status.isDirectory()) directories.push(name);
       else {
         this.bytes += status.isFile() ? status.size : 0;
-        this.roomBytes += (status.blocks * 512) / status.nlink;
         if (status.nlink === 1 && !this.#orders.checksCopy && this.#isCurrent(status, null, last)) continue;
         const entry = await this.#leaf(name, path, status, last);
         if (entry === null) await this.#forget(known, above, name);

@@ -33,6 +33,7 @@ import { chooseMigration, keepsSchema, limitMs, named, SNAPSHOT_CHANGE, unmarked
 import { whyForeign, whyUnfit } from './cut.ts';
 import { incumbentOn, isSkippable, withFindings, withoutCommand } from './findings.ts';
 import { whyUpdateUntried } from './image-update.ts';
+import { judgeNoRoom } from './no-room.ts';
 import { judgeUndo } from './undo-outlook.ts';
 import { suggestRollback } from './ways-back.ts';
 
@@ -224,8 +225,17 @@ export function* rehearseMigration(
   const tried = { ...migration, step: 'rehearsed', expectedGapMs: database?.untried ? null : expectedGapMs } as const;
   const isIdle = changedNothing === true || database?.changesState === false;
   const rehearsed = maySkip && isIdle ? withoutCommand(tried, database) : tried;
-  const next = database === undefined ? rehearsed : withFindings(e, plan, rehearsed, database);
-  const warnings = [...(outcome.value.warnings ?? []), ...(yield* judgeUndo(tx, plan, next, undo))];
+  const found = database === undefined ? rehearsed : withFindings(e, plan, rehearsed, database);
+
+  const { noRoomForBackup } = outcome.value;
+  const noRoom = noRoomForBackup && !found.withoutBackup ? judgeNoRoom(tx, e, plan, noRoomForBackup) : null;
+  if (noRoom?.ok === false) return yield fail(noRoom.refusal);
+  const next: Migration = noRoom === null ? found : { ...found, withoutBackup: true };
+  const warnings = [
+    ...(outcome.value.warnings ?? []),
+    ...(noRoom === null ? [] : [noRoom.value]),
+    ...(yield* judgeUndo(tx, plan, next, undo)),
+  ];
   const changes = { foreignMs: programMs, ...(warnings.length > 0 && { warnings }) };
   yield persist(tx.state, { migration: next, ...(database && { clock: 'restart' }), ...changes });
 }

@@ -31,7 +31,7 @@ const CHECK_EVERY = 64;
 const POSTGRES_FILES = ['PG_VERSION', 'postmaster.pid', 'global'];
 
 const orders = JSON.parse(await text(process.stdin)) as CopierOrders;
-const { from, to, index, socket, containers } = orders;
+const { from, to, index, socket, containers, spareBytes = SPARE_BYTES } = orders;
 const clock = systemClock();
 const counters = { calls: 0, readBytes: 0, grownBytes: 0 };
 const flaws = new Set(systemCalls() === null ? ['this Node.js cannot copy extended attributes'] : []);
@@ -46,7 +46,7 @@ function onChunk(readBytes: number, growsBytes: number): void {
   if (++counters.calls % CHECK_EVERY !== 0) return;
   // Exit if the daemon has died, because the next one may write to the same copy. This also ends a freeze (C3).
   if (process.ppid !== orders.daemon) process.exit(1);
-  if (counters.grownBytes > 0 && freeBytesAtSync(dirname(to)) < SPARE_BYTES)
+  if (counters.grownBytes > 0 && freeBytesAtSync(dirname(to)) < spareBytes)
     throw Object.assign(new Error('the disk is nearly full'), { code: 'ENOSPC' });
   counters.grownBytes = 0;
 }
@@ -74,12 +74,12 @@ async function copyPass(checksCopy: boolean): Promise<CopiedPass> {
     onWritten,
     onDirectory,
   };
-  const { top, changes, entries, bytes, roomBytes, ...rest } = await mirror({ from, to, ...passOptions }, copiedTree);
+  const { top, changes, entries, bytes, ...rest } = await mirror({ from, to, ...passOptions }, copiedTree);
   copiedTree = top;
   for (const flaw of rest.flaws) flaws.add(flaw);
 
   const tookMs = clock.monotonicMs() - startMs;
-  const cost = { tookMs, nextMs: tookMs, servers, roomBytes };
+  const cost = { tookMs, nextMs: tookMs, servers };
   return { kind: 'copied', isWhole: changes === 0, frozenMs: 0, entries, bytes, flaws: [...flaws], ...cost };
 }
 
@@ -133,7 +133,7 @@ async function runOrders(): Promise<CopierAnswer> {
     return takeBaseBackup({ ...orders, onChunk }).then(() => ({ kind: 'done' }));
   }
 
-  const noRoom = copiedTree === undefined ? whyNoRoom(orders) : null;
+  const noRoom = copiedTree === undefined ? whyNoRoom(orders, spareBytes) : null;
   if (noRoom !== null) return noRoom;
   if (index !== null) await dropIndex(index);
   const copied = orders.kind === 'approach' ? await approach() : await finish(orders);

@@ -68,7 +68,7 @@ export class SnapshotHolds {
 
   /**
    * Moves every backup off the snapshot. Call it in the state's turn. Where no hard links can be made, it waits for
-   * the holds, and returns the jobs that must be packed first.
+   * the holds, and returns the jobs that must be packed first. After an abort, a hold may still use the snapshot.
    */
   async free(target: string, state: Rooted, signal: AbortSignal): Promise<readonly PackingJob[]> {
     for (const [id, hold] of this.#holds) {
@@ -78,7 +78,6 @@ export class SnapshotHolds {
         if (this.#holds.has(id) && (await this.#link({ target, state, held }, signal))) hold.directory = held;
       });
       if (hold.directory === snapshotRoot(state) && !signal.aborted) await hold.released;
-      signal.throwIfAborted();
     }
 
     const unmoved: PackingJob[] = [];

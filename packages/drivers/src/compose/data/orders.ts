@@ -24,6 +24,8 @@ export interface CopierSetting extends MirrorPaths {
   readonly daemon: number;
   /** The copy must survive a power cut. */
   readonly isDurable?: boolean;
+  /** How much of the disk the copy leaves free, if not the usual amount. */
+  readonly spareBytes?: number;
 }
 
 export type CopierStep =
@@ -44,8 +46,6 @@ export interface CopiedPass extends PassCost {
   readonly frozenMs: number;
   readonly entries: number;
   readonly bytes: number;
-  /** What the copy takes on a disk. */
-  readonly roomBytes: number;
   /** How long another pass may take. */
   readonly nextMs: number;
   readonly flaws: readonly string[];

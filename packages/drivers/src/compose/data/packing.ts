@@ -8,6 +8,7 @@ import {
   type Outcome,
   ok,
   parseJsonOrNull,
+  type Refusal,
   refusal,
   refused,
   replaceFile,
@@ -20,6 +21,7 @@ import {
   type BackupFile,
   type BackupManifest,
   backupAt,
+  dropUnfinishedParts,
   fileNameOf,
   inParts,
   MANIFEST,
@@ -111,11 +113,11 @@ export async function pack(
     // Keep the job if the state root is missing: its disk may only be unmounted, with the copy still on it (I10).
     if (!isThere(job.stateRoot)) throw new Error(`${job.stateRoot} is missing`);
     const manifest = isThere(join(file, MANIFEST)) ? (await backupAt(file)).manifest : null;
-    const isUnpacked = manifest !== null && manifest.digest === manifest.project?.unpackedDigest;
-    if (isUnpacked && !isThere(dataDirectory({ root: copy }))) {
+    const isWaiting = manifest !== null && isUnpacked(manifest);
+    if (isWaiting && !isThere(dataDirectory({ root: copy }))) {
       context.warn(`${file} is deleted, because ${copy} had gone before it was packed`, target);
       await removeBackup(file);
-    } else if (isUnpacked) {
+    } else if (isWaiting) {
       const { entries: _, contentBytes: __, digest: ___, ...facts } = manifest;
       const orders = {
         root: copy,
@@ -128,16 +130,24 @@ export async function pack(
         { kind: 'pack-exact-parts', ...orders },
         scratch.contextOf(`pack-${target}`, signal),
       );
-      if (!packed.ok) throw new Error(packed.refusal.reason.replace(/^[^:]*: |\.$/g, ''));
+      if (!packed.ok) {
+        // The archiver may have been stopped after its last step.
+        if (isUnpacked((await backupAt(file)).manifest)) await dropUnfinishedParts(orders);
+        return notPacked(file, packed.refusal.reason.replace(/^[^:]*: |\.$/g, ''), packed.refusal.code);
+      }
     }
     // Delete the data that a restore has set aside only if a backup now contains it.
     if (isSetAside(job) ? manifest !== null : !holdsSnapshot(job)) await removeTree(copy);
     await unlinkIfThere(jobFile(context, job));
     return ok(null);
   } catch (error) {
-    const remedy = `Remove the cause, such as a full disk, and try again. To give that backup up, delete ${file}.`;
-    return refused(
-      refusal('backup-failed', `The backup ${file} could not be packed: ${messageOf(error)}.`, { remedy }),
-    );
+    return notPacked(file, messageOf(error));
   }
+}
+
+export const isUnpacked = ({ digest, project }: BackupManifest): boolean => digest === project?.unpackedDigest;
+
+function notPacked(file: string, because: string, code: Refusal['code'] = 'backup-failed'): Outcome<never> {
+  const remedy = `Remove the cause, such as a full disk, and try again. To give that backup up, delete ${file}.`;
+  return refused(refusal(code, `The backup ${file} could not be packed: ${because}.`, { remedy }));
 }

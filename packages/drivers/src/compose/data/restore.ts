@@ -3,13 +3,12 @@ import { join } from 'node:path';
 import type { Replaced, ReplaceRequest } from '@idunn/authority';
 import { messageOf, type Outcome, ok, refused } from '@idunn/kernel';
 import { isThere } from '@idunn/kernel/state-files';
-import { aboutOld, backupAt, fileNameOf, inParts, type QuickUnpack, replacedIn, stateOf } from '@idunn/stores';
+import { aboutOld, fileNameOf, inParts, replacedIn, stateOf } from '@idunn/stores';
 import { dataDirectory, livePlacement, projectDirectory } from '../names.ts';
 import { stopProject } from '../run/stop.ts';
 import { factsOfCopy } from './facts.ts';
-import { runDataCopier } from './orders.ts';
-import { listUnpacked, packingJobs } from './packing.ts';
-import { notCopied } from './refusals.ts';
+import { listUnpacked } from './packing.ts';
+import { replaceFromBackup } from './copy-back.ts';
 import type { ProjectStore } from './store.ts';
 
 export async function replaceProjectData(
@@ -17,7 +16,7 @@ export async function replaceProjectData(
   request: ReplaceRequest,
   signal: AbortSignal,
 ): Promise<Outcome<Replaced>> {
-  const { context, backup } = store.deps;
+  const { context } = store.deps;
   const { id, plan } = request;
   const [{ target }, state] = [plan, stateOf(plan)];
   // Stop every container, or one would go on writing to the data that is set aside.
@@ -28,7 +27,7 @@ export async function replaceProjectData(
   // because it then has no containers.
   if (!stopped.ok && isThere(projectDirectory(context, target)))
     return refused({ ...stopped.refusal, code: 'restore-unfinished' });
-  const replaced = await backup.replace({ ...request, quickly: fromPlainCopy(store, request, signal) }, signal);
+  const replaced = await replaceFromBackup(store, request, signal);
   if (!replaced.ok) return replaced;
   const aside = replacedIn(state, id);
   if (!isThere(dataDirectory({ root: aside }))) return replaced;
@@ -42,29 +41,6 @@ export async function replaceProjectData(
       return replaced;
     },
   );
-}
-
-/** Restores a snapshot that is not packed yet by copying it back. The function returns `null` for any other backup. */
-function fromPlainCopy(
-  { deps: { context, backup } }: ProjectStore,
-  { id, plan, file, digest }: ReplaceRequest,
-  signal: AbortSignal,
-): QuickUnpack {
-  return async (root) => {
-    const job = (await packingJobs(context, plan.target)).find((one) => one.file === file);
-    const manifest = (await backupAt(file).catch(() => null))?.manifest;
-    if (job === undefined || manifest?.digest !== digest || manifest.project?.unpackedDigest !== digest) return null;
-    const paths = { from: dataDirectory({ root: job.copy }), to: dataDirectory({ root }), index: null };
-    const orders = {
-      kind: 'approach',
-      ...paths,
-      socket: context.engine.socket,
-      containers: [],
-      daemon: process.pid,
-    } as const;
-    const answer = await runDataCopier(orders, backup.scratch.contextOf(id, signal));
-    return answer.kind === 'copied' ? ok(null) : notCopied({ target: plan.target, to: paths.to }, answer);
-  };
 }
 
 async function listSetAside({ deps }: ProjectStore, request: ReplaceRequest, aside: string): Promise<string> {

@@ -18,7 +18,7 @@ function roomOfTree(directory: string): number {
   return bytes;
 }
 
-export function mayShareBlocks(directories: readonly string[]): boolean {
+function mayShareBlocks(directories: readonly string[]): boolean {
   const types = new Set(directories.map((directory) => statfsSync(directory).type));
   return types.size === 1 && SHARING_TYPES.some((type) => types.has(type));
 }
@@ -27,8 +27,8 @@ export function mayShareBlocks(directories: readonly string[]): boolean {
  * Checks that a copy fits on the disk. This measures both trees, so it is only for a copy without an index. Any other
  * copy stops by itself before the disk is full.
  */
-export function whyNoRoom({ from, to }: MirrorPaths): NoSpace | null {
+export function whyNoRoom({ from, to }: MirrorPaths, spareBytes: number): NoSpace | null {
   if (mayShareBlocks([from, dirname(to)])) return null;
-  const [neededBytes, freeBytes] = [roomOfTree(from) - roomOfTree(to) + SPARE_BYTES, freeBytesAtSync(dirname(to))];
+  const [neededBytes, freeBytes] = [roomOfTree(from) - roomOfTree(to) + spareBytes, freeBytesAtSync(dirname(to))];
   return neededBytes > freeBytes ? { kind: 'no-space', neededBytes, freeBytes } : null;
 }

@@ -25,9 +25,8 @@ import { dataDirectory } from '../names.ts';
 import { endUpgrade, upgradeLive } from '../postgres/live.ts';
 import { FREEZE_BUDGET_MS } from './budget.ts';
 import { factsOfCopy } from './facts.ts';
-import { listUnpacked, packingJobs } from './packing.ts';
+import { holdsSnapshot, listUnpacked, packingJobs } from './packing.ts';
 import { ProjectDataCopy, seconds } from './project-copy.ts';
-import { whyNoRoomForUndo } from './refusals.ts';
 import { snapshotPaths, snapshotRoot } from './snapshot-place.ts';
 import type { ProjectStore } from './store.ts';
 
@@ -48,7 +47,10 @@ export class ProjectSnapshots {
     this.#grants = new GrantStore(join(store.deps.context.directories.state, 'migrations'));
   }
 
-  /** Copies as much as possible before the pause. That also reveals a full disk while the old version still serves. */
+  /**
+   * Copies as much as possible before the pause. That also reveals a full disk while the old version still serves. The
+   * engine then decides whether the deployment goes on without a snapshot.
+   */
   async prepare(
     { plan, backupRoot }: StateChange,
     rehearsed: MigrationRehearsal,
@@ -63,23 +65,27 @@ export class ProjectSnapshots {
     const isEmpty = startsWithMark(rehearsed.database?.untried, 'noData');
     if (!isEmpty) progress?.({ step: 'snapshot', text: 'preparing the snapshot' });
     const approach = (stop: AbortSignal) =>
-      backup.inTurn(state.root, async () => {
-        const copy = await this.#store.openSnapshot(plan.target, state, stop, { isDurable: true });
-        if (!copy.ok) return copy;
-        this.#saveNotes.set(plan.target, await copy.value.save());
-        return copy.value.approach();
-      });
+      backup.inTurn(state.root, () =>
+        this.#store.updateSnapshot({ target: plan.target, state, isDurable: true }, stop, async (copy) => {
+          this.#saveNotes.set(plan.target, await copy.save());
+          return copy.approach();
+        }),
+      );
     const approached = await context.inBackground('backup', signal, approach, { directories: [state.root], progress });
-    if (!approached.ok) return approached;
+    // An upgrade deletes the old files, so it must be possible to undo it.
+    const needsUndo = rehearsed.database?.containers?.upgrades !== undefined;
+    if (!approached.ok) {
+      const mayGoOn = approached.refusal.code === 'backup-no-space' && !needsUndo && !signal.aborted;
+      return mayGoOn ? ok({ ...rehearsed, noRoomForBackup: approached.refusal }) : approached;
+    }
 
-    const { nextMs, roomBytes } = approached.value;
+    const { nextMs } = approached.value;
     const text = `${plan.target} may stand still for about ${seconds(nextMs)} during the snapshot`;
     const pauseWarning = nextMs > FREEZE_BUDGET_MS && { warnings: [...(rehearsed.warnings ?? []), `${text}.`] };
     if (pauseWarning) progress?.({ step: 'snapshot', text });
 
-    const obstacle = whyImmovable(state) ?? whyNoRoomForUndo([state.root, context.directories.releases], roomBytes);
-    // An upgrade deletes the old files, so it must be possible to undo it.
-    if (obstacle !== null && rehearsed.database?.containers?.upgrades) return refused(obstacle);
+    const obstacle = whyImmovable(state);
+    if (obstacle !== null && needsUndo) return refused(obstacle);
     // The data is restored only if the old version fails on the new data. Without findings, assume that it does.
     const mayNeedUndo = (rehearsed.database?.breaksOld.length ?? 1) > 0;
     const undo = mayNeedUndo && obstacle !== null && { undo: { obstacles: [obstacle], losses: [] } };
@@ -129,7 +135,7 @@ export class ProjectSnapshots {
   }
 
   /**
-   * Whether the data still equals the grant's snapshot. The snapshot is the grant's only until its backup is packed.
+   * Whether the data still equals the grant's snapshot. The snapshot is the grant's only until another backup needs it.
    */
   isUnchanged({ id, plan }: MigrationGrant): Promise<boolean> {
     const [{ context, backup }, state] = [this.#store.deps, stateOf(plan)];
@@ -139,7 +145,8 @@ export class ProjectSnapshots {
       new AbortController().signal,
     );
     const compare = async () =>
-      (await packingJobs(context, plan.target)).some(({ takenBy }) => takenBy === id) && copy.isCurrent();
+      (await packingJobs(context, plan.target)).some((job) => job.takenBy === id && holdsSnapshot(job)) &&
+      copy.isCurrent();
     return backup.inTurn(state.root, compare).catch(() => false);
   }
 
@@ -154,12 +161,13 @@ export class ProjectSnapshots {
       );
       if (earlierJob !== undefined) return ok(await backupAt(earlierJob.file));
 
-      const copy = await this.#store.openSnapshot(target, state, signal, { isDurable: true });
-      if (!copy.ok) return copy;
       // Take the time first. The old version may keep writing, so only earlier writes are certain to be in the copy.
       const takenAt = new Date(context.clock.wallMs()).toISOString();
+      const update = { target, state, isDurable: true, isPaused: true };
       // With overlap, the old version still serves, so only the freeze delays visitors. `complete` keeps it short.
-      const copied = await (grant.overlap ? copy.value.complete() : copy.value.catchUp(this.#saveNotes.get(target)));
+      const copied = await this.#store.updateSnapshot(update, signal, (copy) =>
+        grant.overlap ? copy.complete() : copy.catchUp(this.#saveNotes.get(target)),
+      );
       if (!copied.ok) return copied;
 
       const directory = await directoryOf(target, grant.backupRoot);

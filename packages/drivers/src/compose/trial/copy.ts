@@ -136,6 +136,14 @@ async function removeCopy(copy: IsolatedCopy, directory: string): Promise<void> 
   if (!isKept) await vacate(copy.context, directory);
 }
 
+/** Deletes the data that is kept for the next rehearsal, once the copy's present use has ended. */
+export const dropTrialCopy = (context: ComposeContext, target: string): Promise<void> =>
+  new Promise((resolve) => {
+    takeTurn(context, copyPlacement(context, target, 'trial', '').name, (earlierTurns) =>
+      earlierTurns.then(() => vacate(context, join(copiesDirectory(context, target), 'trial'))).finally(resolve),
+    );
+  });
+
 /** Removes the copies that an earlier daemon left. No rehearsal begins before that has ended. */
 export function removeLeftoverCopies(context: ComposeContext): void {
   takeTurn(context, SWEEP, async (earlierTurns) => {

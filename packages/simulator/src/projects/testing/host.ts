@@ -1,5 +1,5 @@
 import type { DatabaseFindings, EnginePorts, StopAnswer } from '@idunn/authority';
-import { ok } from '@idunn/kernel';
+import { ok, refusal, refused } from '@idunn/kernel';
 import type { Life } from '../../ports/life.ts';
 import type { SimulatedProject } from '../../world/project-plan.ts';
 import type { World } from '../../world/world.ts';
@@ -12,6 +12,8 @@ export interface ProjectWorld {
 }
 
 const GONE: StopAnswer = { kind: 'gone', proof: 'tree-empty', forced: false };
+
+const NO_ROOM = refusal('backup-no-space', 'The disk is too full for a snapshot.');
 
 const UPGRADE = {
   breaksOld: ['its database cannot read the new files'],
@@ -50,6 +52,7 @@ export function withContainers(at: ProjectWorld, life: Life, given: EnginePorts)
   const { world, containers, project } = at;
   const { workload, channel, migration, restore } = given;
   if (migration === undefined || restore === undefined) throw new TypeError('a project migrates and restores');
+  const lacksRoom = (): boolean => project.outgrowsDisk === true && containers.starts.length > 0;
   return {
     ...given,
     workload: {
@@ -87,13 +90,14 @@ export function withContainers(at: ProjectWorld, life: Life, given: EnginePorts)
       async rehearse(change, ...rest) {
         const passed = await migration.rehearse(change, ...rest);
         const database = findingsOf(project, change.incumbent !== undefined, containers.starts.length > 0);
-        return passed.ok ? ok({ ...passed.value, database }) : passed;
+        return passed.ok ? ok({ ...passed.value, database, ...(lacksRoom() && { noRoomForBackup: NO_ROOM }) }) : passed;
       },
       run(grant, signal) {
         if (grant.upgrades && (grant.incumbent || project.trial === 'reindexes')) containers.starts.push('upgrade');
         return migration.run(grant, signal);
       },
       async backUp(...asked) {
+        if (lacksRoom()) return refused(NO_ROOM);
         const taken = await migration.backUp(...asked);
         if (taken.ok) containers.backUp(taken.value.file, asked[0].overlap === true);
         return taken;

@@ -1,0 +1,83 @@
+// Restores a snapshot that is not packed yet by copying it back. The copy goes beside the data, which is then kept as a
+// backup. If the disk has no room for that, the undo of a deployment writes over the data instead.
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { grantIdOf, type Replaced, type ReplaceRequest } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
+import { type Outcome, ok, refusal, refused, replaceFile, syncToDisk } from '@idunn/kernel';
+import { OWN_FILES } from '@idunn/kernel/state-files';
+import { backupAt, isRestoredBy, isRestoring, restoringOnly, stateOf } from '@idunn/stores';
+import { readIfThere, unlinkIfThere } from '@idunn/system/files';
+import { dataDirectory } from '../names.ts';
+import { type CopierSetting, runDataCopier } from './orders.ts';
+import { isUnpacked, packingJobs } from './packing.ts';
+import { notCopied } from './refusals.ts';
+import type { ProjectStore } from './store.ts';
+
+/**
+ * Names the undo that writes over the data. Its exchange moves only the lease file, so a later daemon must finish that
+ * exchange in the same way.
+ */
+const inPlaceMark = ({ root }: StateContract): string => join(root, `${OWN_FILES}undone-in-place`);
+
+/** Replaces the data with any backup. Every container must be stopped. It is safe to repeat after a crash. */
+export async function replaceFromBackup(
+  store: ProjectStore,
+  request: ReplaceRequest,
+  signal: AbortSignal,
+): Promise<Outcome<Replaced>> {
+  const [{ backup }, { id }, state] = [store.deps, request, stateOf(request.plan)];
+  const hasExchangeBegun = (): boolean => isRestoring(state) || isRestoredBy(state, id);
+  if ((await readIfThere(inPlaceMark(state))) === id) {
+    if (hasExchangeBegun()) return replaceInPlace(store, request, signal);
+    await unlinkIfThere(inPlaceMark(state));
+    await syncToDisk(state.root);
+  }
+
+  const quickly = (root: string) => copyBack(store, request, { to: dataDirectory({ root }) }, signal);
+  const replaced = await backup.replace({ ...request, quickly }, signal);
+  // Nobody has written to the data of a failed deployment (P6), so nothing is lost with it.
+  const isUndo = (await unpackedJob(store, request))?.takenBy === grantIdOf(id);
+  if (replaced.ok || !isUndo || signal.aborted || hasExchangeBegun()) return replaced;
+  if (replaced.refusal.code !== 'backup-no-space' && replaced.refusal.code !== 'restore-failed') return replaced;
+  const marked = await replaceFile(inPlaceMark(state), id);
+  return marked.kind === 'durable' ? replaceInPlace(store, request, signal) : replaced;
+}
+
+function replaceInPlace(store: ProjectStore, request: ReplaceRequest, signal: AbortSignal): Promise<Outcome<Replaced>> {
+  // The service is down, so nothing else needs the rest of the disk.
+  const how = { to: dataDirectory(stateOf(request.plan)), isDurable: true, spareBytes: 0 };
+  const quickly = async (root: string): Promise<Outcome<unknown>> => {
+    const copied = await copyBack(store, request, how, signal);
+    // This code makes the engine try again, which then unpacks the backup.
+    if (copied === null) return refused(refusal('restore-unfinished', `${request.file} has just been packed.`));
+    return copied.ok ? ok(await mkdir(root, { mode: 0o700 })) : copied;
+  };
+  return store.deps.backup.replace({ ...request, digest: restoringOnly('database', request.digest), quickly }, signal);
+}
+
+async function unpackedJob({ deps }: ProjectStore, { plan, file, digest }: ReplaceRequest) {
+  const manifest = (await backupAt(file).catch(() => null))?.manifest;
+  if (manifest?.digest !== digest || !isUnpacked(manifest)) return undefined;
+  return (await packingJobs(deps.context, plan.target)).find((job) => job.file === file);
+}
+
+/** Returns `null` for a backup that is packed. */
+async function copyBack(
+  store: ProjectStore,
+  request: ReplaceRequest,
+  how: Pick<CopierSetting, 'to' | 'isDurable' | 'spareBytes'>,
+  signal: AbortSignal,
+): Promise<Outcome<unknown> | null> {
+  const { context, backup } = store.deps;
+  const job = await unpackedJob(store, request);
+  if (job === undefined) return null;
+  return store.holds.interruptJob(job, async ({ copy }) => {
+    // The packing may have ended between its last step and the removal of its job.
+    if ((await unpackedJob(store, request)) === undefined) return null;
+    const paths = { ...how, from: dataDirectory({ root: copy }), index: null };
+    const setting = { ...paths, socket: context.engine.socket, containers: [], daemon: process.pid };
+    const answer = await runDataCopier({ kind: 'approach', ...setting }, backup.scratch.contextOf(request.id, signal));
+    return answer.kind === 'copied' ? ok(null) : notCopied({ target: request.plan.target, to: how.to }, answer);
+  });
+}

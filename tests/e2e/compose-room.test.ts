@@ -1,0 +1,127 @@
+// A project whose data is large for its disk.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { globSync, readFileSync } from 'node:fs';
+import { mkdir, readdir, statfs } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { enterComposeHost } from './lib/compose-host.ts';
+import { addProject, composeFleet, type Project } from './lib/compose-project.ts';
+import { GUESTBOOK, GUESTBOOK_COMPOSE, guestbookPage, shown, sign } from './lib/guestbook.ts';
+import { until } from './lib/until.ts';
+
+const skip = await enterComposeHost();
+
+const NO_BACKUP = /took no backup before this deployment/;
+const SIZES = /needs \d+ MB in .*; \d+ MB are free/;
+
+const inSidecar = async (project: Project, line: string): Promise<string> => {
+  const { code, out, err } = await project.idunn('exec', 'guestbook', 'sidecar', '--', 'sh', '-c', line);
+  assert.equal(code, 0, err);
+  return out;
+};
+
+/** A live guestbook with a photo of `photoMb`, whose data has a disk of `diskMb` to itself. */
+async function onSmallDisk(t: TestContext, diskMb: number, photoMb: number, files = {}) {
+  let unmount = (): void => {};
+  t.after(() => unmount());
+  const fleet = await composeFleet(t);
+  const disk = join(fleet.directory, 'data');
+  await mkdir(disk, { recursive: true });
+  execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${diskMb}m,mode=0755`, 'tmpfs', disk]);
+  unmount = () => void execFileSync('umount', ['--lazy', disk]);
+  await fleet.daemon();
+  const project = await addProject(fleet, 'guestbook', { ...GUESTBOOK, ...files });
+  await project.firstUp();
+  const root = await project.stateRoot();
+  assert.equal(dirname(root), disk);
+  await until(
+    () => project.must('backup', 'guestbook', '--list'),
+    (listed) => /UTC +scheduled/.test(listed),
+    { againMs: 500 },
+  );
+  await sign(project, 'first');
+  await inSidecar(project, `head -c ${photoMb}M /dev/urandom > /entries/photo; chown 7:8 /entries/photo`);
+  const freeMb = async (): Promise<number> => statfs(disk).then(({ bavail, bsize }) => (bavail * bsize) / 1_024 ** 2);
+  return { project, root, freeMb };
+}
+
+test('data that fits only once is started, deployed at the operator’s risk, and rolled back', { skip }, async (t) => {
+  const { project, freeMb } = await onSmallDisk(t, 200, 80);
+  await project.must('down', 'guestbook');
+  assert.match(await project.must('up', 'guestbook'), NO_BACKUP);
+  assert.equal(await shown(project), 'one: first');
+
+  await project.commit(guestbookPage('two'));
+  const { code, err, out } = await project.idunn('up', 'guestbook');
+  assert.notEqual(code, 0);
+  assert.match(err + out, SIZES);
+  assert.match(err + out, /idunn up guestbook --without-undo/);
+  assert.equal(await shown(project), 'one: first');
+
+  assert.match(await project.must('up', 'guestbook', '--without-undo'), NO_BACKUP);
+  assert.equal(await shown(project), 'two: first');
+  assert.match(await project.must('rollback', 'guestbook'), NO_BACKUP);
+  assert.equal(await shown(project), 'one: first');
+
+  assert.match((await project.idunn('backup', 'guestbook')).err, SIZES);
+  assert.ok((await freeMb()) > 115, 'nothing keeps a part of a copy');
+});
+
+/** The old website cannot start on migrated data. The new one starts only on a copy, which has no default route. */
+const websiteUnless = (condition: string) => ({
+  'web/Dockerfile': `FROM busybox\nCOPY www /www\nCMD ["sh", "-c", "${condition} && exit 3; exec httpd -f -h /www"]\n`,
+});
+const MIGRATING = GUESTBOOK_COMPOSE.replace(
+  '  sidecar:',
+  `    depends_on: { migrate: { condition: service_completed_successfully } }
+  migrate:
+    image: busybox
+    command: sh -c "cd /entries; touch migrated; rm -f all; echo new 1<> photo; chown 0 photo"
+    volumes: ["entries:/entries"]
+  sidecar:`,
+);
+
+test('a failed migration is undone although the disk has no room for a third copy', { skip }, async (t) => {
+  const { project } = await onSmallDisk(t, 460, 160, websiteUnless('[ -e /entries/migrated ]'));
+  const data = () => inSidecar(project, 'cd /entries; ls; md5sum *; stat -c "%u %g %a" *');
+  const before = await data();
+  await project.commit({ 'compose.yaml': MIGRATING, ...websiteUnless("grep -q '^eth0.00000000' /proc/net/route") });
+  const { code, err, out } = await project.idunn('up', 'guestbook');
+  assert.notEqual(code, 0);
+  assert.match(err + out, /web exited with code 3/);
+  assert.deepEqual([await shown(project), await data()], ['one: first', before]);
+  assert.doesNotMatch(await project.must('backup', 'guestbook', '--list'), /replaced/);
+});
+
+/** The pid of the program that packs a deployment's backup. This test has a pid namespace of its own. */
+function archiver(): number | undefined {
+  const isArchiver = (file: string): boolean => {
+    try {
+      return readFileSync(file, 'latin1').includes('IDUNN_ACTIVATION=pack-guestbook');
+    } catch {
+      return false;
+    }
+  };
+  const [found] = globSync('/proc/[0-9]*/environ').filter(isArchiver);
+  return found === undefined ? undefined : Number(found.split('/')[2]);
+}
+
+test('a rollback does not wait for a backup to be packed, and that backup stays whole', { skip }, async (t) => {
+  const { project, root } = await onSmallDisk(t, 1_000, 100);
+  await project.commit(guestbookPage('two'));
+  const packing = until(async () => archiver(), Boolean, { againMs: 20, limitMs: 120_000 });
+  const stalled = packing.then((pid) => process.kill(pid ?? assert.fail(), 'SIGSTOP'));
+  await Promise.all([project.must('up', 'guestbook'), stalled]);
+  const [, file = ''] = /"([^"]+_deployment\.parts)"/.exec(await project.must('backup', 'guestbook', '--list', '--json')) ?? [];
+
+  await sign(project, 'second');
+  await project.must('rollback', 'guestbook');
+  assert.equal(await shown(project), 'one: first second');
+  await project.must('restore', 'guestbook', '--from', file);
+  assert.equal(await shown(project), 'one: first');
+  await until(
+    () => readdir(root),
+    (names) => !names.some((name) => name.startsWith('.idunn-held-')),
+  );
+});
