@@ -113,7 +113,8 @@ test('a rollback does not wait for a backup to be packed, and that backup stays 
   const packing = until(async () => archiver(), Boolean, { againMs: 20, limitMs: 120_000 });
   const stalled = packing.then((pid) => process.kill(pid ?? assert.fail(), 'SIGSTOP'));
   await Promise.all([project.must('up', 'guestbook'), stalled]);
-  const [, file = ''] = /"([^"]+_deployment\.parts)"/.exec(await project.must('backup', 'guestbook', '--list', '--json')) ?? [];
+  const [, file = ''] =
+    /"([^"]+_deployment\.parts)"/.exec(await project.must('backup', 'guestbook', '--list', '--json')) ?? [];
 
   await sign(project, 'second');
   await project.must('rollback', 'guestbook');

@@ -195,7 +195,11 @@ const COURSES: Readonly<Record<string, Course>> = {
     running: OLD,
     starts: ['worker'],
   },
-  'a start without room for a snapshot': { project: FULL, deeds: [FIRST, { kind: 'down' }, up('good/1')], running: OLD },
+  'a start without room for a snapshot': {
+    project: FULL,
+    deeds: [FIRST, { kind: 'down' }, up('good/1')],
+    running: OLD,
+  },
   'a restart': { deeds: [FIRST, { kind: 'restart' }], running: OLD, starts: ['database', 'worker'] },
   'a death of the website': { deeds: [FIRST, killWebsite], running: OLD, starts: [] },
   'a restart of the engine': {

@@ -47,7 +47,7 @@ export interface CopiedState {
 
 /**
  * Copies a state while its program may write. Call it in the state's turn, with the request's scratch directory begun.
- * The caller releases the copy.
+ * The caller disposes of the copy.
  */
 export async function copyState(
   deps: BackupDeps,
@@ -69,7 +69,7 @@ export async function copyState(
   for (const store of request.root ? [request.root] : stores) {
     const snapshot = await store.snapshot({ ...request, work, copy: directory }, context);
     if (!snapshot.ok) return snapshot;
-    unlessReturned.defer(() => snapshot.value.exactCopy?.release());
+    unlessReturned.use(snapshot.value.exactCopy);
     snapshots.push(snapshot.value);
   }
   for (const { dump } of snapshots) if (dump !== undefined) await addDump(dump, directory);
@@ -87,7 +87,7 @@ export async function copyState(
 /** Nothing else uses a copy in a scratch directory, and it is deleted with that directory. */
 const inScratch = (directory: string): HeldCopy => ({
   read: (signal, work) => work(directory, signal),
-  release: async () => {},
+  [Symbol.asyncDispose]: async () => {},
 });
 
 function factsOf(

@@ -103,8 +103,8 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
         const copied = await copyState({ scratch, ...deps }, request, signal);
         if (!copied.ok) return copied;
         endTurn();
-        const { copy, facts } = copied.value;
-        return await copy.read(signal, (directory, stop) => use(directory, facts, stop)).finally(copy.release);
+        await using copy = copied.value.copy;
+        return await copy.read(signal, (directory, stop) => use(directory, copied.value.facts, stop));
       } catch (error) {
         return failed(request, messageOf(error));
       } finally {

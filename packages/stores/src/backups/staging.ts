@@ -5,10 +5,10 @@ import { isThere } from '@idunn/kernel/state-files';
 import { writeRows } from '../store/root.ts';
 import type { ServerRestore } from '../store/server-port.ts';
 import { serverFor, storesFor } from '../store/stores.ts';
+import type { BackupDeps } from './copy-state.ts';
 import { type BackupManifest, migrationFacts, pulledImages } from './manifest.ts';
 import { whyImmovable } from './obstacles.ts';
 import { restoresOnly, stateOf } from './stores.ts';
-import type { BackupDeps } from './copy-state.ts';
 import { unpackedIn, verifyBackup } from './verify.ts';
 
 /**

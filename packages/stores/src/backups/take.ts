@@ -44,18 +44,17 @@ export async function takeBackup(
 
     const copied = await copyState(deps, request, signal);
     if (!copied.ok) return copied;
-    const { parts, isExact, copy } = copied.value;
+    await using copy = copied.value.copy;
+    const { parts, isExact } = copied.value;
     // These shared parts change only in the state's turn. A project's have a turn of their own.
     if (parts === null) onCopied();
     const isInParts = parts !== null || (isExact && request.shared !== undefined);
-    const packed = await copy
-      .read(signal, async (directory, stop) => {
-        // A backup in parts is a directory. An interrupted attempt may have written a part of the draft.
-        await removeTree(draft);
-        await (isInParts ? mkdir(draft, { mode: 0o700 }) : createEmpty(draft));
-        return pack(request, copied.value, { copy: directory, file: draft }, scratch.contextOf(id, stop));
-      })
-      .finally(copy.release);
+    const packed = await copy.read(signal, async (directory, stop) => {
+      // A backup in parts is a directory. An interrupted attempt may have written a part of the draft.
+      await removeTree(draft);
+      await (isInParts ? mkdir(draft, { mode: 0o700 }) : createEmpty(draft));
+      return pack(request, copied.value, { copy: directory, file: draft }, scratch.contextOf(id, stop));
+    });
     if (!packed.ok) return packed;
 
     const file = isInParts ? inParts(request.file) : request.file;

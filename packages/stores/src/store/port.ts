@@ -40,7 +40,7 @@ export interface SnapshotOrder {
 }
 
 /** A finished copy with the layout of a state root. Reading it keeps no deployment waiting. */
-export interface HeldCopy {
+export interface HeldCopy extends AsyncDisposable {
   /**
    * Runs `work` on the copy. If a deployment needs that directory, `work` is aborted. Once it has returned a refusal,
    * it is called again with the same files in another directory.
@@ -49,7 +49,6 @@ export interface HeldCopy {
     signal: AbortSignal,
     work: (directory: string, signal: AbortSignal) => Promise<Outcome<T>>,
   ): Promise<Outcome<T>>;
-  release(): Promise<void>;
 }
 
 export interface StoreSnapshot

@@ -35,13 +35,14 @@ function withSnapshot(t: TestContext) {
     state,
     holds,
     /** Its first attempt never ends by itself. */
-    async slowRead(directory: string, signal: AbortSignal) {
-      if (directory !== snapshotRoot(state)) return isReplaced.promise.then(() => ok(readFileSync(uploadIn(directory), 'utf8')));
+    slowRead: async (directory: string, signal: AbortSignal) => {
+      if (directory !== snapshotRoot(state))
+        return isReplaced.promise.then(() => ok(readFileSync(uploadIn(directory), 'utf8')));
       isReading.resolve();
       await once(signal, 'abort');
       return refused(refusal('backup-failed', 'It was stopped.'));
     },
-    async deploy() {
+    deploy: async () => {
       await isReading.promise;
       assert.deepEqual(await holds.free('shop', state, NEVER), []);
       rmSync(uploadIn(snapshotRoot(state)));
@@ -55,7 +56,7 @@ test('a deployment takes the snapshot from a backup, which still gets the files 
   const held = holds.hold(state);
   const [read] = await Promise.all([held.read(NEVER, slowRead), deploy()]);
   assert.deepEqual(read, ok('then'));
-  await held.release();
+  await held[Symbol.asyncDispose]();
   assert.deepEqual(readdirSync(state.root), ['.idunn-snapshot']);
 });
 

@@ -37,7 +37,7 @@ export class SnapshotHolds {
     this.#holds.set(id, hold);
     return {
       read: (signal, work) => this.#readers.read(id, signal, (stop) => work(hold.directory, stop)),
-      release: () =>
+      [Symbol.asyncDispose]: () =>
         this.#readers.interrupt(id, async () => {
           this.#holds.delete(id);
           released.resolve();
@@ -100,7 +100,11 @@ export class SnapshotHolds {
     signal: AbortSignal,
   ): Promise<boolean> {
     const paths = { from: dataDirectory({ root: snapshotRoot(state) }), to: dataDirectory({ root: held }) };
-    const linked = await new ProjectDataCopy(this.#context, { target, ...paths, index: null, isDurable }, signal).link();
+    const linked = await new ProjectDataCopy(
+      this.#context,
+      { target, ...paths, index: null, isDurable },
+      signal,
+    ).link();
     if (!linked.ok) await removeTree(held);
     return linked.ok;
   }
@@ -112,7 +116,8 @@ export class SnapshotHolds {
       ...[...this.#holds.values()].map(({ directory }) => directory),
     ];
     for (const name of await namesIn(state.root))
-      if (name.startsWith(HELD_PREFIX) && !used.includes(join(state.root, name))) await removeTree(join(state.root, name));
+      if (name.startsWith(HELD_PREFIX) && !used.includes(join(state.root, name)))
+        await removeTree(join(state.root, name));
   }
 
   async #current({ target, file }: PackingJob): Promise<PackingJob | undefined> {

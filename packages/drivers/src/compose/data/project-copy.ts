@@ -159,7 +159,10 @@ export class ProjectDataCopy {
   }
 
   async #run(step: CopierStep, containers: readonly Freezable[]): Promise<CopierAnswer> {
-    const [{ engine, timers, ids }, { from, to, index, mayBeLinked, isDurable = false }] = [this.#context, this.#request];
+    const [{ engine, timers, ids }, { from, to, index, mayBeLinked, isDurable = false }] = [
+      this.#context,
+      this.#request,
+    ];
     const copy = { from, to, index, mayBeLinked, isDurable };
     const setting = { ...copy, socket: engine.socket, containers, daemon: process.pid };
     const how = { activation: ids.fresh('copy'), timers, signal: this.#signal, limitMs: STEP_LIMIT_MS };

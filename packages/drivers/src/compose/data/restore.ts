@@ -6,9 +6,9 @@ import { isThere } from '@idunn/kernel/state-files';
 import { aboutOld, fileNameOf, inParts, replacedIn, stateOf } from '@idunn/stores';
 import { dataDirectory, livePlacement, projectDirectory } from '../names.ts';
 import { stopProject } from '../run/stop.ts';
+import { replaceFromBackup } from './copy-back.ts';
 import { factsOfCopy } from './facts.ts';
 import { listUnpacked } from './packing.ts';
-import { replaceFromBackup } from './copy-back.ts';
 import type { ProjectStore } from './store.ts';
 
 export async function replaceProjectData(
