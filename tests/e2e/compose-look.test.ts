@@ -63,6 +63,8 @@ const liveIssues = async (): Promise<string[]> =>
   ((await api('/repos/ada/shop/issues')) as { title: string }[]).map(({ title }) => title);
 
 test('the operator uses Gitea on a copy, and production gets no write', { skip }, async (t) => {
+  // Chromium drops its requests when an address of the host changes, as when a container's link gets one for IPv6.
+  await writeFile('/proc/sys/net/ipv6/conf/default/disable_ipv6', '1').catch(() => {});
   const fleet = await composeFleet(t);
   const { layers, config } = imageNamed('busybox', 'latest') ?? assert.fail('no image of busybox');
   const programs = { '/usr/bin/gitea': GITEA, '/usr/bin/git': '/usr/bin/git' };
@@ -84,6 +86,7 @@ test('the operator uses Gitea on a copy, and production gets no write', { skip }
   page.setDefaultTimeout(60_000);
   const reached: string[] = [];
   page.on('request', (request) => request.url().startsWith(LIVE) && reached.push(request.url()));
+  page.on('requestfailed', (request) => t.diagnostic(`${request.url()}: ${request.failure()?.errorText}`));
   await page.goto(`${look.address.url}user/login`);
   await page.fill('[name=user_name]', LOGIN.name);
   await page.fill('[name=password]', LOGIN.password);

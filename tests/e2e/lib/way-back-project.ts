@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import type { Upgrade } from '@idunn/client';
 import { hostFile } from './compose-host.ts';
@@ -45,6 +47,10 @@ export async function goBackWithProject(t: TestContext, release: Release): Promi
   assert.match((await blog.idunn('upgrade', '--back')).err, /blog would lose what .* the stored app\.yml[^]* with :ro/);
   await blog.commit({ 'compose.yaml': blogWith('./app.yml:/etc/app.yml:ro') });
   await blog.must('up', 'blog');
+  const refusal = (await blog.idunn('upgrade', '--back')).err;
+  assert.match(refusal, /blog\.toml:\d+: .*compare[^]*blog\.toml:\d+: .*logged_in/, 'a new project has newer keys');
+  const binding = join(fleet.directory, 'bindings/blog.toml');
+  await writeFile(binding, (await readFile(binding, 'utf8')).replaceAll(/^(?:compare|logged_in) = .*\n/gm, ''));
   await blog.drained();
   await project.drained();
   const before = [await project.containers(), await blog.containers()];
