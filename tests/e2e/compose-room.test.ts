@@ -41,7 +41,7 @@ async function onSmallDisk(t: TestContext, diskMb: number, photoMb: number, file
     { againMs: 500 },
   );
   await sign(project, 'first');
-  await inSidecar(project, `head -c ${photoMb}M /dev/urandom > /entries/photo; chown 7:8 /entries/photo`);
+  await inSidecar(project, `cd /entries; head -c ${photoMb * 1_024 ** 2} /dev/urandom > photo && chown 7:8 photo`);
   const freeMb = async (): Promise<number> => statfs(disk).then(({ bavail, bsize }) => (bavail * bsize) / 1_024 ** 2);
   return { project, root, freeMb };
 }
