@@ -168,6 +168,10 @@ export async function wireAgent(home: AgentHome, { enrolment, keyring, key, log 
   const authorized = authorizedHost(context, host.facts, (one) => keyring.admit(one));
   const forgetDraft = (target: string): Promise<unknown> =>
     source.forgetPushed(target, new AbortController().signal).finally(() => received.forget(target));
+  const grantedOf = <Place extends { readonly path: string }>(places: readonly Place[]): Place[] => {
+    const grants = new Grants(home);
+    return places.filter(({ path }) => grants.hasPath(path));
+  };
   const { containers, ...onEverySystem } = host;
   const ports: AgentPorts = {
     ...onEverySystem,
@@ -199,11 +203,8 @@ export async function wireAgent(home: AgentHome, { enrolment, keyring, key, log 
       logs: (target) => logs.list(target),
       removeFiles: (...asked) => upkeep.removeFiles(...asked).finally(() => received.forget(asked[0])),
       logPage: logPages(logs, timers),
-      async disks(targets, bound, signal) {
-        const grants = new Grants(home);
-        const granted = bound.filter(({ path }) => grants.hasPath(path));
-        return (await upkeep.disks?.(targets, granted, signal)) ?? [];
-      },
+      disks: async (targets, bound, signal) => (await upkeep.disks?.(targets, grantedOf(bound), signal)) ?? [],
+      diskUse: async (targets, bound, signal) => (await upkeep.diskUse?.(targets, grantedOf(bound), signal)) ?? [],
       async realPaths(target, paths) {
         const grants = new Grants(home);
         const isTold = (path = ''): boolean =>

@@ -151,6 +151,10 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     graph: (subject?: string) => ask('getGraph', { query: { subject } }),
     /** Reports what fills a machine's disks. Repeat the call while the answer has `isMeasuring`. */
     machineDisks: call('getMachineDisks'),
+    /** Like `machineDisks`, but begins a new measurement even if the last one is recent. */
+    measureMachineDisks: call('measureMachineDisks'),
+    /** Deletes a machine's build caches, and the copies that were kept for the next rehearsal. */
+    pruneMachine: call('pruneMachine'),
     /** A service's history: by default the last hour. `until` is a time in ISO 8601. */
     usage: (target: string, query: { rangeMs?: number; stepMs?: number; until?: string; website?: string } = {}) =>
       ask('getUsage', { of: target, query }),

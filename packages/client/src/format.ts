@@ -4,6 +4,9 @@ import { advisesBindingChange } from '@idunn/kernel/messages';
 import type { AnyPlanAnswer, StagedStatus, TargetStatus } from '@idunn/schemas';
 import type { DeepReadonly } from '@idunn/schemas/answer';
 import { commitOfVersion } from '@idunn/schemas/traits';
+import { bytes } from './sizes.ts';
+
+export { bytes };
 
 /** A human-readable duration: `4.6 ms`, `312 ms`, `1.42 s`, `3 min 05 s`. */
 export function duration(ms: number): string {
@@ -12,15 +15,6 @@ export function duration(ms: number): string {
   if (ms < 60_000) return `${(ms / 1_000).toFixed(2)} s`;
   const seconds = Math.round(ms / 1_000);
   return `${Math.floor(seconds / 60)} min ${String(seconds % 60).padStart(2, '0')} s`;
-}
-
-const UNITS = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'];
-
-/** A human-readable size: `812 bytes`, `3.4 MiB`. */
-export function bytes(count: number): string {
-  const power = count < 1_024 ? 0 : Math.min(UNITS.length - 1, Math.floor(Math.log2(count) / 10));
-  const value = count / 1_024 ** power;
-  return `${power === 0 || Number.isInteger(value) ? value : value.toFixed(1)} ${UNITS[power] ?? ''}`;
 }
 
 /** How long ago, coarsely: `3 s ago`, `5 min ago`, `2 h ago`, `4 d ago`. A future instant is `just now`. */
@@ -252,5 +246,6 @@ export function remedyFor(subject: string, remedy: string): string {
 
 export { versionNote } from './backup-text.ts';
 export * from './container-text.ts';
+export * from './disk-text.ts';
 export * from './settings-text.ts';
 export { nameOfActor, withoutIds, withoutLaunchIds } from './without-ids.ts';

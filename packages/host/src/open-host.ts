@@ -48,7 +48,7 @@ import type { HostRouter } from './routes/router.ts';
 import type { LinuxRuntime } from './runtime/linux.ts';
 import type { Runtime, RuntimeContext } from './runtime/port.ts';
 import { openStores } from './stores.ts';
-import { diskMeasurer } from './upkeep/disks.ts';
+import { diskUpkeep } from './upkeep/disks.ts';
 import { redisWritesReader } from './upkeep/redis-writes.ts';
 import { createUpkeep, removeTargetBuilds } from './upkeep/upkeep.ts';
 
@@ -188,7 +188,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
       ...upkeep,
       ...services.upkeep,
       ...(linux && checks),
-      disks: diskMeasurer({ directories, traffic, projects, containers: linux?.containers }),
+      ...diskUpkeep({ ...options, traffic, projects, containers: linux?.containers, freeCaches: release.freeCaches }),
     },
     async clearExec(run, activation) {
       await watched.clearExec(run);

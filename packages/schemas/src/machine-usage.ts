@@ -22,6 +22,36 @@ export const machineHistory = z.object({
   total: figures,
 });
 
+/** All files of one kind that one service has on a disk. */
+export const diskItem = z.object({
+  kind: z.enum([
+    'data',
+    'snapshot',
+    'replaced',
+    'backups',
+    'releases',
+    'tools',
+    'rehearsals',
+    'caches',
+    'logs',
+    'other',
+    'images',
+    'build-cache',
+  ]),
+  target: z.string().nullable(),
+  /** A file with hard links counts once, for the first of the kinds that has it. */
+  bytes: z.number(),
+  isPartial: z.boolean(),
+  /** What deleting all of it would free: the files that have no hard link elsewhere. `null` if that is unknown. */
+  ownBytes: measured,
+  /** Whether `idunn prune` deletes it. */
+  isPrunable: z.boolean(),
+  /** Only for `replaced`: its directories. */
+  paths: z.exactOptional(z.array(z.string())),
+  /** Only for `build-cache`: the size to which Idunn prunes it, if it does. */
+  limitBytes: z.exactOptional(z.number()),
+});
+
 const disk = z.object({
   mount: z.string(),
   totalBytes: z.number(),
@@ -36,6 +66,10 @@ const disk = z.object({
       isPartial: z.boolean(),
     }),
   ),
+  /** The same space as `contents`, in finer kinds. An older daemon or agent omits it. */
+  items: z.exactOptional(z.array(diskItem)),
+  /** Whether the file system can share blocks between files. Such blocks count for each file. */
+  mayShareBlocks: z.exactOptional(z.boolean()),
 });
 
 export const machineDisks = z.object({
@@ -48,5 +82,23 @@ export const machineDisks = z.object({
   disks: z.array(disk),
 });
 
+/** What `idunn doctor --disk` prints. */
+export const fleetDisks = z.object({
+  schema: z.literal('idunn.disks/v1'),
+  machines: z.array(machineDisks.omit({ schema: true, isMeasuring: true }).extend({ name: z.string() })),
+});
+
+export const machinePruned = z.object({
+  schema: z.literal('idunn.pruned/v1'),
+  machine: z.string(),
+  /** How much more the disks have free than before. Other programs' writes change it too. */
+  freedBytes: z.number(),
+  /** What could not be deleted, and why. */
+  problems: z.array(z.string()),
+});
+
+export type DiskItem = z.infer<typeof diskItem>;
+export type FleetDisks = z.infer<typeof fleetDisks>;
+export type MachinePruned = z.infer<typeof machinePruned>;
 export type MachineHistory = z.infer<typeof machineHistory>;
 export type MachineDisks = z.infer<typeof machineDisks>;

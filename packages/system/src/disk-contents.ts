@@ -2,32 +2,70 @@ import type { BigIntStats } from 'node:fs';
 import { realpath, stat, statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { isErrno } from '@idunn/kernel';
-import { type MeasuredSize, measureTree, uncountedBytes } from './disk-usage.ts';
+import { type MeasuredSize, measureTree, OwnBytes, uncountedBytes } from './disk-usage.ts';
 import { measureHeadroom } from './headroom.ts';
 
 /** The type that statfs(2) reports for Btrfs. Each subvolume of a Btrfs disk has its own device number. */
 const BTRFS = 0x9123683e;
+/** XFS, Btrfs, ZFS and bcachefs, on which files may share blocks. A walk cannot see that. */
+const SHARING_TYPES: ReadonlySet<number> = new Set([0x58465342, BTRFS, 0x2fc12fc1, 0xca451a4e]);
 
-interface Owned {
-  readonly kind: 'data' | 'backups' | 'builds' | 'logs' | 'images' | 'build-cache';
+/**
+ * Each kind of item, with the coarser kind that it has among a disk's `contents`. A file with hard links counts for
+ * the first kind that has it. So the live data shows its whole size, and a snapshot shows what it adds.
+ */
+const GROUPS = {
+  data: 'data',
+  snapshot: 'data',
+  replaced: 'data',
+  backups: 'backups',
+  releases: 'builds',
+  tools: 'builds',
+  rehearsals: 'data',
+  caches: 'builds',
+  logs: 'logs',
+  other: 'data',
+  images: 'images',
+  'build-cache': 'build-cache',
+} as const;
+type ItemKind = keyof typeof GROUPS;
+const KINDS = Object.keys(GROUPS);
+
+/** All files of one kind that one service has on a disk. */
+export interface DiskItem extends MeasuredSize {
+  readonly kind: ItemKind;
   /** The service that uses the space, or `null` if it belongs to no single service. */
   readonly target: string | null;
+  /** What deleting all of it would free. `null` if that is unknown. */
+  readonly ownBytes: number | null;
+  /** Whether `idunn prune` deletes it. */
+  readonly isPrunable: boolean;
+  /** Where replaced data lies, because the operator may have to delete it by hand. */
+  readonly paths?: readonly string[];
+  /** The size to which Idunn prunes Docker's build cache. */
+  readonly limitBytes?: number;
 }
 
 /** A file or directory that takes space. */
-export interface DiskPlace extends Owned {
+export interface DiskPlace extends Pick<DiskItem, 'kind' | 'target'> {
   readonly path: string;
-  /** The size that its owner reports, which spares the walk. `null` if the owner does not answer. */
-  readonly reportedBytes?: number | null;
+  /** What its owner reports, which spares the walk. */
+  readonly reported?: Omit<DiskItem, 'kind' | 'target'>;
 }
 
-type Content = Owned & MeasuredSize;
+export const NOT_MEASURED = { bytes: 0, ownBytes: null, isPartial: true, isPrunable: false } as const;
 
+/** A disk as an agent of an earlier version reports it. */
 export interface DiskContents {
   readonly mount: string;
   readonly totalBytes: number;
   readonly freeBytes: number;
-  readonly contents: readonly Content[];
+  readonly contents: readonly (MeasuredSize & Pick<DiskItem, 'target'> & { readonly kind: (typeof GROUPS)[ItemKind] })[];
+}
+
+export interface DiskUse extends DiskContents {
+  readonly mayShareBlocks: boolean;
+  readonly items: readonly DiskItem[];
 }
 
 interface FoundPlace extends DiskPlace {
@@ -37,18 +75,19 @@ interface FoundPlace extends DiskPlace {
 
 /**
  * Measures the places, and groups them by disk. Nothing counts twice: a place inside another is left out of the outer
- * one, and a file with several links belongs to the first place that has it.
+ * one, and a file with several links counts once.
  */
-export async function measureDisks(places: readonly DiskPlace[], signal: AbortSignal): Promise<DiskContents[]> {
+export async function measureDisks(places: readonly DiskPlace[], signal: AbortSignal): Promise<DiskUse[]> {
   const found: FoundPlace[] = [];
   for (const place of places) found.push(...(await find(place)));
-  const disks: DiskContents[] = [];
+  const disks: DiskUse[] = [];
   for (const onDisk of Map.groupBy(found, ({ disk }) => disk).values()) {
-    const contents = await contentsOf(onDisk, signal);
+    const items = await itemsOf(onDisk, signal);
     const [room] = (await measureHeadroom(onDisk.slice(0, 1).map(({ path }) => path))).disks;
     if (room === undefined) continue;
     const { directory, totalBytes, freeBytes } = room;
-    disks.push({ mount: await mountOf(directory), totalBytes, freeBytes, contents });
+    const [mount, mayShareBlocks] = [await mountOf(directory), SHARING_TYPES.has((await statfs(directory)).type >>> 0)];
+    disks.push({ mount, totalBytes, freeBytes, contents: contentsOf(items), mayShareBlocks, items });
   }
   return disks;
 }
@@ -64,36 +103,52 @@ async function find(place: DiskPlace): Promise<FoundPlace[]> {
   } catch (error) {
     const parent = dirname(place.path);
     if (isErrno(error, 'ENOENT', 'ENOTDIR') || parent === place.path) return [];
-    return find({ reportedBytes: null, ...place, path: parent });
+    return find({ reported: NOT_MEASURED, ...place, path: parent });
   }
 }
 
-async function contentsOf(places: readonly FoundPlace[], signal: AbortSignal): Promise<Content[]> {
-  const contents = new Map<string, Content>();
-  const add = ({ kind, target }: Owned, size: MeasuredSize): void => {
-    const key = JSON.stringify([kind, target]);
-    const before = contents.get(key) ?? { bytes: 0, isPartial: false };
-    const isPartial = before.isPartial || size.isPartial;
-    contents.set(key, { kind, target, bytes: before.bytes + size.bytes, isPartial });
-  };
-  for (const { reportedBytes, ...place } of places) {
-    if (reportedBytes !== undefined) add(place, { bytes: reportedBytes ?? 0, isPartial: reportedBytes === null });
-  }
-  const toWalk = places.filter(({ reportedBytes }) => reportedBytes === undefined);
+/** The lists of those that have the same kind and service. */
+const byOwner = <T extends { readonly kind: string; readonly target: string | null }>(list: readonly T[]) =>
+  [...Map.groupBy(list, ({ kind, target }) => JSON.stringify([kind, target])).values()] as [T, ...T[]][];
+
+const sumOf = (sizes: readonly MeasuredSize[]): MeasuredSize => ({
+  bytes: sizes.reduce((sum, { bytes }) => sum + bytes, 0),
+  isPartial: sizes.some(({ isPartial }) => isPartial),
+});
+
+function contentsOf(items: readonly DiskItem[]): DiskContents['contents'] {
+  const grouped = byOwner(items.map((item) => ({ ...item, kind: GROUPS[item.kind] })));
+  return grouped.map((alike) => ({ kind: alike[0].kind, target: alike[0].target, ...sumOf(alike) }));
+}
+
+async function itemsOf(places: readonly FoundPlace[], signal: AbortSignal): Promise<DiskItem[]> {
+  const items = places.flatMap(({ kind, target, reported }): DiskItem[] =>
+    reported ? [{ kind, target, ...reported }] : [],
+  );
+  const toWalk = places.filter(({ reported }) => reported === undefined);
   const byPath = Map.groupBy(toWalk, ({ path }) => path);
+  const distinct = [...byPath.values()].flatMap(([place, ...others]) =>
+    place ? { ...place, target: others.every(({ target }) => target === place.target) ? place.target : null } : [],
+  );
   const linked = new Set<bigint>();
-  for (const [place, ...others] of byPath.values()) {
-    if (place === undefined) continue;
-    const { kind, target, path, status } = place;
-    const skips = (below: string, entry: BigIntStats): boolean =>
-      byPath.has(below) || (entry.isDirectory() && entry.dev !== status.dev);
-    const size = status.isDirectory()
-      ? await measureTree(path, signal, { linked, skips })
-      : { bytes: uncountedBytes(status, linked), isPartial: false };
-    signal.throwIfAborted();
-    add({ kind, target: others.every((other) => other.target === target) ? target : null }, size);
+  for (const alike of byOwner(distinct.toSorted((one, other) => KINDS.indexOf(one.kind) - KINDS.indexOf(other.kind)))) {
+    const [own, sizes] = [new OwnBytes(), [] as MeasuredSize[]];
+    for (const { path, status } of alike) {
+      const skips = (below: string, entry: BigIntStats): boolean =>
+        byPath.has(below) || (entry.isDirectory() && entry.dev !== status.dev);
+      if (status.isDirectory()) sizes.push(await measureTree(path, signal, { linked, skips, own }));
+      else {
+        own.add(status);
+        sizes.push({ bytes: uncountedBytes(status, linked), isPartial: false });
+      }
+      signal.throwIfAborted();
+    }
+    const { kind, target } = alike[0];
+    const isPrunable = kind === 'rehearsals' || kind === 'caches';
+    const paths = kind === 'replaced' && { paths: alike.map(({ path }) => path) };
+    items.push({ kind, target, ...sumOf(sizes), ownBytes: own.bytes, isPrunable, ...paths });
   }
-  return [...contents.values()].filter(({ bytes, isPartial }) => bytes > 0 || isPartial);
+  return items.filter(({ bytes, isPartial }) => bytes > 0 || isPartial);
 }
 
 async function diskOf(path: string): Promise<string> {

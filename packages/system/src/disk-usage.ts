@@ -12,6 +12,7 @@ interface WalkOptions {
   /** The files with several links that have been counted. Walks that share this set count each file once. */
   readonly linked?: Set<bigint>;
   readonly skips?: (path: string, status: BigIntStats) => boolean;
+  readonly own?: OwnBytes;
 }
 
 export interface MeasuredSize {
@@ -31,7 +32,7 @@ export async function diskUsage(root: string, signal: AbortSignal): Promise<numb
  * flight, so that it never competes with the service for the disk.
  */
 export async function measureTree(root: string, signal: AbortSignal, options: WalkOptions = {}): Promise<MeasuredSize> {
-  const { limit = ENTRY_LIMIT, linked = new Set<bigint>(), skips } = options;
+  const { limit = ENTRY_LIMIT, linked = new Set<bigint>(), skips, own } = options;
   let [bytes, entries, isPartial] = [0, 0, false];
   const directories = [root];
   for (let directory = directories.pop(); directory !== undefined; directory = directories.pop()) {
@@ -44,6 +45,7 @@ export async function measureTree(root: string, signal: AbortSignal, options: Wa
         if (status === null || skips?.(path, status)) continue;
         if (status.isDirectory()) directories.push(path);
         bytes += uncountedBytes(status, linked);
+        own?.add(status);
       }
     } catch (error) {
       const isSkipped = isErrno(error, 'ENOENT', 'ENOTDIR') || directory === join(root, 'lost+found');
@@ -53,13 +55,32 @@ export async function measureTree(root: string, signal: AbortSignal, options: Wa
   return { bytes, isPartial };
 }
 
+const hasSeveralNames = (status: BigIntStats): boolean => status.nlink > 1n && !status.isDirectory();
+/** The inode goes into the low bits, because V8 hashes only those. */
+const fileOf = ({ dev, ino }: BigIntStats): bigint => (dev << 64n) | ino;
+const bytesOf = ({ blocks }: BigIntStats): number => Number(blocks) * BLOCK_BYTES;
+
 /** The space of one entry, or 0 if `linked` has it under another name. */
 export function uncountedBytes(status: BigIntStats, linked: Set<bigint>): number {
-  if (status.nlink > 1n && !status.isDirectory()) {
-    // The inode goes into the low bits, because V8 hashes only those.
-    const file = (status.dev << 64n) | status.ino;
-    if (linked.has(file)) return 0;
-    linked.add(file);
+  if (hasSeveralNames(status)) {
+    if (linked.has(fileOf(status))) return 0;
+    linked.add(fileOf(status));
   }
-  return Number(status.blocks) * BLOCK_BYTES;
+  return bytesOf(status);
+}
+
+/** Sums what deleting some entries would free. A file with hard links counts only if all its names are among them. */
+export class OwnBytes {
+  readonly #unseenNames = new Map<bigint, number>();
+  bytes = 0;
+
+  add(status: BigIntStats): void {
+    if (hasSeveralNames(status)) {
+      const file = fileOf(status);
+      const unseen = (this.#unseenNames.get(file) ?? Number(status.nlink)) - 1;
+      if (unseen > 0) return void this.#unseenNames.set(file, unseen);
+      this.#unseenNames.delete(file);
+    }
+    this.bytes += bytesOf(status);
+  }
 }

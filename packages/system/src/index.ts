@@ -10,7 +10,7 @@ export {
 export { gaugesFor } from './background/room.ts';
 export { urgently } from './background/urgent.ts';
 export { windowsCommand } from './batch-file.ts';
-export { type DiskContents, type DiskPlace, measureDisks } from './disk-contents.ts';
+export { type DiskContents, type DiskPlace, type DiskUse, measureDisks, NOT_MEASURED } from './disk-contents.ts';
 export { diskUsage } from './disk-usage.ts';
 export { freePort } from './free-port.ts';
 export { type Headroom, measureHeadroom } from './headroom.ts';

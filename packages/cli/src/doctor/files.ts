@@ -49,7 +49,7 @@ export async function diskSpace(name: keyof typeof LOW_BYTES, directory: string)
     const room = free < GIB_BYTES ? `${Math.floor(free / MIB_BYTES)} MiB` : `${(free / GIB_BYTES).toFixed(1)} GiB`;
     const text = `${room} free for ${directory}`;
     return free < LOW_BYTES[name]
-      ? bad(check, text, 'Free some space, or name a directory on another disk in fleet.toml.')
+      ? bad(check, text, 'Free some space, or name a directory on another disk in fleet.toml. Run idunn doctor --disk.')
       : good(check, text);
   } catch (error) {
     return unknown(check, why(error));

@@ -28,7 +28,7 @@ const HELP_GROUPS: Readonly<Record<string, readonly string[]>> = {
     'adopt',
   ],
   'Troubleshooting:': ['incidents', 'notify', 'inspect', 'verify', 'graph', 'takeover'],
-  'The server:': ['daemon', 'upgrade', 'update', 'relocate', 'fleet'],
+  'The server:': ['daemon', 'prune', 'upgrade', 'update', 'relocate', 'fleet'],
   'Access:': ['dashboard', 'people', 'access', 'session', 'key', 'authorize'],
   'Several machines:': ['machine', 'region', 'drain', 'move', 'rebalance'],
   'Environments:': ['ladder', 'bundle'],

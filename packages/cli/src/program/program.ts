@@ -160,9 +160,21 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     .command('doctor')
     .addOption(verbose)
     .description('check the server and its services for problems')
+    .option('--disk', 'measure what uses the disks, and what can be freed')
+    .addOption(
+      new Option('--machine <name>', 'measure only this machine').argParser(machineName).implies({ disk: true }),
+    )
+    .action(async ({ disk }: { readonly disk?: boolean }, command: Command) => {
+      const run = disk ? (await import('../doctor/disks.ts')).showDisks : (await import('../doctor/doctor.ts')).doctor;
+      finish(await run(environment, command.optsWithGlobals()));
+    });
+  idunn
+    .command('prune')
+    .description('free disk space: delete Docker’s and Idunn’s build caches, and kept rehearsal copies')
+    .option('--machine <name>', 'prune this machine instead of the daemon’s', machineName)
     .action(async (_options, command: Command) => {
-      const { doctor } = await import('../doctor/doctor.ts');
-      finish(await doctor(environment, command.optsWithGlobals()));
+      const { prune } = await import('../doctor/disks.ts');
+      finish(await prune(environment, command.optsWithGlobals()));
     });
   notifyCommands(idunn, environment, finish);
   backupCommands(idunn, environment, finish);

@@ -16,7 +16,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['job add', 'job remove'],
     ['preview up', 'preview list', 'preview reset', 'preview down'],
     ['ladder add', 'ladder promote', 'ladder copy', 'ladder show', 'ladder graph', 'ladder check'],
-    ['scale', 'open', 'session list', 'session end', 'graph'],
+    ['scale', 'open', 'session list', 'session end', 'graph', 'prune'],
     SERVER_STORE_KINDS.map((kind) => `${kind} shell`),
     ['status', 'enable', 'disable', 'pause', 'resume', 'advance', 'abort', 'rollback'].map((verb) => `rollout ${verb}`),
     ['release show', 'release revoke', 'release retire', 'release admit', 'release push', 'release pull'],

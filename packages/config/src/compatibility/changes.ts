@@ -48,7 +48,7 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
     ];
   },
   '5ad3813b': ({ binding }, live) => {
-    const { interpreter, node, runner, source } = binding;
+    const { interpreter, node, source } = binding;
     return [
       'Idunn cancels builds, rehearsals and backups that leave less than about 64 MiB of a disk or 96 MiB of memory. ' +
         'If that happens, free disk space or add swap.',
@@ -58,7 +58,7 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
         'A deployment replays recent GET requests on a copy, which needs memory. rehearsal.replay = "off" ends that.',
       hasTestRestores(binding) &&
         'Each week Idunn starts it on a copy of a backup, which needs room. state.backup_try_days = 0 ends that.',
-      Object.values(runner).some(({ kind }) => kind === 'dockerfile') &&
+      hasDockerfile(binding) &&
         'Its Dockerfile is built once more without the old layers.',
       source.package !== undefined && 'A package for another CPU architecture is refused.',
       live?.prebuilt !== undefined && 'An imported build for another CPU architecture is refused.',
@@ -77,7 +77,7 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
         '/run, /tmp, the fleet’s directories or other services’ data. If the app needs one to start, ' +
         'rehearsal.network = true allows that in its rehearsal, and ends its replays.',
     serverChange(binding),
-    Object.values(binding.runner).some(({ kind }) => kind === 'dockerfile') &&
+    hasDockerfile(binding) &&
       'On Docker, BuildKit builds its Dockerfile where the binding allows that, the first time without the old layers.',
   ],
   '6cc5d56c': ({ binding }, live) => [
@@ -86,6 +86,9 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
         'compare = "stop" under [rehearsal]. With logged_in = true there, it also tries pages behind the login.',
     runtimeHas(binding.workload, 'keeps-images') &&
       'Its backups now hold the images that no registry has, and idunn up deploys a tag that you have moved.',
+    (runtimeHas(binding.workload, 'keeps-images') || hasDockerfile(binding)) &&
+      'Idunn prunes Docker’s whole build cache to a tenth of the disk, unless daemon.json has builder.gc. ' +
+        'containers.build_cache_bytes in fleet.toml or agent.toml sets another size, and false ends that.',
     hasProcessMemoryLimit(binding) &&
       'From its next start or build, a process under memory_bytes may use at most as much swap again. ' +
         'If it needs more, raise that limit.',
@@ -101,6 +104,8 @@ function serverChange({ source, target }: Binding): string | false {
   } as const;
   return server !== null && byStore[SERVERS[server.kind].store ?? 'none'];
 }
+
+const hasDockerfile = ({ runner }: Binding): boolean => Object.values(runner).some(({ kind }) => kind === 'dockerfile');
 
 const hasAccessLog = (route: Binding['route']): boolean =>
   route?.driver === 'router' && route.protocol === 'http' && route.access_log !== false;

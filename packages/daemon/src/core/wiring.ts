@@ -213,6 +213,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
   const tenants = new TenantSockets();
   const doctor: ApiParts['doctor'] = async () => [
     ...(await parts.doctor()),
+    ...((await sampler.machines?.doctor()) ?? []),
     ...(await tenants.doctor(context)),
     ...productionChecks(context.fleet.last.fleet, engine.incidents()),
     ...(await websites.doctor()),

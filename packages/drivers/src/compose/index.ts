@@ -22,7 +22,7 @@ export { surveyProject } from './read/survey.ts';
 export { readProjectTexts } from './read/texts.ts';
 export { unenforcedLimits } from './run/enforcement.ts';
 export { projectScrubber } from './scrub/scrub-project.ts';
-export { copiesRemoved, removeLeftoverCopies } from './trial/copy.ts';
+export { copiesRemoved, removeKeptCopies, removeLeftoverCopies } from './trial/copy.ts';
 export { lookAtProject } from './trial/look.ts';
 export { rehearseProject } from './trial/rehearse.ts';
 export { inspectProject, replayProject } from './trial/replay.ts';

@@ -23,6 +23,9 @@ type MachineUpkeep =
   | 'headroom'
   | 'load'
   | 'disks'
+  | 'diskUse'
+  | 'limitBuildCache'
+  | 'prune'
   | 'releaseDirectory'
   | 'realPaths'
   | 'closeState';

@@ -4,7 +4,7 @@ import type { ContainerWrites } from '@idunn/drivers/containers';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
 import type { AuditCheck } from '@idunn/release';
-import type { DiskContents, DriverTrial, Headroom, MachineLoad } from '@idunn/system';
+import type { DiskContents, DiskUse, DriverTrial, Headroom, MachineLoad } from '@idunn/system';
 import type { HostCheck } from '../doctor/checks.ts';
 
 export interface HostAuditRequest {
@@ -92,6 +92,18 @@ export interface BoundPlace {
   readonly path: string;
 }
 
+export interface PruneReport {
+  /** How much more the disks have free than before. */
+  readonly freedBytes: number;
+  readonly problems: readonly string[];
+}
+
+type Measure<Disk> = (
+  targets: readonly string[],
+  bound: readonly BoundPlace[],
+  signal: AbortSignal,
+) => Promise<readonly Disk[]>;
+
 /** What the daemon's commands ask of a machine, beside the engine's calls. Every call can be repeated. */
 export interface HostUpkeep {
   /** Takes the secrets of an activation out of a text (F30). */
@@ -117,11 +129,13 @@ export interface HostUpkeep {
   /** The whole machine's CPU, memory and disk. Absent on an older agent. */
   readonly load?: () => Promise<MachineLoad>;
   /** What fills the disks. It walks every file of Idunn and of these services. Absent on an older agent. */
-  readonly disks?: (
-    targets: readonly string[],
-    bound: readonly BoundPlace[],
-    signal: AbortSignal,
-  ) => Promise<readonly DiskContents[]>;
+  readonly diskUse?: Measure<DiskUse>;
+  /** The coarser form of `diskUse`, for a daemon or an agent of an earlier version. */
+  readonly disks?: Measure<DiskContents>;
+  /** Prunes Docker's build cache to its limit. Absent on an older agent. */
+  readonly limitBuildCache?: (signal: AbortSignal) => Promise<Outcome<'limited'>>;
+  /** Deletes all build caches, and the copies that were kept for the next rehearsal. Absent on an older agent. */
+  readonly prune?: (signal: AbortSignal) => Promise<PruneReport>;
   releaseDirectory(target: string, release: Digest): Promise<string>;
   /** Each path with its links followed; `null` for one that is not there. */
   realPaths(target: string, paths: readonly string[]): Promise<readonly (string | null)[]>;

@@ -324,7 +324,7 @@ export const authorityErrors = entries({
   }),
   'disk-full': systemRetryable({
     reason: 'A disk that Idunn writes to is full.',
-    remedy: 'Free space on the full disk; idunn doctor shows the free space of each.',
+    remedy: 'Free space on the full disk; idunn doctor --disk shows what can be freed.',
   }),
   'store-fault': systemRetryable({
     reason: 'Idunn cannot read or write the record store, and takes no action until it can.',

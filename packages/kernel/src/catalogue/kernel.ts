@@ -69,7 +69,8 @@ export const kernelErrors = entries({
   'store-full': systemRetryable({
     reason: 'The disk of the record store is full.',
     remedy:
-      'Free space on the disk of the state directory; nothing was changed, and the same command can be given again.',
+      'Free space on the disk of the state directory; nothing was changed, and the same command can be given again. ' +
+      'idunn doctor --disk shows what can be freed.',
   }),
   'store-write-failed': systemRetryable({
     reason: 'The record store could not be written.',

@@ -11,7 +11,7 @@ export const operatingErrors = entries({
   }),
   'disk-low': systemRetryable({
     reason: 'A disk is nearly full.',
-    remedy: 'Delete files or enlarge the disk. Run idunn doctor to see the free space of each.',
+    remedy: 'Delete files or enlarge the disk. idunn doctor --disk shows what can be freed.',
   }),
   'errors-after-deployment': userFinal({
     reason: 'Since a deployment, visitors get clearly more errors, or a container or process keeps crashing.',

@@ -1,5 +1,6 @@
 import { digestSchema as digest } from '@idunn/authority';
 import { observedRuntimeSchema } from '@idunn/readiness';
+import { diskItem } from '@idunn/schemas';
 import { z } from 'zod';
 import {
   anyPlan,
@@ -35,6 +36,14 @@ const content = object({
   bytes: z.number(),
   isPartial: z.boolean(),
 });
+const disk = object({ mount: text, totalBytes: z.number(), freeBytes: z.number(), contents: list(content) });
+const measuring = {
+  args: z.tuple([list(name), list(object({ kind: z.enum(['data', 'backups', 'builds']), target: name, path: text }))]),
+  // No paths are named here, so an ungranted path does not get the whole call refused. The agent skips such paths.
+  about: () => ({}),
+  long: 'own',
+  optional: true,
+} as const;
 
 export const upkeep: CallRows<UpkeepPort> = {
   logs: { args: z.tuple([name]), answer: logs, about },
@@ -144,13 +153,12 @@ export const upkeep: CallRows<UpkeepPort> = {
     about: () => ({}),
     optional: true,
   },
-  disks: {
-    args: z.tuple([
-      list(name),
-      list(object({ kind: z.enum(['data', 'backups', 'builds']), target: name, path: text })),
-    ]),
-    answer: list(object({ mount: text, totalBytes: z.number(), freeBytes: z.number(), contents: list(content) })),
-    // No paths are named here, so an ungranted path does not get the whole call refused. The agent skips such paths.
+  disks: { ...measuring, answer: list(disk) },
+  diskUse: { ...measuring, answer: list(disk.extend({ mayShareBlocks: z.boolean(), items: list(diskItem) })) },
+  limitBuildCache: { args: z.tuple([]), answer: done('limited'), about: () => ({}), long: 'own', optional: true },
+  prune: {
+    args: z.tuple([]),
+    answer: object({ freedBytes: z.number(), problems: list(text) }),
     about: () => ({}),
     long: 'own',
     optional: true,

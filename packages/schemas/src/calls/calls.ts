@@ -1,5 +1,6 @@
 import { type ApiCall, get, post } from './call.ts';
 import { looks } from './look-calls.ts';
+import { usage } from './usage-calls.ts';
 
 const status = {
   getVersion: get('/v1/version', 'The daemon and its helpers', 'version'),
@@ -315,10 +316,7 @@ const secrets = {
 
 const machines = {
   listMachines: get('/v1/machines', 'Machines with an agent, never a join code', 'machineList'),
-  getMachineUsage: get('/v1/machines/:name/usage', 'A machine’s CPU, memory and disk over time', 'machineHistory', {
-    query: 'usageQuery',
-  }),
-  getMachineDisks: get('/v1/machines/:name/disks', 'What fills a machine’s disks', 'machineDisks'),
+  ...usage,
   addMachine: post('/v1/machines', 'Make a join code that works once', 'addMachineRequest', 'machineInvitation'),
   connectMachine: post(
     '/v1/machines/connect',

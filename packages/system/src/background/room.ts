@@ -112,5 +112,5 @@ export function describeShortage(shortage: GaugeReading, freeNow: number) {
   const remedy = hasGained
     ? `Idunn has deleted its caches, and ${amount(freeNow)} are free now. Try again. If that fails, enlarge the disk.`
     : `It needs more than the ${amount(freeAtStart)} that were free. Delete files on that disk, or enlarge it.`;
-  return { cause, remedy };
+  return { cause, remedy: `${remedy} idunn doctor --disk shows what can be freed.` };
 }

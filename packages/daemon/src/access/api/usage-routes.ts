@@ -62,6 +62,16 @@ export function usageRoutes(server: FastifyInstance, parts: ApiParts, knows: Kno
   serve('getMachineDisks', {}, ({ params }) =>
     readMachine(parts, params.name, ({ disks }, machine) => disks.read(machine)),
   );
+  serve('measureMachineDisks', {}, ({ params }) =>
+    readMachine(parts, params.name, ({ disks }, machine) => {
+      disks.forget(machine);
+      return disks.read(machine);
+    }),
+  );
+  serve('pruneMachine', {}, async ({ params }) => {
+    const pruned = await readMachine(parts, params.name, ({ prune }, machine) => prune(machine));
+    return pruned.ok ? pruned.value : pruned;
+  });
 }
 
 /** Asks the member of the region that runs all of `targets`. */

@@ -80,6 +80,8 @@ export const ROUTES: Readonly<Record<string, PageRole | ((request: Routed) => Re
     'GET /v1/machines': 'view',
     'GET /v1/machines/:name/usage': 'view',
     'GET /v1/machines/:name/disks': 'view',
+    'POST /v1/machines/:name/disks/measure': 'operate',
+    'POST /v1/machines/:name/prune': 'operate',
     'GET /v1/ladder': 'view',
     'GET /v1/certificates': 'view',
     'GET /v1/inspect/:id': 'view',

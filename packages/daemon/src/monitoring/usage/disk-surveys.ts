@@ -1,7 +1,6 @@
 import { MachineSilent } from '@idunn/authority';
 import type { DeepReadonly, MachineDisks } from '@idunn/client';
 import { type Clock, messageOf, type Timers, within } from '@idunn/kernel';
-import type { DiskContents } from '@idunn/system';
 
 /**
  * The pause between two measurements. Even if somebody keeps asking, a machine measures at most a twentieth of the
@@ -12,9 +11,11 @@ const REST = { leastMs: 60_000, factor: 20, afterFailureMs: 10_000 };
 const ANSWER_WITHIN_MS = 1_500;
 const MEASURE_LIMIT_MS = 1_800_000;
 
+type Disks = DeepReadonly<MachineDisks['disks']>;
+
 export interface DiskSurveysDeps {
   /** Measures a machine's disks. Returns `undefined` if its agent is too old for that. */
-  readonly measure: (machine: string, signal: AbortSignal) => Promise<readonly DiskContents[] | undefined>;
+  readonly measure: (machine: string, signal: AbortSignal) => Promise<Disks | undefined>;
   readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>;
   readonly timers: Timers;
 }
@@ -24,7 +25,7 @@ interface Survey {
   dueMs: number;
   measuredAt: string | null;
   problem: string | null;
-  disks: readonly DiskContents[];
+  disks: Disks;
 }
 
 /** What fills each machine's disks. Only a request starts a measurement, so this costs nothing at rest. */
@@ -37,16 +38,22 @@ export class DiskSurveys {
   }
 
   /** Answers with the last measurement, and starts the next in the background if it is due. */
-  async read(machine: string): Promise<DeepReadonly<MachineDisks>> {
+  async read(machine: string, withinMs = ANSWER_WITHIN_MS): Promise<DeepReadonly<MachineDisks>> {
     const { clock, timers } = this.#deps;
     const first: Survey = { running: null, dueMs: 0, measuredAt: null, problem: null, disks: [] };
     const survey = this.#surveys.get(machine) ?? first;
     this.#surveys.set(machine, survey);
     if (survey.running === null && survey.dueMs <= clock.monotonicMs()) {
-      await within(timers, ANSWER_WITHIN_MS, this.#measure(machine, survey));
+      await within(timers, withinMs, this.#measure(machine, survey));
     }
     const { running, measuredAt, problem, disks } = survey;
     return { schema: 'idunn.machine-disks/v1', isMeasuring: running !== null, measuredAt, problem, disks };
+  }
+
+  /** Drops the last measurement and one that is running, because files were deleted. The next `read` measures. */
+  forget(machine: string): void {
+    this.#surveys.get(machine)?.running?.abort();
+    this.#surveys.delete(machine);
   }
 
   stop(): void {

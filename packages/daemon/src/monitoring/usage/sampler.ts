@@ -1,9 +1,10 @@
 import { type EngineApi, type IncidentCode, MachineSilent, type ServingTarget } from '@idunn/authority';
-import type { TargetStatus, Usage, UsageFigures } from '@idunn/client';
+import type { DoctorCheck, MachinePruned, TargetStatus, Usage, UsageFigures } from '@idunn/client';
 import type { StateContract } from '@idunn/config';
 import type { HostUpkeep } from '@idunn/host';
-import { type Clock, type Digest, type Evidence, RoundLoop, type Timers } from '@idunn/kernel';
+import { type Clock, type Digest, type Evidence, type Outcome, RoundLoop, type Timers } from '@idunn/kernel';
 import type { RedisWrites } from '@idunn/stores';
+import type { BuildCaches } from './build-caches.ts';
 import type { DiskSurveys } from './disk-surveys.ts';
 import { firstJudgement, type Judgement, judge } from './judge.ts';
 import type { MachineSampler } from './machine-sampler.ts';
@@ -34,6 +35,9 @@ const HOUR_MS = 3_600_000;
 export interface MachineMeters {
   readonly load: MachineSampler;
   readonly disks: DiskSurveys;
+  readonly buildCaches: BuildCaches;
+  readonly prune: (machine: string) => Promise<Outcome<MachinePruned>>;
+  readonly doctor: () => Promise<readonly DoctorCheck[]>;
 }
 
 export interface SamplerDeps {
@@ -107,6 +111,7 @@ export class Sampler {
 
   start(): void {
     void this.#loop.run();
+    this.machines?.buildCaches.start();
   }
 
   /** Reads a router that has just started, so that the first requests of its first service count. */
@@ -120,6 +125,7 @@ export class Sampler {
   async stop(): Promise<void> {
     void this.#loop.stop();
     this.machines?.disks.stop();
+    void this.machines?.buildCaches.stop();
     await this.#deps.store.write();
   }
 

@@ -73,7 +73,7 @@ export function wireSampler(
       look: (target, isSettled) =>
         readProject(target, isSettled).then((found) => found && { trouble: troubleOf(found) }),
     },
-    machines: wireMachineMeters(context, drivers),
+    machines: wireMachineMeters(context, drivers, engine),
     store: drivers.usage,
     onFault: (err) => log.warn({ err, part: 'usage' }, 'a service was not measured'),
   });

@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import type { CopierAnswer } from './orders.ts';
 
-const MORE_ROOM = 'Free space on that disk or enlarge it, and try again. docker builder prune often frees a lot.';
+const MORE_ROOM = 'Free space on that disk or enlarge it, and try again. idunn doctor --disk shows what can be freed.';
 const megabytes = (bytes: number): string => `${Math.ceil(bytes / 1e6)} MB`;
 
 export function notCopied({ target, to }: { target: string; to: string }, answer: CopierAnswer): Outcome<never> {

@@ -135,6 +135,7 @@ export class UpgradeTrial {
     });
     if (!tried.ok || tried.value.ok) return tried;
     const reason = `The upgrade could not be rehearsed: ${tried.value.failure.because}.`;
-    return refused(refusal('migration-failed', reason, { remedy: 'Make room for that, and try again.' }));
+    const remedy = 'Make room for that, and try again. idunn doctor --disk shows what can be freed.';
+    return refused(refusal('migration-failed', reason, { remedy }));
   }
 }

@@ -159,6 +159,19 @@ export function removeLeftoverCopies(context: ComposeContext): void {
   });
 }
 
+/** Deletes the copies that were kept for the next rehearsal. It spares those that are in use. */
+export async function removeKeptCopies(context: ComposeContext): Promise<void> {
+  for (const target of await namesIn(dirname(projectDirectory(context, 'any')))) {
+    const copies = copiesDirectory(context, target);
+    for (const kind of await namesIn(copies)) {
+      const { name } = copyPlacement(context, target, kind, '');
+      if (turnsOf(context).has(name) || turnsOf(context).has(SWEEP)) continue;
+      takeTurn(context, name, () => vacate(context, join(copies, kind)));
+      await turnsOf(context).get(name);
+    }
+  }
+}
+
 /** Resolves once every copy that is in use now has been removed. */
 export async function copiesRemoved(context: ComposeContext): Promise<void> {
   await Promise.all(turnsOf(context).values());

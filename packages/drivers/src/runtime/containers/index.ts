@@ -1,5 +1,6 @@
 export { engineSocket } from '@idunn/kernel/dockerfile';
 export { readImageArchive } from './archive.ts';
+export { buildCacheLimit, pruneBuildCache } from './build-cache.ts';
 export { type ContainerGrants, confined } from './confined.ts';
 export { enginePlaces } from './disk-space.ts';
 export { ContainerEngine } from './engine.ts';

@@ -1,63 +1,55 @@
 // Shows what fills a machine's disks, by kind of data and by app.
 
 import './disks.css';
-import type { MachineDisks } from '@idunn/client';
-import { bytes } from '@idunn/client/words';
+import type { MachineDisks, MachinePruned } from '@idunn/client';
+import {
+  bytes,
+  diskItems,
+  diskShare,
+  type MeasuredDisk,
+  prunableBytes,
+  SHARED_BLOCKS,
+  sharesByKind,
+  shareText,
+} from '@idunn/client/words';
 import { useState } from 'react';
-import { useAnswer } from '../../api.ts';
+import { startTask, TaskNotice, type TaskState, useTask } from '../../actions/task.tsx';
+import { post, useAnswer } from '../../api.ts';
 import { useReadingTurn } from '../../asking.ts';
 import { Ago, Prose, Refusal } from '../../components/index.ts';
 import { Subject } from '../../components/subject.tsx';
 import { Table } from '../../components/table.tsx';
 import { useLive } from '../../live/index.ts';
-import { APP_KINDS, type DiskShare, type MeasuredDisk, shareOf, sharesByApp, sharesByKind } from './disk-shares.ts';
+import { mayOperate, useSession } from '../../session.ts';
 
 const APPS_SHOWN = 8;
 const LOW_SHARE = 0.15;
 
-const KINDS = {
-  data: {
-    title: 'Data',
-    advice:
-      'Databases, volumes and uploads. Remove previews that you no longer need, or enlarge the disk. ' +
-      'A Compose project keeps a second copy for quick backups.',
-  },
-  backups: {
-    title: 'Backups',
-    advice: 'Keep fewer here, in the app’s settings. An off-site bucket can hold the older ones.',
-  },
-  builds: {
-    title: 'Builds',
-    advice:
-      'Versions to roll back to, sources and caches. Idunn deletes old ones. To keep fewer, lower ' +
-      '`retention.releases` or `retention.cache_bytes` with `idunn edit APP`.',
-  },
-  logs: {
-    title: 'Logs',
-    advice: 'Idunn rotates them. To keep less, lower `limits.log_files` with `idunn edit APP`.',
-  },
-  images: {
-    title: 'Docker images',
-    advice: 'Idunn deletes its own with their versions. `docker image prune` on this machine deletes untagged ones.',
-  },
-  'build-cache': {
-    title: 'Docker build cache',
-    advice: 'It is safe to delete with `docker builder prune --all` on this machine. The next build is then slower.',
-  },
-  rest: {
-    title: 'Everything else',
-    advice: 'The system, other programs, what containers write outside volumes, and the kept data of removed apps.',
-  },
-} as const;
-
-function sizeText(share: DiskShare): string {
-  if (share.bytes === 0) return share.isPartial ? 'not measured' : '–';
-  return `${share.isPartial ? '≥ ' : ''}${bytes(share.bytes)}`;
+async function prune(machine: string): Promise<TaskState> {
+  const pruned = await post<MachinePruned>(`/v1/machines/${machine}/prune`, {});
+  if (!pruned.ok) return { tone: 'bad', text: 'The caches were not deleted.', refusal: pruned.refusal };
+  const { freedBytes, problems } = pruned.value;
+  return { tone: problems.length > 0 ? 'warn' : 'good', text: [`Freed ${bytes(freedBytes)}.`, ...problems].join(' ') };
 }
 
 export function Disks({ machine }: { readonly machine: string }) {
-  const answer = useAnswer<MachineDisks>(`/v1/machines/${machine}/disks`, useReadingTurn());
+  const task = useTask(`prune ${machine}`);
+  const [measurements, setMeasurements] = useState(0);
+  const answer = useAnswer<MachineDisks>(`/v1/machines/${machine}/disks`, [useReadingTurn(), task?.tone, measurements].join());
   const { disks = [], measuredAt, problem, isMeasuring = answer === null } = answer?.ok ? answer.value : {};
+  const mayAct = mayOperate(useSession());
+  const prunable = prunableBytes(disks);
+  const measureAgain = (): void =>
+    void post(`/v1/machines/${machine}/disks/measure`, {}).then(() => setMeasurements((count) => count + 1));
+  const startPruning = (): void =>
+    startTask(
+      `prune ${machine}`,
+      (report) => {
+        report('Deleting build caches and kept rehearsal copies…');
+        return prune(machine);
+      },
+      { isDurable: true },
+    );
   return (
     <section className="stack" aria-labelledby="disks">
       <div className="row spread">
@@ -65,13 +57,32 @@ export function Disks({ machine }: { readonly machine: string }) {
         {measuredAt && (
           <small className="muted">
             measured <Ago at={measuredAt} />
-            {isMeasuring && ', and measuring again'}
+            {isMeasuring && ', and measuring again'}{' '}
+            {mayAct && !isMeasuring && (
+              <button type="button" className="small" onClick={measureAgain}>
+                Measure again
+              </button>
+            )}
           </small>
         )}
       </div>
       {answer?.ok === false && <Refusal refusal={answer.refusal} />}
       {problem && <p className="notice warn">The disk could not be measured. {problem}</p>}
       {isMeasuring && !measuredAt && <p className="card empty">Measuring… Many files can take a few minutes.</p>}
+      <TaskNotice task={task} />
+      {prunable > 0 && (
+        <div className="card row spread">
+          <p>
+            <strong>About {bytes(prunable)} can be freed</strong> by deleting build caches and kept rehearsal copies. No
+            data is lost, but the next deployment is slower.
+          </p>
+          {mayAct && (
+            <button type="button" disabled={task?.tone === 'info'} onClick={startPruning}>
+              Free this space
+            </button>
+          )}
+        </div>
+      )}
       {disks.map((disk) => (
         <div key={disk.mount} className="stack disk">
           <Kinds disk={disk} />
@@ -83,7 +94,7 @@ export function Disks({ machine }: { readonly machine: string }) {
 }
 
 function Kinds({ disk }: { readonly disk: MeasuredDisk }) {
-  const { mount, totalBytes, freeBytes, contents } = disk;
+  const { mount, totalBytes, freeBytes, mayShareBlocks } = disk;
   const [shares, usedBytes] = [sharesByKind(disk), totalBytes - freeBytes];
   return (
     <div className="card">
@@ -108,20 +119,16 @@ function Kinds({ disk }: { readonly disk: MeasuredDisk }) {
       <dl className="disk-kinds">
         {shares.map((share) => (
           <div key={share.kind} data-kind={share.kind}>
-            <dt>{KINDS[share.kind].title}</dt>
-            <dd className="number">{sizeText(share)}</dd>
+            <dt>{share.title}</dt>
+            <dd className="number">{shareText(share)}</dd>
             <dd className="muted">
-              <Prose text={KINDS[share.kind].advice} />
-              {share.kind === 'rest' && (
-                <Prose text={` To find it, run \`du -xhd2 ${mount} | sort -h\` on this machine.`} />
-              )}
+              <Prose text={share.advice.replaceAll('`idunn prune`', '“Free this space”')} />
+              {share.freeableBytes !== null && ` Deleting all of it frees ${bytes(share.freeableBytes)}.`}
             </dd>
           </div>
         ))}
       </dl>
-      {shareOf(contents).bytes > usedBytes && (
-        <p className="muted">The sizes add up to more than is used, because files share blocks or are compressed.</p>
-      )}
+      {mayShareBlocks && <p className="muted">{SHARED_BLOCKS}</p>}
     </div>
   );
 }
@@ -129,20 +136,26 @@ function Kinds({ disk }: { readonly disk: MeasuredDisk }) {
 function Apps({ disk }: { readonly disk: MeasuredDisk }) {
   const [showsAll, setShowsAll] = useState(false);
   const live = useLive((store) => store);
-  const apps = sharesByApp(disk, (name) => live.target(name)?.previewOf ?? live.target(name)?.partOf ?? name);
+  const appOf = (name: string): string => live.target(name)?.previewOf ?? live.target(name)?.partOf ?? name;
+  const kinds = sharesByKind(disk).filter(({ items }) => items.some(({ target }) => target !== null));
+  const apps = [...Map.groupBy(diskItems(disk), ({ target }) => target && appOf(target))]
+    .flatMap(([app, items]) => (app === null ? [] : { app, items, total: diskShare(items) }))
+    .sort((one, other) => other.total.bytes - one.total.bytes);
   if (apps.length === 0) return null;
   return (
     <>
-      <Table head={['App, with its databases and previews', ...APP_KINDS.map((kind) => KINDS[kind].title), 'Total']}>
-        {apps.slice(0, showsAll ? undefined : APPS_SHOWN).map(({ app, contents, total }) => (
-          <tr key={app ?? ''}>
-            <th scope="row">{app === null ? 'Idunn and shared files' : <Subject name={app} />}</th>
-            {APP_KINDS.map((kind) => (
-              <td key={kind} className="number" data-label={KINDS[kind].title}>
-                {sizeText(shareOf(contents, kind))}
+      <Table head={['App, with its databases and previews', ...kinds.map(({ title }) => title), 'Total']}>
+        {apps.slice(0, showsAll ? undefined : APPS_SHOWN).map(({ app, items, total }) => (
+          <tr key={app}>
+            <th scope="row">
+              <Subject name={app} />
+            </th>
+            {kinds.map(({ kind, title }) => (
+              <td key={kind} className="number" data-label={title}>
+                {shareText(diskShare(items.filter((item) => item.kind === kind)))}
               </td>
             ))}
-            <td className="number">{sizeText(total)}</td>
+            <td className="number">{shareText(total)}</td>
           </tr>
         ))}
       </Table>
