@@ -73,10 +73,10 @@ export const jobs: PageJobs = async ({ fleet, scope, open, look }) => {
         'a failed deployment shows its subject as text, and its error',
         failure.includes(MARKUP) && failure.includes('no such table'),
       ),
-      claim('a file with two names counts once in its app’s data', /^6(?:\.\d)? MiB$/.test(own[0] ?? '')),
+      claim('a file with two names counts once in its app’s data', /^6(?:\.\d)? MiB$/.test(own['Data'] ?? '')),
       claim(
-        'backups, builds and logs are measured, and an agent’s builds too',
-        [...own, ofAgent[2]].every((size) => size?.endsWith('iB')),
+        'backups, releases and logs are measured, and an agent’s releases too',
+        [own['Backups'], own['Releases'], own['Logs'], ofAgent['Releases']].every((size) => size?.endsWith('iB')),
       ),
       claim(['on a phone each view begins at the top and fits', ...misfits].join(', but not '), misfits.length === 0),
       claim('on a phone the tabs are one line, and the current one is in sight', tabsScroll),
@@ -85,11 +85,14 @@ export const jobs: PageJobs = async ({ fleet, scope, open, look }) => {
   };
 };
 
-/** Waits for the three charts. Answers the app's data, backups, builds, logs and total. */
-async function readMachine(page: Page, app: string): Promise<string[]> {
+/** Waits for the three charts. Answers the app's sizes by their kind. */
+async function readMachine(page: Page, app: string): Promise<Record<string, string>> {
   for (const metric of ['Disk', 'Memory', 'CPU'])
     await page.getByRole('img', { name: `${metric} over time` }).waitFor();
   const row = page.getByRole('row', { name: app });
   await row.waitFor();
-  return row.getByRole('cell').allInnerTexts();
+  const cells = await row.locator('[data-label]').all();
+  return Object.fromEntries(
+    await Promise.all(cells.map(async (cell) => [await cell.getAttribute('data-label'), await cell.innerText()])),
+  );
 }
