@@ -47,7 +47,8 @@ export const DISK_KINDS: Readonly<Record<DiskKind, KindText>> = {
   },
   releases: {
     title: 'Releases',
-    advice: 'Versions to roll back to, and their sources. To keep fewer, lower `retention.releases` with `idunn edit APP`.',
+    advice:
+      'Versions to roll back to, and their sources. To keep fewer, lower `retention.releases` with `idunn edit APP`.',
   },
   caches: {
     title: 'Build caches',

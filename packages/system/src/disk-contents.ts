@@ -60,7 +60,8 @@ export interface DiskContents {
   readonly mount: string;
   readonly totalBytes: number;
   readonly freeBytes: number;
-  readonly contents: readonly (MeasuredSize & Pick<DiskItem, 'target'> & { readonly kind: (typeof GROUPS)[ItemKind] })[];
+  readonly contents: readonly (MeasuredSize &
+    Pick<DiskItem, 'target'> & { readonly kind: (typeof GROUPS)[ItemKind] })[];
 }
 
 export interface DiskUse extends DiskContents {

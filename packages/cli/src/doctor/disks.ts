@@ -28,13 +28,13 @@ export async function showDisks(environment: Environment, options: MachineOption
   return measured.ok && measured.value.machines.some(({ problem }) => problem !== null) ? EXIT.failed : code;
 }
 
-async function measureAll(context: Context, names: readonly string[]): Promise<Answer<FleetDisks>> {
+async function measureAll(context: Context, names: readonly string[]): Promise<Answer<DeepReadonly<FleetDisks>>> {
   const machines: MeasuredMachine[] = [];
   for (const measured of await Promise.all(names.map((name) => measure(context, name)))) {
     if (!measured.ok) return measured;
     machines.push(measured.value);
   }
-  return answered<DeepReadonly<FleetDisks>>({ schema: 'idunn.disks/v1', machines });
+  return answered({ schema: 'idunn.disks/v1', machines });
 }
 
 async function measure({ client, environment, json }: Context, name: string): Promise<Answer<MeasuredMachine>> {

@@ -58,8 +58,7 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
         'A deployment replays recent GET requests on a copy, which needs memory. rehearsal.replay = "off" ends that.',
       hasTestRestores(binding) &&
         'Each week Idunn starts it on a copy of a backup, which needs room. state.backup_try_days = 0 ends that.',
-      hasDockerfile(binding) &&
-        'Its Dockerfile is built once more without the old layers.',
+      hasDockerfile(binding) && 'Its Dockerfile is built once more without the old layers.',
       source.package !== undefined && 'A package for another CPU architecture is refused.',
       live?.prebuilt !== undefined && 'An imported build for another CPU architecture is refused.',
       live?.launch !== undefined &&

@@ -1,6 +1,7 @@
 // Builds the fleet from fleet.toml and the bindings, and finds the conflicts between those files.
 
 import { resolve } from 'node:path';
+import type { z } from 'zod';
 import { machineOfFiles, placedIn } from '../binding/in-cluster.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
@@ -11,6 +12,7 @@ import { withServerLogins } from '../servers/logins.ts';
 import type { Checkers } from './checkers.ts';
 import { checkSharedNames, routeClaims } from './claims.ts';
 import { type ClusterSettings, clustersOf } from './clusters.ts';
+import type { containersTable } from './containers.ts';
 import type { Directories } from './directories.ts';
 import type { HaproxySettings } from './haproxy.ts';
 import type { MachinesSettings } from './machines.ts';
@@ -50,7 +52,7 @@ export interface Fleet {
    */
   readonly source: { readonly reader: string | null; readonly originOwners: readonly string[] };
   /** If omitted, the container engine's socket is at one of its usual paths. */
-  readonly containers?: { readonly socket: string };
+  readonly containers?: Readonly<z.infer<typeof containersTable>>;
   readonly acme?: AcmeAuthority;
   /** The operator's own lego, with further options. */
   readonly lego?: readonly string[];

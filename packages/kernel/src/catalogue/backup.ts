@@ -11,7 +11,8 @@ export const backupErrors = entries({
   }),
   'backup-no-space': systemRetryable({
     reason: 'The disk has no room for a copy of the state.',
-    remedy: 'Make room on the disk that is named, and run the command again. idunn doctor --disk shows what can be freed.',
+    remedy:
+      'Make room on the disk that is named, and run the command again. idunn doctor --disk shows what can be freed.',
   }),
   'backup-binding-invalid': userRetryable({
     reason: 'The binding of a service with state has a fault, so its backups may not be taken or uploaded.',

@@ -75,7 +75,8 @@ export const driversErrors = entries({
   }),
   'rehearsal-no-space': userRetryable({
     reason: 'The disk has no room for a copy of the state, on which the program would be rehearsed.',
-    remedy: 'Free space on the disk of the fleet’s state directory, then run idunn up again. ' +
+    remedy:
+      'Free space on the disk of the fleet’s state directory, then run idunn up again. ' +
       'idunn doctor --disk shows what can be freed.',
   }),
   'activation-not-minted': systemFinal({

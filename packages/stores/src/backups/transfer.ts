@@ -79,7 +79,11 @@ export async function keepUploadedBackup(
   } catch (error) {
     const reason = `The upload was not kept: ${messageOf(error)}.`;
     return isErrno(error, 'ENOSPC', 'EDQUOT')
-      ? refused(refusal('backup-no-space', reason, { remedy: 'Free some disk space, and upload the file again. idunn doctor --disk shows what can be freed.' }))
+      ? refused(
+          refusal('backup-no-space', reason, {
+            remedy: 'Free some disk space, and upload the file again. idunn doctor --disk shows what can be freed.',
+          }),
+        )
       : refused(refusal('backup-failed', reason, { remedy: 'Remove the cause, and upload the file again.' }));
   } finally {
     await scratch.end(id);

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { link, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { link, mkdir, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { claim } from '../../proof.ts';
 import { addRaven } from '../agent.ts';
@@ -42,7 +43,15 @@ export const jobs: PageJobs = async ({ fleet, scope, open, look }) => {
   await link(upload, `${upload}-again`);
   await page.goto('/machines');
   const own = await readMachine(page, 'diary');
+  const cached = join(fleet.work, 'cache/steps/diary/output');
+  await mkdir(dirname(cached), { recursive: true });
+  await writeFile(cached, randomBytes(UPLOAD_BYTES));
+  await page.getByRole('button', { name: 'Measure again' }).click();
+  await page.getByText(/^About 6(?:\.\d)? MiB can be freed/).waitFor();
   await look('machine');
+  await page.getByRole('button', { name: 'Free this space' }).click();
+  await page.getByText(/^Freed /).waitFor();
+  await page.getByText(/can be freed/).waitFor({ state: 'detached' });
   await page.getByRole('navigation', { name: 'Machines' }).getByRole('link', { name: 'raven' }).click();
   await page.getByRole('row', { name: 'diary' }).waitFor({ state: 'detached' });
   const ofAgent = await readMachine(page, 'kiosk');
@@ -78,10 +87,14 @@ export const jobs: PageJobs = async ({ fleet, scope, open, look }) => {
         'backups, releases and logs are measured, and an agent’s releases too',
         [own['Backups'], own['Releases'], own['Logs'], ofAgent['Releases']].every((size) => size?.endsWith('iB')),
       ),
+      claim('a button deletes the build caches, and no data', !existsSync(cached) && existsSync(upload)),
       claim(['on a phone each view begins at the top and fits', ...misfits].join(', but not '), misfits.length === 0),
       claim('on a phone the tabs are one line, and the current one is in sight', tabsScroll),
     ],
-    requests: reads.map((path) => ({ path: `/v1/${path}`, allowed: 'viewers' as const })),
+    requests: [
+      ...reads.map((path) => ({ path: `/v1/${path}`, allowed: 'viewers' as const })),
+      ...['prune', 'disks/measure'].map((path) => ({ path: `/v1/machines/local/${path}`, body: {} })),
+    ],
   };
 };
 

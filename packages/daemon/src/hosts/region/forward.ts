@@ -19,7 +19,12 @@ const NAMES = new Map<string, CallName>(Object.entries(CALLS).map(([name, { rout
 /** The calls that this machine answers from its own view if the service's home does not answer. */
 const VIEWS: ReadonlySet<CallName> = new Set(['getStatus', 'listIncidents', 'getHistory', 'getGraph', 'followEvents']);
 /** The path of these calls names a machine, which may be another member. */
-const MACHINE_CALLS: ReadonlySet<CallName> = new Set(['getMachineUsage', 'getMachineDisks', 'measureMachineDisks', 'pruneMachine']);
+const MACHINE_CALLS: ReadonlySet<CallName> = new Set([
+  'getMachineUsage',
+  'getMachineDisks',
+  'measureMachineDisks',
+  'pruneMachine',
+]);
 /** How long a call of `VIEWS` waits for the home. A status must come quickly, above all when a machine has died. */
 const VIEW_WITHIN_MS = 5_000;
 

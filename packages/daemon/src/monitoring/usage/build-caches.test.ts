@@ -33,11 +33,11 @@ function fleet() {
     prunings,
     warnings,
     machines: () => prunings.map(({ machine }) => machine),
-    enter(target: string, phase: 'planned' | 'sealed'): void {
+    enter: (target: string, phase: 'planned' | 'sealed'): void => {
       transactions.set(target, { waitingOn: null });
       caches.notice({ at: '', target, transaction: target, event: 'phase', phase, tookMs: null, note: null });
     },
-    async pass(spanMs: number): Promise<void> {
+    pass: async (spanMs: number): Promise<void> => {
       await settled();
       time.pass(spanMs);
       await settled();

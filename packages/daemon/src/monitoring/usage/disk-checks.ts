@@ -10,7 +10,10 @@ const LOW_SHARE = 0.15;
 const DETAILS = 'idunn doctor --disk shows what uses it, and what can be freed.';
 
 /** The lines of `idunn doctor` that sum up what fills the disks. `machines` begins with the daemon's own. */
-export async function diskChecks(surveys: Pick<DiskSurveys, 'read'>, machines: readonly string[]): Promise<DoctorCheck[]> {
+export async function diskChecks(
+  surveys: Pick<DiskSurveys, 'read'>,
+  machines: readonly string[],
+): Promise<DoctorCheck[]> {
   const checks = machines.map(async (machine, index): Promise<DoctorCheck[]> => {
     const check = index === 0 ? 'disk use' : `disk use on ${machine}`;
     const { disks, problem } = await surveys.read(machine, WITHIN_MS);

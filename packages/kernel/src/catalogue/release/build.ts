@@ -15,7 +15,8 @@ export const buildErrors = entries({
   }),
   'capacity-short': userFinal({
     reason: 'The machine has less CPU or free disk space than the recipe needs.',
-    remedy: 'Free disk space, bind the service to a larger machine, or lower [capacity] in the recipe. ' +
+    remedy:
+      'Free disk space, bind the service to a larger machine, or lower [capacity] in the recipe. ' +
       'idunn doctor --disk shows what can be freed.',
   }),
   'driver-cannot-confine': userFinal({
@@ -150,7 +151,8 @@ export const buildErrors = entries({
   }),
   'release-write-failed': systemRetryable({
     reason: 'The build directory or the release could not be written.',
-    remedy: 'Check the free space and the permissions of the release and cache directories, then deploy again. ' +
+    remedy:
+      'Check the free space and the permissions of the release and cache directories, then deploy again. ' +
       'idunn doctor --disk shows what can be freed.',
   }),
 });

@@ -35,7 +35,10 @@ async function prune(machine: string): Promise<TaskState> {
 export function Disks({ machine }: { readonly machine: string }) {
   const task = useTask(`prune ${machine}`);
   const [measurements, setMeasurements] = useState(0);
-  const answer = useAnswer<MachineDisks>(`/v1/machines/${machine}/disks`, [useReadingTurn(), task?.tone, measurements].join());
+  const answer = useAnswer<MachineDisks>(
+    `/v1/machines/${machine}/disks`,
+    [useReadingTurn(), task?.tone, measurements].join(),
+  );
   const { disks = [], measuredAt, problem, isMeasuring = answer === null } = answer?.ok ? answer.value : {};
   const mayAct = mayOperate(useSession());
   const prunable = prunableBytes(disks);
