@@ -35,7 +35,7 @@ export const DISK_KINDS: Readonly<Record<DiskKind, KindText>> = {
   },
   rehearsals: {
     title: 'Rehearsal copies',
-    advice: 'Kept so that the next rehearsal copies less. `idunn prune` deletes them.',
+    advice: 'Kept so that the next rehearsal copies less.',
     isDeletable: true,
   },
   backups: {
@@ -52,7 +52,7 @@ export const DISK_KINDS: Readonly<Record<DiskKind, KindText>> = {
   },
   caches: {
     title: 'Build caches',
-    advice: '`idunn prune` deletes them. The next build is then slower.',
+    advice: 'They make the next build faster.',
     isDeletable: true,
   },
   tools: { title: 'Tools', advice: 'The languages and programs that Idunn has installed.' },
@@ -67,7 +67,7 @@ export const DISK_KINDS: Readonly<Record<DiskKind, KindText>> = {
   },
   'build-cache': {
     title: 'Docker build cache',
-    advice: '`idunn prune` deletes it, also that of builds outside Idunn. The next build is then slower.',
+    advice: 'It makes the next build faster. Builds outside Idunn use it too.',
     isDeletable: true,
   },
   rest: {
@@ -75,9 +75,6 @@ export const DISK_KINDS: Readonly<Record<DiskKind, KindText>> = {
     advice: 'The system, other programs, what containers write outside volumes, and the kept data of removed apps.',
   },
 };
-
-const LEFT_ALONE =
-  'Idunn leaves it alone, because `containers.build_cache_bytes` is false. `docker builder prune` deletes it.';
 
 /** The sum of some items. */
 export interface DiskShare extends Pick<Item, 'bytes' | 'isPartial'> {
@@ -117,27 +114,32 @@ export interface KindShare extends DiskShare, Pick<KindText, 'title' | 'advice'>
 
 /**
  * The disk's usage by kind, without empty kinds. `rest` is omitted if the measured sizes exceed the used space, which
- * happens when files share blocks.
+ * happens when files share blocks. `pruner` is what the advice calls the command or the button that prunes.
  */
-export function sharesByKind(disk: MeasuredDisk): KindShare[] {
+export function sharesByKind(disk: MeasuredDisk, pruner = '`idunn prune`'): KindShare[] {
   const all = diskItems(disk);
   const restBytes = disk.totalBytes - disk.freeBytes - diskShare(all).bytes;
   const shares = (Object.keys(DISK_KINDS) as DiskKind[]).map((kind): KindShare => {
     const { title, advice } = DISK_KINDS[kind];
     const items = all.filter((item) => item.kind === kind);
-    if (kind !== 'rest') return { kind, title, items, advice: adviceFor(advice, items), ...diskShare(items) };
+    if (kind !== 'rest') return { kind, title, items, advice: adviceFor(advice, items, pruner), ...diskShare(items) };
     const finding = `${advice} To find it, run \`du -xhd2 ${disk.mount} | sort -h\` on that machine.`;
     return { kind, title, items, advice: finding, bytes: restBytes, isPartial: false, freeableBytes: null };
   });
   return shares.filter(({ bytes, isPartial }) => bytes > 0 || isPartial);
 }
 
-function adviceFor(advice: string, items: readonly Item[]): string {
-  const [first] = items;
-  if (first?.kind === 'build-cache' && first.ownBytes !== null && !first.isPrunable) return LEFT_ALONE;
-  if (first?.limitBytes !== undefined) return `Idunn prunes it to ${sizeText(first.limitBytes)} by itself. ${advice}`;
+function adviceFor(general: string, items: readonly Item[], pruner: string): string {
+  const { kind, isPrunable, limitBytes } = items[0] ?? {};
   const paths = items.flatMap((item) => item.paths ?? []).map((path) => `\`${path}\``);
-  return paths.length === 0 ? advice : `${advice} It lies in ${paths.join(', ')}.`;
+  const sentences = [
+    general,
+    limitBytes !== undefined && `Idunn keeps it to ${sizeText(limitBytes)}.`,
+    isPrunable && `${pruner} deletes this.`,
+    kind === 'build-cache' && !isPrunable && '`docker builder prune` on that machine deletes it.',
+    paths.length > 0 && `It lies in ${paths.join(', ')}.`,
+  ];
+  return sentences.filter(Boolean).join(' ');
 }
 
 export const SHARED_BLOCKS =

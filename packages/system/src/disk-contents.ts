@@ -32,7 +32,7 @@ type ItemKind = keyof typeof GROUPS;
 const KINDS = Object.keys(GROUPS);
 
 /** All files of one kind that one service has on a disk. */
-export interface DiskItem extends MeasuredSize {
+export interface MeasuredItem extends MeasuredSize {
   readonly kind: ItemKind;
   /** The service that uses the space, or `null` if it belongs to no single service. */
   readonly target: string | null;
@@ -47,10 +47,10 @@ export interface DiskItem extends MeasuredSize {
 }
 
 /** A file or directory that takes space. */
-export interface DiskPlace extends Pick<DiskItem, 'kind' | 'target'> {
+export interface DiskPlace extends Pick<MeasuredItem, 'kind' | 'target'> {
   readonly path: string;
   /** What its owner reports, which spares the walk. */
-  readonly reported?: Omit<DiskItem, 'kind' | 'target'>;
+  readonly reported?: Omit<MeasuredItem, 'kind' | 'target'>;
 }
 
 export const NOT_MEASURED = { bytes: 0, ownBytes: null, isPartial: true, isPrunable: false } as const;
@@ -61,12 +61,12 @@ export interface DiskContents {
   readonly totalBytes: number;
   readonly freeBytes: number;
   readonly contents: readonly (MeasuredSize &
-    Pick<DiskItem, 'target'> & { readonly kind: (typeof GROUPS)[ItemKind] })[];
+    Pick<MeasuredItem, 'target'> & { readonly kind: (typeof GROUPS)[ItemKind] })[];
 }
 
 export interface DiskUse extends DiskContents {
   readonly mayShareBlocks: boolean;
-  readonly items: readonly DiskItem[];
+  readonly items: readonly MeasuredItem[];
 }
 
 interface FoundPlace extends DiskPlace {
@@ -117,13 +117,13 @@ const sumOf = (sizes: readonly MeasuredSize[]): MeasuredSize => ({
   isPartial: sizes.some(({ isPartial }) => isPartial),
 });
 
-function contentsOf(items: readonly DiskItem[]): DiskContents['contents'] {
+function contentsOf(items: readonly MeasuredItem[]): DiskContents['contents'] {
   const grouped = byOwner(items.map((item) => ({ ...item, kind: GROUPS[item.kind] })));
   return grouped.map((alike) => ({ kind: alike[0].kind, target: alike[0].target, ...sumOf(alike) }));
 }
 
-async function itemsOf(places: readonly FoundPlace[], signal: AbortSignal): Promise<DiskItem[]> {
-  const items = places.flatMap(({ kind, target, reported }): DiskItem[] =>
+async function itemsOf(places: readonly FoundPlace[], signal: AbortSignal): Promise<MeasuredItem[]> {
+  const items = places.flatMap(({ kind, target, reported }): MeasuredItem[] =>
     reported ? [{ kind, target, ...reported }] : [],
   );
   const toWalk = places.filter(({ reported }) => reported === undefined);

@@ -35,11 +35,9 @@ function diskLines(
   style: Style,
 ): string[] {
   const { mount, totalBytes, freeBytes, mayShareBlocks } = disk;
-  const shares = sharesByKind(disk);
+  const shares = sharesByKind(disk, command);
   const prunable = prunableBytes([disk]);
-  const advice = shares.map(({ title, advice: text }) => {
-    return `${style.bold(`${title}:`)} ${text.replaceAll('`idunn prune`', command).replaceAll('`', '')}`;
-  });
+  const advice = shares.map((share) => `${style.bold(`${share.title}:`)} ${share.advice.replaceAll('`', '')}`);
   return [
     style.bold(`${place}${bytes(freeBytes)} of ${bytes(totalBytes)} free on ${mount}`),
     '',

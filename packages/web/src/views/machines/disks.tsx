@@ -98,7 +98,7 @@ export function Disks({ machine }: { readonly machine: string }) {
 
 function Kinds({ disk }: { readonly disk: MeasuredDisk }) {
   const { mount, totalBytes, freeBytes, mayShareBlocks } = disk;
-  const [shares, usedBytes] = [sharesByKind(disk), totalBytes - freeBytes];
+  const [shares, usedBytes] = [sharesByKind(disk, '“Free this space”'), totalBytes - freeBytes];
   return (
     <div className="card">
       <div className="row spread">
@@ -125,7 +125,7 @@ function Kinds({ disk }: { readonly disk: MeasuredDisk }) {
             <dt>{share.title}</dt>
             <dd className="number">{shareText(share)}</dd>
             <dd className="muted">
-              <Prose text={share.advice.replaceAll('`idunn prune`', '“Free this space”')} />
+              <Prose text={share.advice} />
               {share.freeableBytes !== null && ` Deleting all of it frees ${bytes(share.freeableBytes)}.`}
             </dd>
           </div>
