@@ -1,8 +1,10 @@
 // Keeps Docker's build cache to a limit. Docker before 28 lets it grow for ever, and later ones to 80 % of the disk.
 import { readFile } from 'node:fs/promises';
+import { json } from 'node:stream/consumers';
 import { type Outcome, ok, parseJsonOrNull } from '@idunn/kernel';
 import { measureHeadroom } from '@idunn/system';
 import { z } from 'zod';
+import { type BuildCache, cacheRecordSchema, excessOf, judgeCache } from './cache-records.ts';
 import { ContainerEngine } from './engine.ts';
 import { call, textOf } from './http.ts';
 
@@ -10,6 +12,10 @@ const GIB = 1_024 ** 3;
 /** The default limit is a share of the disk. The least holds one build of a usual app. */
 const DEFAULT_LIMIT = { share: 0.1, leastBytes: GIB, mostBytes: 20 * GIB } as const;
 const DOCKER_SETTINGS = '/etc/docker/daemon.json';
+/** How many records one call deletes. */
+const BATCH = 20;
+const infoSchema = z.object({ DriverStatus: z.array(z.array(z.string())).nullish() });
+const usageSchema = z.object({ BuildCache: z.array(cacheRecordSchema).nullish() });
 const withOwnPolicy = z.object({ builder: z.object({ gc: z.object({}) }) });
 
 /** `containers.build_cache_bytes`. With `false`, Idunn never prunes the cache. */
@@ -39,21 +45,35 @@ export async function buildCacheLimit(socket: string, setting: BuildCacheSetting
   return chooseLimit({ setting, dockerSettings, diskBytes: disk?.totalBytes ?? null });
 }
 
+/** Podman has no such cache, and lists no records. */
+export async function readBuildCache(socket: string, signal: AbortSignal): Promise<Outcome<BuildCache>> {
+  const read = <T>(path: string, query: Record<string, string>, schema: z.ZodType<T>): Promise<Outcome<T>> =>
+    call(socket, { method: 'GET', path, query, signal }, async (answer) => schema.parse(await json(answer)));
+  const info = await read('/info', {}, infoSchema);
+  if (!info.ok) return info;
+  const usage = await read('/system/df', { type: 'build-cache' }, usageSchema);
+  if (!usage.ok) return usage;
+  const usesContainerd = (info.value.DriverStatus ?? []).flat().includes('io.containerd.snapshotter.v1');
+  return ok(judgeCache(usage.value.BuildCache ?? [], usesContainerd));
+}
+
 /**
- * Deletes the least used records until the cache has at most `keepBytes`. An abort ends that after the current record.
- * BuildKit spares what a build is using. Without `all`, it also spares the layers of images: deleting those would free
- * nothing, and would slow the next build.
+ * Deletes the least recently used records until the cache has at most `keepBytes`. Idunn names the records itself,
+ * because Docker's `keep-storage` (later `reserved-space`) overlooks all that Docker takes for the layers of images.
  */
 export async function pruneBuildCache(
   socket: string,
   keepBytes: number,
   signal: AbortSignal,
 ): Promise<Outcome<unknown>> {
-  const engine = await new ContainerEngine(socket).security();
-  if (!engine.ok) return engine;
-  // Podman has no such cache: it keeps the steps of a build as images.
-  if (engine.value.isPodman) return ok(null);
-  // API 1.48 renamed the parameter. Docker ignores the name that it does not know, and would then keep nothing.
-  const query = { 'keep-storage': String(keepBytes), 'reserved-space': String(keepBytes) };
-  return call(socket, { method: 'POST', path: '/build/prune', query, signal }, textOf);
+  const cache = await readBuildCache(socket, signal);
+  if (!cache.ok) return cache;
+  const ids = excessOf(cache.value, keepBytes).map(({ id }) => id);
+  while (ids.length > 0) {
+    // Docker accepts only one id filter, but reads it as a regular expression.
+    const query = { all: 'true', filters: JSON.stringify({ id: [ids.splice(0, BATCH).join('|')] }) };
+    const pruned = await call(socket, { method: 'POST', path: '/build/prune', query, signal }, textOf);
+    if (!pruned.ok) return pruned;
+  }
+  return ok(null);
 }

@@ -1,31 +1,18 @@
 import { json } from 'node:stream/consumers';
 import { type DiskPlace, NOT_MEASURED } from '@idunn/system';
 import { z } from 'zod';
-import { type BuildCacheSetting, buildCacheLimit } from './build-cache.ts';
+import { type BuildCacheSetting, buildCacheLimit, readBuildCache } from './build-cache.ts';
+import { sizeOfRecords } from './cache-records.ts';
 import { ContainerEngine } from './engine.ts';
 import { call } from './http.ts';
 
-const recordSchema = z.object({
-  Size: z.number(),
-  Type: z.string().optional(),
-  Shared: z.boolean().optional(),
-  InUse: z.boolean().optional(),
-});
-type CacheRecord = z.infer<typeof recordSchema>;
+const imagesSchema = z.object({ LayersSize: z.number().default(0), Images: z.array(z.unknown()).nullish() });
 
-const spaceSchema = z.object({
-  LayersSize: z.number().default(0),
-  Images: z.array(z.unknown()).nullish(),
-  BuildCache: z.array(recordSchema).nullish(),
-});
-
-const sizeOf = (records: readonly CacheRecord[]): number => records.reduce((sum, { Size }) => sum + Size, 0);
-/** Whether `pruneBuildCache` can delete a record that no image shares. */
-const isDeletable = ({ Type, InUse }: CacheRecord): boolean => !InUse && Type !== 'internal' && Type !== 'frontend';
+type Reported = NonNullable<DiskPlace['reported']>;
 
 /**
- * The disk space of the container engine's images and build cache, as `docker system df` counts it. If their directory
- * is unknown, they are reported as not measured, on the disk of `fallback`.
+ * The disk space of the container engine's images and build cache. If their directory is unknown, they are reported as
+ * not measured, on the disk of `fallback`.
  */
 export async function enginePlaces(
   socket: string,
@@ -34,30 +21,27 @@ export async function enginePlaces(
   signal: AbortSignal,
 ): Promise<DiskPlace[]> {
   const store = await new ContainerEngine(socket).storeDirectory();
-  // Without a type, the container engine would also walk every volume and container.
-  const readUsage = async (type: string): Promise<z.infer<typeof spaceSchema> | null> => {
-    if (store === null) return null;
-    const request = { method: 'GET', path: '/system/df', query: { type }, signal } as const;
-    const answer = await call(socket, request, async (body) => spaceSchema.parse(await json(body)));
-    return answer.ok ? answer.value : null;
-  };
-  const [images, cache] = [await readUsage('image'), await readUsage('build-cache')];
-  // Some versions of Podman list images, and report no size of their layers.
-  const isSized = images !== null && (images.LayersSize > 0 || !images.Images?.length);
-  // A shared record is also a layer of an image, so it is not counted again.
-  const records = (cache?.BuildCache ?? []).filter(({ Shared }) => !Shared);
-  const limitBytes = cache && (await buildCacheLimit(socket, setting));
-  const ofCache = {
-    bytes: sizeOf(records),
-    ownBytes: sizeOf(records.filter(isDeletable)),
-    isPartial: false,
-    isPrunable: setting !== false,
-    ...(limitBytes !== null && { limitBytes }),
-  };
-  const ofImages = isSized ? { ...NOT_MEASURED, bytes: images.LayersSize, isPartial: false } : NOT_MEASURED;
   const place = { target: null, path: store ?? fallback };
   return [
-    { ...place, kind: 'images', reported: ofImages },
-    { ...place, kind: 'build-cache', reported: cache ? ofCache : NOT_MEASURED },
+    { ...place, kind: 'images', reported: store ? await imageSpace(socket, signal) : NOT_MEASURED },
+    { ...place, kind: 'build-cache', reported: store ? await cacheSpace(socket, setting, signal) : NOT_MEASURED },
   ];
+}
+
+async function imageSpace(socket: string, signal: AbortSignal): Promise<Reported> {
+  // Without a type, the container engine would also walk every volume and container.
+  const request = { method: 'GET', path: '/system/df', query: { type: 'image' }, signal } as const;
+  const usage = await call(socket, request, async (body) => imagesSchema.parse(await json(body)));
+  // Some versions of Podman list images, and report no size of their layers.
+  if (!usage.ok || (usage.value.LayersSize === 0 && usage.value.Images?.length)) return NOT_MEASURED;
+  return { bytes: usage.value.LayersSize, ownBytes: null, isPartial: false, isPrunable: false };
+}
+
+async function cacheSpace(socket: string, setting: BuildCacheSetting, signal: AbortSignal): Promise<Reported> {
+  const cache = await readBuildCache(socket, signal);
+  if (!cache.ok) return NOT_MEASURED;
+  const { bytes, deletable } = cache.value;
+  const limitBytes = await buildCacheLimit(socket, setting);
+  const limit = limitBytes !== null && { limitBytes };
+  return { bytes, ownBytes: sizeOfRecords(deletable), isPartial: false, isPrunable: setting !== false, ...limit };
 }

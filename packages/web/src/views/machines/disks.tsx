@@ -74,7 +74,7 @@ export function Disks({ machine }: { readonly machine: string }) {
       {isMeasuring && !measuredAt && <p className="card empty">Measuring… Many files can take a few minutes.</p>}
       <TaskNotice task={task} />
       {prunable > 0 && (
-        <div className="card row spread">
+        <div className="card disk-offer">
           <p>
             <strong>About {bytes(prunable)} can be freed</strong> by deleting build caches and kept rehearsal copies. No
             data is lost, but the next deployment is slower.
