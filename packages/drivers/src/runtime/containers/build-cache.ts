@@ -14,7 +14,10 @@ const DEFAULT_LIMIT = { share: 0.1, leastBytes: GIB, mostBytes: 20 * GIB } as co
 const DOCKER_SETTINGS = '/etc/docker/daemon.json';
 /** How many records one call deletes. */
 const BATCH = 20;
-const infoSchema = z.object({ DriverStatus: z.array(z.array(z.string())).nullish() });
+const infoSchema = z.object({
+  DriverStatus: z.array(z.array(z.string())).nullish(),
+  BuildahVersion: z.string().optional(),
+});
 const usageSchema = z.object({ BuildCache: z.array(cacheRecordSchema).nullish() });
 const withOwnPolicy = z.object({ builder: z.object({ gc: z.object({}) }) });
 
@@ -45,12 +48,13 @@ export async function buildCacheLimit(socket: string, setting: BuildCacheSetting
   return chooseLimit({ setting, dockerSettings, diskBytes: disk?.totalBytes ?? null });
 }
 
-/** Podman has no such cache, and lists no records. */
 export async function readBuildCache(socket: string, signal: AbortSignal): Promise<Outcome<BuildCache>> {
   const read = <T>(path: string, query: Record<string, string>, schema: z.ZodType<T>): Promise<Outcome<T>> =>
     call(socket, { method: 'GET', path, query, signal }, async (answer) => schema.parse(await json(answer)));
   const info = await read('/info', {}, infoSchema);
   if (!info.ok) return info;
+  // Podman keeps the steps of a build as images, and would walk every volume for the next call.
+  if (info.value.BuildahVersion !== undefined) return ok({ bytes: 0, deletable: [] });
   const usage = await read('/system/df', { type: 'build-cache' }, usageSchema);
   if (!usage.ok) return usage;
   const usesContainerd = (info.value.DriverStatus ?? []).flat().includes('io.containerd.snapshotter.v1');
