@@ -60,6 +60,8 @@ test(`the agent of ${RELEASE} under this daemon`, { skip: lacksRelease(RELEASE) 
     assert.deepEqual(await ids(), ['one']);
     assert.match(await succeeds('logs', 'echo'), /echo listens/);
     assert.match((await fleet.idunn('doctor')).out, /raven/);
+    assert.match((await fleet.idunn('doctor', '--disk')).out, /^raven(?::| could not be measured.* upgrade)/m);
+    assert.match((await fleet.idunn('prune', '--machine', 'raven')).err, /too old to prune/);
     await succeeds('job', 'run', 'spare', 'nightly');
     for (const command of ['up', 'down']) await succeeds(command, 'spare');
     await succeeds('remove', 'spare', '--confirm', 'spare');

@@ -86,6 +86,7 @@ database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/m
     after: 'has_note 8100 mended',
   },
   { page: 'docs/guides/troubleshooting.md', begins: 'idunn status', shows: /could be lost: everything/ },
+  { page: 'docs/guides/disk.md', begins: 'idunn doctor --disk', shows: /^Releases +\d/m },
   { page: 'docs/guides/new-service.md', begins: 'idunn status', shows: /notes .*healthy/ },
   {
     page: 'docs/guides/terminal.md',
