@@ -188,7 +188,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
       ...upkeep,
       ...services.upkeep,
       ...(linux && checks),
-      ...diskUpkeep({ ...options, traffic, projects, containers: linux?.containers, freeCaches: release.freeCaches }),
+      ...diskUpkeep({ ...options, traffic, projects, containers: linux?.containers, release }),
     },
     async clearExec(run, activation) {
       await watched.clearExec(run);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { gitCachesOf } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
 import { OWN_FILES } from '@idunn/kernel/state-files';
-import { buildDirectories, foldersInRoots, toolsDirectory } from '@idunn/release';
+import { buildDirectories, foldersInRoots, type ReleaseService, toolsDirectory } from '@idunn/release';
 import { type DiskPlace, type DiskUse, measureDisks, measureHeadroom } from '@idunn/system';
 import { backupDirectory } from '../backups/backups.ts';
 import type { HostOptions } from '../options.ts';
@@ -17,8 +17,7 @@ interface DiskOwners extends Pick<HostOptions, 'directories' | 'settings'> {
   readonly traffic: TrafficDrivers;
   readonly projects: Projects;
   readonly containers: Containers | undefined;
-  /** Deletes the caches of Idunn's own builds. */
-  readonly freeCaches: () => Promise<void>;
+  readonly release: Pick<ReleaseService, 'freeCaches'>;
 }
 
 type DiskUpkeep = Required<Pick<HostUpkeep, 'disks' | 'diskUse' | 'limitBuildCache' | 'prune'>>;
@@ -35,7 +34,12 @@ const loadContainers = () => import('@idunn/drivers/containers');
 export function diskUpkeep(owners: DiskOwners): DiskUpkeep {
   const diskUse: DiskUpkeep['diskUse'] = async (targets, bound, signal) =>
     measureDisks([...(await filePlaces(owners, targets, bound)), ...(await enginePlaces(owners, signal))], signal);
-  const withoutItems = ({ items: _, mayShareBlocks: __, ...disk }: DiskUse) => disk;
+  const withoutItems = ({ mount, totalBytes, freeBytes, contents }: DiskUse) => ({
+    mount,
+    totalBytes,
+    freeBytes,
+    contents,
+  });
   return {
     diskUse,
     disks: async (...request) => (await diskUse(...request)).map(withoutItems),
@@ -116,7 +120,7 @@ async function prune(owners: DiskOwners, signal: AbortSignal): Promise<PruneRepo
   const freeBefore = await freeBytes();
 
   // Docker comes last, because on a full disk it needs some room to note what it deletes.
-  await owners.freeCaches();
+  await owners.release.freeCaches();
   if (projects.hasAny()) await projects.load().then(({ driver, context }) => driver.removeKeptCopies(context));
   const problems: string[] = [];
   for (const socket of sockets) {
