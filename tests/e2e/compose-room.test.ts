@@ -61,6 +61,7 @@ test('data that fits only once is started, deployed at the operator’s risk, an
 
   assert.match(await project.must('up', 'guestbook', '--without-undo'), NO_BACKUP);
   assert.equal(await shown(project), 'two: first');
+  assert.match(await project.must('status', 'guestbook'), /not rehearsed, no snapshot/);
   assert.match(await project.must('rollback', 'guestbook'), NO_BACKUP);
   assert.equal(await shown(project), 'one: first');
 

@@ -16,7 +16,9 @@ function changeText({ kind, from, to, releaseCommand }: Migration): string {
 
 function snapshotText({ database, expectedGapMs, backup, step, overlap }: Migration): string {
   const rehearsed = `rehearsed, ${overlap ? 'no pause' : `expected gap ${duration(expectedGapMs ?? 0)}`}`;
-  const snapshot = backup === null ? [] : [`${step === 'restored' ? 'restored the ' : ''}snapshot ${backup}`];
+  const isPastSnapshot = step !== 'planned' && step !== 'rehearsed';
+  const none = isPastSnapshot && database?.changesState === true ? ['no snapshot'] : [];
+  const snapshot = backup === null ? none : [`${step === 'restored' ? 'restored the ' : ''}snapshot ${backup}`];
   return [database?.untried === undefined ? rehearsed : 'not rehearsed', ...snapshot].join(', ');
 }
 

@@ -8,10 +8,7 @@ import type { LinuxServiceDriver } from '../drivers/port.ts';
 import type { HostOptions } from '../options.ts';
 import type { Projects } from './projects.ts';
 
-/**
- * How long a new daemon waits before it packs snapshots. It first finishes its predecessor's deployments, and undoing
- * one of those is quicker from an unpacked snapshot.
- */
+/** How long a new daemon waits before it packs snapshots. It first finishes its predecessor's deployments. */
 const PACK_AFTER_START_MS = 60_000;
 
 type DataDriver = Omit<LinuxServiceDriver, 'exec'>;

@@ -58,6 +58,13 @@ const stampOf = (status: Stats): Stamp => [
   status.ctimeMs,
 ];
 
+const DAEMON = process.ppid;
+
+/** The next daemon may change `root`, so call this between reading it and recording anything about it. */
+function checkDaemonLives(): void {
+  if (process.ppid !== DAEMON) throw new Error('the daemon has ended');
+}
+
 /** Packs the data as a backup in parts. It is safe to repeat after a crash. */
 export async function packExactParts(orders: ExactPartsOrders): Promise<BackupManifest> {
   const { root, file, facts, shared } = orders;
@@ -92,6 +99,7 @@ export async function packExactParts(orders: ExactPartsOrders): Promise<BackupMa
   const list = `${JSON.stringify(parts, null, 2)}\n`;
   const { holeBytes, ...counts } = size;
   const manifest = { ...facts, ...counts, ...(holeBytes > 0 && { holeBytes }), digest: digestBytes(list) };
+  checkDaemonLives();
   for (const [name, text] of [
     [PART_LIST, list],
     [MANIFEST, `${JSON.stringify(manifest, null, 2)}\n`],
@@ -151,6 +159,7 @@ async function renewParts(
   const { root, shared } = orders;
   const chosen = choose(uses, fresh) ?? { kept: [], copied: [] };
   const kept = uses.filter((use) => chosen.kept.includes(use));
+  checkDaemonLives();
   keepOnly(
     shared,
     kept.map(({ part }) => part),
@@ -183,6 +192,7 @@ async function renewParts(
   const entries = [...directories, ...used.map((item): IndexEntry => [item.path, item.stamp, item.digest])];
   const sequence = (uses[0]?.part.sequence ?? 0) + 1;
   const part = { name, sequence, digest, seal: sealOf(join(shared, name)) ?? '', holeBytes, entries };
+  checkDaemonLives();
   await writeIndex(shared, part);
   return [{ part, stamps: entries.map(([, stamp]) => stamp), used }, ...kept];
 }

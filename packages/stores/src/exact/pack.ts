@@ -1,5 +1,6 @@
 // Packs a project's data in the format of every backup. What that format leaves out goes into standard tar headers.
-import { readlinkSync, type Stats } from 'node:fs';
+import { lstatSync, readlinkSync, type Stats } from 'node:fs';
+import { join } from 'node:path';
 import { PROJECT_STORE } from '@idunn/config';
 import { pinSync } from '@idunn/kernel/ownership';
 import { type ArchiveEntry, type BackupFacts, type BackupManifest, STATE } from '../backups/manifest.ts';
@@ -33,6 +34,8 @@ export function typeOf(status: Stats): ArchiveEntry['type'] | null {
  * it takes.
  */
 export function* exactSources(root: string, takes: (path: string) => boolean = () => true): Generator<ArchiveSource> {
+  // Without this, data that has gone would make a valid and empty backup.
+  lstatSync(join(root, PROJECT_STORE.path));
   const firstNames = new Map<string, string>();
   for (const { path: rawPath, file, status } of walkTree(root, PROJECT_STORE.path)) {
     const path = encodePath(rawPath);

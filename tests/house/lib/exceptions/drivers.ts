@@ -63,6 +63,7 @@ export const DRIVERS: readonly Exception[] = [
   { path: `${drivers}/runtime/process/tasks/try-sandbox.ts`, rule: 'write', because: 'gives a sandbox its /tmp' },
   { path: `${drivers}/runtime/process/tasks/under-manager.ts`, rule: 'write', because: 'makes mount points' },
   { path: `${drivers}/compose/data/base-backup.ts`, rule: 'write', because: 'unpacks the copy that PostgreSQL sends' },
+  { path: `${drivers}/compose/data/copy-back.ts`, rule: 'write', because: 'makes the place for a new lease file' },
   { path: `${drivers}/compose/data/data-copier.ts`, rule: 'write', because: 'answers before it ends' },
   { path: `${drivers}/compose/data/freeze-guard.ts`, rule: 'write', because: 'answers on its output' },
   {

@@ -27,7 +27,9 @@ function withDatabase(why: Refusal, target: string, migration: Migration, outcom
   if (step === 'restored') return withNote('Idunn restored the backup, which undid the changes of this deployment.');
 
   const mayHaveStarted = step === 'migrated' || step === 'proven';
-  if (tookMs === null && (backup === null || !mayHaveStarted)) return why;
+  // A change that the rehearsal has seen goes without a backup only for lack of room.
+  const lackedRoom = migration.withoutBackup === true && database?.changesState === true;
+  if (tookMs === null && ((backup === null && !lackedRoom) || !mayHaveStarted)) return why;
   // Unless processes kept running, an undo ends without a restore only if it has found the state unchanged.
   if (failure !== undefined && backup !== null && outcome === 'rolled-back' && !migration.keepsUnchanged)
     return withNote('It had committed nothing, so the data is unchanged, and Idunn restored nothing.');
@@ -37,7 +39,8 @@ function withDatabase(why: Refusal, target: string, migration: Migration, outcom
     return withNote('The volumes keep what the containers have written.');
 
   const keptNote = `Nothing was restored, so ${stepWords(migration).storeKeeps} whatever this deployment has changed.`;
-  if (backup === null) return withNote(`${keptNote} No backup was taken, as the rehearsal changed nothing.`);
+  const whyNoBackup = lackedRoom ? 'the disk had no room' : 'the rehearsal changed nothing';
+  if (backup === null) return withNote(`${keptNote} No backup was taken, as ${whyNoBackup}.`);
   // List the rehearsal's changes only after a successful run, because a failed run reports its own.
   const changes = mayHaveStarted && database?.changes.length ? ` On the copy: ${database.changes.join(', ')}.` : '';
   const remedy = `${why.remedy} To undo the changes, and lose every write since: ${restoreCommand(target, backup)}`;

@@ -4,7 +4,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { grantIdOf, type Replaced, type ReplaceRequest } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
-import { type Outcome, ok, refusal, refused, replaceFile, syncToDisk } from '@idunn/kernel';
+import { type Outcome, ok, replaceFile, syncToDisk } from '@idunn/kernel';
 import { OWN_FILES } from '@idunn/kernel/state-files';
 import { backupAt, isRestoredBy, isRestoring, restoringOnly, stateOf } from '@idunn/stores';
 import { readIfThere, unlinkIfThere } from '@idunn/system/files';
@@ -29,7 +29,7 @@ export async function replaceFromBackup(
   const [{ backup }, { id }, state] = [store.deps, request, stateOf(request.plan)];
   const hasExchangeBegun = (): boolean => isRestoring(state) || isRestoredBy(state, id);
   if ((await readIfThere(inPlaceMark(state))) === id) {
-    if (hasExchangeBegun()) return replaceInPlace(store, request, signal);
+    if (hasExchangeBegun()) return replaceLease(store, request, signal);
     await unlinkIfThere(inPlaceMark(state));
     await syncToDisk(state.root);
   }
@@ -40,20 +40,24 @@ export async function replaceFromBackup(
   const isUndo = (await unpackedJob(store, request))?.takenBy === grantIdOf(id);
   if (replaced.ok || !isUndo || signal.aborted || hasExchangeBegun()) return replaced;
   if (replaced.refusal.code !== 'backup-no-space' && replaced.refusal.code !== 'restore-failed') return replaced;
+
+  // The copy comes before any other write, because it frees what the failed migration has filled. The service is down,
+  // so nothing else needs the rest of the disk.
+  const over = { to: dataDirectory(state), isDurable: true, spareBytes: 0 };
+  const copied = (await backup.inTurn(state.root, () => copyBack(store, request, over, signal))) ?? replaced;
+  if (!copied.ok) return copied;
   const marked = await replaceFile(inPlaceMark(state), id);
-  return marked.kind === 'durable' ? replaceInPlace(store, request, signal) : replaced;
+  return marked.kind === 'durable' ? replaceLease(store, request, signal) : replaced;
 }
 
-function replaceInPlace(store: ProjectStore, request: ReplaceRequest, signal: AbortSignal): Promise<Outcome<Replaced>> {
-  // The service is down, so nothing else needs the rest of the disk.
-  const how = { to: dataDirectory(stateOf(request.plan)), isDurable: true, spareBytes: 0 };
-  const quickly = async (root: string): Promise<Outcome<unknown>> => {
-    const copied = await copyBack(store, request, how, signal);
-    // This code makes the engine try again, which then unpacks the backup.
-    if (copied === null) return refused(refusal('restore-unfinished', `${request.file} has just been packed.`));
-    return copied.ok ? ok(await mkdir(root, { mode: 0o700 })) : copied;
-  };
-  return store.deps.backup.replace({ ...request, digest: restoringOnly('database', request.digest), quickly }, signal);
+/** Finishes an undo whose data is in place already. */
+function replaceLease(
+  { deps }: ProjectStore,
+  request: ReplaceRequest,
+  signal: AbortSignal,
+): Promise<Outcome<Replaced>> {
+  const quickly = async (root: string): Promise<Outcome<unknown>> => ok(await mkdir(root, { mode: 0o700 }));
+  return deps.backup.replace({ ...request, digest: restoringOnly('database', request.digest), quickly }, signal);
 }
 
 async function unpackedJob({ deps }: ProjectStore, { plan, file, digest }: ReplaceRequest) {

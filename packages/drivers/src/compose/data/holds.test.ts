@@ -8,7 +8,7 @@ import { ok, refusal, refused, systemTimers } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { ComposeContext } from '../context.ts';
 import { SnapshotHolds } from './holds.ts';
-import { moveJob, packingJobs } from './packing.ts';
+import { packingJobs, writeJob } from './packing.ts';
 import { heldRoot, snapshotRoot } from './snapshot-place.ts';
 
 const NEVER = new AbortController().signal;
@@ -44,7 +44,7 @@ function withSnapshot(t: TestContext) {
     },
     deploy: async () => {
       await isReading.promise;
-      assert.deepEqual(await holds.free('shop', state, NEVER), []);
+      assert.deepEqual(await holds.free('shop', state, NEVER), ok([]));
       rmSync(uploadIn(snapshotRoot(state)));
       isReplaced.resolve();
     },
@@ -60,11 +60,12 @@ test('a deployment takes the snapshot from a backup, which still gets the files 
   assert.deepEqual(readdirSync(state.root), ['.idunn-snapshot']);
 });
 
-test('a packing job records its new place, and only the links of a dead daemon are deleted', async (t) => {
+test('a packing job records its new place, and links that no backup needs are deleted', async (t) => {
   const { context, state, holds, slowRead, deploy } = withSnapshot(t);
-  const job = { target: 'shop', takenBy: 'tx', file: '/backups/one.parts', stateRoot: state.root, copy: '' };
-  await moveJob(context, job, snapshotRoot(state));
-  mkdirSync(heldRoot(state, 'left'));
+  const job = { target: 'shop', takenBy: 'tx', file: tmpdir(), stateRoot: state.root, copy: snapshotRoot(state) };
+  await writeJob(context, job);
+  await writeJob(context, { ...job, file: join(state.root, 'deleted.parts'), copy: heldRoot(state, 'deleted') });
+  for (const id of ['left', 'deleted']) mkdirSync(heldRoot(state, id));
   const [read] = await Promise.all([holds.readJob(job, NEVER, ({ copy }, signal) => slowRead(copy, signal)), deploy()]);
   assert.deepEqual(read, ok('then'));
   const [moved] = await packingJobs(context, 'shop');

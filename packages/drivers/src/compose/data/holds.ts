@@ -1,14 +1,15 @@
 // A backup reads the snapshot outside the state's turn, so a deployment may need the snapshot meanwhile. The backup's
 // files then get hard links in a directory of their own, and the backup starts again from there.
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { StateContract } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import { isThere } from '@idunn/kernel/state-files';
 import type { HeldCopy } from '@idunn/stores';
 import { namesIn } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { dataDirectory } from '../names.ts';
-import { holdsSnapshot, moveJob, type PackingJob, packingJobs } from './packing.ts';
+import { deleteJob, isSetAside, type PackingJob, packingJobs, writeJob } from './packing.ts';
 import { ProjectDataCopy } from './project-copy.ts';
 import { CopyReaders } from './readers.ts';
 import { HELD_PREFIX, heldRoot, snapshotRoot } from './snapshot-place.ts';
@@ -66,51 +67,61 @@ export class SnapshotHolds {
     });
   }
 
+  /** Resolves once every hold on this state has been released. */
+  async released({ root }: Rooted): Promise<void> {
+    for (const hold of this.#holds.values()) if (dirname(hold.directory) === root) await hold.released;
+  }
+
   /**
-   * Moves every backup off the snapshot. Call it in the state's turn. Where no hard links can be made, it waits for
-   * the holds, and returns the jobs that must be packed first. After an abort, a hold may still use the snapshot.
+   * Moves every backup off the snapshot. Call it in the state's turn. On a file system without hard links, it waits
+   * for the holds, and returns the jobs that must be packed first.
    */
-  async free(target: string, state: Rooted, signal: AbortSignal): Promise<readonly PackingJob[]> {
+  async free(target: string, state: Rooted, signal: AbortSignal): Promise<Outcome<readonly PackingJob[]>> {
+    await this.#sweep(target, state);
     for (const [id, hold] of this.#holds) {
       if (hold.directory !== snapshotRoot(state)) continue;
-      await this.#readers.interrupt(id, async () => {
+      const linked = await this.#readers.interrupt(id, async () => {
         const held = heldRoot(state, id);
-        if (this.#holds.has(id) && (await this.#link({ target, state, held }, signal))) hold.directory = held;
+        const isLinked = this.#holds.has(id) ? await this.#link({ target, state, held }, signal) : ok(false);
+        if (isLinked.ok && isLinked.value) hold.directory = held;
+        return isLinked;
       });
-      if (hold.directory === snapshotRoot(state) && !signal.aborted) await hold.released;
+      if (!linked.ok) return linked;
+      if (!linked.value) await hold.released;
     }
 
     const unmoved: PackingJob[] = [];
     for (const job of await packingJobs(this.#context, target)) {
       if (job.copy !== snapshotRoot(state)) continue;
-      await this.interruptJob(job, async (current) => {
-        if (!holdsSnapshot(current)) return;
+      const linked = await this.interruptJob(job, async (current) => {
         const held = heldRoot(state, this.#context.ids.fresh('backup'));
         const isLinked = await this.#link({ target, state, held, isDurable: true }, signal);
-        if (isLinked) await moveJob(this.#context, current, held);
-        else unmoved.push(current);
+        if (isLinked.ok && isLinked.value) await writeJob(this.#context, { ...current, copy: held });
+        return isLinked;
       });
+      if (linked?.ok === false) return linked;
+      if (linked?.value === false) unmoved.push(job);
     }
-    await this.#sweep(target, state);
-    return unmoved;
+    return ok(unmoved);
   }
 
+  /** Returns false if the links cannot be made for another reason than an abort or a full disk. */
   async #link(
     { target, state, held, isDurable = false }: { target: string; state: Rooted; held: string; isDurable?: boolean },
     signal: AbortSignal,
-  ): Promise<boolean> {
+  ): Promise<Outcome<boolean>> {
     const paths = { from: dataDirectory({ root: snapshotRoot(state) }), to: dataDirectory({ root: held }) };
-    const linked = await new ProjectDataCopy(
-      this.#context,
-      { target, ...paths, index: null, isDurable },
-      signal,
-    ).link();
-    if (!linked.ok) await removeTree(held);
-    return linked.ok;
+    const links = new ProjectDataCopy(this.#context, { target, ...paths, index: null, isDurable }, signal);
+    const linked = await links.link();
+    if (linked.ok) return ok(true);
+    await removeTree(held);
+    return signal.aborted || linked.refusal.code === 'backup-no-space' ? linked : ok(false);
   }
 
-  /** Deletes the links that a dead daemon has left. */
+  /** Deletes the links of backups that were deleted before their packing, and those that a dead daemon has left. */
   async #sweep(target: string, state: Rooted): Promise<void> {
+    for (const job of await packingJobs(this.#context, target))
+      if (!isSetAside(job) && !isThere(job.file)) await this.interruptJob(job, () => deleteJob(this.#context, job));
     const used = [
       ...(await packingJobs(this.#context, target)).map(({ copy }) => copy),
       ...[...this.#holds.values()].map(({ directory }) => directory),

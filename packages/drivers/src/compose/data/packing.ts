@@ -48,6 +48,8 @@ const jobSchema = z.object({
    * that a restore has set aside.
    */
   copy: z.string(),
+  /** The transaction has ended, so no undo will need the unpacked files. */
+  hasEnded: z.literal(true).exactOptional(),
 });
 export type PackingJob = z.infer<typeof jobSchema>;
 type UnpackedFacts = BackupFacts &
@@ -60,11 +62,16 @@ const jobFile = (context: ComposeContext, { target, file }: PackingJob): string 
 
 export const holdsSnapshot = ({ copy, stateRoot }: PackingJob): boolean => copy === snapshotRoot({ root: stateRoot });
 
-const isSetAside = (job: PackingJob): boolean => !holdsSnapshot(job) && !basename(job.copy).startsWith(HELD_PREFIX);
+export const isSetAside = (job: PackingJob): boolean =>
+  !holdsSnapshot(job) && !basename(job.copy).startsWith(HELD_PREFIX);
 
-/** Records that a job's files now lie in `copy`, which must be synced already. */
-export const moveJob = (context: ComposeContext, job: PackingJob, copy: string): Promise<void> =>
-  writeDurably(jobFile(context, job), { ...job, copy });
+/** Its `copy` must be synced already. */
+export const writeJob = (context: ComposeContext, job: PackingJob): Promise<void> =>
+  writeDurably(jobFile(context, job), job);
+
+export async function deleteJob(context: ComposeContext, job: PackingJob): Promise<void> {
+  await unlinkIfThere(jobFile(context, job));
+}
 
 /** Lists a target's backups that wait to be packed, oldest first. */
 export async function packingJobs(context: ComposeContext, target: string): Promise<readonly PackingJob[]> {
@@ -87,7 +94,7 @@ export async function listUnpacked(
   await Promise.all([removeTree(draft), makeDirectory(jobsIn(context, job.target))]);
   await mkdir(draft, { mode: 0o700 });
   await Promise.all([
-    writeDurably(jobFile(context, job), job).then(() => syncToDisk(projectDirectory(context, job.target))),
+    writeJob(context, job).then(() => syncToDisk(projectDirectory(context, job.target))),
     writeDurably(join(draft, PART_LIST), []),
     writeDurably(join(draft, MANIFEST), manifest),
   ]);
@@ -138,7 +145,7 @@ export async function pack(
     }
     // Delete the data that a restore has set aside only if a backup now contains it.
     if (isSetAside(job) ? manifest !== null : !holdsSnapshot(job)) await removeTree(copy);
-    await unlinkIfThere(jobFile(context, job));
+    await deleteJob(context, job);
     return ok(null);
   } catch (error) {
     return notPacked(file, messageOf(error));

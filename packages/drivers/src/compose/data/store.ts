@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import type { LeasePort } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
-import { type Digest, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { type Digest, messageOf, type Outcome, ok, type Refusal, refused } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere } from '@idunn/kernel/state-files';
@@ -15,7 +15,7 @@ import { stagingRoot } from '../move/note.ts';
 import { dropTrialCopy } from '../trial/copy.ts';
 import { factsOfCopy } from './facts.ts';
 import { SnapshotHolds } from './holds.ts';
-import { type PackingJob, pack, packingJobs } from './packing.ts';
+import { isSetAside, type PackingJob, pack, packingJobs, writeJob } from './packing.ts';
 import { type ProjectCopyRequest, ProjectDataCopy } from './project-copy.ts';
 import { snapshotPaths, snapshotRoot } from './snapshot-place.ts';
 
@@ -35,6 +35,13 @@ interface SnapshotUpdate extends Pick<ProjectCopyRequest, 'target' | 'isDurable'
 
 const lacksRoom = ({ code }: Refusal): boolean =>
   code === 'backup-no-space' || backgroundWork.getStore()?.lacksDisk() === true;
+
+/** Backups that wait to be packed keep the room of the deleted snapshot, so the advice names them. */
+function withWaiting(why: Refusal, jobs: readonly PackingJob[]): Refusal {
+  if (jobs.length === 0) return why;
+  const files = jobs.map(({ file }) => file).join(', ');
+  return { ...why, remedy: `${why.remedy} Or give up the backups that are not packed yet, by deleting ${files}.` };
+}
 
 export class ProjectStore {
   readonly deps: ProjectStoreDeps;
@@ -80,47 +87,50 @@ export class ProjectStore {
       const updated = await update(new ProjectDataCopy(context, request, signal));
       if (updated.ok || !lacksRoom(updated.refusal)) return updated;
       await removeTree(snapshotRoot(state));
-      if (isLastTry || signal.aborted) return updated;
+      if (isLastTry || signal.aborted) return refused(withWaiting(updated.refusal, await packingJobs(context, target)));
       // The second try has the room of the rehearsal's copy. If that is too little, it names the sizes at once.
       await dropTrialCopy(context, target);
     }
   }
 
-  /** Packs a target's waiting backups. Returns a refusal only if packing the backup `needed` fails. */
-  async packWaiting(target: string, signal: AbortSignal, needed?: string): Promise<Outcome<unknown>> {
-    for (const job of await packingJobs(this.deps.context, target)) {
-      if (needed !== undefined && job.file !== needed) continue;
-      const packed = await this.#pack(job, signal);
-      if (packed.ok) continue;
-      if (needed !== undefined) return packed;
-      this.deps.context.warn(packed.refusal.reason, target);
-      // Each later backup would read all the data only to find the same.
-      if (lacksRoom(packed.refusal)) break;
-    }
-    return ok(null);
+  /** Packs the backup `file`, if that still waits for it. */
+  async packWaiting(target: string, signal: AbortSignal, file: string): Promise<Outcome<unknown>> {
+    const job = (await packingJobs(this.deps.context, target)).find((one) => one.file === file);
+    return job === undefined ? ok(null) : this.#pack(job, signal);
   }
 
-  /** Packs in the background the backups of one transaction, or of all if none is named. Never rejects. */
-  async packLater(transaction?: string): Promise<void> {
+  /**
+   * Packs backups in the background, after a transaction has ended. Without one, it packs what an earlier daemon has
+   * left. Never rejects.
+   */
+  async packLater(ended?: string): Promise<void> {
     const { context } = this.deps;
     try {
       for (const target of await namesIn(join(context.directories.state, 'projects'))) {
         const jobs = await packingJobs(context, target);
-        if (!jobs.some(({ takenBy }) => transaction === undefined || takenBy.startsWith(transaction))) continue;
-        await context.inBackground('backup', this.#closed.signal, (signal) => this.packWaiting(target, signal));
+        const own = jobs.filter(({ takenBy }) => ended !== undefined && takenBy.startsWith(ended));
+        if (ended !== undefined && own.length === 0) continue;
+        for (const job of own)
+          await this.holds.interruptJob(job, (now) => writeJob(context, { ...now, hasEnded: true }));
+        // The newest snapshot may belong to a transaction that still runs. Its undo needs no room while it is unpacked.
+        const due = jobs.filter((job) => job !== jobs.at(-1) || job.hasEnded || own.includes(job) || isSetAside(job));
+        if (due.length > 0)
+          await context.inBackground('backup', this.#closed.signal, (stop) => this.#packAll(due, stop));
       }
     } catch (error) {
       context.warn(`a backup could not be packed: ${messageOf(error)}`);
     }
   }
 
-  /** Deletes the snapshot of a removed project. Its backups stay, so they are packed first. */
+  /** Deletes the snapshot of a removed project. Its backups stay, so they are finished first. */
   async dropSnapshot(target: string, state: Pick<StateContract, 'root'>): Promise<void> {
-    await this.packWaiting(target, this.#closed.signal);
+    const [{ context, backup }, { signal }] = [this.deps, this.#closed];
+    await this.#packAll(await packingJobs(context, target), signal);
     await removeTree(stagingRoot(state));
-    if (!isThere(snapshotRoot(state))) return;
-    await this.deps.backup.inTurn(state.root, async () => {
-      if ((await this.#free(target, state, this.#closed.signal)).ok) await removeTree(snapshotRoot(state));
+    await backup.inTurn(state.root, async () => {
+      await this.holds.released(state);
+      if (isThere(snapshotRoot(state)) && (await this.#free(target, state, signal)).ok)
+        await removeTree(snapshotRoot(state));
     });
   }
 
@@ -130,11 +140,25 @@ export class ProjectStore {
   }
 
   async #free(target: string, state: Pick<StateContract, 'root'>, signal: AbortSignal): Promise<Outcome<unknown>> {
-    for (const job of await this.holds.free(target, state, signal)) {
+    const unmoved = await this.holds.free(target, state, signal);
+    if (!unmoved.ok) return unmoved;
+    for (const job of unmoved.value) {
       const packed = await this.#pack(job, signal);
       if (!packed.ok) return packed;
     }
-    return signal.aborted ? refused(refusal('backup-failed', `The copy of ${target} was stopped.`)) : ok(null);
+    return ok(null);
+  }
+
+  /** A failure is only a warning. */
+  async #packAll(jobs: readonly PackingJob[], signal: AbortSignal): Promise<Outcome<unknown>> {
+    for (const job of jobs) {
+      const packed = await this.#pack(job, signal);
+      if (packed.ok) continue;
+      this.deps.context.warn(packed.refusal.reason, job.target);
+      // Each later backup would read all the data only to find the same.
+      if (lacksRoom(packed.refusal)) break;
+    }
+    return ok(null);
   }
 
   #pack(job: PackingJob, outer: AbortSignal): Promise<Outcome<unknown>> {
