@@ -50,6 +50,8 @@ const BY_CALL: Readonly<Record<string, AgentPower>> = {
   'backups.read': 'offsite',
   'backups.write': 'restore',
   'backups.upload': 'restore',
+  'backups.browse': 'restore',
+  'backups.copyPath': 'restore',
   'certificates.send': 'offsite',
   restore: 'restore',
   migration: 'migrations',

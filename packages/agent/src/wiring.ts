@@ -38,6 +38,7 @@ const LOGGED: ReadonlySet<string> = new Set([
   'backups.read',
   'backups.write',
   'backups.upload',
+  'backups.copyPath',
   'certificates.send',
   'backups.tryOut',
   'site.flip',

@@ -240,6 +240,11 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     /** Runs one action of `idunn adopt` to its end. */
     adopt: call('adopt') as <R extends AdoptionRequest>(request: R) => Promise<Answer<AdoptionResults[R['action']]>>,
     backups: call('listBackups'),
+    /** The next three stream the progress of their copies, and end with the result or a refusal. */
+    followBackup: (target: string, body: CallRequest<'followBackup'>) => stream('followBackup', { of: target, body }),
+    browseBackup: (target: string, body: CallRequest<'browseBackup'>) => stream('browseBackup', { of: target, body }),
+    copyFromBackup: (target: string, body: CallRequest<'copyFromBackup'>) =>
+      stream('copyFromBackup', { of: target, body }),
     /** Loads a backup into a throwaway store, and starts the service on it. May be slow. */
     tryBackup: call('tryBackup'),
     /** Loads a backup into a copy, and streams one line with its location. Aborting `signal` deletes the copy. */

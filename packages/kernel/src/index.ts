@@ -175,6 +175,7 @@ export {
   snapshotBeside,
   versionOfServer,
 } from './servers.ts';
+export { fileWithPath, type RestoreSource, restoreSourceOf } from './restore-source.ts';
 export type { BatchConditions as BatchGuards } from './store/port.ts';
 export type { LockAttempt as Held } from './system/process-lock.ts';
 export { compareToolVersions, TOOL_NAMES, TOOL_PROGRAMS, type ToolName } from './tools.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { backupFile } from './backup-file.ts';
+import { backupFile, pathInBackup } from './backup-file.ts';
 
 /** A valid name for a target, profile or operation. These names appear in file names and record ids. */
 export const name = z.string().regex(/^[a-z0-9][a-z0-9-]{0,62}$/, 'a name is up to 63 of a-z, 0-9 and -');
@@ -84,6 +84,8 @@ export const commandRequest = z.discriminatedUnion('kind', [
     ...asked,
     kind: z.literal('restore'),
     file: backupFile,
+    /** Replaces only this volume, folder or file. It goes with none of the fields below. */
+    path: z.exactOptional(pathInBackup),
     /** If the PostgreSQL server still has the state's database, it stays, and only the files are restored. */
     keepsDatabase: z.exactOptional(z.literal(true)),
     /** Allows a backup that was taken of this other service. */

@@ -1,6 +1,7 @@
 export * from './adoption.ts';
 export * from './authorization.ts';
 export * from './backup.ts';
+export * from './backup-paths.ts';
 export * from './batch.ts';
 export * from './build.ts';
 export * from './certificates.ts';

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { fileWithPath } from '@idunn/kernel';
 import { BACKUP_EPOCH, BACKUPS } from './ports/restore.ts';
 import { run } from './run.ts';
 import { Scaling } from './scaling.ts';
@@ -37,6 +38,19 @@ test('I1, I6: two stores are restored through a death at every write and effect,
     const { violations, world, crashes } = await run({ ...scenario, crashAt });
     deaths += crashes;
     assert.deepEqual([crashAt, violations, standing(world)], [crashAt, [], [true, true]]);
+  }
+  assert.ok(deaths > 20, `${deaths} crash points`);
+});
+
+test('I1, I6: one path is restored through a death at every write and effect, and keeps the lease rows', async () => {
+  const scenario = restoring(GATED, fileWithPath(BACKUPS.good, 'uploads/a.jpg'));
+  const calm = await run(scenario);
+  let deaths = 0;
+  for (let crashAt = calm.begun[1] ?? 0; crashAt <= calm.points; crashAt += 1) {
+    const { violations, world, crashes } = await run({ ...scenario, crashAt });
+    deaths += crashes;
+    const [isWhole, [, serves]] = [world.stateOf('app').restore?.isWhole, standing(world)];
+    assert.deepEqual([crashAt, violations, isWhole, serves], [crashAt, [], true, true]);
   }
   assert.ok(deaths > 20, `${deaths} crash points`);
 });

@@ -29,6 +29,8 @@ export { whyImmovable, whyNoRoomBeside } from './backups/obstacles.ts';
 export { otherDatabases } from './backups/other-databases.ts';
 export { inParts, PART_LIST, sharedIn } from './backups/parts/layout.ts';
 export { dropUnfinishedParts } from './backups/parts/unfinished.ts';
+export type { BrowsedBackup } from './backups/paths/browse.ts';
+export type { BrowseRequest, CopiedPath, PathCopyRequest } from './backups/paths/path-restorer.ts';
 export { receiveBackup } from './backups/receive.ts';
 export { aboutOld, carry } from './backups/restore.ts';
 export { runArchiver } from './backups/run-archiver.ts';

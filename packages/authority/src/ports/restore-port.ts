@@ -1,5 +1,6 @@
 import type { Plan } from '@idunn/config';
 import type { Digest, Outcome } from '@idunn/kernel';
+import type { ReleaseProgress } from '@idunn/release';
 import type { OwnerClaim } from './lease-port.ts';
 
 export interface RestoreRequest {
@@ -7,7 +8,7 @@ export interface RestoreRequest {
   readonly id: string;
   /** The plan whose state is replaced. Its build must accept the backup. */
   readonly plan: Plan;
-  /** An absolute path on the target's machine. */
+  /** An absolute path on the target's machine. It may also name the only path to restore: see `restoreSourceOf`. */
   readonly file: string;
   /** The plan's release is to start on the restored state, so its secrets must be readable. */
   readonly restarts?: boolean;
@@ -71,11 +72,11 @@ export interface Replaced {
 /** Replaces a state with a backup. */
 export interface RestorePort {
   /** Reads and checks the whole file. It does not touch the state. */
-  verify(request: RestoreRequest, signal: AbortSignal): Promise<Outcome<VerifiedBackup>>;
+  verify(request: RestoreRequest, signal: AbortSignal, progress?: ReleaseProgress): Promise<Outcome<VerifiedBackup>>;
   /**
    * Called only when every process of the target is gone. A repeat with the same id finishes the work or finds it done.
    * After the refusal `restore-unfinished`, no lease can be read until a repeat succeeds. After any other refusal the
    * old state is intact.
    */
-  replace(request: ReplaceRequest, signal: AbortSignal): Promise<Outcome<Replaced>>;
+  replace(request: ReplaceRequest, signal: AbortSignal, progress?: ReleaseProgress): Promise<Outcome<Replaced>>;
 }

@@ -1,12 +1,15 @@
 import { access, constants, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { type Answer, answered, type BackupAnswer, declined } from '@idunn/client';
+import { type Answer, answered, type BackupAnswer, type BackupRequest, declined } from '@idunn/client';
 import { snapshotBeside } from '@idunn/kernel';
+import { subcodeOf } from '@idunn/kernel/messages';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { discard, download, forDaemon, forTransfer, temporaryDirectory } from '../remote/files.ts';
 import type { SshTunnel } from '../remote/tunnel.ts';
 import { holderOfData } from './app-parts.ts';
+import { awaitCopy, showsProgress } from './copy-progress.ts';
+import { listFiles } from './files.ts';
 import { renderBackup, renderBackups } from './render.ts';
 import { openBackup, tryBackup } from './try.ts';
 
@@ -21,17 +24,20 @@ export interface BackupOptions extends CommonOptions, TakeOptions {
   readonly verify?: string;
   readonly try?: string | true;
   readonly open?: string | true;
+  readonly files?: string | true;
+  readonly from?: string;
 }
 
 /** `idunn backup TARGET`: takes a backup, lists the backups, or checks, tries or opens one. */
 export async function backup(environment: Environment, service: string, options: BackupOptions): Promise<number> {
   const first = await openContext(environment, options);
-  const files = { to: options.to, from: options.verify ?? options.try };
+  const files = { to: options.to, from: options.verify ?? options.try ?? options.from };
   const opened = first.ok ? await forTransfer(first.value, service, files) : first;
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
   const { client, style } = context;
 
+  if (options.files !== undefined) return listFiles(context, service, { files: options.files, from: options.from });
   const isRead = (options.list ?? options.try ?? options.open ?? options.verify) !== undefined;
   const target = isRead ? await holderOfData(context, service) : service;
   if (options.list === true) return show(context, client.backups(target), (value) => renderBackups(value, style));
@@ -54,15 +60,23 @@ export async function backup(environment: Environment, service: string, options:
 
 /** Takes a backup and prints it or the refusal. Returns the exit code. */
 export function takeBackup(context: Context, target: string, { to, reason }: TakeOptions): Promise<number> {
-  const { environment, client, style, server } = context;
+  const { environment, style, server } = context;
   const place = to === undefined ? {} : { to: `${resolve(environment.directory, to)}${to.endsWith('/') ? '/' : ''}` };
   announce(context, `Copying and packing the data of ${target}…`);
   const request = { target, ...place, ...(reason === undefined ? {} : { reason }) };
   const taken =
     server === undefined || request.to === undefined
-      ? client.backup(request)
-      : downloadBackup(server, request.to, (there) => client.backup({ ...request, to: there }));
+      ? requestBackup(context, request)
+      : downloadBackup(server, request.to, (there) => requestBackup(context, { ...request, to: there }));
   return show(context, taken, (value) => renderBackup('backed up', value, style));
+}
+
+async function requestBackup(context: Context, request: BackupRequest): Promise<Answer<BackupAnswer>> {
+  const { target, ...body } = request;
+  if (!showsProgress(context)) return context.client.backup(request);
+  const taken = await awaitCopy(context, context.client.followBackup(target, body));
+  // An older daemon takes the backup without progress.
+  return !taken.ok && subcodeOf(taken.refusal) === 'unknown-route' ? context.client.backup(request) : taken;
 }
 
 /** Has the server write a backup into a temporary directory, and moves it to `to` on this machine. */
@@ -101,7 +115,6 @@ async function downloadBackup(
   }
 }
 
-/** Prints only on a terminal, because cron would mail the output. */
-function announce({ environment, json }: Context, text: string): void {
-  if (!json && environment.err.terminal) environment.err.write(`${text}\n`);
+function announce(context: Context, text: string): void {
+  if (showsProgress(context)) context.environment.err.write(`${text}\n`);
 }

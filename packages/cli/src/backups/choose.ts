@@ -61,14 +61,14 @@ export async function latestBackup(context: Context, service: string): Promise<A
   return answered(chosenOf(newest));
 }
 
-/** Lists the backups of `service`, and at a terminal asks which of them to restore into `target`. */
-export async function chooseBackup(context: Context, service: string, target: string): Promise<Answer<ChosenBackup>> {
+/** Lists the backups of `service`, and at a terminal asks for one of them with the question `which`. */
+export async function chooseBackup(context: Context, service: string, which: string): Promise<Answer<ChosenBackup>> {
   const { environment, json } = context;
   const listed = await listBackups(context, service);
   if (!listed.ok) return listed;
   const offered = listed.value.backups.slice(0, MOST_OFFERED);
   if (!json) printLines(environment.err, renderOffer(context, listed.value, offered));
-  let question = `Which one replaces the data of ${target}? [1-${offered.length}, or Enter for none] `;
+  let question = `${which} [1-${offered.length}, or Enter for none] `;
   for (;;) {
     const typed = json ? '' : ((await environment.ask(question))?.trim() ?? '');
     if (typed === '') break;

@@ -1,11 +1,13 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
-import { backupPath, momentName, targetName } from '../program/arguments.ts';
+import { backupPath, pathInBackup, momentName, targetName } from '../program/arguments.ts';
 import { orHere } from '../program/here.ts';
 import { type Finish, reason, withCommandOptions } from '../program/options.ts';
 import { noPreconditions } from '../program/preconditions.ts';
 
 const WHAT = 'a service; use --fleet instead for Idunn’s own records, keys and configuration';
+
+const OF_TRANSACTION = ['operationId', 'detach', 'timeout'];
 
 function restoredName(text: string): string {
   if (/[./]/.test(text)) throw new InvalidArgumentError('Name a backup with --from: idunn restore --from FILE');
@@ -67,9 +69,16 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
         .argParser(backupPath)
         .conflicts(['to', 'list', 'verify', 'reason', 'try']),
     )
+    .addOption(
+      new Option('--files [path]', 'list the volumes, folders and files in the newest backup, or those in this path')
+        .argParser(pathInBackup)
+        .conflicts(['to', 'list', 'verify', 'reason', 'try', 'open']),
+    )
+    .option('--from <file>', 'with --files: look into this backup instead', backupPath)
     .addOption(reason)
-    .action(async (target: string | undefined, _options, command: Command) => {
-      if (isOfFleet(environment, command, target, ['list', 'try', 'open'])) {
+    .action(async (target: string | undefined, options: object, command: Command) => {
+      if ('from' in options && !('files' in options)) command.error('error: --from goes with --files');
+      if (isOfFleet(environment, command, target, ['list', 'try', 'open', 'files'])) {
         const { backUpFleet } = await import('../fleet/fleet-backup.ts');
         return finish(await backUpFleet(environment, command.optsWithGlobals()));
       }
@@ -98,14 +107,38 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
       .addOption(
         new Option('--with-parts', 'also restore its Redis to the same time, without being asked').conflicts('at'),
       )
-      .option('--from-service <name>', 'restore a backup of that other service', targetName),
-  ).action(async (target: string | undefined, { from }: { from?: string }, command: Command) => {
-    const onlyOfTargets = ['operationId', 'detach', 'timeout', 'at', 'latest', 'withCode', 'withParts', 'fromService'];
+      .option('--from-service <name>', 'restore a backup of that other service', targetName)
+      .addOption(
+        new Option('--path <path>', 'restore only this volume, folder or file; idunn backup --files lists them')
+          .argParser(pathInBackup)
+          .conflicts(['withCode', 'withParts', 'fromService']),
+      )
+      .addOption(
+        new Option('--missing', 'with --path: bring back only the files that are gone, and stop nothing').conflicts(
+          OF_TRANSACTION,
+        ),
+      )
+      .addOption(
+        new Option('--beside', 'with --path: write a copy beside the live data, and stop nothing').conflicts([
+          'missing',
+          ...OF_TRANSACTION,
+        ]),
+      ),
+  ).action(async (target: string | undefined, options: { from?: string; path?: string }, command: Command) => {
+    const { from, path } = options;
+    const mode = ['missing', 'beside'].find((flag) => flag in options);
+    if (mode !== undefined && path === undefined) command.error(`error: --${mode} goes with --path`);
+    if (mode !== undefined) noPreconditions(command, `--${mode}`);
+    const onlyOfTargets = [...OF_TRANSACTION, 'at', 'latest', 'withCode', 'withParts', 'fromService', 'path'];
     if (isOfFleet(environment, command, target, onlyOfTargets)) {
       if (from === undefined) command.error("error: required option '--from <file>' not specified");
       noPreconditions(command, 'the whole fleet');
       const { restoreFleet } = await import('../fleet/fleet-backup.ts');
       return finish(await restoreFleet(environment, command.optsWithGlobals()));
+    }
+    if (path !== undefined) {
+      const { restorePath } = await import('./restore-path.ts');
+      return finish(await restorePath(environment, target, command.optsWithGlobals()));
     }
     const { restore } = await import('./restore.ts');
     finish(await restore(environment, target, command.optsWithGlobals()));

@@ -23,6 +23,7 @@ export interface RestoreOptions extends OperationOptions {
   readonly withCode?: true;
   readonly withParts?: true;
   readonly fromService?: string;
+  readonly path?: string;
 }
 
 /** Default time to wait for the restarted service, in seconds. */
@@ -94,19 +95,22 @@ function awaitStart(
     ...(changed ? [`${changed.text} To go back to that: ${changed.saving} && idunn restart ${target}`] : []),
     ...(options.withCode ? [] : ['If the backup is from before a migration, restore it again with --with-code.']),
   ];
-  return awaitReturn(context, target, options.timeout ?? RETURN_SECONDS, advice);
+  return awaitReturn(context, target, options.timeout, advice);
 }
 
-async function findBackup(context: Context, target: string, options: RestoreOptions): Promise<Answer<DaemonFile>> {
+export async function findBackup(context: Context, target: string, options: RestoreOptions): Promise<Answer<DaemonFile>> {
   const { from, at, latest, fromService = target } = options;
+  // A test restore tries all of a backup, which says nothing about one path.
+  const isTested = !options.withCode && options.path === undefined;
   if (from !== undefined) {
     const file = await forDaemon(context, target, resolve(context.environment.directory, from));
-    const why = file.ok && !options.withCode ? await whyNotFromFile(context, target, file.value.path) : null;
+    const why = file.ok && isTested ? await whyNotFromFile(context, target, file.value.path) : null;
     return why ?? file;
   }
   if (at !== undefined) return fetchMoment(context, target, { ...options, at });
-  const chosen = await (latest ? latestBackup(context, fromService) : chooseBackup(context, fromService, target));
-  return chosen.ok && !options.withCode && fromService === target
+  const question = options.path === undefined ? `Which one replaces the data of ${target}?` : 'Restore from which one?';
+  const chosen = await (latest ? latestBackup(context, fromService) : chooseBackup(context, fromService, question));
+  return chosen.ok && isTested && fromService === target
     ? checkLiveFits(context, target, chosen.value)
     : chosen;
 }
@@ -128,13 +132,13 @@ async function fetchMoment(
 }
 
 /** Waits until the service serves again. Its restart is a separate transaction, so this polls the status. */
-async function awaitReturn(
+export async function awaitReturn(
   { environment, client, json, style }: Context,
   target: string,
-  seconds: number,
+  seconds: number | undefined,
   advice: readonly string[],
 ): Promise<number> {
-  const untilMs = environment.nowMs() + seconds * 1_000;
+  const untilMs = environment.nowMs() + (seconds ?? RETURN_SECONDS) * 1_000;
   const notYet = (why: string, ...more: readonly string[]): number => {
     printLines(environment.err, [`${target} does not serve yet; ${why}.`, ...more]);
     return EXIT.going;

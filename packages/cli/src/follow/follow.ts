@@ -74,7 +74,8 @@ export async function followTransaction(
       : environment.after(options.timeout * 1_000, () => leaveFor('timeout'));
 
   const { kind } = taken.request;
-  const reporter = reporterFor(reportKindOf(context, options, kind), environment, target, transaction, kind);
+  const path = taken.request.kind === 'restore' ? taken.request.path : undefined;
+  const reporter = reporterFor(reportKindOf(context, options, kind), environment, target, transaction, kind, path);
   const endRollout = followRollout(context, reporter);
   const giveUp = (): void => leaveFor(context.server?.whyDown() ? 'server-gone' : 'daemon-gone');
   let endGiveUp: (() => void) | null = null;
@@ -155,7 +156,8 @@ function repeatFlags(request: CommandRequest): string {
   if (request.kind === 'restore') {
     const service = request.fromService ? ` --from-service ${request.fromService}` : '';
     const along = `${request.withCode ? ' --with-code' : ''}${request.withParts ? ' --with-parts' : ''}`;
-    return ` --from ${shellQuoted(request.file)}${service}${along}`;
+    const path = request.path === undefined ? '' : ` --path ${shellQuoted(request.path)}`;
+    return ` --from ${shellQuoted(request.file)}${path}${service}${along}`;
   }
   if (request.kind === 'remove') {
     return ` --confirm ${request.target} --no-backup${request.deleteState ? ' --delete-state' : ''}`;

@@ -15,6 +15,7 @@ export function renderOutcome(
   style: Style,
   request?: CommandRequest['kind'],
   hasRun: boolean = false,
+  restoredPath?: string,
 ): string[] {
   const reason = [
     ...warningLines(event, style),
@@ -26,7 +27,7 @@ export function renderOutcome(
   if (replicasLine !== null) return [replicasLine, ...reason];
   const siteLine = siteHeadline(event, style, request);
   if (siteLine !== null) return [siteLine, ...reason];
-  if (request === 'restore') return [restoreHeadline(event, style) ?? headline(event, style), ...reason];
+  if (request === 'restore') return [restoreHeadline(event, style, restoredPath) ?? headline(event, style), ...reason];
   const first = endHeadline(event, style, request) ?? headline(event, style);
   return [first, ...failedRequestLines(event), ...migrationOutcome(event, hasRun), ...reason];
 }
@@ -56,10 +57,10 @@ function endHeadline(
 export const commitAfterRestore = ({ incarnation, revision }: OutcomeEvent): string | null =>
   incarnation === null ? revision : null;
 
-function restoreHeadline(event: OutcomeEvent, style: Style): string | null {
+function restoreHeadline(event: OutcomeEvent, style: Style, path = 'the state'): string | null {
   const { outcome, target, incarnation, durationMs } = event;
   const signs = signsOf(style);
-  const state = `the state of ${style.bold(target)}`;
+  const state = `${printable(path)} of ${style.bold(target)}`;
   if (outcome === 'aborted' || outcome === 'cancelled') {
     const back = outcome === 'aborted' && incarnation !== null ? ', and Idunn starts it again' : '';
     return `${style.bad(`${signs.no} ${outcome}:`)} ${state} is as it was before${back}.`;

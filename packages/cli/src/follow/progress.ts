@@ -25,6 +25,8 @@ export interface TransactionProgress {
   readonly transaction: string;
   /** The command that is being followed, if known. */
   readonly request?: CommandRequest['kind'];
+  /** Set for a restore of only this path. */
+  readonly restoredPath?: string | undefined;
   readonly ahead: number;
   readonly phases: readonly PhaseLine[];
   /** The same progress, as user-facing stages. */

@@ -25,8 +25,9 @@ export function reporterFor(
   target: string,
   transaction: string,
   request?: CommandRequest['kind'],
+  restoredPath?: string,
 ): Reporter {
-  const start = { ...noProgress(target, transaction), ...(request === undefined ? {} : { request }) };
+  const start = { ...noProgress(target, transaction), restoredPath, ...(request === undefined ? {} : { request }) };
   switch (kind) {
     case 'json':
       return jsonReporter(environment, start);
@@ -125,7 +126,7 @@ function plainReporter(environment: Environment, start: TransactionProgress): Re
       else if (isOfRollout(followed)) sayStep(progress.step);
       else if (progress.step !== before.step) steps.add(progress.step);
       if (progress.outcome !== null && before.outcome === null)
-        say(renderOutcome(progress.outcome, style, progress.request, mayHaveRun(progress.phases)));
+        say(renderOutcome(progress.outcome, style, progress.request, mayHaveRun(progress.phases), progress.restoredPath));
     },
     end() {
       steps.stop();
@@ -187,7 +188,7 @@ function liveReporter(environment: Environment, start: TransactionProgress): Rep
         printLines(out, [`      ${step.step}: ${printable(step.text)}`]);
       }
       if (progress.outcome !== null && before.outcome === null) {
-        printLines(out, renderOutcome(progress.outcome, style, progress.request, mayHaveRun(progress.phases)));
+        printLines(out, renderOutcome(progress.outcome, style, progress.request, mayHaveRun(progress.phases), progress.restoredPath));
       }
       draw();
     },

@@ -45,6 +45,7 @@ export const reasonText = (text: string): string => {
 };
 /** Refuses `-`, because the daemon opens the path itself, and an empty argument, which is usually an unset variable. */
 export const backupPath = matching(/^(?!-?$)/, 'Give a path: a backup does not pass through standard input or output.');
+export const pathInBackup = matching(/./s, 'Give a volume, or a path such as uploads/photo.jpg or ./data.');
 export const urlPath = matching(/^\/[\u0021-\u007e]*$/, 'Give a path that begins with a slash.');
 const pathPrefix = matching(
   /^(?:\/(?!\.\.?(?:\/|$))[\w.~-]+)+$/,

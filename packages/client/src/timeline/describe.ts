@@ -53,6 +53,7 @@ const TITLES: Readonly<Record<string, string>> = {
   'preview.removed': 'Removed the preview of {branch}',
   'backup.opened': 'Opened a copy of a backup',
   'backup.downloaded': 'Downloaded a backup',
+  'backup.path-copied': 'Copied files out of a backup',
   'backup.upload-deleted': 'Deleted an uploaded backup',
   'backup.uploaded': 'Uploaded a backup',
   'database.password-shown': 'Looked at the password of {name}',

@@ -24,11 +24,12 @@ import {
   type TakeRequest,
 } from '@idunn/stores';
 import { checkReadable, type InBackground, inForeground } from '@idunn/system';
+import type { DriverBackups } from '../drivers/port.ts';
 import { type HostOptions } from '../options.ts';
 import { type AssembleBackup, type BackupLocation, type HostBackupRequest, type HostBackups } from './port.ts';
 
 export interface OpenedBackups {
-  readonly backups: HostBackups;
+  readonly backups: HostBackups & DriverBackups;
   readonly restore: RestorePort;
   readonly assemble: AssembleBackup;
   readonly driver: BackupDriver;
@@ -66,7 +67,7 @@ export function openBackups(
   }
 
   let reads = 0;
-  const backups: HostBackups = {
+  const backups: OpenedBackups['backups'] = {
     take: ({ snapshotFrom, snapshots, ...request }, signal) =>
       inBackground('backup', signal, (stop) => {
         const lacks = otherDatabases(request.launch, secrets, snapshots);
@@ -76,6 +77,8 @@ export function openBackups(
         return driver.take({ ...request, ...root, file: fileFor(request), lacks, mayBeEmpty }, stop);
       }),
     check: (_target, request, signal) => inBackground('verification', signal, (stop) => driver.check(request, stop)),
+    browse: driver.browse,
+    copyPath: driver.copyPath,
     async list(location) {
       const directory = backupDirectory(directories, location);
       return listBackups(directory, location.target).then(

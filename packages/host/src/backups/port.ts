@@ -5,6 +5,10 @@ import type {
   BackupFile,
   BackupListing,
   BackupUploadOrder,
+  BrowsedBackup,
+  BrowseRequest,
+  CopiedPath,
+  PathCopyRequest,
   TakeRequest,
   VerifyRequest,
 } from '@idunn/stores';
@@ -44,6 +48,10 @@ export interface HostBackups {
   check(target: string, request: VerifyRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
   /** Absent on an older agent. */
   readonly tryOut?: BackupTrialRunner['tryOut'] | undefined;
+  /** Lists one level of a backup. Absent on an older agent, as is `copyPath`. */
+  readonly browse?: ((request: BrowseRequest, signal: AbortSignal) => Promise<Outcome<BrowsedBackup>>) | undefined;
+  /** Copies a path of a backup while the service runs. It changes nothing that exists. */
+  readonly copyPath?: ((request: PathCopyRequest, signal: AbortSignal) => Promise<Outcome<CopiedPath>>) | undefined;
   list(location: BackupLocation): Promise<Outcome<LocatedBackups>>;
   /** The bytes of a backup, as one archive. Reading throws if the file is not a backup of this target. */
   read(target: string, file: string): AsyncGenerator<Uint8Array>;

@@ -97,6 +97,8 @@ export const dispatchLinuxDrivers = ({
   backups: {
     take: (request, signal) => ofPlan({ state: request.state }).backups.take(request, signal),
     check: (target, request, signal) => ofPlan({ state: request.state }).backups.check(target, request, signal),
+    browse: (request, signal) => ofPlan(request.plan).backups.browse(request, signal),
+    copyPath: (request, signal) => ofPlan(request.plan).backups.copyPath(request, signal),
     read: (target, file) => ofRecord({ target }).backups.read(target, file),
     discard: async (transaction) => void (await Promise.all(all.map(({ backups }) => backups.discard(transaction)))),
   },

@@ -32,7 +32,9 @@ type MachineUpkeep =
 export type DriverUpkeep = Required<Omit<HostUpkeep, MachineUpkeep>>;
 
 /** A finished backup is an ordinary file, whichever driver took it. */
-export type DriverBackups = Required<Omit<HostBackups, 'tryOut' | 'list' | 'write' | 'upload' | 'remove'>>;
+export type DriverBackups = {
+  readonly [Name in Exclude<keyof HostBackups, 'tryOut' | 'list' | 'write' | 'upload' | 'remove'>]: NonNullable<HostBackups[Name]>;
+};
 
 /** The ports that every system has. */
 export interface ServiceDriver {

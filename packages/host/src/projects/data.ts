@@ -1,7 +1,7 @@
 // The snapshots, backups and restores of Compose projects.
 import type { MigrationGrant } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
-import { messageOf, type Outcome } from '@idunn/kernel';
+import { messageOf, type Outcome, restoreSourceOf } from '@idunn/kernel';
 import type { SqliteLease } from '@idunn/stores';
 import { directoryFinder, type OpenedBackups } from '../backups/backups.ts';
 import type { LinuxServiceDriver } from '../drivers/port.ts';
@@ -90,6 +90,8 @@ export function openProjectData(
       ),
     check: (target, request, signal) =>
       reading(target, request.file, signal, () => files.check(target, request, signal)),
+    browse: (request, signal) => reading(request.plan.target, request.file, signal, () => files.browse(request, signal)),
+    copyPath: (request, signal) => reading(request.plan.target, request.file, signal, () => files.copyPath(request, signal)),
     async *read(target, file) {
       const packed = await (await load()).store.packWaiting(target, new AbortController().signal, file);
       if (!packed.ok) throw new Error(packed.refusal.reason);
@@ -113,7 +115,7 @@ export function openProjectData(
       scrubBackup: (...request) => load().then(({ driver, store }) => driver.projectScrubber(store)(...request)),
       restore: {
         verify: (request, signal) =>
-          reading(request.plan.target, request.file, signal, () => files.restore.verify(request, signal)),
+          reading(request.plan.target, restoreSourceOf(request.file).file, signal, () => files.restore.verify(request, signal)),
         replace: (request, signal) =>
           load().then(({ driver, store }) => driver.replaceProjectData(store, request, signal)),
       },

@@ -10,6 +10,8 @@ export {
 export { boundedLog, type EventLogFile } from './bounded-log.ts';
 export { installedBuild } from './build.ts';
 export { ownBundles } from './bundles.ts';
+export { type CopyMeter, copyMeter, sizeText } from './copy-meter.ts';
+export * from './copy-progress.ts';
 export { type CpuSample, CpuWaitMeter, sampleCpu, threadsOf } from './cpu-wait.ts';
 export * from './descriptors.ts';
 export * from './exits.ts';

@@ -3,12 +3,15 @@ import type { Timers } from '../clock.ts';
 import { parseJsonOrNull } from '../json.ts';
 import { runToEnd } from '../programs/run.ts';
 import { backgroundWork, noteKill } from './background.ts';
+import { PROGRESS_MARK, PROGRESS_VARIABLE } from './copy-meter.ts';
+import { COPY_STEP, copyListener } from './copy-progress.ts';
 import { workTimers } from './time-limit.ts';
 
 /** The default timeout. */
 const LIMIT_MS = 600_000;
 /** The limit on captured output, in characters. */
 const OUTPUT_LIMIT = 262_144;
+const PROGRESS_LINE = new RegExp(`${PROGRESS_MARK}(.*)\n`, 'g');
 
 export interface CopyContext {
   /** The id to put into the program's environment, so that a later daemon can find it. */
@@ -35,9 +38,10 @@ export async function runProgram<Answer>(program: URL, orders: object, context: 
   const conditions = file.endsWith('.ts') ? ['--conditions=source'] : [];
   let answer = '';
   let errors = '';
+  const listener = copyListener();
   const { error, exceeded } = await runToEnd(process.execPath, ['--no-warnings', ...conditions, file], {
     cwd: '/',
-    env: { IDUNN_ACTIVATION: activation },
+    env: { IDUNN_ACTIVATION: activation, ...(listener && { [PROGRESS_VARIABLE]: '1' }) },
     input: JSON.stringify(orders),
     limitMs,
     timers: workTimers(timers),
@@ -48,7 +52,11 @@ export async function runProgram<Answer>(program: URL, orders: object, context: 
       answer = (answer + text).slice(0, answerLimit);
     },
     onStderr(text) {
-      errors = (errors + text).slice(-OUTPUT_LIMIT);
+      const others = (errors + text).replaceAll(PROGRESS_LINE, (_, line: string) => {
+        listener?.({ step: COPY_STEP, text: line });
+        return '';
+      });
+      errors = others.slice(-OUTPUT_LIMIT);
     },
   });
   if (exceeded === 'time') errors = `it took more than ${limitMs / 60_000} minutes`;

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { type Clock, digestBytes, type Json, type Refusal, refusal, type Timers } from '@idunn/kernel';
-import { asAwaited } from '@idunn/kernel/helper';
+import { asAwaited, withCopyProgress } from '@idunn/kernel/helper';
 import type { CallDeps, Callee, PortCall, Welcome } from '../connection.ts';
 import type { AgentPorts } from './agent-ports.ts';
 import { AWAITED, CALLS, type CarriedPorts, PART_BYTES, readsOf } from './calls.ts';
@@ -119,7 +119,7 @@ export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPort
     const act = ({ signal, progress }: CallDeps): Promise<unknown> => {
       if (row.long === undefined) return apply();
       const notes = batchProgress(options.timers, (batch) => progress(JSON.parse(wellFormedJson(batch))));
-      return apply(signal, notes.add).finally(notes.end);
+      return withCopyProgress(notes.add, () => apply(signal, notes.add)).finally(notes.end);
     };
 
     return inTurn(row.turn, subject, async () => {

@@ -13,8 +13,10 @@ import {
   undoOutlookSchema,
 } from '@idunn/authority';
 import type { HostBackups, LocatedBackups } from '@idunn/host';
+import { restoreSourceOf } from '@idunn/kernel';
 import { backupTrial, backup as shownBackup } from '@idunn/schemas/backup';
 import { z } from 'zod';
+import { backupPaths } from './backup-path-calls.ts';
 import {
   count,
   done,
@@ -186,7 +188,7 @@ export const restore: CallRows<RestorePort> = {
     answer: outcome(
       object({ ...backup, ...version, takenAt: text, unverified: z.literal(true).exactOptional(), warnings, images }),
     ),
-    about: (asked) => ({ ...ofState(asked), launch: asked.plan.launch, backups: [asked.file] }),
+    about: (asked) => ({ ...ofState(asked), launch: asked.plan.launch, backups: [restoreSourceOf(asked.file).file] }),
     long: 'shared',
   },
   replace: {
@@ -203,7 +205,7 @@ export const restore: CallRows<RestorePort> = {
       }),
     ]),
     answer: outcome(object({ keptIn: list(text) })),
-    about: (asked) => ({ ...ofState(asked), backups: [asked.file, asked.backupRoot] }),
+    about: (asked) => ({ ...ofState(asked), backups: [restoreSourceOf(asked.file).file, asked.backupRoot] }),
     long: 'shared',
   },
 };
@@ -275,6 +277,7 @@ export const backups: CallRows<CarriedBackups> = {
     long: 'own',
     optional: true,
   },
+  ...backupPaths,
   list: {
     args: z.tuple([object(location)]),
     answer: outcome(
@@ -315,6 +318,12 @@ export const remoteBackups = (calls: CarriedBackups, streams: RemoteStreams): Ho
   // change.
   get tryOut() {
     return calls.tryOut;
+  },
+  get browse() {
+    return calls.browse;
+  },
+  get copyPath() {
+    return calls.copyPath;
   },
   get write(): HostBackups['write'] {
     const open = calls.write;

@@ -1,6 +1,6 @@
 import { MachineSilent } from '@idunn/authority';
 import { type Json, type Refusal, refusal, refused, unknown } from '@idunn/kernel';
-import { isAwaited } from '@idunn/kernel/helper';
+import { COPY_STEP, copyListener, isAwaited } from '@idunn/kernel/helper';
 import type { ReleaseProgress } from '@idunn/release';
 import { z } from 'zod';
 import type { Caller } from '../connection.ts';
@@ -39,8 +39,9 @@ export function stubOf<Port extends keyof CarriedPorts>(
       if (why !== null && needed.length > 0) return answerFor(row, why);
     }
 
+    const onCopy = copyListener();
     const progress = (notes: Json): void => {
-      for (const note of notesSchema.safeParse(notes).data ?? []) listener?.(note);
+      for (const note of notesSchema.safeParse(notes).data ?? []) (note.step === COPY_STEP ? onCopy : listener)?.(note);
     };
     const deps = { progress, ...(signal && { signal }), ...(row.bulk && { bulk: row.bulk }) };
     const prefix = isAwaited() && caller.greeting()?.reads.includes(AWAITED) === true ? AWAITED : '';

@@ -1,3 +1,4 @@
+import { backupCopies } from './backup-copy-calls.ts';
 import { type ApiCall, get, post } from './call.ts';
 import { looks } from './look-calls.ts';
 import { usage } from './usage-calls.ts';
@@ -258,6 +259,7 @@ const processes = {
 const backups = {
   listBackups: get('/v1/targets/:target/backups', 'Kept backups', 'backups'),
   backUp: post('/v1/backups', 'Take a backup', 'backupRequest', 'backup'),
+  ...backupCopies,
   verifyBackup: post('/v1/backups/verify', 'Check a file’s digests', 'checkBackupRequest', 'backup'),
   tryBackup: post('/v1/backups/try', 'Load a backup, and start the app on it', 'chosenBackupRequest', 'backupTrial'),
   openBackup: post('/v1/backups/open', 'Keep a loaded copy while connected', 'chosenBackupRequest', 'openedBackup', {

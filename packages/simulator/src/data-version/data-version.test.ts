@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BACKUPS } from '../ports/restore.ts';
+import { fileWithPath } from '@idunn/kernel';
+import { BACKUPS, DATABASE_PATH } from '../ports/restore.ts';
 import { SHAPES, twoVersions } from './testing/two-versions.ts';
 
 for (const [name, shape] of Object.entries(SHAPES)) {
@@ -25,6 +26,26 @@ test('a backup from after a rollback comes back with the older commit, and witho
   assert.equal(lastBackup(), '1, migrated by 2');
   assert.equal((await run({ kind: 'restore', file, withCode: true })).migration, undefined);
   assert.equal(await shown(), '1 serves the data of 1, migrated by 2');
+});
+
+test('one path changes the version only if it brings the database of another commit', async () => {
+  const { run, shown, backupOfFirst } = await twoVersions();
+  assert.equal((await run({ kind: 'restore', file: fileWithPath(backupOfFirst, 'uploads') })).warnings, undefined);
+  assert.equal(await shown(), '2 serves the data of 2, migrated by 2');
+  assert.equal((await run({ kind: 'up', ref: 'good/2' })).outcome, 'unchanged');
+
+  const { warnings } = await run({ kind: 'restore', file: fileWithPath(backupOfFirst, DATABASE_PATH) });
+  assert.match(String(warnings), /idunn up app/);
+  assert.equal(await shown(), '2 serves the data of unknown, migrated by unknown, with advice');
+  assert.equal(typeof (await run({ kind: 'up', ref: 'good/2' })).migration?.tookMs, 'number');
+  assert.equal(await shown(), '2 serves the data of 2, migrated by 2');
+});
+
+test('a database from a backup of the same version leaves that version known', async () => {
+  const { run, shown, backupOfFirst } = await twoVersions();
+  await run({ kind: 'restore', file: backupOfFirst, withCode: true });
+  await run({ kind: 'restore', file: fileWithPath(backupOfFirst, DATABASE_PATH) });
+  assert.equal(await shown(), '1 serves the data of 1, migrated by 1');
 });
 
 test('a rollback onto restored data warns, and does not claim that data', async () => {

@@ -1,5 +1,5 @@
 import type { RestorePort } from '@idunn/authority';
-import { ok, refusal, refused } from '@idunn/kernel';
+import { ok, refusal, refused, restoreSourceOf } from '@idunn/kernel';
 import type { World } from '../world/world.ts';
 import { foreignClaim, storesOf } from './lease.ts';
 import type { Life } from './life.ts';
@@ -16,6 +16,15 @@ export const BACKUP_EPOCH = 40;
  */
 const onlyFiles = (digest: string): string => `files ${digest}`;
 
+/** The only path of a simulated backup that holds a database. */
+export const DATABASE_PATH = 'db';
+
+/** As in the real driver, a single path has its backup's version only if it holds a database. */
+function versionOf(world: World, source: string) {
+  const { file, path = DATABASE_PATH } = restoreSourceOf(source);
+  return path === DATABASE_PATH ? world.backupVersions.get(file) : undefined;
+}
+
 /** Replaces the rows of simulated stores one by one, so that a crash may come between any two. */
 export function fakeRestore(world: World, life: Life): RestorePort {
   return {
@@ -28,7 +37,7 @@ export function fakeRestore(world: World, life: Life): RestorePort {
               takenAt: 'yesterday',
               stateSchema: plan.state?.schema ?? '',
               epoch: BACKUP_EPOCH,
-              ...(!keepsDatabase && world.backupVersions.get(file)),
+              ...(!keepsDatabase && versionOf(world, file)),
             }),
       ),
     async replace({
@@ -59,6 +68,16 @@ export function fakeRestore(world: World, life: Life): RestorePort {
         life.effect(name, () => {
           if (root.restore?.id !== id || !root.restore.isWhole) work();
         });
+      if (restoreSourceOf(file).path !== undefined) {
+        // One path leaves the claim and the rows as they are.
+        for (const isWhole of [false, true]) {
+          await step(isWhole ? 'end-exchange' : 'begin-exchange', () => {
+            root.restore = { id, isWhole };
+            world.ledger.note({ kind: 'exchange', target, isWhole });
+          });
+        }
+        return ok({ keptIn: [`/kept/${id}`] });
+      }
       await step('begin-exchange', () => {
         database?.lockOut(database.writers);
         const revised = state.sharedWriters ? world.databaseOf(target) : database;

@@ -12,6 +12,8 @@ import { countUnpacked } from './counts.ts';
 import { NoRoomForArchive } from './packed-size.ts';
 import { findChanges, packChanges } from './parts/changes.ts';
 import { packPart, planPart } from './parts/new-part.ts';
+import { addMissing } from './paths/place.ts';
+import { browseBackup, stagePath } from './paths/stage.ts';
 import { NOWHERE, readArchive } from './read-archive.ts';
 import { repack } from './repack.ts';
 import type { ArchiverAnswer, ArchiverOrders, ArchiverResult } from './run-archiver.ts';
@@ -35,6 +37,13 @@ async function follow(orders: ArchiverOrders): Promise<Outcome<ArchiverResult<Ar
         orders.state,
         orders.fromService,
       );
+    case 'browse':
+      return browseBackup(orders);
+    case 'stage-path':
+      return stagePath(orders);
+    case 'add-missing':
+      addMissing(orders.state, orders.id);
+      return ok('written');
     case 'repack':
       return repack(orders);
     case 'rows':

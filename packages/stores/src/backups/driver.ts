@@ -6,6 +6,7 @@ import { failed } from '../store/root-snapshot.ts';
 import { copyState, type StateCopyRequest } from './copy-state.ts';
 import type { BackupFile } from './directory.ts';
 import { type BackupFacts, withWarnings } from './manifest.ts';
+import { isOfPath, PathRestorer } from './paths/path-restorer.ts';
 import { type PrepareRequest, prepareParts } from './prepare.ts';
 import { type ReplaceOrder, type RestoreDeps, Restorer, stateOf } from './restore.ts';
 import { Scratch } from './scratch.ts';
@@ -59,6 +60,8 @@ export interface BackupDriver extends RestorePort {
     work: (backup: BackupFile, directory: string, signal: AbortSignal) => Promise<Outcome<T>>,
   ): Promise<Outcome<T>>;
   replace(request: ReplaceOrder, signal: AbortSignal): Promise<Outcome<Replaced>>;
+  readonly browse: PathRestorer['browse'];
+  readonly copyPath: PathRestorer['copy'];
   /** Like `verify`, for a rehearsal, which needs no room beside the state. */
   readonly unpack: RestorePort['verify'];
   /** Deletes what a restore unpacked, after its transaction has ended. */
@@ -128,6 +131,8 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
       }
     });
 
+  const paths = new PathRestorer(scratch, inTurn);
+
   return {
     scratch,
     inTurn,
@@ -145,11 +150,13 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
     prepare: (request, signal) => inTurn(request.state.root, () => prepareParts(scratch, request, orClosed(signal))),
     check: (request, signal) => withUnpacked(request, signal, async (backup) => ok(backup)),
     withUnpacked,
+    browse: (request, signal) => paths.browse(request, orClosed(signal)),
+    copyPath: (request, signal) => paths.copy(request, orClosed(signal)),
     // `close` waits for these three but does not abort them. Only their caller's signal does.
     unpack: (request, signal) => inTurn(stateOf(request.plan).root, () => staging.unpack(request, signal)),
-    verify: (request, signal) => inTurn(stateOf(request.plan).root, () => staging.verify(request, signal)),
-    replace: (request, signal) => inTurn(stateOf(request.plan).root, () => restorer.replace(request, signal)),
-    discard: (id) => void staging.discard(id).catch((error: unknown) => log(messageOf(error))),
+    verify: (request, signal) => isOfPath(request) ? paths.verify(request, signal) : inTurn(stateOf(request.plan).root, () => staging.verify(request, signal)),
+    replace: (request, signal) => isOfPath(request) ? paths.replace(request, signal) : inTurn(stateOf(request.plan).root, () => restorer.replace(request, signal)),
+    discard: (id) => void Promise.all([staging.discard(id), paths.discard(id)]).catch((error: unknown) => log(messageOf(error))),
     async close() {
       closed.abort();
       await Promise.all(running);

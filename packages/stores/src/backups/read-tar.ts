@@ -28,12 +28,15 @@ export interface ArchiveSink<Manifest = BackupManifest> {
   begin(manifest: Manifest): boolean;
   /** Whether the sink takes hard links and named pipes. For any other sink, an archive with one is damaged. */
   readonly isExact?: boolean | undefined;
+  /** What the reading is for, in a line of progress. */
+  readonly work?: string;
   /** Receives one entry, and must consume all its chunks. An entry's parent directory always comes first. */
   entry(entry: ArchiveEntry, details: EntryDetails, chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
 /** A sink that discards everything. */
 export const NOWHERE: ArchiveSink<unknown> = {
+  work: 'checking the backup',
   begin: () => true,
   async entry(_entry, _details, chunks) {
     for await (const chunk of chunks) void chunk;

@@ -8,6 +8,8 @@ import type { ProjectTrimOrders } from '../scrub/trim-project.ts';
 import type { BackupCounts } from './counts.ts';
 import type { BackupFacts, BackupManifest } from './manifest.ts';
 import type { PartsOrders } from './parts/changes.ts';
+import type { BrowsedBackup } from './paths/browse.ts';
+import type { BrowseOrders, StagedPath, StageOrders } from './paths/stage.ts';
 import type { RepackOrders } from './repack.ts';
 import type { NewRow } from './unpack.ts';
 
@@ -26,6 +28,9 @@ export type ArchiverOrders =
       readonly state: StateContract;
       readonly fromService?: string | undefined;
     }
+  | ({ readonly kind: 'browse' } & BrowseOrders)
+  | ({ readonly kind: 'stage-path' } & StageOrders)
+  | { readonly kind: 'add-missing'; readonly state: StateContract; readonly id: string }
   | ({ readonly kind: 'repack' } & RepackOrders)
   | { readonly kind: 'rows'; readonly copy: string; readonly state: StateContract; readonly row: NewRow }
   | { readonly kind: 'count'; readonly copy: string; readonly state: StateContract }
@@ -49,6 +54,9 @@ export type ArchiverResult<Orders extends ArchiverOrders> = {
   'pack-exact': BackupManifest;
   'pack-exact-parts': BackupManifest;
   unpack: BackupManifest;
+  browse: BrowsedBackup;
+  'stage-path': StagedPath;
+  'add-missing': 'written';
   repack: BackupManifest;
   rows: 'written';
   count: BackupCounts;
@@ -71,6 +79,9 @@ const FAILURES = {
   'pack-exact': ['backup-failed', 'The backup could not be packed'],
   'pack-exact-parts': ['backup-failed', 'The backup could not be packed'],
   unpack: ['backup-unreadable', 'The backup could not be unpacked'],
+  browse: ['backup-unreadable', 'The backup could not be listed'],
+  'stage-path': ['restore-failed', 'The path could not be unpacked'],
+  'add-missing': ['restore-failed', 'Not all missing files could be put back'],
   repack: ['backup-failed', 'The backup could not be packed'],
   rows: ['restore-failed', 'The lease rows could not be written into the backup’s databases'],
   count: ['backup-unreadable', 'The backup could not be counted'],

@@ -20,7 +20,7 @@ import { metadataIn } from './headers.ts';
 import { applyMetadata, type Metadata, makeFifo } from './metadata.ts';
 import { bytesOf, decodeName, decodePath, rawPath } from './names.ts';
 
-const ATTRIBUTES_LOST = 'This disk does not take all extended attributes of the backup.';
+export const ATTRIBUTES_LOST = 'This disk does not take all extended attributes of the backup.';
 
 /** Like `unpack`, but every owner, mode, name and link comes back as it was. No file is judged as a database. */
 export async function unpackExact(
@@ -51,7 +51,7 @@ export async function unpackExact(
       },
       async entry(entry, details, chunks) {
         const place = placeOf(entry.path);
-        if (entry.type === 'file') await write(place, details.isSparse, chunks);
+        if (entry.type === 'file') await writeContent(place, details.isSparse, chunks);
         else for await (const chunk of chunks) void chunk;
         if (entry.type === 'link') return linkSync(firstNameOf(entry), place);
         if (entry.type === 'symlink') symlinkSync(bytesOf(decodeName(entry.linkname ?? '')), place);
@@ -77,7 +77,7 @@ export async function unpackExact(
   }
 }
 
-async function write(place: Buffer, isSparse: boolean, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+export async function writeContent(place: Buffer, isSparse: boolean, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   using files = new DisposableStack();
   const file = files.adopt(openSync(place, 'wx', 0o600), closeSync);
   let position = 0;

@@ -46,6 +46,19 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
   await submit(page, 'Restore', 'The data is restored.');
   const dataAlone = await served();
 
+  await diary.get('/write/x');
+  await press(row('On request'), 'Files');
+  await press(page.getByRole('dialog'), 'words/');
+  await page.getByRole('dialog').getByRole('button', { name: 'words', exact: true }).waitFor();
+  await look('backup-files');
+  await press(page.getByRole('dialog'), 'words');
+  await page.getByLabel('Type diary').waitFor();
+  const fileNeedsName = await page.getByRole('dialog').getByRole('button', { name: 'Restore' }).isDisabled();
+  await page.getByLabel('Type diary').fill(target);
+  await look('restore-file');
+  await submit(page, 'Restore', 'words/words is restored; what the path held before is kept in');
+  const fileAlone = await served();
+
   const taken = await fleet.idunn('backup', target, '--reason', MARKUP, '--json');
   const { file: path } = JSON.parse(taken.out) as { file: string };
   await row(MARKUP).waitFor();
@@ -82,6 +95,7 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
       claim('a restore brings back the data and its code', restored === '1 a'),
       claim('the backup before a restore undoes it, with its code', undone === '2 ab'),
       claim('a restore of the data alone keeps the live code', dataAlone === '2 a'),
+      claim('one file comes back, after the name of the service is typed', fileNeedsName && fileAlone === '2 a'),
       claim('a restore takes the app’s Redis back to the same time', withRedis === '2 a queued'),
       claim(
         'the id of a backup is of no use to another service',
@@ -91,6 +105,11 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
     requests: [
       { path: '/v1/backups', body: { target } },
       { path: '/v1/commands', body: { ...restore, target: 'ghostlight', fromService: target }, allowed: 'nobody' },
+      { path: '/v1/targets/diary/backups/take', body: {} },
+      { path: '/v1/targets/diary/backups/take', body: { to: path }, allowed: 'nobody' },
+      { path: '/v1/targets/diary/backups/contents', body: { file } },
+      { path: '/v1/targets/diary/backups/contents', body: { file: path }, allowed: 'nobody' },
+      { path: '/v1/targets/diary/backups/copy', body: { file, path: 'words', mode: 'beside' } },
       ...routes.flatMap(([route, body]) => [
         { path: route, body },
         { path: route, body: { ...body, target: 'ghostlight', file: path }, allowed: 'nobody' as const },

@@ -8,6 +8,7 @@ import { breaksIncumbent, onlyReindexes } from '../../records/migration.ts';
 import { isMove } from '../../records/move.ts';
 import { lastServed, onDuty, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
+import { restoresPath } from '../operator/restore-path.ts';
 import type { Decision, Persist } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { adviceIfBehind, adviceOn, type DataAdvice } from './advice.ts';
@@ -59,7 +60,10 @@ const isRestored = ({ request }: TransactionRecord, { result }: Persist): boolea
 function nextVersion(tx: TransactionRecord, e: DeployEvidence, decision: Persist, after: TargetRecord): DataVersion {
   const recorded = recordedVersion(e);
   if (decision.restore !== undefined) return { ...recorded, restore: decision.restore };
-  if (isRestored(tx, decision) && tx.state.phase === 'stopping') return afterRestore(tx, e);
+  if (isRestored(tx, decision) && tx.state.phase === 'stopping') {
+    // The restore of one path records a version with its intent only if it changes the data's version.
+    return restoresPath(tx) && recorded.restore?.transaction !== tx.id ? recorded : afterRestore(tx, e);
+  }
   if (bringsOtherData(tx, e, decision)) return UNKNOWN_VERSION;
 
   const started = onDuty(after);

@@ -1,5 +1,5 @@
 import { type Plan, traitsOf } from '@idunn/config';
-import { type Digest, type Refusal, refusal } from '@idunn/kernel';
+import { type Digest, type Refusal, refusal, restoreSourceOf } from '@idunn/kernel';
 import { COMMITS_LIMIT } from '../../records/data-version.ts';
 import { launchOf } from '../../records/replica.ts';
 import type { RestoreIntent } from '../../records/restore.ts';
@@ -40,8 +40,10 @@ import {
 } from '../steps/steps.ts';
 import { checkCode, deploymentAfter, downUntilDeployed } from './restore-code.ts';
 import { awaitGroup, awaitParts, isWaitingForGroup } from './restore-group.ts';
+import { mixesVersions, restoresPath, whyNoPath } from './restore-path.ts';
 import { takeToStop } from './stop-everything.ts';
 
+const NOTED_PATH_LIMIT = 200;
 const AFTER_FAILURE = 'This backup holds what a failed deployment left, which may be half migrated.';
 
 /**
@@ -50,6 +52,7 @@ const AFTER_FAILURE = 'This backup holds what a failed deployment left, which ma
  */
 export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: string): Fallible<Decision> {
   const digest = tx.state.phase === 'planned' ? tx.state.plan : undefined;
+  if (restoresPath(tx)) yield* failOn(whyNoPath(tx, e, isMoving(e)));
   if (digest === undefined) return yield* choosePlan(tx, e);
   const plan = planOf(e, digest);
   if (plan.state === null)
@@ -62,7 +65,7 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
   const claimedEpoch = yield* checkClaim(tx, e, plan);
   yield* failOn(unprovableEnd(e, incumbentsOf(e)));
 
-  const verifying = { what: `the check of ${file}`, untilMs: null, failFast: true };
+  const verifying = { what: `the check of ${restoreSourceOf(file).file}`, untilMs: null, failFast: true };
   const current = onDuty(e.target);
   const verification = {
     restore: tx.id,
@@ -96,17 +99,39 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
   return {
     ...taking,
     state: { phase: 'stopping', plan: digest, gone: false, restore },
-    restore: {
-      transaction: tx.id,
-      revision: backup.revision ?? null,
-      migratedBy: backup.migratedBy?.slice(0, COMMITS_LIMIT) ?? [],
-      ...(backup.images && { images: backup.images }),
-      ...(deployment !== null && { deployment }),
-    },
-    entered: [{ phase: 'stopping', note: `to restore the state of ${backup.takenAt}${doubt}` }],
+    ...restoredVersion(tx, e, backup, deployment),
+    entered: [{ phase: 'stopping', note: `to restore ${restoredPart(file)} of ${backup.takenAt}${doubt}` }],
     target: { ...taking.target, ...(isMoving(e) && moved(e, plan).target), highestEpoch: restore.epoch },
     ...(warnings.length > 0 && { warnings }),
   };
+}
+
+/**
+ * The version that the data has after the restore. A single path leaves it as it is. But if that path brings a database
+ * of other code, the data belongs to no one commit, and its version is unknown as after a dump.
+ */
+function restoredVersion(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  backup: EffectResult<'verify-backup'>,
+  deployment: string | null,
+): Pick<Persist, 'restore'> {
+  const unknown = { transaction: tx.id, revision: null, migratedBy: [] };
+  if (restoresPath(tx)) return mixesVersions(e, backup) ? { restore: unknown } : {};
+  const restore = {
+    transaction: tx.id,
+    revision: backup.revision ?? null,
+    migratedBy: backup.migratedBy?.slice(0, COMMITS_LIMIT) ?? [],
+    ...(backup.images && { images: backup.images }),
+    ...(deployment !== null && { deployment }),
+  };
+  return { restore };
+}
+
+/** Names what a restore replaces, in a note of limited length. */
+function restoredPart(file: string): string {
+  const { path } = restoreSourceOf(file);
+  return path === undefined ? 'the state' : `${path.slice(0, NOTED_PATH_LIMIT).toWellFormed()} from the backup`;
 }
 
 const sourceOf = ({ request }: TransactionRecord): { readonly fromService?: string } =>
@@ -223,13 +248,15 @@ export function* replaceState(
   const target = { restoredAt: e.now };
   if (outcome.ok) {
     const warnings = yield* awaitParts(tx, e);
-    const knownState = yield* acceptState(e, planOf(e, plan));
+    // One path does not make up for other data that is lost, so it does not accept what the root holds now (I15).
+    const knownState = restoresPath(tx) ? {} : yield* acceptState(e, planOf(e, plan));
     const down = followedBy && (yield* downUntilDeployed(tx, e));
     const dropped = down?.target ?? (yield* dropMigrated(e, plan));
     const current = onDuty({ ...e.target, ...dropped });
 
     const { keptIn } = outcome.value;
-    const keptNote = keptIn.length === 0 ? {} : { note: `the state before is kept in ${keptIn.join(' and ')}` };
+    const replaced = restoresPath(tx) ? 'what the path held' : 'the state';
+    const keptNote = keptIn.length === 0 ? {} : { note: `${replaced} before is kept in ${keptIn.join(' and ')}` };
     const extra = [{ kind: 'takeover', id: tx.target, value: null }, ...(down?.extra ?? [])] as const;
     const entered = [{ phase: 'complete', ...keptNote }] as const;
     const about = { ...resultAbout(current, null), ...(followedBy && { revision: followedBy.ref }) };
@@ -250,7 +277,9 @@ export function* replaceState(
   }
   if (isLeftUnfinished(e, planOf(e, plan))) {
     const flags = (followedBy ? ' --with-code' : '') + (e.restoreGroup?.own.role === 'app' ? ' --with-parts' : '');
-    const command = `idunn restore ${tx.target} --from ${shellWord(file)}${flags}`;
+    const source = restoreSourceOf(file);
+    const only = source.path === undefined ? '' : ` --path ${shellWord(source.path)}`;
+    const command = `idunn restore ${tx.target} --from ${shellWord(source.file)}${only}${flags}`;
     const remedy = `The data may still be what it was before. Remove the cause, and run: ${command}`;
     const why = refusal('restore-unfinished', `A later command ended the restore unfinished: ${reason}`, { remedy });
     return conclude(state, 'operator-required', resultAbout(onDuty(e.target), why), { target });

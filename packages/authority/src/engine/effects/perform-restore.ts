@@ -8,13 +8,13 @@ export async function restore(
   context: Performing,
   effect: EffectOf<'verify-backup'> | EffectOf<'replace-state'>,
 ): Promise<Outcome<unknown>> {
-  const { machine, target, signal } = context;
+  const { machine, target, signal, progress } = context;
   if (machine.restore === undefined) {
     return refused(refusal('restore-failed', `The machine of ${target} has no driver that restores.`));
   }
   const plan = accepting(await planOf(context, effect), effect.undoes);
   if (effect.kind === 'replace-state') {
-    const replaced = await machine.restore.replace({ ...effect.request, plan }, signal);
+    const replaced = await machine.restore.replace({ ...effect.request, plan }, signal, progress);
     // An `agent-` refusal comes before the driver runs, so it cannot tell whether an earlier call began to replace the
     // state. The restore therefore counts as unfinished (I10).
     const isUnknown = !replaced.ok && replaced.refusal.code.startsWith('agent-');
@@ -29,7 +29,7 @@ export async function restore(
     ...(effect.keepsDatabase && { keepsDatabase: true }),
     ...(effect.fromService !== undefined && { fromService: effect.fromService }),
   };
-  const verified = await machine.restore.verify(request, signal);
+  const verified = await machine.restore.verify(request, signal, progress);
   // On a new machine the state root does not exist yet. Only an operator's restore may create it, because that state
   // does not start empty.
   if (!verified.ok || !plan.state || (await machine.lease.look?.(plan.state))?.kind !== 'absent') return verified;

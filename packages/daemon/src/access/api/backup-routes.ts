@@ -3,12 +3,14 @@ import { API_HEADER, API_VERSION } from '@idunn/client';
 import type { FastifyInstance } from 'fastify';
 import { forRestore } from '../../data/backups/for-restore.ts';
 import { backupsAfter, withBackupPath } from '../../data/backups/own-backup.ts';
+import { backupPathRoutes } from '../../data/backups/path-routes.ts';
 import { initFromPage } from '../../data/offsite/from-page.ts';
 import { NOT_CONFIGURED } from '../../data/offsite/settings.ts';
 import type { ApiParts } from './deps.ts';
 import { hiddenUntilMs } from './history.ts';
 import { isSession } from './requester.ts';
 import { type KnowsTarget, serving } from './serve.ts';
+import { answerWithCopyProgress } from './with-progress.ts';
 
 /** A backup moves neither lease nor route, so it is not a transaction. It is aborted if its client disconnects. */
 export function backupRoutes(
@@ -20,6 +22,11 @@ export function backupRoutes(
   const { backups, offsite } = parts;
   const serve = serving(server, parts);
   serve('backUp', { knows: knowsAtHome }, async ({ body, by, signal }) => backups.take(body, await by(), signal));
+  serve('followBackup', { knows: knowsAtHome }, async ({ params: { target }, body, by, signal, reply }) => {
+    const requester = await by();
+    return answerWithCopyProgress(reply, () => backups.take({ ...body, target }, requester, signal));
+  });
+  backupPathRoutes(server, parts, knowsAtHome);
   serve('verifyBackup', { knows }, async ({ body, request, signal }) => {
     const located = await withBackupPath(parts, body, await hiddenUntilMs(parts, request, body.target));
     return located.ok ? backups.check(body.target, located.value.file, signal) : located;

@@ -1,20 +1,25 @@
 import { existsSync } from 'node:fs';
 import type { Command } from '@idunn/authority';
 import type { CommandRequest } from '@idunn/client';
-import { type Outcome, ok, partBackups, refusal, refused } from '@idunn/kernel';
+import { fileWithPath, type Outcome, ok, partBackups, refusal, refused } from '@idunn/kernel';
 import { withBackupPath } from '../../data/backups/own-backup.ts';
+import { pathPortsOf } from '../../data/backups/path-routes.ts';
 import type { ApiParts } from './deps.ts';
 
 type Request = Extract<CommandRequest, { kind: 'restore' }>;
 type Resolved = Request & Pick<Extract<Command, { kind: 'restore' }>, 'parts'>;
 
+/** The longest `file` that the record of a restore takes. */
+const FILE_LIMIT = 4_096;
+
 /** Finds the files of a restore. A request names only the app's backup, and may do so by its id. */
 export async function withRestoreFiles(
-  api: Pick<ApiParts, 'backups' | 'version'>,
+  api: ApiParts,
   request: Request,
   hiddenUntilMs: number,
 ): Promise<Outcome<Resolved>> {
   const found = await withBackupPath(api, request, hiddenUntilMs);
+  if (found.ok && request.path !== undefined) return withPath(api, found.value, request.path);
   if (!found.ok || request.withParts === undefined) return found;
   const { target, file } = found.value;
   const listed = await api.backups.list(target);
@@ -27,4 +32,14 @@ export async function withRestoreFiles(
   return refused(
     refusal('backup-not-accepted', `No backup of a part of ${target} was taken with this one.`, { remedy }),
   );
+}
+
+/** Moves the path into the request's file, where the engine and the hosts expect it. */
+async function withPath(api: ApiParts, { path: _, ...request }: Request, path: string): Promise<Outcome<Resolved>> {
+  const other = (['keepsDatabase', 'fromService', 'withCode', 'withParts'] as const).find((field) => field in request);
+  if (other !== undefined) return refused(refusal('request-invalid', `path does not go with ${other}`));
+  const file = fileWithPath(request.file, path);
+  if (file.length > FILE_LIMIT) return refused(refusal('request-invalid', 'the path is too long'));
+  const ports = await pathPortsOf(api, request.target);
+  return ports.ok ? ok({ ...request, file }) : ports;
 }

@@ -1,5 +1,6 @@
 import { API_HEADER, API_VERSION } from '@idunn/client';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
+import { withCopyProgress } from '@idunn/kernel/helper';
 import type { FastifyReply } from 'fastify';
 import { problemOf } from './answer.ts';
 
@@ -21,3 +22,9 @@ export async function answerWithProgress(
   raw.end(`${JSON.stringify(done.ok ? done.value : problemOf(done.refusal))}\n`);
   return null;
 }
+
+/** Answers like `answerWithProgress`, with the progress of the copies that `work` makes. */
+export const answerWithCopyProgress = (reply: FastifyReply, work: () => Promise<Outcome<object>>): Promise<null> =>
+  answerWithProgress(reply, (note) =>
+    withCopyProgress(({ text }) => note({ schema: 'idunn.copy-progress/v1', text }), work),
+  );

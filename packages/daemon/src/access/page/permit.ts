@@ -43,6 +43,10 @@ function only(
 const roleForBackup = ({ body: { target, file = '' } }: Routed): RequiredRole =>
   typeof file === 'string' && !file.includes('/') ? stewardOf(target) : null;
 
+/** The same for a route that has the service in its path. */
+const roleForOwnBackup = (request: Routed): RequiredRole =>
+  roleForBackup({ ...request, body: { ...request.body, ...request.params } });
+
 /** The role that a restore needs. An app's steward may not restore a part that another app uses too. */
 function roleForRestore(request: Routed): RequiredRole {
   const role = roleForBackup(request);
@@ -139,9 +143,11 @@ export const ROUTES: Readonly<Record<string, PageRole | ((request: Routed) => Re
     'POST /v1/backups': (request) => ('to' in request.body ? null : bodySteward(request)),
     'POST /v1/backups/verify': only('target file', roleForBackup),
     'POST /v1/backups/try': only('target file', roleForBackup),
-    'POST /v1/targets/:target/backups/download': only('file', ({ params, body, ...rest }) =>
-      roleForBackup({ ...rest, params, body: { ...body, ...params } }),
-    ),
+    'POST /v1/targets/:target/backups/download': only('file', roleForOwnBackup),
+    'POST /v1/targets/:target/backups/take': only('reason', pathSteward),
+    // The names of files may tell of the service's users, so a viewer may not list them.
+    'POST /v1/targets/:target/backups/contents': only('file path search offset limit', roleForOwnBackup),
+    'POST /v1/targets/:target/backups/copy': only('file path mode reason', roleForOwnBackup),
     'GET /v1/targets/:target/backups/download': pathSteward,
     // Only an operator may upload: a backup can contain code and name images, which a steward must bring by repository.
     'POST /v1/targets/:target/backups/upload': 'operate',
@@ -226,7 +232,7 @@ async function roleForCommand(request: Routed): Promise<RequiredRole> {
     return stewardOf(target?.replace(/~\d+$/, ''));
   }
   if (kind === 'restore')
-    return only('kind operationId target file withCode withParts reason expect', roleForRestore)(request);
+    return only('kind operationId target file path withCode withParts reason expect', roleForRestore)(request);
   if ('newState' in request.body || 'withoutUndo' in request.body || 'triedCommit' in request.body) return null;
   if ('upgradeDatabase' in request.body) return null;
   if (kind === 'takeover' || ('allowBreaking' in request.body && isOneOf(kind, 'up', 'rollback'))) {

@@ -1,5 +1,6 @@
 import type { MachinePorts, MigrationPort, RestorePort } from '@idunn/authority';
-import { isDigest, ok } from '@idunn/kernel';
+import { isDigest, ok, restoreSourceOf } from '@idunn/kernel';
+import { withCopyProgress } from '@idunn/kernel/helper';
 import type { MoveStore } from '../../hosts/move/move-store.ts';
 import type { BackupKeeper } from './manager.ts';
 
@@ -19,8 +20,9 @@ export function withBackupSettings(
     return backupRoot === undefined ? request : { ...request, backupRoot };
   };
   const restore = (port: RestorePort): RestorePort => ({
-    async verify(request, signal) {
-      const verified = await port.verify(request, signal);
+    async verify(request, signal, progress) {
+      const verified = await withCopyProgress(progress, () => port.verify(request, signal));
+      if (restoreSourceOf(request.file).path !== undefined) return verified;
       if (!verified.ok || verified.value.revision !== undefined) return verified;
       if (!isDigest(verified.value.digest))
         return ok({ ...verified.value, ...(await moves?.dataVersion(request.plan.target)) });
@@ -28,9 +30,10 @@ export function withBackupSettings(
       const stored = await keeper.find(request.fromService ?? request.plan.target, request.file, signal);
       return stored.ok ? ok({ ...verified.value, revision: stored.value.manifest.revision }) : verified;
     },
-    async replace(request, signal) {
+    async replace(request, signal, progress) {
       const servedRelease = request.replaced?.afterFailure ? undefined : await keeper.projectRelease(request.plan);
-      return port.replace(withRoot({ ...request, ...(servedRelease && { servedRelease }) }), signal);
+      const order = withRoot({ ...request, ...(servedRelease && { servedRelease }) });
+      return withCopyProgress(progress, () => port.replace(order, signal));
     },
   });
   const migration = (port: MigrationPort): MigrationPort => ({

@@ -18,9 +18,9 @@ import { whyReachesMachine } from '../../apps/project-binding/machine-grants.ts'
 import { backupOfServer } from '../../core/fleet/apps.ts';
 import { readRecord } from '../../core/records.ts';
 import { asRefused } from '../../hosts/machines/refusals.ts';
+import { depsOf } from './api-deps.ts';
 import { BackupDownloads } from './downloads.ts';
 import { forRestore } from './for-restore.ts';
-import { BackupKeeper } from './manager.ts';
 import { withBackupPath } from './own-backup.ts';
 import { BackupUploads } from './uploads.ts';
 
@@ -32,11 +32,6 @@ const nameOf = (file: string): string =>
   basename(file)
     .replace(/\.parts$/, '.tar.gz')
     .replaceAll(/[^\w.-]/g, '_');
-
-function depsOf({ drafting }: ApiParts) {
-  if (drafting === undefined) throw new TypeError('this API has no hosts');
-  return { context: drafting.context, keeper: new BackupKeeper(drafting.context, drafting.drivers) };
-}
 
 export function backupTransferRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
   const { timers } = parts;

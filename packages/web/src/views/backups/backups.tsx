@@ -16,9 +16,11 @@ import { PRODUCTS } from '../servers/add-server.ts';
 import { serviceLink, type TabProps } from '../service/bits.tsx';
 import { Unprotected } from '../service/containers.tsx';
 import { useRecentCode } from '../timeline/deployments.ts';
+import { FilesDialog } from './files-dialog.tsx';
 import { ofFirstAttempts, whyTaken } from './kinds.ts';
 import { offsiteText, TRIALS, Trial, useBackups } from './last-backup.tsx';
 import { useBackupOwner } from './owner.ts';
+import { postCopy } from './paths.ts';
 import { idOf } from './restore.ts';
 import { backupTask, RestoreDialog } from './restore-dialog.tsx';
 import { download } from './transfer.ts';
@@ -26,7 +28,7 @@ import { UploadButton } from './upload-button.tsx';
 
 async function backUp(target: string, report: ReportProgress): Promise<TaskState> {
   report(`Backing up ${target}…`);
-  const taken = await post<BackupAnswer>('/v1/backups', { target });
+  const taken = await postCopy<BackupAnswer>([target, 'take'], {}, (text) => report(`Backing up ${target}: ${text}`));
   if (!taken.ok) return { ...taken, tone: 'bad', text: 'The backup did not finish.' };
   const notes = [...taken.value.flaws, ...(taken.value.warnings ?? [])];
   const text = `${taken.value.target} is backed up. ${[...notes, ...backupLimits(taken.value)].join('; ')}`;
@@ -75,6 +77,7 @@ function BackupList(props: TabProps) {
   const key = backupTask(target);
   const task = useTask(key);
   const [chosen, setChosen] = useState<BackupAnswer | null>(null);
+  const [browsed, setBrowsed] = useState<BackupAnswer | null>(null);
   const [showsAll, setShowsAll] = useState(false);
   const [unwanted, setUnwanted] = useState<BackupAnswer | null>(null);
   const { listed, own, newest } = useBackups(props, `${useHistoryHead()} ${task?.tone} ${unwanted?.file}`);
@@ -176,6 +179,7 @@ function BackupList(props: TabProps) {
               {mayChange && (
                 <td className="buttons">
                   {button('Test restore', 'small', () => test(one))}{' '}
+                  {!isSqlServer && button('Files', 'small', () => setBrowsed(one))}{' '}
                   {button('Download', 'small', () => startTask(key, (report) => download(one, report)))}{' '}
                   {button('Restore', 'small danger', () => setChosen(one))}{' '}
                   {one.isUploaded && mayOperate(session) && button('Delete', 'small danger', () => setUnwanted(one))}
@@ -204,6 +208,7 @@ function BackupList(props: TabProps) {
           <p>This deletes the backup of {dateTimeText(unwanted.takenAt)} from the server. The app’s data stays.</p>
         </FormDialog>
       )}
+      {browsed && <FilesDialog target={target} backup={browsed} onClose={() => setBrowsed(null)} />}
       {chosen && (
         <RestoreDialog
           status={props.status}

@@ -1,0 +1,100 @@
+// Lists the entries of a backup. That takes one reading of the whole archive, so the newest lists are kept in files.
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { digestBytes } from '@idunn/kernel';
+import { SQLITE_HEADER } from '@idunn/kernel/ownership';
+import { holesIn } from '../../copy/sparse.ts';
+import { type ArchiveEntry, type BackupManifest, STATE } from '../manifest.ts';
+import { readArchive, readManifest } from '../read-archive.ts';
+
+const KEPT_LISTS = 4;
+/** The file that names the version of the data around it. */
+export const VERSION_FILE = 'PG_VERSION';
+
+export interface ContentsEntry extends Pick<ArchiveEntry, 'path' | 'type' | 'size'> {
+  readonly mtimeMs: number;
+  readonly holeBytes?: number;
+  /** For a hard link, the path under which the archive has the file. */
+  readonly firstPath?: string;
+  readonly isSqlite?: true;
+  /** The text of a `VERSION_FILE`. */
+  readonly version?: string;
+}
+
+export interface Contents {
+  readonly manifest: BackupManifest;
+  /** By their paths in the state root. A directory comes before what lies in it. */
+  readonly entries: ReadonlyMap<string, ContentsEntry>;
+}
+
+/** Whether `path` is `top` or lies below it. */
+export const isAt = (top: string, path: string): boolean => path === top || path.startsWith(`${top}/`);
+
+/** The directories above a path, outermost first. */
+export function ancestorsOf(path: string): readonly string[] {
+  const names = path.split('/');
+  return names.slice(1).map((_, index) => names.slice(0, index + 1).join('/'));
+}
+
+/** Throws if the file is no intact backup. `lists` is a private directory, which may be missing. */
+export async function readContents(file: string, lists: string): Promise<Contents> {
+  const manifest = await readManifest(file);
+  const listFile = join(lists, digestBytes(`${file}\0${manifest.takenAt}\0${manifest.digest}`).slice(7));
+  const kept = keptList(listFile);
+  const list = kept ?? (await readList(file));
+  if (kept === null) keepList(lists, listFile, list);
+  return { manifest, entries: new Map(list.map((entry) => [entry.path, entry])) };
+}
+
+async function readList(file: string): Promise<readonly ContentsEntry[]> {
+  const entries = new Map<string, ContentsEntry>();
+  await readArchive(file, {
+    isExact: true,
+    work: 'listing the backup',
+    begin: () => true,
+    async entry({ path, type, size, linkname }, { mtime, isSparse }, chunks) {
+      let [head, holeBytes] = ['', 0];
+      for await (const chunk of chunks) {
+        const lacking = SQLITE_HEADER.length - head.length;
+        if (lacking > 0) head += Buffer.from(chunk.subarray(0, lacking)).toString('latin1');
+        if (isSparse) holeBytes += holesIn(chunk);
+      }
+      const first = type === 'link' ? entries.get(linkname?.slice(STATE.length + 1) ?? '') : undefined;
+      if (type === 'link' && first?.type !== 'file') throw new Error(`${path} is a link to no file of the backup`);
+      entries.set(path, {
+        size,
+        ...(holeBytes > 0 && { holeBytes }),
+        ...(head === SQLITE_HEADER && { isSqlite: true }),
+        ...(basename(path) === VERSION_FILE && { version: head.trim() }),
+        ...(first && { ...first, firstPath: first.path }),
+        path,
+        type,
+        mtimeMs: mtime.getTime(),
+      });
+    },
+  });
+  return [...entries.values()];
+}
+
+function keptList(listFile: string): readonly ContentsEntry[] | null {
+  try {
+    return JSON.parse(readFileSync(listFile, 'utf8')) as readonly ContentsEntry[];
+  } catch {
+    return null;
+  }
+}
+
+function keepList(lists: string, listFile: string, list: readonly ContentsEntry[]): void {
+  const draft = `${listFile}.${process.pid}`;
+  try {
+    mkdirSync(lists, { recursive: true, mode: 0o700 });
+    const earlier = readdirSync(lists).map((name) => join(lists, name));
+    const newestFirst = earlier.toSorted((one, other) => statSync(other).mtimeMs - statSync(one).mtimeMs);
+    for (const old of newestFirst.slice(KEPT_LISTS - 1)) rmSync(old, { force: true });
+    writeFileSync(draft, JSON.stringify(list), { mode: 0o600 });
+    renameSync(draft, listFile);
+  } catch {
+    // A full disk must not keep anybody from looking into a backup.
+    rmSync(draft, { force: true });
+  }
+}
