@@ -16,7 +16,10 @@ const skip = ALL_ON_AGENT ? 'this test plays the agent’s owner itself' : await
 const MOUNTS = '["entries:/entries", "uploads:/uploads", "./media:/media", "../shared:/shared", "db:/db"]';
 const FILES = {
   ...GUESTBOOK,
-  'compose.yaml': GUESTBOOK_COMPOSE.replace(/\S+\nvolumes:.*/, `${MOUNTS}\nvolumes: { entries: {}, uploads: {}, db: {} }`),
+  'compose.yaml': GUESTBOOK_COMPOSE.replace(
+    /\S+\nvolumes:.*/,
+    `${MOUNTS}\nvolumes: { entries: {}, uploads: {}, db: {} }`,
+  ),
 };
 
 async function inSidecar(project: Project, line: string): Promise<string> {
@@ -43,7 +46,10 @@ async function liveShop(t: test.TestContext, isOnAgent: boolean): Promise<Projec
 
 const STATUS = 'stat -c "%u %g %a %Y" /uploads/a*; cat /uploads/a*';
 
-for (const [place, isOnAgent] of [['', false], [' on an agent', true]] as const) {
+for (const [place, isOnAgent] of [
+  ['', false],
+  [' on an agent', true],
+] as const) {
   test(`a deleted upload and a ruined volume come back from a snapshot${place}`, { skip }, async (t) => {
     const project = await liveShop(t, isOnAgent);
     const before = await inSidecar(project, STATUS);
@@ -55,7 +61,10 @@ for (const [place, isOnAgent] of [['', false], [' on an agent', true]] as const)
 
     const top = schemas.backupContents.parse(JSON.parse(await project.must('backup', 'shop', '--files', '--json')));
     assert.match(top.file, /\.parts$/);
-    assert.deepEqual(top.entries.map(({ path }) => path), ['db', 'entries', 'uploads', '../shared', './media']);
+    assert.deepEqual(
+      top.entries.map(({ path }) => path),
+      ['db', 'entries', 'uploads', '../shared', './media'],
+    );
     assert.match(await project.must('backup', 'shop', '--files', 'uploads/'), /missing +uploads\/a é\.jpg/);
 
     const restore = ['restore', 'shop', '--from', top.file, '--path'];
@@ -89,6 +98,9 @@ for (const [place, isOnAgent] of [['', false], [' on an agent', true]] as const)
     assert.equal(await shown(project), 'three: first');
     const root = join(kept, '..');
     assert.ok(existsSync(join(kept, 'entries')));
-    assert.deepEqual((await readdir(root)).filter((name) => /draft|restoring/.test(name)), []);
+    assert.deepEqual(
+      (await readdir(root)).filter((name) => /draft|restoring/.test(name)),
+      [],
+    );
   });
 }

@@ -22,7 +22,7 @@ async function liveNotes(t: TestContext) {
   const write = async (name: string) => (await fetch(`${url}/${name}`, { method: 'POST' })).text();
   async function shown(): Promise<string> {
     const { rows, files } = (await (await fetch(url)).json()) as Record<string, string[]>;
-    return `rows ${rows}, files ${files}`;
+    return `rows ${String(rows)}, files ${String(files)}`;
   }
   await write('a');
   await write('b');
@@ -43,7 +43,10 @@ test('an upload, a store and a database each come back alone', async (t) => {
   await write('c');
   await Promise.all([rm(upload), rm(join(root, 'uploads/b'))]);
   const listed = schemas.backupContents.parse(JSON.parse(await must('backup', 'notes', '--files', '--json')));
-  assert.deepEqual(listed.entries.map(({ type, path, files }) => `${type} ${path} ${files}`), ['folder uploads 2', 'file notes.db 1']);
+  assert.deepEqual(
+    listed.entries.map(({ type, path, files }) => `${type} ${path} ${files}`),
+    ['folder uploads 2', 'file notes.db 1'],
+  );
 
   const restore = ['restore', 'notes', '--latest', '--path'];
   await must(...restore, './uploads/a');
@@ -64,7 +67,11 @@ test('an upload, a store and a database each come back alone', async (t) => {
   await must('up', 'notes');
   assert.equal(await shown(), 'rows a,b,d, files a,b');
 
-  for (const words of [[...restore, 'uploads/never'], [...restore, '../notes.db'], ['restore', 'notes', '--latest', '--beside']])
+  for (const words of [
+    [...restore, 'uploads/never'],
+    [...restore, '../notes.db'],
+    ['restore', 'notes', '--latest', '--beside'],
+  ])
     assert.notEqual((await fleet.idunn(...words)).code, 0, words.join(' '));
   assert.deepEqual([await shown(), await leftovers(root)], ['rows a,b,d, files a,b', []]);
 });
@@ -82,11 +89,22 @@ test('I6: a long restore tells the time left, and the next daemon finishes it', 
   await write('c');
 
   await must('restore', 'notes', '--from', backup.file, '--path', 'uploads', '--detach');
-  await until(() => leftovers(root), (names) => names.length > 0, { limitMs: 120_000 });
+  await until(
+    () => leftovers(root),
+    (names) => names.length > 0,
+    { limitMs: 120_000 },
+  );
   process.kill(daemonPid, 'SIGKILL');
   assert.equal(await shown(), 'rows a,b,c, files a,b,c,large', 'the service runs on its data meanwhile');
   await fleet.daemon();
-  await until(() => shown().catch(String), (seen) => seen === 'rows a,b,c, files a,b,large', { limitMs: 120_000 });
+  await until(
+    () => shown().catch(String),
+    (seen) => seen === 'rows a,b,c, files a,b,large',
+    { limitMs: 120_000 },
+  );
   assert.deepEqual(await leftovers(root), []);
-  assert.match(await must('restore', 'notes', '--latest', '--path', 'uploads/a'), /progress: restoring from the backup, \d+ %/);
+  assert.match(
+    await must('restore', 'notes', '--latest', '--path', 'uploads/a'),
+    /progress: restoring from the backup, \d+ %/,
+  );
 });

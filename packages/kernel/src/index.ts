@@ -151,6 +151,7 @@ export { pause, unless, within } from './waiting.ts';
 
 // Aliases for the names that were released.
 
+export { fileWithPath, type RestoreSource, restoreSourceOf } from './restore-source.ts';
 export {
   DATABASE_KINDS,
   DATABASES,
@@ -175,7 +176,6 @@ export {
   snapshotBeside,
   versionOfServer,
 } from './servers.ts';
-export { fileWithPath, type RestoreSource, restoreSourceOf } from './restore-source.ts';
 export type { BatchConditions as BatchGuards } from './store/port.ts';
 export type { LockAttempt as Held } from './system/process-lock.ts';
 export { compareToolVersions, TOOL_NAMES, TOOL_PROGRAMS, type ToolName } from './tools.ts';

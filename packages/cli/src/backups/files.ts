@@ -39,7 +39,8 @@ async function readAll(
     const page = await awaitCopy(context, context.client.browseBackup(target, { ...request, offset: entries.length }));
     if (!page.ok) return page;
     entries.push(...page.value.entries);
-    if (entries.length >= page.value.total || page.value.entries.length === 0) return answered({ ...page.value, entries });
+    if (entries.length >= page.value.total || page.value.entries.length === 0)
+      return answered({ ...page.value, entries });
   }
 }
 

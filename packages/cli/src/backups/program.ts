@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
-import { backupPath, pathInBackup, momentName, targetName } from '../program/arguments.ts';
+import { backupPath, momentName, pathInBackup, targetName } from '../program/arguments.ts';
 import { orHere } from '../program/here.ts';
 import { type Finish, reason, withCommandOptions } from '../program/options.ts';
 import { noPreconditions } from '../program/preconditions.ts';

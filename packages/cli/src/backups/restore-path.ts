@@ -45,7 +45,8 @@ async function restoreFrom(context: Context, target: string, file: string, optio
   if (options.beside) return copy('beside');
   if (options.missing) return copy('missing');
   // An operation id and a precondition belong to a transaction, which may also have begun already.
-  if (options.operationId !== undefined || 'expect' in expectOf(options)) return replace(context, target, file, options);
+  if (options.operationId !== undefined || 'expect' in expectOf(options))
+    return replace(context, target, file, options);
 
   const contents = await awaitCopy(context, client.browseBackup(target, { file, path, limit: 0 }));
   if (!contents.ok) return refuse(environment, json, withSuggestion(contents.refusal));
@@ -69,7 +70,9 @@ async function confirms(context: Context, { target, file, takenAt, entry, inPlac
     `Idunn stops ${target} briefly, and puts ${printable(entry.path)} back as it was at ${dateTimeOf(takenAt)}.`,
     ...(entry.isMissing ? [] : ['What it holds now is kept in a folder beside the data.']),
     ...(mayAdd ? ['With --missing, only deleted files come back, newer ones stay, and nothing stops.'] : []),
-    ...(changed ? [`warning: ${changed.text} If pages fail afterwards: ${changed.saving} && idunn restart ${target}`] : []),
+    ...(changed
+      ? [`warning: ${changed.text} If pages fail afterwards: ${changed.saving} && idunn restart ${target}`]
+      : []),
   ]);
   return environment.isUnattended?.() !== false || agrees(environment, 'Go on?');
 }
@@ -92,7 +95,12 @@ function renderCopied(copied: CopiedFromBackup, style: Style): string[] {
   const amount = `${plural(files, 'file')} (${bytes(copied.bytes)}) as of ${dateTimeOf(takenAt)}`;
   const notes = warnings.map((warning) => `${style.note('warning:')} ${printable(warning)}`);
   if (mode === 'beside')
-    return [`${done} copied ${path}, ${amount}, to`, `  ${location}`, 'No backup holds it. Delete it when you are done.', ...notes];
+    return [
+      `${done} copied ${path}, ${amount}, to`,
+      `  ${location}`,
+      'No backup holds it. Delete it when you are done.',
+      ...notes,
+    ];
   if (files === 0) return [`${done} no file of the backup is missing in ${path}.`, ...notes];
   return [`${done} brought back ${amount} to ${path}. Nothing was stopped or replaced.`, ...notes];
 }

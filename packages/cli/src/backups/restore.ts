@@ -98,7 +98,11 @@ function awaitStart(
   return awaitReturn(context, target, options.timeout, advice);
 }
 
-export async function findBackup(context: Context, target: string, options: RestoreOptions): Promise<Answer<DaemonFile>> {
+export async function findBackup(
+  context: Context,
+  target: string,
+  options: RestoreOptions,
+): Promise<Answer<DaemonFile>> {
   const { from, at, latest, fromService = target } = options;
   // A test restore tries all of a backup, which says nothing about one path.
   const isTested = !options.withCode && options.path === undefined;
@@ -110,9 +114,7 @@ export async function findBackup(context: Context, target: string, options: Rest
   if (at !== undefined) return fetchMoment(context, target, { ...options, at });
   const question = options.path === undefined ? `Which one replaces the data of ${target}?` : 'Restore from which one?';
   const chosen = await (latest ? latestBackup(context, fromService) : chooseBackup(context, fromService, question));
-  return chosen.ok && isTested && fromService === target
-    ? checkLiveFits(context, target, chosen.value)
-    : chosen;
+  return chosen.ok && isTested && fromService === target ? checkLiveFits(context, target, chosen.value) : chosen;
 }
 
 /** Asks the daemon to write the bucket's copy into a backup file. The service keeps running meanwhile. */

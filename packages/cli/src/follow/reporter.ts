@@ -126,7 +126,9 @@ function plainReporter(environment: Environment, start: TransactionProgress): Re
       else if (isOfRollout(followed)) sayStep(progress.step);
       else if (progress.step !== before.step) steps.add(progress.step);
       if (progress.outcome !== null && before.outcome === null)
-        say(renderOutcome(progress.outcome, style, progress.request, mayHaveRun(progress.phases), progress.restoredPath));
+        say(
+          renderOutcome(progress.outcome, style, progress.request, mayHaveRun(progress.phases), progress.restoredPath),
+        );
     },
     end() {
       steps.stop();
@@ -188,7 +190,10 @@ function liveReporter(environment: Environment, start: TransactionProgress): Rep
         printLines(out, [`      ${step.step}: ${printable(step.text)}`]);
       }
       if (progress.outcome !== null && before.outcome === null) {
-        printLines(out, renderOutcome(progress.outcome, style, progress.request, mayHaveRun(progress.phases), progress.restoredPath));
+        printLines(
+          out,
+          renderOutcome(progress.outcome, style, progress.request, mayHaveRun(progress.phases), progress.restoredPath),
+        );
       }
       draw();
     },

@@ -33,7 +33,9 @@ export type DriverUpkeep = Required<Omit<HostUpkeep, MachineUpkeep>>;
 
 /** A finished backup is an ordinary file, whichever driver took it. */
 export type DriverBackups = {
-  readonly [Name in Exclude<keyof HostBackups, 'tryOut' | 'list' | 'write' | 'upload' | 'remove'>]: NonNullable<HostBackups[Name]>;
+  readonly [Name in Exclude<keyof HostBackups, 'tryOut' | 'list' | 'write' | 'upload' | 'remove'>]: NonNullable<
+    HostBackups[Name]
+  >;
 };
 
 /** The ports that every system has. */

@@ -90,8 +90,10 @@ export function openProjectData(
       ),
     check: (target, request, signal) =>
       reading(target, request.file, signal, () => files.check(target, request, signal)),
-    browse: (request, signal) => reading(request.plan.target, request.file, signal, () => files.browse(request, signal)),
-    copyPath: (request, signal) => reading(request.plan.target, request.file, signal, () => files.copyPath(request, signal)),
+    browse: (request, signal) =>
+      reading(request.plan.target, request.file, signal, () => files.browse(request, signal)),
+    copyPath: (request, signal) =>
+      reading(request.plan.target, request.file, signal, () => files.copyPath(request, signal)),
     async *read(target, file) {
       const packed = await (await load()).store.packWaiting(target, new AbortController().signal, file);
       if (!packed.ok) throw new Error(packed.refusal.reason);
@@ -115,7 +117,9 @@ export function openProjectData(
       scrubBackup: (...request) => load().then(({ driver, store }) => driver.projectScrubber(store)(...request)),
       restore: {
         verify: (request, signal) =>
-          reading(request.plan.target, restoreSourceOf(request.file).file, signal, () => files.restore.verify(request, signal)),
+          reading(request.plan.target, restoreSourceOf(request.file).file, signal, () =>
+            files.restore.verify(request, signal),
+          ),
         replace: (request, signal) =>
           load().then(({ driver, store }) => driver.replaceProjectData(store, request, signal)),
       },

@@ -7,5 +7,11 @@ const AT = '/v1/targets/:target/backups';
 export const backupCopies = {
   followBackup: post(`${AT}/take`, 'Take a backup, with progress', 'followBackupRequest', 'backupEvent', LINES),
   browseBackup: post(`${AT}/contents`, 'What a backup holds', 'backupContentsRequest', 'backupContentsEvent', LINES),
-  copyFromBackup: post(`${AT}/copy`, 'Copy a path out of a backup', 'copyFromBackupRequest', 'copyFromBackupEvent', LINES),
+  copyFromBackup: post(
+    `${AT}/copy`,
+    'Copy a path out of a backup',
+    'copyFromBackupRequest',
+    'copyFromBackupEvent',
+    LINES,
+  ),
 };

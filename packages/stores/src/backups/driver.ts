@@ -154,9 +154,16 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
     copyPath: (request, signal) => paths.copy(request, orClosed(signal)),
     // `close` waits for these three but does not abort them. Only their caller's signal does.
     unpack: (request, signal) => inTurn(stateOf(request.plan).root, () => staging.unpack(request, signal)),
-    verify: (request, signal) => isOfPath(request) ? paths.verify(request, signal) : inTurn(stateOf(request.plan).root, () => staging.verify(request, signal)),
-    replace: (request, signal) => isOfPath(request) ? paths.replace(request, signal) : inTurn(stateOf(request.plan).root, () => restorer.replace(request, signal)),
-    discard: (id) => void Promise.all([staging.discard(id), paths.discard(id)]).catch((error: unknown) => log(messageOf(error))),
+    verify: (request, signal) =>
+      isOfPath(request)
+        ? paths.verify(request, signal)
+        : inTurn(stateOf(request.plan).root, () => staging.verify(request, signal)),
+    replace: (request, signal) =>
+      isOfPath(request)
+        ? paths.replace(request, signal)
+        : inTurn(stateOf(request.plan).root, () => restorer.replace(request, signal)),
+    discard: (id) =>
+      void Promise.all([staging.discard(id), paths.discard(id)]).catch((error: unknown) => log(messageOf(error))),
     async close() {
       closed.abort();
       await Promise.all(running);

@@ -19,7 +19,8 @@ export async function withRestoreFiles(
   hiddenUntilMs: number,
 ): Promise<Outcome<Resolved>> {
   const found = await withBackupPath(api, request, hiddenUntilMs);
-  if (found.ok && request.path !== undefined) return withPath(api, found.value, request.path);
+  const { path, ...plain } = request;
+  if (found.ok && path !== undefined) return withPath(api, { ...plain, file: found.value.file }, path);
   if (!found.ok || request.withParts === undefined) return found;
   const { target, file } = found.value;
   const listed = await api.backups.list(target);
@@ -35,7 +36,7 @@ export async function withRestoreFiles(
 }
 
 /** Moves the path into the request's file, where the engine and the hosts expect it. */
-async function withPath(api: ApiParts, { path: _, ...request }: Request, path: string): Promise<Outcome<Resolved>> {
+async function withPath(api: ApiParts, request: Omit<Request, 'path'>, path: string): Promise<Outcome<Resolved>> {
   const other = (['keepsDatabase', 'fromService', 'withCode', 'withParts'] as const).find((field) => field in request);
   if (other !== undefined) return refused(refusal('request-invalid', `path does not go with ${other}`));
   const file = fileWithPath(request.file, path);

@@ -54,7 +54,9 @@ const PROJECT_NAMES: PathNames = {
   pathsOf(name) {
     const tidied = tidy(name);
     // As in a compose file, `data` is a volume and `./data` a folder. Without such a volume, it is the folder too.
-    const spellings = name.startsWith('./') ? [tidied.startsWith('../') ? tidied : `./${tidied}`] : [tidied, `./${tidied}`];
+    const spellings = name.startsWith('./')
+      ? [tidied.startsWith('../') ? tidied : `./${tidied}`]
+      : [tidied, `./${tidied}`];
     return spellings.flatMap((spelling) =>
       AREAS.flatMap(([directory, prefix]) => {
         const rest = spelling.slice(prefix.length);

@@ -1,5 +1,16 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -12,12 +23,17 @@ import { describeTree, plantOddTree } from '../../exact/testing/trees.ts';
 import { finishExchange, isRestoredBy, isRestoring } from '../../sqlite-lease/exchange.ts';
 import { FACTS, STATE } from '../testing/state.ts';
 import { writeArchive } from '../write-archive.ts';
-import { addMissing, besideIn, beginSwap, draftIn, finishSwap, keptIn, placeBeside, unfinishedSwap } from './place.ts';
+import { addMissing, beginSwap, besideIn, draftIn, finishSwap, keptIn, placeBeside, unfinishedSwap } from './place.ts';
 import { browseBackup, type StageOrders, stagePath } from './stage.ts';
 
 type Files = Readonly<Record<string, string>>;
 
-const PROJECT = { ...STATE, schema: 'v1', stores: [PROJECT_STORE], project: { unprotected: [] } } as unknown as StateContract;
+const PROJECT = {
+  ...STATE,
+  schema: 'v1',
+  stores: [PROJECT_STORE],
+  project: { unprotected: [] },
+} as unknown as StateContract;
 const SHOP: Files = {
   'volumes/uploads/2027/a b é.jpg': 'photo',
   'volumes/uploads/2027/b.jpg': 'other',
@@ -71,8 +87,16 @@ test('a backup is listed in the names of the compose file, with what is missing 
   const { browse, data } = await backedUp(t, SHOP);
   rmSync(join(data, 'volumes/uploads/2027/b.jpg'));
   const listed = async (path?: string, query = {}) =>
-    must(await browse(path, query)).entries.map((one) => `${one.type} ${one.path} ${one.files}${one.isMissing ? '!' : ''}`);
-  assert.deepEqual(await listed(), ['volume pg 3', 'volume uploads 4', 'folder ../files 1', 'folder ~/music 1', 'folder ./media 1']);
+    must(await browse(path, query)).entries.map(
+      (one) => `${one.type} ${one.path} ${one.files}${one.isMissing ? '!' : ''}`,
+    );
+  assert.deepEqual(await listed(), [
+    'volume pg 3',
+    'volume uploads 4',
+    'folder ../files 1',
+    'folder ~/music 1',
+    'folder ./media 1',
+  ]);
   assert.deepEqual(await listed('uploads//2027/'), ['file uploads/2027/a b é.jpg 1', 'file uploads/2027/b.jpg 1!']);
   assert.deepEqual(await listed('uploads/2027', { search: 'É' }), ['file uploads/2027/a b é.jpg 1']);
   assert.deepEqual(await listed('uploads/2027', { offset: 1 }), ['file uploads/2027/b.jpg 1!']);
@@ -90,7 +114,8 @@ test('only a plain path that is gone comes back without a stop, and no part of a
     return inPlace?.kind === 'refused' ? inPlace.refusal.remedy.split('.  ')[0] : inPlace?.kind;
   }
   assert.equal(await wayOf('uploads/2027/b.jpg'), 'replace');
-  for (const path of ['uploads/2027', 'uploads/app.sqlite', 'pg/global']) rmSync(join(data, 'volumes', path), { recursive: true });
+  for (const path of ['uploads/2027', 'uploads/app.sqlite', 'pg/global'])
+    rmSync(join(data, 'volumes', path), { recursive: true });
   rmSync(join(data, 'files/media'), { recursive: true });
   const ways = await Promise.all(['uploads/2027/b.jpg', 'uploads/app.sqlite', './media/logo.png', 'pg'].map(wayOf));
   assert.deepEqual(ways, ['add', 'replace', 'replace', 'replace']);
@@ -168,7 +193,10 @@ test('I6: after a death at any step nothing starts on a mixed database, and a re
     const { state, data, replace, read } = await backedUp(t, SHOP);
     plant(data, present);
     let left = steps;
-    hasDied = await replace('uploads/app.sqlite', () => assert.ok(left-- > 0)).then(() => false, () => true);
+    hasDied = await replace('uploads/app.sqlite', () => assert.ok(left-- > 0)).then(
+      () => false,
+      () => true,
+    );
     assert.equal(isRestoring(state), hasDied);
     if (hasDied) finishSwap(state, unfinishedSwap(state) ?? assert.fail());
     assert.deepEqual(readdirSync(join(data, 'volumes/uploads')), ['2027', 'app.sqlite', 'app.sqlite-wal']);
@@ -180,9 +208,15 @@ test('I6: after a death at any step nothing starts on a mixed database, and a re
 
 test('a whole restore clears an unfinished swap, and moves no store for it', async (t) => {
   const { state, replace, read } = await backedUp(t, SHOP);
-  await assert.rejects(replace('pg', () => assert.fail('dies')), /dies/);
+  await assert.rejects(
+    replace('pg', () => assert.fail('dies')),
+    /dies/,
+  );
   assert.equal(must(finishExchange(state, { id: 'two', keepsOld: false })), false);
-  assert.deepEqual([isRestoring(state), read('files/media/logo.png'), readdirSync(keptIn(state, 'one'))], [false, 'logo', ['pg']]);
+  assert.deepEqual(
+    [isRestoring(state), read('files/media/logo.png'), readdirSync(keptIn(state, 'one'))],
+    [false, 'logo', ['pg']],
+  );
 });
 
 test('a backup that was damaged after it was listed restores nothing', async (t) => {

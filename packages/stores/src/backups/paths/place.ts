@@ -31,7 +31,10 @@ const PLACING = 'path-placing';
 const SWAP = 'path-swap.json';
 const SWAP_LIMIT_BYTES = 65_536;
 
-const swapSchema = z.object({ id: z.string().regex(/^[\w-]+$/), paths: z.array(z.string().refine(isInside)).readonly() });
+const swapSchema = z.object({
+  id: z.string().regex(/^[\w-]+$/),
+  paths: z.array(z.string().refine(isInside)).readonly(),
+});
 type Swap = z.infer<typeof swapSchema>;
 
 export const draftIn = ({ root }: StateContract, id: string): string => join(root, `${OWN_FILES}draft-${id}`);
@@ -45,7 +48,10 @@ function moveMissing(from: SyncPinned, to: SyncPinned, after?: AfterRename): voi
     using staged = pinSync(source);
     if (staged === null) continue;
     const isDirectory = staged.status.isDirectory();
-    if (lstatSync(destination, { throwIfNoEntry: false }) === undefined && moveIfFree(source, destination, isDirectory)) {
+    if (
+      lstatSync(destination, { throwIfNoEntry: false }) === undefined &&
+      moveIfFree(source, destination, isDirectory)
+    ) {
       after?.();
       continue;
     }

@@ -49,7 +49,9 @@ function notInBackup({ manifest, entries }: Contents, state: StateContract, name
   const suggested = tops.slice(0, SUGGESTED).join(', ') + (tops.length > SUGGESTED ? ', …' : '');
   const hint = nearest === undefined ? `A path begins with one of: ${suggested}.` : `It has ${names.nameOf(nearest)}.`;
   const remedy = `idunn backup ${manifest.target} --files shows what a backup holds. An older one may have the path.`;
-  return refusal('backup-not-accepted', `The backup has no ${name}. ${tops.length === 0 ? '' : hint}`.trim(), { remedy });
+  return refusal('backup-not-accepted', `The backup has no ${name}. ${tops.length === 0 ? '' : hint}`.trim(), {
+    remedy,
+  });
 }
 
 /** Whether a path of the selection belongs to a database. */
@@ -65,7 +67,8 @@ export function whyNotInPlace(state: StateContract, { name, entry, databases }: 
   const instead = (path: string): string => `Restore all of ${names.nameOf(path)} instead. ${BESIDE}`;
 
   const isLive = (path: string): boolean => liveStatus(state, path) !== null;
-  const database = above.find((one) => databases.has(one) || isDatabaseDirectory(one, isLive)) ?? databases.get(entry.path);
+  const database =
+    above.find((one) => databases.has(one) || isDatabaseDirectory(one, isLive)) ?? databases.get(entry.path);
   if (database !== undefined && database !== entry.path) {
     const reason = `${name} is a part of the database in ${names.nameOf(database)}, whose files must fit together.`;
     return notInPlace(reason, instead(database));
@@ -96,7 +99,10 @@ export function whyNotReplaced({ manifest }: Contents, state: StateContract, sel
 
   const withCode = `Leave out --path, and add --with-code to restore all the data with its code. ${BESIDE}`;
   if (schemaIn(state, manifest) !== state.schema)
-    return notInPlace(`The backup has the schema ${manifest.stateSchema}, and the build has ${state.schema}.`, withCode);
+    return notInPlace(
+      `The backup has the schema ${manifest.stateSchema}, and the build has ${state.schema}.`,
+      withCode,
+    );
   const versionFile = entries.find(({ version }) => version !== undefined);
   const liveVersion = versionFile && liveVersionAt(state, versionFile.path);
   if (!liveVersion || liveVersion === versionFile?.version) return null;
@@ -129,4 +135,3 @@ export function goneMountOf(state: StateContract, { entry }: Selection): string 
  */
 export const needsNoStop = (state: StateContract, selection: Selection): boolean =>
   !selection.hasDatabase && liveStatus(state, selection.entry.path) === null && !goneMountOf(state, selection);
-

@@ -73,7 +73,9 @@ export function FilesDialog({ target, backup, onClose }: FilesDialogProps) {
       onBack={path === undefined ? undefined : () => go(trail.slice(0, -1))}
       onClose={onClose}
     >
-      <p className="backup-path">{path === undefined ? 'Open a volume or a folder, or choose a file.' : <code>{path}</code>}</p>
+      <p className="backup-path">
+        {path === undefined ? 'Open a volume or a folder, or choose a file.' : <code>{path}</code>}
+      </p>
       <Field label="Search by name in this folder">
         <input
           type="search"
@@ -109,7 +111,9 @@ function Entries({ contents, onOpen }: { readonly contents: BackupContents; read
         ))}
       </ul>
       {total === 0 && <p className="muted">No files.</p>}
-      {total > entries.length && <p className="muted">{total - entries.length} more are not shown. Search to find one.</p>}
+      {total > entries.length && (
+        <p className="muted">{total - entries.length} more are not shown. Search to find one.</p>
+      )}
     </>
   );
 }

@@ -51,7 +51,9 @@ export function PathDialog({ contents, entry, onBack, onClose }: PathDialogProps
       <p className="backup-path">
         <code>{path}</code> as of {dateTimeText(takenAt)}: {plural(entry.files, 'file')}, {bytes(entry.bytes)}.
       </p>
-      {inPlace?.kind === 'refused' && <p className="notice warn">It cannot go back to its place. {inPlace.refusal.reason}</p>}
+      {inPlace?.kind === 'refused' && (
+        <p className="notice warn">It cannot go back to its place. {inPlace.refusal.reason}</p>
+      )}
       {choices.map(([value, label]) => (
         <label key={value}>
           <input type="radio" name="mode" checked={mode === value} onChange={() => setMode(value)} /> {label}
