@@ -58,9 +58,12 @@ function printLine(text: string): void {
   }
 }
 
-/** Starts to measure one pass over the data. `work` says what it does, such as "packing the backup". */
-export function copyMeter(work: string, totalBytes: number | null): CopyMeter {
+/**
+ * Starts to measure one pass over the data. `work` says what it does, such as "packing the backup". `totalBytes` may be
+ * costly, and is called only if somebody listens.
+ */
+export function copyMeter(work: string, totalBytes: () => number | null): CopyMeter {
   if (process.env[PROGRESS_VARIABLE] === undefined) return () => {};
   const clock = systemClock();
-  return meterWith({ nowMs: () => clock.monotonicMs(), print: printLine }, work, totalBytes);
+  return meterWith({ nowMs: () => clock.monotonicMs(), print: printLine }, work, totalBytes());
 }

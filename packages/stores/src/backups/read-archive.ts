@@ -27,7 +27,7 @@ function withMeter(sink: ArchiveSink): ArchiveSink {
   return {
     isExact: sink.isExact,
     begin(manifest) {
-      meter = copyMeter(sink.work ?? 'unpacking the backup', manifest.contentBytes);
+      meter = copyMeter(sink.work ?? 'unpacking the backup', () => manifest.contentBytes);
       return sink.begin(manifest);
     },
     entry: (entry, details, chunks) => sink.entry(entry, details, counted(chunks)),
