@@ -88,7 +88,8 @@ test('I6: a long restore tells the time left, and the next daemon finishes it', 
   assert.match(JSON.stringify(lines), /the backup, \d+ % of 2\.0 GiB, about \d+ s left/);
   await write('c');
 
-  await must('restore', 'notes', '--from', backup.file, '--path', 'uploads', '--detach');
+  const detached = await fleet.idunn('restore', 'notes', '--from', backup.file, '--path', 'uploads', '--detach');
+  assert.match(detached.err, /look again: .* --path 'uploads' --operation-id/);
   await until(
     () => leftovers(root),
     (names) => names.length > 0,

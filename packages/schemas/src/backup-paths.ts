@@ -6,7 +6,7 @@ import { reasonShape } from './command.ts';
 import { instant, problem } from './common.ts';
 
 /** The most entries in one answer. */
-export const CONTENTS_LIMIT = 5_000;
+const CONTENTS_LIMIT = 5_000;
 
 /** Without `path`, it asks for the volumes and mounted paths of a Compose project, or for a service's stores. */
 export const backupContentsRequest = z.strictObject({
@@ -15,6 +15,7 @@ export const backupContentsRequest = z.strictObject({
   /** Lists only the entries whose name contains this text, in any case. */
   search: z.exactOptional(z.string().max(255)),
   offset: z.exactOptional(z.int().min(0)),
+  /** The default is 1,000. */
   limit: z.exactOptional(z.int().min(0).max(CONTENTS_LIMIT)),
 });
 

@@ -10,6 +10,9 @@ import { table } from '../render/table.ts';
 import { latestBackup } from './choose.ts';
 import { awaitCopy } from './copy-progress.ts';
 
+/** The most entries that the daemon lists at once. */
+const PAGE_ENTRIES = 5_000;
+
 export interface FilesOptions {
   /** The path to list, or `true` for the top. */
   readonly files: string | true;
@@ -36,7 +39,7 @@ async function readAll(
 ): Promise<Answer<BackupContents>> {
   const entries: BackupEntry[] = [];
   for (;;) {
-    const page = await awaitCopy(context, context.client.browseBackup(target, { ...request, offset: entries.length }));
+    const page = await awaitCopy(context, context.client.browseBackup(target, { ...request, offset: entries.length, limit: PAGE_ENTRIES }));
     if (!page.ok) return page;
     entries.push(...page.value.entries);
     if (entries.length >= page.value.total || page.value.entries.length === 0)

@@ -259,25 +259,12 @@ const processes = {
 const backups = {
   listBackups: get('/v1/targets/:target/backups', 'Kept backups', 'backups'),
   backUp: post('/v1/backups', 'Take a backup', 'backupRequest', 'backup'),
-  ...backupCopies,
   verifyBackup: post('/v1/backups/verify', 'Check a file’s digests', 'checkBackupRequest', 'backup'),
   tryBackup: post('/v1/backups/try', 'Load a backup, and start the app on it', 'chosenBackupRequest', 'backupTrial'),
   openBackup: post('/v1/backups/open', 'Keep a loaded copy while connected', 'chosenBackupRequest', 'openedBackup', {
     as: 'application/x-ndjson',
   }),
-  prepareDownload: post(
-    '/v1/targets/:target/backups/download',
-    'Get the ticket for a download',
-    'backupDownloadRequest',
-    'backupDownload',
-  ),
-  downloadBackup: get('/v1/targets/:target/backups/download', 'The backup of a ticket', 'backupBytes', {
-    query: 'backupTicketQuery',
-    as: 'application/octet-stream',
-  }),
-  uploadBackup: post('/v1/targets/:target/backups/upload', 'Send up to 1 MiB of a backup', 'bytes', 'backupUpload', {
-    query: 'backupPieceQuery',
-  }),
+  ...backupCopies,
   deleteUpload: post(
     '/v1/targets/:target/backups/delete',
     'Delete an uploaded backup',

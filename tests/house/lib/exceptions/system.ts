@@ -31,6 +31,8 @@ export const SYSTEM: readonly Exception[] = [
   { path: `${kernel}/store/sqlite/offline.ts`, rule: 'write', because: 'returns to the copy from before an upgrade' },
   { path: 'packages/kernel/src/helper/start.ts', rule: 'write', because: 'opens the log of the helper that it starts' },
   { path: `${kernel}/helper/bounded-log.ts`, rule: 'write', because: 'keeps the log of the router or an agent' },
+  { path: `${kernel}/helper/copy-meter.ts`, rule: 'write', because: 'prints progress while a copy blocks the process' },
+  { path: `${kernel}/helper/copy-meter.ts`, rule: 'environment', because: 'learns whether anybody listens' },
   { path: `${kernel}/helper/descriptors.ts`, rule: 'write', because: 'opens /dev/null' },
   { path: `${system}/background/priority.ts`, rule: 'write', because: 'lowers priorities in /proc' },
   {

@@ -1,6 +1,5 @@
 // The routes that look into a backup, and copy one path out of it. Replacing a path is the command `restore`.
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { CONTENTS_LIMIT } from '@idunn/schemas';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { ApiParts } from '../../access/api/deps.ts';
 import { hiddenUntilMs } from '../../access/api/history.ts';
@@ -11,6 +10,9 @@ import { asRefused } from '../../hosts/machines/refusals.ts';
 import { tooOldFor } from '../../hosts/machines/too-old.ts';
 import { depsOf } from './api-deps.ts';
 import { withBackupPath } from './own-backup.ts';
+
+/** How many entries a listing has, unless its request says. */
+const LISTED_ENTRIES = 1_000;
 
 /** The calls of the machine that has a service's backups. An older agent lacks them. */
 export async function pathPortsOf(parts: ApiParts, target: string) {
@@ -39,7 +41,7 @@ export function backupPathRoutes(server: FastifyInstance, parts: ApiParts, knows
     const { browse, file, plan } = located.value;
     const id = depsOf(parts).context.machine.ids.fresh('browse');
     return answerWithCopyProgress(call.reply, async () => {
-      const request = { id, file, plan, query: { offset: 0, limit: CONTENTS_LIMIT, ...query } };
+      const request = { id, file, plan, query: { offset: 0, limit: LISTED_ENTRIES, ...query } };
       const browsed = await browse(request, call.signal).catch(asRefused);
       return browsed.ok ? ok({ schema: 'idunn.backup-contents/v1', target, file, ...browsed.value }) : browsed;
     });

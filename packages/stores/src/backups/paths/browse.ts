@@ -2,10 +2,11 @@
 import { dirname } from 'node:path';
 import type { StateContract } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import { ancestorsOf, type Contents, type ContentsEntry } from './contents.ts';
+import { ancestorsOf } from './ancestors.ts';
+import type { ArchiveContents, ContentsEntry } from './contents.ts';
 import { liveStatus } from './live.ts';
 import { pathNamesOf } from './names.ts';
-import { needsNoStop, type Selection, select, whyNotReplaced } from './selection.ts';
+import { needsNoStop, type PathSelection, select, whyNotReplaced } from './selection.ts';
 
 export interface BrowseQuery {
   readonly path?: string;
@@ -38,7 +39,7 @@ export interface BrowsedBackup {
 
 const TYPES = { directory: 'folder', file: 'file', link: 'file', symlink: 'link', fifo: 'pipe' } as const;
 
-export function browse(contents: Contents, state: StateContract, query: BrowseQuery): Outcome<BrowsedBackup> {
+export function browse(contents: ArchiveContents, state: StateContract, query: BrowseQuery): Outcome<BrowsedBackup> {
   const { path, search = '', offset, limit } = query;
   const selected = path === undefined ? ok(null) : select(contents, state, path);
   if (!selected.ok) return selected;
@@ -84,7 +85,7 @@ function totalsOf(tops: readonly ContentsEntry[], all: readonly ContentsEntry[])
   return totals;
 }
 
-function wayBack(contents: Contents, state: StateContract, selection: Selection): BrowsedBackup['inPlace'] {
+function wayBack(contents: ArchiveContents, state: StateContract, selection: PathSelection): BrowsedBackup['inPlace'] {
   const why = whyNotReplaced(contents, state, selection);
   if (why !== null) return { kind: 'refused', refusal: { code: why.code, reason: why.reason, remedy: why.remedy } };
   return needsNoStop(state, selection) ? { kind: 'add' } : { kind: 'replace', hasDatabase: selection.hasDatabase };

@@ -21,23 +21,14 @@ export interface ContentsEntry extends Pick<ArchiveEntry, 'path' | 'type' | 'siz
   readonly version?: string;
 }
 
-export interface Contents {
+export interface ArchiveContents {
   readonly manifest: BackupManifest;
   /** By their paths in the state root. A directory comes before what lies in it. */
   readonly entries: ReadonlyMap<string, ContentsEntry>;
 }
 
-/** Whether `path` is `top` or lies below it. */
-export const isAt = (top: string, path: string): boolean => path === top || path.startsWith(`${top}/`);
-
-/** The directories above a path, outermost first. */
-export function ancestorsOf(path: string): readonly string[] {
-  const names = path.split('/');
-  return names.slice(1).map((_, index) => names.slice(0, index + 1).join('/'));
-}
-
 /** Throws if the file is no intact backup. `lists` is a private directory, which may be missing. */
-export async function readContents(file: string, lists: string): Promise<Contents> {
+export async function readContents(file: string, lists: string): Promise<ArchiveContents> {
   const manifest = await readManifest(file);
   const listFile = join(lists, digestBytes(`${file}\0${manifest.takenAt}\0${manifest.digest}`).slice(7));
   const kept = keptList(listFile);

@@ -2,7 +2,7 @@
 import { basename, dirname } from 'node:path';
 import type { StateContract } from '@idunn/config';
 import { SIDE_FILES } from '@idunn/kernel/state-files';
-import type { Contents, ContentsEntry } from './contents.ts';
+import type { ArchiveContents, ContentsEntry } from './contents.ts';
 
 /** The names that together mark a directory as one database. Unlike a lock file, they outlast the server. */
 const DIRECTORY_MARKS: readonly (readonly string[])[] = [
@@ -32,7 +32,7 @@ export const isDatabaseDirectory = (directory: string, exists: (path: string) =>
 export const sideFilesOf = (database: string): readonly string[] => SIDE_ENDINGS.map((ending) => database + ending);
 
 /** The paths of the databases in a backup, by each path that belongs to one: a directory, a file or its side file. */
-export function databasesIn({ entries }: Contents, { stores }: StateContract): ReadonlyMap<string, string> {
+export function databasesIn({ entries }: ArchiveContents, { stores }: StateContract): ReadonlyMap<string, string> {
   const databases = new Map<string, string>();
   for (const { path, type, isSqlite } of entries.values()) {
     const directory = dirname(path);

@@ -1,5 +1,5 @@
 // Unpacks some entries of a backup into a private directory, with their owners, modes and times.
-import { linkSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { linkSync, mkdirSync, symlinkSync, unlinkSync } from 'node:fs';
 import { type StateContract, traitsOf } from '@idunn/config';
 import { metadataIn } from '../../exact/headers.ts';
 import { applyMetadata, type Metadata, makeFifo } from '../../exact/metadata.ts';
@@ -7,7 +7,8 @@ import { bytesOf, decodeName, rawPath } from '../../exact/names.ts';
 import { ATTRIBUTES_LOST, writeContent } from '../../exact/unpack.ts';
 import type { EntryDetails } from '../manifest.ts';
 import { NOWHERE, readArchive } from '../read-archive.ts';
-import { ancestorsOf, type ContentsEntry } from './contents.ts';
+import { ancestorsOf } from './ancestors.ts';
+import type { ContentsEntry } from './contents.ts';
 import { rawPathIn } from './live.ts';
 
 export interface Extraction {
@@ -63,7 +64,7 @@ export async function extract({ file, digest, state, entries, ownerOf, to }: Ext
       directories.push([path, details]);
     },
   });
-  rmSync(spares, { recursive: true });
+  for (const spare of sparePlaces.values()) unlinkSync(spare);
   for (const [path, details] of directories.toReversed()) finish(path, details);
   return [...warnings];
 }

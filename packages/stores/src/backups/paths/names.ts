@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 import { PROJECT_STORE, type StateContract, traitsOf } from '@idunn/config';
 import { outermost } from '../../copy/stores.ts';
 import { isInside } from '../manifest.ts';
-import { ancestorsOf, isAt } from './contents.ts';
+import { ancestorsOf, isAt } from './ancestors.ts';
 
 const DATA = PROJECT_STORE.path;
 const VOLUMES = `${DATA}/volumes`;

@@ -14,7 +14,7 @@ import { runArchiver } from '../run-archiver.ts';
 import type { Scratch } from '../scratch.ts';
 import { stateOf } from '../stores.ts';
 import type { BrowsedBackup, BrowseQuery } from './browse.ts';
-import { ancestorsOf } from './contents.ts';
+import { ancestorsOf } from './ancestors.ts';
 import { liveStatus } from './live.ts';
 import { abandonSwap, beginSwap, draftIn, finishSwap, keptIn, placeBeside, unfinishedSwap } from './place.ts';
 import type { StagedPath, StageOrders } from './stage.ts';

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import {
+  chownSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -18,6 +19,7 @@ import { must } from '@idunn/authority/testing';
 import { type LaunchContract, PROJECT_STORE, type StateContract } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
 import { removeTree, SQLITE_HEADER } from '@idunn/kernel/ownership';
+import { firstIdOf, RESTING } from '@idunn/system/user/id-range';
 import { packExact } from '../../exact/pack.ts';
 import { describeTree, plantOddTree } from '../../exact/testing/trees.ts';
 import { finishExchange, isRestoredBy, isRestoring } from '../../sqlite-lease/exchange.ts';
@@ -34,6 +36,7 @@ const PROJECT = {
   stores: [PROJECT_STORE],
   project: { unprotected: [] },
 } as unknown as StateContract;
+const NO_ROOT = process.geteuid?.() !== 0 && 'it needs root';
 const SHOP: Files = {
   'volumes/uploads/2027/a b é.jpg': 'photo',
   'volumes/uploads/2027/b.jpg': 'other',
@@ -159,7 +162,7 @@ test('a copy beside the data has a hard link’s content, though its first name 
   assert.deepEqual([readdirSync(besideIn(state, 'one')), describeTree(data)], [['one'], before]);
 });
 
-test('missing files come back, and neither newer files, a database nor a file that came meanwhile change', async (t) => {
+test('missing files come back, and no newer file and no database changes', async (t) => {
   const { state, data, stage, read } = await backedUp(t, { ...SHOP, 'volumes/uploads/race': 'old' });
   for (const path of ['2027/b.jpg', 'race', 'app.sqlite-wal']) rmSync(join(data, 'volumes/uploads', path));
   plant(data, { 'volumes/uploads/2027/a b é.jpg': 'edited', 'volumes/uploads/2027/new': 'new' });
@@ -224,4 +227,18 @@ test('a backup that was damaged after it was listed restores nothing', async (t)
   must(await browse());
   truncateSync(file, statSync(file).size - 40);
   assert.match(reasonOf(await stage('~/music', 'beside')), /not an intact backup/);
+});
+
+test('a file of a service with a recipe gets its present user or range of ids', { skip: NO_ROOT }, async (t) => {
+  const first = firstIdOf(900);
+  for (const [liveOwner, expected] of [[900, 900], [first + 7, first + 33]] as const) {
+    const more = (root: string) => chownSync(join(root, 'uploads/a'), RESTING + 33, RESTING + 33);
+    const { state, data, stage } = await backedUp(t, { 'uploads/a': 'a' }, { kind: STATE, more });
+    rmSync(join(data, 'uploads/a'));
+    chownSync(join(data, 'uploads'), liveOwner, liveOwner);
+    must(await stage('uploads/a', 'missing'));
+    addMissing(state, 'one');
+    const { uid, gid, nlink } = statSync(join(data, 'uploads/a'));
+    assert.deepEqual([uid, gid, nlink], [expected, expected, 1]);
+  }
 });

@@ -12,7 +12,7 @@ import { syncDirectory, writeDraft } from '../../sqlite-lease/claim-file.ts';
 import type { AfterRename } from '../../sqlite-lease/exchange.ts';
 import { readMarker, writeMarker } from '../../sqlite-lease/marker-file.ts';
 import { isInside } from '../manifest.ts';
-import { isAt } from './contents.ts';
+import { isAt } from './ancestors.ts';
 import { nameIn, pinBelow, pinOwn, rawPathIn } from './live.ts';
 
 /*

@@ -4,7 +4,8 @@ import type { StateContract } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { leaseCarriers } from '@idunn/system/user/lease-carriers';
 import { schemaIn } from '../schema-in.ts';
-import { ancestorsOf, type Contents, type ContentsEntry, isAt } from './contents.ts';
+import { ancestorsOf, isAt } from './ancestors.ts';
+import type { ArchiveContents, ContentsEntry } from './contents.ts';
 import { databasesIn, isDatabaseDirectory, isPartOfServer, sideFilesOf } from './databases.ts';
 import { liveStatus, pinBelow, rawPathIn } from './live.ts';
 import { fromTop, pathNamesOf } from './names.ts';
@@ -15,7 +16,7 @@ const VERSION_BYTES = 16;
 const BESIDE = 'Or add --beside, for a copy beside the live data.';
 const WHOLE = `Leave out --path to restore all the data. ${BESIDE}`;
 
-export interface Selection {
+export interface PathSelection {
   /** The path as its user names it. */
   readonly name: string;
   readonly entry: ContentsEntry;
@@ -28,7 +29,7 @@ export interface Selection {
   readonly hasDatabase: boolean;
 }
 
-export function select(contents: Contents, state: StateContract, name: string): Outcome<Selection> {
+export function select(contents: ArchiveContents, state: StateContract, name: string): Outcome<PathSelection> {
   const names = pathNamesOf(state);
   const candidates = names.pathsOf(name).filter((path) => fromTop(names, path).length > 0);
   const [entry] = candidates.flatMap((path) => contents.entries.get(path) ?? []);
@@ -42,7 +43,7 @@ export function select(contents: Contents, state: StateContract, name: string): 
   return ok({ name: names.nameOf(entry.path), entry, paths, entries, databases, hasDatabase });
 }
 
-function notInBackup({ manifest, entries }: Contents, state: StateContract, name: string, tried: readonly string[]) {
+function notInBackup({ manifest, entries }: ArchiveContents, state: StateContract, name: string, tried: readonly string[]) {
   const names = pathNamesOf(state);
   const nearest = tried.map((path) => fromTop(names, path).findLast((one) => entries.has(one))).find(Boolean);
   const tops = [...entries.keys()].filter((path) => names.isTop(path)).map((path) => names.nameOf(path));
@@ -55,13 +56,13 @@ function notInBackup({ manifest, entries }: Contents, state: StateContract, name
 }
 
 /** Whether a path of the selection belongs to a database. */
-export const isOfDatabase = ({ databases }: Selection, path: string): boolean =>
+export const isOfDatabase = ({ databases }: PathSelection, path: string): boolean =>
   [...ancestorsOf(path), path].some((one) => databases.has(one));
 
 const notInPlace = (reason: string, remedy: string): Refusal => refusal('backup-not-accepted', reason, { remedy });
 
 /** Why nothing of the selection may be written to its place, even while the service is stopped. */
-export function whyNotInPlace(state: StateContract, { name, entry, databases }: Selection): Refusal | null {
+export function whyNotInPlace(state: StateContract, { name, entry, databases }: PathSelection): Refusal | null {
   const names = pathNamesOf(state);
   const above = fromTop(names, entry.path).slice(0, -1);
   const instead = (path: string): string => `Restore all of ${names.nameOf(path)} instead. ${BESIDE}`;
@@ -86,7 +87,7 @@ export function whyNotInPlace(state: StateContract, { name, entry, databases }: 
 }
 
 /** Why the selection may not replace what is live. */
-export function whyNotReplaced({ manifest }: Contents, state: StateContract, selection: Selection): Refusal | null {
+export function whyNotReplaced({ manifest }: ArchiveContents, state: StateContract, selection: PathSelection): Refusal | null {
   const { name, entry, entries, hasDatabase } = selection;
   const misplaced = whyNotInPlace(state, selection);
   if (misplaced !== null) return misplaced;
@@ -121,7 +122,7 @@ function liveVersionAt(state: StateContract, path: string): string | null {
 }
 
 /** The folder on the way to the selection that is gone, and that only a restarted program would see again. */
-export function goneMountOf(state: StateContract, { entry }: Selection): string | undefined {
+export function goneMountOf(state: StateContract, { entry }: PathSelection): string | undefined {
   const names = pathNamesOf(state);
   const gone = fromTop(names, entry.path).find((path) => liveStatus(state, path) === null);
   if (gone === undefined) return undefined;
@@ -133,5 +134,5 @@ export function goneMountOf(state: StateContract, { entry }: Selection): string 
  * Whether all of the selection can come back while the service runs. Whatever exists may be open or mounted, and a
  * program may still write to a database that was deleted.
  */
-export const needsNoStop = (state: StateContract, selection: Selection): boolean =>
+export const needsNoStop = (state: StateContract, selection: PathSelection): boolean =>
   !selection.hasDatabase && liveStatus(state, selection.entry.path) === null && !goneMountOf(state, selection);

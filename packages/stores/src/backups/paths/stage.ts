@@ -8,12 +8,13 @@ import { RESERVE_BYTES } from '../../copy/stores.ts';
 import { syncCopy } from '../../exact/mirror-index.ts';
 import type { BackupManifest } from '../manifest.ts';
 import { type BrowsedBackup, type BrowseQuery, browse } from './browse.ts';
-import { ancestorsOf, type Contents, type ContentsEntry, readContents } from './contents.ts';
+import { ancestorsOf } from './ancestors.ts';
+import { type ArchiveContents, type ContentsEntry, readContents } from './contents.ts';
 import { type Extraction, extract } from './extract.ts';
 import { liveStatus, pinOwn } from './live.ts';
 import { pathNamesOf } from './names.ts';
 import { STAGED } from './place.ts';
-import { goneMountOf, isOfDatabase, type Selection, select, whyNotInPlace, whyNotReplaced } from './selection.ts';
+import { goneMountOf, isOfDatabase, type PathSelection, select, whyNotInPlace, whyNotReplaced } from './selection.ts';
 
 const BLOCK_BYTES = 4_096;
 
@@ -34,7 +35,7 @@ export interface StageOrders extends Source {
   readonly draft: string;
 }
 
-export interface StagedPath extends Pick<Selection, 'name' | 'paths' | 'hasDatabase'> {
+export interface StagedPath extends Pick<PathSelection, 'name' | 'paths' | 'hasDatabase'> {
   readonly manifest: BackupManifest;
   readonly files: number;
   readonly bytes: number;
@@ -81,7 +82,7 @@ export async function stagePath(orders: StageOrders): Promise<Outcome<StagedPath
 const damaged = (file: string, error: unknown): Outcome<never> =>
   refused(refusal('backup-damaged', `${file} is not an intact backup: ${messageOf(error)}.`));
 
-async function ownContents({ file, state, lists }: Source): Promise<Outcome<Contents>> {
+async function ownContents({ file, state, lists }: Source): Promise<Outcome<ArchiveContents>> {
   try {
     const contents = await readContents(file, lists);
     const { stateId, fleet, target } = contents.manifest;
@@ -96,14 +97,14 @@ async function ownContents({ file, state, lists }: Source): Promise<Outcome<Cont
 
 type Chosen = Readonly<{ entries: readonly ContentsEntry[]; notes: readonly string[] }>;
 
-function choose(contents: Contents, selection: Selection, { state, mode }: StageOrders): Outcome<Chosen> {
+function choose(contents: ArchiveContents, selection: PathSelection, { state, mode }: StageOrders): Outcome<Chosen> {
   if (mode === 'missing') return chooseMissing(state, selection);
   const why = mode === 'replace' ? whyNotReplaced(contents, state, selection) : null;
   return why === null ? ok({ entries: selection.entries, notes: [] }) : refused(why);
 }
 
 /** A database deletes files of its own, and one that came back could ruin it. So databases are left out. */
-function chooseMissing(state: StateContract, selection: Selection): Outcome<Chosen> {
+function chooseMissing(state: StateContract, selection: PathSelection): Outcome<Chosen> {
   const { name, entry, hasDatabase } = selection;
   const why = whyNotInPlace(state, selection);
   if (why !== null) return refused(why);
