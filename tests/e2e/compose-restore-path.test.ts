@@ -7,9 +7,11 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import * as schemas from '@idunn/schemas';
 import { ALL_ON_AGENT, addAgent } from './lib/compose-agent.ts';
-import { docker, enterComposeHost } from './lib/compose-host.ts';
+import { docker, enterComposeHost, noImages } from './lib/compose-host.ts';
+import { clusterOf, databaseService, INIT_SQL, sql } from './lib/compose-postgres.ts';
 import { addProject, composeFleet, type Project } from './lib/compose-project.ts';
 import { GUESTBOOK, GUESTBOOK_COMPOSE, guestbookPage, shown, sign, whenShown } from './lib/guestbook.ts';
+import { blocksOf } from './lib/page.ts';
 
 const skip = ALL_ON_AGENT ? 'this test plays the agent’s owner itself' : await enterComposeHost();
 
@@ -38,13 +40,22 @@ async function liveShop(t: test.TestContext, isOnAgent: boolean): Promise<Projec
   await sign(project, 'first');
   await inSidecar(
     project,
-    'cd /uploads; echo photo > "a é.jpg"; chown 33:34 a*; chmod 640 a*; touch -d "2020-01-01 00:00" a*; ' +
+    'cd /uploads; echo photo > invoice.pdf; chown 33:34 *; chmod 640 *; touch -d "2020-01-01 00:00:00" *; ' +
       'echo logo > /media/logo; echo note > /shared/note; echo old > /db/WiredTiger; echo old > /db/table.wt',
   );
   return project;
 }
 
-const STATUS = 'stat -c "%u %g %a %Y" /uploads/a*; cat /uploads/a*';
+async function followGuide(project: Project): Promise<void> {
+  const guide = await readFile(new URL('../../docs/guides/restore-files.md', import.meta.url), 'utf8');
+  for (const block of blocksOf(guide).filter((one) => one.kind === 'command')) {
+    const output = await project.must(...block.words.slice(1));
+    for (const text of block.output.flatMap((line) => line.split('…')))
+      assert.ok(output.includes(text), `${text} is not in:\n${output}`);
+  }
+}
+
+const STATUS = 'stat -c "%u %g %a %Y" /uploads/invoice.pdf; cat /uploads/invoice.pdf';
 
 for (const [place, isOnAgent] of [
   ['', false],
@@ -57,7 +68,10 @@ for (const [place, isOnAgent] of [
     await project.must('up', 'shop');
     await project.drained();
     await sign(project, 'second');
-    await inSidecar(project, 'rm /uploads/a* /media/logo; echo newer > /uploads/newer; echo newer > /db/table.wt');
+    await inSidecar(
+      project,
+      'rm /uploads/invoice.pdf /media/logo; echo newer > /uploads/newer; echo newer > /db/table.wt',
+    );
 
     const top = schemas.backupContents.parse(JSON.parse(await project.must('backup', 'shop', '--files', '--json')));
     assert.match(top.file, /\.parts$/);
@@ -65,11 +79,10 @@ for (const [place, isOnAgent] of [
       top.entries.map(({ path }) => path),
       ['db', 'entries', 'uploads', '../shared', './media'],
     );
-    assert.match(await project.must('backup', 'shop', '--files', 'uploads/'), /missing +uploads\/a é\.jpg/);
 
     const restore = ['restore', 'shop', '--from', top.file, '--path'];
     const containers = await project.containers();
-    assert.match(await project.must(...restore, 'uploads/a é.jpg'), /brought back 1 file/);
+    await followGuide(project);
     await project.must(...restore, './media', '--missing');
     assert.equal(await inSidecar(project, `${STATUS} /media/logo`), `${before}\nlogo`);
     const beside = JSON.parse(await project.must(...restore, 'entries', '--beside', '--json'));
@@ -84,7 +97,7 @@ for (const [place, isOnAgent] of [
     const replaced = await project.must(...restore, 'entries');
     assert.match(replaced, /done: entries of shop is restored/);
     await whenShown(project, 'two: first');
-    const kept = /kept in (\S+)/.exec(replaced)?.[1] ?? '';
+    const kept = /kept in (\/\S+)/.exec(replaced)?.[1] ?? '';
     assert.equal(await readFile(join(kept, 'entries/all'), 'utf8'), 'first\nsecond\n');
     assert.equal(await inSidecar(project, 'cat /uploads/newer /db/table.wt'), 'newer\nnewer');
     assert.ok(version.revision);
@@ -104,3 +117,20 @@ for (const [place, isOnAgent] of [
     );
   });
 }
+
+test('a dropped table comes back with PostgreSQL’s volume', { skip: skip || noImages('postgres:17') }, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const web = GUESTBOOK_COMPOSE.slice(0, GUESTBOOK_COMPOSE.indexOf('  sidecar:'));
+  const compose = web + databaseService('17').replace(/^volumes:.*/ms, 'volumes: { entries: {}, db: {} }\n');
+  const project = await addProject(fleet, 'shop', { ...GUESTBOOK, 'compose.yaml': compose, 'init.sql': INIT_SQL });
+  await project.firstUp();
+  const before = await clusterOf(project);
+  await project.must('backup', 'shop');
+  await sql(project, 'DROP TABLE goods CASCADE');
+  await sign(project, 'later');
+
+  assert.doesNotMatch(await project.must('restore', 'shop', '--latest', '--path', 'db'), /warning/);
+  assert.deepEqual(await clusterOf(project), before);
+  assert.equal(await shown(project), 'one: later');
+});

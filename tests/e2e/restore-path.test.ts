@@ -57,7 +57,7 @@ test('an upload, a store and a database each come back alone', async (t) => {
   await must(...restore, 'notes.db');
   assert.equal(await shown(), 'rows a,b, files a,b,c');
   await write('d');
-  const kept = /kept in (\S+)/.exec(await must(...restore, 'uploads'))?.[1] ?? '';
+  const kept = /kept in (\/\S+)/.exec(await must(...restore, 'uploads'))?.[1] ?? '';
   assert.equal(await shown(), 'rows a,b,d, files a,b');
   assert.equal(await readFile(join(kept, 'uploads/d'), 'utf8'), 'an upload');
 

@@ -6,6 +6,7 @@ export const FOLLOWED: readonly { page: string; by: string; takes: 'console' | {
   { page: 'README.md', by: 'tests/e2e/compose-tutorial.test.ts', takes: { begins: 'idunn setup' } },
   { page: 'docs/tutorial/first-service.md', by: 'tests/e2e/compose-tutorial.test.ts', takes: 'console' },
   { page: 'docs/guides/compose.md', by: 'tests/e2e/compose-tutorial.test.ts', takes: 'console' },
+  { page: 'docs/guides/restore-files.md', by: 'tests/e2e/compose-restore-path.test.ts', takes: 'console' },
   { page: 'docs/guides/cluster.md', by: 'tests/cluster/guide.test.ts', takes: 'console' },
   { page: 'docs/guides/from-systemd.md', by: 'tests/e2e/adopt.test.ts', takes: 'console' },
   { page: 'docs/guides/previews.md', by: 'tests/e2e/previews.test.ts', takes: 'console' },

@@ -39,7 +39,10 @@ async function readAll(
 ): Promise<Answer<BackupContents>> {
   const entries: BackupEntry[] = [];
   for (;;) {
-    const page = await awaitCopy(context, context.client.browseBackup(target, { ...request, offset: entries.length, limit: PAGE_ENTRIES }));
+    const page = await awaitCopy(
+      context,
+      context.client.browseBackup(target, { ...request, offset: entries.length, limit: PAGE_ENTRIES }),
+    );
     if (!page.ok) return page;
     entries.push(...page.value.entries);
     if (entries.length >= page.value.total || page.value.entries.length === 0)

@@ -10,7 +10,7 @@ const { plan, revision: live } = OLD.subject;
 const request = { kind: 'restore', file: fileWithPath('/backups/app.tar.gz', 'uploads/a.jpg') } as const;
 
 test('a service that has never run here gets no single path, and nothing is unpacked for it', () => {
-  const { asked, decision } = follow(transaction({ phase: 'requested' }, { request }), {
+  const { asked, decision } = follow(transaction({ phase: 'planned' }, { request }), {
     target: { ...TARGET, admitted: null },
   });
   assert.ok(decision.kind === 'persist');

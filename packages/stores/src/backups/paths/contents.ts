@@ -1,6 +1,7 @@
 // Lists the entries of a backup. That takes one reading of the whole archive, so the newest lists are kept in files.
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { PROJECT_STORE } from '@idunn/config';
 import { digestBytes } from '@idunn/kernel';
 import { SQLITE_HEADER } from '@idunn/kernel/ownership';
 import { holesIn } from '../../copy/sparse.ts';
@@ -10,6 +11,9 @@ import { readArchive, readManifest } from '../read-archive.ts';
 const KEPT_LISTS = 4;
 /** The file that names the version of the data around it. */
 export const VERSION_FILE = 'PG_VERSION';
+/** What the Compose driver knows about a project's data. */
+export const LEDGER_FILE = `${PROJECT_STORE.path}/project.json`;
+export const TEXT_LIMIT_BYTES = 262_144;
 
 export interface ContentsEntry extends Pick<ArchiveEntry, 'path' | 'type' | 'size'> {
   readonly mtimeMs: number;
@@ -17,8 +21,8 @@ export interface ContentsEntry extends Pick<ArchiveEntry, 'path' | 'type' | 'siz
   /** For a hard link, the path under which the archive has the file. */
   readonly firstPath?: string;
   readonly isSqlite?: true;
-  /** The text of a `VERSION_FILE`. */
-  readonly version?: string;
+  /** The content of a `VERSION_FILE` or of the `LEDGER_FILE`. */
+  readonly text?: string;
 }
 
 export interface ArchiveContents {
@@ -44,10 +48,11 @@ async function readList(file: string): Promise<readonly ContentsEntry[]> {
     work: 'listing the backup',
     begin: () => true,
     async entry({ path, type, size, linkname }, { mtime, isSparse }, chunks) {
-      let [head, holeBytes] = ['', 0];
+      const keepsText = path === LEDGER_FILE || basename(path) === VERSION_FILE;
+      const headBytes = keepsText ? TEXT_LIMIT_BYTES : SQLITE_HEADER.length;
+      let [head, holeBytes] = [Buffer.alloc(0), 0];
       for await (const chunk of chunks) {
-        const lacking = SQLITE_HEADER.length - head.length;
-        if (lacking > 0) head += Buffer.from(chunk.subarray(0, lacking)).toString('latin1');
+        if (head.length < headBytes) head = Buffer.concat([head, chunk.subarray(0, headBytes - head.length)]);
         if (isSparse) holeBytes += holesIn(chunk);
       }
       const first = type === 'link' ? entries.get(linkname?.slice(STATE.length + 1) ?? '') : undefined;
@@ -55,8 +60,8 @@ async function readList(file: string): Promise<readonly ContentsEntry[]> {
       entries.set(path, {
         size,
         ...(holeBytes > 0 && { holeBytes }),
-        ...(head === SQLITE_HEADER && { isSqlite: true }),
-        ...(basename(path) === VERSION_FILE && { version: head.trim() }),
+        ...(head.toString() === SQLITE_HEADER && { isSqlite: true }),
+        ...(keepsText && { text: head.toString() }),
         ...(first && { ...first, firstPath: first.path }),
         path,
         type,

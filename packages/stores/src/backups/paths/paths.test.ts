@@ -140,6 +140,20 @@ test('another version of PostgreSQL, half a server, another schema and a lease a
   assert.equal(reasonOf(await managed.stage('uploads', 'replace')), 'accepted');
 });
 
+test('a server whose image has changed gets a warning, and one that reads another folder now is refused', async (t) => {
+  const ledger = (directory: string, image: string): Files => ({
+    'project.json': JSON.stringify({ postgresImages: { [directory]: image } }),
+  });
+  const { state, data, stage } = await backedUp(t, { ...SHOP, ...ledger('volumes/pg', 'bookworm') });
+  assert.deepEqual(must(await stage('pg', 'replace')).warnings, []);
+  await removeTree(draftIn(state, 'one'));
+  plant(data, ledger('volumes/pg', 'alpine'));
+  assert.match(String(must(await stage('pg', 'replace')).warnings), /reindexdb/);
+  rmSync(join(data, 'volumes/pg/PG_VERSION'));
+  plant(data, ledger('volumes/pg/18/docker', 'trixie'));
+  assert.match(reasonOf(await stage('pg', 'replace')), /PostgreSQL 15, and the present server would not find it/);
+});
+
 test('a volume comes back exactly, its present files are kept, and no other volume changes', async (t) => {
   const more = (data: string) => plantOddTree(join(data, 'volumes/odd'));
   const { state, data, replace, read } = await backedUp(t, SHOP, { more });
@@ -231,7 +245,10 @@ test('a backup that was damaged after it was listed restores nothing', async (t)
 
 test('a file of a service with a recipe gets its present user or range of ids', { skip: NO_ROOT }, async (t) => {
   const first = firstIdOf(900);
-  for (const [liveOwner, expected] of [[900, 900], [first + 7, first + 33]] as const) {
+  for (const [liveOwner, expected] of [
+    [900, 900],
+    [first + 7, first + 33],
+  ] as const) {
     const more = (root: string) => chownSync(join(root, 'uploads/a'), RESTING + 33, RESTING + 33);
     const { state, data, stage } = await backedUp(t, { 'uploads/a': 'a' }, { kind: STATE, more });
     rmSync(join(data, 'uploads/a'));

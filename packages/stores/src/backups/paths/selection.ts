@@ -1,5 +1,5 @@
 // Finds what a name selects in a backup, and decides how that may get back into the live data.
-import { closeSync, openSync, readSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import type { StateContract } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { leaseCarriers } from '@idunn/system/user/lease-carriers';
@@ -7,12 +7,12 @@ import { schemaIn } from '../schema-in.ts';
 import { ancestorsOf, isAt } from './ancestors.ts';
 import type { ArchiveContents, ContentsEntry } from './contents.ts';
 import { databasesIn, isDatabaseDirectory, isPartOfServer, sideFilesOf } from './databases.ts';
-import { liveStatus, pinBelow, rawPathIn } from './live.ts';
+import { liveStatus } from './live.ts';
 import { fromTop, pathNamesOf } from './names.ts';
+import { whyOtherServer } from './servers.ts';
 
 /** How many names a refusal suggests. */
 const SUGGESTED = 8;
-const VERSION_BYTES = 16;
 const BESIDE = 'Or add --beside, for a copy beside the live data.';
 const WHOLE = `Leave out --path to restore all the data. ${BESIDE}`;
 
@@ -43,7 +43,12 @@ export function select(contents: ArchiveContents, state: StateContract, name: st
   return ok({ name: names.nameOf(entry.path), entry, paths, entries, databases, hasDatabase });
 }
 
-function notInBackup({ manifest, entries }: ArchiveContents, state: StateContract, name: string, tried: readonly string[]) {
+function notInBackup(
+  { manifest, entries }: ArchiveContents,
+  state: StateContract,
+  name: string,
+  tried: readonly string[],
+) {
   const names = pathNamesOf(state);
   const nearest = tried.map((path) => fromTop(names, path).findLast((one) => entries.has(one))).find(Boolean);
   const tops = [...entries.keys()].filter((path) => names.isTop(path)).map((path) => names.nameOf(path));
@@ -87,7 +92,11 @@ export function whyNotInPlace(state: StateContract, { name, entry, databases }: 
 }
 
 /** Why the selection may not replace what is live. */
-export function whyNotReplaced({ manifest }: ArchiveContents, state: StateContract, selection: PathSelection): Refusal | null {
+export function whyNotReplaced(
+  { manifest }: ArchiveContents,
+  state: StateContract,
+  selection: PathSelection,
+): Refusal | null {
   const { name, entry, entries, hasDatabase } = selection;
   const misplaced = whyNotInPlace(state, selection);
   if (misplaced !== null) return misplaced;
@@ -104,21 +113,8 @@ export function whyNotReplaced({ manifest }: ArchiveContents, state: StateContra
       `The backup has the schema ${manifest.stateSchema}, and the build has ${state.schema}.`,
       withCode,
     );
-  const versionFile = entries.find(({ version }) => version !== undefined);
-  const liveVersion = versionFile && liveVersionAt(state, versionFile.path);
-  if (!liveVersion || liveVersion === versionFile?.version) return null;
-  const reason = `The backup has data of PostgreSQL ${versionFile?.version}, and ${liveVersion} runs now.`;
-  return notInPlace(reason, withCode);
-}
-
-/** The number in a live version file. `null` if the file is gone or ruined. */
-function liveVersionAt(state: StateContract, path: string): string | null {
-  using file = pinBelow(state.root, rawPathIn(state, path));
-  if (file?.status.isFile() !== true) return null;
-  using cleanup = new DisposableStack();
-  const bytes = Buffer.alloc(VERSION_BYTES);
-  const length = readSync(cleanup.adopt(openSync(file.path, 'r'), closeSync), bytes);
-  return /^[\d.]+$/.exec(bytes.toString('latin1', 0, length).trim())?.[0] ?? null;
+  const otherServer = whyOtherServer(state, entry.path, entries);
+  return otherServer === null ? null : notInPlace(otherServer, withCode);
 }
 
 /** The folder on the way to the selection that is gone, and that only a restarted program would see again. */

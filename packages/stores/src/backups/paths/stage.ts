@@ -7,14 +7,15 @@ import { isMapped, RANGE_IDS } from '@idunn/system/user/id-range';
 import { RESERVE_BYTES } from '../../copy/stores.ts';
 import { syncCopy } from '../../exact/mirror-index.ts';
 import type { BackupManifest } from '../manifest.ts';
-import { type BrowsedBackup, type BrowseQuery, browse } from './browse.ts';
 import { ancestorsOf } from './ancestors.ts';
+import { type BrowsedBackup, type BrowseQuery, browse } from './browse.ts';
 import { type ArchiveContents, type ContentsEntry, readContents } from './contents.ts';
 import { type Extraction, extract } from './extract.ts';
 import { liveStatus, pinOwn } from './live.ts';
 import { pathNamesOf } from './names.ts';
 import { STAGED } from './place.ts';
 import { goneMountOf, isOfDatabase, type PathSelection, select, whyNotInPlace, whyNotReplaced } from './selection.ts';
+import { serverWarnings } from './servers.ts';
 
 const BLOCK_BYTES = 4_096;
 
@@ -71,7 +72,8 @@ export async function stagePath(orders: StageOrders): Promise<Outcome<StagedPath
     const files = entries.filter(({ type }) => type !== 'directory');
     const size = { files: files.length, bytes: files.reduce((sum, entry) => sum + entry.size, 0) };
     const { name, paths, hasDatabase } = selection;
-    return ok({ manifest, name, paths, hasDatabase, ...size, warnings: [...notes, ...warnings] });
+    const losses = (manifest.losses ?? []).map(({ text }) => `The backup is not exact: ${text}.`);
+    return ok({ manifest, name, paths, hasDatabase, ...size, warnings: [...losses, ...notes, ...warnings] });
   } catch (error) {
     if (isErrno(error, 'ENOSPC', 'EDQUOT')) return refused(refusal('backup-no-space', `${state.root} is full.`));
     if (isErrno(error, 'EPERM', 'EACCES', 'EIO')) throw error;
@@ -99,8 +101,10 @@ type Chosen = Readonly<{ entries: readonly ContentsEntry[]; notes: readonly stri
 
 function choose(contents: ArchiveContents, selection: PathSelection, { state, mode }: StageOrders): Outcome<Chosen> {
   if (mode === 'missing') return chooseMissing(state, selection);
-  const why = mode === 'replace' ? whyNotReplaced(contents, state, selection) : null;
-  return why === null ? ok({ entries: selection.entries, notes: [] }) : refused(why);
+  const { entry, entries } = selection;
+  if (mode === 'beside') return ok({ entries, notes: [] });
+  const why = whyNotReplaced(contents, state, selection);
+  return why === null ? ok({ entries, notes: serverWarnings(contents, state, entry.path) }) : refused(why);
 }
 
 /** A database deletes files of its own, and one that came back could ruin it. So databases are left out. */
