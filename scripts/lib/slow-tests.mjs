@@ -40,5 +40,5 @@ export const SLOW_UNITS = pathsOf({
   'release/src/audit': 'audit',
   'replication/src': 'copies/copies copies/database-log copies/deaths copies/upkeep file-copies/file-copies',
   'stores/src': 'adopt/return-stores copy/copy postgres/undo/undo copy/trial/trial',
-  'stores/src/backups': 'findings round-trip parts/backup-in-parts',
+  'stores/src/backups': 'findings round-trip parts/backup-in-parts paths/paths',
 });
