@@ -119,7 +119,9 @@ export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPort
     const act = ({ signal, progress }: CallDeps): Promise<unknown> => {
       if (row.long === undefined) return apply();
       const notes = batchProgress(options.timers, (batch) => progress(JSON.parse(wellFormedJson(batch))));
-      return withCopyProgress(notes.add, () => apply(signal, notes.add)).finally(notes.end);
+      // Measuring a copy costs a walk over the data, which a deployment's pause must not wait for.
+      const onCopy = row.port === 'backups' || row.port === 'restore' ? notes.add : undefined;
+      return withCopyProgress(onCopy, () => apply(signal, notes.add)).finally(notes.end);
     };
 
     return inTurn(row.turn, subject, async () => {

@@ -153,6 +153,7 @@ export function finishSwap(state: StateContract, { id, paths }: Swap, after?: Af
 
 /** Gives a swap up if it has moved nothing yet. Returns whether the live data is as it was. */
 export function abandonSwap(state: StateContract, id: string): boolean {
+  if (unfinishedSwap(state)?.id !== id) return false;
   const kept = keptIn(state, id);
   if (!isThere(join(state.root, RESTORING, STAGED)) || (isThere(kept) && readdirSync(kept).length > 0)) return false;
   if (isThere(kept)) rmdirSync(kept);
