@@ -1,6 +1,7 @@
 // A small entry point for processes that only copy a directory. Visitors wait while such a process starts, and the
 // package's main entry takes several times as long to load.
 export { isErrno, messageOf } from '../errors.ts';
+export { copyMeter } from '../helper/copy-meter.ts';
 export { openLibc } from '../ownership/libc.ts';
 export { pinSync, type SyncPinned } from '../ownership/pin.ts';
 export { removeTree } from '../ownership/tree.ts';

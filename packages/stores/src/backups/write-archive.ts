@@ -3,7 +3,7 @@ import { open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
-import { fileChunks } from '@idunn/kernel/helper';
+import { type CopyMeter, copyMeter, fileChunks } from '@idunn/kernel/helper';
 import { pinDirectory, pinSource } from '@idunn/kernel/state-files';
 import { type AddEntry, type TarHeader, tarOf } from '@idunn/release/tar';
 import { isMapped, RANGE_IDS } from '@idunn/system/user/id-range';
@@ -19,6 +19,8 @@ const GZIP = { level: 1, chunkSize: 131_072 };
  * Files up to this size are read whole, and gzip gets chunks of this size, because each asynchronous step is costly.
  */
 const PIECE_BYTES = 1_048_576;
+/** About what an entry adds to its content: a header, an extended header with its records, and padding. */
+const HEADER_BYTES = 1_792;
 
 /** What the manifest says besides the content. */
 type Facts = { readonly schema: string; readonly takenAt: string };
@@ -40,30 +42,46 @@ export const writeArchive = (copy: string, to: string, facts: Facts): Promise<vo
 export async function writeSources(sources: () => Iterable<ArchiveSource>, to: string, facts: Facts): Promise<void> {
   const [content, size] = [new ContentDigest(), new PackedSize()];
   let holeBytes = 0;
+  const meter = copyMeter('reading the data', () => sizeOf(sources()));
   for (const { entry, details, file } of sources()) {
     content.begin(entry);
     if (file === null) continue;
     const chunks = entry.size <= PIECE_BYTES ? [readFileSync(file)] : fileChunks(file, { highWaterMark: PIECE_BYTES });
     for await (const chunk of chunks) {
       content.take(chunk);
+      meter(chunk.length);
       size.take(chunk);
       if (details.isSparse) holeBytes += holesIn(chunk);
     }
   }
   size.checkRoomIn(dirname(to));
   const manifest = { ...facts, ...content.end(), ...(holeBytes === 0 ? {} : { holeBytes }) };
-  await writeEntries(to, manifest, (add) => addSources(add, sources()));
+  const packed = copyMeter('packing the backup', () => manifest.contentBytes + manifest.entries * HEADER_BYTES);
+  await writeEntries(to, manifest, (add) => addSources(add, sources()), packed);
+}
+
+function sizeOf(sources: Iterable<ArchiveSource>): number {
+  let bytes = 0;
+  for (const { entry } of sources) bytes += entry.size;
+  return bytes;
 }
 
 /** Writes the manifest and the entries of `fill` into an empty file, and makes that durable. */
-export async function writeEntries(to: string, manifest: Facts, fill: (add: AddEntry) => Promise<void>): Promise<void> {
+export async function writeEntries(
+  to: string,
+  manifest: Facts,
+  fill: (add: AddEntry) => Promise<void>,
+  meter?: CopyMeter,
+): Promise<void> {
   await using archive = await open(to, constants.O_WRONLY | constants.O_NOFOLLOW);
   const tar = tarOf(async (add) => {
     const manifestHeader = { name: MANIFEST, mode: 0o600, mtime: new Date(manifest.takenAt) };
     await add(manifestHeader, `${JSON.stringify(manifest, null, 2)}\n`);
     await fill(add);
   });
-  await pipeline(inPieces(tar), createGzip(GZIP), (chunks: AsyncIterable<Uint8Array>) => archive.writeFile(chunks));
+  await pipeline(inPieces(tar, meter), createGzip(GZIP), (chunks: AsyncIterable<Uint8Array>) =>
+    archive.writeFile(chunks),
+  );
   await archive.sync();
 }
 
@@ -107,13 +125,14 @@ function metadataHeader({ mtime, mode, isSparse: hasHoles, uid, gid }: EntryDeta
   return Object.keys(pax).length === 0 ? basicHeader : { ...basicHeader, pax };
 }
 
-async function* inPieces(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
+async function* inPieces(chunks: AsyncIterable<Uint8Array>, meter?: CopyMeter): AsyncGenerator<Buffer> {
   const piece: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of chunks) {
     piece.push(chunk);
     bytes += chunk.length;
     if (bytes < PIECE_BYTES) continue;
+    meter?.(bytes);
     yield Buffer.concat(piece.splice(0));
     bytes = 0;
   }

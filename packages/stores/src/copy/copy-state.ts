@@ -2,6 +2,7 @@ import { existsSync, lstatSync, mkdirSync, type Stats } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { StateStore } from '@idunn/config';
 import { freeBytesAtSync, resultCodeOf } from '@idunn/kernel';
+import { type CopyMeter, copyMeter } from '@idunn/kernel/helper';
 import {
   CopyFindings,
   type CopyReport,
@@ -37,7 +38,8 @@ export async function copyState(orders: CopyOrders): Promise<CopyAnswer> {
   if (roomBytes + RESERVE_BYTES > freeBytes) return { kind: 'no-space', bytes: roomBytes, freeBytes };
   for (const store of stores) makeDirectory(dirname(store.path), orders);
   const report = newReport();
-  for (const store of stores) await copyStore(store, orders, report);
+  const meter = copyMeter('copying the data', () => bytes);
+  for (const store of stores) await copyStore(store, orders, report, meter);
   if (!isKept) return { kind: 'copied', bytes };
   const damage = damageIn(to, orders, report.warnings);
   if (damage !== null) return { kind: 'failed', because: damage };
@@ -74,11 +76,21 @@ function makeDirectory(path: string, orders: CopyOrders): void {
   if (original !== null) ownLike(original.status, join(orders.to, path));
 }
 
-async function copyStore({ kind, path }: StateStore, orders: CopyOrders, report: CopyReport): Promise<void> {
+async function copyStore(
+  { kind, path }: StateStore,
+  orders: CopyOrders,
+  report: CopyReport,
+  meter: CopyMeter,
+): Promise<void> {
   const target = join(orders.to, path);
   using directory = pinDirectory(orders.from, kind === 'files' ? path : dirname(path));
   if (directory === null) return;
-  if (kind === 'files') return await copyTree(directory, path, orders, report);
+  if (kind === 'files') {
+    return await copyTree(directory, path, orders, report, (_path, status) => {
+      meter(status.isFile() ? status.size : 0);
+      return 'copy';
+    });
+  }
   const name = `${directory.path}/${basename(path)}`;
   using database = pinFile(name);
   if (database === null) return;
@@ -90,6 +102,7 @@ async function copyStore({ kind, path }: StateStore, orders: CopyOrders, report:
     throw error;
   }
   makeLike(database.status, target);
+  meter(database.status.size);
 }
 
 /** The sizes of all files, and the room that their copies need. Stops counting past the limit. */

@@ -3,7 +3,7 @@ import { writeSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import { dirname } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { freeBytesAtSync, isErrno, messageOf, systemClock } from '@idunn/kernel/trees';
+import { copyMeter, freeBytesAtSync, isErrno, messageOf, systemClock } from '@idunn/kernel/trees';
 import {
   distrust,
   dropIndex,
@@ -24,7 +24,7 @@ import { isAsCopied } from './compare.ts';
 import { whileFrozen } from './freeze.ts';
 import { mappedInodes } from './freezer.ts';
 import type { CopiedPass, CopierAnswer, CopierOrders, CopierStep } from './orders.ts';
-import { SPARE_BYTES, whyNoRoom } from './room.ts';
+import { roomOfTree, SPARE_BYTES, whyNoRoom } from './room.ts';
 
 /** After this many entries or chunks, the copier checks that the daemon still lives and that the disk has room. */
 const CHECK_EVERY = 64;
@@ -39,8 +39,11 @@ const savedIndex = index === null ? undefined : readIndex(index, to);
 let copiedTree = savedIndex?.top;
 const written = new Set<RawPath>();
 const onWritten = (path: RawPath): void => void (written.size <= SYNCED_SINGLY && written.add(path));
+// Only a first copy knows beforehand how much it will read.
+const meter = copyMeter('copying the data', () => (copiedTree === undefined ? roomOfTree(from) : null));
 
 function onChunk(readBytes: number, growsBytes: number): void {
+  meter(readBytes);
   counters.readBytes += readBytes;
   counters.grownBytes += growsBytes;
   if (++counters.calls % CHECK_EVERY !== 0) return;

@@ -11,7 +11,7 @@ const BLOCK_BYTES = 4_096;
 /** XFS, Btrfs and bcachefs, on which a copy may need no room at all. */
 const SHARING_TYPES = [0x58465342, 0x9123683e, 0xca451a4e];
 
-function roomOfTree(directory: string): number {
+export function roomOfTree(directory: string): number {
   let bytes = 0;
   for (const { status } of walkTree(dirname(directory), basename(directory)))
     bytes += Math.ceil(roomOf(status) / BLOCK_BYTES) * BLOCK_BYTES;
