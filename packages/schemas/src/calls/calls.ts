@@ -1,3 +1,4 @@
+import { backupCopies } from './backup-copy-calls.ts';
 import { type ApiCall, get, post } from './call.ts';
 import { looks } from './look-calls.ts';
 import { usage } from './usage-calls.ts';
@@ -263,19 +264,7 @@ const backups = {
   openBackup: post('/v1/backups/open', 'Keep a loaded copy while connected', 'chosenBackupRequest', 'openedBackup', {
     as: 'application/x-ndjson',
   }),
-  prepareDownload: post(
-    '/v1/targets/:target/backups/download',
-    'Get the ticket for a download',
-    'backupDownloadRequest',
-    'backupDownload',
-  ),
-  downloadBackup: get('/v1/targets/:target/backups/download', 'The backup of a ticket', 'backupBytes', {
-    query: 'backupTicketQuery',
-    as: 'application/octet-stream',
-  }),
-  uploadBackup: post('/v1/targets/:target/backups/upload', 'Send up to 1 MiB of a backup', 'bytes', 'backupUpload', {
-    query: 'backupPieceQuery',
-  }),
+  ...backupCopies,
   deleteUpload: post(
     '/v1/targets/:target/backups/delete',
     'Delete an uploaded backup',
