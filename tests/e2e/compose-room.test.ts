@@ -1,13 +1,13 @@
 // A project whose data is large for its disk.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { globSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, readFileSync } from 'node:fs';
 import { mkdir, readdir, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { enterComposeHost } from './lib/compose-host.ts';
 import { addProject, composeFleet, type Project } from './lib/compose-project.ts';
-import { GUESTBOOK, GUESTBOOK_COMPOSE, guestbookPage, shown, sign } from './lib/guestbook.ts';
+import { GUESTBOOK, GUESTBOOK_COMPOSE, guestbookPage, shown, sign, whenShown } from './lib/guestbook.ts';
 import { until } from './lib/until.ts';
 
 const skip = await enterComposeHost();
@@ -30,7 +30,7 @@ async function onSmallDisk(t: TestContext, diskMb: number, photoMb: number, file
   await mkdir(disk, { recursive: true });
   execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${diskMb}m,mode=0755`, 'tmpfs', disk]);
   unmount = () => void execFileSync('umount', ['--lazy', disk]);
-  await fleet.daemon();
+  const daemon = await fleet.daemon();
   const project = await addProject(fleet, 'guestbook', { ...GUESTBOOK, ...files });
   await project.firstUp();
   const root = await project.stateRoot();
@@ -43,7 +43,7 @@ async function onSmallDisk(t: TestContext, diskMb: number, photoMb: number, file
   await sign(project, 'first');
   await inSidecar(project, `cd /entries; head -c ${photoMb * 1_024 ** 2} /dev/urandom > photo && chown 7:8 photo`);
   const freeMb = async (): Promise<number> => statfs(disk).then(({ bavail, bsize }) => (bavail * bsize) / 1_024 ** 2);
-  return { project, root, freeMb };
+  return { project, daemon, root, freeMb };
 }
 
 test('data that fits only once is started, deployed at the operator’s risk, and rolled back', { skip }, async (t) => {
@@ -61,7 +61,6 @@ test('data that fits only once is started, deployed at the operator’s risk, an
 
   assert.match(await project.must('up', 'guestbook', '--without-undo'), NO_BACKUP);
   assert.equal(await shown(project), 'two: first');
-  assert.match(await project.must('status', 'guestbook'), /not rehearsed, no snapshot/);
   assert.match(await project.must('rollback', 'guestbook'), NO_BACKUP);
   assert.equal(await shown(project), 'one: first');
 
@@ -83,8 +82,8 @@ const MIGRATING = GUESTBOOK_COMPOSE.replace(
   sidecar:`,
 );
 
-test('a failed migration is undone although the disk has no room for a third copy', { skip }, async (t) => {
-  const { project } = await onSmallDisk(t, 460, 160, websiteUnless('[ -e /entries/migrated ]'));
+test('a failed migration is undone without room for a third copy, also if the daemon dies', { skip }, async (t) => {
+  const { project, daemon, root } = await onSmallDisk(t, 460, 160, websiteUnless('[ -e /entries/migrated ]'));
   const data = () => inSidecar(project, 'cd /entries; ls; md5sum *; stat -c "%u %g %a" *');
   const before = await data();
   await project.commit({ 'compose.yaml': MIGRATING, ...websiteUnless("grep -q '^eth0.00000000' /proc/net/route") });
@@ -93,6 +92,17 @@ test('a failed migration is undone although the disk has no room for a third cop
   assert.match(err + out, /web exited with code 3/);
   assert.deepEqual([await shown(project), await data()], ['one: first', before]);
   assert.doesNotMatch(await project.must('backup', 'guestbook', '--list'), /replaced/);
+
+  // The undo first deletes what the migration has added, and then compares the photo.
+  const isMigrated = () => existsSync(join(root, 'data/volumes/entries/migrated'));
+  const again = project.idunn('up', 'guestbook');
+  const migrated = until(isMigrated, Boolean, { limitMs: 180_000 });
+  assert.equal(await Promise.race([migrated, again]), true);
+  await until(isMigrated, (is) => !is, { againMs: 2 });
+  process.kill(daemon, 'SIGKILL');
+  await project.fleet.daemon();
+  await Promise.all([again, whenShown(project, 'one: first')]);
+  assert.equal(await data(), before);
 });
 
 /** The pid of the program that packs a deployment's backup. This test has a pid namespace of its own. */

@@ -56,6 +56,11 @@ test('links to a copy stay as they were, and cost the next pass no reading', asy
   linkTree(to, linked);
   assert.equal((await pass({ checksCopy: true, mayBeLinked: true })).readBytes, 0);
 
+  renameSync(join(from, 'table'), join(from, 'moved'));
+  renameSync(join(from, 'moved'), join(from, 'table'));
+  await pass({ checksCopy: true, mayBeLinked: true });
+  assert.equal(lstatSync(join(to, 'table')).nlink, 2, 'a file with only a new ctime takes no new room');
+
   appendFileSync(join(from, 'table'), ' and new ones');
   await pass({ checksCopy: true, mayBeLinked: true });
   assert.equal(readFileSync(join(to, 'table'), 'utf8'), 'old rows and new ones');

@@ -13,10 +13,11 @@ import {
   symlinkSync,
   unlinkSync,
 } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
 import { MARKS } from '@idunn/kernel/messages';
 import { isErrno, pinSync, removeTree, type SyncPinned } from '@idunn/kernel/trees';
 import { ENTRIES_LIMIT } from '../copy/walk.ts';
-import { type BlockWatch, copyBlocks } from './blocks.ts';
+import { type BlockWatch, copyBlocks, hasSameBytes } from './blocks.ts';
 import { applyMetadata, makeFifo, metadataOf } from './metadata.ts';
 import { type MirrorEntry, stampOf } from './mirror-index.ts';
 import { bytesOf, PATH_LIMIT_BYTES, type RawPath, rawPath, readable } from './names.ts';
@@ -82,6 +83,7 @@ class Pass {
   readonly #to: RawPath;
   /** The first name of each file with several, by device and stamp. */
   readonly #linked = new Map<string, { readonly copy: Buffer; readonly entry: MirrorEntry }>();
+  readonly #stillLinked = new Set<number>();
 
   constructor(orders: PassOrders) {
     this.#orders = orders;
@@ -190,6 +192,8 @@ class Pass {
     using source = pinSync(name);
     if (source?.status.ino !== seen.ino || (source.status.mode ^ seen.mode) & constants.S_IFMT) return null;
     const present = statusOf(copy);
+    if (present !== undefined && this.#mayStayLinked(name, source, copy, present))
+      return this.#finish(name, source.status, path);
     // Writing into a file with several names would change the others too.
     if (present !== undefined && !(seen.isFile() && present.isFile() && present.nlink === 1)) await this.#remove(copy);
     if (seen.isFile()) {
@@ -209,6 +213,20 @@ class Pass {
       return null;
     }
     return this.#finish(name, source.status, path);
+  }
+
+  /** Whether a file that `linkTree` shares still equals its original. A new copy of it would take room. */
+  #mayStayLinked(name: Buffer, source: SyncPinned, copy: Buffer, present: Stats): boolean {
+    if (!this.#orders.mayBeLinked || !present.isFile() || present.nlink === 1) return false;
+    // Two names of the copy may share an inode although their originals no longer do.
+    if (this.#stillLinked.has(present.ino)) return false;
+    if (!looksAlike(present, source.status)) return false;
+    if (!isDeepStrictEqual(metadataOf(name, source.status), metadataOf(copy, present))) return false;
+    using files = new DisposableStack();
+    const open = (file: string | Buffer): number => files.adopt(openSync(file, 'r'), closeSync);
+    if (!hasSameBytes(open(source.path), open(copy))) return false;
+    this.#stillLinked.add(present.ino);
+    return true;
   }
 
   /** `status` was read before the content, so a write in between shows in the next pass. */
