@@ -15,6 +15,7 @@ import { backupAt, fileNameOf } from './directory.ts';
 import { whyImmovable } from './obstacles.ts';
 import { inParts, sharedIn } from './parts/layout.ts';
 import { holdsAllParts } from './parts/shared.ts';
+import { finishBegunSwap } from './paths/place.ts';
 import { databaseRestoreOf, type QuickUnpack, type RestoreStaging, type StagingDeps } from './staging.ts';
 import { replacedPartOf, restoresOnly, stateOf } from './stores.ts';
 import { isComplete, takeBackup } from './take.ts';
@@ -52,6 +53,13 @@ export class Restorer {
     const oldFile = join(await this.#deps.directoryOf(plan.target, request.backupRoot), fileNameOf(aboutOld(request)));
     // Take the state from the workload's user, who could plant a link for root to follow. The next start gives it back.
     if (hasOwnUser(plan.launch)) await takeBack(await realpath(state.root));
+    // This restore may still fail, and the service then starts on what is there. That must not be half a swap (I6).
+    try {
+      await finishBegunSwap(state);
+    } catch (error) {
+      const reason = `The restore of a path cannot be finished in ${state.root}: ${messageOf(error)}.`;
+      return refused(refusal('restore-unfinished', reason));
+    }
     const database = databaseRestoreOf(this.#deps, request);
     const swapped = (await database?.isSwapped()) ?? ok(false);
     if (!swapped.ok) return unfinished(swapped.refusal);

@@ -16,7 +16,16 @@ import { stateOf } from '../stores.ts';
 import { ancestorsOf } from './ancestors.ts';
 import type { BrowsedBackup, BrowseQuery } from './browse.ts';
 import { liveStatus } from './live.ts';
-import { abandonSwap, beginSwap, draftIn, finishSwap, keptIn, placeBeside, unfinishedSwap } from './place.ts';
+import {
+  abandonSwap,
+  beginSwap,
+  draftIn,
+  finishBegunSwap,
+  finishSwap,
+  keptIn,
+  placeBeside,
+  unfinishedSwap,
+} from './place.ts';
 import type { StagedPath, StageOrders } from './stage.ts';
 
 /** The scratch directory for the lists of backups' entries. */
@@ -113,9 +122,7 @@ export class PathRestorer {
       try {
         // Take the root from the workload's user, as a whole restore does. The next start gives it back.
         if (hasOwnUser(plan.launch)) await takeBack(await realpath(state.root));
-        const earlier = unfinishedSwap(state);
-        if (earlier !== null) finishSwap(state, earlier);
-        if (earlier !== null) await removeTree(draftIn(state, earlier.id));
+        await finishBegunSwap(state);
         const swapped = isRestoredBy(state, id) ? ok(null) : await this.#swap(request, signal);
         return swapped.ok ? ok({ keptIn: [keptIn(state, id)].filter(isThere) }) : swapped;
       } catch (error) {

@@ -3,7 +3,7 @@ import { linkSync, lstatSync, mkdirSync, readdirSync, renameSync, rmdirSync, unl
 import { basename, dirname, join } from 'node:path';
 import type { StateContract } from '@idunn/config';
 import { isErrno, readPlainFileSync } from '@idunn/kernel';
-import { pinSync, type SyncPinned } from '@idunn/kernel/ownership';
+import { pinSync, removeTree, type SyncPinned } from '@idunn/kernel/ownership';
 import { isThere, OWN_FILES, RESTORED, RESTORING } from '@idunn/kernel/state-files';
 import { z } from 'zod';
 import { syncCopy } from '../../exact/mirror-index.ts';
@@ -24,7 +24,8 @@ import { nameIn, pinBelow, pinOwn, rawPathIn } from './live.ts';
  *   4. What PLACING has moves to its place.
  *   5. RESTORED gets the restore's id, and RESTORING becomes the draft again, which the caller removes.
  *
- * A whole restore uses other names inside RESTORING. So it clears an unfinished swap without touching the data.
+ * Every later restore first finishes the swap. A whole restore uses other names inside RESTORING, so that of an older
+ * Idunn only clears it.
  */
 export const STAGED = 'path-staged';
 const PLACING = 'path-placing';
@@ -149,6 +150,14 @@ export function finishSwap(state: StateContract, { id, paths }: Swap, after?: Af
   renameSync(`${work.path}/restored`, join(root, RESTORED));
   after?.();
   endSwap(state, id);
+}
+
+/** Finishes a swap that has begun, whichever restore began it. */
+export async function finishBegunSwap(state: StateContract): Promise<void> {
+  const swap = unfinishedSwap(state);
+  if (swap === null) return;
+  finishSwap(state, swap);
+  await removeTree(draftIn(state, swap.id));
 }
 
 /** Gives a swap up if it has moved nothing yet. Returns whether the live data is as it was. */
