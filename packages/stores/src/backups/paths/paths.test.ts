@@ -110,6 +110,12 @@ test('a backup is listed in the names of the compose file, with what is missing 
   assert.match(reasonOf(await browse('uploads/2027/c.jpg')), /It has uploads\/2027\./);
 });
 
+test('a path that a volume lacks is not taken from the mounted folder of the same name', async (t) => {
+  const { browse, stage } = await backedUp(t, { 'volumes/data/a': 'a', 'files/data/b': 'b' });
+  assert.match(reasonOf(await stage('data/b', 'replace')), /The backup has no data\/b\. It has data\./);
+  assert.equal(must(await browse('./data/b')).entry?.path, './data/b');
+});
+
 test('only a plain path that is gone comes back without a stop, and no part of a database ever does', async (t) => {
   const { browse, data } = await backedUp(t, SHOP);
   async function wayOf(path: string): Promise<string | undefined> {
@@ -223,7 +229,7 @@ test('I6: after a death at any step nothing starts on a mixed database, and a re
   }
 });
 
-test('a whole restore clears an unfinished swap, and moves no store for it', async (t) => {
+test('an exchange clears an unfinished swap, and moves no store for it', async (t) => {
   const { state, replace, read } = await backedUp(t, SHOP);
   await assert.rejects(
     replace('pg', () => assert.fail('dies')),

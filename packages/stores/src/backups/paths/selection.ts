@@ -31,9 +31,13 @@ export interface PathSelection {
 
 export function select(contents: ArchiveContents, state: StateContract, name: string): Outcome<PathSelection> {
   const names = pathNamesOf(state);
-  const candidates = names.pathsOf(name).filter((path) => fromTop(names, path).length > 0);
-  const [entry] = candidates.flatMap((path) => contents.entries.get(path) ?? []);
-  if (entry === undefined) return refused(notInBackup(contents, state, name, candidates));
+  // The top decides what a name means. So a file that a volume lacks is not taken from a folder of the same name.
+  const chain = names
+    .pathsOf(name)
+    .map((path) => fromTop(names, path))
+    .find(([top]) => top !== undefined && contents.entries.has(top));
+  const entry = contents.entries.get(chain?.at(-1) ?? '');
+  if (entry === undefined) return refused(notInBackup(contents, state, name, chain ?? []));
 
   const databases = databasesIn(contents, state);
   const isDatabaseFile = entry.type !== 'directory' && databases.get(entry.path) === entry.path;
@@ -47,10 +51,10 @@ function notInBackup(
   { manifest, entries }: ArchiveContents,
   state: StateContract,
   name: string,
-  tried: readonly string[],
+  chain: readonly string[],
 ) {
   const names = pathNamesOf(state);
-  const nearest = tried.map((path) => fromTop(names, path).findLast((one) => entries.has(one))).find(Boolean);
+  const nearest = chain.findLast((path) => entries.has(path));
   const tops = [...entries.keys()].filter((path) => names.isTop(path)).map((path) => names.nameOf(path));
   const suggested = tops.slice(0, SUGGESTED).join(', ') + (tops.length > SUGGESTED ? ', …' : '');
   const hint = nearest === undefined ? `A path begins with one of: ${suggested}.` : `It has ${names.nameOf(nearest)}.`;
