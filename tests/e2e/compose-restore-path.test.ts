@@ -109,6 +109,7 @@ for (const [place, isOnAgent] of [
     await project.commit(guestbookPage('three'));
     await project.must('up', 'shop');
     assert.equal(await shown(project), 'three: first');
+    assert.ok((await project.must('doctor', '--disk')).includes(kept), 'doctor names what can be deleted');
     const root = join(kept, '..');
     assert.ok(existsSync(join(kept, 'entries')));
     assert.deepEqual(

@@ -29,7 +29,7 @@ export const DISK_KINDS: Readonly<Record<DiskKind, KindText>> = {
   replaced: {
     title: 'Replaced data',
     advice:
-      'What a restore has set aside. Idunn deletes it once a backup holds it. ' +
+      'What a restore has set aside or copied. After a whole restore, Idunn deletes it once a backup holds it. ' +
       'If it stays after the restore has ended, and you do not need it, delete it.',
     isDeletable: true,
   },

@@ -27,6 +27,8 @@ const IN_STATE_ROOT = [
   [`${OWN_FILES}snapshot`, 'snapshot'],
   [`${OWN_FILES}held-`, 'snapshot'],
   [`${OWN_FILES}replaced-`, 'replaced'],
+  [`${OWN_FILES}kept-`, 'replaced'],
+  [`${OWN_FILES}copy-`, 'replaced'],
 ] as const;
 
 const loadContainers = () => import('@idunn/drivers/containers');
