@@ -54,8 +54,11 @@ function renderContents({ target, entry, entries }: BackupContents, file: string
   const hasEntries = entry === null || entry.type === 'folder' || entry.type === 'volume';
   const shown = hasEntries ? entries : [entry];
   if (shown.length === 0) {
-    const dump = `A database on a server has no files here; idunn backup ${target} --open reaches it.`;
-    return [entry === null ? `The backup holds no files. ${dump}` : `${printable(entry.path)} is empty.`];
+    if (entry !== null) return [`${printable(entry.path)} is empty.`];
+    return [
+      `This backup holds no files. idunn backup ${target} --list shows the others.`,
+      `A database that Idunn has added is in it as a dump; idunn backup ${target} --open reaches that.`,
+    ];
   }
   const rows = shown.map(({ path, type, files, bytes: size, modifiedAt, isMissing }) => [
     type,
