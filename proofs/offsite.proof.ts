@@ -47,7 +47,7 @@ async function loseAndRestore(scope: Scope, { quick, note }: ProofRun) {
   await idunn('up', 'album');
   await fleet.commit({ 'album/server.mjs': albumServer('never deployed') });
   await album.post(1_000);
-  await idunn('offsite', 'init', ...access);
+  await idunn('offsite', 'init', ...access, '--format', 'age');
   await until(
     () => objectsIn(minio),
     (objects) => objects.size >= 2,

@@ -30,6 +30,7 @@ import {
   installNomad,
   installPostgres,
   installRegionTools,
+  installRestic,
 } from './lib/preparation.mjs';
 import { prepareClone } from './lib/prepare-clone.mjs';
 import { openProgress } from './lib/progress.mjs';
@@ -132,6 +133,7 @@ async function verify() {
   if (suites.length === 0 || SUITES.some(({ name, static: isStatic }) => suites.includes(name) && !isStatic)) {
     missing = await installDebianPackages(DEBIAN_PACKAGES);
     installRegionTools();
+    installRestic();
     installDockerHost();
     if (all || ci || suites.length > 0) {
       installCompose();

@@ -66,6 +66,8 @@ export const installCompose = () => installFromConda('compose', { 'docker-compos
 
 export const installGitea = () => installFromConda('gitea', { gitea: 'gitea' });
 
+export const installRestic = () => installFromConda('restic', { restic: 'restic=0.18.1' });
+
 export const installNomad = () => installFromConda('nomad', { nomad: 'nomad=1.11' });
 
 /** Installs moto, an emulator of AWS. Its `server` extra would bring the libraries of every other service too. */

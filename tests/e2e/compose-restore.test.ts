@@ -8,6 +8,7 @@ import { docker, enterComposeHost, hostFile } from './lib/compose-host.ts';
 import { addProject, composeFleet, projectAt, removeContainers } from './lib/compose-project.ts';
 import { GUESTBOOK, GUESTBOOK_COMPOSE, guestbookPage, liveGuestbook, shown, sign } from './lib/guestbook.ts';
 import { NO_MINIO, startMinio } from './lib/minio.ts';
+import { addAwkwardFiles, NO_RESTIC, putResticOnPath, treeOf } from './lib/restic.ts';
 
 const skip = await enterComposeHost();
 
@@ -52,12 +53,18 @@ test('up after a restore runs the one-off containers, and its snapshot names the
   assert.equal(await shown(project), 'one: v1 first');
 });
 
-test('a project comes back from the bucket on a server that has nothing', { skip: skip || NO_MINIO }, async (t) => {
+test('a project comes back from the bucket on a server that has nothing', {
+  skip: skip || NO_MINIO || NO_RESTIC,
+}, async (t) => {
+  putResticOnPath();
   const old = await liveGuestbook(t);
   const { fleet } = old;
   const minio = await startMinio(t);
   const access = [minio.url, '--key', hostFile('offsite.key'), '--credentials-file', minio.credentialsFile];
-  await old.must('offsite', 'init', ...access);
+  assert.match(await old.must('offsite', 'init', ...access), /with restic/);
+  const awkward = join(await old.stateRoot(), 'data/volumes/entries/awkward');
+  await addAwkwardFiles(awkward, { isExact: true });
+  const tree = treeOf(awkward);
   await old.must('job', 'add', 'guestbook', 'read', '--schedule', '@daily', '--in', 'sidecar', 'cat /entries/all');
   await old.must('offsite', 'backup');
 
@@ -71,6 +78,7 @@ test('a project comes back from the bucket on a server that has nothing', { skip
 
   const project = projectAt(fleet, 'guestbook', fleet.work);
   await project.must('offsite', 'restore', ...access, '--yes', '--no-setup');
+  assert.deepEqual(treeOf(awkward), tree);
   await sign(project, 'second');
   assert.equal(await shown(project), 'one: first second');
   await project.must('job', 'run', 'guestbook', 'read');

@@ -70,7 +70,8 @@ routed = true`,
 async function backUp(t: TestContext, fleet: Fleet) {
   const [minio, sshd] = [await startMinio(t), await startSshd(t)];
   const access = [minio.url, '--key', join(sshd.laptop, 'key'), '--credentials-file', minio.credentialsFile];
-  await must(fleet, 'offsite', 'init', ...access);
+  // The daemon installs restic itself.
+  assert.match(await must(fleet, 'offsite', 'init', ...access), /with restic/);
   await must(fleet, 'offsite', 'backup');
   const identity = sshd.identity('ada');
   await writeFile(sshd.authorizedKeys, await readFile(join(sshd.laptop, 'ada.pub')));

@@ -20,6 +20,12 @@ export const isPublicHook = (url: string | null): boolean =>
 export const recoveryKeyText = (restore: string, recipient: string, key: string): string =>
   `# Opens the off-site backups of Idunn. On a new machine:\n#   ${restore}\n# public key: ${recipient}\n${key}\n`;
 
+/** restic's password for a secret age key. It is a hash, so the server that keeps it cannot open what age encrypted. */
+export async function resticPasswordOf(key: string): Promise<string> {
+  const digest = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(key));
+  return Array.from(new Uint8Array(digest), (byte) => byte.toString(16).padStart(2, '0')).join('');
+}
+
 /**
  * Splits a typed command at spaces outside quotes. A backslash escapes only a space or a quote, because paths may
  * contain backslashes.

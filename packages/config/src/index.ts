@@ -75,7 +75,7 @@ export { type MachinesSettings, machineName } from './fleet/machines.ts';
 export { networkPeersOf } from './fleet/network-peers.ts';
 export { isNginxPath, NGINX_DEFAULTS, type NginxSettings } from './fleet/nginx.ts';
 export { type NomadSettings, nomadSettingsOf } from './fleet/nomad.ts';
-export { type OffsiteSettings, offsiteSettings } from './fleet/offsite.ts';
+export { type OffsiteSettings, offsiteSettings, placeKindOf } from './fleet/offsite.ts';
 export type { PageSettings } from './fleet/page.ts';
 export { type FleetDocument, parseFleet } from './fleet/parse.ts';
 export { readersOf } from './fleet/readers.ts';

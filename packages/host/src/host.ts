@@ -15,7 +15,7 @@ import type { Outcome, Refusal } from '@idunn/kernel';
 import type { HostPort, ReleaseService, ToolProvider } from '@idunn/release';
 import type { DriverTrial, Headroom } from '@idunn/system';
 import type { HostAdoption } from './adopt/adoption.ts';
-import type { HostBackups } from './backups/port.ts';
+import type { HostBackups, WithStateCopy } from './backups/port.ts';
 import type { HostDoctor } from './doctor/checks.ts';
 import type { ExecPort } from './exec/port.ts';
 import type { HostKeys } from './keys/keys.ts';
@@ -55,6 +55,7 @@ export interface LocalHost extends Host, ToolProvider {
   readonly release: ReleaseService;
   readonly workload: WorkloadPort & { readonly capabilities: WorkloadCapabilities };
   readonly backups: HostBackups;
+  readonly withCopy?: WithStateCopy;
   readonly openBackup?: BackupTrialRunner['open'];
   readonly scrubBackup?: ScrubBackup;
   /** Carries the built images of a Compose project between machines. */

@@ -135,7 +135,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
   const attending = attendWatched(workload, attendant, (text) => log('attendant', text));
   const plainBackups = openBackups(options, lease, servers, inBackground, importOf);
   const projectData = openProjectData(projects, options, plainBackups, lease);
-  const { assemble, driver: backup, backups, restore } = plainBackups;
+  const { assemble, driver: backup, backups, restore, withCopy } = plainBackups;
   const migrations = linux && openMigration(options, linux, { backup, lease, release, servers, inBackground });
   const watched = watchProjects(projects, options);
   const drivers = { ...runtime, lease, channel, attendant, traffic };
@@ -149,7 +149,12 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
   );
   const linuxPrograms =
     migrations &&
-    linuxProgramDriver(migrations, { backups, restore, exec: { start: (orders) => linux.workload.startExec(orders) } });
+    linuxProgramDriver(migrations, {
+      backups,
+      withCopy,
+      restore,
+      exec: { start: (orders) => linux.workload.startExec(orders) },
+    });
   const onLinux =
     linuxPrograms &&
     dispatchLinuxDrivers(dispatch.choose(linuxPrograms, { ...projectData.driver(linuxPrograms), exec: watched.exec }));
@@ -166,6 +171,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
     serverOf: async (state) => serverFor(servers, state)?.productOf(state) ?? ok(null),
     ...(onLinux && {
       backups: { ...backups, ...onLinux.backups, tryOut: onLinux.trials.tryOut },
+      withCopy: onLinux.withCopy,
       openBackup: onLinux.trials.open,
       scrubBackup: onLinux.scrubBackup,
       migration: { ...onLinux.migration, runningBy: (tasks) => migrations.runningBy(tasks) },

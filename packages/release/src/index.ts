@@ -109,6 +109,7 @@ export { staysInside } from './source/links.ts';
 export { sourceRequest } from './source/selection.ts';
 export { type StagePaths, stageId, stagePaths, targetOf } from './source/stage-paths.ts';
 export { openMirrors } from './tools/mirrors.ts';
+export { provideRestic } from './tools/restic.ts';
 export { toolsDirectory } from './tools/store.ts';
 export { makeReferrers, readSbomFile } from './trust/attestation.ts';
 export type { NamedTrust, PackageEvidence, PackageReferrer, TrustFacts } from './trust/facts.ts';

@@ -91,6 +91,8 @@ export const backups = z.object({
   dataIn: z.exactOptional(z.string()),
   /** Whether `[offsite]` covers the service. */
   hasOffsite: z.exactOptional(z.boolean()),
+  /** Set if restic takes its own copies of the service, so that none of these files is uploaded. */
+  hasOwnOffsiteCopies: z.exactOptional(z.literal(true)),
   /** The host paths and external volumes that a Compose project writes to now. No backup holds them. */
   unprotected: z.exactOptional(z.array(z.string())),
   /** Newest first. */

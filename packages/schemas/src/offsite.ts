@@ -3,12 +3,18 @@ import { name, reasonShape } from './command.ts';
 import { instant } from './common.ts';
 import { bucketCredentials } from './region.ts';
 
+const offsiteFormat = z.enum(['age', 'restic']);
+
 export const offsiteInitRequest = z.strictObject({
   bucket: z.string().max(2_048),
   /** Omitted fields keep their values from `[offsite]`. */
   credentials: z.exactOptional(bucketCredentials),
   caFile: z.exactOptional(z.string().max(4_096).nullable()),
   recipients: z.exactOptional(z.array(z.string().max(4_096)).min(1).max(16)),
+  /** Without it, a set-up keeps its format. A new one gets restic if there is a `password` and restic can be used. */
+  format: z.exactOptional(offsiteFormat),
+  /** restic's password: the SHA-256 of the secret age key, in hexadecimal. */
+  password: z.exactOptional(z.string().regex(/^[0-9a-f]{64}$/)),
 });
 
 export const offsiteBackupRequest = z.strictObject({ ...reasonShape });
@@ -28,12 +34,17 @@ const storedBackup = z.object({
    * clock was ahead.
    */
   uploadedAt: z.exactOptional(instant),
+  /** For a restic snapshot, the size of its content. Most of that is shared with other snapshots. */
   bytes: z.int(),
+  /** The id of the restic snapshot. Absent if the object itself is the backup, encrypted with age. */
+  snapshot: z.exactOptional(z.string()),
 });
 
 export const offsite = z.object({
   schema: z.literal('idunn.offsite/v1'),
   bucket: z.string(),
+  /** Absent in the answer of an older daemon, which uses age. */
+  format: z.exactOptional(offsiteFormat),
   recipients: z.array(z.string()),
   /** This machine's folder. */
   source: z.string(),
@@ -44,6 +55,8 @@ export const offsite = z.object({
   waiting: z.array(z.string()),
   /** Sentences that describe what a new machine would need in addition to the bucket. */
   lacks: z.array(z.string()),
+  /** What a set-up has found, such as why it chose age. */
+  notes: z.exactOptional(z.array(z.string())),
 });
 
 export const offsiteFetched = z.object({

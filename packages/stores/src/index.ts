@@ -2,7 +2,7 @@ export { type ForeignStore, packOriginals, startHelper, withOriginals } from './
 export { returnStores, whyNoWayBack } from './adopt/return-stores.ts';
 export { type AssembleRequest, assembleBackup } from './backups/assemble.ts';
 export { backUpFor, prepareFor } from './backups/before-migration.ts';
-export { positionOf, type StateCopyRequest } from './backups/copy-state.ts';
+export { isOfExactCopy, positionOf, type StateCopyRequest } from './backups/copy-state.ts';
 export { type BackupCounts, uncompared, whyCountsDiffer } from './backups/counts.ts';
 export {
   type BackupFile,

@@ -10,6 +10,8 @@ import { startDaemon } from '../edge/start-daemon.ts';
 export interface CredentialOptions {
   readonly credentialsFile?: string;
   readonly instanceRole?: boolean;
+  /** Set for an off-site place, which may be a folder or an SFTP server instead of an S3 bucket. */
+  readonly url?: string;
 }
 
 const INPUT_LIMIT_BYTES = 16_000;
@@ -35,9 +37,15 @@ export async function credentialsOf(
   options: CredentialOptions,
   hasKey: boolean,
 ): Promise<Answer<Pick<OffsiteInitRequest, 'credentials'>>> {
+  const url = options.url?.trim() ?? '';
+  if (url.startsWith('/')) return answered({});
   if (options.instanceRole === true) return answered({ credentials: 'instance-role' });
   if (options.credentialsFile !== undefined) {
     return answered({ credentials: { file: resolve(environment.directory, options.credentialsFile) } });
+  }
+  if (url.startsWith('sftp:')) {
+    const remedy = 'Add --credentials-file FILE, with a private ssh key that the server accepts.';
+    return hasKey ? answered({}) : decline('bucket-credentials-unusable', 'No ssh key was given.', { remedy });
   }
   const id = await environment.ask(`The bucket’s access key id${hasKey ? ' (Enter keeps the present key)' : ''}: `);
   // Without a terminal there is no prompt, and standard input is a credentials file.

@@ -4,17 +4,18 @@ import { collect, targetName } from '../program/arguments.ts';
 import { orHere } from '../program/here.ts';
 import { type Finish, reason } from '../program/options.ts';
 
-const URL = 'an S3 bucket, such as https://s3.example.org/BUCKET';
+const URL = 'an S3 bucket such as https://s3.example.org/BUCKET, sftp://USER@HOST/DIRECTORY, or an absolute path';
 const KEY = 'the file with the secret age key';
 const ACCESS_HELP = `
-The bucket's key is asked for, or read from standard input as lines AWS_ACCESS_KEY_ID=… and AWS_SECRET_ACCESS_KEY=….`;
+The bucket's key is asked for, or read from standard input as lines AWS_ACCESS_KEY_ID=… and AWS_SECRET_ACCESS_KEY=….
+For SFTP, the key is a private ssh key. A folder needs none.`;
 
 const withAccess = (command: Command): Command =>
   command
     .argument('<url>', URL)
     .option(
       '--credentials-file <file>',
-      'read the bucket’s key from this file of AWS_ACCESS_KEY_ID=… and AWS_SECRET_ACCESS_KEY=… lines',
+      'read the bucket’s key from this file of AWS_ACCESS_KEY_ID=… and AWS_SECRET_ACCESS_KEY=… lines, or the ssh key for SFTP',
     )
     .addOption(new Option('--instance-role', 'use the role of this EC2 instance').conflicts('credentialsFile'))
     .option('--ca-file <file>', 'the PEM file of the store’s private certificate authority')
@@ -22,12 +23,20 @@ const withAccess = (command: Command): Command =>
 
 /** The commands that upload backups to a bucket and restore them. */
 export function offsiteCommands(idunn: Command, environment: Environment, finish: Finish): void {
-  const offsite = idunn.command('offsite').description('keep encrypted backups in an S3 bucket, and restore from it');
+  const offsite = idunn
+    .command('offsite')
+    .description('keep encrypted backups in S3, SFTP or a folder, and restore from there');
   withAccess(offsite.command('init').description('test a bucket, make a key, and send all backups there from now on'))
     .option('--key <file>', `${KEY}; it is made if it is missing (default: ~/idunn-offsite.key)`)
-    .option('--recipient <age1…>', 'encrypt to this public age key, and make none; may be repeated', collect)
+    .option('--recipient <age1…>', 'encrypt with age to this public key, and make none; may be repeated', collect)
+    .addOption(
+      new Option(
+        '--format <format>',
+        'restic uploads changes hourly, age whole backups daily (default: the present one, else restic)',
+      ).choices(['restic', 'age']),
+    )
     .action(async (url: string, _options, command: Command) => {
-      const { offsiteInit } = await import('./commands.ts');
+      const { offsiteInit } = await import('./init.ts');
       finish(await offsiteInit(environment, url, command.optsWithGlobals()));
     });
   offsite

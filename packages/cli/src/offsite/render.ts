@@ -10,9 +10,10 @@ import { table } from '../render/table.ts';
 
 const successLabel = (what: string, style: Style): string => style.good(`${signsOf(style).yes} ${what}:`);
 
-function scheduleText({ schedule: { cron, timeZone, keepDays, nextAt } }: Offsite): string {
+function scheduleText({ format, schedule: { cron, timeZone, keepDays, nextAt } }: Offsite): string {
   const next = nextAt === null ? '' : ` The next is at ${dateTimeOf(nextAt)}.`;
-  return `Scheduled at "${cron}" (${timeZone}), keeping the backups of ${plural(keepDays, 'day')}.${next}`;
+  const how = format === 'restic' ? ' with restic' : '';
+  return `Scheduled at "${cron}" (${timeZone})${how}, keeping the backups of ${plural(keepDays, 'day')}.${next}`;
 }
 
 const lackLines = ({ lacks }: Offsite, style: Style): string[] =>
@@ -27,12 +28,15 @@ export function renderInit(
   }: { readonly keyFile: string | null; readonly isNew: boolean; readonly changesKey: boolean },
   style: Style,
 ): string[] {
+  const isRestic = offsite.format === 'restic';
   return [
     `${successLabel('tested', style)} backups go to ${printable(offsite.bucket)}, as [offsite] of fleet.toml says`,
     scheduleText(offsite),
-    ...(isNew
+    ...(offsite.notes ?? []).map((note) => `${style.note('note:')} ${printable(note)}`),
+    ...(isNew && !isRestic
       ? ['Idunn now uploads its scheduled backups. To include the latest writes, run idunn offsite backup.']
       : []),
+    ...(isRestic ? ['The first backup uploads everything, and later ones only what has changed.'] : []),
     'idunn offsite list shows what has arrived.',
     ...lackLines(offsite, style),
     ...(changesKey
@@ -47,6 +51,7 @@ export function renderInit(
           '',
           `${style.bold('Without the key, nobody can open the backups.')} It is in ${printable(keyFile)}.`,
           'Copy it into your password manager, with the bucket’s access key. The server does not need the file.',
+          ...(isRestic ? ['The server keeps restic’s password, so it can read its own backups.'] : []),
         ]),
   ];
 }
@@ -62,8 +67,11 @@ export function renderOffsite(offsite: Offsite, style: Style): string[] {
       backup.name,
     ].map(printable),
   );
+  const sharingNote = `Backups in restic/${source} share their data, so they need less than these sizes.`;
+  const hasSnapshots = backups.some(({ snapshot }) => snapshot !== undefined);
   return [
     ...(rows.length === 0 ? [`${printable(bucket)} holds no backup of this fleet yet.`] : table([head, ...rows])),
+    ...(hasSnapshots ? [style.dim(printable(sharingNote))] : []),
     ...waiting.map((file) => `${style.note('waits for its upload:')} ${printable(file)}`),
     ...lackLines(offsite, style),
     scheduleText(offsite),

@@ -1,6 +1,7 @@
 // Reads the input that all forms of `idunn offsite restore` share: options, secret key and bucket credentials.
 import { resolve } from 'node:path';
 import { type Answer, answered, type NamedBucket } from '@idunn/client';
+import { resticPasswordOf } from '@idunn/client/words';
 import { type CommonOptions, type Context, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
@@ -68,11 +69,11 @@ async function namedBucket(
   url: string,
   options: OffsiteRestoreOptions,
 ): Promise<Answer<NamedBucket>> {
-  const given = await copiedCredentials(environment, options, false);
+  const given = await copiedCredentials(environment, { ...options, url }, false);
   if (!given.ok) return given;
   const { credentials = { text: '' } } = given.value;
   const location = {
-    url,
+    url: url.trim(),
     ...(options.caFile === undefined ? {} : { caFile: resolve(environment.directory, options.caFile) }),
   };
   return answered({ ...location, credentials });
@@ -80,16 +81,18 @@ async function namedBucket(
 
 /**
  * Sets up off-site backups with the credentials of this restore. The old machine's bucket key may be revoked, or stored
- * in a file that was lost with the machine.
+ * in a file that was lost with the machine. `usesRestic` gives the format to a fleet that has no set-up yet.
  */
 export async function resumeUploads(
   { client, environment }: Context,
-  { bucket, recipients }: RestoreAccess,
+  { bucket, recipients, keys }: RestoreAccess,
+  usesRestic = false,
 ): Promise<void> {
   const request = { bucket: bucket.url, credentials: bucket.credentials, caFile: bucket.caFile ?? null };
   const firstAttempt = await client.initOffsite(request);
   const needsKey = !firstAttempt.ok && firstAttempt.refusal.code === 'offsite-key-needed';
-  const resumed = needsKey ? await client.initOffsite({ ...request, recipients: [...recipients] }) : firstAttempt;
+  const key = { recipients: [...recipients], ...(usesRestic && { password: await resticPasswordOf(keys[0] ?? '') }) };
+  const resumed = needsKey ? await client.initOffsite({ ...request, ...key }) : firstAttempt;
   if (resumed.ok) return;
   const why = printable(resumed.refusal.reason);
   environment.err.write(`New backups may not reach the bucket. ${why} Run idunn offsite init afterwards.\n`);

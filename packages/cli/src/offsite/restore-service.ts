@@ -92,7 +92,8 @@ async function fromOtherFleet(
   if (!marked.ok) return marked;
   // Set up uploads only if the fleet has no bucket yet. The `offsite` call also makes the daemon reread its markers.
   const offsite = await client.offsite();
-  if (!offsite.ok && offsite.refusal.code === 'offsite-not-configured') await resumeUploads(context, access);
+  if (!offsite.ok && offsite.refusal.code === 'offsite-not-configured')
+    await resumeUploads(context, access, found.fleet.snapshot !== undefined);
 
   const results = await bringBack(context, planned.value, {
     fetch: (backup) => maintain(fleet, 'fetchForRecovery', { bucket, keys, service, backup }),

@@ -68,7 +68,7 @@ const ONLY_WITH: Readonly<Record<string, readonly string[]>> = {
     'timeout',
     'plain',
   ],
-  'offsite init': ['key', 'recipient', 'instanceRole', 'credentialsFile'],
+  'offsite init': ['key', 'recipient', 'format', 'instanceRole', 'credentialsFile'],
   'region init': ['address', 'machine', 'name', 'instanceRole', 'autoScalingGroup'],
   'region join': ['address', 'machine', 'docker', 'yes'],
   remove: ['confirm', 'withParts', 'deleteState', 'backup', 'reason', 'operationId', 'detach', 'timeout', 'plain'],

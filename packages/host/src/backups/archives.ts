@@ -42,14 +42,24 @@ export function newArchiveFile(to: string, name: string): Outcome<string> {
   return existsSync(dirname(file)) ? ok(file) : unwritable(file, 'its directory does not exist');
 }
 
+interface PackOrder {
+  readonly copy: string;
+  readonly draft: string;
+  readonly file: string;
+  readonly facts: BackupFacts;
+  /** The copy is a project's, whose backup keeps every owner, mode, name and link. */
+  readonly isExact?: boolean;
+}
+
 /** Packs the directory `copy` into `draft`, and renames that to `file` once `check` has passed. */
 export async function packArchive(
   context: ArchiveContext,
-  { copy, draft, file, facts }: Readonly<{ copy: string; draft: string; file: string; facts: BackupFacts }>,
+  { copy, draft, file, facts, isExact = false }: PackOrder,
   check: () => Promise<Outcome<unknown>>,
 ): Promise<Outcome<BackupFile>> {
   await writeFile(draft, '', { flag: 'wx', mode: 0o600 });
-  const packed = await runArchiver({ kind: 'pack', copy, file: draft, facts }, copyContext(context));
+  const how = isExact ? ({ kind: 'pack-exact' } as const) : ({ kind: 'pack' } as const);
+  const packed = await runArchiver({ ...how, copy, file: draft, facts }, copyContext(context));
   if (!packed.ok) return packed;
   const checked = await check();
   if (!checked.ok) return checked;

@@ -26,7 +26,13 @@ import {
 import { checkReadable, type InBackground, inForeground } from '@idunn/system';
 import type { DriverBackups } from '../drivers/port.ts';
 import { type HostOptions } from '../options.ts';
-import { type AssembleBackup, type BackupLocation, type HostBackupRequest, type HostBackups } from './port.ts';
+import {
+  type AssembleBackup,
+  type BackupLocation,
+  type HostBackupRequest,
+  type HostBackups,
+  type WithStateCopy,
+} from './port.ts';
 
 export interface OpenedBackups {
   readonly backups: HostBackups & DriverBackups;
@@ -38,6 +44,9 @@ export interface OpenedBackups {
     root: NonNullable<TakeRequest['root']>,
     ...asked: Parameters<HostBackups['take']>
   ) => ReturnType<HostBackups['take']>;
+  readonly withCopy: WithStateCopy;
+  /** Like `withCopy`, with a store that holds all of the service's data. */
+  readonly withCopyFrom: (root: NonNullable<TakeRequest['root']>) => WithStateCopy;
 }
 
 /** Creates the ports that back up and restore the states of this machine, and the driver behind both. */
@@ -66,16 +75,20 @@ export function openBackups(
     return isFile ? to : join(to ?? (await prepareBackupDirectory(directories, request)), fileNameOf(about));
   }
 
+  function copyRequestOf({ snapshotFrom, snapshots, ...request }: HostBackupRequest) {
+    const lacks = otherDatabases(request.launch, secrets, snapshots);
+    const root = snapshotFrom && { root: redisSnapshot(snapshotFrom, secrets) };
+    // An app that has stored nothing yet still needs a backup, because a restore finds the snapshots by it.
+    const mayBeEmpty = snapshots !== undefined && existsSync(request.state.root);
+    return { ...request, ...root, lacks, mayBeEmpty };
+  }
+
   let reads = 0;
   const backups: OpenedBackups['backups'] = {
-    take: ({ snapshotFrom, snapshots, ...request }, signal) =>
-      inBackground('backup', signal, (stop) => {
-        const lacks = otherDatabases(request.launch, secrets, snapshots);
-        const root = snapshotFrom && { root: redisSnapshot(snapshotFrom, secrets) };
-        // An app that has stored nothing yet still needs a backup, because a restore finds the snapshots by it.
-        const mayBeEmpty = snapshots !== undefined && existsSync(request.state.root);
-        return driver.take({ ...request, ...root, file: fileFor(request), lacks, mayBeEmpty }, stop);
-      }),
+    take: (request, signal) =>
+      inBackground('backup', signal, (stop) =>
+        driver.take({ ...copyRequestOf(request), file: fileFor(request) }, stop),
+      ),
     check: (_target, request, signal) => inBackground('verification', signal, (stop) => driver.check(request, stop)),
     browse: driver.browse,
     copyPath: driver.copyPath,
@@ -111,7 +124,13 @@ export function openBackups(
     inBackground('backup', signal, (stop) => driver.take({ ...request, root, file: fileFor(request) }, stop), {
       directories: [request.state.root],
     });
-  return { backups, assemble, takeFrom, restore: driver, driver };
+  const withCopy: WithStateCopy = (request, signal, use) =>
+    inBackground('backup', signal, (stop) => driver.withCopy(copyRequestOf(request), stop, use));
+  const withCopyFrom: OpenedBackups['withCopyFrom'] = (root) => (request, signal, use) =>
+    inBackground('backup', signal, (stop) => driver.withCopy({ ...request, root }, stop, use), {
+      directories: [request.state.root],
+    });
+  return { backups, assemble, takeFrom, withCopy, withCopyFrom, restore: driver, driver };
 }
 
 async function assertBackupOf(target: string, file: string): Promise<void> {

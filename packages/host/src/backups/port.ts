@@ -2,6 +2,7 @@ import type { BackupTrialRunner } from '@idunn/drivers';
 import type { Digest, Outcome } from '@idunn/kernel';
 import type {
   AssembleRequest,
+  BackupFacts,
   BackupFile,
   BackupListing,
   BackupUploadOrder,
@@ -72,6 +73,14 @@ export interface HostBackups {
   /** Deletes what a restore unpacked, after its transaction has ended. */
   discard(transaction: string): Promise<void>;
 }
+
+/** Copies a state as `take` does, and lets `use` read the copy. `BackupDriver.withCopy` has the details. */
+export type WithStateCopy = <T>(
+  request: HostBackupRequest,
+  signal: AbortSignal,
+  use: CopyReader<T>,
+) => Promise<Outcome<T>>;
+export type CopyReader<T> = (directory: string, facts: BackupFacts, signal: AbortSignal) => Promise<Outcome<T>>;
 
 /** Makes a backup from stores that the caller fetches. It replaces a file of the same `name` at the location. */
 export type AssembleBackup = (

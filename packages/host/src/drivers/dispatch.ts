@@ -94,6 +94,7 @@ export const dispatchLinuxDrivers = ({
     open: (request, signal, use) => ofPlan(request.plan).trials.open(request, signal, use),
   },
   scrubBackup: (request, ...rest) => ofPlan(request.plan).scrubBackup(request, ...rest),
+  withCopy: (request, ...rest) => ofPlan({ state: request.state }).withCopy(request, ...rest),
   backups: {
     take: (request, signal) => ofPlan({ state: request.state }).backups.take(request, signal),
     check: (target, request, signal) => ofPlan({ state: request.state }).backups.check(target, request, signal),

@@ -3,7 +3,7 @@
 import type { ChannelPort, CompanionPort, MigrationPort, PodPort, RestorePort, WorkloadPort } from '@idunn/authority';
 import type { LaunchContract, StateContract } from '@idunn/config';
 import type { BackupTrialRunner, LookPort, ScrubBackup } from '@idunn/drivers';
-import type { HostBackups } from '../backups/port.ts';
+import type { HostBackups, WithStateCopy } from '../backups/port.ts';
 import type { ExecPort } from '../exec/port.ts';
 import type { HostUpkeep } from '../upkeep/port.ts';
 
@@ -53,6 +53,7 @@ export interface LinuxServiceDriver {
   readonly trials: Required<BackupTrialRunner>;
   readonly scrubBackup: ScrubBackup;
   readonly backups: DriverBackups;
+  readonly withCopy: WithStateCopy;
   readonly restore: Required<RestorePort>;
 }
 

@@ -3,7 +3,7 @@ import type { ChannelPort, CompanionPort, RestorePort, WorkloadPort } from '@idu
 import { absent, refusal, refused } from '@idunn/kernel';
 import type { ExecPort } from '../exec/port.ts';
 import type { openMigration } from '../migration/migration.ts';
-import type { DriverBackups, DriverUpkeep, DriverWorkload, LinuxServiceDriver, ServiceDriver } from './port.ts';
+import type { DriverUpkeep, DriverWorkload, LinuxServiceDriver, ServiceDriver } from './port.ts';
 
 export const programDriver = (workload: WorkloadPort, channel: ChannelPort, upkeep: DriverUpkeep): ServiceDriver => ({
   workload: completeWorkload(workload),
@@ -38,7 +38,7 @@ export const companionsOf = ({ startCompanion, stopCompanions, companions }: Wor
 
 export const linuxProgramDriver = (
   migrations: ReturnType<typeof openMigration>,
-  ports: { readonly exec: ExecPort; readonly backups: DriverBackups; readonly restore: RestorePort },
+  ports: Pick<LinuxServiceDriver, 'backups' | 'withCopy'> & { readonly exec: ExecPort; readonly restore: RestorePort },
 ): LinuxServiceDriver => ({
   ...ports,
   migration: {

@@ -1,8 +1,8 @@
 // The snapshots, backups and restores of Compose projects.
 import type { MigrationGrant } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
-import { messageOf, type Outcome, restoreSourceOf } from '@idunn/kernel';
-import type { SqliteLease } from '@idunn/stores';
+import { type Digest, messageOf, type Outcome, restoreSourceOf } from '@idunn/kernel';
+import type { SqliteLease, StorePort } from '@idunn/stores';
 import { directoryFinder, type OpenedBackups } from '../backups/backups.ts';
 import type { LinuxServiceDriver } from '../drivers/port.ts';
 import type { HostOptions } from '../options.ts';
@@ -29,7 +29,7 @@ const isFreshRoot = ({ migrations, upgrades }: MigrationGrant): boolean =>
 export function openProjectData(
   projects: Projects,
   { directories, timers, warn }: Pick<HostOptions, 'directories' | 'timers' | 'warn'>,
-  { driver: backup, takeFrom }: OpenedBackups,
+  { driver: backup, takeFrom, withCopyFrom }: OpenedBackups,
   lease: SqliteLease,
 ): ProjectData {
   const report = (error: unknown): void => warn('compose', messageOf(error));
@@ -76,15 +76,14 @@ export function openProjectData(
     moveIn: (request, signal) => load().then(({ driver, context }) => driver.moveIn(context, request, signal)),
   });
 
+  // A backup must join the queue at once, so that a later deployment waits for it. The driver is therefore loaded only
+  // when the backup's turn comes.
+  const storeOf = (release: Digest | undefined): Pick<StorePort, 'snapshot'> => ({
+    snapshot: async (...asked) => (await load()).store.storeOf(release).snapshot(...asked),
+  });
+
   const backupsOf = (files: DataDriver['backups']): DataDriver['backups'] => ({
-    // The backup must join the queue at once, so that a later deployment waits for it. The driver is therefore loaded
-    // only when the backup's turn comes.
-    take: ({ release, ...request }, signal) =>
-      takeFrom(
-        { snapshot: async (...asked) => (await load()).store.storeOf(release).snapshot(...asked) },
-        request,
-        signal,
-      ),
+    take: ({ release, ...request }, signal) => takeFrom(storeOf(release), request, signal),
     check: (target, request, signal) =>
       reading(target, request.file, signal, () => files.check(target, request, signal)),
     browse: (request, signal) =>
@@ -105,6 +104,7 @@ export function openProjectData(
       migration: migrationOf(files.migration),
       looks: { run: (...request) => load().then(({ driver, context }) => driver.lookAtProject(context, ...request)) },
       backups: backupsOf(files.backups),
+      withCopy: ({ release, ...request }, ...rest) => withCopyFrom(storeOf(release))(request, ...rest),
       trials: {
         tryOut: (request, signal) =>
           load().then(({ driver, store }) => driver.tryProjectBackup(store, request, signal)),

@@ -10,7 +10,7 @@ export const offsiteErrors = entries({
     remedy: 'Name a public age key; idunn offsite init makes one.',
   }),
   'offsite-key-unusable': userFinal({
-    reason: 'The age key cannot be used, or does not open the backup.',
+    reason: 'The key cannot be used, or does not open the backup.',
     remedy: 'Use the key file that idunn offsite init or age-keygen wrote. A public key begins with age1.',
   }),
   'offsite-backup-missing': userFinal({

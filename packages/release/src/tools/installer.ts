@@ -79,12 +79,24 @@ const published = z.object({
 });
 const packument = z.object({ versions: z.record(z.string(), published) });
 
+/** A package of conda-forge with one static program of the same name. `file` pins it by its hash. */
+interface ProgramPackage {
+  readonly name: string;
+  readonly version: string;
+  readonly file?: string;
+}
+
+interface ProgramInstaller {
+  /** Returns the path of the synced program, which lies in the installer's directory. */
+  installProgram(program: ProgramPackage): Promise<Outcome<string>>;
+}
+
 /** Installs from conda-forge with micromamba, and from npm. No script of a package runs. */
 export async function openInstaller(
   work: string,
   environment: Readonly<Record<string, string | undefined>>,
   signal: AbortSignal,
-): Promise<ToolInstaller> {
+): Promise<ToolInstaller & ProgramInstaller> {
   const mirrors = await openMirrors(environment, signal);
   const env = { ...mirrors.variables, PATH: '/usr/bin:/bin', HOME: work, MAMBA_ROOT_PREFIX: join(work, 'conda') };
 
@@ -208,6 +220,14 @@ export async function openInstaller(
     return ok('installed');
   }
 
+  async function installProgram({ name, version, file }: ProgramPackage): Promise<Outcome<string>> {
+    const [prefix, list] = [join(work, name), join(work, `${name}.txt`)];
+    await writeFile(list, file === undefined ? `${name}==${version}\n` : `@EXPLICIT\n${mirrors.conda}/${file}\n`);
+    await micromamba('create', '--quiet', '--skip-run-link-scripts', '--prefix', prefix, '--file', list);
+    await run('sync', join(prefix, 'bin', name));
+    return ok(join(prefix, 'bin', name));
+  }
+
   /**
    * Whether micromamba has downloaded a package. It reports no progress without a terminal, so this looks into its
    * cache, where the path follows the channel's URL.
@@ -234,6 +254,7 @@ export async function openInstaller(
     });
 
   return {
+    installProgram: (program) => orRefusal(`${program.name} ${program.version}`, installProgram(program)),
     resolve(name, asked) {
       const conda = CONDA[name];
       const found = conda ? fromConda(name, asked, conda) : fromNpm(name, asked, npmPackage(name, asked));

@@ -1,3 +1,4 @@
+import { GetObjectLockConfigurationCommand } from '@aws-sdk/client-s3';
 import { type Outcome, ok, refused } from '@idunn/kernel';
 import type { BlobBucket, Listed } from '@idunn/region';
 import { blobsOf, PART_SIZES, type PartSizes } from './blobs.ts';
@@ -17,6 +18,8 @@ export interface S3Bucket extends BlobBucket {
   test(size: RaceSize): Promise<Outcome<RaceSize>>;
   /** Like `list`, but a failure is a refusal that says what to fix. */
   objects(prefix: string): Promise<Outcome<readonly Listed[]>>;
+  /** False also if the store or the key does not tell. */
+  hasObjectLock(): Promise<boolean>;
   /** Closes the connections. */
   close(): void;
 }
@@ -55,6 +58,11 @@ export async function createBucket(settings: BucketSettings, limits: BucketLimit
       if (failure !== null) return refused(failure);
       return removed.ok ? ok(size) : removed;
     },
+    hasObjectLock: () =>
+      connection.records.send(new GetObjectLockConfigurationCommand({ Bucket: location.bucket })).then(
+        (answer) => answer.ObjectLockConfiguration?.ObjectLockEnabled === 'Enabled',
+        () => false,
+      ),
     close() {
       connection.records.destroy();
       connection.blobs.destroy();

@@ -5,4 +5,4 @@ export { type BucketKey, credentialsText, parseCredentials, readCredentialsFile 
 export { type BucketLocation, parseBucketUrl } from './location.ts';
 export { bucketPolicy, recordsPolicy } from './policy.ts';
 export { RACE_AT_INIT, RACE_AT_START, type RaceSize } from './race-test.ts';
-export type { BucketSettings } from './settings.ts';
+export { type BucketSettings, readKey } from './settings.ts';

@@ -84,6 +84,9 @@ export async function copyState(
   return ok({ facts, copy: exactCopy ?? inScratch(directory), isExact: exactCopy !== undefined, parts });
 }
 
+/** Whether these are the facts of a copy that has `isExact`. */
+export const isOfExactCopy = ({ project }: BackupFacts): boolean => project !== undefined;
+
 /** Nothing else uses a copy in a scratch directory, and it is deleted with that directory. */
 const inScratch = (directory: string): HeldCopy => ({
   read: (signal, work) => work(directory, signal),

@@ -45,7 +45,7 @@ export interface BackupDriver extends RestorePort {
    * again, as `HeldCopy.read` describes.
    */
   withCopy<T>(
-    request: Omit<StateCopyRequest, 'shared'>,
+    request: Omit<StateCopyRequest, 'shared' | 'lacks'> & { readonly lacks?: Promise<readonly string[]> },
     signal: AbortSignal,
     use: (directory: string, facts: BackupFacts, signal: AbortSignal) => Promise<Outcome<T>>,
   ): Promise<Outcome<T>>;
@@ -103,7 +103,8 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
       const signal = orClosed(outer);
       try {
         await scratch.begin(request.id);
-        const copied = await copyState({ scratch, ...deps }, request, signal);
+        const lacks = (await request.lacks) ?? [];
+        const copied = await copyState({ scratch, ...deps }, { ...request, lacks }, signal);
         if (!copied.ok) return copied;
         endTurn();
         await using copy = copied.value.copy;

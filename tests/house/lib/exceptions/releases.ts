@@ -7,6 +7,7 @@ export const RELEASES: readonly Exception[] = [
   { path: `${release}/adapters/binding-file.ts`, rule: 'write', because: 'writes a binding, and its policy' },
   { path: `${release}/adapters/release-check.ts`, rule: 'write', because: 'moves added files out of a release' },
   { path: `${release}/tools/installer.ts`, rule: 'write', because: 'unpacks languages and package tools' },
+  { path: `${release}/tools/restic.ts`, rule: 'write', because: 'installs restic' },
   { path: `${release}/tools/store.ts`, rule: 'write', because: 'keeps tools and their pins' },
   { path: `${release}/cache/entries.ts`, rule: 'write', because: 'keeps the results of steps' },
   { path: `${release}/cache/last-build.ts`, rule: 'write', because: 'remembers the last build' },

@@ -189,7 +189,7 @@ export const ROUTES: Readonly<Record<string, PageRole | ((request: Routed) => Re
     'POST /v1/targets/:target/webhook': only('rotate'),
     'POST /v1/targets/:target/delete': only('deleteState reason'),
     // A session brings the bucket's key itself, and cannot use a file or the role of the machine.
-    'POST /v1/offsite': only('bucket credentials recipients', ({ body }) =>
+    'POST /v1/offsite': only('bucket credentials recipients password', ({ body }) =>
       Object.keys(body['credentials'] ?? {}).join() === 'text' ? 'operate' : null,
     ),
     'POST /v1/offsite/backups': only('reason'),

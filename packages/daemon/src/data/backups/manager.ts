@@ -2,7 +2,6 @@ import {
   askedEntry,
   backupVersionOf,
   type EngineApi,
-  isBeingRestored,
   lastServed,
   type MigrationBackup,
   type MigrationGrant,
@@ -10,7 +9,7 @@ import {
   type Requester,
 } from '@idunn/authority';
 import { codeVersionOf, type Plan, type StateContract } from '@idunn/config';
-import type { HostBackups, LocatedBackups } from '@idunn/host';
+import type { CopyReader, HostBackupRequest, HostBackups, LocatedBackups } from '@idunn/host';
 import { type Digest, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import {
@@ -27,6 +26,7 @@ import { backupOfServer, onlyDataIn, snapshotParts } from '../../core/fleet/apps
 import { readDataRecords, readRecord, readServicePlan } from '../../core/records.ts';
 import { asRefused, notAttached, whyMachineRefuses } from '../../hosts/machines/refusals.ts';
 import { type BackupSettings, backupSettings } from './settings.ts';
+import { whyUnfitToCopy } from './unfit-data.ts';
 import { whyOnlyWithApp } from './with-parts.ts';
 
 export const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
@@ -201,13 +201,44 @@ export class BackupKeeper {
     return lists.flatMap((listed) => (listed.ok ? listed.value.backups : []));
   }
 
-  async #take(
-    order: BackupOrder,
+  /** Lets `use` read a consistent copy of one service of this machine. It leaves no file and no history. */
+  withCopy<T>(target: string, occasion: Occasion, signal: AbortSignal, use: CopyReader<T>): Promise<Outcome<T>> {
+    const order = { target, kind: 'scheduled', by: IDUNN } as const;
+    return this.#request(order, signal, this.settingsOf(target), occasion, async (request, backups) => {
+      const { withCopy, backups: own } = this.#drivers.hosts.local;
+      if (withCopy === undefined || backups !== own)
+        return refused(refusal('backup-failed', `The data of ${target} is not on this machine yet.`));
+      return withCopy(request, signal, async (...copy) => {
+        const goneMeanwhile = await this.#engine?.whyStateGone(target, request.state);
+        return goneMeanwhile ? refused(goneMeanwhile) : use(...copy);
+      });
+    });
+  }
+
+  #take(order: BackupOrder, signal: AbortSignal, settings: BackupSettings, occasion: Occasion) {
+    const { target, kind, by } = order;
+    return this.#request<BackupFile>(order, signal, settings, occasion, async (request, backups) => {
+      const taken = await backups.take(request, signal);
+      if (!taken.ok) return taken;
+      const { file, bytes, manifest } = taken.value;
+      const goneMeanwhile = await this.#engine?.whyStateGone(target, request.state);
+      if (goneMeanwhile) return backups.remove(target, file).then(() => refused(goneMeanwhile));
+      // A scheduled backup has no caller who would see its warnings.
+      const findings = kind === 'scheduled' ? [...manifest.flaws, ...(manifest.warnings ?? [])] : [];
+      if (findings.length > 0) this.#context.log.warn({ part: 'backups', target, findings }, `${file} has notes`);
+      await this.record(by, 'backup.taken', target, { file, bytes, digest: manifest.digest });
+      return taken;
+    });
+  }
+
+  /** Checks that a state may be copied now, and gives `work` the request for its host. */
+  async #request<T>(
+    { target, kind, by, to }: BackupOrder,
     signal: AbortSignal,
     { location }: BackupSettings,
     { takenAt, isWithApp, ...snapshots }: Occasion,
-  ): Promise<Outcome<BackupFile>> {
-    const { target, kind, by, to } = order;
+    work: (request: HostBackupRequest, backups: HostBackups) => Promise<Outcome<T>>,
+  ): Promise<Outcome<T>> {
     const { ids } = this.#context.machine;
     const plan = await this.planOf(target, signal);
     if (!plan.ok) return plan;
@@ -218,19 +249,11 @@ export class BackupKeeper {
     if (gone) return refused(gone);
 
     const build = await this.#projectBuild(plan.value);
-    // A copy of a half-migrated state would pass for a good backup, and in time displace the good ones.
     // Nothing is awaited between this read and the call of the host, so a later migration waits for the copy.
     const records = await readDataRecords(this.#context.store, target);
     const record = records?.target ?? null;
-    const cut = record?.cut;
-    if (cut?.whole === false) {
-      const reason = `The state of ${target} may be half migrated; ${cut.backup} holds it as it was before.`;
-      return refused(refusal('backup-failed', reason, { remedy: `idunn status ${target} shows the migration.` }));
-    }
-    if (records !== null && isBeingRestored(records)) {
-      const remedy = `Try again when it has ended; idunn status ${target} shows it.`;
-      return refused(refusal('backup-failed', `A restore is replacing the data of ${target}.`, { remedy }));
-    }
+    const unfit = whyUnfitToCopy(target, records);
+    if (unfit !== null) return refused(unfit);
 
     const version = { revision: source.commit, ...(records && backupVersionOf(records)) };
     const about = { fleet, target, kind, takenAt, actor: by.actor, reason: by.reason ?? null, ...version };
@@ -241,18 +264,7 @@ export class BackupKeeper {
     const needsServerSnapshot = isLive && backupOfServer(currentFleet.bindings.get(target)?.binding) === 'snapshot';
     const server = needsServerSnapshot && route !== null && { snapshotFrom: route.listen };
     const request = { id: ids.fresh('backup'), ...location, state, launch, about, isLive, ...server, ...snapshots };
-    const hostRequest = { ...request, ...(to !== undefined && { to }), ...build };
-
-    const taken = await backups.value.take(hostRequest, signal);
-    if (!taken.ok) return taken;
-    const { file, bytes, manifest } = taken.value;
-    const goneMeanwhile = await this.#engine?.whyStateGone(target, state);
-    if (goneMeanwhile) return backups.value.remove(target, file).then(() => refused(goneMeanwhile));
-    // A scheduled backup has no caller who would see its warnings.
-    const findings = kind === 'scheduled' ? [...manifest.flaws, ...(manifest.warnings ?? [])] : [];
-    if (findings.length > 0) this.#context.log.warn({ part: 'backups', target, findings }, `${file} has notes`);
-    await this.record(by, 'backup.taken', target, { file, bytes, digest: manifest.digest });
-    return taken;
+    return work({ ...request, ...(to !== undefined && { to }), ...build }, backups.value);
   }
 
   async check(target: string, file: string, signal: AbortSignal): Promise<Outcome<BackupFile>> {

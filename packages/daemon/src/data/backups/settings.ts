@@ -34,8 +34,8 @@ export function backupSettings(target: string, binding?: Binding): BackupSetting
 }
 
 /**
- * The settings that the scheduler uses. A target without a schedule gets that of `[offsite]`. Failing that, a Redis
- * that is not backed up with an app is backed up daily.
+ * The settings that the scheduler uses. A target without a schedule gets that of `[offsite]`, or a daily one
+ * beside restic's own copies. Failing that, a Redis that is not backed up with an app is backed up daily.
  */
 export function scheduledSettings(settings: BackupSettings, fleet: Fleet, target: string): BackupSettings {
   const binding = fleet.bindings.get(target)?.binding;
@@ -43,7 +43,8 @@ export function scheduledSettings(settings: BackupSettings, fleet: Fleet, target
   if (settings.schedule !== null) return settings;
   if (fleet.offsite !== undefined && isCovered(fleet, target)) {
     const keep = binding?.state?.backup_keep ?? KEEP_WITH_BUCKET;
-    return { ...settings, schedule: fleet.offsite.schedule, keep, isImplied: true };
+    const schedule = fleet.offsite.format === 'restic' ? DAILY : fleet.offsite.schedule;
+    return { ...settings, schedule, keep, isImplied: true };
   }
   const isAlone = backupOfServer(binding) === 'snapshot' && binding?.preview_of === undefined;
   return isAlone ? { ...settings, schedule: DAILY, isImplied: true } : settings;

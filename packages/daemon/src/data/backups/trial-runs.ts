@@ -11,6 +11,7 @@ import { readRecord, readServicePlan } from '../../core/records.ts';
 import { asRefused, whyMachineRefuses } from '../../hosts/machines/refusals.ts';
 import { tooOldFor } from '../../hosts/machines/too-old.ts';
 import { isCovered } from '../offsite/settings.ts';
+import type { TryOffsiteCopy } from '../offsite/wiring.ts';
 import { type BackupKeeper, IDUNN } from './manager.ts';
 import type { TrialOrder } from './trials.ts';
 
@@ -18,6 +19,7 @@ export interface TrialContext {
   readonly context: DaemonContext;
   readonly hosts: Drivers['hosts'];
   readonly keeper: BackupKeeper;
+  readonly tryCopy: TryOffsiteCopy;
   readonly permit: EngineApi['releases']['permit'];
 }
 
@@ -70,7 +72,7 @@ export async function runTrial(
   const read = () => host.read(target, file);
   const offsite =
     hasOffsite && (result.outcome === 'verified' || result.outcome === 'loaded')
-      ? await (await import('../offsite/actions.ts')).compare(context, { target, name: basename(file), read }, signal)
+      ? await deps.tryCopy({ target, name: basename(file), read }, signal)
       : null;
 
   const triedAt = new Date(context.machine.clock.wallMs()).toISOString();

@@ -12,7 +12,7 @@ import type { Drivers } from '../../core/drivers.ts';
 import { serversOn } from '../../hosts/machines/servers.ts';
 import { localBackup } from '../offsite/local.ts';
 import type { BucketKnowledge } from '../offsite/marker-ports.ts';
-import { fileKeyPath, isCovered } from '../offsite/settings.ts';
+import { fileKeyPath, isCopiedByRestic, isCovered } from '../offsite/settings.ts';
 import type { OffsiteUploader } from '../offsite/uploader.ts';
 import { wireOffsite } from '../offsite/wiring.ts';
 import { awaitRestore } from './await-restore.ts';
@@ -42,30 +42,34 @@ export function wireBackups(
 } {
   const { fleet, machine } = context;
   const keeper = new BackupKeeper(context, drivers, engine);
-  const take: BackupKeeper['take'] = async (order, signal, settings) => {
-    await awaitRestore(context, engine, order.target, signal);
-    return whileAwake(order.target, () => keeper.take(order, signal, settings));
-  };
+  async function whenReady<T>(target: string, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
+    await awaitRestore(context, engine, target, signal);
+    return whileAwake(target, work);
+  }
+  const take: BackupKeeper['take'] = (order, signal, settings) =>
+    whenReady(order.target, signal, () => keeper.take(order, signal, settings));
   const look = (): void => scheduler.look();
   const settingsOf = (target: string) => scheduledSettings(keeper.settingsOf(target), fleet.last.fleet, target);
   const prune = async (target: string, newest: string, settings = settingsOf(target)): Promise<void> => {
     uploader.taken();
     // Keep backups that await their upload. A target with an invalid binding is assumed to go to the bucket too.
     const currentFleet = fleet.last.fleet;
-    const goesOffsite =
-      currentFleet.offsite !== undefined && (isCovered(currentFleet, target) || !currentFleet.bindings.has(target));
+    const isUploaded = isCovered(currentFleet, target) && !isCopiedByRestic(currentFleet, target);
+    const goesOffsite = currentFleet.offsite !== undefined && (isUploaded || !currentFleet.bindings.has(target));
     const scheduled = goesOffsite ? (await keeper.scheduled(target, settings)).map(localBackup) : [];
     const awaited = uploader.awaited(scheduled).map(({ file }) => file);
     await keeper.prune(target, settings, newest, 'scheduled', awaited);
     await keeper.pruneSnapshots(target, settings);
   };
 
-  const { parts: offsite, uploader } = wireOffsite(context, { ...drivers, ...bucket, keeper, look, prune }, engine);
+  const offsiteDeps = { ...drivers, ...bucket, keeper, look, prune, whenReady };
+  const { parts: offsite, uploader, tryCopy } = wireOffsite(context, offsiteDeps, engine);
   const log = (text: string): void => context.log.warn({ part: 'backups' }, text);
   const trialContext = {
     context,
     hosts: drivers.hosts,
     keeper,
+    tryCopy,
     permit: (build: Digest) => engine.releases.permit(build),
   };
   const trials = new BackupTrials({
@@ -148,6 +152,7 @@ export function wireBackups(
       const nextMs = schedule === null ? null : nextTime(schedule, machine.clock.wallMs());
       const nextAt = nextMs === null ? null : new Date(nextMs).toISOString();
       const { unprotected } = traitsOf((await keeper.servedPlan(target))?.state);
+      const hasOwnOffsiteCopies = isCopiedByRestic(fleet.last.fleet, target);
       return ok({
         schema: 'idunn.backups/v1',
         target,
@@ -155,9 +160,10 @@ export function wireBackups(
         schedule: schedule === null ? null : { ...schedule, keep, nextAt },
         ...partsOfListing(fleet.last.fleet, target),
         hasOffsite: isCovered(fleet.last.fleet, target),
+        ...(hasOwnOffsiteCopies && { hasOwnOffsiteCopies }),
         ...(unprotected.length > 0 && { unprotected: [...unprotected] }),
         backups: listed.value.backups.map((backup) => {
-          const isInBucket = uploader.holds(basename(backup.file));
+          const isInBucket = hasOwnOffsiteCopies ? null : uploader.holds(basename(backup.file));
           const trial = tried.get(backup.file);
           return {
             ...describeBackup(backup, snapshots),

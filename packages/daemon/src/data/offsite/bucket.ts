@@ -1,4 +1,5 @@
-// Backups in an S3 bucket. No write is conditional, so every store will do.
+// The backups and markers in the off-site place, which Idunn calls the bucket. No write is conditional, so every
+// store will do.
 import { createHash, randomUUID } from 'node:crypto';
 import { createWriteStream } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
@@ -8,29 +9,27 @@ import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import type { StoredBackup } from '@idunn/client';
 import { type Evidence, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type BucketSettings, createBucket, type S3Bucket } from '@idunn/replication/s3';
 import { decrypted, encrypted, encrypterFor, isWrongKey } from './age.ts';
 import { newestFirst, storedAs } from './layout.ts';
 import type { LocalBackup } from './local.ts';
 import { markerAt, markerObject, markersIn, type RestoreMarker, type StoredMarker } from './markers.ts';
-
-/** The timeout for one page of a listing. */
-const DEADLINE_MS = 30_000;
+import { openPlace } from './places/open.ts';
+import type { OffsitePlace, PlaceSettings } from './places/port.ts';
 
 export class OffsiteBucket {
-  readonly #bucket: S3Bucket;
+  readonly place: OffsitePlace;
 
-  private constructor(bucket: S3Bucket) {
-    this.#bucket = bucket;
+  private constructor(place: OffsitePlace) {
+    this.place = place;
   }
 
   /** Stays connected during `work`. An abort closes the connections. */
   static async use<T>(
-    settings: BucketSettings,
+    settings: PlaceSettings,
     work: (bucket: OffsiteBucket) => Promise<Outcome<T>>,
     signal?: AbortSignal,
   ): Promise<Outcome<T>> {
-    const made = await createBucket(settings, { deadlineMs: DEADLINE_MS });
+    const made = await openPlace(settings);
     if (!made.ok) return made;
     const close = (): void => made.value.close();
     signal?.addEventListener('abort', close);
@@ -46,12 +45,13 @@ export class OffsiteBucket {
   /** Writes, lists, reads and deletes one small object. */
   async test(): Promise<Outcome<unknown>> {
     const key = `idunn-test-${randomUUID()}`;
-    const written = await this.#bucket.upload(key, Readable.from([Buffer.from(key)]));
+    const created = await this.place.create();
+    const written = created.ok ? await this.place.upload(key, Readable.from([Buffer.from(key)])) : created;
     if (!written.ok) return written;
-    const listed = await this.#bucket.objects(key);
-    const read = known(await this.#bucket.download(key), key);
+    const listed = await this.place.find(key);
+    const read = known(await this.place.download(key), key);
     const content = read.ok ? await text(read.value) : null;
-    const removed = await this.#bucket.remove([key]);
+    const removed = await this.place.remove([key]);
     if (!listed.ok) return listed;
     if (!read.ok) return read;
     return content === key && listed.value.length === 1 ? removed : failed('The store does not show what was written.');
@@ -59,7 +59,7 @@ export class OffsiteBucket {
 
   /** The backups in one fleet's folder, or in all, newest first. */
   async list(fleet?: string): Promise<Outcome<readonly StoredBackup[]>> {
-    const listed = await this.#bucket.objects(fleet === undefined ? '' : `${fleet}/`);
+    const listed = await this.place.find(`${fleet ?? '*'}/*/*.tar.gz.*`);
     if (!listed.ok) return listed;
     return ok(newestFirst(listed.value.flatMap((one) => storedAs(one.key, one.bytes, one.modifiedMs) ?? [])));
   }
@@ -76,19 +76,19 @@ export class OffsiteBucket {
     const plain = read();
     const content = await encrypted(encrypter.value, plain);
     // A failed upload stops reading. The file must still be closed, on whichever machine it is.
-    const stored = await this.#bucket.upload(object, content, signal).finally(() => void plain.return(undefined));
-    const listed = stored.ok ? await this.#bucket.objects(object) : stored;
+    const stored = await this.place.upload(object, content, signal).finally(() => void plain.return(undefined));
+    const listed = stored.ok ? await this.place.find(object) : stored;
     if (!listed.ok) return listed;
     const [found, wanted] = [listed.value.find(({ key }) => key === object)?.bytes ?? 0, content.size(bytes)];
     if (found === wanted) return ok(content.fileKey);
     // Delete the object, so that it is not mistaken for a valid backup.
-    await this.#bucket.remove([object]);
+    await this.place.remove([object]);
     return failed(`The store shows ${found} of the ${wanted} bytes of ${object}.`);
   }
 
   /** The file gets its name once all of it was decrypted. */
   async download({ object }: StoredBackup, keys: readonly string[], file: string): Promise<Outcome<unknown>> {
-    const content = known(await this.#bucket.download(object), object);
+    const content = known(await this.place.download(object), object);
     if (!content.ok) return content;
     const draft = join(dirname(file), `.${basename(file)}.partial`);
     try {
@@ -113,7 +113,7 @@ export class OffsiteBucket {
 
   /** Fetches and decrypts an object, and keeps only the digest. `offsite-failed` says that the object is damaged. */
   async digestOf(object: string, fileKey: string): Promise<Outcome<string>> {
-    const content = known(await this.#bucket.download(object), object);
+    const content = known(await this.place.download(object), object);
     if (!content.ok) return content;
     const [bytes, transfer] = [content.value, { isBroken: false }];
     async function* watched(): AsyncGenerator<Uint8Array> {
@@ -135,21 +135,21 @@ export class OffsiteBucket {
 
   /** The markers in one fleet's folder, or in all. */
   async markers(fleet?: string): Promise<Outcome<readonly StoredMarker[]>> {
-    const listed = await this.#bucket.objects(fleet === undefined ? '' : markersIn(fleet));
+    const listed = await this.place.find(`${markersIn(fleet ?? '*')}*/from/*/to/*/*`);
     return listed.ok ? ok(listed.value.flatMap(({ key, modifiedMs }) => markerAt(key, modifiedMs) ?? [])) : listed;
   }
 
   mark(marker: RestoreMarker): Promise<Outcome<unknown>> {
     const content = `While this object exists, ${marker.from} does not run ${marker.target}.\n`;
-    return this.#bucket.upload(markerObject(marker), Readable.from([Buffer.from(content)]));
+    return this.place.upload(markerObject(marker), Readable.from([Buffer.from(content)]));
   }
 
   async unmark(markers: readonly RestoreMarker[]): Promise<Outcome<unknown>> {
-    return markers.length === 0 ? ok(null) : this.#bucket.remove(markers.map(markerObject));
+    return markers.length === 0 ? ok(null) : this.place.remove(markers.map(markerObject));
   }
 
   remove(backups: readonly StoredBackup[]): Promise<Outcome<unknown>> {
-    return this.#bucket.remove(backups.map(({ object }) => object));
+    return this.place.remove(backups.map(({ object }) => object));
   }
 }
 

@@ -2,6 +2,7 @@
 // chooses its recovery key can read them all.
 import { WHOLE_FLEET } from '@idunn/authority';
 import type { Offsite } from '@idunn/client';
+import { placeKindOf } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import type { FastifyRequest } from 'fastify';
 import type { OffsiteParts } from '../../access/api/deps.ts';
@@ -22,7 +23,11 @@ export async function initFromPage(
   offsite: OffsiteParts,
   { body, by }: Pick<ParsedRequest<'initOffsite'>, 'body' | 'by'>,
 ): Promise<Outcome<Offsite>> {
-  if (body.recipients !== undefined && (await context.fleet.read()).fleet.offsite !== undefined) {
+  if (placeKindOf(body.bucket.trim()) !== 's3') {
+    const remedy = 'The server’s owner can set up SFTP or a folder with `idunn offsite init`.';
+    return refused(refusal('role-insufficient', 'The dashboard sets up only S3 buckets.', { remedy }));
+  }
+  if ((body.recipients ?? body.password) !== undefined && (await context.fleet.read()).fleet.offsite !== undefined) {
     const remedy = 'The server’s owner can change it with `idunn offsite init`.';
     return refused(refusal('role-insufficient', 'The server already has a recovery key, which stays.', { remedy }));
   }

@@ -1,15 +1,25 @@
 // How backups are named in the bucket, retained, and chosen for a recovery. The names are the only record.
 import type { StoredBackup } from '@idunn/client';
+import type { OffsiteSettings } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 
 /** How many of the newest backups of each target or fleet are always kept. */
 export const KEEP_LAST = 7;
+/** The same for restic, whose backups are hourly and cost only their changes. */
+const KEEP_LAST_SNAPSHOTS = 24;
+export const keepLastOf = (format: OffsiteSettings['format'] = 'age'): number =>
+  format === 'restic' ? KEEP_LAST_SNAPSHOTS : KEEP_LAST;
 /** If this machine's clock and the bucket's differ by more than this, one of them is wrong. */
 const SKEW_MS = 3_600_000;
 
-const OBJECT = /^([\w-]+\/[\w-]+)\/(([\w.-]+)_(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3}Z)_[a-z]+\.tar\.gz)\.age$/;
+const OBJECT = /^([\w-]+\/[\w-]+)\/(([\w.-]+)_(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3}Z)_[a-z]+\.tar\.gz)$/;
+const ENDING = /\.(?:age|restic-([0-9a-f]{64})-(\d{1,15}))$/;
 
 export const objectOf = (source: string, name: string): string => `${source}/${name}.age`;
+
+/** The name of the small file that stands for a restic snapshot. */
+export const snapshotObjectOf = (source: string, name: string, snapshot: { id: string; bytes: number }): string =>
+  `${source}/${name}.restic-${snapshot.id}-${snapshot.bytes}`;
 
 /** The fleet's folder in `FLEET/MACHINE`. */
 export const fleetOf = (source: string): string => source.split('/')[0] ?? '';
@@ -19,9 +29,12 @@ export const fleetOf = (source: string): string => source.split('/')[0] ?? '';
  * the time of the upload by the bucket's clock, or 0 if that is unknown.
  */
 export function storedAs(object: string, bytes: number, uploadedMs = 0): StoredBackup | null {
-  const [, source, name, subject, ...time] = OBJECT.exec(object) ?? [];
+  const [ending, snapshot, contentBytes] = ENDING.exec(object) ?? [];
+  if (ending === undefined) return null;
+  const [, source, name, subject, ...time] = OBJECT.exec(object.slice(0, -ending.length)) ?? [];
   if (source === undefined || name === undefined || subject === undefined) return null;
-  const stored = { object, name, subject, source, takenAt: time.join(':'), bytes };
+  const content = snapshot === undefined ? { bytes } : { bytes: Number(contentBytes), snapshot };
+  const stored = { object, name, subject, source, takenAt: time.join(':'), ...content };
   const isMisdated = uploadedMs > 0 && Date.parse(stored.takenAt) > uploadedMs + SKEW_MS;
   return isMisdated ? { ...stored, uploadedAt: new Date(uploadedMs).toISOString() } : stored;
 }
@@ -61,13 +74,13 @@ export function whyClockBehind(stored: readonly StoredBackup[], nowMs: number): 
  * The backups to keep for each target or fleet: the newest few, and the last of each of the newest `keepDays` days that
  * have one. It reads no clock, so neither a pause in backups nor a wrong clock deletes more.
  */
-function retained(backups: readonly Dated[], keepDays: number): ReadonlySet<string> {
+function retained(backups: readonly Dated[], keepDays: number, keepLast: number): ReadonlySet<string> {
   const names = new Set<string>();
   const distinct = new Map(backups.map((backup) => [backup.name, backup]));
   for (const all of Map.groupBy(newestFirst([...distinct.values()]), ({ subject }) => subject).values()) {
     const days = [...Map.groupBy(all, ({ takenAt }) => takenAt.slice(0, 'YYYY-MM-DD'.length)).values()];
     const daily = days.slice(0, keepDays).flatMap((day) => day.slice(0, 1));
-    for (const { name } of [...all.slice(0, KEEP_LAST), ...daily]) names.add(name);
+    for (const { name } of [...all.slice(0, keepLast), ...daily]) names.add(name);
   }
   return names;
 }
@@ -82,9 +95,10 @@ export function toUpload<T extends Dated>(
   source: string,
   keepDays: number,
   nowMs: number,
+  keepLast = KEEP_LAST,
 ): T[] {
   // Include this machine's earlier folders, so that a changed identity does not upload pruned backups again.
-  const kept = retained(upTo(nowMs, [...local, ...backupsFor(stored, source)]), keepDays);
+  const kept = retained(upTo(nowMs, [...local, ...backupsFor(stored, source)]), keepDays, keepLast);
   const inBucket = new Set(stored.map(({ name }) => name));
   return newestFirst(local)
     .toReversed()
@@ -98,9 +112,10 @@ export function toDelete(
   source: string,
   keepDays: number,
   nowMs: number,
+  keepLast = KEEP_LAST,
 ): StoredBackup[] {
   const ownBackups = upTo(nowMs, stored).filter((backup) => backup.source === source);
-  const kept = retained(ownBackups, keepDays);
+  const kept = retained(ownBackups, keepDays, keepLast);
   return ownBackups.filter(({ name }) => !kept.has(name));
 }
 
@@ -160,6 +175,6 @@ export function chooseSource(
   const backups = backupsFor(stored, latest.source);
   const fleet = backups.find(isOfFleet);
   if (fleet !== undefined) return ok({ source: latest.source, fleet, backups });
-  const remedy = 'Download a target’s backup with any S3 client, open it with age, and use idunn restore --from.';
+  const remedy = 'Open a service’s backup with age or restic, as docs/guides/offsite.md shows.';
   return refused(refusal('offsite-backup-missing', `${latest.source} holds no backup of the fleet.`, { remedy }));
 }

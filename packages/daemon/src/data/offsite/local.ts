@@ -13,7 +13,7 @@ import { backUpFleet } from '../backups/fleet-backup.ts';
 import { type BackupKeeper, IDUNN } from '../backups/manager.ts';
 import { sortedNamesIn } from '../records-tool/context.ts';
 import { fleetSubject } from './layout.ts';
-import { bundleOf, isCovered, localOrigin, sourcesIn } from './settings.ts';
+import { bundleOf, isCopiedByRestic, isCovered, localOrigin, sourcesIn } from './settings.ts';
 
 export interface LocalBackup {
   readonly file: string;
@@ -54,7 +54,8 @@ export class LocalBackups {
   async list(): Promise<{ readonly backups: readonly LocalBackup[]; readonly faults: readonly Refusal[] }> {
     const { fleet, targets } = this.#context.fleet.last;
     const [backups, faults]: [LocalBackup[], Refusal[]] = [[], []];
-    for (const subject of [fleetSubject(fleet.id), ...targets.filter((target) => isCovered(fleet, target))]) {
+    const uploaded = targets.filter((target) => isCovered(fleet, target) && !isCopiedByRestic(fleet, target));
+    for (const subject of [fleetSubject(fleet.id), ...uploaded]) {
       const listed = await this.#listOf(subject, targets.includes(subject)).catch(asRefused);
       if (listed.ok) backups.push(...listed.value);
       else faults.push(listed.refusal);
@@ -81,7 +82,7 @@ export class LocalBackups {
     const taken = await backUpFleet(site, { to: null, reason: null }, 'scheduled');
     if (!taken.ok) return taken;
     const { file, bytes, digest } = taken.value;
-    await this.#keeper.record(IDUNN, 'backup.taken', WHOLE_FLEET, { file, bytes, digest });
+    await this.#record('backup.taken', { file, bytes, digest });
     return ok({ lacks: bundled.ok ? null : bundled.refusal });
   }
 
@@ -89,8 +90,14 @@ export class LocalBackups {
   async remove(backups: readonly LocalBackup[]): Promise<void> {
     for (const { file } of backups.filter(({ name }) => name.endsWith('_scheduled.tar.gz'))) {
       await rm(file, { force: true });
-      await this.#keeper.record(IDUNN, 'backup.deleted', WHOLE_FLEET, { file });
+      await this.#record('backup.deleted', { file });
     }
+  }
+
+  /** restic's hourly backups stay out of the history, which they would flood. */
+  async #record(kind: string, body: Parameters<BackupKeeper['record']>[3]): Promise<void> {
+    if (this.#context.fleet.last.fleet.offsite?.format !== 'restic')
+      await this.#keeper.record(IDUNN, kind, WHOLE_FLEET, body);
   }
 
   async #listOf(subject: string, isTarget: boolean): Promise<Outcome<LocalBackup[]>> {

@@ -4,12 +4,19 @@ import type { OffsiteSettings } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refused } from '@idunn/kernel';
 import type { OffsiteBucket } from './bucket.ts';
 import type { Folders } from './folders.ts';
-import { objectOf, toDelete, toUpload, whyClockBehind } from './layout.ts';
+import { keepLastOf, objectOf, toDelete, toUpload, whyClockBehind } from './layout.ts';
 import type { LocalBackup } from './local.ts';
 
 export interface UploadRound {
-  readonly bucket: Pick<OffsiteBucket, 'list' | 'upload' | 'remove'>;
-  readonly settings: Pick<OffsiteSettings, 'recipients' | 'keepDays'>;
+  readonly bucket: Pick<OffsiteBucket, 'list' | 'remove'> & {
+    upload(
+      backup: LocalBackup,
+      object: string,
+      recipients: readonly string[],
+      signal: AbortSignal,
+    ): Promise<Outcome<string>>;
+  };
+  readonly settings: Pick<OffsiteSettings, 'recipients' | 'keepDays'> & Partial<Pick<OffsiteSettings, 'format'>>;
   readonly folders: Folders;
   readonly local: readonly LocalBackup[];
   /** By the wall clock, after `local` was listed. */
@@ -31,10 +38,11 @@ export async function uploadRound({
   signal,
 }: UploadRound): Promise<Outcome<unknown>> {
   const { recipients, keepDays } = settings;
+  const keepLast = keepLastOf(settings.format);
   const before = await bucket.list(folders.fleet);
   if (!before.ok) return before;
   saw(before.value);
-  const waiting = toUpload(local, before.value, folders.source, keepDays, nowMs);
+  const waiting = toUpload(local, before.value, folders.source, keepDays, nowMs, keepLast);
   let fault: Refusal | null = null;
   for (const backup of waiting) {
     const object = objectOf(folders.source, backup.name);
@@ -50,7 +58,7 @@ export async function uploadRound({
   }
   const after = waiting.length === 0 ? before : await bucket.list(folders.fleet);
   if (!after.ok) return after;
-  const old = toDelete(after.value, folders.source, keepDays, nowMs);
+  const old = toDelete(after.value, folders.source, keepDays, nowMs, keepLast);
   saw(after.value.filter((one) => !old.includes(one)));
   const removed = old.length === 0 ? ok(null) : await bucket.remove(old);
   fault ??= whyClockBehind(before.value, nowMs);

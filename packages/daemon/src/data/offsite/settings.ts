@@ -1,11 +1,13 @@
 // Decides which data goes to the off-site bucket. This file loads neither the S3 client nor the age library.
 
 import { join, resolve } from 'node:path';
-import { type Binding, type Fleet, machineOfFiles } from '@idunn/config';
+import { type Binding, type Fleet, machineOfFiles, type OffsiteSettings } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { backupOfServer, snapshotTaker, storesIn } from '../../core/fleet/apps.ts';
 import { MACHINE } from '../../hosts/machine.ts';
+import { metadataOf } from '../../hosts/region/settings.ts';
 import { pathsIn } from '../records-tool/content.ts';
+import type { PlaceSettings } from './places/port.ts';
 
 export const NOT_CONFIGURED: Outcome<never> = refused(
   refusal('offsite-not-configured', 'fleet.toml has no [offsite], so backups stay on this machine.'),
@@ -24,6 +26,30 @@ export function isCovered(fleet: Fleet, target: string): boolean {
   const isScheduled = taker.state?.backup_schedule !== undefined || backupOfServer(taker) === 'snapshot';
   return (machineOfFiles(binding) === MACHINE && !binding.staging_of) || isScheduled;
 }
+
+/**
+ * Whether restic reads a copy of a target's data, in place of its backup files. An agent gets no key of the bucket, so
+ * the daemon uploads its files.
+ */
+export function isCopiedByRestic(fleet: Fleet, target: string): boolean {
+  const binding = fleet.bindings.get(target)?.binding;
+  if (fleet.offsite?.format !== 'restic' || binding === undefined) return false;
+  return machineOfFiles(binding) === MACHINE && isCovered(fleet, target);
+}
+
+type PlaceAccess = Pick<OffsiteSettings, 'bucket' | 'caFile'> & Pick<PlaceSettings, 'credentials'>;
+
+export const placeSettings = (
+  machine: Parameters<typeof metadataOf>[0]['machine'],
+  state: string,
+  { bucket, credentials, caFile }: PlaceAccess,
+): PlaceSettings => ({
+  url: bucket,
+  credentials,
+  knownHosts: join(state, 'offsite-known-hosts'),
+  ...(caFile === undefined ? {} : { caFile }),
+  ...metadataOf({ machine }),
+});
 
 /** The binding's repository if it is a path on this machine, and so would be lost with the machine. */
 export function localOrigin({ source: { origin, ref } }: Binding): { path: string; ref: string } | null {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { StoredBackup } from '@idunn/client';
+import type { OffsiteSettings } from '@idunn/config';
 import { ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { FakeTime } from '@idunn/kernel/testing';
 import { fileNameOf } from '@idunn/stores';
@@ -16,6 +17,7 @@ const DAY_MS = 86_400_000;
 const SETTINGS = {
   bucket: 'b',
   credentials: 'instance-role',
+  format: 'age',
   recipients: [],
   schedule: { cron: '0 3 * * *', timeZone: 'UTC' },
   keepDays: 30,
@@ -24,7 +26,7 @@ const SETTINGS = {
 const FOLDERS = { fleet: 'f', source: 'f/m' };
 const AWAY = refused(refusal('bucket-unreachable', 'The store gave no answer.'));
 
-function bench() {
+function bench(settings: OffsiteSettings = SETTINGS) {
   const time = new FakeTime();
   const world = {
     local: [] as LocalBackup[],
@@ -34,6 +36,9 @@ function bench() {
     lacks: null as Refusal | null,
     drill: undefined as StoredMarker | undefined,
     hasServed: true,
+    copies: 0,
+    copyFault: null as Refusal | null,
+    prunings: 0,
     isBusy: false,
     causes: [] as string[],
     isUnsure: false,
@@ -58,7 +63,7 @@ function bench() {
   };
   const start = (): OffsiteUploader => {
     const uploader = new OffsiteUploader({
-      settings: () => SETTINGS,
+      settings: () => settings,
       local: {
         list: async () => ({ backups: [...world.local], faults: [] }),
         hasServed: async () => world.hasServed,
@@ -72,7 +77,14 @@ function bench() {
         },
       },
       prepare: async () => FOLDERS,
-      upload: (settings, round) => uploadRound({ ...round, bucket, settings, folders: FOLDERS }),
+      restic: {
+        async copy() {
+          world.copies += 1;
+          return world.copyFault === null ? { count: 1, faults: [] } : { count: 0, faults: [world.copyFault] };
+        },
+        prune: async () => ok((world.prunings += 1)),
+      },
+      upload: (_, round) => uploadRound({ ...round, bucket, settings, folders: FOLDERS }),
       lastDrill: () => world.drill,
       report: (causes, unsure) => Object.assign(world, { causes: [...causes.keys()], isUnsure: unsure !== undefined }),
       clock: time.clock,
@@ -234,4 +246,22 @@ test('I10: an upload that hangs closes no incident, and becomes overdue', async 
   start();
   await pass(OVERDUE_MS + 2 * MINUTE_MS);
   assert.deepEqual([world.causes, world.isUnsure], [['offsite-overdue'], true]);
+});
+
+test('with restic, services and the fleet go hourly, pruning is daily, and a failed copy is an incident', async () => {
+  const schedule = { cron: '0 * * * *', timeZone: 'UTC' };
+  const { world, start, pass, subjects } = bench({ ...SETTINGS, format: 'restic', schedule });
+  start();
+  await pass(0);
+  await pass(10 * 60 * MINUTE_MS);
+  assert.deepEqual([world.copies, subjects().length, world.prunings, world.causes], [11, 11, 1, []]);
+  await pass(DAY_MS);
+  assert.equal(world.prunings, 2);
+
+  world.copyFault = refusal('offsite-failed', 'restic failed.');
+  await pass(60 * MINUTE_MS);
+  assert.deepEqual(world.causes, ['offsite-failed']);
+  world.copyFault = null;
+  await pass(RETRY_MS.longest);
+  assert.deepEqual(world.causes, []);
 });

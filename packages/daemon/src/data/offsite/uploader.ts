@@ -6,6 +6,7 @@ import type { Folders } from './folders.ts';
 import { backupsFor, isOfFleet, newestFirst, secondMachine, upTo } from './layout.ts';
 import type { LocalBackup, LocalBackups } from './local.ts';
 import type { StoredMarker } from './markers.ts';
+import type { CopiedServices, CopyRound } from './restic/copies.ts';
 import type { UploadRound } from './round.ts';
 import { NOT_CONFIGURED } from './settings.ts';
 
@@ -17,6 +18,8 @@ export const OVERDUE_MS = 6 * 3_600_000;
 export const AFTER_DEPLOYMENT_MS = 900_000;
 /** The limit on a target's backups that await upload. More would fill the disk while the bucket is unreachable. */
 export const WAITING_LIMIT = 3;
+/** Pruning lists the whole repository and rewrites parts of it, so it is done only this often. */
+export const PRUNE_EVERY_MS = 24 * 3_600_000;
 const CODES: ReadonlySet<IncidentCode> = new Set(['offsite-failed', 'offsite-overdue', 'offsite-second-machine']);
 
 export interface UploaderDeps {
@@ -28,6 +31,11 @@ export interface UploaderDeps {
     settings: OffsiteSettings,
     round: Pick<UploadRound, 'local' | 'nowMs' | 'saw' | 'signal'>,
   ) => Promise<Outcome<unknown>>;
+  /** The further work for the format restic. */
+  readonly restic?: {
+    readonly copy: (settings: OffsiteSettings, round: CopyRound) => Promise<CopiedServices>;
+    readonly prune: (settings: OffsiteSettings, signal: AbortSignal) => Promise<Outcome<unknown>>;
+  };
   /** Called after each listing, with the backups that a restore of this machine would choose from. */
   readonly listed?: (backups: readonly StoredBackup[]) => void;
   /** The marker of the last drill: a restore of the whole fleet elsewhere, during which this machine kept serving. */
@@ -67,6 +75,7 @@ export class OffsiteUploader {
   /** The names in the bucket; `null` until it has answered. */
   #stored: ReadonlySet<string> | null = null;
   #hasTried = false;
+  #prunedMs = Number.NEGATIVE_INFINITY;
 
   constructor(deps: UploaderDeps) {
     this.#deps = deps;
@@ -106,7 +115,7 @@ export class OffsiteUploader {
     this.#dueMs = 0;
   }
 
-  /** Queues a round of uploads. With `withFleet`, the round backs up the fleet even if that is not due. */
+  /** Queues a round of uploads. With `withFleet`, it backs up the fleet and what restic copies, even if not due. */
   run(withFleet: boolean): Promise<Outcome<unknown>> {
     const round = (this.#working ?? Promise.resolve())
       .then(() => this.#round(withFleet))
@@ -179,7 +188,11 @@ export class OffsiteUploader {
     signal.throwIfAborted();
     const { source } = await prepare();
 
-    const faults: Refusal[] = [];
+    const restic = settings.format === 'restic' ? this.#deps.restic : undefined;
+    const copied = await restic?.copy(settings, { isForced: withFleet, signal });
+    const faults: Refusal[] = [...(copied?.faults ?? [])];
+    // The bindings, secrets and commits that go with the copied data must be in the bucket too.
+    this.#isFleetOwed ||= (copied?.count ?? 0) > 0;
     let listed = await local.list();
     const hasServed = await local.hasServed();
     if (hasServed && (withFleet || this.#isFleetOwed || this.#fleetDueMs(settings, listed.backups) <= clock.wallMs())) {
@@ -210,6 +223,11 @@ export class OffsiteUploader {
     const fleetBackups = newestFirst(upTo(nowMs, listed.backups).filter(isOfFleet));
     const awaited = this.awaited(fleetBackups);
     await local.remove(fleetBackups.slice(1).filter((backup) => !awaited.includes(backup)));
+    if (restic !== undefined && uploaded.ok && Math.abs(nowMs - this.#prunedMs) >= PRUNE_EVERY_MS) {
+      const pruned = await restic.prune(settings, signal);
+      if (pruned.ok) this.#prunedMs = nowMs;
+      else faults.push(pruned.refusal);
+    }
     if (hasServed && faults.length === 0)
       this.#dueMs = Math.min(this.#dueMs, this.#fleetDueMs(settings, listed.backups));
     return [...faults, ...listed.faults];

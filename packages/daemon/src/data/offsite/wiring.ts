@@ -1,4 +1,5 @@
 import { type EngineApi, WHOLE_FLEET } from '@idunn/authority';
+import type { BackupTrial } from '@idunn/client';
 import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
 import type { OffsiteParts } from '../../access/api/deps.ts';
 import type { DaemonContext } from '../../core/context.ts';
@@ -9,27 +10,38 @@ import { type LocalBackup, LocalBackups } from './local.ts';
 import type { BucketKnowledge } from './marker-ports.ts';
 import { isOfWholeFleet, restoredElsewhere } from './markers.ts';
 import { possibleLoss } from './possible-loss.ts';
-import { isCovered, NOT_CONFIGURED } from './settings.ts';
+import type { ServiceCopyDeps } from './restic/copies.ts';
+import { isCopiedByRestic, isCovered, NOT_CONFIGURED } from './settings.ts';
 import { OffsiteUploader } from './uploader.ts';
 
 const actions = () => import('./actions.ts');
+const resticActions = () => import('./restic/actions.ts');
 
 interface OffsiteDeps extends Pick<Drivers, 'hosts' | 'source'>, BucketKnowledge {
   readonly keeper: BackupKeeper;
+  readonly whenReady: ServiceCopyDeps['whenReady'];
   /** Makes the scheduler, and then the uploader, apply changed settings. */
   readonly look: () => void;
   /** Deletes a target's old scheduled backups, as the scheduler does after it has taken `newest`. */
   readonly prune: (target: string, newest: string) => Promise<void>;
 }
 
+/** The off-site part of a test restore of this local backup. */
+export type TryOffsiteCopy = (
+  backup: Pick<LocalBackup, 'name' | 'read'> & { readonly target: string },
+  signal: AbortSignal,
+) => Promise<NonNullable<BackupTrial['offsite']>>;
+
 export function wireOffsite(
   context: DaemonContext,
-  { keeper, hosts, source, look, prune, watch, lastSeen, isRestoredElsewhere }: OffsiteDeps,
+  { keeper, hosts, source, look, prune, whenReady, watch, lastSeen, isRestoredElsewhere }: OffsiteDeps,
   engine: Pick<EngineApi, 'reportBackups'>,
-): { readonly parts: OffsiteParts; readonly uploader: OffsiteUploader } {
+): { readonly parts: OffsiteParts; readonly uploader: OffsiteUploader; readonly tryCopy: TryOffsiteCopy } {
   const { fleet, machine, directories } = context;
   const local = new LocalBackups(context, keeper, source, hosts.local.backups);
-  const imports = new Turns();
+  const turns = new Turns();
+  /** How many test restores read the repository. A pruning would move the data that they read. */
+  let readers = 0;
   /**
    * Leaves out services that were restored elsewhere. Their uploads would look newer than the new machine's backups.
    */
@@ -41,9 +53,21 @@ export function wireOffsite(
     prepare: async () => (await import('./folders.ts')).ownFolders(directories.state, fleet.last.fleet.id),
     async upload(settings, round) {
       const checked = await watch.check();
-      return checked.ok
-        ? (await actions()).upload(context, settings, { ...round, local: stillOurs(round.local) })
-        : checked;
+      if (!checked.ok) return checked;
+      const { upload } = await (settings.format === 'restic' ? resticActions() : actions());
+      return upload(context, settings, { ...round, local: stillOurs(round.local) });
+    },
+    restic: {
+      async copy(settings, round) {
+        const checked = await watch.check();
+        if (!checked.ok || watch.markers.some(isOfWholeFleet))
+          return { count: 0, faults: checked.ok ? [] : [checked.refusal] };
+        return (await resticActions()).copy({ context, keeper, whenReady, isRestoredElsewhere }, settings, round);
+      },
+      prune: async (...request) =>
+        readers > 0
+          ? ok(null)
+          : turns.take('repository', async () => (await resticActions()).prune(context, ...request)),
     },
     listed: (backups) => void lastSeen.update({ backups }),
     lastDrill: () => lastSeen.read().lastDrill,
@@ -65,15 +89,16 @@ export function wireOffsite(
     isRestoredElsewhere,
     possibleLoss: (target) => possibleLoss(fleet.last.fleet, target, lastSeen.read().backups),
     importService: (request, by) =>
-      imports.take('import', async () => (await import('./import-service.ts')).importService(context, request, by)),
+      turns.take('import', async () => (await import('./import-service.ts')).importService(context, request, by)),
     async init(request) {
-      const written = await (await actions()).init(context, request);
+      const written = await (await import('./init.ts')).init(context, request);
       if (!written.ok) return written;
       // Retry now, because failed uploads may have been waiting for new bucket credentials.
       uploader.taken();
       // Let a running read of the markers end first. It may use the old settings, so `list` must not share its result.
       await watch.check();
-      return list();
+      const listed = await list();
+      return listed.ok && written.value.length > 0 ? ok({ ...listed.value, notes: [...written.value] }) : listed;
     },
     async backUp(by, signal = uploader.stopped) {
       const reading = await fleet.read();
@@ -85,7 +110,7 @@ export function wireOffsite(
       // An invalid binding is refused by name, not skipped.
       const isFaulty = (target: string): boolean => !bindings.has(target) && !offsite.exclude.includes(target);
       for (const target of reading.targets.filter((name) => isCovered(reading.fleet, name) || isFaulty(name))) {
-        if (watch.markerOf(target) !== undefined) continue;
+        if (watch.markerOf(target) !== undefined || isCopiedByRestic(reading.fleet, target)) continue;
         if (((await keeper.servedPlan(target))?.state ?? null) === null || snapshotTaker(reading.fleet, target))
           continue;
         const bound = isFaulty(target) ? await fleet.readFor(target) : ok(null);
@@ -101,5 +126,15 @@ export function wireOffsite(
       return uploaded.ok ? list() : uploaded;
     },
   };
-  return { parts, uploader };
+
+  const tryCopy: TryOffsiteCopy = async (backup, signal) => {
+    const { offsite } = fleet.last.fleet;
+    if (offsite?.format !== 'restic') return (await actions()).compare(context, backup, signal);
+    const { readBack } = await resticActions();
+    readers += 1;
+    return turns
+      .take('repository', () => readBack(context, offsite, backup.target, signal))
+      .finally(() => (readers -= 1));
+  };
+  return { parts, uploader, tryCopy };
 }

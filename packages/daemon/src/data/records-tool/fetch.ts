@@ -4,11 +4,12 @@ import type { MaintenanceOrders, OffsiteFetched } from '@idunn/client';
 import { type Outcome, ok, refusal, refused, snapshotBeside } from '@idunn/kernel';
 import { onlyDataIn, snapshotParts } from '../../core/fleet/apps.ts';
 import { openFleet } from '../../core/fleet/fleet-source.ts';
-import { bucketSettings } from '../../hosts/region/settings.ts';
 import { OffsiteBucket } from '../offsite/bucket.ts';
 import { ownFolders } from '../offsite/folders.ts';
 import { backupsFor } from '../offsite/layout.ts';
-import { NOT_CONFIGURED } from '../offsite/settings.ts';
+import { fetchStored } from '../offsite/restic/fetch.ts';
+import { resticHome } from '../offsite/restic/open.ts';
+import { NOT_CONFIGURED, placeSettings } from '../offsite/settings.ts';
 import type { MaintenanceContext } from './context.ts';
 
 /**
@@ -23,8 +24,9 @@ export async function fetchBackup(
   if (!opened.ok) return opened;
   const { fleet } = opened.value.last;
   if (fleet.offsite === undefined) return NOT_CONFIGURED;
-  const folders = await ownFolders(fleet.directories.state, fleet.id);
-  return OffsiteBucket.use(bucketSettings({ machine: context }, fleet.offsite), async (bucket) => {
+  const { state } = fleet.directories;
+  const [folders, home] = [await ownFolders(state, fleet.id), resticHome(state)];
+  return OffsiteBucket.use(placeSettings(context, state, fleet.offsite), async (bucket) => {
     const stored = await bucket.list(folders.fleet);
     if (!stored.ok) return stored;
     const ownBackups = backupsFor(stored.value, folders.source);
@@ -43,14 +45,14 @@ export async function fetchBackup(
       const because = existsSync(file) ? 'it exists' : 'its directory does not exist';
       return refused(refusal('backup-unwritable', `${file} cannot be written: ${because}.`, { remedy }));
     }
-    const fetched = await bucket.download(backup, keys, file);
+    const fetched = await fetchStored(context, bucket, { backup, keys, file, home });
     if (!fetched.ok) return fetched;
 
     const parts: NonNullable<OffsiteFetched['parts']> = [];
     for (const target of snapshotParts(fleet, backup.subject)) {
       const snapshot = stored.value.find(({ subject, takenAt }) => subject === target && takenAt === backup.takenAt);
       const beside = snapshotBeside(file, target);
-      const arrived = snapshot && (await bucket.download(snapshot, keys, beside));
+      const arrived = snapshot && (await fetchStored(context, bucket, { backup: snapshot, keys, file: beside, home }));
       if (arrived?.ok === false) {
         const reason = `${file} is written, but lacks the data of ${target}. ${arrived.refusal.reason}`;
         return refused({ ...arrived.refusal, reason });

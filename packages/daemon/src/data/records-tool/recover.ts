@@ -6,7 +6,6 @@ import type { FleetRecovery, MaintenanceOrders, NamedBucket, StoredBackup, Targe
 import { type Binding, isFromGit, parseImageName, serverStoreOf } from '@idunn/config';
 import { type Outcome, ok, type RecordStore, type Refusal, refusal, refused, replaceFile } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { parseCredentials } from '@idunn/replication/s3';
 import { CLAIM_FILE } from '@idunn/stores';
 import { RECORDS } from '../../core/context.ts';
 import { backupOfServer, serverOfStore, storesIn, storesInReach } from '../../core/fleet/apps.ts';
@@ -19,6 +18,8 @@ import { restoreFleet } from '../backups/fleet-restore.ts';
 import { OffsiteBucket } from '../offsite/bucket.ts';
 import { chooseSource } from '../offsite/layout.ts';
 import { backupToRestore } from '../offsite/possible-loss.ts';
+import { fetchStored } from '../offsite/restic/fetch.ts';
+import { resticHome } from '../offsite/restic/open.ts';
 import { bundleOf, localOrigin } from '../offsite/settings.ts';
 import type { MaintenanceContext } from './context.ts';
 
@@ -100,7 +101,8 @@ export async function fetchForRecovery(
   // for an earlier run.
   if (service !== undefined && existsSync(file)) return ok(file);
   await rm(file, { force: true });
-  const fetched = await withBucket(context, namedBucket, (bucket) => bucket.download(backup, keys, file));
+  const order = { backup, keys, file, home: resticHome(workOf(context, service)) };
+  const fetched = await withBucket(context, namedBucket, (bucket) => fetchStored(context, bucket, order));
   return fetched.ok ? ok(file) : offeringOlder(fetched.refusal, backup);
 }
 
@@ -117,15 +119,11 @@ async function hasRecords({ directory, account }: MaintenanceContext): Promise<b
   return opened.ok && existsSync(join(opened.value.last.fleet.directories.state, RECORDS));
 }
 
-export async function withBucket<T>(
+export const withBucket = <T>(
   context: MaintenanceContext,
-  { credentials: given, ...named }: NamedBucket,
+  named: NamedBucket,
   work: (bucket: OffsiteBucket) => Promise<Outcome<T>>,
-): Promise<Outcome<T>> {
-  const credentials = given === 'instance-role' ? ok(given) : parseCredentials(given.text, 'The bucket’s key');
-  if (!credentials.ok) return credentials;
-  return OffsiteBucket.use({ ...named, credentials: credentials.value, ...metadataOf({ machine: context }) }, work);
-}
+): Promise<Outcome<T>> => OffsiteBucket.use({ ...named, ...metadataOf({ machine: context }) }, work);
 
 export async function readServed(store: RecordStore, served: Served): Promise<void> {
   for (const { target, down } of await listRecords(store, 'target', null)) {

@@ -27,8 +27,10 @@ export function Trial({ trial }: { readonly trial: BackupAnswer['trial'] }) {
   );
 }
 
-export const offsiteText = ({ offsite }: BackupAnswer, { hasOffsite }: Backups): string =>
-  offsite === undefined ? (hasOffsite ? 'not checked yet' : 'not set up') : offsite ? 'yes' : 'no';
+export const offsiteText = ({ offsite }: BackupAnswer, { hasOffsite, hasOwnOffsiteCopies }: Backups): string => {
+  if (hasOwnOffsiteCopies) return 'taken separately';
+  return offsite === undefined ? (hasOffsite ? 'not checked yet' : 'not set up') : offsite ? 'yes' : 'no';
+};
 
 /** Fetches a service's backups. `own` leaves out those of another fleet that shares the backup directory. */
 export function useBackups({ status, version }: TabProps, refreshKey?: string) {

@@ -1,7 +1,7 @@
 // The settings of off-site backups: the bucket, and the recovery key.
 
 import type { Answer, Offsite, OffsiteInitRequest } from '@idunn/client';
-import { plural, recoveryKeyText } from '@idunn/client/words';
+import { plural, recoveryKeyText, resticPasswordOf } from '@idunn/client/words';
 import { useState } from 'react';
 import { commandLine } from '../../actions/orders.ts';
 import { startTask, TaskNotice, useTask } from '../../actions/task.tsx';
@@ -54,7 +54,7 @@ export function OffsiteBackups({ settings, status: { possibleLoss }, button }: S
   return (
     <Section
       title="Off-site backups"
-      hint="Encrypted copies of all apps, in S3."
+      hint="Encrypted copies of all apps, away from this server."
       action={!locked['offsite'] && actions}
     >
       <Facts
@@ -96,7 +96,11 @@ function BucketDialog({ settings: { offsite }, onClose }: SettingsDialogProps) {
     if (tested.ok || tested.refusal.code !== 'offsite-key-needed') return tested;
     const { generateX25519Identity, identityToRecipient } = await import('age-encryption');
     const key = await generateX25519Identity();
-    setChecked({ request, key, recipient: await identityToRecipient(key) });
+    setChecked({
+      request: { ...request, password: await resticPasswordOf(key) },
+      key,
+      recipient: await identityToRecipient(key),
+    });
     return { ok: true, value: null };
   }
   return (
@@ -135,8 +139,8 @@ function RecoveryKey({ checked: { request, key, recipient } }: { readonly checke
     <>
       <p className="notice good">The bucket works: Idunn wrote, read and deleted a test file.</p>
       <p>
-        <strong>Only this key opens the backups.</strong> The server never gets it, so Idunn cannot show it again. Keep
-        it in your password manager, with the bucket’s access key.
+        <strong>If the server is lost, only this key opens the backups.</strong> The server never gets it, so Idunn
+        cannot show it again. Keep it in your password manager, with the bucket’s access key.
       </p>
       <Command text={key} label="the recovery key" />
       <div className="row">
@@ -148,8 +152,9 @@ function RecoveryKey({ checked: { request, key, recipient } }: { readonly checke
         <input required type="checkbox" /> I have saved the key
       </label>
       <p className="muted">
-        Idunn now backs up all apps, and uploads them with their settings and secrets. It repeats that daily, or on each
-        app’s schedule.
+        Idunn now backs up all apps, and uploads them with their settings and secrets. restic then uploads the changes
+        every hour, and the server keeps a password with which it can read these backups. If restic cannot be used,
+        Idunn uploads whole backups daily.
       </p>
     </>
   );

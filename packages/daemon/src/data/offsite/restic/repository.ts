@@ -1,0 +1,200 @@
+// Runs restic on one repository. Each machine writes only to its own, and the caller does one write at a time.
+import type { ChildProcess } from 'node:child_process';
+import { mkdir } from 'node:fs/promises';
+import { constants, setPriority } from 'node:os';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { messageOf, type Outcome, ok, parseJsonOrNull, refusal, refused } from '@idunn/kernel';
+import { backgroundWork } from '@idunn/kernel/helper';
+import { removeTree } from '@idunn/kernel/ownership';
+import { runToEnd } from '@idunn/kernel/programs';
+import { z } from 'zod';
+import type { ResticLocation } from '../places/port.ts';
+
+const EXIT = { noRepository: 10, locked: 11, wrongPassword: 12 } as const;
+/** How much of the end of each output stream is kept. */
+const TAIL_CHARACTERS = 8_192;
+const LISTING_BYTES = 64 * 1_048_576;
+/**
+ * Go's settings for a server of 2 GiB. restic has buffers for each core. The memory limit is soft, so a very large
+ * index only makes it slower.
+ */
+const GO_LIMITS = { GOMAXPROCS: '2', GOMEMLIMIT: '200MiB' };
+/** Limits what one pruning downloads and uploads again, because backups wait for it. */
+const REPACK_LIMIT = '2G';
+
+const summary = z.object({ snapshot_id: z.hex().length(64), total_bytes_processed: z.int() });
+const snapshots = z.array(z.object({ id: z.string(), time: z.string(), tags: z.array(z.string()).default([]) }));
+export type ResticSnapshot = z.infer<typeof snapshots>[number];
+
+export interface ResticSettings {
+  readonly program: string;
+  /** A private directory for restic's cache and temporary files. `/tmp` will not do, because it may be memory. */
+  readonly home: string;
+  readonly location: ResticLocation;
+  readonly password: string;
+}
+
+/** Paths in a directory, or one file that is read from a stream. */
+export type SnapshotSource =
+  | { readonly directory: string; readonly paths: readonly string[] }
+  | { readonly name: string; readonly read: () => AsyncIterable<Uint8Array> };
+
+interface RunOptions {
+  readonly signal?: AbortSignal | undefined;
+  readonly cwd?: string;
+  readonly read?: () => AsyncIterable<Uint8Array>;
+  /** How much of standard output is needed. The default is its end. */
+  readonly output?: 'all' | 'none';
+}
+
+interface Ended {
+  readonly code: number | null;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+export class ResticRepository {
+  readonly #settings: ResticSettings;
+
+  constructor(settings: ResticSettings) {
+    this.#settings = settings;
+  }
+
+  /** Checks that the password opens the repository, and creates one that is missing. */
+  async open(): Promise<Outcome<unknown>> {
+    return this.#write(['cat', 'config', '--no-lock'], {});
+  }
+
+  /** Stores a snapshot with the tag `subject`. The newest one with that tag tells restic which files it may skip. */
+  async backUp(
+    { subject, takenAt }: { readonly subject: string; readonly takenAt: string },
+    source: SnapshotSource,
+    signal: AbortSignal,
+  ): Promise<Outcome<{ readonly id: string; readonly bytes: number }>> {
+    const time = takenAt.slice(0, 'YYYY-MM-DDThh:mm:ss'.length).replace('T', ' ');
+    const args = ['backup', '--json', '--no-scan', '--group-by=tags', `--tag=${subject}`, `--time=${time}`];
+    const stored = await ('read' in source
+      ? this.#write([...args, '--stdin', `--stdin-filename=${source.name}`], { signal, read: source.read })
+      : this.#write([...args, '--', ...source.paths], { signal, cwd: source.directory }));
+    if (!stored.ok) return stored;
+    const lines = stored.value.split('\n');
+    const result = lines.map((line) => summary.safeParse(parseJsonOrNull(line)).data).findLast(Boolean);
+    return result
+      ? ok({ id: result.snapshot_id, bytes: result.total_bytes_processed })
+      : failed('it named no snapshot');
+  }
+
+  // Reading takes no lock. So it works with a read-only key, and beside the lock of a machine that was lost.
+
+  async snapshots(signal: AbortSignal): Promise<Outcome<readonly ResticSnapshot[]>> {
+    const listed = outcomeOf(await this.#run(['snapshots', '--json', '--no-lock'], { signal, output: 'all' }));
+    return listed.ok ? ok(snapshots.parse(JSON.parse(listed.value))) : listed;
+  }
+
+  /** Writes a snapshot into a new directory. Only root gets the files' owners back. */
+  async restore(id: string, directory: string): Promise<Outcome<unknown>> {
+    return outcomeOf(await this.#run(['restore', id, '--json', '--no-lock', '--sparse', `--target=${directory}`], {}));
+  }
+
+  /** Downloads all of a snapshot, and keeps nothing. restic compares each piece with its hash from the backup. */
+  async readBack(id: string, signal: AbortSignal): Promise<Outcome<unknown>> {
+    return outcomeOf(await this.#run(['dump', id, '/', '--no-lock', '--no-cache'], { signal, output: 'none' }));
+  }
+
+  /** Deletes snapshots, and then the data that no snapshot needs, including that of interrupted backups. */
+  async forget(ids: readonly string[], signal: AbortSignal): Promise<Outcome<unknown>> {
+    await removeTree(join(this.#settings.home, 'tmp'));
+    const forgotten = await this.#write(['forget', ...ids], { signal });
+    const prune = ['prune', '--cleanup-cache', `--max-repack-size=${REPACK_LIMIT}`];
+    return forgotten.ok ? this.#write(prune, { signal }) : forgotten;
+  }
+
+  /**
+   * Runs a command again once its obstacle is gone. `unlock` removes only locks whose process on this machine has
+   * ended, or that nobody has renewed for 30 minutes.
+   */
+  async #write(args: readonly string[], options: RunOptions): Promise<Outcome<string>> {
+    const first = await this.#run(args, options);
+    if (first.code !== EXIT.locked && first.code !== EXIT.noRepository) return outcomeOf(first);
+    const remedy = first.code === EXIT.locked ? 'unlock' : 'init';
+    const remedied = outcomeOf(await this.#run([remedy], { signal: options.signal }));
+    return remedied.ok ? outcomeOf(await this.#run(args, options)) : remedied;
+  }
+
+  async #run(args: readonly string[], { signal, cwd, read, output }: RunOptions): Promise<Ended> {
+    const { program, home, location, password } = this.#settings;
+    await mkdir(join(home, 'tmp'), { recursive: true, mode: 0o700 });
+    const tails = { stdout: '', stderr: '' };
+    const keep = (stream: keyof typeof tails) => (text: string) => {
+      tails[stream] = (tails[stream] + text).slice(-TAIL_CHARACTERS);
+    };
+    const result = await runToEnd(program, [...location.args, ...args], {
+      cwd: cwd ?? home,
+      env: {
+        ...GO_LIMITS,
+        ...location.env,
+        TZ: 'UTC',
+        TMPDIR: join(home, 'tmp'),
+        RESTIC_CACHE_DIR: join(home, 'cache'),
+        RESTIC_REPOSITORY: location.repository,
+        RESTIC_PASSWORD: password,
+        // If the daemon dies, restic ends at its next line of progress, because nobody reads that pipe any more.
+        RESTIC_PROGRESS_FPS: '1',
+      },
+      stdio: [read ? 'pipe' : 'ignore', output === 'none' ? 'ignore' : 'pipe', 'pipe'],
+      signal,
+      // A deployment may wait for this end. restic survives a kill at any point, and `#write` removes its lock.
+      kill: 'SIGKILL',
+      limitBytes: LISTING_BYTES,
+      ...(output === undefined && { onStdout: keep('stdout') }),
+      onStderr: keep('stderr'),
+      onSpawn(child) {
+        yieldToServices(child);
+        if (read) feed(child, read(), keep('stderr'));
+      },
+    });
+    const stderr = tails.stderr || (result.signal === null ? messageOf(result.error) : `it got ${result.signal}`);
+    return { code: result.code, stdout: output === 'all' ? result.stdout : tails.stdout, stderr };
+  }
+}
+
+function yieldToServices(child: ChildProcess): void {
+  const work = backgroundWork.getStore();
+  if (work !== undefined) work.addChild(child);
+  else if (child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL);
+}
+
+/** Kills restic if the content breaks off. At the end of its input it would store the part as a whole snapshot. */
+function feed(child: ChildProcess, content: AsyncIterable<Uint8Array>, report: (text: string) => void): void {
+  async function* watched(): AsyncGenerator<Uint8Array> {
+    try {
+      yield* content;
+    } catch (error) {
+      child.kill('SIGKILL');
+      report(`\nits input broke off: ${messageOf(error)}`);
+    }
+  }
+  // If restic stops reading, its exit code says why.
+  if (child.stdin !== null) pipeline(watched(), child.stdin).catch(() => {});
+}
+
+const failed = (because: string): Outcome<never> =>
+  refused(refusal('offsite-failed', `restic failed: ${because.replace(/\.$/, '')}.`));
+
+function outcomeOf({ code, stdout, stderr }: Ended): Outcome<string> {
+  if (code === 0) return ok(stdout);
+  if (code === EXIT.wrongPassword) {
+    const remedy = 'Use the key file with which idunn offsite init made it. A new key needs a new URL.';
+    return refused(refusal('offsite-key-unusable', 'The key does not open the restic repository.', { remedy }));
+  }
+  const lines = stderr.trim().split('\n').slice(-3);
+  return failed(lines.map(messageIn).join('; ').replaceAll(/\s+/g, ' '));
+}
+
+const jsonError = z.union([
+  z.object({ message: z.string() }),
+  z.object({ error: z.object({ message: z.string() }) }).transform(({ error }) => error),
+]);
+
+const messageIn = (line: string): string => jsonError.safeParse(parseJsonOrNull(line)).data?.message ?? line;

@@ -1,0 +1,25 @@
+// Decides which services are copied now, and which snapshots are deleted.
+import type { StoredBackup } from '@idunn/client';
+import { nextTime, type Schedule } from '@idunn/config';
+import { upTo } from '../layout.ts';
+import type { ResticSnapshot } from './repository.ts';
+
+/**
+ * Whether a service lacks a snapshot since the last scheduled time. `stored` are this machine's backups, newest first.
+ */
+export function isDue(target: string, stored: readonly StoredBackup[], schedule: Schedule, nowMs: number): boolean {
+  const last = upTo(nowMs, stored).find(({ subject, snapshot }) => subject === target && snapshot !== undefined);
+  return last === undefined || (nextTime(schedule, Date.parse(last.takenAt)) ?? Number.POSITIVE_INFINITY) <= nowMs;
+}
+
+/**
+ * The snapshots that no listed backup names: retention has dropped them, or their backup was interrupted. One goes only
+ * if a newer snapshot of its subject is listed, so a wrong listing cannot empty the repository.
+ */
+export function toForget(snapshots: readonly ResticSnapshot[], stored: readonly StoredBackup[]): string[] {
+  const listed = new Set(stored.map(({ snapshot }) => snapshot));
+  const kept = snapshots.filter(({ id }) => listed.has(id));
+  const isReplaced = ({ tags, time }: ResticSnapshot): boolean =>
+    kept.some((newer) => newer.tags.join() === tags.join() && Date.parse(newer.time) >= Date.parse(time));
+  return snapshots.filter((snapshot) => !listed.has(snapshot.id) && isReplaced(snapshot)).map(({ id }) => id);
+}
