@@ -1,4 +1,4 @@
-export { copyStores, newArchiveFile, packArchive, unpackArchive } from './backups/archives.ts';
+export { copyStores, newArchiveFile, packArchive, pathsOfCopy, unpackArchive } from './backups/archives.ts';
 export { backupDirectory, manifestAt, openBackups } from './backups/backups.ts';
 export type * from './backups/port.ts';
 export { openScrubbed, type ScrubOrder } from './backups/scrubbed.ts';

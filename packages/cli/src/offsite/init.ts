@@ -48,7 +48,7 @@ export async function offsiteInit(environment: Environment, url: string, options
         })
       : initWithKey(context, request, keyFile.value, { ...options, isNew });
   const hasOtherKey = ({ recipients }: Offsite): boolean =>
-    present === null ? keyFile.value !== null || recipient.length > 0 : `${present.recipients}` !== `${recipients}`;
+    present === null ? keyFile.value !== null || recipient.length > 0 : present.recipients.join() !== recipients.join();
   return show(context, configured, (value) =>
     renderInit(value, { keyFile: keyFile.value, isNew, changesKey: !isNew && hasOtherKey(value) }, style),
   );

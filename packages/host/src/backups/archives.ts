@@ -2,10 +2,10 @@
 import { existsSync, statSync } from 'node:fs';
 import { rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { StateContract, StateStore } from '@idunn/config';
+import { PROJECT_STORE, type StateContract, type StateStore } from '@idunn/config';
 import type { CopyContext } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
-import { type BackupFacts, type BackupFile, runArchiver, runCopier, syncDirectory } from '@idunn/stores';
+import { type BackupFacts, type BackupFile, isOfExactCopy, runArchiver, runCopier, syncDirectory } from '@idunn/stores';
 
 type ArchiveContext = { readonly timers: Timers; readonly signal?: AbortSignal };
 
@@ -42,23 +42,17 @@ export function newArchiveFile(to: string, name: string): Outcome<string> {
   return existsSync(dirname(file)) ? ok(file) : unwritable(file, 'its directory does not exist');
 }
 
-interface PackOrder {
-  readonly copy: string;
-  readonly draft: string;
-  readonly file: string;
-  readonly facts: BackupFacts;
-  /** The copy is a project's, whose backup keeps every owner, mode, name and link. */
-  readonly isExact?: boolean;
-}
+/** The paths in a copy of a state that belong in a backup. A project's copy has an index beside its data. */
+export const pathsOfCopy = (facts: BackupFacts): readonly string[] => [isOfExactCopy(facts) ? PROJECT_STORE.path : '.'];
 
 /** Packs the directory `copy` into `draft`, and renames that to `file` once `check` has passed. */
 export async function packArchive(
   context: ArchiveContext,
-  { copy, draft, file, facts, isExact = false }: PackOrder,
+  { copy, draft, file, facts }: Readonly<{ copy: string; draft: string; file: string; facts: BackupFacts }>,
   check: () => Promise<Outcome<unknown>>,
 ): Promise<Outcome<BackupFile>> {
   await writeFile(draft, '', { flag: 'wx', mode: 0o600 });
-  const how = isExact ? ({ kind: 'pack-exact' } as const) : ({ kind: 'pack' } as const);
+  const how = isOfExactCopy(facts) ? ({ kind: 'pack-exact' } as const) : ({ kind: 'pack' } as const);
   const packed = await runArchiver({ ...how, copy, file: draft, facts }, copyContext(context));
   if (!packed.ok) return packed;
   const checked = await check();

@@ -6,12 +6,11 @@ import { basename, dirname, join } from 'node:path';
 import { pipeline as connect, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
-import { PROJECT_STORE } from '@idunn/config';
-import { packArchive } from '@idunn/host';
+import { packArchive, pathsOfCopy } from '@idunn/host';
 import { type Outcome, ok, type Timers } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
-import { type BackupFacts, isOfExactCopy } from '@idunn/stores';
+import type { BackupFacts } from '@idunn/stores';
 import type { ResticRepository, SnapshotSource } from './repository.ts';
 
 /** No store may have a name that begins like this one. */
@@ -28,9 +27,12 @@ export async function withFacts<T>(
   // The service's user may have made the copy, so no link is followed.
   await rm(file, { force: true });
   await writeFile(file, `${JSON.stringify(facts, null, 2)}\n`, { flag: 'wx', mode: 0o600 });
-  // A project's copy has an index beside its data.
-  const paths = isOfExactCopy(facts) ? [PROJECT_STORE.path, FACTS] : ['.'];
-  return store({ directory, paths }).finally(() => rm(file, { force: true }));
+  const paths = pathsOfCopy(facts);
+  try {
+    return await store({ directory, paths: paths.includes('.') ? paths : [...paths, FACTS] });
+  } finally {
+    await rm(file, { force: true });
+  }
 }
 
 export const unzipped = (read: () => AsyncIterable<Uint8Array>): SnapshotSource => ({
@@ -61,7 +63,5 @@ export async function saveAsBackup(
   // The archiver reads its file back, and so checks these facts.
   const facts = JSON.parse(await readFile(join(copy, FACTS), 'utf8')) as BackupFacts;
   await rm(join(copy, FACTS));
-  return await packArchive({ timers }, { copy, draft, file, facts, isExact: isOfExactCopy(facts) }, async () =>
-    ok(null),
-  );
+  return await packArchive({ timers }, { copy, draft, file, facts }, async () => ok(null));
 }
