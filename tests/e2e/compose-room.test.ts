@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, globSync, readFileSync } from 'node:fs';
-import { mkdir, readdir, statfs } from 'node:fs/promises';
+import { mkdir, readdir, readFile, stat, statfs, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { enterComposeHost } from './lib/compose-host.ts';
@@ -136,4 +136,28 @@ test('a rollback does not wait for a backup to be packed, and that backup stays 
     () => readdir(root),
     (names) => !names.some((name) => name.startsWith('.idunn-held-')),
   );
+});
+
+test('a daily backup shares the photo with that of a deployment, and restores', { skip }, async (t) => {
+  const { project } = await onSmallDisk(t, 1_000, 30);
+  await project.commit(guestbookPage('two'));
+  await project.must('up', 'guestbook');
+  const photo = await inSidecar(project, 'md5sum /entries/photo');
+  const binding = join(project.fleet.directory, 'bindings/guestbook.toml');
+  await writeFile(binding, (await readFile(binding, 'utf8')).replace('0 3 * * *', '* * * * *'));
+  const newestDaily = async (): Promise<{ file: string; bytes: number } | undefined> =>
+    JSON.parse(await project.must('backup', 'guestbook', '--list', '--json')).backups.find(
+      ({ file }: { file: string }) => file.endsWith('_scheduled.parts'),
+    );
+  const daily = await until(newestDaily, (one) => (one?.bytes ?? 0) > 30e6, { againMs: 2_000, limitMs: 180_000 });
+  const file = daily?.file ?? assert.fail();
+  const archives = await Promise.all((await readdir(file)).map((name) => stat(join(file, name))));
+  assert.deepEqual(
+    archives.filter(({ size }) => size > 1e6).map(({ nlink }) => nlink >= 3),
+    [true],
+  );
+
+  await inSidecar(project, 'rm /entries/photo');
+  await project.must('restore', 'guestbook', '--from', file);
+  assert.deepEqual([await shown(project), await inSidecar(project, 'md5sum /entries/photo')], ['two: first', photo]);
 });

@@ -50,7 +50,10 @@ export async function goBackWithProject(t: TestContext, release: Release): Promi
   const refusal = (await blog.idunn('upgrade', '--back')).err;
   assert.match(refusal, /blog\.toml:\d+: .*compare[^]*blog\.toml:\d+: .*logged_in/, 'a new project has newer keys');
   const binding = join(fleet.directory, 'bindings/blog.toml');
-  await writeFile(binding, (await readFile(binding, 'utf8')).replaceAll(/^(?:compare|logged_in) = .*\n/gm, ''));
+  await writeFile(
+    binding,
+    (await readFile(binding, 'utf8')).replaceAll(/^(?:compare|logged_in|backup_scheduled_in_parts) = .*\n/gm, ''),
+  );
   await blog.drained();
   await project.drained();
   const before = [await project.containers(), await blog.containers()];

@@ -124,6 +124,7 @@ const state = z.strictObject({
   require_undo: z.boolean().optional(),
   backup_on_deploy: z.boolean().optional(),
   backup_in_parts: z.boolean().optional(),
+  backup_scheduled_in_parts: z.boolean().optional(),
   backup_root: absolutePath.optional(),
   backup_schedule: cronExpression.optional(),
   backup_time_zone: timeZone.unwrap().optional(),

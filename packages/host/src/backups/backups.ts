@@ -21,6 +21,7 @@ import {
   type ServerStores,
   type SnapshotImport,
   type SqliteLease,
+  sharedIn,
   type TakeRequest,
 } from '@idunn/stores';
 import { checkReadable, type InBackground, inForeground } from '@idunn/system';
@@ -120,10 +121,11 @@ export function openBackups(
     const file = join(await prepareBackupDirectory(directories, request), request.name);
     return assembleBackup(driver.scratch, { ...request, file }, signal);
   };
-  const takeFrom: OpenedBackups['takeFrom'] = (root, request, signal) =>
-    inBackground('backup', signal, (stop) => driver.take({ ...request, root, file: fileFor(request) }, stop), {
-      directories: [request.state.root],
-    });
+  const takeFrom: OpenedBackups['takeFrom'] = (root, request, signal) => {
+    const parts = request.isInParts && { shared: sharedIn(backupDirectory(directories, request), request.about) };
+    const take = (stop: AbortSignal) => driver.take({ ...request, ...parts, root, file: fileFor(request) }, stop);
+    return inBackground('backup', signal, take, { directories: [request.state.root] });
+  };
   const withCopy: WithStateCopy = (request, signal, use) =>
     inBackground('backup', signal, (stop) => driver.withCopy(copyRequestOf(request), stop, use));
   const withCopyFrom: OpenedBackups['withCopyFrom'] = (root) => (request, signal, use) =>

@@ -36,6 +36,7 @@ export function draftText(target: string, request: ProjectDraft, stateRoot: stri
     `root = ${quoted(stateRoot)}`,
     'backup_schedule = "0 3 * * *"',
     'backup_keep = 7',
+    'backup_scheduled_in_parts = true',
     '',
     rehearsalText(true),
     '',

@@ -25,7 +25,7 @@ import type { Drivers } from '../../core/drivers.ts';
 import { backupOfServer, onlyDataIn, snapshotParts } from '../../core/fleet/apps.ts';
 import { readDataRecords, readRecord, readServicePlan } from '../../core/records.ts';
 import { asRefused, notAttached, whyMachineRefuses } from '../../hosts/machines/refusals.ts';
-import { type BackupSettings, backupSettings } from './settings.ts';
+import { type BackupSettings, backupSettings, isScheduledInParts } from './settings.ts';
 import { whyUnfitToCopy } from './unfit-data.ts';
 import { whyOnlyWithApp } from './with-parts.ts';
 
@@ -218,7 +218,9 @@ export class BackupKeeper {
   #take(order: BackupOrder, signal: AbortSignal, settings: BackupSettings, occasion: Occasion) {
     const { target, kind, by } = order;
     return this.#request<BackupFile>(order, signal, settings, occasion, async (request, backups) => {
-      const taken = await backups.take(request, signal);
+      const isLocal = backups === this.#drivers.hosts.local.backups;
+      const isInParts = kind === 'scheduled' && isLocal && isScheduledInParts(this.#context.fleet.last.fleet, target);
+      const taken = await backups.take({ ...request, ...(isInParts && { isInParts }) }, signal);
       if (!taken.ok) return taken;
       const { file, bytes, manifest } = taken.value;
       const goneMeanwhile = await this.#engine?.whyStateGone(target, request.state);

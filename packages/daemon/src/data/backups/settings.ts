@@ -1,7 +1,7 @@
 import type { Binding, Fleet, Schedule } from '@idunn/config';
 import type { BackupLocation } from '@idunn/host';
 import { backupOfServer, snapshotTaker } from '../../core/fleet/apps.ts';
-import { isCovered } from '../offsite/settings.ts';
+import { isCopiedByRestic, isCovered } from '../offsite/settings.ts';
 
 /** Scheduled backups that are kept if the binding does not say. */
 const KEEP = 7;
@@ -48,4 +48,11 @@ export function scheduledSettings(settings: BackupSettings, fleet: Fleet, target
   }
   const isAlone = backupOfServer(binding) === 'snapshot' && binding?.preview_of === undefined;
   return isAlone ? { ...settings, schedule: DAILY, isImplied: true } : settings;
+}
+
+/** Whether scheduled backups share their unchanged files. Those that Idunn uploads as they are stay single files. */
+export function isScheduledInParts(fleet: Fleet, target: string): boolean {
+  const binding = fleet.bindings.get(target)?.binding;
+  if (binding?.state?.backup_scheduled_in_parts !== true) return false;
+  return !isCovered(fleet, target) || isCopiedByRestic(fleet, target);
 }
