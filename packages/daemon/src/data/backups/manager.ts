@@ -8,7 +8,7 @@ import {
   onDuty,
   type Requester,
 } from '@idunn/authority';
-import { codeVersionOf, type Plan, type StateContract } from '@idunn/config';
+import type { Plan, StateContract } from '@idunn/config';
 import type { CopyReader, HostBackupRequest, HostBackups, LocatedBackups } from '@idunn/host';
 import { type Digest, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
@@ -25,6 +25,7 @@ import type { Drivers } from '../../core/drivers.ts';
 import { backupOfServer, onlyDataIn, snapshotParts } from '../../core/fleet/apps.ts';
 import { readDataRecords, readRecord, readServicePlan } from '../../core/records.ts';
 import { asRefused, notAttached, whyMachineRefuses } from '../../hosts/machines/refusals.ts';
+import { projectBuild } from './project-build.ts';
 import { type BackupSettings, backupSettings, isScheduledInParts } from './settings.ts';
 import { whyUnfitToCopy } from './unfit-data.ts';
 import { whyOnlyWithApp } from './with-parts.ts';
@@ -52,7 +53,6 @@ interface Occasion {
   readonly isWithApp?: true;
 }
 
-type ProjectBuild = Pick<Plan, 'launch'> & { readonly release: Digest };
 type StatefulPlan = Plan & { readonly state: StateContract };
 
 /** Decides which backups are taken and deleted, and records that in the history. The target's host does the work. */
@@ -86,18 +86,7 @@ export class BackupKeeper {
 
   /** The retained release that a Compose project's data belongs to. Its backups name that release's images. */
   async projectRelease(plan: Plan): Promise<Digest | undefined> {
-    return (await this.#projectBuild(plan))?.release;
-  }
-
-  /** The build that a project's data belongs to. After a restore without code, it is not the one that served last. */
-  async #projectBuild({ target, state }: Plan): Promise<ProjectBuild | undefined> {
-    const records = state?.project && (await readDataRecords(this.#context.store, target));
-    if (!records) return undefined;
-    const { revision } = backupVersionOf(records);
-    const releases = [lastServed(records.target), ...(records.target.admissions ?? [])];
-    const build = releases.find((release) => release !== null && codeVersionOf(release) === revision);
-    const plan = build && (await readServicePlan(this.#context.store, build.plan));
-    return build && plan ? { release: build.release, launch: plan.launch } : undefined;
+    return (await projectBuild(this.#context.store, plan))?.release;
   }
 
   /** Whether the machine has an agent that is not connected now. */
@@ -250,7 +239,7 @@ export class BackupKeeper {
     const gone = await this.#engine?.whyStateGone(target, state);
     if (gone) return refused(gone);
 
-    const build = await this.#projectBuild(plan.value);
+    const build = await projectBuild(this.#context.store, plan.value);
     // Nothing is awaited between this read and the call of the host, so a later migration waits for the copy.
     const records = await readDataRecords(this.#context.store, target);
     const record = records?.target ?? null;
