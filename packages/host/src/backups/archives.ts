@@ -1,4 +1,5 @@
-// The disk work for a backup of the fleet itself. It needs no open host, because it also runs without a daemon.
+// The disk work for a backup of the fleet itself, and for one that is fetched from restic. It needs no open host,
+// because it also runs without a daemon.
 import { existsSync, statSync } from 'node:fs';
 import { rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -9,8 +10,11 @@ import { type BackupFacts, type BackupFile, isOfExactCopy, runArchiver, runCopie
 
 type ArchiveContext = { readonly timers: Timers; readonly signal?: AbortSignal };
 
+/** The time limit of each step, as for every backup. */
+const LIMIT_MS = 6 * 3_600_000;
+
 function copyContext({ timers, signal = new AbortController().signal }: ArchiveContext): CopyContext {
-  return { activation: 'maintenance', timers, signal };
+  return { activation: 'maintenance', timers, signal, limitMs: LIMIT_MS };
 }
 
 /** Copies databases and directories while they may be written, and verifies the copy. Returns its flaws. */
