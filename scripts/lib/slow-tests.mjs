@@ -27,6 +27,7 @@ export const STORED_DATA = ['daemon/src/core/golden-data', 'daemon/src/core/gold
 export const SLOW_UNITS = pathsOf({
   'attendant/src': 'rehearser',
   'daemon/src/data/backups': 'fleet-restore',
+  'daemon/src/data/offsite/restic': 'repository',
   'daemon/src/hosts/region': 'package-secrets packages rekey standby',
   'drivers/src/build/bubblewrap': 'runner egress/egress',
   'drivers/src/build/git': 'hostile-origins hostile-trees large private-origins pushes reader source submodules way',

@@ -1,5 +1,6 @@
 // Runs restic on one repository. Each machine writes only to its own, and the caller does one write at a time.
 import type { ChildProcess } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { constants, setPriority } from 'node:os';
 import { join } from 'node:path';
@@ -8,10 +9,11 @@ import { messageOf, type Outcome, ok, parseJsonOrNull, refusal, refused } from '
 import { backgroundWork } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { runToEnd } from '@idunn/kernel/programs';
+import { SETPRIV } from '@idunn/system/user/setpriv';
 import { z } from 'zod';
 import type { ResticLocation } from '../places/port.ts';
 
-const EXIT = { noRepository: 10, locked: 11, wrongPassword: 12 } as const;
+const EXIT = { incomplete: 3, noRepository: 10, locked: 11, wrongPassword: 12 } as const;
 /** How much of the end of each output stream is kept. */
 const TAIL_CHARACTERS = 8_192;
 const LISTING_BYTES = 64 * 1_048_576;
@@ -63,7 +65,7 @@ export class ResticRepository {
 
   /** Checks that the password opens the repository, and creates one that is missing. */
   async open(): Promise<Outcome<unknown>> {
-    return this.#write(['cat', 'config', '--no-lock'], {});
+    return outcomeOf(await this.#write(['cat', 'config', '--no-lock'], {}));
   }
 
   /** Stores a snapshot with the tag `subject`. The newest one with that tag tells restic which files it may skip. */
@@ -74,12 +76,15 @@ export class ResticRepository {
   ): Promise<Outcome<{ readonly id: string; readonly bytes: number }>> {
     const time = takenAt.slice(0, 'YYYY-MM-DDThh:mm:ss'.length).replace('T', ' ');
     const args = ['backup', '--json', '--no-scan', '--group-by=tags', `--tag=${subject}`, `--time=${time}`];
-    const stored = await ('read' in source
+    const ended = await ('read' in source
       ? this.#write([...args, '--stdin', `--stdin-filename=${source.name}`], { signal, read: source.read })
       : this.#write([...args, '--', ...source.paths], { signal, cwd: source.directory }));
-    if (!stored.ok) return stored;
-    const lines = stored.value.split('\n');
+    const lines = ended.stdout.split('\n');
     const result = lines.map((line) => summary.safeParse(parseJsonOrNull(line)).data).findLast(Boolean);
+    // restic keeps a snapshot that lacks files, and `restic restore latest` would take it.
+    if (ended.code === EXIT.incomplete && result) await this.#write(['forget', result.snapshot_id], { signal });
+    const stored = outcomeOf(ended);
+    if (!stored.ok) return stored;
     return result
       ? ok({ id: result.snapshot_id, bytes: result.total_bytes_processed })
       : failed('it named no snapshot');
@@ -105,21 +110,21 @@ export class ResticRepository {
   /** Deletes snapshots, and then the data that no snapshot needs, including that of interrupted backups. */
   async forget(ids: readonly string[], signal: AbortSignal): Promise<Outcome<unknown>> {
     await removeTree(join(this.#settings.home, 'tmp'));
-    const forgotten = await this.#write(['forget', ...ids], { signal });
+    const forgotten = outcomeOf(await this.#write(['forget', ...ids], { signal }));
     const prune = ['prune', '--cleanup-cache', `--max-repack-size=${REPACK_LIMIT}`];
-    return forgotten.ok ? this.#write(prune, { signal }) : forgotten;
+    return forgotten.ok ? outcomeOf(await this.#write(prune, { signal })) : forgotten;
   }
 
   /**
    * Runs a command again once its obstacle is gone. `unlock` removes only locks whose process on this machine has
    * ended, or that nobody has renewed for 30 minutes.
    */
-  async #write(args: readonly string[], options: RunOptions): Promise<Outcome<string>> {
+  async #write(args: readonly string[], options: RunOptions): Promise<Ended> {
     const first = await this.#run(args, options);
-    if (first.code !== EXIT.locked && first.code !== EXIT.noRepository) return outcomeOf(first);
+    if (first.code !== EXIT.locked && first.code !== EXIT.noRepository) return first;
     const remedy = first.code === EXIT.locked ? 'unlock' : 'init';
-    const remedied = outcomeOf(await this.#run([remedy], { signal: options.signal }));
-    return remedied.ok ? outcomeOf(await this.#run(args, options)) : remedied;
+    const remedied = await this.#run([remedy], { signal: options.signal });
+    return remedied.code === 0 ? this.#run(args, options) : remedied;
   }
 
   async #run(args: readonly string[], { signal, cwd, read, output }: RunOptions): Promise<Ended> {
@@ -129,7 +134,7 @@ export class ResticRepository {
     const keep = (stream: keyof typeof tails) => (text: string) => {
       tails[stream] = (tails[stream] + text).slice(-TAIL_CHARACTERS);
     };
-    const result = await runToEnd(program, [...location.args, ...args], {
+    const result = await runToEnd(...endingWithParent(program, [...location.args, ...args]), {
       cwd: cwd ?? home,
       env: {
         ...GO_LIMITS,
@@ -139,7 +144,7 @@ export class ResticRepository {
         RESTIC_CACHE_DIR: join(home, 'cache'),
         RESTIC_REPOSITORY: location.repository,
         RESTIC_PASSWORD: password,
-        // If the daemon dies, restic ends at its next line of progress, because nobody reads that pipe any more.
+        // Without `setpriv`, restic ends at its next line of progress after the daemon's death, as nobody reads it.
         RESTIC_PROGRESS_FPS: '1',
       },
       stdio: [read ? 'pipe' : 'ignore', output === 'none' ? 'ignore' : 'pipe', 'pipe'],
@@ -158,6 +163,13 @@ export class ResticRepository {
     return { code: result.code, stdout: output === 'all' ? result.stdout : tails.stdout, stderr };
   }
 }
+
+/**
+ * Makes the kernel kill restic when this process dies. Otherwise restic would store the part of its input that it has
+ * got, or files that the next daemon is changing.
+ */
+const endingWithParent = (program: string, args: readonly string[]): [string, readonly string[]] =>
+  existsSync(SETPRIV) ? [SETPRIV, ['--pdeathsig=KILL', '--', program, ...args]] : [program, args];
 
 function yieldToServices(child: ChildProcess): void {
   const work = backgroundWork.getStore();

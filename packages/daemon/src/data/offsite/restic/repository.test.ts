@@ -1,0 +1,64 @@
+// Whoever restores with restic alone takes its newest snapshot. So a backup that breaks off must leave none.
+import assert from 'node:assert/strict';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { mkdtemp, readFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { delimiter, join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
+import { ok } from '@idunn/kernel';
+import { ResticRepository, type ResticSettings } from './repository.ts';
+
+const INSTALLED = join(import.meta.dirname, '../../../../../../node_modules/.cache/restic/bin');
+const places = [INSTALLED, ...(process.env['PATH'] ?? '').split(delimiter)];
+const program = places.map((place) => join(place, 'restic')).find(existsSync) ?? '';
+const skip = (process.platform !== 'linux' || program === '') && 'it needs Linux and restic';
+const BACKUP = { subject: 'notes', takenAt: '2026-01-01T00:00:00.000Z' };
+
+async function newRepository(t: TestContext): Promise<ResticSettings> {
+  const home = await mkdtemp(join(tmpdir(), 'idunn-restic-'));
+  t.after(() => execFileSync('rm', ['-rf', home]));
+  const settings = { program, home, location: { repository: join(home, 'place'), args: [], env: {} }, password: 'a' };
+  assert.partialDeepStrictEqual(await new ResticRepository(settings).open(), { ok: true });
+  return settings;
+}
+
+test('a backup that cannot read every file fails, and leaves no snapshot', { skip }, async (t) => {
+  const settings = await newRepository(t);
+  const [repository, directory] = [new ResticRepository(settings), settings.home];
+  // Even root cannot open so long a path.
+  execFileSync('mkdir', ['-p', `data${`/${'x'.repeat(250)}`.repeat(17)}`], { cwd: directory });
+  const stored = await repository.backUp(BACKUP, { directory, paths: ['data'] }, t.signal);
+  assert.match(stored.ok ? '' : stored.refusal.reason, /could not be read/);
+  assert.deepEqual(await repository.snapshots(t.signal), ok([]));
+});
+
+/** Prints restic's pid once restic has read more than its pipe can hold, and then never ends the input. */
+const STALLED_DAEMON = `
+  import { backgroundWork } from '${import.meta.resolve('@idunn/kernel/helper')}';
+  import { ResticRepository } from '${import.meta.resolve('./repository.ts')}';
+  const [settings, backup] = JSON.parse(process.argv[1]);
+  let pid;
+  async function* read() {
+    for (let count = 0; count < 64; count++) yield Buffer.alloc(65_536);
+    console.log(String(pid));
+    await new Promise(() => {});
+  }
+  const work = { addChild: (child) => (pid = child.pid) };
+  backgroundWork.run(work, () => new ResticRepository(settings).backUp(backup, { name: 'backup.tar', read }));`;
+
+test('restic ends with a killed daemon, and does not store the part that it has got', { skip }, async (t) => {
+  const settings = await newRepository(t);
+  const args = ['--conditions=source', '--input-type=module', '-e', STALLED_DAEMON, JSON.stringify([settings, BACKUP])];
+  const daemon = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
+  t.after(() => daemon.kill('SIGKILL'));
+  const pid = Number(await once(daemon.stdout, 'data'));
+  const isRunning = async () => /\(restic\) [^Z]/.test(await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => ''));
+  assert.ok(await isRunning());
+  daemon.kill('SIGKILL');
+  // No event tells of the end of another process's child.
+  while (await isRunning()) await pause(25, null, { signal: t.signal });
+  assert.deepEqual(await new ResticRepository(settings).snapshots(t.signal), ok([]));
+});
