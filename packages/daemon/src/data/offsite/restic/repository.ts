@@ -1,6 +1,5 @@
 // Runs restic on one repository. Each machine writes only to its own, and the caller does one write at a time.
 import type { ChildProcess } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { constants, setPriority } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +8,7 @@ import { messageOf, type Outcome, ok, parseJsonOrNull, refusal, refused } from '
 import { backgroundWork } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { runToEnd } from '@idunn/kernel/programs';
-import { SETPRIV } from '@idunn/system/user/setpriv';
+import { endingWithParent } from '@idunn/kernel/spawn';
 import { z } from 'zod';
 import type { ResticLocation } from '../places/port.ts';
 
@@ -134,6 +133,7 @@ export class ResticRepository {
     const keep = (stream: keyof typeof tails) => (text: string) => {
       tails[stream] = (tails[stream] + text).slice(-TAIL_CHARACTERS);
     };
+    // An orphan would store the part of its input that it has got, or files that the next daemon is changing.
     const result = await runToEnd(...endingWithParent(program, [...location.args, ...args]), {
       cwd: cwd ?? home,
       env: {
@@ -163,13 +163,6 @@ export class ResticRepository {
     return { code: result.code, stdout: output === 'all' ? result.stdout : tails.stdout, stderr };
   }
 }
-
-/**
- * Makes the kernel kill restic when this process dies. Otherwise restic would store the part of its input that it has
- * got, or files that the next daemon is changing.
- */
-const endingWithParent = (program: string, args: readonly string[]): [string, readonly string[]] =>
-  existsSync(SETPRIV) ? [SETPRIV, ['--pdeathsig=KILL', '--', program, ...args]] : [program, args];
 
 function yieldToServices(child: ChildProcess): void {
   const work = backgroundWork.getStore();
