@@ -88,7 +88,8 @@ const listed = JSON.parse(await host.sh('idunn backup photos --list --json')) as
 await host.sh(`tar -czf /root/kept/backup-in-parts.tar.gz -C ${listed.backups[0]?.file} .`);
 
 // The bucket gets the fleet's backup and both services' data.
-await host.sh(`idunn offsite init ${site.minio.url} --credentials-file ${CREDENTIALS} --key /root/kept/offsite.key
+await host.sh(`idunn offsite init ${site.minio.url} --credentials-file ${CREDENTIALS} --key /root/kept/offsite.key \\
+  --format age
   idunn offsite backup`);
 await host.sh(`cd /; runuser -u postgres -- pg_dumpall --inserts | gzip -9n > /root/kept/postgres-server.sql.gz
   root=$(sed -n 's/^root = "\\([^"]*\\)".*/\\1/p' /etc/idunn/bindings/shop.toml)
