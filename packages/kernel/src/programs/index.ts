@@ -1,2 +1,3 @@
 export type { ProgramError, ProgramResult, ProgramSettings } from './model.ts';
 export { outputOf, runToEnd } from './run.ts';
+export { endingWithParent } from './with-parent.ts';

@@ -28,10 +28,6 @@ export const spawnWithoutFork = ((program: string, args: readonly string[], opti
   return (child as ChildProcess | null) ?? spawn(program, args, options);
 }) as typeof spawn;
 
-/** A command that the kernel kills when this process dies. On a machine without `setpriv`, it stays as it is. */
-export const endingWithParent = (program: string, args: readonly string[]): [string, readonly string[]] =>
-  existsSync(SETPRIV) ? [SETPRIV, ['--pdeathsig=KILL', '--', program, ...args]] : [program, args];
-
 const setprivPrefix = ({ uid, gid }: SpawnOptions): string[] =>
   uid === undefined ? [] : [SETPRIV, `--reuid=${uid}`, `--regid=${gid}`, '--clear-groups', '--'];
 

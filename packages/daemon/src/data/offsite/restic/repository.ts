@@ -7,8 +7,7 @@ import { pipeline } from 'node:stream/promises';
 import { messageOf, type Outcome, ok, parseJsonOrNull, refusal, refused } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
-import { runToEnd } from '@idunn/kernel/programs';
-import { endingWithParent } from '@idunn/kernel/spawn';
+import { endingWithParent, runToEnd } from '@idunn/kernel/programs';
 import { z } from 'zod';
 import type { ResticLocation } from '../places/port.ts';
 
