@@ -48,7 +48,7 @@ import type { HostRouter } from './routes/router.ts';
 import type { LinuxRuntime } from './runtime/linux.ts';
 import type { Runtime, RuntimeContext } from './runtime/port.ts';
 import { openStores } from './stores.ts';
-import { diskMeasurer } from './upkeep/disks.ts';
+import { diskUpkeep } from './upkeep/disks.ts';
 import { redisWritesReader } from './upkeep/redis-writes.ts';
 import { createUpkeep, removeTargetBuilds } from './upkeep/upkeep.ts';
 
@@ -135,7 +135,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
   const attending = attendWatched(workload, attendant, (text) => log('attendant', text));
   const plainBackups = openBackups(options, lease, servers, inBackground, importOf);
   const projectData = openProjectData(projects, options, plainBackups, lease);
-  const { assemble, driver: backup, backups, restore } = plainBackups;
+  const { assemble, driver: backup, backups, restore, withCopy } = plainBackups;
   const migrations = linux && openMigration(options, linux, { backup, lease, release, servers, inBackground });
   const watched = watchProjects(projects, options);
   const drivers = { ...runtime, lease, channel, attendant, traffic };
@@ -149,7 +149,12 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
   );
   const linuxPrograms =
     migrations &&
-    linuxProgramDriver(migrations, { backups, restore, exec: { start: (orders) => linux.workload.startExec(orders) } });
+    linuxProgramDriver(migrations, {
+      backups,
+      withCopy,
+      restore,
+      exec: { start: (orders) => linux.workload.startExec(orders) },
+    });
   const onLinux =
     linuxPrograms &&
     dispatchLinuxDrivers(dispatch.choose(linuxPrograms, { ...projectData.driver(linuxPrograms), exec: watched.exec }));
@@ -166,6 +171,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
     serverOf: async (state) => serverFor(servers, state)?.productOf(state) ?? ok(null),
     ...(onLinux && {
       backups: { ...backups, ...onLinux.backups, tryOut: onLinux.trials.tryOut },
+      withCopy: onLinux.withCopy,
       openBackup: onLinux.trials.open,
       scrubBackup: onLinux.scrubBackup,
       migration: { ...onLinux.migration, runningBy: (tasks) => migrations.runningBy(tasks) },
@@ -188,7 +194,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
       ...upkeep,
       ...services.upkeep,
       ...(linux && checks),
-      disks: diskMeasurer({ directories, traffic, projects, containers: linux?.containers }),
+      ...diskUpkeep({ ...options, traffic, projects, containers: linux?.containers, release }),
     },
     async clearExec(run, activation) {
       await watched.clearExec(run);

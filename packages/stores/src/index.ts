@@ -2,6 +2,7 @@ export { type ForeignStore, packOriginals, startHelper, withOriginals } from './
 export { returnStores, whyNoWayBack } from './adopt/return-stores.ts';
 export { type AssembleRequest, assembleBackup } from './backups/assemble.ts';
 export { backUpFor, prepareFor } from './backups/before-migration.ts';
+export { isOfExactCopy, positionOf, type StateCopyRequest } from './backups/copy-state.ts';
 export { type BackupCounts, uncompared, whyCountsDiffer } from './backups/counts.ts';
 export {
   type BackupFile,
@@ -27,6 +28,9 @@ export {
 export { whyImmovable, whyNoRoomBeside } from './backups/obstacles.ts';
 export { otherDatabases } from './backups/other-databases.ts';
 export { inParts, PART_LIST, sharedIn } from './backups/parts/layout.ts';
+export { dropUnfinishedParts } from './backups/parts/unfinished.ts';
+export type { BrowsedBackup } from './backups/paths/browse.ts';
+export type { BrowseRequest, CopiedPath, PathCopyRequest } from './backups/paths/path-restorer.ts';
 export { receiveBackup } from './backups/receive.ts';
 export { aboutOld, carry } from './backups/restore.ts';
 export { runArchiver } from './backups/run-archiver.ts';
@@ -34,8 +38,8 @@ export { schemaIn } from './backups/schema-in.ts';
 export type { Scratch } from './backups/scratch.ts';
 export { isSnapshotNote, snapshotNote } from './backups/snapshot-note.ts';
 export type { QuickUnpack, SnapshotImport } from './backups/staging.ts';
-export { stateOf } from './backups/stores.ts';
-export { positionOf, type TakeRequest } from './backups/take.ts';
+export { restoringOnly, stateOf } from './backups/stores.ts';
+export type { TakeRequest } from './backups/take.ts';
 export { type BackupUploadOrder, keepUploadedBackup, readAsOneFile } from './backups/transfer.ts';
 export type { VerifyRequest } from './backups/verify.ts';
 export { isObstacle } from './backups/warnings.ts';
@@ -69,11 +73,11 @@ export { readRootCertificates } from './server/certificates.ts';
 export { type SharingFindings, watchSchemas, whyLiveUnshared } from './sharing/findings.ts';
 export { CLAIM_FILE, syncDirectory } from './sqlite-lease/claim-file.ts';
 export { createSqliteLease, type SqliteLease } from './sqlite-lease/driver.ts';
-export { INCOMING, isRestoring, replacedIn } from './sqlite-lease/exchange.ts';
+export { INCOMING, isRestoredBy, isRestoring, replacedIn } from './sqlite-lease/exchange.ts';
 export { inspectRoot, makeStoreDirectory } from './sqlite-lease/store-file.ts';
 export { deleteState, stateEntries } from './store/delete-state.ts';
 export { databaseFingerprintSchema, isSameDatabase } from './store/fingerprint.ts';
-export type { DatabaseLogin, DatabaseLogins, StorePort } from './store/port.ts';
+export type { DatabaseLogin, DatabaseLogins, HeldCopy, StorePort } from './store/port.ts';
 export { seedStore } from './store/seed.ts';
 export type { LoadedDump, ServerMigration, ServerStorePort, ServerUndo, TrialDatabase } from './store/server-port.ts';
 export { loginsOf, type ServerStores, serverFor, storesFor } from './store/stores.ts';

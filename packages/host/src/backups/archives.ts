@@ -1,16 +1,20 @@
-// The disk work for a backup of the fleet itself. It needs no open host, because it also runs without a daemon.
+// The disk work for a backup of the fleet itself, and for one that is fetched from restic. It needs no open host,
+// because it also runs without a daemon.
 import { existsSync, statSync } from 'node:fs';
 import { rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { StateContract, StateStore } from '@idunn/config';
+import { PROJECT_STORE, type StateContract, type StateStore } from '@idunn/config';
 import type { CopyContext } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
-import { type BackupFacts, type BackupFile, runArchiver, runCopier, syncDirectory } from '@idunn/stores';
+import { type BackupFacts, type BackupFile, isOfExactCopy, runArchiver, runCopier, syncDirectory } from '@idunn/stores';
 
 type ArchiveContext = { readonly timers: Timers; readonly signal?: AbortSignal };
 
+/** The time limit of each step, as for every backup. */
+const LIMIT_MS = 6 * 3_600_000;
+
 function copyContext({ timers, signal = new AbortController().signal }: ArchiveContext): CopyContext {
-  return { activation: 'maintenance', timers, signal };
+  return { activation: 'maintenance', timers, signal, limitMs: LIMIT_MS };
 }
 
 /** Copies databases and directories while they may be written, and verifies the copy. Returns its flaws. */
@@ -42,6 +46,9 @@ export function newArchiveFile(to: string, name: string): Outcome<string> {
   return existsSync(dirname(file)) ? ok(file) : unwritable(file, 'its directory does not exist');
 }
 
+/** The paths in a copy of a state that belong in a backup. A project's copy has an index beside its data. */
+export const pathsOfCopy = (facts: BackupFacts): readonly string[] => [isOfExactCopy(facts) ? PROJECT_STORE.path : '.'];
+
 /** Packs the directory `copy` into `draft`, and renames that to `file` once `check` has passed. */
 export async function packArchive(
   context: ArchiveContext,
@@ -49,7 +56,8 @@ export async function packArchive(
   check: () => Promise<Outcome<unknown>>,
 ): Promise<Outcome<BackupFile>> {
   await writeFile(draft, '', { flag: 'wx', mode: 0o600 });
-  const packed = await runArchiver({ kind: 'pack', copy, file: draft, facts }, copyContext(context));
+  const how = isOfExactCopy(facts) ? ({ kind: 'pack-exact' } as const) : ({ kind: 'pack' } as const);
+  const packed = await runArchiver({ ...how, copy, file: draft, facts }, copyContext(context));
   if (!packed.ok) return packed;
   const checked = await check();
   if (!checked.ok) return checked;

@@ -2,9 +2,14 @@ import type { BackupTrialRunner } from '@idunn/drivers';
 import type { Digest, Outcome } from '@idunn/kernel';
 import type {
   AssembleRequest,
+  BackupFacts,
   BackupFile,
   BackupListing,
   BackupUploadOrder,
+  BrowsedBackup,
+  BrowseRequest,
+  CopiedPath,
+  PathCopyRequest,
   TakeRequest,
   VerifyRequest,
 } from '@idunn/stores';
@@ -21,6 +26,8 @@ export interface HostBackupRequest
     BackupLocation {
   /** A new file, or a directory for one. Without it, the backup goes to the target's location. */
   readonly to?: string;
+  /** A project's backup shares its unchanged files with the others in its location. No agent takes this. */
+  readonly isInParts?: true;
   /** The target is a Redis that runs at this address. It is asked for a snapshot, and its files are not read. */
   readonly snapshotFrom?: { readonly host: string; readonly port: number };
   /** For each Redis that is part of the app, a note that says where its snapshot is. */
@@ -44,6 +51,10 @@ export interface HostBackups {
   check(target: string, request: VerifyRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
   /** Absent on an older agent. */
   readonly tryOut?: BackupTrialRunner['tryOut'] | undefined;
+  /** Lists one level of a backup. Absent on an older agent, as is `copyPath`. */
+  readonly browse?: ((request: BrowseRequest, signal: AbortSignal) => Promise<Outcome<BrowsedBackup>>) | undefined;
+  /** Copies a path of a backup while the service runs. It changes nothing that exists. */
+  readonly copyPath?: ((request: PathCopyRequest, signal: AbortSignal) => Promise<Outcome<CopiedPath>>) | undefined;
   list(location: BackupLocation): Promise<Outcome<LocatedBackups>>;
   /** The bytes of a backup, as one archive. Reading throws if the file is not a backup of this target. */
   read(target: string, file: string): AsyncGenerator<Uint8Array>;
@@ -64,6 +75,14 @@ export interface HostBackups {
   /** Deletes what a restore unpacked, after its transaction has ended. */
   discard(transaction: string): Promise<void>;
 }
+
+/** Copies a state as `take` does, and lets `use` read the copy. `BackupDriver.withCopy` has the details. */
+export type WithStateCopy = <T>(
+  request: HostBackupRequest,
+  signal: AbortSignal,
+  use: CopyReader<T>,
+) => Promise<Outcome<T>>;
+export type CopyReader<T> = (directory: string, facts: BackupFacts, signal: AbortSignal) => Promise<Outcome<T>>;
 
 /** Makes a backup from stores that the caller fetches. It replaces a file of the same `name` at the location. */
 export type AssembleBackup = (

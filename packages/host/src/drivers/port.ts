@@ -3,7 +3,7 @@
 import type { ChannelPort, CompanionPort, MigrationPort, PodPort, RestorePort, WorkloadPort } from '@idunn/authority';
 import type { LaunchContract, StateContract } from '@idunn/config';
 import type { BackupTrialRunner, LookPort, ScrubBackup } from '@idunn/drivers';
-import type { HostBackups } from '../backups/port.ts';
+import type { HostBackups, WithStateCopy } from '../backups/port.ts';
 import type { ExecPort } from '../exec/port.ts';
 import type { HostUpkeep } from '../upkeep/port.ts';
 
@@ -23,13 +23,20 @@ type MachineUpkeep =
   | 'headroom'
   | 'load'
   | 'disks'
+  | 'diskUse'
+  | 'limitBuildCache'
+  | 'prune'
   | 'releaseDirectory'
   | 'realPaths'
   | 'closeState';
 export type DriverUpkeep = Required<Omit<HostUpkeep, MachineUpkeep>>;
 
 /** A finished backup is an ordinary file, whichever driver took it. */
-export type DriverBackups = Required<Omit<HostBackups, 'tryOut' | 'list' | 'write' | 'upload' | 'remove'>>;
+export type DriverBackups = {
+  readonly [Name in Exclude<keyof HostBackups, 'tryOut' | 'list' | 'write' | 'upload' | 'remove'>]: NonNullable<
+    HostBackups[Name]
+  >;
+};
 
 /** The ports that every system has. */
 export interface ServiceDriver {
@@ -46,6 +53,7 @@ export interface LinuxServiceDriver {
   readonly trials: Required<BackupTrialRunner>;
   readonly scrubBackup: ScrubBackup;
   readonly backups: DriverBackups;
+  readonly withCopy: WithStateCopy;
   readonly restore: Required<RestorePort>;
 }
 

@@ -1,17 +1,14 @@
 // The snapshots, backups and restores of Compose projects.
 import type { MigrationGrant } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
-import { messageOf, type Outcome } from '@idunn/kernel';
-import type { SqliteLease } from '@idunn/stores';
+import { type Digest, messageOf, type Outcome, restoreSourceOf } from '@idunn/kernel';
+import type { SqliteLease, StorePort } from '@idunn/stores';
 import { directoryFinder, type OpenedBackups } from '../backups/backups.ts';
 import type { LinuxServiceDriver } from '../drivers/port.ts';
 import type { HostOptions } from '../options.ts';
 import type { Projects } from './projects.ts';
 
-/**
- * How long a new daemon waits before it packs snapshots. It first finishes its predecessor's deployments, and undoing
- * one of those is quicker from an unpacked snapshot.
- */
+/** How long a new daemon waits before it packs snapshots. It first finishes its predecessor's deployments. */
 const PACK_AFTER_START_MS = 60_000;
 
 type DataDriver = Omit<LinuxServiceDriver, 'exec'>;
@@ -32,7 +29,7 @@ const isFreshRoot = ({ migrations, upgrades }: MigrationGrant): boolean =>
 export function openProjectData(
   projects: Projects,
   { directories, timers, warn }: Pick<HostOptions, 'directories' | 'timers' | 'warn'>,
-  { driver: backup, takeFrom }: OpenedBackups,
+  { driver: backup, takeFrom, withCopyFrom }: OpenedBackups,
   lease: SqliteLease,
 ): ProjectData {
   const report = (error: unknown): void => warn('compose', messageOf(error));
@@ -79,17 +76,20 @@ export function openProjectData(
     moveIn: (request, signal) => load().then(({ driver, context }) => driver.moveIn(context, request, signal)),
   });
 
+  // A backup must join the queue at once, so that a later deployment waits for it. The driver is therefore loaded only
+  // when the backup's turn comes.
+  const storeOf = (release: Digest | undefined): Pick<StorePort, 'snapshot'> => ({
+    snapshot: async (...asked) => (await load()).store.storeOf(release).snapshot(...asked),
+  });
+
   const backupsOf = (files: DataDriver['backups']): DataDriver['backups'] => ({
-    // The backup must join the queue at once, so that a later deployment waits for it. The driver is therefore loaded
-    // only when the backup's turn comes.
-    take: ({ release, ...request }, signal) =>
-      takeFrom(
-        { snapshot: async (...asked) => (await load()).store.storeOf(release).snapshot(...asked) },
-        request,
-        signal,
-      ),
+    take: ({ release, ...request }, signal) => takeFrom(storeOf(release), request, signal),
     check: (target, request, signal) =>
       reading(target, request.file, signal, () => files.check(target, request, signal)),
+    browse: (request, signal) =>
+      reading(request.plan.target, request.file, signal, () => files.browse(request, signal)),
+    copyPath: (request, signal) =>
+      reading(request.plan.target, request.file, signal, () => files.copyPath(request, signal)),
     async *read(target, file) {
       const packed = await (await load()).store.packWaiting(target, new AbortController().signal, file);
       if (!packed.ok) throw new Error(packed.refusal.reason);
@@ -104,6 +104,7 @@ export function openProjectData(
       migration: migrationOf(files.migration),
       looks: { run: (...request) => load().then(({ driver, context }) => driver.lookAtProject(context, ...request)) },
       backups: backupsOf(files.backups),
+      withCopy: ({ release, ...request }, ...rest) => withCopyFrom(storeOf(release))(request, ...rest),
       trials: {
         tryOut: (request, signal) =>
           load().then(({ driver, store }) => driver.tryProjectBackup(store, request, signal)),
@@ -113,7 +114,9 @@ export function openProjectData(
       scrubBackup: (...request) => load().then(({ driver, store }) => driver.projectScrubber(store)(...request)),
       restore: {
         verify: (request, signal) =>
-          reading(request.plan.target, request.file, signal, () => files.restore.verify(request, signal)),
+          reading(request.plan.target, restoreSourceOf(request.file).file, signal, () =>
+            files.restore.verify(request, signal),
+          ),
         replace: (request, signal) =>
           load().then(({ driver, store }) => driver.replaceProjectData(store, request, signal)),
       },

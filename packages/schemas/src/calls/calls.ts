@@ -1,5 +1,7 @@
+import { backupCopies } from './backup-copy-calls.ts';
 import { type ApiCall, get, post } from './call.ts';
 import { looks } from './look-calls.ts';
+import { usage } from './usage-calls.ts';
 
 const status = {
   getVersion: get('/v1/version', 'The daemon and its helpers', 'version'),
@@ -262,19 +264,7 @@ const backups = {
   openBackup: post('/v1/backups/open', 'Keep a loaded copy while connected', 'chosenBackupRequest', 'openedBackup', {
     as: 'application/x-ndjson',
   }),
-  prepareDownload: post(
-    '/v1/targets/:target/backups/download',
-    'Get the ticket for a download',
-    'backupDownloadRequest',
-    'backupDownload',
-  ),
-  downloadBackup: get('/v1/targets/:target/backups/download', 'The backup of a ticket', 'backupBytes', {
-    query: 'backupTicketQuery',
-    as: 'application/octet-stream',
-  }),
-  uploadBackup: post('/v1/targets/:target/backups/upload', 'Send up to 1 MiB of a backup', 'bytes', 'backupUpload', {
-    query: 'backupPieceQuery',
-  }),
+  ...backupCopies,
   deleteUpload: post(
     '/v1/targets/:target/backups/delete',
     'Delete an uploaded backup',
@@ -315,10 +305,7 @@ const secrets = {
 
 const machines = {
   listMachines: get('/v1/machines', 'Machines with an agent, never a join code', 'machineList'),
-  getMachineUsage: get('/v1/machines/:name/usage', 'A machine’s CPU, memory and disk over time', 'machineHistory', {
-    query: 'usageQuery',
-  }),
-  getMachineDisks: get('/v1/machines/:name/disks', 'What fills a machine’s disks', 'machineDisks'),
+  ...usage,
   addMachine: post('/v1/machines', 'Make a join code that works once', 'addMachineRequest', 'machineInvitation'),
   connectMachine: post(
     '/v1/machines/connect',

@@ -9,8 +9,11 @@ import { neutraliseSqlite } from '../scrub/sqlite.ts';
 import { trimCopy } from '../scrub/trim-copy.ts';
 import { trimProject } from '../scrub/trim-project.ts';
 import { countUnpacked } from './counts.ts';
+import { NoRoomForArchive } from './packed-size.ts';
 import { findChanges, packChanges } from './parts/changes.ts';
 import { packPart, planPart } from './parts/new-part.ts';
+import { addMissing } from './paths/place.ts';
+import { browseBackup, stagePath } from './paths/stage.ts';
 import { NOWHERE, readArchive } from './read-archive.ts';
 import { repack } from './repack.ts';
 import type { ArchiverAnswer, ArchiverOrders, ArchiverResult } from './run-archiver.ts';
@@ -34,6 +37,13 @@ async function follow(orders: ArchiverOrders): Promise<Outcome<ArchiverResult<Ar
         orders.state,
         orders.fromService,
       );
+    case 'browse':
+      return browseBackup(orders);
+    case 'stage-path':
+      return stagePath(orders);
+    case 'add-missing':
+      addMissing(orders.state, orders.id);
+      return ok('written');
     case 'repack':
       return repack(orders);
     case 'rows':
@@ -64,6 +74,6 @@ async function follow(orders: ArchiverOrders): Promise<Outcome<ArchiverResult<Ar
 
 const answer: ArchiverAnswer<unknown> = await follow(JSON.parse(await text(process.stdin)) as ArchiverOrders).then(
   (outcome) => ({ kind: 'done', outcome }),
-  (error: unknown) => ({ kind: 'failed', because: messageOf(error) }),
+  (error: unknown) => ({ kind: error instanceof NoRoomForArchive ? 'no-space' : 'failed', because: messageOf(error) }),
 );
 writeSync(1, `${JSON.stringify(answer)}\n`);

@@ -13,10 +13,11 @@ import {
   symlinkSync,
   unlinkSync,
 } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
 import { MARKS } from '@idunn/kernel/messages';
 import { isErrno, pinSync, removeTree, type SyncPinned } from '@idunn/kernel/trees';
 import { ENTRIES_LIMIT } from '../copy/walk.ts';
-import { type BlockWatch, copyBlocks } from './blocks.ts';
+import { type BlockWatch, copyBlocks, hasSameBytes } from './blocks.ts';
 import { applyMetadata, makeFifo, metadataOf } from './metadata.ts';
 import { type MirrorEntry, stampOf } from './mirror-index.ts';
 import { bytesOf, PATH_LIMIT_BYTES, type RawPath, rawPath, readable } from './names.ts';
@@ -39,6 +40,8 @@ export interface PassOrders extends BlockWatch {
   readonly mapped: ReadonlySet<number>;
   /** Something else may have changed the copy since the last pass. */
   readonly checksCopy: boolean;
+  /** No program runs on the copy, but `linkTree` may give its files further names, which moves their ctimes. */
+  readonly mayBeLinked?: boolean | undefined;
   /** Directories whose copy stays as it is. */
   readonly skipped?: ReadonlySet<RawPath>;
   /** Called for each entry whose copy may have changed. */
@@ -53,7 +56,6 @@ export interface PassResult {
   readonly changes: number;
   readonly entries: number;
   readonly bytes: number;
-  readonly roomBytes: number;
   readonly flaws: readonly string[];
 }
 
@@ -63,22 +65,25 @@ export async function mirror(orders: PassOrders, known: MirrorEntry | undefined)
   if (top?.status.isDirectory() !== true) throw new Error(`${orders.from} is not a directory`);
   const pass = new Pass(orders);
   const entry = await pass.directory(top, '', known).finally(() => process.chdir('/'));
-  const { changes, entries, bytes, roomBytes, flaws } = pass;
-  return { top: entry, changes, entries, bytes, roomBytes, flaws };
+  const { changes, entries, bytes, flaws } = pass;
+  return { top: entry, changes, entries, bytes, flaws };
 }
 
 const statusOf = (path: Buffer): Stats | undefined => lstatSync(path, { throwIfNoEntry: false });
+
+const looksAlike = (one: Stats, other: Stats): boolean =>
+  (['size', 'mode', 'uid', 'gid', 'mtimeMs'] as const).every((key) => Math.floor(one[key]) === Math.floor(other[key]));
 
 class Pass {
   changes = 0;
   entries = 0;
   bytes = 0;
-  roomBytes = 0;
   readonly flaws: string[] = [];
   readonly #orders: PassOrders;
   readonly #to: RawPath;
   /** The first name of each file with several, by device and stamp. */
   readonly #linked = new Map<string, { readonly copy: Buffer; readonly entry: MirrorEntry }>();
+  readonly #stillLinked = new Set<number>();
 
   constructor(orders: PassOrders) {
     this.#orders = orders;
@@ -126,7 +131,6 @@ class Pass {
       if (status.isDirectory()) directories.push(name);
       else {
         this.bytes += status.isFile() ? status.size : 0;
-        this.roomBytes += (status.blocks * 512) / status.nlink;
         if (status.nlink === 1 && !this.#orders.checksCopy && this.#isCurrent(status, null, last)) continue;
         const entry = await this.#leaf(name, path, status, last);
         if (entry === null) await this.#forget(known, above, name);
@@ -155,7 +159,10 @@ class Pass {
     if (status.isFile() && this.#orders.mapped.has(status.ino)) return false;
     if (copy === null || !this.#orders.checksCopy) return true;
     const present = statusOf(copy);
-    return present !== undefined && stampOf(present) === last.copy;
+    if (present === undefined) return false;
+    if (stampOf(present) === last.copy) return true;
+    const isSameFile = !status.isDirectory() && last.copy.startsWith(`${present.ino} `);
+    return this.#orders.mayBeLinked === true && isSameFile && looksAlike(present, status);
   }
 
   /**
@@ -185,6 +192,8 @@ class Pass {
     using source = pinSync(name);
     if (source?.status.ino !== seen.ino || (source.status.mode ^ seen.mode) & constants.S_IFMT) return null;
     const present = statusOf(copy);
+    if (present !== undefined && this.#mayStayLinked(name, source, copy, present))
+      return this.#finish(name, source.status, path);
     // Writing into a file with several names would change the others too.
     if (present !== undefined && !(seen.isFile() && present.isFile() && present.nlink === 1)) await this.#remove(copy);
     if (seen.isFile()) {
@@ -204,6 +213,20 @@ class Pass {
       return null;
     }
     return this.#finish(name, source.status, path);
+  }
+
+  /** Whether a file that `linkTree` shares still equals its original. A new copy of it would take room. */
+  #mayStayLinked(name: Buffer, source: SyncPinned, copy: Buffer, present: Stats): boolean {
+    if (!this.#orders.mayBeLinked || !present.isFile() || present.nlink === 1) return false;
+    // Two names of the copy may share an inode although their originals no longer do.
+    if (this.#stillLinked.has(present.ino)) return false;
+    if (!looksAlike(present, source.status)) return false;
+    if (!isDeepStrictEqual(metadataOf(name, source.status), metadataOf(copy, present))) return false;
+    using files = new DisposableStack();
+    const open = (file: string | Buffer): number => files.adopt(openSync(file, 'r'), closeSync);
+    if (!hasSameBytes(open(source.path), open(copy))) return false;
+    this.#stillLinked.add(present.ino);
+    return true;
   }
 
   /** `status` was read before the content, so a write in between shows in the next pass. */

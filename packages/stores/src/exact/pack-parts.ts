@@ -58,6 +58,13 @@ const stampOf = (status: Stats): Stamp => [
   status.ctimeMs,
 ];
 
+const DAEMON = process.ppid;
+
+/** The next daemon may change `root`, so call this between reading it and recording anything about it. */
+function checkDaemonLives(): void {
+  if (process.ppid !== DAEMON) throw new Error('the daemon has ended');
+}
+
 /** Packs the data as a backup in parts. It is safe to repeat after a crash. */
 export async function packExactParts(orders: ExactPartsOrders): Promise<BackupManifest> {
   const { root, file, facts, shared } = orders;
@@ -92,6 +99,7 @@ export async function packExactParts(orders: ExactPartsOrders): Promise<BackupMa
   const list = `${JSON.stringify(parts, null, 2)}\n`;
   const { holeBytes, ...counts } = size;
   const manifest = { ...facts, ...counts, ...(holeBytes > 0 && { holeBytes }), digest: digestBytes(list) };
+  checkDaemonLives();
   for (const [name, text] of [
     [PART_LIST, list],
     [MANIFEST, `${JSON.stringify(manifest, null, 2)}\n`],
@@ -116,8 +124,9 @@ async function survey(
   const indexByPath = new Map<string, { readonly use: PartUsage; readonly entry: IndexEntry }>();
   for (const use of uses.toReversed()) for (const entry of use.part.entries) indexByPath.set(entry[0], { use, entry });
   const fresh: ScannedEntry[] = [];
+  const linked = inodesWithSeveralNames(root);
   for (const item of walkTree(root, PROJECT_STORE.path)) {
-    if (!item.status.isFile() || item.status.nlink > 1) continue;
+    if (!item.status.isFile() || linked.has(item.status.ino)) continue;
     const path = encodePath(item.path);
     const stamp = stampOf(item.status);
     const indexed = indexByPath.get(path);
@@ -133,6 +142,14 @@ async function survey(
   return { uses, fresh };
 }
 
+/** Only names inside the data count. A file's count of links also includes those of `linkTree`. */
+function inodesWithSeveralNames(root: string): ReadonlySet<number> {
+  const [seen, several] = [new Set<number>(), new Set<number>()];
+  for (const { status } of walkTree(root, PROJECT_STORE.path))
+    if (status.isFile() && status.nlink > 1) (seen.has(status.ino) ? several : seen).add(status.ino);
+  return several;
+}
+
 /** Drops the parts that are mostly outdated, and packs their remaining files and the fresh ones into a new part. */
 async function renewParts(
   orders: ExactPartsOrders,
@@ -142,6 +159,7 @@ async function renewParts(
   const { root, shared } = orders;
   const chosen = choose(uses, fresh) ?? { kept: [], copied: [] };
   const kept = uses.filter((use) => chosen.kept.includes(use));
+  checkDaemonLives();
   keepOnly(
     shared,
     kept.map(({ part }) => part),
@@ -174,6 +192,7 @@ async function renewParts(
   const entries = [...directories, ...used.map((item): IndexEntry => [item.path, item.stamp, item.digest])];
   const sequence = (uses[0]?.part.sequence ?? 0) + 1;
   const part = { name, sequence, digest, seal: sealOf(join(shared, name)) ?? '', holeBytes, entries };
+  checkDaemonLives();
   await writeIndex(shared, part);
   return [{ part, stamps: entries.map(([, stamp]) => stamp), used }, ...kept];
 }

@@ -3,10 +3,11 @@ import { writeSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import { dirname } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { freeBytesAtSync, isErrno, messageOf, systemClock } from '@idunn/kernel/trees';
+import { copyMeter, freeBytesAtSync, isErrno, messageOf, systemClock } from '@idunn/kernel/trees';
 import {
   distrust,
   dropIndex,
+  linkTree,
   mirror,
   type PassOrders,
   type RawPath,
@@ -23,14 +24,14 @@ import { isAsCopied } from './compare.ts';
 import { whileFrozen } from './freeze.ts';
 import { mappedInodes } from './freezer.ts';
 import type { CopiedPass, CopierAnswer, CopierOrders, CopierStep } from './orders.ts';
-import { SPARE_BYTES, whyNoRoom } from './room.ts';
+import { roomOfTree, SPARE_BYTES, whyNoRoom } from './room.ts';
 
 /** After this many entries or chunks, the copier checks that the daemon still lives and that the disk has room. */
 const CHECK_EVERY = 64;
 const POSTGRES_FILES = ['PG_VERSION', 'postmaster.pid', 'global'];
 
 const orders = JSON.parse(await text(process.stdin)) as CopierOrders;
-const { from, to, index, socket, containers } = orders;
+const { from, to, index, socket, containers, spareBytes = SPARE_BYTES } = orders;
 const clock = systemClock();
 const counters = { calls: 0, readBytes: 0, grownBytes: 0 };
 const flaws = new Set(systemCalls() === null ? ['this Node.js cannot copy extended attributes'] : []);
@@ -38,14 +39,17 @@ const savedIndex = index === null ? undefined : readIndex(index, to);
 let copiedTree = savedIndex?.top;
 const written = new Set<RawPath>();
 const onWritten = (path: RawPath): void => void (written.size <= SYNCED_SINGLY && written.add(path));
+// Only a first copy knows beforehand how much it will read.
+const meter = copyMeter('copying the data', () => (copiedTree === undefined ? roomOfTree(from) : null));
 
 function onChunk(readBytes: number, growsBytes: number): void {
+  meter(readBytes);
   counters.readBytes += readBytes;
   counters.grownBytes += growsBytes;
   if (++counters.calls % CHECK_EVERY !== 0) return;
   // Exit if the daemon has died, because the next one may write to the same copy. This also ends a freeze (C3).
   if (process.ppid !== orders.daemon) process.exit(1);
-  if (counters.grownBytes > 0 && freeBytesAtSync(dirname(to)) < SPARE_BYTES)
+  if (counters.grownBytes > 0 && freeBytesAtSync(dirname(to)) < spareBytes)
     throw Object.assign(new Error('the disk is nearly full'), { code: 'ENOSPC' });
   counters.grownBytes = 0;
 }
@@ -67,17 +71,18 @@ async function copyPass(checksCopy: boolean): Promise<CopiedPass> {
     beganMs,
     mapped: mappedInodes(containers),
     checksCopy,
+    mayBeLinked: orders.mayBeLinked,
     skipped,
     onChunk,
     onWritten,
     onDirectory,
   };
-  const { top, changes, entries, bytes, roomBytes, ...rest } = await mirror({ from, to, ...passOptions }, copiedTree);
+  const { top, changes, entries, bytes, ...rest } = await mirror({ from, to, ...passOptions }, copiedTree);
   copiedTree = top;
   for (const flaw of rest.flaws) flaws.add(flaw);
 
   const tookMs = clock.monotonicMs() - startMs;
-  const cost = { tookMs, nextMs: tookMs, servers, roomBytes };
+  const cost = { tookMs, nextMs: tookMs, servers };
   return { kind: 'copied', isWhole: changes === 0, frozenMs: 0, entries, bytes, flaws: [...flaws], ...cost };
 }
 
@@ -115,6 +120,11 @@ async function runOrders(): Promise<CopierAnswer> {
     return {
       kind: copiedTree !== undefined && isAsCopied(orders, copiedTree, mappedInodes(containers)) ? 'same' : 'different',
     };
+  if (orders.kind === 'link') {
+    linkTree(from, to);
+    if (orders.isDurable) syncCopy(to, null);
+    return { kind: 'done' };
+  }
   if (orders.kind === 'base-backup') {
     // Mark the directory as stale first. After an interruption, a snapshot must not trust the half-written copy.
     if (index !== null && copiedTree !== undefined) {
@@ -126,7 +136,7 @@ async function runOrders(): Promise<CopierAnswer> {
     return takeBaseBackup({ ...orders, onChunk }).then(() => ({ kind: 'done' }));
   }
 
-  const noRoom = copiedTree === undefined ? whyNoRoom(orders) : null;
+  const noRoom = copiedTree === undefined ? whyNoRoom(orders, spareBytes) : null;
   if (noRoom !== null) return noRoom;
   if (index !== null) await dropIndex(index);
   const copied = orders.kind === 'approach' ? await approach() : await finish(orders);

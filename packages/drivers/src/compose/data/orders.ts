@@ -13,6 +13,8 @@ export interface MirrorPaths {
   readonly from: string;
   readonly to: string;
   readonly index: string | null;
+  /** The copy is a snapshot, whose files may get further names. */
+  readonly mayBeLinked?: boolean | undefined;
 }
 
 export interface CopierSetting extends MirrorPaths {
@@ -22,6 +24,8 @@ export interface CopierSetting extends MirrorPaths {
   readonly daemon: number;
   /** The copy must survive a power cut. */
   readonly isDurable?: boolean;
+  /** How much of the disk the copy leaves free, if not the usual amount. */
+  readonly spareBytes?: number;
 }
 
 export type CopierStep =
@@ -30,6 +34,8 @@ export type CopierStep =
   /** Runs one more live pass, unless the copy `isNear`. Then runs a pass in a freeze, unless nothing has changed. */
   | { readonly kind: 'finish'; readonly limitMs: number; readonly checksCopy: boolean; readonly isNear: boolean }
   | { readonly kind: 'base-backup'; readonly path: string }
+  /** Makes `to` from hard links. `from` is a copy that nothing changes meanwhile. */
+  | { readonly kind: 'link' }
   /** Checks whether the copy is current, and changes nothing. */
   | { readonly kind: 'compare' };
 
@@ -40,8 +46,6 @@ export interface CopiedPass extends PassCost {
   readonly frozenMs: number;
   readonly entries: number;
   readonly bytes: number;
-  /** What the copy takes on a disk. */
-  readonly roomBytes: number;
   /** How long another pass may take. */
   readonly nextMs: number;
   readonly flaws: readonly string[];

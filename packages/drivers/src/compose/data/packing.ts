@@ -8,6 +8,7 @@ import {
   type Outcome,
   ok,
   parseJsonOrNull,
+  type Refusal,
   refusal,
   refused,
   replaceFile,
@@ -20,6 +21,7 @@ import {
   type BackupFile,
   type BackupManifest,
   backupAt,
+  dropUnfinishedParts,
   fileNameOf,
   inParts,
   MANIFEST,
@@ -33,7 +35,7 @@ import { makeDirectory, namesIn, readIfThere, unlinkIfThere } from '@idunn/syste
 import { z } from 'zod';
 import type { ComposeContext } from '../context.ts';
 import { dataDirectory, projectDirectory } from '../names.ts';
-import { snapshotRoot } from './snapshot-place.ts';
+import { HELD_PREFIX, snapshotRoot } from './snapshot-place.ts';
 
 const jobSchema = z.object({
   target: z.string(),
@@ -41,8 +43,13 @@ const jobSchema = z.object({
   takenBy: z.string(),
   file: z.string(),
   stateRoot: z.string(),
-  /** The directory to pack, laid out like a state root: the snapshot, or the data that a restore has set aside. */
+  /**
+   * The directory to pack, laid out like a state root: the snapshot, hard links to what the snapshot was, or the data
+   * that a restore has set aside.
+   */
   copy: z.string(),
+  /** The transaction has ended, so no undo will need the unpacked files. */
+  hasEnded: z.literal(true).exactOptional(),
 });
 export type PackingJob = z.infer<typeof jobSchema>;
 type UnpackedFacts = BackupFacts &
@@ -54,6 +61,17 @@ const jobFile = (context: ComposeContext, { target, file }: PackingJob): string 
   join(jobsIn(context, target), `${basename(file)}.json`);
 
 export const holdsSnapshot = ({ copy, stateRoot }: PackingJob): boolean => copy === snapshotRoot({ root: stateRoot });
+
+export const isSetAside = (job: PackingJob): boolean =>
+  !holdsSnapshot(job) && !basename(job.copy).startsWith(HELD_PREFIX);
+
+/** Its `copy` must be synced already. */
+export const writeJob = (context: ComposeContext, job: PackingJob): Promise<void> =>
+  writeDurably(jobFile(context, job), job);
+
+export async function deleteJob(context: ComposeContext, job: PackingJob): Promise<void> {
+  await unlinkIfThere(jobFile(context, job));
+}
 
 /** Lists a target's backups that wait to be packed, oldest first. */
 export async function packingJobs(context: ComposeContext, target: string): Promise<readonly PackingJob[]> {
@@ -76,7 +94,7 @@ export async function listUnpacked(
   await Promise.all([removeTree(draft), makeDirectory(jobsIn(context, job.target))]);
   await mkdir(draft, { mode: 0o700 });
   await Promise.all([
-    writeDurably(jobFile(context, job), job).then(() => syncToDisk(projectDirectory(context, job.target))),
+    writeJob(context, job).then(() => syncToDisk(projectDirectory(context, job.target))),
     writeDurably(join(draft, PART_LIST), []),
     writeDurably(join(draft, MANIFEST), manifest),
   ]);
@@ -90,7 +108,7 @@ async function writeDurably(file: string, value: object): Promise<void> {
   if (written.kind !== 'durable') throw new Error(written.because);
 }
 
-/** Packs the backup and deletes its job. Call it inside `backup.inTurn`. A repeat finishes an interrupted call. */
+/** Packs the backup and deletes its job. Call it for one job of a target at a time. It is safe to repeat. */
 export async function pack(
   context: ComposeContext,
   scratch: Scratch,
@@ -102,33 +120,41 @@ export async function pack(
     // Keep the job if the state root is missing: its disk may only be unmounted, with the copy still on it (I10).
     if (!isThere(job.stateRoot)) throw new Error(`${job.stateRoot} is missing`);
     const manifest = isThere(join(file, MANIFEST)) ? (await backupAt(file)).manifest : null;
-    const isUnpacked = manifest !== null && manifest.digest === manifest.project?.unpackedDigest;
-    if (isUnpacked && !isThere(dataDirectory({ root: copy }))) {
+    const isWaiting = manifest !== null && isUnpacked(manifest);
+    if (isWaiting && !isThere(dataDirectory({ root: copy }))) {
       context.warn(`${file} is deleted, because ${copy} had gone before it was packed`, target);
       await removeBackup(file);
-    } else if (isUnpacked) {
+    } else if (isWaiting) {
       const { entries: _, contentBytes: __, digest: ___, ...facts } = manifest;
       const orders = {
         root: copy,
         file,
         facts,
         shared: sharedIn(dirname(file), facts),
-        renewsParts: holdsSnapshot(job),
+        renewsParts: !isSetAside(job),
       };
       const packed = await runArchiver(
         { kind: 'pack-exact-parts', ...orders },
         scratch.contextOf(`pack-${target}`, signal),
       );
-      if (!packed.ok) throw new Error(packed.refusal.reason.replace(/^[^:]*: |\.$/g, ''));
+      if (!packed.ok) {
+        // The archiver may have been stopped after its last step.
+        if (isUnpacked((await backupAt(file)).manifest)) await dropUnfinishedParts(orders);
+        return notPacked(file, packed.refusal.reason.replace(/^[^:]*: |\.$/g, ''), packed.refusal.code);
+      }
     }
     // Delete the data that a restore has set aside only if a backup now contains it.
-    if (manifest !== null && !holdsSnapshot(job)) await removeTree(copy);
-    await unlinkIfThere(jobFile(context, job));
+    if (isSetAside(job) ? manifest !== null : !holdsSnapshot(job)) await removeTree(copy);
+    await deleteJob(context, job);
     return ok(null);
   } catch (error) {
-    const remedy = `Remove the cause, such as a full disk, and try again. To give that backup up, delete ${file}.`;
-    return refused(
-      refusal('backup-failed', `The backup ${file} could not be packed: ${messageOf(error)}.`, { remedy }),
-    );
+    return notPacked(file, messageOf(error));
   }
+}
+
+export const isUnpacked = ({ digest, project }: BackupManifest): boolean => digest === project?.unpackedDigest;
+
+function notPacked(file: string, because: string, code: Refusal['code'] = 'backup-failed'): Outcome<never> {
+  const remedy = `Remove the cause, such as a full disk, and try again. To give that backup up, delete ${file}.`;
+  return refused(refusal(code, `The backup ${file} could not be packed: ${because}.`, { remedy }));
 }

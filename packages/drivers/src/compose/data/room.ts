@@ -11,14 +11,14 @@ const BLOCK_BYTES = 4_096;
 /** XFS, Btrfs and bcachefs, on which a copy may need no room at all. */
 const SHARING_TYPES = [0x58465342, 0x9123683e, 0xca451a4e];
 
-function roomOfTree(directory: string): number {
+export function roomOfTree(directory: string): number {
   let bytes = 0;
   for (const { status } of walkTree(dirname(directory), basename(directory)))
     bytes += Math.ceil(roomOf(status) / BLOCK_BYTES) * BLOCK_BYTES;
   return bytes;
 }
 
-export function mayShareBlocks(directories: readonly string[]): boolean {
+function mayShareBlocks(directories: readonly string[]): boolean {
   const types = new Set(directories.map((directory) => statfsSync(directory).type));
   return types.size === 1 && SHARING_TYPES.some((type) => types.has(type));
 }
@@ -27,8 +27,8 @@ export function mayShareBlocks(directories: readonly string[]): boolean {
  * Checks that a copy fits on the disk. This measures both trees, so it is only for a copy without an index. Any other
  * copy stops by itself before the disk is full.
  */
-export function whyNoRoom({ from, to }: MirrorPaths): NoSpace | null {
+export function whyNoRoom({ from, to }: MirrorPaths, spareBytes: number): NoSpace | null {
   if (mayShareBlocks([from, dirname(to)])) return null;
-  const [neededBytes, freeBytes] = [roomOfTree(from) - roomOfTree(to) + SPARE_BYTES, freeBytesAtSync(dirname(to))];
+  const [neededBytes, freeBytes] = [roomOfTree(from) - roomOfTree(to) + spareBytes, freeBytesAtSync(dirname(to))];
   return neededBytes > freeBytes ? { kind: 'no-space', neededBytes, freeBytes } : null;
 }

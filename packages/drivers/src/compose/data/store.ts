@@ -1,18 +1,21 @@
-// Manages a project's backups. All are packed from its snapshot, which may be touched only in the state's turn, that
+// Manages a project's backups. All are packed from its snapshot, which may be changed only in the state's turn, that
 // is, inside `backup.inTurn`.
 import { join } from 'node:path';
 import type { LeasePort } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
-import { type Digest, messageOf, type Outcome, ok } from '@idunn/kernel';
+import { type Digest, messageOf, type Outcome, ok, type Refusal, refused } from '@idunn/kernel';
+import { backgroundWork } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere } from '@idunn/kernel/state-files';
-import type { BackupDriver, StorePort } from '@idunn/stores';
+import type { BackupDriver, HeldCopy, StorePort } from '@idunn/stores';
 import { namesIn } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { addPlainProject } from '../move/move-out.ts';
 import { stagingRoot } from '../move/note.ts';
+import { dropTrialCopy } from '../trial/copy.ts';
 import { factsOfCopy } from './facts.ts';
-import { holdsSnapshot, type PackingJob, pack, packingJobs } from './packing.ts';
+import { SnapshotHolds } from './holds.ts';
+import { isSetAside, type PackingJob, pack, packingJobs, writeJob } from './packing.ts';
 import { type ProjectCopyRequest, ProjectDataCopy } from './project-copy.ts';
 import { snapshotPaths, snapshotRoot } from './snapshot-place.ts';
 
@@ -24,76 +27,111 @@ export interface ProjectStoreDeps {
   readonly directoryOf: (target: string, backupRoot?: string) => Promise<string>;
 }
 
+interface SnapshotUpdate extends Pick<ProjectCopyRequest, 'target' | 'isDurable'> {
+  readonly state: StateContract;
+  /** Visitors are waiting, so there is no time for a second try. */
+  readonly isPaused?: boolean;
+}
+
+const lacksRoom = ({ code }: Refusal): boolean =>
+  code === 'backup-no-space' || backgroundWork.getStore()?.lacksDisk() === true;
+
+/** Backups that wait to be packed keep the room of the deleted snapshot, so the advice names them. */
+function withWaiting(why: Refusal, jobs: readonly PackingJob[]): Refusal {
+  if (jobs.length === 0) return why;
+  const files = jobs.map(({ file }) => file).join(', ');
+  return { ...why, remedy: `${why.remedy} Or give up the backups that are not packed yet, by deleting ${files}.` };
+}
+
 export class ProjectStore {
   readonly deps: ProjectStoreDeps;
+  readonly holds: SnapshotHolds;
   readonly #closed = new AbortController();
 
   constructor(deps: ProjectStoreDeps) {
     this.deps = deps;
+    this.holds = new SnapshotHolds(deps.context);
   }
 
   /** The store port for `BackupDriver.take`, which calls `snapshot` in the state's turn. */
   storeOf(release: Digest | undefined): Pick<StorePort, 'snapshot'> {
     return {
-      snapshot: async ({ state, launch, about }, { signal }) => {
-        const copy = await this.openSnapshot(about.target, state, signal);
-        const copied = copy.ok ? await copy.value.complete() : copy;
+      snapshot: async ({ state, launch, about, shared }, { signal }) => {
+        const copied = await this.updateSnapshot({ target: about.target, state }, signal, (copy) => copy.complete());
         if (!copied.ok) return copied;
         const facts = await factsOfCopy(this.deps.context, { state, release }, copied.value);
         const root = snapshotRoot(state);
         const lacks = await addPlainProject(this.deps.context, { target: about.target, release, launch, root }, signal);
-        return ok({ ...facts, flaws: [...facts.flaws, ...lacks], exactCopy: root });
+        const held = this.holds.hold(state);
+        const read: HeldCopy['read'] = (...how) => this.#inPackingTurn(state.root, () => held.read(...how));
+        const exactCopy = shared === undefined ? held : { ...held, read };
+        return ok({ ...facts, flaws: [...facts.flaws, ...lacks], exactCopy });
       },
     };
   }
 
-  /** Frees the snapshot for a new copy, by packing the backup that still depends on it. Call it in the state's turn. */
-  async openSnapshot(
-    target: string,
-    state: StateContract,
+  /**
+   * Lets `update` change the snapshot. Call it in the state's turn. If the disk runs short, the snapshot is deleted, so
+   * that the running containers get that room back.
+   */
+  async updateSnapshot<T>(
+    { target, state, isDurable = false, isPaused = false }: SnapshotUpdate,
     signal: AbortSignal,
-    how: Pick<ProjectCopyRequest, 'isDurable'> = {},
-  ): Promise<Outcome<ProjectDataCopy>> {
-    const { context, backup } = this.deps;
-    for (const job of await packingJobs(context, target)) {
-      const packed = job.copy === snapshotRoot(state) ? await pack(context, backup.scratch, job, signal) : null;
-      if (packed?.ok === false) return packed;
+    update: (copy: ProjectDataCopy) => Promise<Outcome<T>>,
+  ): Promise<Outcome<T>> {
+    const { context } = this.deps;
+    const freed = await this.#free(target, state, signal);
+    if (!freed.ok) return freed;
+    const request = { target, ...snapshotPaths(state), isDurable };
+    for (let isLastTry = isPaused; ; isLastTry = true) {
+      const updated = await update(new ProjectDataCopy(context, request, signal));
+      if (updated.ok || !lacksRoom(updated.refusal)) return updated;
+      await removeTree(snapshotRoot(state));
+      if (isLastTry || signal.aborted) return refused(withWaiting(updated.refusal, await packingJobs(context, target)));
+      // The second try has the room of the rehearsal's copy. If that is too little, it names the sizes at once.
+      await dropTrialCopy(context, target);
     }
-    return ok(new ProjectDataCopy(context, { target, ...snapshotPaths(state), ...how }, signal));
   }
 
-  /** Packs a target's waiting backups. Returns a refusal only if packing the backup `needed` fails. */
-  async packWaiting(target: string, signal: AbortSignal, needed?: string): Promise<Outcome<unknown>> {
-    for (const job of await packingJobs(this.deps.context, target)) {
-      if (needed !== undefined && job.file !== needed) continue;
-      const packed = await this.#packInTurn(job, signal);
-      if (!packed.ok && needed !== undefined) return packed;
-      if (!packed.ok) this.deps.context.warn(packed.refusal.reason, target);
-    }
-    return ok(null);
+  /** Packs the backup `file`, if that still waits for it. */
+  async packWaiting(target: string, signal: AbortSignal, file: string): Promise<Outcome<unknown>> {
+    const job = (await packingJobs(this.deps.context, target)).find((one) => one.file === file);
+    return job === undefined ? ok(null) : this.#pack(job, signal);
   }
 
-  /** Packs in the background the backups of one transaction, or of all if none is named. Never rejects. */
-  async packLater(transaction?: string): Promise<void> {
+  /**
+   * Packs backups in the background, after a transaction has ended. Without one, it packs what an earlier daemon has
+   * left. Never rejects.
+   */
+  async packLater(ended?: string): Promise<void> {
     const { context } = this.deps;
     try {
       for (const target of await namesIn(join(context.directories.state, 'projects'))) {
         const jobs = await packingJobs(context, target);
-        if (!jobs.some(({ takenBy }) => transaction === undefined || takenBy.startsWith(transaction))) continue;
-        await context.inBackground('backup', this.#closed.signal, (signal) => this.packWaiting(target, signal));
+        const own = jobs.filter(({ takenBy }) => ended !== undefined && takenBy.startsWith(ended));
+        if (ended !== undefined && own.length === 0) continue;
+        for (const job of own)
+          await this.holds.interruptJob(job, (now) => writeJob(context, { ...now, hasEnded: true }));
+        // The newest snapshot may belong to a transaction that still runs. Its undo needs no room while it is unpacked.
+        const due = jobs.filter((job) => job !== jobs.at(-1) || job.hasEnded || own.includes(job) || isSetAside(job));
+        if (due.length > 0)
+          await context.inBackground('backup', this.#closed.signal, (stop) => this.#packAll(due, stop));
       }
     } catch (error) {
       context.warn(`a backup could not be packed: ${messageOf(error)}`);
     }
   }
 
-  /** Deletes the snapshot of a removed project. Its backups stay, so they are packed first. */
+  /** Deletes the snapshot of a removed project. Its backups stay, so they are finished first. */
   async dropSnapshot(target: string, state: Pick<StateContract, 'root'>): Promise<void> {
-    const { context, backup } = this.deps;
-    await this.packWaiting(target, this.#closed.signal);
+    const [{ context, backup }, { signal }] = [this.deps, this.#closed];
+    await this.#packAll(await packingJobs(context, target), signal);
     await removeTree(stagingRoot(state));
-    if (!isThere(snapshotRoot(state)) || (await packingJobs(context, target)).some(holdsSnapshot)) return;
-    await backup.inTurn(state.root, () => removeTree(snapshotRoot(state)));
+    await backup.inTurn(state.root, async () => {
+      await this.holds.released(state);
+      if (isThere(snapshotRoot(state)) && (await this.#free(target, state, signal)).ok)
+        await removeTree(snapshotRoot(state));
+    });
   }
 
   /** Stops the packing. The next daemon takes it up again. */
@@ -101,10 +139,38 @@ export class ProjectStore {
     this.#closed.abort();
   }
 
-  #packInTurn(job: PackingJob, outer: AbortSignal): Promise<Outcome<unknown>> {
+  async #free(target: string, state: Pick<StateContract, 'root'>, signal: AbortSignal): Promise<Outcome<unknown>> {
+    const unmoved = await this.holds.free(target, state, signal);
+    if (!unmoved.ok) return unmoved;
+    for (const job of unmoved.value) {
+      const packed = await this.#pack(job, signal);
+      if (!packed.ok) return packed;
+    }
+    return ok(null);
+  }
+
+  /** A failure is only a warning. */
+  async #packAll(jobs: readonly PackingJob[], signal: AbortSignal): Promise<Outcome<unknown>> {
+    for (const job of jobs) {
+      const packed = await this.#pack(job, signal);
+      if (packed.ok) continue;
+      this.deps.context.warn(packed.refusal.reason, job.target);
+      // Each later backup would read all the data only to find the same.
+      if (lacksRoom(packed.refusal)) break;
+    }
+    return ok(null);
+  }
+
+  #pack(job: PackingJob, outer: AbortSignal): Promise<Outcome<unknown>> {
     const { context, backup } = this.deps;
-    return backup.inTurn(job.stateRoot, () =>
-      pack(context, backup.scratch, job, AbortSignal.any([outer, this.#closed.signal])),
+    const signal = AbortSignal.any([outer, this.#closed.signal]);
+    return this.#inPackingTurn(job.stateRoot, () =>
+      this.holds.readJob(job, signal, (current, stop) => pack(context, backup.scratch, current, stop)),
     );
+  }
+
+  /** Backups that share parts are packed one at a time. This is not the state's turn, which a deployment needs. */
+  #inPackingTurn<T>(stateRoot: string, work: () => Promise<T>): Promise<T> {
+    return this.deps.backup.inTurn(`${stateRoot} packing`, work);
   }
 }

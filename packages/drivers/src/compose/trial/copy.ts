@@ -136,6 +136,14 @@ async function removeCopy(copy: IsolatedCopy, directory: string): Promise<void> 
   if (!isKept) await vacate(copy.context, directory);
 }
 
+/** Deletes the data that is kept for the next rehearsal, once the copy's present use has ended. */
+export const dropTrialCopy = (context: ComposeContext, target: string): Promise<void> =>
+  new Promise((resolve) => {
+    takeTurn(context, copyPlacement(context, target, 'trial', '').name, (earlierTurns) =>
+      earlierTurns.then(() => vacate(context, join(copiesDirectory(context, target), 'trial'))).finally(resolve),
+    );
+  });
+
 /** Removes the copies that an earlier daemon left. No rehearsal begins before that has ended. */
 export function removeLeftoverCopies(context: ComposeContext): void {
   takeTurn(context, SWEEP, async (earlierTurns) => {
@@ -149,6 +157,19 @@ export function removeLeftoverCopies(context: ComposeContext): void {
         await removeTree(copyPlacement(context, target, kind, '').privateDirectory);
     }
   });
+}
+
+/** Deletes the copies that were kept for the next rehearsal. It spares those that are in use. */
+export async function removeKeptCopies(context: ComposeContext): Promise<void> {
+  for (const target of await namesIn(dirname(projectDirectory(context, 'any')))) {
+    const copies = copiesDirectory(context, target);
+    for (const kind of await namesIn(copies)) {
+      const { name } = copyPlacement(context, target, kind, '');
+      if (turnsOf(context).has(name) || turnsOf(context).has(SWEEP)) continue;
+      takeTurn(context, name, () => vacate(context, join(copies, kind)));
+      await turnsOf(context).get(name);
+    }
+  }
 }
 
 /** Resolves once every copy that is in use now has been removed. */
