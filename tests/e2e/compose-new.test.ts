@@ -106,7 +106,7 @@ test('a private compose repository gets its variables, its port and an address',
     await page.getByText('from before shop first went live').waitFor();
     await look('backups');
     await page.goto('/services/shop');
-    await page.getByRole('link', { name: 'Open Settings' }).waitFor();
+    await page.getByRole('link', { name: 'Set up off-site backups' }).waitFor();
   } catch (error) {
     t.diagnostic(await page.locator('main').innerText());
     throw error;
