@@ -1,5 +1,5 @@
 import { backupVersionOf, lastServed } from '@idunn/authority';
-import { codeVersionOf, type Plan } from '@idunn/config';
+import { codeVersionOf, type Plan, traitsOf } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
 import type { DaemonContext } from '../../core/context.ts';
 import { readDataRecords, readServicePlan } from '../../core/records.ts';
@@ -11,7 +11,7 @@ export async function projectBuild(
   store: DaemonContext['store'],
   { target, state }: Plan,
 ): Promise<ProjectBuild | undefined> {
-  const records = state?.project && (await readDataRecords(store, target));
+  const records = traitsOf(state).hasPlainCopy && (await readDataRecords(store, target));
   if (!records) return undefined;
   const { revision } = backupVersionOf(records);
   const releases = [lastServed(records.target), ...(records.target.admissions ?? [])];
