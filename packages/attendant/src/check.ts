@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { constants } from 'node:os';
-import { pipeline } from 'node:stream';
 import { z } from 'zod';
+import { joinSockets } from './look-relay.ts';
 import { type Address, connectTo } from './probes/address.ts';
 
 const OUTPUT_CHARACTERS = 32_768;
@@ -64,9 +64,7 @@ export async function runCheck(
 /** A browser cannot reach a Unix socket, so a port of the copy's loopback leads there. */
 async function urlOf(address: Address): Promise<string> {
   if (!address.socket) return `http://${address.host}:${address.port}`;
-  const relay = createServer({ allowHalfOpen: true }, (client) =>
-    pipeline(client, connectTo(address), client, () => {}),
-  );
+  const relay = createServer({ allowHalfOpen: true }, (client) => joinSockets(client, connectTo(address)));
   await once(relay.listen(0, '127.0.0.1').unref(), 'listening');
   return `http://127.0.0.1:${(relay.address() as AddressInfo).port}`;
 }

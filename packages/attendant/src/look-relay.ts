@@ -10,8 +10,14 @@ export async function relayLook(inlet: string, app: NetConnectOpts): Promise<voi
   for (;;) {
     const spare = connect(inlet);
     if (!(await isTaken(spare))) return;
-    pipeline(spare, connect(app), spare, () => {});
+    joinSockets(spare, connect(app));
   }
+}
+
+/** Carries bytes both ways. A socket that closed as soon as its peer ends would cut off what the other still sends. */
+export function joinSockets(client: Socket, app: Socket): void {
+  for (const socket of [client, app]) socket.allowHalfOpen = true;
+  pipeline(client, app, client, () => {});
 }
 
 const isTaken = (spare: Socket): Promise<boolean> =>

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, globSync } from 'node:fs';
 import { mkdtemp, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
@@ -35,28 +35,28 @@ test('a backup that cannot read every file fails, and leaves no snapshot', { ski
   assert.deepEqual(await repository.snapshots(t.signal), ok([]));
 });
 
-/** Prints restic's pid once restic has read more than its pipe can hold, and then never ends the input. */
+/** Prints a line once restic has read more than its pipe can hold, and then never ends the input. */
 const STALLED_DAEMON = `
-  import { backgroundWork } from '${import.meta.resolve('@idunn/kernel/helper')}';
   import { ResticRepository } from '${import.meta.resolve('./repository.ts')}';
   const [settings, backup] = JSON.parse(process.argv[1]);
-  let pid;
   async function* read() {
     for (let count = 0; count < 64; count++) yield Buffer.alloc(65_536);
-    console.log(String(pid));
+    console.log('read');
     await new Promise(() => {});
   }
-  const work = { addChild: (child) => (pid = child.pid) };
-  backgroundWork.run(work, () => new ResticRepository(settings).backUp(backup, { name: 'backup.tar', read }));`;
+  new ResticRepository(settings).backUp(backup, { name: 'backup.tar', read });`;
 
 test('restic ends with a killed daemon, and does not store the part that it has got', { skip }, async (t) => {
   const settings = await newRepository(t);
   const args = ['--conditions=source', '--input-type=module', '-e', STALLED_DAEMON, JSON.stringify([settings, BACKUP])];
   const daemon = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
   t.after(() => daemon.kill('SIGKILL'));
-  const pid = Number(await once(daemon.stdout, 'data'));
-  const isRunning = async () => /\(restic\) [^Z]/.test(await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => ''));
-  assert.ok(await isRunning());
+  await once(daemon.stdout, 'data');
+  const statOf = (file: string): Promise<string> => readFile(file, 'utf8').catch(() => '');
+  const all = await Promise.all(globSync('/proc/[0-9]*/stat').map(statOf));
+  const restic =
+    all.find((stat) => new RegExp(`\\(restic\\) [^Z] ${daemon.pid} `).test(stat)) ?? assert.fail('no restic');
+  const isRunning = async () => /\(restic\) [^Z]/.test(await statOf(`/proc/${Number.parseInt(restic, 10)}/stat`));
   daemon.kill('SIGKILL');
   // No event tells of the end of another process's child.
   while (await isRunning()) await pause(25, null, { signal: t.signal });
