@@ -4,6 +4,7 @@ import { isErrno, messageOf, syncToDisk } from '@idunn/kernel';
 import { isDirectory, namesIn, removeEmpty } from '@idunn/system/files';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
 import { type BackupManifest, MANIFEST } from './manifest.ts';
+import { isDeltaFile } from './parts/deltas/format.ts';
 import { inParts, PART_LIST, PARTS_ENDING } from './parts/layout.ts';
 
 const ENDING = '.tar.gz';
@@ -85,7 +86,7 @@ export async function removeBackup(file: string): Promise<void> {
   if (!isDirectory(file)) return unlink(file);
   await unlink(join(file, MANIFEST));
   syncDirectory(file);
-  const archives = (await namesIn(file)).filter((name) => name.endsWith(ENDING));
+  const archives = (await namesIn(file)).filter((name) => name.endsWith(ENDING) || isDeltaFile(name));
   for (const name of [...archives, PART_LIST]) await unlink(join(file, name));
   await removeEmpty(file);
 }

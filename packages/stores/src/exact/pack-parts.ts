@@ -1,31 +1,30 @@
-// Packs a project's data as a backup in parts, so that unchanged files are packed once for all deployments.
-import { createHash, randomUUID } from 'node:crypto';
-import { mkdirSync, readdirSync, rmSync, type Stats } from 'node:fs';
-import { copyFile, link, writeFile } from 'node:fs/promises';
+// Packs a project's data as a backup in parts, so that what has not changed is packed once for all deployments.
+import { randomUUID } from 'node:crypto';
+import { mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { PROJECT_STORE } from '@idunn/config';
-import { digestBytes, replaceFile, syncToDisk } from '@idunn/kernel';
-import { fileChunks } from '@idunn/kernel/helper';
-import { pinSync } from '@idunn/kernel/ownership';
+import { digestBytes, replaceFile } from '@idunn/kernel';
 import { type BackupFacts, type BackupManifest, MANIFEST } from '../backups/manifest.ts';
 import { choose, type ScannedEntry } from '../backups/parts/choose.ts';
+import { readHistory } from '../backups/parts/deltas/history.ts';
+import { isOfDeltas, shareDeltas, writeDeltas } from '../backups/parts/deltas/write.ts';
 import { CHANGES, PART_LIST, PART_SCHEMA, type PartManifest, partManifestSchema } from '../backups/parts/layout.ts';
-import { isSame, looksAlike } from '../backups/parts/scan.ts';
+import { isDirectory, isSame } from '../backups/parts/scan.ts';
 import {
   type IndexEntry,
   keepOnly,
+  linkOrCopy,
   readShared,
-  type SharedPart,
   type Stamp,
   sealOf,
   writeIndex,
 } from '../backups/parts/shared.ts';
 import { readTar } from '../backups/read-tar.ts';
 import { writeSources } from '../backups/write-archive.ts';
-import { metadataOf } from './metadata.ts';
-import { encodePath } from './names.ts';
+import { entriesAt, type Listing, listData } from './listing.ts';
 import { CHECK_ONLY, exactSources } from './pack.ts';
-import { type ExactEntry, walkTree } from './walk.ts';
+import { digestPart } from './part-digests.ts';
+import { type PartUsage, type Survey, survey } from './survey.ts';
 
 export interface ExactPartsOrders {
   /** The directory to pack, which has the layout of a state root. Nothing may change it meanwhile. */
@@ -38,25 +37,6 @@ export interface ExactPartsOrders {
   /** Later backups will have these files too, so those that no part holds go into a new one. */
   readonly renewsParts: boolean;
 }
-
-interface PackedFile extends ScannedEntry {
-  readonly digest: string;
-}
-
-/** A shared part. `used` lists its files that have not changed since they were packed. */
-interface PartUsage {
-  readonly part: SharedPart;
-  readonly stamps: readonly Stamp[];
-  readonly used: PackedFile[];
-}
-
-const stampOf = (status: Stats): Stamp => [
-  status.mode,
-  status.size,
-  Math.floor(status.mtimeMs),
-  status.ino,
-  status.ctimeMs,
-];
 
 const DAEMON = process.ppid;
 
@@ -71,35 +51,40 @@ export async function packExactParts(orders: ExactPartsOrders): Promise<BackupMa
   for (const name of readdirSync(file)) if (name !== MANIFEST && name !== PART_LIST) rmSync(join(file, name));
   mkdirSync(shared, { recursive: true, mode: 0o700 });
 
-  const { uses: surveyedUses, fresh } = await survey(root, readShared(shared));
-  const uses = (orders.renewsParts ? await renewParts(orders, surveyedUses, fresh) : surveyedUses).filter(
+  const listing = listData(root);
+  const history = readHistory(shared);
+  const surveyed = survey(orders, listing.shareable, readShared(shared), history);
+  const uses = (orders.renewsParts ? await renewParts(orders, listing, surveyed) : surveyed.uses).filter(
     ({ used }) => used.length > 0,
   );
 
+  const planned = uses.flatMap(({ used }) => used.flatMap(({ delta }) => delta ?? []));
+  const deltas = await writeDeltas(orders, planned, history.blockFiles);
   const sharedPaths = new Set(uses.flatMap(({ used }) => used.map(({ path }) => path)));
-  const changes = await writePart(orders, join(file, CHANGES), (path) => !sharedPaths.has(path));
-  const parts = [{ name: CHANGES, digest: changes.digest, without: [] as string[] }];
+  const unshared = listing.entries.filter(({ path }) => !sharedPaths.has(path));
+  await writePart(orders, join(file, CHANGES), unshared);
+  const changes = await readTar<PartManifest>(join(file, CHANGES), partManifestSchema, CHECK_ONLY);
+  const parts = [...deltas.listed, { name: CHANGES, digest: changes.digest, without: [] as string[] }];
   const size = { entries: changes.entries, contentBytes: changes.contentBytes, holeBytes: changes.holeBytes ?? 0 };
+  for (const { holeBytes } of deltas.records) size.holeBytes += holeBytes;
 
   for (const { part, stamps, used } of uses) {
-    const from = join(shared, part.name);
-    const to = join(file, part.name);
-    // Some file systems have no hard links.
-    await link(from, to).catch(() => copyFile(from, to).then(() => syncToDisk(to)));
+    await linkOrCopy(join(shared, part.name), join(file, part.name));
     const usedPaths = new Set(used.map(({ path }) => path));
     const without = part.entries.map(([path]) => path).filter((path) => !usedPaths.has(path));
     parts.push({ name: part.name, digest: part.digest, without });
-    const usedBytes = totalBytes(used.map(({ stamp }) => stamp));
     size.entries += used.length;
-    size.contentBytes += usedBytes;
-    // Count only the holes that must lie in files still in use, so that a restore does not underestimate its space.
-    size.holeBytes += Math.max(0, part.holeBytes - (totalBytes(stamps) - usedBytes));
+    size.contentBytes += totalBytes(used.map(({ stamp }) => stamp));
+    // Count only the holes that must lie in unchanged files, so that a restore does not underestimate its space.
+    const unchangedBytes = totalBytes(used.filter(({ delta }) => delta === undefined).map(({ stamp }) => stamp));
+    size.holeBytes += Math.max(0, part.holeBytes - (totalBytes(stamps) - unchangedBytes));
   }
 
   const list = `${JSON.stringify(parts, null, 2)}\n`;
   const { holeBytes, ...counts } = size;
   const manifest = { ...facts, ...counts, ...(holeBytes > 0 && { holeBytes }), digest: digestBytes(list) };
   checkDaemonLives();
+  if (orders.renewsParts) await shareDeltas(orders, deltas);
   for (const [name, text] of [
     [PART_LIST, list],
     [MANIFEST, `${JSON.stringify(manifest, null, 2)}\n`],
@@ -112,106 +97,59 @@ export async function packExactParts(orders: ExactPartsOrders): Promise<BackupMa
 
 const totalBytes = (stamps: readonly Stamp[]): number => stamps.reduce((sum, [, size]) => sum + size, 0);
 
-/**
- * Finds out which files the shared parts hold, and which are fresh. A part holds only files with one name, and the
- * directories above them.
- */
-async function survey(
-  root: string,
-  parts: readonly SharedPart[],
-): Promise<{ uses: PartUsage[]; fresh: ScannedEntry[] }> {
-  const uses = parts.map((part): PartUsage => ({ part, stamps: part.entries.map(([, stamp]) => stamp), used: [] }));
-  const indexByPath = new Map<string, { readonly use: PartUsage; readonly entry: IndexEntry }>();
-  for (const use of uses.toReversed()) for (const entry of use.part.entries) indexByPath.set(entry[0], { use, entry });
-  const fresh: ScannedEntry[] = [];
-  const linked = inodesWithSeveralNames(root);
-  for (const item of walkTree(root, PROJECT_STORE.path)) {
-    if (!item.status.isFile() || linked.has(item.status.ino)) continue;
-    const path = encodePath(item.path);
-    const stamp = stampOf(item.status);
-    const indexed = indexByPath.get(path);
-    const [, indexedStamp = stamp, digest = ''] = indexed?.entry ?? [];
-    // If only the inode or the ctime differs, the digest decides.
-    const isUnchanged =
-      indexed !== undefined &&
-      looksAlike(stamp, indexedStamp) &&
-      (isSame(stamp, indexedStamp) || (await digestOf(item)) === digest);
-    if (isUnchanged) indexed.use.used.push({ path, stamp, digest });
-    else fresh.push({ path, stamp });
-  }
-  return { uses, fresh };
-}
-
-/** Only names inside the data count. A file's count of links also includes those of `linkTree`. */
-function inodesWithSeveralNames(root: string): ReadonlySet<number> {
-  const [seen, several] = [new Set<number>(), new Set<number>()];
-  for (const { status } of walkTree(root, PROJECT_STORE.path))
-    if (status.isFile() && status.nlink > 1) (seen.has(status.ino) ? several : seen).add(status.ino);
-  return several;
-}
-
 /** Drops the parts that are mostly outdated, and packs their remaining files and the fresh ones into a new part. */
 async function renewParts(
   orders: ExactPartsOrders,
-  uses: readonly PartUsage[],
-  fresh: readonly ScannedEntry[],
+  listing: Listing,
+  { uses, fresh }: Survey,
 ): Promise<readonly PartUsage[]> {
-  const { root, shared } = orders;
+  const { shared } = orders;
   const chosen = choose(uses, fresh) ?? { kept: [], copied: [] };
   const kept = uses.filter((use) => chosen.kept.includes(use));
   checkDaemonLives();
   keepOnly(
     shared,
     kept.map(({ part }) => part),
+    isOfDeltas,
   );
-  for (const { part, used } of kept) {
-    // A file that was compared by its content gets its new stamp, so that it is not read again.
-    const stamps = new Map(used.map(({ path, stamp }) => [path, stamp]));
-    if (part.entries.every(([path, stamp]) => isSame(stamps.get(path) ?? stamp, stamp))) continue;
-    const entries = part.entries.map(([path, stamp, digest]): IndexEntry => [path, stamps.get(path) ?? stamp, digest]);
-    await writeIndex(shared, { ...part, entries });
-  }
+  for (const use of kept) await renewStamps(shared, use);
   if (chosen.copied.length === 0) return kept;
 
   const pathsToPack = new Set<string>();
   for (const { path } of chosen.copied)
     for (let ancestor = path; ancestor !== '.' && !pathsToPack.has(ancestor); ancestor = dirname(ancestor))
       pathsToPack.add(ancestor);
+  const packed = listing.entries.filter(({ path }) => pathsToPack.has(path));
   const name = `${randomUUID()}.tar.gz`;
-  const { digest, holeBytes = 0 } = await writePart(orders, join(shared, name), (path) => pathsToPack.has(path));
+  await writePart(orders, join(shared, name), packed);
+  const { digest, holeBytes = 0, files } = await digestPart(join(shared, name));
 
-  const used: PackedFile[] = [];
-  const directories: IndexEntry[] = [];
-  for (const item of walkTree(root, PROJECT_STORE.path)) {
-    const path = encodePath(item.path);
-    if (!pathsToPack.has(path)) continue;
-    if (item.status.isFile()) used.push({ path, stamp: stampOf(item.status), digest: await digestOf(item) });
-    else directories.push([path, [item.status.mode, 0, 0, 0, 0], '']);
-  }
-
-  const entries = [...directories, ...used.map((item): IndexEntry => [item.path, item.stamp, item.digest])];
+  const entries = packed.map(
+    ({ path, stamp }): IndexEntry =>
+      isDirectory(stamp) ? [path, [stamp[0], 0, 0, 0, 0], ''] : [path, stamp, ...(files.get(path) ?? [''])],
+  );
   const sequence = (uses[0]?.part.sequence ?? 0) + 1;
   const part = { name, sequence, digest, seal: sealOf(join(shared, name)) ?? '', holeBytes, entries };
   checkDaemonLives();
   await writeIndex(shared, part);
+  const used = packed.filter(({ stamp }) => !isDirectory(stamp));
   return [{ part, stamps: entries.map(([, stamp]) => stamp), used }, ...kept];
+}
+
+/** Gives each file that its content has shown to be unchanged its new stamp, so that it is not read again. */
+async function renewStamps(shared: string, { part, used }: PartUsage): Promise<void> {
+  const stamps = new Map(used.filter(({ delta }) => delta === undefined).map(({ path, stamp }) => [path, stamp]));
+  if (part.entries.every(([path, stamp]) => isSame(stamps.get(path) ?? stamp, stamp))) return;
+  const entries = part.entries.map(([path, stamp, ...rest]): IndexEntry => [path, stamps.get(path) ?? stamp, ...rest]);
+  await writeIndex(shared, { ...part, entries });
 }
 
 async function writePart(
   { root, facts }: ExactPartsOrders,
   file: string,
-  takes: (path: string) => boolean,
-): Promise<PartManifest> {
+  entries: readonly ScannedEntry[],
+): Promise<void> {
   await writeFile(file, '', { flag: 'wx', mode: 0o600 });
-  await writeSources(() => exactSources(root, takes), file, { schema: PART_SCHEMA, takenAt: facts.takenAt });
-  return readTar<PartManifest>(file, partManifestSchema, CHECK_ONLY);
-}
-
-/** The digest of a file's content, and of its owner and extended attributes, which a stamp lacks. */
-async function digestOf({ file, status }: ExactEntry): Promise<string> {
-  const { uid, gid, attributes } = metadataOf(file, status);
-  const hash = createHash('sha256').update(JSON.stringify([uid, gid, [...attributes]]));
-  using content = pinSync(file);
-  if (content !== null) for await (const chunk of fileChunks(content.path)) hash.update(chunk);
-  return hash.digest('base64url');
+  const sources = () => exactSources(root, entriesAt(root, entries));
+  await writeSources(sources, file, { schema: PART_SCHEMA, takenAt: facts.takenAt });
 }

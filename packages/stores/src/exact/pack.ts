@@ -10,7 +10,7 @@ import { isSparse } from '../copy/sparse.ts';
 import { paxOf } from './headers.ts';
 import { metadataOf } from './metadata.ts';
 import { encodeName, encodePath } from './names.ts';
-import { walkTree } from './walk.ts';
+import { type ExactEntry, walkTree } from './walk.ts';
 
 /** Reads an archive only to check it. */
 export const CHECK_ONLY: typeof NOWHERE = { ...NOWHERE, isExact: true };
@@ -29,18 +29,18 @@ export function typeOf(status: Stats): ArchiveEntry['type'] | null {
   return status.isFIFO() ? 'fifo' : null;
 }
 
-/**
- * Yields the entries to pack. `takes` gets each path as the archive has it. It must take the directories above whatever
- * it takes.
- */
-export function* exactSources(root: string, takes: (path: string) => boolean = () => true): Generator<ArchiveSource> {
+/** Yields the entries to pack, by default all. `entries` must have each directory before what lies in it. */
+export function* exactSources(
+  root: string,
+  entries: Iterable<ExactEntry> = walkTree(root, PROJECT_STORE.path),
+): Generator<ArchiveSource> {
   // Without this, data that has gone would make a valid and empty backup.
   lstatSync(join(root, PROJECT_STORE.path));
   const firstNames = new Map<string, string>();
-  for (const { path: rawPath, file, status } of walkTree(root, PROJECT_STORE.path)) {
+  for (const { path: rawPath, file, status } of entries) {
     const path = encodePath(rawPath);
     const fileType = typeOf(status);
-    if (fileType === null || !takes(path)) continue;
+    if (fileType === null) continue;
 
     // A file with several names is packed once. Each later name becomes a hard link to the first.
     const inode = fileType === 'file' && status.nlink > 1 ? `${status.dev} ${status.ino}` : null;

@@ -81,6 +81,8 @@ export const DATA: readonly Exception[] = [
   { path: `${stores}/exact/mirror-index.ts`, rule: 'write', because: 'keeps the index of a copy' },
   { path: `${stores}/exact/mirror.ts`, rule: 'write', because: 'copies the data of a project' },
   { path: `${stores}/exact/pack-parts.ts`, rule: 'write', because: 'packs the backup of a project' },
+  { path: `${stores}/exact/part-digests.ts`, rule: 'write', because: 'keeps the digests of a part’s blocks' },
+  { path: `${stores}/backups/parts/deltas/write.ts`, rule: 'write', because: 'writes the changed blocks of files' },
   { path: `${stores}/exact/unpack.ts`, rule: 'write', because: 'unpacks the backup of a project' },
   { path: `${stores}/backups/archiver.ts`, rule: 'write', because: 'answers before it ends' },
   { path: `${stores}/backups/paths/contents.ts`, rule: 'write', because: 'keeps the lists of backups’ entries' },

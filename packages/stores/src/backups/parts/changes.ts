@@ -1,6 +1,6 @@
 // The archiver's work for one backup in parts. The service may be stopped meanwhile.
 import { readFileSync, writeFileSync } from 'node:fs';
-import { copyFile, link, symlink, writeFile } from 'node:fs/promises';
+import { symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { digestBytes, syncToDisk } from '@idunn/kernel';
 import { type BackupFacts, type BackupManifest, MANIFEST } from '../manifest.ts';
@@ -16,7 +16,7 @@ import {
   partManifestSchema,
 } from './layout.ts';
 import { ChosenEntries, isDirectory, isSame, type ScannedState, scan } from './scan.ts';
-import { type IndexEntry, readShared } from './shared.ts';
+import { type IndexEntry, linkOrCopy, readShared } from './shared.ts';
 
 const UNCHANGED = 'unchanged.json';
 
@@ -91,9 +91,7 @@ export async function packChanges(
   for (const { name } of unchanged.parts) {
     const from = join(shared, name);
     const to = join(draft, name);
-    // Some file systems have no hard links.
-    const copyInstead = (): Promise<void> => copyFile(from, to).then(() => syncToDisk(to));
-    await (isRehearsed ? symlink(from, to) : link(from, to).catch(copyInstead));
+    await (isRehearsed ? symlink(from, to) : linkOrCopy(from, to));
   }
   const parts: PartList = [{ name: CHANGES, digest: changes.digest, without: [] }, ...unchanged.parts];
   const list = `${JSON.stringify(parts, null, 2)}\n`;

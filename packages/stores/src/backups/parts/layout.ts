@@ -1,14 +1,16 @@
 import { join } from 'node:path';
 import { z } from 'zod';
 import { type BackupManifest, manifestSchema } from '../manifest.ts';
+import { DELTA_LIST } from './deltas/format.ts';
 
 /*
  * A backup in parts is a directory that needs nothing outside it:
  *
  *   backup.json      the manifest of the whole. Its digest is that of parts.json.
  *   parts.json       the archives with their digests, and the entries of each that do not belong to this backup.
- *   changes.tar.gz   the databases, and whatever no shared part holds.
+ *   changes.tar.gz   whatever no shared part holds.
  *   ID.tar.gz        the shared parts: hard links to archives of plain files, which never change.
+ *   deltas.json      and ID.blocks: the blocks in which a project's large files differ from those in the shared parts.
  *
  * The file system counts the links, so deleting one backup cannot harm another.
  */
@@ -26,7 +28,14 @@ export const partManifestSchema = manifestSchema
 
 /** The parts of a backup, newest first. Each entry comes from one part, and its parent from that or an earlier one. */
 export const partListSchema = z.array(
-  z.object({ name: z.string().regex(/^[\w-]+\.tar\.gz$/), digest: z.string(), without: z.array(z.string()) }),
+  z.object({
+    name: z
+      .string()
+      .regex(/^[\w-]+\.tar\.gz$/)
+      .or(z.literal(DELTA_LIST)),
+    digest: z.string(),
+    without: z.array(z.string()),
+  }),
 );
 
 export type PartManifest = z.infer<typeof partManifestSchema>;

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { digestBytes, isErrno, messageOf, readPlainFile } from '@idunn/kernel';
 import { type BackupManifest, MANIFEST, MANIFEST_LIMIT_BYTES, manifestSchema } from '../manifest.ts';
 import { type ArchiveSink, NOWHERE, parseManifest, readTar } from '../read-tar.ts';
+import { readDeltas } from './deltas/read.ts';
 import { PART_LIST, partListSchema, partManifestSchema } from './layout.ts';
 import { breakSeal } from './shared.ts';
 
@@ -18,7 +19,9 @@ export async function readParts(directory: string, sink: ArchiveSink): Promise<B
   const paths = new Set<string>();
   const directories = new Set(['.']);
   let contentBytes = 0;
-  for (const part of partListSchema.parse(JSON.parse(list.toString()))) {
+  const parts = partListSchema.parse(JSON.parse(list.toString()));
+  const deltas = await readDeltas(directory, parts);
+  for (const part of parts.filter(({ name }) => name.endsWith('.tar.gz'))) {
     const without = new Set(part.without);
     const passOn: ArchiveSink['entry'] = (entry, details, chunks) => {
       // A running program may have replaced a directory during the backup. The newer part counts, and nothing is
@@ -35,7 +38,7 @@ export async function readParts(directory: string, sink: ArchiveSink): Promise<B
       return sink.entry(entry, details, chunks);
     };
     try {
-      const inner = { ...NOWHERE, isExact: sink.isExact, entry: passOn };
+      const inner = { ...NOWHERE, isExact: sink.isExact, entry: deltas.applyBefore(passOn, without) };
       const { digest } = await readTar(join(directory, part.name), partManifestSchema, inner);
       if (digest !== part.digest) throw new Error(`it has another digest than ${PART_LIST} says`);
     } catch (error) {
@@ -44,5 +47,6 @@ export async function readParts(directory: string, sink: ArchiveSink): Promise<B
       throw Object.assign(error as Error, { message: `${part.name}: ${messageOf(error)}` });
     }
   }
+  deltas.checkApplied();
   return manifest;
 }

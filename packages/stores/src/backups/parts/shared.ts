@@ -1,8 +1,10 @@
 // The directory of archives, called parts, that several backups share by hard links. Each part has an index.
 
 import { lutimesSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { copyFile, link } from 'node:fs/promises';
 import { join } from 'node:path';
-import { parseJsonOrNull, replaceFile } from '@idunn/kernel';
+import { parseJsonOrNull, replaceFile, syncToDisk } from '@idunn/kernel';
+import { DIGESTS_ENDING } from './deltas/digests.ts';
 
 const INDEX_SCHEMA = 'idunn.backup-part-index/v1';
 export const INDEX_ENDING = '.json';
@@ -13,8 +15,11 @@ export const INDEX_ENDING = '.json';
  */
 export type Stamp = readonly [mode: number, size: number, mtimeMs: number, inode: number, ctimeMs: number];
 
-/** An entry of a part. It is an array because an index of objects takes twice as long to read. */
-export type IndexEntry = readonly [path: string, stamp: Stamp, digest: string];
+/**
+ * An entry of a part. It is an array because an index of objects takes twice as long to read. A project's large file
+ * has `blocksAt`, the offset of its blocks' digests in the file beside the part.
+ */
+export type IndexEntry = readonly [path: string, stamp: Stamp, digest: string, blocksAt?: number];
 
 /** A shared part. Its index is written last, so a part without one is unfinished. */
 export interface SharedPart {
@@ -76,8 +81,12 @@ export async function writeIndex(shared: string, part: SharedPart): Promise<void
   if (written.kind === 'failed') throw new Error(written.because);
 }
 
-/** Deletes all other files. Backups keep their own links to the archives. */
-export function keepOnly(shared: string, parts: readonly SharedPart[]): void {
-  const keptNames = new Set(parts.flatMap(({ name }) => [name, `${name}${INDEX_ENDING}`]));
-  for (const name of readdirSync(shared)) if (!keptNames.has(name)) rmSync(join(shared, name));
+/** Deletes all other files, unless they are spared. Backups keep their own links to the archives. */
+export function keepOnly(shared: string, parts: readonly SharedPart[], spares?: (name: string) => boolean): void {
+  const keptNames = new Set(parts.flatMap(({ name }) => [name, name + INDEX_ENDING, name + DIGESTS_ENDING]));
+  for (const name of readdirSync(shared)) if (!keptNames.has(name) && !spares?.(name)) rmSync(join(shared, name));
 }
+
+/** Gives a file a second name, or a durable copy on a file system without hard links. */
+export const linkOrCopy = (from: string, to: string): Promise<void> =>
+  link(from, to).catch(() => copyFile(from, to).then(() => syncToDisk(to)));
