@@ -42,4 +42,5 @@ export const SLOW_UNITS = pathsOf({
   'replication/src': 'copies/copies copies/database-log copies/deaths copies/upkeep file-copies/file-copies',
   'stores/src': 'adopt/return-stores copy/copy postgres/undo/undo copy/trial/trial',
   'stores/src/backups': 'findings round-trip parts/backup-in-parts paths/paths',
+  'stores/src/exact': 'deltas deltas-random',
 });

@@ -4,37 +4,14 @@ import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, write
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { PROJECT_STORE, type StateContract } from '@idunn/config';
 import { removeTree } from '@idunn/kernel/ownership';
-import type { BackupFacts } from '../backups/manifest.ts';
 import { unpack } from '../backups/unpack.ts';
 import { type ArchiveSource, writeSources } from '../backups/write-archive.ts';
 import { exactSources, packExact } from './pack.ts';
 import { packExactParts } from './pack-parts.ts';
+import { facts, state } from './testing/backups.ts';
 import { describeTree, plantOddTree } from './testing/trees.ts';
 import { unpackExact } from './unpack.ts';
-
-const facts: BackupFacts = {
-  schema: 'idunn.backup-manifest/v1',
-  fleet: 'home',
-  target: 'shop',
-  kind: 'manual',
-  takenAt: '2026-01-01T00:00:00.000Z',
-  actor: 'ada',
-  reason: null,
-  revision: 'abc',
-  stateId: 'shop',
-  stateSchema: 'shop/1',
-  epoch: 1,
-  stores: [PROJECT_STORE],
-  flaws: [],
-};
-const state = {
-  stateId: 'shop',
-  schema: 'shop/1',
-  accepts: ['shop/1'],
-  stores: [PROJECT_STORE],
-} as unknown as StateContract;
 
 function bench(t: TestContext) {
   const home = mkdtempSync(join(tmpdir(), 'exact-'));
