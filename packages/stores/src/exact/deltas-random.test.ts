@@ -7,7 +7,7 @@ import * as fc from 'fast-check';
 import { removeBackup } from '../backups/directory.ts';
 import { BLOCK_BYTES } from '../backups/parts/deltas/format.ts';
 import { applyMetadata, metadataOf } from './metadata.ts';
-import { BackupSeries, deltasOf, noise, type TakenBackup } from './testing/backup-series.ts';
+import { BackupSeries, deltasOf, noise, type SeriesBackup } from './testing/backup-series.ts';
 
 const SEED = Number(process.env['IDUNN_TEST_SEED'] ?? 98);
 const NAMES = ['a', 'b', 'c'];
@@ -74,7 +74,7 @@ test('after any changes and deletions, each backup comes back as it was taken', 
   const property = fc.asyncProperty(fc.array(round, { minLength: 5, maxLength: 10 }), async (rounds) => {
     using series = new BackupSeries();
     // Here the ballast has a part of its own, so that the other parts are dropped when they become outdated.
-    const backups: TakenBackup[] = [await series.take()];
+    const backups: SeriesBackup[] = [await series.take()];
     for (const name of NAMES) series.write(name, 0, original(name));
     for (const { changes, renewsParts, deletes } of rounds) {
       for (const one of changes) apply(series, one);

@@ -14,7 +14,7 @@ import { readShared, writeIndex } from '../backups/parts/shared.ts';
 import { dropUnfinishedParts } from '../backups/parts/unfinished.ts';
 import { repack } from '../backups/repack.ts';
 import { metadataOf } from './metadata.ts';
-import { BackupSeries, deltasOf, digestTree, noise, type TakenBackup } from './testing/backup-series.ts';
+import { BackupSeries, deltasOf, digestTree, noise, type SeriesBackup } from './testing/backup-series.ts';
 
 const BLOCKS = 400;
 
@@ -26,14 +26,14 @@ async function begin(): Promise<BackupSeries> {
   return series;
 }
 
-function takeChanged(series: BackupSeries, first: number, blocks: number): Promise<TakenBackup> {
+function takeChanged(series: BackupSeries, first: number, blocks: number): Promise<SeriesBackup> {
   series.rewrite('db', first, blocks);
   return series.take();
 }
 
-const layerSizes = (backup: TakenBackup): number[] =>
+const layerSizes = (backup: SeriesBackup): number[] =>
   deltasOf(backup).flatMap(({ layers }) => layers.map(({ blocks }) => blocks));
-const partsOf = ({ file }: TakenBackup): unknown => JSON.parse(fs.readFileSync(join(file, PART_LIST), 'utf8'));
+const partsOf = ({ file }: SeriesBackup): unknown => JSON.parse(fs.readFileSync(join(file, PART_LIST), 'utf8'));
 
 /** Flips a byte as a bad disk does, which leaves the file's time alone. */
 function damage(file: string, position: number): void {
@@ -47,7 +47,7 @@ function damage(file: string, position: number): void {
 
 test('seventeen backups cost one copy and the changed blocks, and the last needs none of the others', async () => {
   using series = await begin();
-  const backups: TakenBackup[] = [];
+  const backups: SeriesBackup[] = [];
   for (let count = 0; count < 16; count++) backups.push(await takeChanged(series, count * 20, 4));
   const changedBytes = (BLOCKS + 16 * 4) * BLOCK_BYTES;
   assert.ok(series.storedBytes() < changedBytes * 1.1, `${series.storedBytes()} bytes`);

@@ -5,14 +5,14 @@ import type { ScannedEntry } from '../backups/parts/choose.ts';
 import { bytesOf, decodePath, encodePath, rawPath } from './names.ts';
 import { type ExactEntry, walkTree } from './walk.ts';
 
-export interface Listing {
+export interface DataListing {
   /** All entries, parents first, with their paths as an archive has them. */
   readonly entries: readonly ScannedEntry[];
   /** The entries that a shared part may hold: the files with one name. */
   readonly shareable: readonly ScannedEntry[];
 }
 
-export function listData(root: string): Listing {
+export function listData(root: string): DataListing {
   const [entries, files]: [ScannedEntry[], ScannedEntry[]] = [[], []];
   // Only names inside the data count. A file's count of links also includes those of `linkTree`.
   const [linked, severalNames] = [new Set<number>(), new Set<number>()];

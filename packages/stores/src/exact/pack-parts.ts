@@ -21,10 +21,10 @@ import {
 } from '../backups/parts/shared.ts';
 import { readTar } from '../backups/read-tar.ts';
 import { writeSources } from '../backups/write-archive.ts';
-import { entriesAt, type Listing, listData } from './listing.ts';
+import { type DataListing, entriesAt, listData } from './listing.ts';
 import { CHECK_ONLY, exactSources } from './pack.ts';
 import { digestPart } from './part-digests.ts';
-import { type PartUsage, type Survey, survey } from './survey.ts';
+import { type PartSurvey, type PartUsage, survey } from './survey.ts';
 
 export interface ExactPartsOrders {
   /** The directory to pack, which has the layout of a state root. Nothing may change it meanwhile. */
@@ -100,8 +100,8 @@ const totalBytes = (stamps: readonly Stamp[]): number => stamps.reduce((sum, [, 
 /** Drops the parts that are mostly outdated, and packs their remaining files and the fresh ones into a new part. */
 async function renewParts(
   orders: ExactPartsOrders,
-  listing: Listing,
-  { uses, fresh }: Survey,
+  listing: DataListing,
+  { uses, fresh }: PartSurvey,
 ): Promise<readonly PartUsage[]> {
   const { shared } = orders;
   const chosen = choose(uses, fresh) ?? { kept: [], copied: [] };

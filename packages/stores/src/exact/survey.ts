@@ -51,7 +51,7 @@ interface Comparing extends Places {
 
 type Finding = 'unchanged' | 'fresh' | PlannedDelta;
 
-export interface Survey {
+export interface PartSurvey {
   readonly uses: readonly PartUsage[];
   /** The files that must be packed whole. */
   readonly fresh: readonly ScannedEntry[];
@@ -63,7 +63,7 @@ export function survey(
   files: readonly ScannedEntry[],
   parts: readonly SharedPart[],
   history: DeltaHistory,
-): Survey {
+): PartSurvey {
   const uses = parts.map((part): PartUsage => ({ part, stamps: part.entries.map(([, stamp]) => stamp), used: [] }));
   const indexByPath = new Map<string, Pick<Match, 'use' | 'indexed'>>();
   for (const use of uses.toReversed())

@@ -20,7 +20,7 @@ export const digestTree = (top: string): readonly object[] =>
     'bytes' in entry ? { ...entry, bytes: hash('sha1', entry.bytes as Buffer), hasHoles: null } : entry,
   );
 
-export interface TakenBackup {
+export interface SeriesBackup {
   readonly file: string;
   readonly tree: readonly object[];
   readonly manifest: BackupManifest;
@@ -61,7 +61,7 @@ export class BackupSeries implements Disposable {
     return file;
   }
 
-  async take({ file = this.newDirectory(), renewsParts = true } = {}): Promise<TakenBackup> {
+  async take({ file = this.newDirectory(), renewsParts = true } = {}): Promise<SeriesBackup> {
     const orders = { root: join(this.home, 'root'), file, facts, shared: this.shared, renewsParts };
     return { file, manifest: await packExactParts(orders), tree: digestTree(this.data) };
   }
@@ -75,7 +75,7 @@ export class BackupSeries implements Disposable {
     return result;
   }
 
-  async assertRestores({ file, tree }: TakenBackup): Promise<void> {
+  async assertRestores({ file, tree }: SeriesBackup): Promise<void> {
     assert.deepEqual(await this.restored(file), tree);
   }
 
@@ -92,7 +92,7 @@ export class BackupSeries implements Disposable {
   }
 }
 
-export function deltasOf({ file }: TakenBackup): readonly Delta[] {
+export function deltasOf({ file }: SeriesBackup): readonly Delta[] {
   const list = join(file, DELTA_LIST);
   return fs.existsSync(list) ? deltaListSchema.parse(JSON.parse(fs.readFileSync(list, 'utf8'))).files : [];
 }

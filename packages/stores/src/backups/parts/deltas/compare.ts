@@ -7,7 +7,7 @@ const LEAST_BASE_SHARE = 0.25;
 const FROM_BASE = 0;
 const NEW = 255;
 
-export interface Comparison {
+export interface BlockComparison {
   /** The table of the new layer. It is empty if the base and its layers already give the file. */
   readonly table: Buffer;
   /** For each of the earlier layers, how many of the file's blocks come from it. */
@@ -18,7 +18,7 @@ export interface Comparison {
  * Finds the blocks of a file that differ from its base with the layers on top. `present` and `base` are the digests of
  * the blocks. Returns `null` if the file should be packed anew.
  */
-export function compareBlocks(present: Buffer, base: Buffer, tables: readonly Buffer[]): Comparison | null {
+export function compareBlocks(present: Buffer, base: Buffer, tables: readonly Buffer[]): BlockComparison | null {
   const origins = new Uint8Array(present.length / DIGEST_BYTES);
   let baseBlocks = 0;
   for (let block = 0; block < origins.length; block++) {

@@ -1,11 +1,12 @@
 // Writes and reads one layer of a block file.
-import { closeSync, createReadStream, openSync, readSync } from 'node:fs';
+import { closeSync, openSync, readSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline as chain } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
 import { digestBytes } from '@idunn/kernel';
+import { fileChunks } from '@idunn/kernel/helper';
 import { ByteReader } from './byte-reader.ts';
 import { blockDigests, isSameDigest, readRange } from './digests.ts';
 import { BLOCK_BYTES, CHUNK_BYTES, type Layer, NUMBER_BYTES, numberAt, ROW_BYTES, rowsIn } from './format.ts';
@@ -22,7 +23,7 @@ export function readTable(directory: string, { name, offset, blocks, tableDigest
 /** The blocks of a layer, in the order of its table. The block file is open only from the first read on. */
 export async function* layerBlocks(directory: string, layer: Layer): AsyncGenerator<Uint8Array> {
   const start = layer.offset + layer.blocks * ROW_BYTES;
-  const packed = createReadStream(join(directory, layer.name), { start, end: start + layer.packedBytes - 1 });
+  const packed = fileChunks(join(directory, layer.name), { start, end: start + layer.packedBytes - 1 });
   // The callback ignores an error, because the reader receives it.
   yield* chain(packed, createGunzip({ chunkSize: 65_536 }), () => {});
 }
