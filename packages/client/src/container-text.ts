@@ -1,5 +1,6 @@
 import type { BackupAnswer, ContainerStatus, ProjectStatus, TargetStatus, WebsiteStatus } from '@idunn/schemas';
 import type { DeepReadonly } from '@idunn/schemas/answer';
+import { bytes } from './sizes.ts';
 
 type Container = DeepReadonly<ContainerStatus>;
 type Status = DeepReadonly<TargetStatus>;
@@ -46,6 +47,27 @@ export const websiteProtection = ({
 export const unprotectedText = (paths: readonly string[]): string =>
   `No backup holds ${paths.join(', ')}: host paths and external volumes are not copied.`;
 
+type LargeFolder = NonNullable<DeepReadonly<ProjectStatus>['largeFolders']>[number];
+
+/** Says how snapshots and local backups hold a large folder, and what they therefore bring back. */
+export function largeFolderText({ name, heldAs, files, bytes: size, edited, isOftenEdited }: LargeFolder): string {
+  if (heldAs === 'copy')
+    return `${name} is copied whole${isOftenEdited ? `, because files such as ${edited[0]} are changed in place` : ''}.`;
+  const folder = files === 0 ? name : `${name} (${bytes(size)} in ${files} ${files === 1 ? 'file' : 'files'})`;
+  const offsite = 'Only an off-site backup survives the disk.';
+  if (heldAs === 'clone') return `Snapshots and local backups share the blocks of ${folder}. ${offsite}`;
+  const more = edited.length > 1 ? ` and ${edited.length - 1} more` : '';
+  const inPlace = isOftenEdited
+    ? 'The app changes many in place, and the binding accepts that.'
+    : `Idunn has seen that of ${edited[0]}${more}, and copies those.`;
+  return [
+    `Snapshots and local backups hold ${folder} as hard links.`,
+    'They bring back a deleted or replaced file, but not one that is changed in place.',
+    ...(edited.length > 0 ? [inPlace] : []),
+    offsite,
+  ].join(' ');
+}
+
 /** Says that a project's backups lack what it stores in the services that it links to. Empty if it has no link. */
 export function linkedDataNotes({
   target,
@@ -76,6 +98,9 @@ export const isOfContainer = ({ activation }: { readonly activation: string }): 
 export const backupLimits = ({ project }: Pick<BackupAnswer, 'project'>): readonly string[] => [
   ...(typeof project?.frozenMs === 'number'
     ? ['It holds what the app had saved to disk, and nothing that was only in memory.']
+    : []),
+  ...(project?.linked
+    ? [`It shares ${bytes(project.linked.bytes)} with the live data, so it is no independent copy.`]
     : []),
   ...(project?.unprotected.length ? [unprotectedText(project.unprotected)] : []),
 ];

@@ -8,6 +8,7 @@ import { launch, launchValue, program } from './plan/launch.ts';
 import { route, site } from './plan/route.ts';
 import { secret } from './plan/secret.ts';
 import { region, rehearsal, state } from './plan/state.ts';
+import { largeFolder } from './project-status.ts';
 import { plannedPolicy } from './rollout.ts';
 
 /** The whole plan, as `idunn plan --json` prints it. Content-addressed by its RFC 8785 form. */
@@ -175,6 +176,8 @@ export const plan = z.object({
   ),
   /** The policy that the binding names. Only the preview of a deployment has it. */
   policy: z.exactOptional(plannedPolicy),
+  /** A project's large folders, and how this plan would hold them. Only a preview has them. */
+  largeFolders: z.exactOptional(z.array(largeFolder)),
   /** What the deployment would do to the state as it is now. Only the preview of a plan with `transition` has it. */
   stateChange: z.exactOptional(
     z.object({
@@ -211,7 +214,7 @@ export type PlanAnswer = z.infer<typeof plan>;
 /** The plan of a static release. It has the build fields, and `site` instead of all the process fields. */
 export const staticPlan = plan
   .omit({ launch: true, health: true, continuity: true, state: true, graph: true, replicas: true, contracts: true })
-  .omit({ rehearsal: true, capabilities: true, rollout: true, transition: true, stateChange: true })
+  .omit({ rehearsal: true, capabilities: true, rollout: true, transition: true, stateChange: true, largeFolders: true })
   .omit({ waits: true, upcoming: true })
   .extend({
     schema: z.literal('idunn.static-plan/v1'),

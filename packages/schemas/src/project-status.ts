@@ -35,6 +35,24 @@ export const containerStatus = z.object({
   trouble: z.string().nullable(),
 });
 
+/** A large folder of a project's data, as the last copy saw it. */
+export const largeFolder = z.object({
+  /** Its name in the compose file. */
+  name: z.string(),
+  /**
+   * How snapshots and local backups hold its files. A `clone` shares only blocks with the live file. A `hard-link` is
+   * the live file, so it keeps a file that is deleted or replaced, but not one that is changed in place.
+   */
+  heldAs: z.enum(['hard-link', 'clone', 'copy']),
+  /** Its linked files. */
+  files: z.number(),
+  bytes: z.number(),
+  /** The first files that were seen changed in place. They are copied since. */
+  edited: z.array(z.string()),
+  /** So many files were changed in place that the folder needs a copy. Only the binding can keep it linked. */
+  isOftenEdited: z.boolean(),
+});
+
 export const projectStatus = z.object({
   containers: z.array(containerStatus),
   /** The websites of the release that serves, or that served last, beginning with the first. */
@@ -43,6 +61,7 @@ export const projectStatus = z.object({
   unknownBecause: z.exactOptional(z.string()),
   /** The writable host paths and external volumes. No backup holds them. */
   unprotected: z.array(z.string()),
+  largeFolders: z.exactOptional(z.array(largeFolder)),
   /** The tags that somebody has given to another image than the live one, each with that image's id. */
   movedTags: z.exactOptional(z.record(z.string(), z.string())),
   /** The images of the compose file that no registry is known to have. Idunn adds them to each backup. */
@@ -50,4 +69,5 @@ export const projectStatus = z.object({
 });
 
 export type ContainerStatus = z.infer<typeof containerStatus>;
+export type LargeFolder = z.infer<typeof largeFolder>;
 export type ProjectStatus = z.infer<typeof projectStatus>;

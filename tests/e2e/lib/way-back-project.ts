@@ -52,7 +52,10 @@ export async function goBackWithProject(t: TestContext, release: Release): Promi
   const binding = join(fleet.directory, 'bindings/blog.toml');
   await writeFile(
     binding,
-    (await readFile(binding, 'utf8')).replaceAll(/^(?:compare|logged_in|backup_scheduled_in_parts) = .*\n/gm, ''),
+    (await readFile(binding, 'utf8')).replaceAll(
+      /^(?:compare|logged_in|backup_scheduled_in_parts|link_large_folders) = .*\n/gm,
+      '',
+    ),
   );
   await blog.drained();
   await project.drained();

@@ -67,6 +67,8 @@ export interface ReplaceRequest extends RestoreRequest {
 export interface Replaced {
   /** The files or directories that hold the old state; none if there was no store. */
   readonly keptIn: readonly string[];
+  /** What the backup could not bring back. */
+  readonly warnings?: readonly string[];
 }
 
 /** Replaces a state with a backup. */

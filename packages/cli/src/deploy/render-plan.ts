@@ -79,7 +79,7 @@ function projectRunRows(plan: PlanAnswer): [string, string][] {
 function runRows(plan: AnyPlanAnswer): [string, string][] {
   if (plan.schema !== 'idunn.plan/v1') return recipeRows(plan);
   const project = projectOf(plan.launch);
-  return project === null ? recipeRows(plan) : [...projectRows(project, plan.state), ...projectRunRows(plan)];
+  return project === null ? recipeRows(plan) : [...projectRows(project, plan), ...projectRunRows(plan)];
 }
 
 function placeRows(plan: AnyPlanAnswer): [string, string][] {

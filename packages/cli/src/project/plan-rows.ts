@@ -1,12 +1,15 @@
 import type { PlanAnswer } from '@idunn/client';
-import { websiteProtection } from '@idunn/client/words';
+import { largeFolderText, websiteProtection } from '@idunn/client/words';
 import type { ProjectContract } from '@idunn/schemas/plan-types';
 import { projectOf } from '@idunn/schemas/traits';
 
 type Row = [string, string];
 
 /** The plan's rows for a Compose project: its parts, what it may reach, and where Idunn departs from its files. */
-export function projectRows(project: ProjectContract, state: PlanAnswer['state']): Row[] {
+export function projectRows(
+  project: ProjectContract,
+  { state, largeFolders = [] }: Pick<PlanAnswer, 'state' | 'largeFolders'>,
+): Row[] {
   const { files, dockerfile, profiles, untracked, services, website, ports, grants, changes } = project;
   const { volumes = [], unprotected = [] } = state?.project ?? {};
   const chosen = profiles.length === 0 ? '' : `, with the profiles ${profiles.join(', ')}`;
@@ -29,6 +32,7 @@ export function projectRows(project: ProjectContract, state: PlanAnswer['state']
     ),
     ['data', `in ${state?.root}; each deployment takes a snapshot`],
     ...volumes.map((path): Row => ['volume', path]),
+    ...largeFolders.map((folder): Row => ['large', largeFolderText(folder)]),
     ...unprotected.map((path): Row => ['no backup', path]),
     ...grants.map((grant): Row => ['grant', grant]),
     ...changes.map((change): Row => ['change', change]),

@@ -4,6 +4,7 @@ import {
   containerPorts,
   containerState,
   imageNotes,
+  largeFolderText,
   linkedDataNotes,
   unprotectedText,
 } from '@idunn/client/words';
@@ -30,6 +31,7 @@ export function projectNoteLines(status: TargetStatus, style: Style): string[] {
   const { target, project } = status;
   return [
     ...(project?.unprotected.length ? [unprotectedText(project.unprotected)] : []),
+    ...(project?.largeFolders ?? []).map(largeFolderText),
     ...linkedDataNotes(status),
     ...imageNotes(target, project),
   ].map((text) => style.note(printable(text)));

@@ -125,6 +125,8 @@ const state = z.strictObject({
   backup_on_deploy: z.boolean().optional(),
   backup_in_parts: z.boolean().optional(),
   backup_scheduled_in_parts: z.boolean().optional(),
+  link_large_folders: z.boolean().optional(),
+  folders: z.record(z.string().min(1).max(1_024), z.enum(['link', 'copy'])).optional(),
   backup_root: absolutePath.optional(),
   backup_schedule: cronExpression.optional(),
   backup_time_zone: timeZone.unwrap().optional(),

@@ -1,7 +1,7 @@
 // What status, doctor and the sampler learn about the containers of a Compose project.
 import type { TargetView } from '@idunn/authority';
 import type { DeepReadonly, ProjectStatus, TargetStatus } from '@idunn/client';
-import { projectOf } from '@idunn/config';
+import { type Plan, projectOf } from '@idunn/config';
 import type { LocalHost } from '@idunn/host';
 import { websiteViews } from '../apps/domains/website-views.ts';
 import type { RecordReader } from '../core/records.ts';
@@ -11,15 +11,15 @@ type Containers = LocalHost['containers'];
 
 /**
  * Reads the status of a project's containers, or `undefined` if the target is not a project. `isSettled` says that all
- * of them should be running.
+ * of them should be running. `planned` takes the place of the plan that serves.
  */
-export type ReadProject = (target: string, isSettled: boolean) => Promise<ProjectStatus | undefined>;
+export type ReadProject = (target: string, isSettled: boolean, planned?: Plan) => Promise<ProjectStatus | undefined>;
 
 export const projectReader =
   (store: RecordReader, containers: Containers, { withImages = false } = {}): ReadProject =>
-  async (target, isSettled) => {
+  async (target, isSettled, planned) => {
     if (!containers.has(target)) return undefined;
-    const plan = (await servedLast(store, target))?.plan ?? null;
+    const plan = planned ?? (await servedLast(store, target))?.plan ?? null;
     if (plan !== null && projectOf(plan.launch) === null) return undefined;
     const admittedMs = (await admittedOf(store, target))?.admittedAt.wallMs ?? 0;
     const status = await containers.status(target, { plan, isSettled, admittedMs, withImages });

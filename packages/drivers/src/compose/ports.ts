@@ -1,6 +1,6 @@
 // What the parts of the Compose driver offer each other.
 
-import type { HealthContract, LaunchContract, ProjectWebsite, StateContract } from '@idunn/config';
+import type { HealthContract, LaunchContract, ProjectWebsite } from '@idunn/config';
 import type { Digest, Outcome } from '@idunn/kernel';
 import type { MountMode } from '@idunn/kernel/text';
 import type { ReleaseProgress } from '@idunn/release';
@@ -141,23 +141,6 @@ export interface DataCopy {
   /** What the operator should know, such as why the copy is not of one instant. */
   readonly notes: readonly string[];
 }
-
-/**
- * `data/copy.ts`: makes `destination` equal to the live data directory, as a power cut would leave it. The containers
- * keep running, apart from a short freeze (C3). Of an earlier copy at `destination`, only what differs is written.
- */
-export type CopyProjectData = (
-  context: ComposeContext,
-  request: {
-    readonly target: string;
-    readonly state: StateContract;
-    readonly destination: string;
-    /** What the copy is for. A rehearsal (`trial`) needs each volume to be consistent only in itself. */
-    readonly purpose: 'trial' | 'backup';
-    readonly progress?: ReleaseProgress | undefined;
-  },
-  signal: AbortSignal,
-) => Promise<Outcome<DataCopy>>;
 
 /**
  * `trial/start-on-copy.ts`: starts a release on a data directory that it may change, where it reaches nothing (C2). It

@@ -122,7 +122,8 @@ export function openBackups(
     return assembleBackup(driver.scratch, { ...request, file }, signal);
   };
   const takeFrom: OpenedBackups['takeFrom'] = (root, request, signal) => {
-    const parts = request.isInParts && { shared: sharedIn(backupDirectory(directories, request), request.about) };
+    const shared = sharedIn(backupDirectory(directories, request), request.about);
+    const parts = request.isInParts && (request.isInParts === true ? { shared } : { sharedIfLinked: shared });
     const take = (stop: AbortSignal) => driver.take({ ...request, ...parts, root, file: fileFor(request) }, stop);
     return inBackground('backup', signal, take, { directories: [request.state.root] });
   };

@@ -26,8 +26,11 @@ export interface HostBackupRequest
     BackupLocation {
   /** A new file, or a directory for one. Without it, the backup goes to the target's location. */
   readonly to?: string;
-  /** A project's backup shares its unchanged files with the others in its location. No agent takes this. */
-  readonly isInParts?: true;
+  /**
+   * A project's backup shares its unchanged files with the others in its location: always, or only if the project has
+   * linked files. Older agents refuse this.
+   */
+  readonly isInParts?: true | 'if-linked';
   /** The target is a Redis that runs at this address. It is asked for a snapshot, and its files are not read. */
   readonly snapshotFrom?: { readonly host: string; readonly port: number };
   /** For each Redis that is part of the app, a note that says where its snapshot is. */

@@ -26,6 +26,7 @@ type DiskUpkeep = Required<Pick<HostUpkeep, 'disks' | 'diskUse' | 'limitBuildCac
 const IN_STATE_ROOT = [
   [`${OWN_FILES}snapshot`, 'snapshot'],
   [`${OWN_FILES}held-`, 'snapshot'],
+  [`${OWN_FILES}links-`, 'rehearsals'],
   [`${OWN_FILES}replaced-`, 'replaced'],
   [`${OWN_FILES}kept-`, 'replaced'],
   [`${OWN_FILES}copy-`, 'replaced'],

@@ -4,6 +4,7 @@ export { isErrno, messageOf } from '../errors.ts';
 export { copyMeter } from '../helper/copy-meter.ts';
 export { openLibc } from '../ownership/libc.ts';
 export { pinSync, type SyncPinned } from '../ownership/pin.ts';
+export { SQLITE_HEADER } from '../ownership/sqlite-header.ts';
 export { removeTree } from '../ownership/tree.ts';
 export { systemClock } from '../system/clock.ts';
 export { freeBytesAt, freeBytesAtSync } from '../system/disk-room.ts';

@@ -2,6 +2,7 @@ import { writeSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { traitsOf } from '@idunn/config/traits';
 import { messageOf, type Outcome, ok } from '@idunn/kernel';
+import { placeLinked } from '../exact/links/place.ts';
 import { packExact } from '../exact/pack.ts';
 import { packExactParts } from '../exact/pack-parts.ts';
 import { unpackExact } from '../exact/unpack.ts';
@@ -36,7 +37,10 @@ async function follow(orders: ArchiverOrders): Promise<Outcome<ArchiverResult<Ar
         orders.to,
         orders.state,
         orders.fromService,
+        orders.linked,
       );
+    case 'place-linked':
+      return ok(await placeLinked(orders));
     case 'browse':
       return browseBackup(orders);
     case 'stage-path':

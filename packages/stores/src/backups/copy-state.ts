@@ -41,6 +41,8 @@ export interface CopiedState {
   readonly copy: HeldCopy;
   /** Whether the copy is a project's. Its data is then the folder `data`, with every owner, mode, name and link. */
   readonly isExact: boolean;
+  /** The directory of the shared parts, if the backup is to use them. */
+  readonly shared: string | undefined;
   /** Set if the copy lacks what the shared parts hold. Only a request with `shared` gets such a copy. */
   readonly parts: PartsOrders | null;
 }
@@ -80,8 +82,9 @@ export async function copyState(
   const facts = factsOf(request, position, snapshots);
   const exactCopy = snapshots.find((result) => result.exactCopy)?.exactCopy;
   const parts = snapshots.find((result) => result.parts)?.parts ?? null;
+  const shared = request.shared ?? (snapshots.some(({ hasLinks }) => hasLinks) ? request.sharedIfLinked : undefined);
   unlessReturned.move();
-  return ok({ facts, copy: exactCopy ?? inScratch(directory), isExact: exactCopy !== undefined, parts });
+  return ok({ facts, copy: exactCopy ?? inScratch(directory), isExact: exactCopy !== undefined, shared, parts });
 }
 
 /** Whether these are the facts of a copy that has `isExact`. */

@@ -2,10 +2,11 @@ import { constants, copyFile, rm, stat, unlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { isErrno, messageOf, syncToDisk } from '@idunn/kernel';
 import { isDirectory, namesIn, removeEmpty } from '@idunn/system/files';
+import { removeLinks } from '../exact/links/layers.ts';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
 import { type BackupManifest, MANIFEST } from './manifest.ts';
 import { isDeltaFile } from './parts/deltas/format.ts';
-import { inParts, PART_LIST, PARTS_ENDING } from './parts/layout.ts';
+import { inParts, LINKED_LIST, LINKED_TREE, PART_LIST, PARTS_ENDING } from './parts/layout.ts';
 
 const ENDING = '.tar.gz';
 const UPLOADED_ENDING = `_uploaded${ENDING}`;
@@ -87,6 +88,8 @@ export async function removeBackup(file: string): Promise<void> {
   await unlink(join(file, MANIFEST));
   syncDirectory(file);
   const archives = (await namesIn(file)).filter((name) => name.endsWith(ENDING) || isDeltaFile(name));
+  await removeLinks(join(file, LINKED_TREE));
+  await rm(join(file, LINKED_LIST), { force: true });
   for (const name of [...archives, PART_LIST]) await unlink(join(file, name));
   await removeEmpty(file);
 }

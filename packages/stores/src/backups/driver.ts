@@ -149,7 +149,7 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
       }),
     withCopy,
     prepare: (request, signal) => inTurn(request.state.root, () => prepareParts(scratch, request, orClosed(signal))),
-    check: (request, signal) => withUnpacked(request, signal, async (backup) => ok(backup)),
+    check: (request, signal) => withUnpacked({ ...request, linked: 'none' }, signal, async (backup) => ok(backup)),
     withUnpacked,
     browse: (request, signal) => paths.browse(request, orClosed(signal)),
     copyPath: (request, signal) => paths.copy(request, orClosed(signal)),

@@ -24,6 +24,8 @@ const projectSchema = z.object({
   frozenMs: z.number().nullable(),
   /** The digest that the backup had before it was packed. A transaction knows it by that one. */
   unpackedDigest: z.exactOptional(z.string()),
+  /** The files that a backup in parts shares with the live data in the state root `root`. */
+  linked: z.exactOptional(z.object({ files: z.int(), bytes: z.int(), root: z.string() })),
 });
 
 export const manifestSchema = z.object({
@@ -147,6 +149,8 @@ export interface EntryDetails {
   readonly gid: number;
   /** The tar header as it was read, for a restore that keeps more than the fields above. */
   readonly header?: Header;
+  /** Set for a file that the backup shares with the live data. `isEdited` says that it was changed in place since. */
+  readonly linked?: Readonly<{ file: Buffer; isEdited: boolean }>;
 }
 
 /** The pax comment that marks a sparse file. Every tar silently ignores comments. */

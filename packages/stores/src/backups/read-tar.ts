@@ -30,7 +30,7 @@ export interface ArchiveSink<Manifest = BackupManifest> {
   readonly isExact?: boolean | undefined;
   /** What the reading is for, in a line of progress. */
   readonly work?: string;
-  /** Receives one entry, and must consume all its chunks. An entry's parent directory always comes first. */
+  /** Receives one entry, and must consume all its chunks unless it is `linked`. Its directory always comes first. */
   entry(entry: ArchiveEntry, details: EntryDetails, chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
@@ -38,8 +38,8 @@ export interface ArchiveSink<Manifest = BackupManifest> {
 export const NOWHERE: ArchiveSink<unknown> = {
   work: 'checking the backup',
   begin: () => true,
-  async entry(_entry, _details, chunks) {
-    for await (const chunk of chunks) void chunk;
+  async entry(_entry, { linked }, chunks) {
+    if (linked === undefined) for await (const chunk of chunks) void chunk;
   },
 };
 

@@ -4,6 +4,7 @@ import type { StateContract } from '@idunn/config';
 import { messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { holesIn } from '../copy/sparse.ts';
 import { metadataIn, paxOf } from '../exact/headers.ts';
+import { editedWarnings } from '../exact/links/edited.ts';
 import { type BackupManifest, ContentDigest } from './manifest.ts';
 import { NOWHERE, readArchive, readManifest } from './read-archive.ts';
 import { whyNoRoom, whyUnfit } from './unpack.ts';
@@ -58,6 +59,7 @@ async function newManifest({ from, upload }: RepackOrders): Promise<Outcome<Back
   if (why) return refused(why);
   const content = new ContentDigest();
   const flaws = new Set(given.flaws);
+  const edited: string[] = [];
   let holeBytes = 0;
   await readArchive(from, {
     ...NOWHERE,
@@ -65,6 +67,7 @@ async function newManifest({ from, upload }: RepackOrders): Promise<Outcome<Back
     async entry(entry, details, chunks) {
       if (upload && isMisplaced(entry, upload.state)) throw new Error(`${entry.path} must not be a ${entry.type}`);
       if (upload && isPrivileged(entry, metadataIn(details))) flaws.add(PRIVILEGES_LOST);
+      if (details.linked?.isEdited === true) edited.push(entry.path);
       content.begin(entry);
       for await (const chunk of chunks) {
         content.take(chunk);
@@ -72,9 +75,10 @@ async function newManifest({ from, upload }: RepackOrders): Promise<Outcome<Back
       }
     },
   });
-  const manifest = { ...given, ...content.end(), holeBytes, flaws: [...flaws] };
+  const manifest = { ...given, ...content.end(), holeBytes, flaws: [...flaws, ...editedWarnings(edited)] };
   // The new file must not pass for the snapshot of a transaction.
   delete manifest.project?.unpackedDigest;
+  delete manifest.project?.linked;
   if (upload === undefined) return ok(manifest);
   const { fleet, target, actor } = upload;
   return ok<BackupManifest>({ ...manifest, fleet, target, actor, kind: 'manual', reason: 'uploaded' });

@@ -1,7 +1,7 @@
 import { mkdir, realpath, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { OwnerClaim, Replaced, ReplaceRequest } from '@idunn/authority';
-import { hasOwnUser, traitsOf } from '@idunn/config';
+import { hasOwnUser, PROJECT_STORE, traitsOf } from '@idunn/config';
 import { isErrno, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { outputOf } from '@idunn/kernel/programs';
@@ -16,6 +16,7 @@ import { whyImmovable } from './obstacles.ts';
 import { inParts, sharedIn } from './parts/layout.ts';
 import { holdsAllParts } from './parts/shared.ts';
 import { finishBegunSwap } from './paths/place.ts';
+import { runArchiver } from './run-archiver.ts';
 import { databaseRestoreOf, type QuickUnpack, type RestoreStaging, type StagingDeps } from './staging.ts';
 import { replacedPartOf, restoresOnly, stateOf } from './stores.ts';
 import { isComplete, takeBackup } from './take.ts';
@@ -29,7 +30,11 @@ export interface RestoreDeps extends StagingDeps {
   readonly directoryOf: (target: string, backupRoot?: string) => Promise<string>;
 }
 
-export type ReplaceOrder = ReplaceRequest & { readonly quickly?: QuickUnpack };
+export type ReplaceOrder = ReplaceRequest & {
+  readonly quickly?: QuickUnpack;
+  /** Adds to a data directory the linked files that `quickly` has left out. Returns warnings. */
+  readonly addLinked?: (data: string) => Promise<Outcome<readonly string[]>>;
+};
 
 /**
  * Replaces states. A database is swapped first, because its server may refuse that. The new files then lie
@@ -66,29 +71,32 @@ export class Restorer {
     if (!swapped.value) await removeTree(join(state.root, INCOMING));
     const finished = await this.#deps.lease.finishExchange(state, { id, keepsOld: await keepsFiles(request, oldFile) });
     if (!finished.ok) return finished;
-    const replaced = finished.value ? finished : await this.#put(request, oldFile, swapped.value, signal);
+    const replaced = finished.value ? ok([]) : await this.#put(request, oldFile, swapped.value, signal);
     await this.#staging.discard(id);
     if (!replaced.ok && (await mayBeSwapped(database))) return unfinished(replaced.refusal);
     if (!isRestoring(state)) await removeTree(join(state.root, INCOMING));
     if (!replaced.ok) return replaced;
     const kept = (await database?.finish(!isThere(takenAs(oldFile)))) ?? ok([]);
     if (!kept.ok) return unfinished(kept.refusal);
-    return ok({ keptIn: [...[takenAs(oldFile), replacedIn(state, id)].filter(isThere), ...kept.value] });
+    const keptIn = [...[takenAs(oldFile), replacedIn(state, id)].filter(isThere), ...kept.value];
+    return ok({ keptIn, ...(replaced.value.length > 0 && { warnings: replaced.value }) });
   }
 
+  /** Returns warnings. */
   async #put(
     request: ReplaceOrder,
     oldFile: string,
     isSwapped: boolean,
     signal: AbortSignal,
-  ): Promise<Outcome<unknown>> {
+  ): Promise<Outcome<readonly string[]>> {
     const { id, plan, over } = request;
     const state = replacedPartOf(plan, request);
     try {
-      const begun = isSwapped ? null : await this.#begin(request, oldFile, signal);
-      if (begun?.ok === false) return begun;
-      const claim = claimOf(request);
-      return await this.#deps.lease.exchange(state, { id, claim, over, keepsOld: await keepsFiles(request, oldFile) });
+      const begun = isSwapped ? ok([]) : await this.#begin(request, oldFile, signal);
+      if (!begun.ok) return begun;
+      const [claim, keepsOld] = [claimOf(request), await keepsFiles(request, oldFile)];
+      const exchanged = await this.#deps.lease.exchange(state, { id, claim, over, keepsOld });
+      return exchanged.ok ? begun : exchanged;
     } catch (error) {
       const hasBegun = isRestoring(state) || isRestoredBy(state, id);
       const reason = `The backup could not be put into ${state.root}: ${messageOf(error)}.`;
@@ -96,8 +104,8 @@ export class Restorer {
     }
   }
 
-  /** Does everything before the exchange of the files. */
-  async #begin(request: ReplaceOrder, oldFile: string, signal: AbortSignal): Promise<Outcome<unknown>> {
+  /** Does everything before the exchange of the files. Returns warnings. */
+  async #begin(request: ReplaceOrder, oldFile: string, signal: AbortSignal): Promise<Outcome<readonly string[]>> {
     const { id, plan } = request;
     const state = stateOf(plan);
     const database = databaseRestoreOf(this.#deps, request);
@@ -107,6 +115,8 @@ export class Restorer {
     if (!fenced.ok) return fenced;
     // Move the new stores first, so that the backup of the old state cannot use up the space that was checked.
     await carry(unpackedIn(this.#deps.scratch, id), join(state.root, INCOMING), id);
+    const completed = await this.#addLinked(request, join(state.root, INCOMING, 'new', PROJECT_STORE.path), signal);
+    if (!completed.ok) return completed;
     // If the old state cannot be backed up, as when it is damaged, its files and its database are kept as they are.
     const old = { id: `${id}-old`, state, launch: plan.launch, file: oldFile, about: aboutOld(request) };
     // A restore from parts most often undoes a migration, and then nearly all files are in the shared parts.
@@ -119,8 +129,17 @@ export class Restorer {
     signal.throwIfAborted();
     const immovable = whyImmovable(replacedPartOf(plan, request));
     if (immovable !== null) return refused(immovable);
-    if (database === null) return ok(null);
-    return restoresOnly('files', request) ? database.keep(request) : database.swap(request);
+    const ready = await (restoresOnly('files', request) ? database?.keep(request) : database?.swap(request));
+    return ready?.ok === false ? ready : completed;
+  }
+
+  /** A linked file is the live one too, so it can get its old owner and mode only now that the service has stopped. */
+  async #addLinked(request: ReplaceOrder, to: string, signal: AbortSignal): Promise<Outcome<readonly string[]>> {
+    const [{ id, file }, manifest] = [request, this.#staging.manifestOf(request.id)];
+    if (manifest === undefined) return (await request.addLinked?.(to)) ?? ok([]);
+    if (manifest.project?.linked === undefined) return ok([]);
+    const context = this.#deps.scratch.contextOf(id, signal);
+    return runArchiver({ kind: 'place-linked', from: { backup: file }, to }, context);
   }
 
   /** Locks every role out. Only the owner may do that, so an existing claim is renewed or taken over first (I1). */

@@ -1,7 +1,9 @@
 import type { StateContract } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { type CopyContext, type Failed, runProgram } from '@idunn/kernel/helper';
+import type { PlaceOrders } from '../exact/links/place.ts';
 import type { ExactPartsOrders } from '../exact/pack-parts.ts';
+import type { LinkedUse } from '../exact/unpack.ts';
 import type { NamedStatements } from '../scrub/sqlite.ts';
 import type { TrimOrders } from '../scrub/trim-copy.ts';
 import type { ProjectTrimOrders } from '../scrub/trim-project.ts';
@@ -27,7 +29,9 @@ export type ArchiverOrders =
       readonly to: string;
       readonly state: StateContract;
       readonly fromService?: string | undefined;
+      readonly linked?: LinkedUse | undefined;
     }
+  | ({ readonly kind: 'place-linked' } & PlaceOrders)
   | ({ readonly kind: 'browse' } & BrowseOrders)
   | ({ readonly kind: 'stage-path' } & StageOrders)
   | { readonly kind: 'add-missing'; readonly state: StateContract; readonly id: string }
@@ -54,6 +58,7 @@ export type ArchiverResult<Orders extends ArchiverOrders> = {
   'pack-exact': BackupManifest;
   'pack-exact-parts': BackupManifest;
   unpack: BackupManifest;
+  'place-linked': readonly string[];
   browse: BrowsedBackup;
   'stage-path': StagedPath;
   'add-missing': 'written';
@@ -79,6 +84,7 @@ const FAILURES = {
   'pack-exact': ['backup-failed', 'The backup could not be packed'],
   'pack-exact-parts': ['backup-failed', 'The backup could not be packed'],
   unpack: ['backup-unreadable', 'The backup could not be unpacked'],
+  'place-linked': ['restore-failed', 'The linked files could not be put back'],
   browse: ['backup-unreadable', 'The backup could not be listed'],
   'stage-path': ['restore-failed', 'The path could not be unpacked'],
   'add-missing': ['restore-failed', 'Not all missing files could be put back'],

@@ -5,6 +5,7 @@ import type { CopyContext } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { letPass } from '@idunn/system';
 import { makeDirectory, namesIn } from '@idunn/system/files';
+import { unmountBelow } from '../copy/trial/overlays.ts';
 import { removeTrialCopy } from '../copy/trial/trial-copy.ts';
 
 /** The time limit for each of copying, packing and unpacking. */
@@ -45,6 +46,7 @@ export class Scratch {
     // Ignore errors: if the draft could not be created, deleting it may fail too.
     if (draft !== null) await removeTree(draft).catch(() => {});
     await removeTrialCopy(this.pathOf(id));
+    unmountBelow(this.pathOf(id));
     await removeTree(this.pathOf(id));
   }
 

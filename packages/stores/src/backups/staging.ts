@@ -88,7 +88,7 @@ export class RestoreStaging {
     // A missing root is created after the backup has been verified.
     const immovable = isThere(state.root) ? whyImmovable(state) : null;
     if (immovable !== null) return refused(immovable);
-    const verified = await verifyBackup(scratch, { id, file, state, fromService }, signal);
+    const verified = await verifyBackup(scratch, { id, file, state, fromService, linked: 'link-back' }, signal);
     if (!verified.ok) return verified;
     const { manifest } = verified.value;
     const { digest, takenAt, stateSchema, epoch, revision, unverified, warnings } = manifest;
@@ -124,6 +124,11 @@ export class RestoreStaging {
       return refused(refusal('restore-failed', `${file} has changed since it was checked.`));
     }
     return writeRows(request.plan, unpackedIn(scratch, id), request, scratch.contextOf(id, signal));
+  }
+
+  /** The manifest of what is ready. There is none if that was not unpacked from the backup's file. */
+  manifestOf(id: string): BackupManifest | undefined {
+    return this.#waiting.get(id)?.manifest;
   }
 
   /** Deletes what was made ready for a restore that has ended. */

@@ -45,15 +45,15 @@ export async function takeBackup(
     const copied = await copyState(deps, request, signal);
     if (!copied.ok) return copied;
     await using copy = copied.value.copy;
-    const { parts, isExact } = copied.value;
+    const { parts, isExact, shared } = copied.value;
     // These shared parts change only in the state's turn. A project's have a turn of their own.
     if (parts === null) onCopied();
-    const isInParts = parts !== null || (isExact && request.shared !== undefined);
+    const isInParts = parts !== null || (isExact && shared !== undefined);
     const packed = await copy.read(signal, async (directory, stop) => {
       // A backup in parts is a directory. An interrupted attempt may have written a part of the draft.
       await removeTree(draft);
       await (isInParts ? mkdir(draft, { mode: 0o700 }) : createEmpty(draft));
-      return pack(request, copied.value, { copy: directory, file: draft }, scratch.contextOf(id, stop));
+      return pack(copied.value, { copy: directory, file: draft }, scratch.contextOf(id, stop));
     });
     if (!packed.ok) return packed;
 
@@ -71,8 +71,7 @@ export async function takeBackup(
 }
 
 async function pack(
-  { shared }: TakeRequest,
-  { facts, parts, isExact }: CopiedState,
+  { facts, parts, isExact, shared }: CopiedState,
   { copy, file }: Readonly<{ copy: string; file: string }>,
   context: CopyContext,
 ): Promise<Outcome<BackupManifest>> {

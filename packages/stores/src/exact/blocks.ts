@@ -57,7 +57,8 @@ export function hasSameBytes(one: number, other: number): boolean {
   }
 }
 
-function shareBlocks(source: number, target: number): boolean {
+/** Makes `target` a clone of `source`. Returns false if the file system cannot. */
+export function shareBlocks(source: number, target: number): boolean {
   const wholeFile = BigUint64Array.of(BigInt(source), 0n, 0n, 0n);
   return systemCalls()?.ioctl(target, FICLONERANGE, new Uint8Array(wholeFile.buffer)) === 0;
 }

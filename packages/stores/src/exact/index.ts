@@ -1,10 +1,16 @@
 export { type BlockWatch, hasSameBytes } from './blocks.ts';
 export { linkTree } from './link-tree.ts';
+export { editedInLayers } from './links/copied-up.ts';
+export { canClone, factsIn, factsOf, linkedIn } from './links/linked-file.ts';
+export type { LinkOrders } from './links/linker.ts';
+export { type LinkRules, linkableFiles } from './links/rules.ts';
 export { applyMetadata, metadataOf } from './metadata.ts';
 export { mirror, type PassOrders } from './mirror.ts';
 export {
   distrust,
   dropIndex,
+  INDEX_FILE,
+  indexIn,
   type MirrorEntry,
   readIndex,
   SYNCED_SINGLY,
@@ -14,4 +20,4 @@ export {
 } from './mirror-index.ts';
 export { bytesOf, type RawPath, rawPath, readable } from './names.ts';
 export { systemCalls } from './system-calls.ts';
-export { walkTree } from './walk.ts';
+export { type NameFilter, walkTree } from './walk.ts';

@@ -3,7 +3,7 @@ import { lstatSync } from 'node:fs';
 import { PROJECT_STORE } from '@idunn/config';
 import type { ScannedEntry } from '../backups/parts/choose.ts';
 import { bytesOf, decodePath, encodePath, rawPath } from './names.ts';
-import { type ExactEntry, walkTree } from './walk.ts';
+import { type ExactEntry, type NameFilter, walkTree } from './walk.ts';
 
 export interface DataListing {
   /** All entries, parents first, with their paths as an archive has them. */
@@ -12,11 +12,11 @@ export interface DataListing {
   readonly shareable: readonly ScannedEntry[];
 }
 
-export function listData(root: string): DataListing {
+export function listData(root: string, namesIn?: NameFilter): DataListing {
   const [entries, files]: [ScannedEntry[], ScannedEntry[]] = [[], []];
   // Only names inside the data count. A file's count of links also includes those of `linkTree`.
   const [linked, severalNames] = [new Set<number>(), new Set<number>()];
-  for (const { path, status } of walkTree(root, PROJECT_STORE.path)) {
+  for (const { path, status } of walkTree(root, PROJECT_STORE.path, namesIn)) {
     const { mode, size, mtimeMs, ino, ctimeMs } = status;
     const entry = { path: encodePath(path), stamp: [mode, size, Math.floor(mtimeMs), ino, ctimeMs] } as const;
     entries.push(entry);

@@ -64,6 +64,18 @@ export function applyMetadata(path: Buffer, wanted: Metadata): boolean {
   return applied !== 'refused';
 }
 
+/**
+ * Call this after a write into a copy that was `before`. If the original has kept its time, the copy gets that time
+ * with other microseconds. restic knows a changed file only by its mtime, because links move the ctimes.
+ */
+export function moveMicroseconds(copy: Buffer, before: Stats, original: Stats): void {
+  const wholeMs = Math.floor(original.mtimeMs);
+  if (wholeMs < 0 || Math.floor(before.mtimeMs) !== wholeMs || lstatSync(copy).mtimeMs === before.mtimeMs) return;
+  const microseconds = 10 + (Math.round((before.mtimeMs - wholeMs) * 1_000) % 980);
+  const time = (wholeMs + (microseconds + 0.3) / 1_000) / 1_000;
+  lutimesSync(copy, time, time);
+}
+
 function applyAttributes(path: Buffer, wanted: Attributes): 'same' | 'changed' | 'refused' {
   const calls = systemCalls();
   const file = withZero(path);

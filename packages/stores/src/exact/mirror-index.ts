@@ -11,7 +11,7 @@ import {
   type Stats,
   writeFileSync,
 } from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
 import { pinSync, syncToDisk } from '@idunn/kernel/trees';
 import { bytesOf, type RawPath } from './names.ts';
@@ -20,6 +20,12 @@ const SCHEMA = 'idunn.mirror-index/v1';
 /** For more entries than this, one call for the whole file system is quicker, although it waits for others' writes. */
 export const SYNCED_SINGLY = 200;
 
+/**
+ * A file that changed less than this before a pass may change again without a new ctime: times move in steps of up to
+ * a second, and a write sets them before it stores its bytes.
+ */
+export const SETTLED_AFTER_MS = 1_050;
+
 export interface MirrorEntry {
   /** The stamp of the original when it was copied. */
   original: string;
@@ -27,8 +33,10 @@ export interface MirrorEntry {
   isSettled: boolean;
   /** The stamp of the copy, which tells whether a program has run on it since. */
   copy: string;
-  /** The entries of a directory. */
+  /** The entries of a directory, without its linked files. */
   children?: Map<RawPath, MirrorEntry>;
+  /** Set for a directory whose files are linked. Unless `isSettled`, one of them may still be being written. */
+  linked?: Readonly<{ list: string; files: number; bytes: number; isSettled: boolean }> | undefined;
 }
 
 export interface MirrorIndex {
@@ -63,6 +71,18 @@ export function readIndex(file: string, copy: string): MirrorIndex | undefined {
   }
 }
 
+/** The file beside a snapshot's data that has its index. */
+export const INDEX_FILE = 'index';
+
+/** Reads the index beside the data in `root`, which may be the snapshot or hard links to it. */
+export function indexIn(root: string): MirrorEntry | undefined {
+  try {
+    return (deserialize(readFileSync(join(root, INDEX_FILE))) as MirrorIndex).top;
+  } catch {
+    return undefined;
+  }
+}
+
 /**
  * Deletes the index. Call it before the copy changes. After a crash there is then no index, and every file is compared.
  */
@@ -79,10 +99,15 @@ export function distrust(top: MirrorEntry, path: RawPath): void {
   entry.isSettled = false;
 }
 
-/** Writes the index without a sync. One that a power cut has truncated cannot be read, and so does no harm. */
-export function writeIndex(file: string, copy: string, { top, isDurable }: MirrorIndex): void {
-  writeFileSync(`${file}.draft`, serialize({ scope: scopeOf(copy, isDurable), top, isDurable }), { mode: 0o600 });
+/**
+ * Writes the index. One that a power cut has truncated cannot be read, and so does no harm. `isNeeded` syncs it: only
+ * the index knows the owners and times that linked files had.
+ */
+export async function writeIndex(file: string, copy: string, index: MirrorIndex, isNeeded = false): Promise<void> {
+  const bytes = serialize({ scope: scopeOf(copy, index.isDurable), top: index.top, isDurable: index.isDurable });
+  writeFileSync(`${file}.draft`, bytes, { mode: 0o600, flush: isNeeded });
   renameSync(`${file}.draft`, file);
+  if (isNeeded) await syncToDisk(dirname(file));
 }
 
 /** Makes a copy durable. `written` are the files and directories that are not so yet; `null` if any may be. */

@@ -18,16 +18,12 @@ import { MARKS } from '@idunn/kernel/messages';
 import { isErrno, pinSync, removeTree, type SyncPinned } from '@idunn/kernel/trees';
 import { ENTRIES_LIMIT } from '../copy/walk.ts';
 import { type BlockWatch, copyBlocks, hasSameBytes } from './blocks.ts';
-import { applyMetadata, makeFifo, metadataOf } from './metadata.ts';
-import { type MirrorEntry, stampOf } from './mirror-index.ts';
+import { Linker, type LinkOrders } from './links/linker.ts';
+import { applyMetadata, makeFifo, metadataOf, moveMicroseconds } from './metadata.ts';
+import { type MirrorEntry, SETTLED_AFTER_MS, stampOf } from './mirror-index.ts';
 import { bytesOf, PATH_LIMIT_BYTES, type RawPath, rawPath, readable } from './names.ts';
 import { sortedNames } from './walk.ts';
 
-/**
- * A file that changed less than this before a pass may change again without a new ctime: times move in steps of up to
- * a second, and a write sets them before it stores its bytes.
- */
-const SETTLED_AFTER_MS = 1_050;
 /** The most entries that a pass names as not copied exactly. */
 const FLAWS_LIMIT = 20;
 
@@ -38,10 +34,16 @@ export interface PassOrders extends BlockWatch {
   readonly beganMs: number;
   /** The inodes that a process can write through memory, which moves no time. */
   readonly mapped: ReadonlySet<number>;
-  /** Something else may have changed the copy since the last pass. */
+  /**
+   * Something else may have changed the copy since the last pass. Without this, a pass also skips the linked files of
+   * each directory whose names are unchanged.
+   */
   readonly checksCopy: boolean;
   /** No program runs on the copy, but `linkTree` may give its files further names, which moves their ctimes. */
   readonly mayBeLinked?: boolean | undefined;
+  readonly links?: LinkOrders | undefined;
+  /** By directory, the names that are neither copied nor deleted in the copy. */
+  readonly leftOut?: ReadonlyMap<RawPath, { has(name: RawPath): boolean }> | undefined;
   /** Directories whose copy stays as it is. */
   readonly skipped?: ReadonlySet<RawPath>;
   /** Called for each entry whose copy may have changed. */
@@ -56,6 +58,10 @@ export interface PassResult {
   readonly changes: number;
   readonly entries: number;
   readonly bytes: number;
+  /** How many of those bytes are in linked files. */
+  readonly linkedBytes: number;
+  /** See `Linker.edited`. */
+  readonly edited: readonly RawPath[];
   readonly flaws: readonly string[];
 }
 
@@ -65,8 +71,15 @@ export async function mirror(orders: PassOrders, known: MirrorEntry | undefined)
   if (top?.status.isDirectory() !== true) throw new Error(`${orders.from} is not a directory`);
   const pass = new Pass(orders);
   const entry = await pass.directory(top, '', known).finally(() => process.chdir('/'));
-  const { changes, entries, bytes, flaws } = pass;
-  return { top: entry, changes, entries, bytes, flaws };
+  const { changes, entries, bytes, linkedBytes, flaws, linker } = pass;
+  return { top: entry, changes, entries, bytes: bytes + linkedBytes, linkedBytes, edited: linker?.edited ?? [], flaws };
+}
+
+interface ListedDirectory {
+  readonly children: Map<RawPath, MirrorEntry>;
+  /** Whether `children` has all that the copy has. */
+  readonly isTrusted: boolean;
+  readonly isBelowLinks: boolean;
 }
 
 const statusOf = (path: Buffer): Stats | undefined => lstatSync(path, { throwIfNoEntry: false });
@@ -78,7 +91,9 @@ class Pass {
   changes = 0;
   entries = 0;
   bytes = 0;
+  linkedBytes = 0;
   readonly flaws: string[] = [];
+  readonly linker: Linker | undefined;
   readonly #orders: PassOrders;
   readonly #to: RawPath;
   /** The first name of each file with several, by device and stamp. */
@@ -88,10 +103,19 @@ class Pass {
   constructor(orders: PassOrders) {
     this.#orders = orders;
     this.#to = rawPath(orders.to);
+    this.linker = orders.links && new Linker(orders.links, orders);
   }
 
-  /** Mirrors a directory. `path` is empty for the top, and otherwise begins with a slash. */
-  async directory(source: SyncPinned, path: RawPath, last: MirrorEntry | undefined): Promise<MirrorEntry> {
+  /**
+   * Mirrors a directory. `path` is empty for the top, and otherwise begins with a slash. `isBelowLinks` says that its
+   * parent's files are linked.
+   */
+  async directory(
+    source: SyncPinned,
+    path: RawPath,
+    last: MirrorEntry | undefined,
+    isBelowLinks = false,
+  ): Promise<MirrorEntry> {
     const copy = bytesOf(this.#to + path);
     const changesBefore = this.changes;
     const isTrusted = last?.children !== undefined && !this.#orders.checksCopy;
@@ -99,25 +123,65 @@ class Pass {
       await this.#remove(copy);
       mkdirSync(copy, { mode: 0o700 });
     }
-    // The names are sorted, so that a file with several names has the same first one in each pass.
-    const names = sortedNames(source.path);
-    const children = last?.children ?? new Map<RawPath, MirrorEntry>();
-    const wanted = new Set(names);
-    for (const name of new Set([...children.keys(), ...(isTrusted ? [] : readdirSync(copy, 'latin1'))]))
-      if (!wanted.has(name)) await this.#forget(children, path, name);
-    const done = this.#orders.onDirectory?.(path, names);
-    await this.#entriesOf(source, path, names, children);
-    done?.();
-    if (this.changes === changesBefore && this.#isCurrent(source.status, copy, last)) return last;
-    return { ...this.#finish(bytesOf(`${source.path}/.`), source.status, path), children };
-  }
-
-  async #entriesOf(source: SyncPinned, above: RawPath, names: readonly RawPath[], known: Map<RawPath, MirrorEntry>) {
-    this.entries += names.length;
-    if (this.entries > ENTRIES_LIMIT) throw new Error(`${this.#orders.from} has more than ${ENTRIES_LIMIT} entries`);
-    const directories: RawPath[] = [];
     // A short path is much quicker to resolve than one through `/proc`.
     process.chdir(source.path);
+    const children = last?.children ?? new Map<RawPath, MirrorEntry>();
+    const { names, linked } = this.#hasSameLinks(path, source.status, last, isBelowLinks)
+      ? { names: [...children.keys()].toSorted(), linked: last.linked }
+      : await this.#list(path, last, { children, isTrusted, isBelowLinks });
+    this.#count(names.length, linked);
+    const done = this.#orders.onDirectory?.(path, names);
+    await this.#entriesOf(source, path, names, children, linked !== undefined);
+    done?.();
+    if (this.changes === changesBefore && this.#isCurrent(source.status, copy, last)) return { ...last, linked };
+    return { ...this.#finish(bytesOf(`${source.path}/.`), source.status, path), children, linked };
+  }
+
+  /** Whether a directory's linked files need no look. While its stamp stays, each name leads to the same inode. */
+  #hasSameLinks(path: RawPath, status: Stats, last: MirrorEntry | undefined, isAbove: boolean): last is MirrorEntry {
+    if (this.#orders.checksCopy || last?.linked?.isSettled !== true || last.children === undefined) return false;
+    return this.linker?.linkable.covers(path, isAbove) === true && this.#isCurrent(status, null, last);
+  }
+
+  /** Lists the working directory, updates its links, and deletes what it no longer has. Returns the names to copy. */
+  async #list(
+    path: RawPath,
+    last: MirrorEntry | undefined,
+    { children, isTrusted, isBelowLinks }: ListedDirectory,
+  ): Promise<{ names: readonly RawPath[]; linked: MirrorEntry['linked'] }> {
+    const [{ linker }, leftOut] = [this, this.#orders.leftOut?.get(path)];
+    // The names are sorted, so that a file with several names has the same first one in each pass.
+    const all = sortedNames('.').filter((name) => leftOut?.has(name) !== true);
+    const isLinked = linker?.linkable.inDirectory(path, all, isBelowLinks) === true;
+    const sorted = linker?.sort(path, all, last, isLinked);
+    const copied = new Set(sorted?.others ?? all);
+    const stays = (name: RawPath): boolean =>
+      leftOut?.has(name) === true || (linker?.isApart === false && sorted?.wanted.has(name) === true);
+    const present = isTrusted ? [] : readdirSync(bytesOf(this.#to + path), 'latin1').filter((name) => !stays(name));
+    for (const name of new Set([...children.keys(), ...present]))
+      if (!copied.has(name)) await this.#forget(children, path, name);
+    if (linker === undefined || sorted === undefined) return { names: all, linked: undefined };
+
+    const changesBefore = linker.changes;
+    const linked = await linker.update(sorted);
+    this.changes += linker.changes - changesBefore;
+    return { names: sorted.others, linked: isLinked ? linked : undefined };
+  }
+
+  #count(copied: number, linked: MirrorEntry['linked']): void {
+    this.entries += copied + (linked?.files ?? 0);
+    this.linkedBytes += linked?.bytes ?? 0;
+    if (this.entries > ENTRIES_LIMIT) throw new Error(`${this.#orders.from} has more than ${ENTRIES_LIMIT} entries`);
+  }
+
+  async #entriesOf(
+    source: SyncPinned,
+    above: RawPath,
+    names: readonly RawPath[],
+    known: Map<RawPath, MirrorEntry>,
+    hasLinks: boolean,
+  ): Promise<void> {
+    const directories: RawPath[] = [];
     for (const name of names) {
       this.#orders.onChunk(0, 0);
       const path = `${above}/${name}`;
@@ -128,8 +192,11 @@ class Pass {
           await this.#forget(known, above, name);
         continue;
       }
-      if (status.isDirectory()) directories.push(name);
-      else {
+      if (status.isDirectory()) {
+        // Most directories of a large folder have only linked files, and entering each would lengthen the freeze.
+        if (last?.children?.size === 0 && this.#hasSameLinks(path, status, last, hasLinks)) this.#count(0, last.linked);
+        else directories.push(name);
+      } else {
         this.bytes += status.isFile() ? status.size : 0;
         if (status.nlink === 1 && !this.#orders.checksCopy && this.#isCurrent(status, null, last)) continue;
         const entry = await this.#leaf(name, path, status, last);
@@ -142,7 +209,7 @@ class Pass {
       using inner = pinSync(bytesOf(`${source.path}/${name}`));
       if (inner?.status.isDirectory() !== true) await this.#forget(known, above, name);
       else if (this.#orders.skipped?.has(path) === true) known.set(name, { original: '', isSettled: false, copy: '' });
-      else known.set(name, await this.directory(inner, path, known.get(name)));
+      else known.set(name, await this.directory(inner, path, known.get(name), hasLinks));
     }
   }
 
@@ -204,6 +271,7 @@ class Pass {
         closeSync,
       );
       copyBlocks(from, to, this.#orders);
+      if (this.#orders.mayBeLinked === true && present !== undefined) moveMicroseconds(copy, present, source.status);
     } else if (seen.isSymbolicLink()) {
       const aim = aimOf(name);
       if (aim === null) return null;
@@ -218,6 +286,8 @@ class Pass {
   /** Whether a file that `linkTree` shares still equals its original. A new copy of it would take room. */
   #mayStayLinked(name: Buffer, source: SyncPinned, copy: Buffer, present: Stats): boolean {
     if (!this.#orders.mayBeLinked || !present.isFile() || present.nlink === 1) return false;
+    // A hard link to the original itself is no copy.
+    if (present.ino === source.status.ino) return false;
     // Two names of the copy may share an inode although their originals no longer do.
     if (this.#stillLinked.has(present.ino)) return false;
     if (!looksAlike(present, source.status)) return false;

@@ -21,6 +21,8 @@ import {
 } from '../backups/parts/shared.ts';
 import { readTar } from '../backups/read-tar.ts';
 import { writeSources } from '../backups/write-archive.ts';
+import { packLinks } from './links/pack.ts';
+import type { LinkRules } from './links/rules.ts';
 import { type DataListing, entriesAt, listData } from './listing.ts';
 import { CHECK_ONLY, exactSources } from './pack.ts';
 import { digestPart } from './part-digests.ts';
@@ -36,6 +38,8 @@ export interface ExactPartsOrders {
   readonly shared: string;
   /** Later backups will have these files too, so those that no part holds go into a new one. */
   readonly renewsParts: boolean;
+  /** The files to link, if `root` is no snapshot. */
+  readonly links?: LinkRules | undefined;
 }
 
 const DAEMON = process.ppid;
@@ -47,11 +51,13 @@ function checkDaemonLives(): void {
 
 /** Packs the data as a backup in parts. It is safe to repeat after a crash. */
 export async function packExactParts(orders: ExactPartsOrders): Promise<BackupManifest> {
-  const { root, file, facts, shared } = orders;
-  for (const name of readdirSync(file)) if (name !== MANIFEST && name !== PART_LIST) rmSync(join(file, name));
+  const { root, file, shared } = orders;
+  for (const name of readdirSync(file))
+    if (name !== MANIFEST && name !== PART_LIST) rmSync(join(file, name), { recursive: true });
   mkdirSync(shared, { recursive: true, mode: 0o700 });
 
-  const listing = listData(root);
+  const { linked, namesIn, facts } = packLinks(orders);
+  const listing = listData(root, namesIn);
   const history = readHistory(shared);
   const surveyed = survey(orders, listing.shareable, readShared(shared), history);
   const uses = (orders.renewsParts ? await renewParts(orders, listing, surveyed) : surveyed.uses).filter(
@@ -78,6 +84,12 @@ export async function packExactParts(orders: ExactPartsOrders): Promise<BackupMa
     // Count only the holes that must lie in unchanged files, so that a restore does not underestimate its space.
     const unchangedBytes = totalBytes(used.filter(({ delta }) => delta === undefined).map(({ stamp }) => stamp));
     size.holeBytes += Math.max(0, part.holeBytes - (totalBytes(stamps) - unchangedBytes));
+  }
+
+  if (linked !== null) {
+    parts.push(linked.part);
+    size.entries += linked.files;
+    size.contentBytes += linked.bytes;
   }
 
   const list = `${JSON.stringify(parts, null, 2)}\n`;

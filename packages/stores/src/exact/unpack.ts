@@ -17,18 +17,31 @@ import { schemaIn } from '../backups/schema-in.ts';
 import { oddStore, whyNoRoom, whyUnfit } from '../backups/unpack.ts';
 import { writeSparse } from '../copy/sparse.ts';
 import { metadataIn } from './headers.ts';
+import { editedWarnings } from './links/edited.ts';
+import { mayLinkBack } from './links/place.ts';
 import { applyMetadata, type Metadata, makeFifo } from './metadata.ts';
 import { bytesOf, decodeName, decodePath, rawPath } from './names.ts';
 
+/**
+ * What the caller does with a backup's linked files, which are copied otherwise. It may need none of them, or link them
+ * into the live data if `mayLinkBack` allows that.
+ */
+export type LinkedUse = 'none' | 'link-back';
+
 export const ATTRIBUTES_LOST = 'This disk does not take all extended attributes of the backup.';
 
-/** Like `unpack`, but every owner, mode, name and link comes back as it was. No file is judged as a database. */
+/**
+ * Like `unpack`, but every owner, mode, name and link comes back as it was. No file is judged as a database. The result
+ * has `project.linked` only if the linked files were left out.
+ */
 export async function unpackExact(
   file: string,
   to: string,
   state: StateContract,
   fromService?: string,
+  linked?: LinkedUse,
 ): Promise<Outcome<BackupManifest>> {
+  const links = { areLeftOut: false, edited: [] as string[] };
   const directories = new Map<string, Metadata>();
   const found: { unfit: Refusal | null; warnings: string[] } = { unfit: null, warnings: [] };
   const placeOf = (path: string): Buffer => bytesOf(`${rawPath(to)}/${decodePath(path)}`);
@@ -46,10 +59,14 @@ export async function unpackExact(
     const manifest = await readArchive(file, {
       isExact: true,
       begin(read) {
-        found.unfit = whyUnfit(read, state, fromService) ?? whyNoRoom(read, to);
+        links.areLeftOut = linked === 'none' || (linked === 'link-back' && mayLinkBack(read, file, state));
+        const contentBytes = read.contentBytes - (links.areLeftOut ? (read.project?.linked?.bytes ?? 0) : 0);
+        found.unfit = whyUnfit(read, state, fromService) ?? whyNoRoom({ ...read, contentBytes }, to);
         return found.unfit === null;
       },
       async entry(entry, details, chunks) {
+        if (details.linked?.isEdited === true) links.edited.push(entry.path);
+        if (details.linked !== undefined && links.areLeftOut) return;
         const place = placeOf(entry.path);
         if (entry.type === 'file') await writeContent(place, details.isSparse, chunks);
         else for await (const chunk of chunks) void chunk;
@@ -65,7 +82,9 @@ export async function unpackExact(
     const odd = oddStore(to, state);
     if (odd !== null) throw new Error(odd);
     for (const [path, metadata] of [...directories].toReversed()) finish(path, metadata);
-    return ok(withWarnings({ ...manifest, stateSchema: schemaIn(state, manifest) }, found.warnings));
+    if (!links.areLeftOut) delete manifest.project?.linked;
+    const warnings = [...found.warnings, ...editedWarnings(links.edited)];
+    return ok(withWarnings({ ...manifest, stateSchema: schemaIn(state, manifest) }, warnings));
   } catch (error) {
     if (isErrno(error, 'ENOSPC', 'EDQUOT')) return refused(refusal('backup-no-space', `${dirname(to)} is full.`));
     if (isErrno(error, 'EPERM')) {

@@ -11,8 +11,15 @@ export interface ExactEntry {
   readonly status: Stats;
 }
 
+/** Chooses among the names in a directory. */
+export type NameFilter = (directory: RawPath, names: readonly RawPath[]) => readonly RawPath[];
+
 /** Yields the entry `name` of a directory and all below it, parents first and sorted. It follows no link. */
-export function* walkTree(directory: string, name: string): Generator<ExactEntry> {
+export function* walkTree(
+  directory: string,
+  name: string,
+  namesIn: NameFilter = (_, names) => names,
+): Generator<ExactEntry> {
   let entries = 0;
   function* visit(file: Buffer, path: RawPath): Generator<ExactEntry> {
     const status = lstatSync(file, { throwIfNoEntry: false });
@@ -22,7 +29,8 @@ export function* walkTree(directory: string, name: string): Generator<ExactEntry
     yield { path, file, status };
     using inner = status.isDirectory() ? pinSync(file) : null;
     if (inner?.status.isDirectory() !== true) return;
-    for (const below of sortedNames(inner.path)) yield* visit(bytesOf(`${inner.path}/${below}`), `${path}/${below}`);
+    for (const below of namesIn(path, sortedNames(inner.path)))
+      yield* visit(bytesOf(`${inner.path}/${below}`), `${path}/${below}`);
   }
   yield* visit(Buffer.from(`${directory}/${name}`), rawPath(name));
 }

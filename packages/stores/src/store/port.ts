@@ -21,7 +21,7 @@ export interface StorePort {
   drop(state: StateContract): Promise<Outcome<unknown>>;
 }
 
-export type BackupSize = Pick<BackupManifest, 'entries' | 'contentBytes' | 'holeBytes'>;
+export type BackupSize = Pick<BackupManifest, 'entries' | 'contentBytes' | 'holeBytes' | 'project'>;
 
 export interface SnapshotOrder {
   readonly state: StateContract;
@@ -33,6 +33,8 @@ export interface SnapshotOrder {
   readonly copy: string;
   /** The directory of the shared parts. If they hold some of the state, the backup is `inParts(file)` instead. */
   readonly shared?: string;
+  /** Takes the place of `shared` if the copy has linked files, for which a single file might have no room. */
+  readonly sharedIfLinked?: string;
   /** The backup is deleted unread, so it needs no copy of the shared parts. */
   readonly isRehearsed?: boolean;
   /** Whether its programs may be running, possibly with a database server in a file store. */
@@ -55,6 +57,8 @@ export interface StoreSnapshot
   extends Partial<Pick<BackupFacts, 'rows' | 'flaws' | 'losses' | 'warnings' | 'unverified' | 'project'>> {
   /** It is packed exactly as it is, in place of the order's `copy`. */
   readonly exactCopy?: HeldCopy;
+  /** Whether that copy shares files with the live data. */
+  readonly hasLinks?: boolean;
   /** A file in `work`, which belongs at the top of the copy under the same name. */
   readonly dump?: string;
   /** Set if the copy lacks what the shared parts hold. */

@@ -133,12 +133,13 @@ function* restore(h: HandoverContext, migration: Migration, why: Refusal, epoch:
     const row = { epoch, activation: null };
     const state = { ...h.state, passage: { ...handover, move: { from: row, to: row } } };
     // Warn only about kept databases, because nothing deletes them. A kept file is deleted with the other backups.
-    const keptDatabases = answered.outcome.value.keptIn.filter((place) => startsWithMark(place, 'keptDatabase'));
-    const warnings = keptDatabases.map((place) => `The failed migration's data is still in ${place}.`);
+    const { keptIn, warnings: lacks = [] } = answered.outcome.value;
+    const keptDatabases = keptIn.filter((place) => startsWithMark(place, 'keptDatabase'));
+    const warnings = [...keptDatabases.map((place) => `The failed migration's data is still in ${place}.`), ...lacks];
     return persist(state, {
       migration: { ...migration, step: 'restored' },
       cut: earlier,
-      ...(keptDatabases.length > 0 && { warnings }),
+      ...(warnings.length > 0 && { warnings }),
     });
   }
 

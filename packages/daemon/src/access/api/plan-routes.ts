@@ -34,7 +34,9 @@ export function planRoutes(server: FastifyInstance, parts: ApiParts, knows: Know
     const stateChange = order?.ok === true && order.value.targets.length > 1 ? null : change;
 
     const policy = await parts.policyOf?.(planned.value);
-    const more = { ...(stateChange !== null && { stateChange }), ...(policy && { policy }) };
+    const project = 'state' in planned.value ? await parts.projectOf?.(target, false, planned.value) : undefined;
+    const folders = project?.largeFolders && { largeFolders: project.largeFolders };
+    const more = { ...folders, ...(stateChange !== null && { stateChange }), ...(policy && { policy }) };
     return ok({ ...(await preview(planned.value)), ...more });
   });
   serve('planRollback', { knows }, async ({ body, signal }) => {

@@ -8,7 +8,7 @@ import {
   onDuty,
   type Requester,
 } from '@idunn/authority';
-import type { Plan, StateContract } from '@idunn/config';
+import { type Plan, type StateContract, traitsOf } from '@idunn/config';
 import type { CopyReader, HostBackupRequest, HostBackups, LocatedBackups } from '@idunn/host';
 import { type Digest, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
@@ -26,7 +26,7 @@ import { backupOfServer, onlyDataIn, snapshotParts } from '../../core/fleet/apps
 import { readDataRecords, readRecord, readServicePlan } from '../../core/records.ts';
 import { asRefused, notAttached, whyMachineRefuses } from '../../hosts/machines/refusals.ts';
 import { projectBuild } from './project-build.ts';
-import { type BackupSettings, backupSettings, isScheduledInParts } from './settings.ts';
+import { type BackupSettings, backupSettings, inPartsFor } from './settings.ts';
 import { whyUnfitToCopy } from './unfit-data.ts';
 import { whyOnlyWithApp } from './with-parts.ts';
 
@@ -207,9 +207,11 @@ export class BackupKeeper {
   #take(order: BackupOrder, signal: AbortSignal, settings: BackupSettings, occasion: Occasion) {
     const { target, kind, by } = order;
     return this.#request<BackupFile>(order, signal, settings, occasion, async (request, backups) => {
-      const isLocal = backups === this.#drivers.hosts.local.backups;
-      const isInParts = kind === 'scheduled' && isLocal && isScheduledInParts(this.#context.fleet.last.fleet, target);
-      const taken = await backups.take({ ...request, ...(isInParts && { isInParts }) }, signal);
+      const mayShare = traitsOf(request.state).hasPlainCopy && order.to === undefined;
+      const isInParts = mayShare && inPartsFor(this.#context.fleet.last.fleet, target, kind === 'scheduled');
+      const tried = await backups.take({ ...request, ...(isInParts && { isInParts }) }, signal);
+      const isTooOld = isInParts && !tried.ok && tried.refusal.code === 'agent-too-old';
+      const taken = isTooOld ? await backups.take(request, signal) : tried;
       if (!taken.ok) return taken;
       const { file, bytes, manifest } = taken.value;
       const goneMeanwhile = await this.#engine?.whyStateGone(target, request.state);

@@ -50,9 +50,12 @@ export function scheduledSettings(settings: BackupSettings, fleet: Fleet, target
   return isAlone ? { ...settings, schedule: DAILY, isImplied: true } : settings;
 }
 
-/** Whether scheduled backups share their unchanged files. Those that Idunn uploads as they are stay single files. */
-export function isScheduledInParts(fleet: Fleet, target: string): boolean {
-  const binding = fleet.bindings.get(target)?.binding;
-  if (binding?.state?.backup_scheduled_in_parts !== true) return false;
-  return !isCovered(fleet, target) || isCopiedByRestic(fleet, target);
+/**
+ * Whether a project's backup in its own directory shares its unchanged files. One that Idunn uploads as it is stays a
+ * single file.
+ */
+export function inPartsFor(fleet: Fleet, target: string, isScheduled: boolean): true | 'if-linked' | undefined {
+  if (!isScheduled) return 'if-linked';
+  if (isCovered(fleet, target) && !isCopiedByRestic(fleet, target)) return undefined;
+  return fleet.bindings.get(target)?.binding.state?.backup_scheduled_in_parts === true || 'if-linked';
 }

@@ -106,9 +106,8 @@ export function wireBackups(
   ): BackupAnswer => {
     const { losses: _, rows: __, project, ...manifest } = fullManifest;
     const parts = partsOfBackup(fleet.last.fleet, fullManifest, snapshots);
-    const projectFields = project && {
-      project: { images: project.images, unprotected: project.unprotected, frozenMs: project.frozenMs },
-    };
+    const { unpackedDigest: ___, ...shown } = project ?? {};
+    const projectFields = project && { project: shown as typeof project };
     const uploaded = isUploadedBackup(file) && { isUploaded: true as const };
     return { ...manifest, schema: 'idunn.backup/v1', file, bytes, ...parts, ...projectFields, ...uploaded };
   };

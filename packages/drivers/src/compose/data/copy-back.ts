@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { grantIdOf, type Replaced, type ReplaceRequest } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
 import { type Outcome, ok, replaceFile, syncToDisk } from '@idunn/kernel';
-import { OWN_FILES } from '@idunn/kernel/state-files';
-import { backupAt, isRestoredBy, isRestoring, restoringOnly, stateOf } from '@idunn/stores';
+import { isThere, OWN_FILES } from '@idunn/kernel/state-files';
+import { backupAt, isRestoredBy, isRestoring, restoringOnly, runArchiver, stateOf } from '@idunn/stores';
+import { INDEX_FILE } from '@idunn/stores/exact';
 import { readIfThere, unlinkIfThere } from '@idunn/system/files';
 import { dataDirectory } from '../names.ts';
 import { type CopierSetting, runDataCopier } from './orders.ts';
@@ -35,7 +36,8 @@ export async function replaceFromBackup(
   }
 
   const quickly = (root: string) => copyBack(store, request, { to: dataDirectory({ root }) }, signal);
-  const replaced = await backup.replace({ ...request, quickly }, signal);
+  const addLinked = (to: string) => linkBack(store, request, to, signal);
+  const replaced = await backup.replace({ ...request, quickly, addLinked }, signal);
   // Nobody has written to the data of a failed deployment (P6), so nothing is lost with it.
   const isUndo = (await unpackedJob(store, request))?.takenBy === grantIdOf(id);
   if (replaced.ok || !isUndo || signal.aborted || hasExchangeBegun()) return replaced;
@@ -45,9 +47,11 @@ export async function replaceFromBackup(
   // so nothing else needs the rest of the disk.
   const over = { to: dataDirectory(state), isDurable: true, spareBytes: 0 };
   const copied = (await backup.inTurn(state.root, () => copyBack(store, request, over, signal))) ?? replaced;
-  if (!copied.ok) return copied;
+  const linked = copied.ok ? await backup.inTurn(state.root, () => linkBack(store, request, over.to, signal)) : copied;
+  if (!linked.ok) return linked;
   const marked = await replaceFile(inPlaceMark(state), id);
-  return marked.kind === 'durable' ? replaceLease(store, request, signal) : replaced;
+  const finished = marked.kind === 'durable' ? await replaceLease(store, request, signal) : replaced;
+  return finished.ok && linked.value.length > 0 ? ok({ ...finished.value, warnings: linked.value }) : finished;
 }
 
 /** Finishes an undo whose data is in place already. */
@@ -66,7 +70,27 @@ async function unpackedJob({ deps }: ProjectStore, { plan, file, digest }: Repla
   return (await packingJobs(deps.context, plan.target)).find((job) => job.file === file);
 }
 
-/** Returns `null` for a backup that is packed. */
+/** Adds the linked files that `copyBack` has left out, and returns warnings. The backup may have been packed since. */
+async function linkBack(
+  store: ProjectStore,
+  request: ReplaceRequest,
+  to: string,
+  signal: AbortSignal,
+): Promise<Outcome<readonly string[]>> {
+  const [{ backup }, { id, file }] = [store.deps, request];
+  const place = (from: { root: string } | { backup: string }) =>
+    runArchiver({ kind: 'place-linked', from, to }, backup.scratch.contextOf(id, signal));
+  const job = await unpackedJob(store, request);
+  const fromCopy =
+    job &&
+    (await store.holds.interruptJob(job, async ({ copy }) => {
+      if ((await unpackedJob(store, request)) === undefined) return null;
+      return isThere(join(copy, INDEX_FILE)) ? place({ root: copy }) : ok([]);
+    }));
+  return fromCopy ?? place({ backup: file });
+}
+
+/** Copies all but the linked files. Returns `null` for a backup that is packed. */
 async function copyBack(
   store: ProjectStore,
   request: ReplaceRequest,
@@ -79,7 +103,7 @@ async function copyBack(
   return store.holds.interruptJob(job, async ({ copy }) => {
     // The packing may have ended between its last step and the removal of its job.
     if ((await unpackedJob(store, request)) === undefined) return null;
-    const paths = { ...how, from: dataDirectory({ root: copy }), index: null };
+    const paths = { ...how, from: dataDirectory({ root: copy }), index: null, leavesLinked: true };
     const setting = { ...paths, socket: context.engine.socket, containers: [], daemon: process.pid };
     const answer = await runDataCopier({ kind: 'approach', ...setting }, backup.scratch.contextOf(request.id, signal));
     return answer.kind === 'copied' ? ok(null) : notCopied({ target: request.plan.target, to: how.to }, answer);

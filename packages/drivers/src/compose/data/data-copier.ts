@@ -1,12 +1,17 @@
 // The process that copies a project's data. It takes one step's orders on stdin, and answers on stdout.
-import { writeSync } from 'node:fs';
+import { existsSync, linkSync, writeSync } from 'node:fs';
 import { setPriority } from 'node:os';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { copyMeter, freeBytesAtSync, isErrno, messageOf, systemClock } from '@idunn/kernel/trees';
 import {
+  canClone,
   distrust,
   dropIndex,
+  editedInLayers,
+  INDEX_FILE,
+  indexIn,
+  linkedIn,
   linkTree,
   mirror,
   type PassOrders,
@@ -21,13 +26,16 @@ import {
 } from '@idunn/stores/exact';
 import { needsAnotherPass, type ServerCost } from './budget.ts';
 import { isAsCopied } from './compare.ts';
+import { isLarge, sizesIn } from './folders/survey.ts';
 import { whileFrozen } from './freeze.ts';
-import { mappedInodes } from './freezer.ts';
+import { inodesOpenForWriting, mappedInodes } from './freezer.ts';
 import type { CopiedPass, CopierAnswer, CopierOrders, CopierStep } from './orders.ts';
 import { roomOfTree, SPARE_BYTES, whyNoRoom } from './room.ts';
 
 /** After this many entries or chunks, the copier checks that the daemon still lives and that the disk has room. */
 const CHECK_EVERY = 64;
+/** The most files that an answer names as changed in place. */
+const EDITED_NAMED = 1_000;
 const POSTGRES_FILES = ['PG_VERSION', 'postmaster.pid', 'global'];
 
 const orders = JSON.parse(await text(process.stdin)) as CopierOrders;
@@ -35,12 +43,29 @@ const { from, to, index, socket, containers, spareBytes = SPARE_BYTES } = orders
 const clock = systemClock();
 const counters = { calls: 0, readBytes: 0, grownBytes: 0 };
 const flaws = new Set(systemCalls() === null ? ['this Node.js cannot copy extended attributes'] : []);
-const savedIndex = index === null ? undefined : readIndex(index, to);
+const savedIndex = index === null || orders.kind === 'find-edited' ? undefined : readIndex(index, to);
 let copiedTree = savedIndex?.top;
 const written = new Set<RawPath>();
 const onWritten = (path: RawPath): void => void (written.size <= SYNCED_SINGLY && written.add(path));
+const snapshot = orders.leavesLinked === true ? indexIn(dirname(from)) : undefined;
+const leftOut = snapshot && new Map([...linkedIn(snapshot)].map(({ path, files }) => [path, files]));
+const links = { rules: orders.linking?.rules, large: [] as RawPath[], edited: [] as RawPath[], isClone: false };
 // Only a first copy knows beforehand how much it will read.
-const meter = copyMeter('copying the data', () => (copiedTree === undefined ? roomOfTree(from) : null));
+const meter = copyMeter('copying the data', () =>
+  copiedTree === undefined ? roomOfTree(from, { rules: links.rules, leftOut }) : null,
+);
+
+/** Adds the large folders to those that are linked. Only the first step of a copy looks for them. */
+function chooseLinks(): void {
+  if (orders.linking === undefined) return;
+  const { rules, candidates, needsShortage } = orders.linking;
+  const looks = orders.kind === 'approach' && orders.isNear !== true && (!needsShortage || copiedTree === undefined);
+  const large = looks ? candidates.filter((folder) => isLarge(from, folder, rules)) : [];
+  if (large.length > 0 && (!needsShortage || whyNoRoom(orders, spareBytes, { rules }) !== null)) links.large = large;
+  const linked = [...rules.linked, ...links.large];
+  links.rules = linked.length === 0 ? undefined : { ...rules, linked };
+  links.isClone = linked.length > 0 && canClone(from, dirname(from));
+}
 
 function onChunk(readBytes: number, growsBytes: number): void {
   meter(readBytes);
@@ -67,7 +92,10 @@ async function copyPass(checksCopy: boolean): Promise<CopiedPass> {
   };
 
   const skipped = new Set(orders.skipped?.map((path) => rawPath(`/${path}`)));
+  const { rules, isClone } = links;
   const passOptions = {
+    links: rules && { rules, isClone, open: inodesOpenForWriting(containers), apartIn: orders.linking?.apartIn },
+    leftOut,
     beganMs,
     mapped: mappedInodes(containers),
     checksCopy,
@@ -77,20 +105,22 @@ async function copyPass(checksCopy: boolean): Promise<CopiedPass> {
     onWritten,
     onDirectory,
   };
-  const { top, changes, entries, bytes, ...rest } = await mirror({ from, to, ...passOptions }, copiedTree);
+  const { top, changes, entries, bytes, linkedBytes, ...rest } = await mirror({ from, to, ...passOptions }, copiedTree);
   copiedTree = top;
   for (const flaw of rest.flaws) flaws.add(flaw);
+  links.edited.push(...rest.edited.slice(0, EDITED_NAMED));
 
   const tookMs = clock.monotonicMs() - startMs;
   const cost = { tookMs, nextMs: tookMs, servers };
-  return { kind: 'copied', isWhole: changes === 0, frozenMs: 0, entries, bytes, flaws: [...flaws], ...cost };
+  const size = { entries, bytes, linkedBytes };
+  return { kind: 'copied', isWhole: changes === 0, frozenMs: 0, ...size, flaws: [...flaws], ...cost };
 }
 
 /** Repeats passes while the containers run, so that little is left to copy during the freeze. */
-async function approach(): Promise<CopiedPass> {
+async function approach(isNear = false): Promise<CopiedPass> {
   const durationsMs: number[] = [];
   for (;;) {
-    const copied = await copyPass(durationsMs.length === 0);
+    const copied = await copyPass(durationsMs.length === 0 && !(isNear && copiedTree !== undefined));
     durationsMs.push(copied.tookMs);
     // Without a container nothing writes, so another pass would read next to nothing.
     if (containers.length === 0) return { ...copied, nextMs: 0 };
@@ -122,28 +152,34 @@ async function runOrders(): Promise<CopierAnswer> {
     };
   if (orders.kind === 'link') {
     linkTree(from, to);
+    const [indexFile, linkedIndex] = [join(dirname(from), INDEX_FILE), join(dirname(to), INDEX_FILE)];
+    if (existsSync(indexFile)) linkSync(indexFile, linkedIndex);
     if (orders.isDurable) syncCopy(to, null);
     return { kind: 'done' };
   }
+  if (orders.kind === 'find-edited') return { kind: 'edited', paths: [...editedInLayers(to)].slice(0, EDITED_NAMED) };
   if (orders.kind === 'base-backup') {
     // Mark the directory as stale first. After an interruption, a snapshot must not trust the half-written copy.
     if (index !== null && copiedTree !== undefined) {
       distrust(copiedTree, rawPath(orders.path));
       await dropIndex(index);
-      writeIndex(index, to, { top: copiedTree, isDurable: false });
+      await writeIndex(index, to, { top: copiedTree, isDurable: false });
     }
     const { takeBaseBackup } = await import('./base-backup.ts');
     return takeBaseBackup({ ...orders, onChunk }).then(() => ({ kind: 'done' }));
   }
 
-  const noRoom = copiedTree === undefined ? whyNoRoom(orders, spareBytes) : null;
+  chooseLinks();
+  const noRoom = copiedTree === undefined ? whyNoRoom(orders, spareBytes, { rules: links.rules, leftOut }) : null;
   if (noRoom !== null) return noRoom;
   if (index !== null) await dropIndex(index);
-  const copied = orders.kind === 'approach' ? await approach() : await finish(orders);
+  const copied = orders.kind === 'approach' ? await approach(orders.isNear) : await finish(orders);
   const { isDurable = false } = orders;
   if (isDurable) syncCopy(to, savedIndex?.isDurable === true ? written : null);
-  if (index !== null && copiedTree !== undefined) writeIndex(index, to, { top: copiedTree, isDurable });
-  return copied;
+  if (index === null || copiedTree === undefined) return copied;
+  await writeIndex(index, to, { top: copiedTree, isDurable }, isDurable && copied.linkedBytes > 0);
+  const { rules, ...found } = links;
+  return { ...copied, folders: { ...found, sizes: sizesIn(copiedTree, rules?.linked ?? []) } };
 }
 
 const answer = await runOrders().catch(

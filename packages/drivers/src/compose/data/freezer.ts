@@ -1,6 +1,6 @@
 // Freezes containers through their control groups. `docker pause` is only the fallback, because it pauses them one at a
 // time, and leaves each "unhealthy" until its next health check.
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { constants, existsSync, lstatSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 const CGROUPS = '/sys/fs/cgroup';
@@ -82,11 +82,25 @@ export const writableInodesIn = (maps: string): readonly number[] =>
 export const mappedInodes = (containers: readonly Freezable[]): ReadonlySet<number> =>
   new Set(containers.flatMap(processesOf).flatMap((pid) => writableInodesIn(readOrEmpty(`/proc/${pid}/maps`))));
 
-/** Reads a kernel file, or returns an empty text, because a process or a control group may end at any time. */
-function readOrEmpty(file: string): string {
+/** The inodes of the files that the containers have open for writing. A descriptor's link has that as its mode. */
+export function inodesOpenForWriting(containers: readonly Freezable[]): ReadonlySet<number> {
+  const inodes = new Set<number>();
+  for (const pid of containers.flatMap(processesOf))
+    for (const descriptor of orNull(() => readdirSync(`/proc/${pid}/fd`)) ?? []) {
+      const link = `/proc/${pid}/fd/${descriptor}`;
+      const status = orNull(() => ((lstatSync(link).mode & constants.S_IWUSR) === 0 ? null : statSync(link)));
+      if (status?.isFile() === true) inodes.add(status.ino);
+    }
+  return inodes;
+}
+
+/** Reads from the kernel, or returns `null`, because a process or a control group may end at any time. */
+function orNull<T>(read: () => T): T | null {
   try {
-    return readFileSync(file, 'latin1');
+    return read();
   } catch {
-    return '';
+    return null;
   }
 }
+
+const readOrEmpty = (file: string): string => orNull(() => readFileSync(file, 'latin1')) ?? '';

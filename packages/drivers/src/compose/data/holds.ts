@@ -3,9 +3,8 @@
 import { dirname, join } from 'node:path';
 import type { StateContract } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import { removeTree } from '@idunn/kernel/ownership';
 import { isThere } from '@idunn/kernel/state-files';
-import type { HeldCopy } from '@idunn/stores';
+import { type HeldCopy, removeLinks } from '@idunn/stores';
 import { namesIn } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { dataDirectory } from '../names.ts';
@@ -42,7 +41,7 @@ export class SnapshotHolds {
         this.#readers.interrupt(id, async () => {
           this.#holds.delete(id);
           released.resolve();
-          await removeTree(heldRoot(state, id));
+          await removeLinks(heldRoot(state, id));
         }),
     };
   }
@@ -114,7 +113,7 @@ export class SnapshotHolds {
     const links = new ProjectDataCopy(this.#context, { target, ...paths, index: null, isDurable }, signal);
     const linked = await links.link();
     if (linked.ok) return ok(true);
-    await removeTree(held);
+    await removeLinks(held);
     return signal.aborted || linked.refusal.code === 'backup-no-space' ? linked : ok(false);
   }
 
@@ -128,7 +127,7 @@ export class SnapshotHolds {
     ];
     for (const name of await namesIn(state.root))
       if (name.startsWith(HELD_PREFIX) && !used.includes(join(state.root, name)))
-        await removeTree(join(state.root, name));
+        await removeLinks(join(state.root, name));
   }
 
   async #current({ target, file }: PackingJob): Promise<PackingJob | undefined> {

@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import { type CopyContext, type Failed, runProgram } from '@idunn/kernel/helper';
 import { makeDirectory } from '@idunn/system/files';
 import type { PassCost } from './budget.ts';
+import type { FoundFolders, LinkingOrders } from './folders/survey.ts';
 import type { Freezable } from './freezer.ts';
 
 const COPIER = new URL(import.meta.url.endsWith('.ts') ? './data-copier.ts' : './data-copier.js', import.meta.url);
@@ -26,16 +27,21 @@ export interface CopierSetting extends MirrorPaths {
   readonly isDurable?: boolean;
   /** How much of the disk the copy leaves free, if not the usual amount. */
   readonly spareBytes?: number;
+  readonly linking?: LinkingOrders | undefined;
+  /** `from` is a snapshot, and its linked files are neither copied nor deleted in `to`. */
+  readonly leavesLinked?: boolean;
 }
 
 export type CopierStep =
-  /** Copies in repeated passes while the containers run, until little is left to copy. */
-  | { readonly kind: 'approach' }
+  /** Copies in repeated passes while the containers run, until little is left. A copy that `isNear` was just made so. */
+  | { readonly kind: 'approach'; readonly isNear?: boolean }
   /** Runs one more live pass, unless the copy `isNear`. Then runs a pass in a freeze, unless nothing has changed. */
   | { readonly kind: 'finish'; readonly limitMs: number; readonly checksCopy: boolean; readonly isNear: boolean }
   | { readonly kind: 'base-backup'; readonly path: string }
-  /** Makes `to` from hard links. `from` is a copy that nothing changes meanwhile. */
+  /** Makes `to` from hard links. `from` is a snapshot that nothing changes meanwhile. */
   | { readonly kind: 'link' }
+  /** Finds the linked files that were changed in place through the overlay at `to`. */
+  | { readonly kind: 'find-edited' }
   /** Checks whether the copy is current, and changes nothing. */
   | { readonly kind: 'compare' };
 
@@ -46,6 +52,8 @@ export interface CopiedPass extends PassCost {
   readonly frozenMs: number;
   readonly entries: number;
   readonly bytes: number;
+  readonly linkedBytes: number;
+  readonly folders?: FoundFolders | undefined;
   /** How long another pass may take. */
   readonly nextMs: number;
   readonly flaws: readonly string[];
@@ -59,7 +67,12 @@ export interface NoSpace {
 }
 
 export type CopierOrders = CopierSetting & CopierStep & { readonly skipped?: readonly string[] };
-export type CopierAnswer = CopiedPass | NoSpace | Failed | { readonly kind: 'done' | 'same' | 'different' };
+export type CopierAnswer =
+  | CopiedPass
+  | NoSpace
+  | Failed
+  | { readonly kind: 'edited'; readonly paths: readonly string[] }
+  | { readonly kind: 'done' | 'same' | 'different' };
 
 /** Copies in a process of its own, so that the daemon's event loop never waits for a disk. */
 export async function runDataCopier(orders: CopierOrders, context: CopyContext): Promise<CopierAnswer> {

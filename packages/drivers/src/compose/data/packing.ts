@@ -27,6 +27,7 @@ import {
   MANIFEST,
   PART_LIST,
   removeBackup,
+  removeLinks,
   runArchiver,
   type Scratch,
   sharedIn,
@@ -50,6 +51,8 @@ const jobSchema = z.object({
   copy: z.string(),
   /** The transaction has ended, so no undo will need the unpacked files. */
   hasEnded: z.literal(true).exactOptional(),
+  /** For data that a restore has set aside: the files that its backup links. */
+  links: z.object({ linked: z.array(z.string()).readonly(), copied: z.array(z.string()).readonly() }).optional(),
 });
 export type PackingJob = z.infer<typeof jobSchema>;
 type UnpackedFacts = BackupFacts &
@@ -132,6 +135,7 @@ export async function pack(
         facts,
         shared: sharedIn(dirname(file), facts),
         renewsParts: !isSetAside(job),
+        links: job.links,
       };
       const packed = await runArchiver(
         { kind: 'pack-exact-parts', ...orders },
@@ -144,7 +148,7 @@ export async function pack(
       }
     }
     // Delete the data that a restore has set aside only if a backup now contains it.
-    if (isSetAside(job) ? manifest !== null : !holdsSnapshot(job)) await removeTree(copy);
+    if (isSetAside(job) ? manifest !== null : !holdsSnapshot(job)) await removeLinks(copy);
     await deleteJob(context, job);
     return ok(null);
   } catch (error) {

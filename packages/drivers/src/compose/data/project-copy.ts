@@ -8,6 +8,7 @@ import type { ComposeContext } from '../context.ts';
 import type { DataCopy } from '../ports.ts';
 import { saveBeforeCopy } from '../redis/before-copy.ts';
 import { FREEZE_BUDGET_MS, freezeLimitMs, planFreeze } from './budget.ts';
+import type { FolderLinks } from './folders/seen.ts';
 import type { Freezable } from './freezer.ts';
 import { type CopiedPass, type CopierAnswer, type CopierStep, type MirrorPaths, runDataCopier } from './orders.ts';
 import { notCopied } from './refusals.ts';
@@ -30,11 +31,17 @@ export interface ProjectCopyRequest extends MirrorPaths {
   readonly skipped?: readonly string[];
   /** The copy is a deployment's snapshot, and so must survive a power cut. */
   readonly isDurable?: boolean;
+  /** Without it, every file is copied. */
+  readonly links?: FolderLinks | undefined;
+  /** A directory for the links, if they must not lie in the copy. */
+  readonly apartIn?: string;
   readonly progress?: ReleaseProgress | undefined;
 }
 
 export interface FinishedCopy extends DataCopy {
   readonly entries: number;
+  /** How many of its bytes are in linked files, and take no room. */
+  readonly linkedBytes: number;
   /** Whether a container was running, and so may have had data only in memory. */
   readonly wasLive: boolean;
 }
@@ -63,11 +70,11 @@ export class ProjectDataCopy {
     return this.#copied(await this.#run({ kind: 'approach' }, await this.#containers()));
   }
 
-  /** Makes the whole copy, and keeps the freeze within its budget where possible. */
-  async complete(): Promise<Outcome<FinishedCopy>> {
+  /** Makes the whole copy, and keeps the freeze within its budget where possible. `isNear` follows `approach`. */
+  async complete(isNear = false): Promise<Outcome<FinishedCopy>> {
     this.#notes.push(...(await this.save()));
     const containers = await this.#containers();
-    const near = this.#copied(await this.#run({ kind: 'approach' }, containers));
+    const near = this.#copied(await this.#run({ kind: 'approach', isNear }, containers));
     if (!near.ok) return near;
     if (near.value.isWhole) return ok(this.#result(near.value, containers));
     const plan = planFreeze(near.value);
@@ -100,7 +107,7 @@ export class ProjectDataCopy {
     if (!isThere(from)) {
       for (const path of [index ?? to, to]) await removeTree(path);
       await makeDirectory(to);
-      return ok({ bytes: 0, entries: 0, frozenMs: 0, notes: [], wasLive: false });
+      return ok({ bytes: 0, linkedBytes: 0, entries: 0, frozenMs: 0, notes: [], wasLive: false });
     }
     return this.#finish(SNAPSHOT_EXPECTED_MS, { checksCopy: false, isNear: true });
   }
@@ -109,6 +116,12 @@ export class ProjectDataCopy {
   async link(): Promise<Outcome<unknown>> {
     const answer = await this.#run({ kind: 'link' }, []);
     return answer.kind === 'done' ? ok(null) : this.#refusal(answer);
+  }
+
+  /** Records the linked files that a program has changed in place on this copy, whose overlay is still mounted. */
+  async noteEdited(): Promise<void> {
+    const answer = await this.#run({ kind: 'find-edited' }, []);
+    if (answer.kind === 'edited') await this.#request.links?.note({ edited: answer.paths });
   }
 
   /** Whether the copy still equals the live data. Returns false if that is not certain. */
@@ -148,8 +161,11 @@ export class ProjectDataCopy {
     return { answer, containers, before, after: await runningContainers(context, target, project) };
   }
 
-  #result({ bytes, entries, frozenMs, flaws }: CopiedPass, containers: readonly Freezable[]): FinishedCopy {
-    return { bytes, entries, frozenMs, notes: [...this.#notes, ...flaws], wasLive: containers.length > 0 };
+  #result(
+    { bytes, linkedBytes, entries, frozenMs, flaws }: CopiedPass,
+    containers: readonly Freezable[],
+  ): FinishedCopy {
+    return { bytes, linkedBytes, entries, frozenMs, notes: [...this.#notes, ...flaws], wasLive: containers.length > 0 };
   }
 
   /** The running containers, or none if Docker does not answer. The backup then goes on, and `#finish` reports it. */
@@ -167,7 +183,14 @@ export class ProjectDataCopy {
     const setting = { ...copy, socket: engine.socket, containers, daemon: process.pid };
     const how = { activation: ids.fresh('copy'), timers, signal: this.#signal, limitMs: STEP_LIMIT_MS };
     const skipped = [...this.#skipped, ...(this.#request.skipped ?? [])];
-    return runDataCopier({ ...setting, ...step, skipped }, how);
+    const { links, apartIn } = this.#request;
+    const linking = await links?.orders();
+    const answer = await runDataCopier(
+      { ...setting, ...step, skipped, linking: linking && { ...linking, apartIn } },
+      how,
+    );
+    if (answer.kind === 'copied' && answer.folders !== undefined) await links?.note(answer.folders);
+    return answer;
   }
 
   #copied(answer: CopierAnswer): Outcome<CopiedPass> {

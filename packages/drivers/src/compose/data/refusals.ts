@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
-import { type Outcome, refusal, refused } from '@idunn/kernel';
+import { type Outcome, type Refusal, refusal, refused } from '@idunn/kernel';
+import type { LargeFolder } from './folders/choose.ts';
 import type { CopierAnswer } from './orders.ts';
 
 const MORE_ROOM = 'Free space on that disk or enlarge it, and try again. idunn doctor --disk shows what can be freed.';
@@ -14,4 +15,16 @@ export function notCopied({ target, to }: { target: string; to: string }, answer
   const free = megabytes(answer.freeBytes);
   const reason = `A copy of the data of ${target} needs ${needs} in ${dirname(to)}; ${free} are free.`;
   return refused(refusal('backup-no-space', reason, { remedy: MORE_ROOM }));
+}
+
+/** Says why a large folder needs room at all, and how the operator can have it linked. */
+export function withCopiedFolders(why: Refusal, folders: readonly LargeFolder[]): Refusal {
+  const folder = folders.find(({ heldAs, isOftenEdited }) => heldAs === 'copy' && isOftenEdited);
+  if (folder === undefined) return why;
+  const { name, edited } = folder;
+  const reason = `${why.reason} ${name} needs a copy, because files in it are changed in place, such as ${edited[0]}.`;
+  const waiver =
+    `Or add folders.${JSON.stringify(name)} = "link" under [state] in the binding. ` +
+    'An undo then brings back its deleted files, but not the old content of those that are changed in place.';
+  return { ...why, reason, remedy: `${why.remedy} ${waiver}` };
 }

@@ -8,6 +8,7 @@ import { dataDirectory, livePlacement, projectDirectory } from '../names.ts';
 import { stopProject } from '../run/stop.ts';
 import { replaceFromBackup } from './copy-back.ts';
 import { factsOfCopy } from './facts.ts';
+import { FolderLinks } from './folders/seen.ts';
 import { listUnpacked } from './packing.ts';
 import type { ProjectStore } from './store.ts';
 
@@ -32,7 +33,7 @@ export async function replaceProjectData(
   const aside = replacedIn(state, id);
   if (!isThere(dataDirectory({ root: aside }))) return replaced;
   return listSetAside(store, request, aside).then(
-    (file) => ok({ keptIn: [file] }),
+    (file) => ok({ ...replaced.value, keptIn: [file] }),
     (error: unknown) => {
       context.warn(
         `the replaced data stays in ${aside}, because no backup could be made of it: ${messageOf(error)}`,
@@ -58,7 +59,8 @@ async function listSetAside({ deps }: ProjectStore, request: ReplaceRequest, asi
     entries: 0,
     contentBytes: 0,
   };
-  const order = { takenBy: id, directory, stateRoot: state.root, copy: aside };
+  const links = (await new FolderLinks(deps.context, plan.target, state).orders())?.rules;
+  const order = { takenBy: id, directory, stateRoot: state.root, copy: aside, links };
   return (
     await listUnpacked(deps.context, order, { schema: 'idunn.backup-manifest/v1', ...about, ...content, ...facts })
   ).file;

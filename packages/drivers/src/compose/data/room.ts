@@ -1,8 +1,8 @@
-import { statfsSync } from 'node:fs';
+import { type Stats, statfsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { freeBytesAtSync } from '@idunn/kernel/trees';
 import { roomOf } from '@idunn/stores/copy/sparse';
-import { walkTree } from '@idunn/stores/exact';
+import { type LinkRules, linkableFiles, type NameFilter, type PassOrders, walkTree } from '@idunn/stores/exact';
 import type { MirrorPaths, NoSpace } from './orders.ts';
 
 /** What a copy leaves free for the running containers. */
@@ -11,11 +11,23 @@ const BLOCK_BYTES = 4_096;
 /** XFS, Btrfs and bcachefs, on which a copy may need no room at all. */
 const SHARING_TYPES = [0x58465342, 0x9123683e, 0xca451a4e];
 
-export function roomOfTree(directory: string): number {
-  let bytes = 0;
-  for (const { status } of walkTree(dirname(directory), basename(directory)))
-    bytes += Math.ceil(roomOf(status) / BLOCK_BYTES) * BLOCK_BYTES;
-  return bytes;
+/** The files that a copy does not copy. */
+export interface Uncopied {
+  readonly rules?: LinkRules | undefined;
+  readonly leftOut?: PassOrders['leftOut'];
+}
+
+/** The room that a copy of a data directory takes. */
+export function roomOfTree(directory: string, { rules, leftOut }: Uncopied = {}): number {
+  const roomOfAll = (entries: Iterable<{ readonly status: Stats }>): number => {
+    let bytes = 0;
+    for (const { status } of entries) bytes += Math.ceil(roomOf(status) / BLOCK_BYTES) * BLOCK_BYTES;
+    return bytes;
+  };
+  const namesIn: NameFilter = (path, names) =>
+    names.filter((name) => leftOut?.get(path.slice(basename(directory).length))?.has(name) !== true);
+  const linkedBytes = rules === undefined ? 0 : roomOfAll(linkableFiles(directory, rules));
+  return roomOfAll(walkTree(dirname(directory), basename(directory), namesIn)) - linkedBytes;
 }
 
 function mayShareBlocks(directories: readonly string[]): boolean {
@@ -27,8 +39,9 @@ function mayShareBlocks(directories: readonly string[]): boolean {
  * Checks that a copy fits on the disk. This measures both trees, so it is only for a copy without an index. Any other
  * copy stops by itself before the disk is full.
  */
-export function whyNoRoom({ from, to }: MirrorPaths, spareBytes: number): NoSpace | null {
+export function whyNoRoom({ from, to }: MirrorPaths, spareBytes: number, uncopied?: Uncopied): NoSpace | null {
   if (mayShareBlocks([from, dirname(to)])) return null;
-  const [neededBytes, freeBytes] = [roomOfTree(from) - roomOfTree(to) + spareBytes, freeBytesAtSync(dirname(to))];
+  const neededBytes = roomOfTree(from, uncopied) - roomOfTree(to, uncopied) + spareBytes;
+  const freeBytes = freeBytesAtSync(dirname(to));
   return neededBytes > freeBytes ? { kind: 'no-space', neededBytes, freeBytes } : null;
 }

@@ -4,6 +4,7 @@
 import { join } from 'node:path';
 import type { StateContract } from '@idunn/config';
 import { OWN_FILES } from '@idunn/kernel/state-files';
+import { INDEX_FILE } from '@idunn/stores/exact';
 import { dataDirectory } from '../names.ts';
 import type { MirrorPaths } from './orders.ts';
 
@@ -15,7 +16,7 @@ export const snapshotRoot = ({ root }: Rooted): string => join(root, `${OWN_FILE
 export const snapshotPaths = (state: Rooted): MirrorPaths => ({
   from: dataDirectory(state),
   to: dataDirectory({ root: snapshotRoot(state) }),
-  index: join(snapshotRoot(state), 'index'),
+  index: join(snapshotRoot(state), INDEX_FILE),
   mayBeLinked: true,
 });
 

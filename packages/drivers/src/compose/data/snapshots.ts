@@ -25,6 +25,7 @@ import { dataDirectory } from '../names.ts';
 import { endUpgrade, upgradeLive } from '../postgres/live.ts';
 import { FREEZE_BUDGET_MS } from './budget.ts';
 import { factsOfCopy } from './facts.ts';
+import { largeFoldersOf } from './folders/seen.ts';
 import { holdsSnapshot, listUnpacked, packingJobs } from './packing.ts';
 import { ProjectDataCopy, seconds } from './project-copy.ts';
 import { snapshotPaths, snapshotRoot } from './snapshot-place.ts';
@@ -81,15 +82,23 @@ export class ProjectSnapshots {
 
     const { nextMs } = approached.value;
     const text = `${plan.target} may stand still for about ${seconds(nextMs)} during the snapshot`;
-    const pauseWarning = nextMs > FREEZE_BUDGET_MS && { warnings: [...(rehearsed.warnings ?? []), `${text}.`] };
-    if (pauseWarning) progress?.({ step: 'snapshot', text });
+    if (nextMs > FREEZE_BUDGET_MS) progress?.({ step: 'snapshot', text });
+    const added = [
+      ...(nextMs > FREEZE_BUDGET_MS ? [`${text}.`] : []),
+      ...(await largeFoldersOf(context, plan.target, state)).flatMap(({ name, heldAs, isOftenEdited }) =>
+        heldAs === 'hard-link' && isOftenEdited
+          ? `An undo cannot bring back files in ${name} that are changed in place.`
+          : [],
+      ),
+    ];
+    const warnings = added.length > 0 && { warnings: [...(rehearsed.warnings ?? []), ...added] };
 
     const obstacle = whyImmovable(state);
     if (obstacle !== null && needsUndo) return refused(obstacle);
     // The data is restored only if the old version fails on the new data. Without findings, assume that it does.
     const mayNeedUndo = (rehearsed.database?.breaksOld.length ?? 1) > 0;
     const undo = mayNeedUndo && obstacle !== null && { undo: { obstacles: [obstacle], losses: [] } };
-    return ok({ ...rehearsed, expectedGapMs: rehearsed.expectedGapMs + Math.round(nextMs), ...undo, ...pauseWarning });
+    return ok({ ...rehearsed, expectedGapMs: rehearsed.expectedGapMs + Math.round(nextMs), ...undo, ...warnings });
   }
 
   backUp(grant: MigrationGrant, callerSignal: AbortSignal): Promise<Outcome<MigrationBackup>> {
@@ -166,7 +175,7 @@ export class ProjectSnapshots {
       const update = { target, state, isDurable: true, isPaused: true };
       // With overlap, the old version still serves, so only the freeze delays visitors. `complete` keeps it short.
       const copied = await this.#store.updateSnapshot(update, signal, (copy) =>
-        grant.overlap ? copy.complete() : copy.catchUp(this.#saveNotes.get(target)),
+        grant.overlap ? copy.complete(this.#saveNotes.has(target)) : copy.catchUp(this.#saveNotes.get(target)),
       );
       if (!copied.ok) return copied;
 

@@ -7,16 +7,18 @@ import { type Digest, messageOf, type Outcome, ok, type Refusal, refused } from 
 import { backgroundWork } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere } from '@idunn/kernel/state-files';
-import type { BackupDriver, HeldCopy, StorePort } from '@idunn/stores';
+import { type BackupDriver, type HeldCopy, removeLinks, type StorePort } from '@idunn/stores';
 import { namesIn } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { addPlainProject } from '../move/move-out.ts';
 import { stagingRoot } from '../move/note.ts';
 import { dropTrialCopy } from '../trial/copy.ts';
 import { factsOfCopy } from './facts.ts';
+import { FolderLinks, largeFoldersOf } from './folders/seen.ts';
 import { SnapshotHolds } from './holds.ts';
 import { isSetAside, type PackingJob, pack, packingJobs, writeJob } from './packing.ts';
 import { type ProjectCopyRequest, ProjectDataCopy } from './project-copy.ts';
+import { withCopiedFolders } from './refusals.ts';
 import { snapshotPaths, snapshotRoot } from './snapshot-place.ts';
 
 export interface ProjectStoreDeps {
@@ -56,7 +58,7 @@ export class ProjectStore {
   /** The store port for `BackupDriver.take`, which calls `snapshot` in the state's turn. */
   storeOf(release: Digest | undefined): Pick<StorePort, 'snapshot'> {
     return {
-      snapshot: async ({ state, launch, about, shared }, { signal }) => {
+      snapshot: async ({ state, launch, about, shared, sharedIfLinked }, { signal }) => {
         const copied = await this.updateSnapshot({ target: about.target, state }, signal, (copy) => copy.complete());
         if (!copied.ok) return copied;
         const facts = await factsOfCopy(this.deps.context, { state, release }, copied.value);
@@ -64,8 +66,10 @@ export class ProjectStore {
         const lacks = await addPlainProject(this.deps.context, { target: about.target, release, launch, root }, signal);
         const held = this.holds.hold(state);
         const read: HeldCopy['read'] = (...how) => this.#inPackingTurn(state.root, () => held.read(...how));
-        const exactCopy = shared === undefined ? held : { ...held, read };
-        return ok({ ...facts, flaws: [...facts.flaws, ...lacks], exactCopy });
+        const hasLinks = copied.value.linkedBytes > 0;
+        const isInParts = shared !== undefined || (hasLinks && sharedIfLinked !== undefined);
+        const exactCopy = isInParts ? { ...held, read } : held;
+        return ok({ ...facts, flaws: [...facts.flaws, ...lacks], exactCopy, hasLinks });
       },
     };
   }
@@ -82,12 +86,15 @@ export class ProjectStore {
     const { context } = this.deps;
     const freed = await this.#free(target, state, signal);
     if (!freed.ok) return freed;
-    const request = { target, ...snapshotPaths(state), isDurable };
+    const request = { target, ...snapshotPaths(state), isDurable, links: new FolderLinks(context, target, state) };
     for (let isLastTry = isPaused; ; isLastTry = true) {
       const updated = await update(new ProjectDataCopy(context, request, signal));
       if (updated.ok || !lacksRoom(updated.refusal)) return updated;
-      await removeTree(snapshotRoot(state));
-      if (isLastTry || signal.aborted) return refused(withWaiting(updated.refusal, await packingJobs(context, target)));
+      await removeLinks(snapshotRoot(state));
+      if (isLastTry || signal.aborted) {
+        const why = withCopiedFolders(updated.refusal, await largeFoldersOf(context, target, state));
+        return refused(withWaiting(why, await packingJobs(context, target)));
+      }
       // The second try has the room of the rehearsal's copy. If that is too little, it names the sizes at once.
       await dropTrialCopy(context, target);
     }
@@ -130,7 +137,7 @@ export class ProjectStore {
     await backup.inTurn(state.root, async () => {
       await this.holds.released(state);
       if (isThere(snapshotRoot(state)) && (await this.#free(target, state, signal)).ok)
-        await removeTree(snapshotRoot(state));
+        await removeLinks(snapshotRoot(state));
     });
   }
 

@@ -1,12 +1,22 @@
 // The test restore of a project's backup. Idunn does not know the project's databases, so it checks the backup by
 // starting the project on its data.
+import { join } from 'node:path';
 import { type Outcome, ok, type Refusal } from '@idunn/kernel';
 import { subcodeOf } from '@idunn/kernel/messages';
-import { type BackupManifest, backupAt, isObstacle, runArchiver, stateOf } from '@idunn/stores';
+import {
+  type BackupManifest,
+  backupAt,
+  isObstacle,
+  LINKED_TREE,
+  runArchiver,
+  setLowerLayer,
+  stateOf,
+} from '@idunn/stores';
 import { makeDirectory } from '@idunn/system/files';
 import { type BackupFindings, type BackupTrialRequest, unloaded } from '../../runtime/rehearsal/migrate/try-backup.ts';
 import type { ComposeContext } from '../context.ts';
 import { dataDirectory } from '../names.ts';
+import { whyNotMounted } from '../trial/layers.ts';
 import { readMemo } from '../trial/memo.ts';
 import { startOnCopy } from '../trial/start-on-copy.ts';
 import type { ProjectStore } from './store.ts';
@@ -29,16 +39,17 @@ export async function tryProjectBackup(
   const tried = await context.inBackground('verification', outer, async (stop) => {
     const packed = await store.packWaiting(plan.target, stop, file);
     if (!packed.ok) return packed;
-    return backup.withUnpacked({ id, file, state }, stop, async ({ manifest }, root, signal) => {
+    return backup.withUnpacked({ id, file, state, linked: 'none' }, stop, async ({ manifest }, root, signal) => {
       const counted = await runArchiver({ kind: 'count', copy: root, state }, backup.scratch.contextOf(id, signal));
       if (!counted.ok) return counted;
       const judged = await judge(context, request, { manifest, data: dataDirectory({ root }) }, signal);
       if (!judged.ok) return judged;
       const { warnings = [], ...verdict } = judged.value;
       const notes = [...manifest.flaws, ...(manifest.warnings ?? []).filter((one) => !isObstacle(one)), ...warnings];
-      const { unprotected = [] } = manifest.project ?? {};
+      const { unprotected = [], linked } = manifest.project ?? {};
+      const files = counted.value.files + (linked?.files ?? 0);
       if (unprotected.length > 0) notes.push(`No backup holds ${unprotected.join(', ')}.`);
-      return ok({ ...about, ...verdict, counts: { tables: 0, rows: 0, files: counted.value.files }, notes });
+      return ok({ ...about, ...verdict, counts: { tables: 0, rows: 0, files }, notes });
     });
   });
   return tried.ok ? tried : unloaded(file, about, tried.refusal);
@@ -47,7 +58,7 @@ export async function tryProjectBackup(
 /** Starts the project on a backup's data, and judges the backup. A refusal means that it could not be tested. */
 async function judge(
   context: ComposeContext,
-  { plan, release }: BackupTrialRequest,
+  { plan, release, file }: BackupTrialRequest,
   { manifest, data }: { readonly manifest: BackupManifest; readonly data: string },
   signal: AbortSignal,
 ): Promise<Outcome<Verdict>> {
@@ -60,6 +71,12 @@ async function judge(
       reason: `The project was not started. ${target} has no release here that may run.`,
     });
   await makeDirectory(data);
+  if (manifest.project?.linked !== undefined) {
+    // The overlay goes with the scratch directory.
+    await setLowerLayer(data, dataDirectory({ root: join(file, LINKED_TREE) }));
+    const unmounted = await whyNotMounted(context, { target, data });
+    if (unmounted !== null) return ok({ outcome: 'loaded', reason: `The project was not started: ${unmounted}.` });
+  }
   const started = await startOnCopy(context, { target, release, launch, health, data }, signal);
   if (started.ok) return ok({ outcome: 'verified', reason: null, warnings: started.value.warnings });
   const because = signal.aborted ? null : whyStartFailed(started.refusal);

@@ -1,12 +1,11 @@
 // Starts copies of the projects that a copy needs, so that it finds its database without reaching the live one (C2).
 import { dirname, join } from 'node:path';
 import { type LaunchContract, projectOf, sharedNetworkGrant, sharedNetworksIn } from '@idunn/config';
-import { makeDirectory } from '@idunn/system/files';
 import { ownsContainers, storedNotes } from '../activation/notes.ts';
-import { ProjectDataCopy } from '../data/project-copy.ts';
-import { copyPlacement, dataDirectory } from '../names.ts';
+import { copyPlacement } from '../names.ts';
 import { prepareProject } from '../run/prepare.ts';
 import type { IsolatedCopy } from '../trial/copy.ts';
+import { copyLiveData } from '../trial/layers.ts';
 import { readMemo } from '../trial/memo.ts';
 import { fitting, leavingOut, withoutUnfit } from '../trial/selection.ts';
 import { withDependencies } from '../trial/services.ts';
@@ -45,7 +44,6 @@ function providerCopy({ context, placement, standIns }: IsolatedCopy, provider: 
       privateDirectory: join(placement.privateDirectory, 'providers', provider),
     },
     standIns: join(directory, 'stand-ins'),
-    bytes: 0,
     sharesOn: placement,
   };
 }
@@ -89,12 +87,9 @@ async function startProvider(
   if (leftOut.size > wanted.size) return 'the machine lacks the memory for that';
 
   consumer.providers = [...(consumer.providers ?? []), copy];
-  const { data } = copy.placement;
-  await makeDirectory(dirname(data));
-  const paths = { from: dataDirectory(live.state), to: data, index: join(dirname(data), 'copy.index') };
-  const copied = await new ProjectDataCopy(context, { target, ...paths, progress }, signal).complete();
+  const copied = await copyLiveData(copy, { state: live.state, progress }, signal);
   if (!copied.ok) return copied.refusal.reason;
-  copy.bytes = copied.value.bytes;
+  copy.size = copied.value;
   yieldCopy(copy);
   const how = { hasNetwork: false, changed: [], runsOneOffs: false, timeoutMs: START_MS };
   const started = await startIsolated(copy, { ...how, project, health: live.health, leftOut }, signal);

@@ -7,11 +7,11 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ReleaseProgress } from '@idunn/release';
 import { stateOf } from '@idunn/stores';
 import { namesIn } from '@idunn/system/files';
-import { copyProjectData } from '../data/copy.ts';
 import { seconds } from '../data/project-copy.ts';
 import { dataDirectory } from '../names.ts';
 import { yielding } from '../trial/attempt.ts';
 import { clearCopy, type IsolatedCopy } from '../trial/copy.ts';
+import { copyLiveData } from '../trial/layers.ts';
 import { findUpgrades, type UpgradeSearch } from './find.ts';
 import { describeUpgrade, type PostgresUpgrade } from './judge.ts';
 import { type UpgradeOrders, upgradeData } from './upgrade.ts';
@@ -125,11 +125,9 @@ export class UpgradeTrial {
   }
 
   async #runAlone(outer: AbortSignal): Promise<Outcome<unknown>> {
-    const { context, placement } = this.#copy;
-    const request = { target: placement.target, state: this.#state, destination: placement.data };
     const tried = await yielding<null>(this.#copy, this.#progress, outer, async (signal) => {
       const cleared = await clearCopy(this.#copy);
-      const copied = cleared.ok ? await copyProjectData(context, { ...request, purpose: 'trial' }, signal) : cleared;
+      const copied = cleared.ok ? await copyLiveData(this.#copy, { state: this.#state }, signal) : cleared;
       const upgraded = copied.ok ? await this.run(signal) : copied;
       return upgraded.ok ? ok({ ok: true, value: null }) : upgraded;
     });

@@ -4,10 +4,10 @@ import type { StateContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { beginCounts, type CountAfter } from '../counts/project-counts.ts';
 import type { StartServices } from '../counts/stopped-servers.ts';
-import { copyProjectData } from '../data/copy.ts';
 import { startProviders } from '../links/provider-copies.ts';
 import type { DataCopy } from '../ports.ts';
 import { clearCopy, type IsolatedCopy } from './copy.ts';
+import { copyLiveData, noteEditedFiles } from './layers.ts';
 import { withDependencies, withoutServices } from './services.ts';
 import { type CopyStart, isolated, type NotStarted, type StartedCopy, startIsolated, yieldCopy } from './start.ts';
 import { type DataFingerprints, fingerprintsOf } from './written.ts';
@@ -82,17 +82,19 @@ export function attempt<T>(
   outer: AbortSignal,
   then: (started: FreshStart, signal: AbortSignal) => Promise<T>,
 ): Promise<Outcome<CopyAttempt<T>>> {
-  const { context, placement } = copy;
+  const { context } = copy;
   const { state, progress } = start;
   return yielding<T>(copy, progress, outer, async (signal) => {
     const cleared = await clearCopy(copy);
     if (!cleared.ok) return cleared;
     const beganMs = context.clock.monotonicMs();
     const countBefore = start.countsData ? beginCounts({ context, project: start.project, state, signal }) : undefined;
-    const request = { target: placement.target, state, destination: placement.data, progress };
-    const data = await copyProjectData(context, { ...request, purpose: 'trial' }, signal);
-    copy.bytes = data.ok ? data.value.bytes : 0;
+    const data = await copyLiveData(copy, start, signal);
+    copy.size = data.ok ? data.value : undefined;
     if (!data.ok) return data;
+    await using afterwards = new AsyncDisposableStack();
+    // A start that fails, or fills the disk, may show just as well that it changes files in place.
+    if (data.value.linkedBytes > 0) afterwards.defer(() => noteEditedFiles(copy, start, outer));
     const copyMs = context.clock.monotonicMs() - beganMs;
     const measuring = isolated(copy, start).then(fingerprintsOf);
     // A new server cannot start on files that still await their upgrade.

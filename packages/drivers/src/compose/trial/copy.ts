@@ -4,16 +4,18 @@ import { basename, dirname, join } from 'node:path';
 import { freeBytesAt, messageOf, type Outcome, ok } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
+import { unmountLayers } from '@idunn/stores';
 import { makeDirectory, namesIn } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { copyPlacement, LABEL, type ProjectPlacement, projectDirectory } from '../names.ts';
 import { containersWith } from '../run/engine-api.ts';
 import { removeResources } from '../run/resources.ts';
 import { removeContainers } from '../run/stop.ts';
+import { dropLayers } from './layers.ts';
 
 /**
- * A copy is kept if it has at least `leastBytes`, and the disk has `freeTimes` its size free. The next rehearsal then
- * writes only what differs.
+ * A copy is kept if it has at least `leastBytes`, and the disk has `freeTimes` the room free that it takes. The next
+ * rehearsal then writes only what differs.
  */
 const KEEP_THRESHOLD = { leastBytes: 64 * 1_024 ** 2, freeTimes: 4 } as const;
 
@@ -23,7 +25,7 @@ export interface IsolatedCopy {
   /** The directory for what stands in for the machine's paths. */
   readonly standIns: string;
   /** The size of the data, once it is copied. */
-  bytes: number;
+  size?: Readonly<{ bytes: number; linkedBytes: number }> | undefined;
   /** The copies of the projects that this one needs, once they are made. */
   providers?: readonly IsolatedCopy[];
   /** For such a provider's copy: the copy that it serves. */
@@ -71,7 +73,7 @@ export function onCopy<T>(
   const { target, data, kind = data === undefined ? 'trial' : 'backup' } = request;
   const directory = join(copiesDirectory(context, target), kind);
   const placement = copyPlacement(context, target, kind, data ?? join(directory, 'data'));
-  const copy: IsolatedCopy = { context, placement, standIns: join(directory, 'stand-ins'), bytes: 0 };
+  const copy: IsolatedCopy = { context, placement, standIns: join(directory, 'stand-ins') };
   const leaveQueue = backgroundWork.getStore()?.enterQueue();
   return new Promise((resolve) => {
     takeTurn(context, placement.name, async (earlierTurns) => {
@@ -108,7 +110,15 @@ async function vacate(context: ComposeContext, directory: string): Promise<void>
   }
 }
 
-/** Removes the containers and the stand-ins, so that the next start finds neither. */
+async function vacateCopy(context: ComposeContext, directory: string): Promise<void> {
+  try {
+    await dropLayers(directory);
+  } finally {
+    await vacate(context, directory);
+  }
+}
+
+/** Removes the containers, the overlay and the stand-ins, so that the next start finds none of them. */
 export async function clearCopy(copy: IsolatedCopy): Promise<Outcome<'cleared'>> {
   const { context, placement, standIns } = copy;
   // The providers go first, because they are in a network of this copy.
@@ -119,12 +129,15 @@ export async function clearCopy(copy: IsolatedCopy): Promise<Outcome<'cleared'>>
   copy.providers = [];
   const removed = await removeFromDocker(context, placement.name);
   if (!removed.ok) return removed;
+  await unmountLayers(join(dirname(standIns), 'data'));
   await vacate(context, standIns);
   return ok('cleared');
 }
 
 async function removeCopy(copy: IsolatedCopy, directory: string): Promise<void> {
-  const bytes = (copy.providers ?? []).reduce((sum, provider) => sum + provider.bytes, copy.bytes);
+  const sizes = [copy, ...(copy.providers ?? [])].flatMap(({ size }) => size ?? []);
+  const bytes = sizes.reduce((sum, size) => sum + size.bytes, 0);
+  const takenBytes = sizes.reduce((rest, size) => rest - size.linkedBytes, bytes);
   const cleared = await clearCopy(copy);
   await removeTree(copy.placement.privateDirectory);
   if (!cleared.ok) throw new Error(`${cleared.refusal.reason} The next rehearsal removes it.`);
@@ -132,15 +145,15 @@ async function removeCopy(copy: IsolatedCopy, directory: string): Promise<void> 
   const isKept =
     basename(directory) !== 'look' &&
     bytes >= KEEP_THRESHOLD.leastBytes &&
-    (await freeBytesAt(directory)) >= KEEP_THRESHOLD.freeTimes * bytes;
-  if (!isKept) await vacate(copy.context, directory);
+    (await freeBytesAt(directory)) >= KEEP_THRESHOLD.freeTimes * takenBytes;
+  if (!isKept) await vacateCopy(copy.context, directory);
 }
 
 /** Deletes the data that is kept for the next rehearsal, once the copy's present use has ended. */
 export const dropTrialCopy = (context: ComposeContext, target: string): Promise<void> =>
   new Promise((resolve) => {
     takeTurn(context, copyPlacement(context, target, 'trial', '').name, (earlierTurns) =>
-      earlierTurns.then(() => vacate(context, join(copiesDirectory(context, target), 'trial'))).finally(resolve),
+      earlierTurns.then(() => vacateCopy(context, join(copiesDirectory(context, target), 'trial'))).finally(resolve),
     );
   });
 
@@ -152,7 +165,7 @@ export function removeLeftoverCopies(context: ComposeContext): void {
     if (!removed.ok) throw new Error(`${removed.refusal.reason} The next rehearsal removes it.`);
     for (const target of await namesIn(dirname(projectDirectory(context, 'any')))) {
       const copies = copiesDirectory(context, target);
-      for (const name of await namesIn(copies)) await vacate(context, join(copies, name));
+      for (const name of await namesIn(copies)) await vacateCopy(context, join(copies, name));
       for (const kind of ['trial', 'backup', 'upgrade', 'look'])
         await removeTree(copyPlacement(context, target, kind, '').privateDirectory);
     }
@@ -166,7 +179,7 @@ export async function removeKeptCopies(context: ComposeContext): Promise<void> {
     for (const kind of await namesIn(copies)) {
       const { name } = copyPlacement(context, target, kind, '');
       if (turnsOf(context).has(name) || turnsOf(context).has(SWEEP)) continue;
-      takeTurn(context, name, () => vacate(context, join(copies, kind)));
+      takeTurn(context, name, () => vacateCopy(context, join(copies, kind)));
       await turnsOf(context).get(name);
     }
   }

@@ -5,6 +5,7 @@ import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel'
 import { MARKS } from '@idunn/kernel/messages';
 import type { ReleaseProgress } from '@idunn/release';
 import type { ComposeContext } from '../context.ts';
+import { largeFoldersOf } from '../data/folders/seen.ts';
 import { hasNewLink, whatCopyLacks } from '../links/on-copy.ts';
 import { dataDirectory, livePlacement } from '../names.ts';
 import { withPauseCause } from '../overlap/judge.ts';
@@ -138,7 +139,8 @@ async function tryInRounds(trial: Trial, signal: AbortSignal): Promise<Outcome<M
   const { copy, change, state, rehearsal, project, old, shape, memo, upgrade, progress } = trial;
   const { context, placement } = copy;
   const { plan, replay: orders } = change;
-  if (await isLargerThan(dataDirectory(state), rehearsal.copyLimitBytes)) {
+  const linkedBytes = (await largeFoldersOf(context, plan.target, state)).reduce((sum, { bytes }) => sum + bytes, 0);
+  if (await isLargerThan(dataDirectory(state), rehearsal.copyLimitBytes + linkedBytes)) {
     const because = 'the data is larger than rehearsal.copy_limit_bytes';
     return giveUp(
       trial,

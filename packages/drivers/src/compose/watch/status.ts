@@ -7,6 +7,7 @@ import { processesOfContainer } from '@idunn/system';
 import { z } from 'zod';
 import type { TreeUsage } from '../../runtime/process/usage.ts';
 import type { ComposeContext } from '../context.ts';
+import { largeFoldersOf } from '../data/folders/seen.ts';
 import { readImageList } from '../images/list.ts';
 import { imageStatus } from '../images/status.ts';
 import { livePlacement } from '../names.ts';
@@ -57,7 +58,8 @@ export async function projectStatus(
   for (const one of added) one.image = sealed?.[one.service]?.name ?? null;
   const running = new Map(live.value.map((container) => [serviceOf(container), container.Image]));
   const images = launch && plan && (await imageStatus(context, { ...launch, launch: plan.launch }, running));
-  return { containers, unprotected, ...images };
+  const largeFolders = plan?.state ? await largeFoldersOf(context, target, plan.state) : [];
+  return { containers, unprotected, ...(largeFolders.length > 0 && { largeFolders }), ...images };
 }
 
 /**

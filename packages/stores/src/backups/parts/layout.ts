@@ -11,12 +11,15 @@ import { DELTA_LIST } from './deltas/format.ts';
  *   changes.tar.gz   whatever no shared part holds.
  *   ID.tar.gz        the shared parts: hard links to archives of plain files, which never change.
  *   deltas.json      and ID.blocks: the blocks in which a project's large files differ from those in the shared parts.
+ *   linked.json.gz   and linked/: the files that a project's backup shares with the live data.
  *
  * The file system counts the links, so deleting one backup cannot harm another.
  */
 export const PARTS_ENDING = '.parts';
 export const PART_LIST = 'parts.json';
 export const CHANGES = 'changes.tar.gz';
+export const LINKED_LIST = 'linked.json.gz';
+export const LINKED_TREE = 'linked';
 export const PART_SCHEMA = 'idunn.backup-part/v1';
 /** In a scratch directory: the entries that the archiver chose for the copier. */
 export const LISTING = 'listing.json';
@@ -32,7 +35,7 @@ export const partListSchema = z.array(
     name: z
       .string()
       .regex(/^[\w-]+\.tar\.gz$/)
-      .or(z.literal(DELTA_LIST)),
+      .or(z.literal([DELTA_LIST, LINKED_LIST])),
     digest: z.string(),
     without: z.array(z.string()),
   }),

@@ -1,10 +1,11 @@
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { digestBytes, isErrno, messageOf, readPlainFile } from '@idunn/kernel';
+import { readLinked } from '../../exact/links/in-backup.ts';
 import { type BackupManifest, MANIFEST, MANIFEST_LIMIT_BYTES, manifestSchema } from '../manifest.ts';
 import { type ArchiveSink, NOWHERE, parseManifest, readTar } from '../read-tar.ts';
 import { readDeltas } from './deltas/read.ts';
-import { PART_LIST, partListSchema, partManifestSchema } from './layout.ts';
+import { LINKED_LIST, PART_LIST, partListSchema, partManifestSchema } from './layout.ts';
 import { breakSeal } from './shared.ts';
 
 /** Reads a backup in parts, and verifies all of each part. Throws with the first thing that is wrong. */
@@ -19,11 +20,9 @@ export async function readParts(directory: string, sink: ArchiveSink): Promise<B
   const paths = new Set<string>();
   const directories = new Set(['.']);
   let contentBytes = 0;
-  const parts = partListSchema.parse(JSON.parse(list.toString()));
-  const deltas = await readDeltas(directory, parts);
-  for (const part of parts.filter(({ name }) => name.endsWith('.tar.gz'))) {
-    const without = new Set(part.without);
-    const passOn: ArchiveSink['entry'] = (entry, details, chunks) => {
+  const passingOn =
+    (without: ReadonlySet<string>): ArchiveSink['entry'] =>
+    (entry, details, chunks) => {
       // A running program may have replaced a directory during the backup. The newer part counts, and nothing is
       // written through a link.
       if (without.has(entry.path) || paths.has(entry.path) || !directories.has(dirname(entry.path))) {
@@ -31,14 +30,18 @@ export async function readParts(directory: string, sink: ArchiveSink): Promise<B
       }
       paths.add(entry.path);
       if (entry.type === 'directory') directories.add(entry.path);
-      contentBytes += entry.size;
+      if (details.linked?.isEdited !== true) contentBytes += entry.size;
       if (contentBytes > manifest.contentBytes || paths.size > manifest.entries) {
         throw new Error('it holds more than the manifest says');
       }
       return sink.entry(entry, details, chunks);
     };
+  const parts = partListSchema.parse(JSON.parse(list.toString()));
+  const deltas = await readDeltas(directory, parts);
+  for (const part of parts.filter(({ name }) => name.endsWith('.tar.gz'))) {
+    const without = new Set(part.without);
     try {
-      const inner = { ...NOWHERE, isExact: sink.isExact, entry: deltas.applyBefore(passOn, without) };
+      const inner = { ...NOWHERE, isExact: sink.isExact, entry: deltas.applyBefore(passingOn(without), without) };
       const { digest } = await readTar(join(directory, part.name), partManifestSchema, inner);
       if (digest !== part.digest) throw new Error(`it has another digest than ${PART_LIST} says`);
     } catch (error) {
@@ -48,5 +51,7 @@ export async function readParts(directory: string, sink: ArchiveSink): Promise<B
     }
   }
   deltas.checkApplied();
+  const linked = parts.find(({ name }) => name === LINKED_LIST);
+  if (linked !== undefined) await readLinked(directory, linked.digest, passingOn(new Set()));
   return manifest;
 }

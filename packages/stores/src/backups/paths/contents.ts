@@ -21,6 +21,7 @@ export interface ContentsEntry extends Pick<ArchiveEntry, 'path' | 'type' | 'siz
   /** For a hard link, the path under which the archive has the file. */
   readonly firstPath?: string;
   readonly isSqlite?: true;
+  readonly isLinked?: true;
   /** The content of a `VERSION_FILE` or of the `LEDGER_FILE`. */
   readonly text?: string;
 }
@@ -47,11 +48,12 @@ async function readList(file: string): Promise<readonly ContentsEntry[]> {
     isExact: true,
     work: 'listing the backup',
     begin: () => true,
-    async entry({ path, type, size, linkname }, { mtime, isSparse }, chunks) {
+    async entry({ path, type, size, linkname }, { mtime, isSparse, linked }, chunks) {
       const keepsText = path === LEDGER_FILE || basename(path) === VERSION_FILE;
       const headBytes = keepsText ? TEXT_LIMIT_BYTES : SQLITE_HEADER.length;
       let [head, holeBytes] = [Buffer.alloc(0), 0];
-      for await (const chunk of chunks) {
+      // A linked file is no database.
+      for await (const chunk of linked === undefined ? chunks : []) {
         if (head.length < headBytes) head = Buffer.concat([head, chunk.subarray(0, headBytes - head.length)]);
         if (isSparse) holeBytes += holesIn(chunk);
       }
@@ -61,6 +63,7 @@ async function readList(file: string): Promise<readonly ContentsEntry[]> {
         size,
         ...(holeBytes > 0 && { holeBytes }),
         ...(head.toString() === SQLITE_HEADER && { isSqlite: true }),
+        ...(linked && { isLinked: true }),
         ...(keepsText && { text: head.toString() }),
         ...(first && { ...first, firstPath: first.path }),
         path,

@@ -2,6 +2,8 @@
 import { linkSync, mkdirSync, symlinkSync, unlinkSync } from 'node:fs';
 import { type StateContract, traitsOf } from '@idunn/config';
 import { metadataIn } from '../../exact/headers.ts';
+import { editedWarnings } from '../../exact/links/edited.ts';
+import { linkerBack } from '../../exact/links/place.ts';
 import { applyMetadata, type Metadata, makeFifo } from '../../exact/metadata.ts';
 import { bytesOf, decodeName, rawPath } from '../../exact/names.ts';
 import { ATTRIBUTES_LOST, writeContent } from '../../exact/unpack.ts';
@@ -20,12 +22,15 @@ export interface Extraction {
   readonly entries: readonly ContentsEntry[];
   /** The owner of an entry, if the backup does not have the machine's own ids. */
   readonly ownerOf: (inBackup: EntryDetails) => Pick<Metadata, 'uid' | 'gid'>;
+  /** Whether a linked file is linked again, and not copied. */
+  readonly linksBack: boolean;
   /** A new directory, which gets the layout of a state root. */
   readonly to: string;
 }
 
 /** Returns warnings. Throws if the backup is damaged anywhere, because only its end shows that a file is intact. */
-export async function extract({ file, digest, state, entries, ownerOf, to }: Extraction): Promise<readonly string[]> {
+export async function extract(extraction: Extraction): Promise<readonly string[]> {
+  const { file, digest, state, entries, ownerOf, to } = extraction;
   const isExact = traitsOf(state).keepsFileOwners;
   const wanted = new Set(entries.flatMap(({ path }) => [...ancestorsOf(path), path]));
   // A hard link may name a file that is not wanted itself. That file waits in a directory of its own.
@@ -42,8 +47,10 @@ export async function extract({ file, digest, state, entries, ownerOf, to }: Ext
     if (!applyMetadata(placeOf(path), metadata)) warnings.add(ATTRIBUTES_LOST);
   }
 
+  const edited: string[] = [];
   const directories: (readonly [path: string, details: EntryDetails])[] = [];
   for (const directory of [to, spares]) mkdirSync(directory, { mode: 0o700 });
+  const linkBack = extraction.linksBack ? linkerBack(file, to) : () => false;
   await readArchive(file, {
     isExact,
     work: 'restoring from the backup',
@@ -55,6 +62,8 @@ export async function extract({ file, digest, state, entries, ownerOf, to }: Ext
       const { path, type, linkname } = entry;
       if (!wanted.has(path) && !sparePlaces.has(path)) return NOWHERE.entry(entry, details, chunks);
       const place = placeOf(path);
+      if (details.linked?.isEdited === true) edited.push(path);
+      if (type === 'file' && linkBack(details, place)) return;
       await (type === 'file' ? writeContent(place, details.isSparse, chunks) : NOWHERE.entry(entry, details, chunks));
       if (type === 'link') return linkSync(placeOf(firstPaths.get(path) ?? path), place);
       if (type === 'symlink') symlinkSync(bytesOf((isExact ? decodeName : rawPath)(linkname ?? '')), place);
@@ -66,5 +75,5 @@ export async function extract({ file, digest, state, entries, ownerOf, to }: Ext
   });
   for (const spare of sparePlaces.values()) unlinkSync(spare);
   for (const [path, details] of directories.toReversed()) finish(path, details);
-  return [...warnings];
+  return [...warnings, ...editedWarnings(edited)];
 }

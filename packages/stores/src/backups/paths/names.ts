@@ -41,9 +41,12 @@ export function fromTop(names: Pick<PathNames, 'isTop'>, path: string): readonly
 
 const tidy = (name: string): string => posix.normalize(name).replace(/\/$/, '');
 
-const isArea = (path: string): boolean => AREAS.some(([directory]) => directory === path);
+/** The directories whose entries are a project's volumes and outermost mounted paths, or further such directories. */
+export const PROJECT_AREAS: readonly string[] = AREAS.map(([directory]) => directory);
 
-const PROJECT_NAMES: PathNames = {
+const isArea = (path: string): boolean => PROJECT_AREAS.includes(path);
+
+export const PROJECT_NAMES: PathNames = {
   isTop: (path) => isArea(posix.dirname(path)) && !isArea(path),
   isVolume: (path) => posix.dirname(path) === VOLUMES,
   mayBeMounted: (path) => !isAt(VOLUMES, path) || PROJECT_NAMES.isVolume(path),

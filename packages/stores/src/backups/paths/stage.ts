@@ -5,6 +5,7 @@ import { freeBytesAtSync, isErrno, messageOf, type Outcome, ok, type Refusal, re
 import { sizeText } from '@idunn/kernel/helper';
 import { isMapped, RANGE_IDS } from '@idunn/system/user/id-range';
 import { RESERVE_BYTES } from '../../copy/stores.ts';
+import { mayLinkBack } from '../../exact/links/place.ts';
 import { syncCopy } from '../../exact/mirror-index.ts';
 import type { BackupManifest } from '../manifest.ts';
 import { ancestorsOf } from './ancestors.ts';
@@ -59,7 +60,10 @@ export async function stagePath(orders: StageOrders): Promise<Outcome<StagedPath
   const chosen = choose(contents.value, selection, orders);
   if (!chosen.ok) return chosen;
   const { entries, notes } = chosen.value;
-  const noRoom = whyNoRoom(selection.name, entries, state.root);
+  // A copy beside the live data is for a person to change, so it shares nothing with that data.
+  const linksBack = orders.mode !== 'beside' && mayLinkBack(manifest, file, state);
+  const copied = entries.filter(({ isLinked }) => !(isLinked && linksBack));
+  const noRoom = whyNoRoom(selection.name, copied, state.root);
   if (noRoom !== null) return refused(noRoom);
 
   mkdirSync(draft, { mode: 0o700 });
@@ -67,7 +71,7 @@ export async function stagePath(orders: StageOrders): Promise<Outcome<StagedPath
   try {
     const ownerOf = ownersFor(orders, selection.entry.path);
     const to = `${work.path}/${STAGED}`;
-    const warnings = await extract({ file, digest: manifest.digest, state, entries, ownerOf, to });
+    const warnings = await extract({ file, digest: manifest.digest, state, entries, ownerOf, linksBack, to });
     syncCopy(state.root, null);
     const files = entries.filter(({ type }) => type !== 'directory');
     const size = { files: files.length, bytes: files.reduce((sum, entry) => sum + entry.size, 0) };

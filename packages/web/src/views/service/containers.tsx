@@ -4,6 +4,7 @@ import {
   containerPorts,
   containerState,
   imageNotes,
+  largeFolderText,
   unprotectedText,
   websiteProtection,
 } from '@idunn/client/words';
@@ -52,7 +53,7 @@ export function Containers({ status: { target, project } }: TabProps) {
         }}
       />
       <Unprotected paths={project?.unprotected} />
-      {imageNotes(target, project).map((text) => (
+      {[...(project?.largeFolders ?? []).map(largeFolderText), ...imageNotes(target, project)].map((text) => (
         <p key={text} className="notice">
           {text}
         </p>

@@ -1,0 +1,90 @@
+// Stores what copies have seen of a project's folders, and gives each copy its orders for links.
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { PROJECT_STORE, type StateContract } from '@idunn/config';
+import { parseJsonOrNull, replaceFile, Turns } from '@idunn/kernel';
+import { PROJECT_AREAS, PROJECT_NAMES } from '@idunn/stores';
+import { type RawPath, rawPath } from '@idunn/stores/exact';
+import { makeDirectory, namesIn, readIfThere } from '@idunn/system/files';
+import type { ComposeContext } from '../../context.ts';
+import { projectDirectory } from '../../names.ts';
+import {
+  describeFolders,
+  type LargeFolder,
+  nameOf,
+  rulesOf,
+  type SeenFolders,
+  seenSchema,
+  withEdited,
+} from './choose.ts';
+import type { FoundFolders, LinkingOrders } from './survey.ts';
+
+type Linked = Pick<StateContract, 'root' | 'project'>;
+
+const turns = new Turns();
+
+const fileOf = (context: ComposeContext, target: string): string =>
+  join(projectDirectory(context, target), 'folders.json');
+
+export async function readSeen(context: ComposeContext, target: string): Promise<SeenFolders> {
+  const text = await readIfThere(fileOf(context, target));
+  return seenSchema.safeParse(parseJsonOrNull(text ?? '{}')).data ?? seenSchema.parse({});
+}
+
+export const largeFoldersOf = async (context: ComposeContext, target: string, state: Linked): Promise<LargeFolder[]> =>
+  describeFolders(state.project?.links, await readSeen(context, target));
+
+/** The links of one copy of a project's data. It remembers what its steps find, even if a full disk loses the file. */
+export class FolderLinks {
+  readonly #context: ComposeContext;
+  readonly #target: string;
+  readonly #state: Linked;
+  #large: readonly RawPath[] = [];
+
+  constructor(context: ComposeContext, target: string, state: Linked) {
+    this.#context = context;
+    this.#target = target;
+    this.#state = state;
+  }
+
+  /** Returns `undefined` unless Idunn runs as root. Nobody else may link others' files, or mount an overlay. */
+  async orders(): Promise<LinkingOrders | undefined> {
+    if (process.getuid?.() !== 0) return undefined;
+    const [settings, stored] = [this.#state.project?.links, await readSeen(this.#context, this.#target)];
+    const seen = { ...stored, large: [...new Set([...stored.large, ...this.#large])] };
+    const rules = rulesOf(settings, seen);
+    const isOpen = (folder: RawPath): boolean => !seen.large.includes(folder) && !rules.copied.includes(folder);
+    const candidates = settings?.large === false ? [] : (await this.#folders()).filter(isOpen);
+    return { rules, candidates, needsShortage: settings?.large === undefined && seen.large.length === 0 };
+  }
+
+  /** Records what a copy or a rehearsal has found. */
+  note({ large = [], edited = [], ...measured }: Partial<FoundFolders>): Promise<void> {
+    const [context, target] = [this.#context, this.#target];
+    this.#large = [...this.#large, ...large];
+    return turns.take(fileOf(context, target), async () => {
+      const before = await readSeen(context, target);
+      const grown = { ...before, ...measured, large: [...new Set([...before.large, ...large])] };
+      // An edit of the live file leaves its clones as they are.
+      const seen = withEdited(this.#state.project?.links, grown, grown.isClone ? [] : edited);
+      if (isDeepStrictEqual(seen, before)) return;
+      const [first, ...more] = seen.edited.filter((path) => !before.edited.includes(path));
+      if (first !== undefined) {
+        const files = `${nameOf(first)}${more.length > 0 ? ` and ${more.length} more` : ''}`;
+        context.warn(`${target} changes ${files} in place, so Idunn copies that from now on`, target);
+      }
+      await makeDirectory(projectDirectory(context, target));
+      await replaceFile(fileOf(context, target), `${JSON.stringify(seen, null, 2)}\n`);
+    });
+  }
+
+  /** The volumes and the outermost mounted paths. */
+  async #folders(): Promise<readonly RawPath[]> {
+    const inArea = async (area: string) =>
+      (await namesIn(join(this.#state.root, area))).map((name) => join(area, name));
+    const paths = (await Promise.all(PROJECT_AREAS.map((area) => inArea(area).catch(() => [])))).flat();
+    return paths
+      .filter((path) => PROJECT_NAMES.isTop(path))
+      .map((path) => rawPath(path.slice(PROJECT_STORE.path.length)));
+  }
+}

@@ -1,0 +1,124 @@
+// A backup in parts has its linked files as a tree of hard links, with a list of what each file was at the time.
+import { linkSync, lstatSync, mkdirSync, readFileSync, realpathSync, type Stats, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { PROJECT_STORE } from '@idunn/config';
+import { digestBytes, isErrno } from '@idunn/kernel';
+import { fileChunks } from '@idunn/kernel/helper';
+import { pinSync } from '@idunn/kernel/trees';
+import { z } from 'zod';
+import { type ArchiveEntry, type EntryDetails, STATE } from '../../backups/manifest.ts';
+import { LINKED_LIST, LINKED_TREE, type PartList } from '../../backups/parts/layout.ts';
+import type { ArchiveSink } from '../../backups/read-tar.ts';
+import { isSparse } from '../../copy/sparse.ts';
+import { paxOf } from '../headers.ts';
+import { metadataOf } from '../metadata.ts';
+import { syncCopy } from '../mirror-index.ts';
+import { bytesOf, decodePath, encodePath, type RawPath, rawPath, readable } from '../names.ts';
+import { hasOtherContent, type LinkedDirectory, type LinkedFile } from './linked-file.ts';
+
+const DATA = PROJECT_STORE.path;
+const NEWLINE = 10;
+const count = z.int().nonnegative();
+
+/** One line of the list: a directory of the archive, and its files. The inode is 0 for a file with only one name. */
+const lineSchema = z.object({
+  directory: z.string(),
+  files: z.array(z.tuple([z.string(), count, z.int(), count, count, count, z.number()])),
+});
+
+export interface LinkedPart {
+  readonly part: PartList[number];
+  readonly files: number;
+  readonly bytes: number;
+}
+
+/**
+ * Links the files from the data in `root` into the backup's directory, and lists them there. Returns `null` if the
+ * backup lies on another file system.
+ */
+export function linkIntoBackup(root: string, backup: string, linked: readonly LinkedDirectory[]): LinkedPart | null {
+  const [from, to] = [rawPath(join(root, DATA)), rawPath(join(backup, LINKED_TREE, DATA))];
+  const several = inodesWithSeveralNames(linked);
+  const [lines, size] = [[] as Buffer[], { files: 0, bytes: 0 }];
+  for (const { path, files } of linked) {
+    mkdirSync(bytesOf(to + path), { recursive: true, mode: 0o700 });
+    try {
+      for (const name of files.keys()) linkSync(bytesOf(`${from}${path}/${name}`), bytesOf(`${to}${path}/${name}`));
+    } catch (error) {
+      if (isErrno(error, 'EXDEV', 'EPERM', 'EMLINK', 'ENOTSUP')) return null;
+      throw error;
+    }
+    const listed = [...files].map(([name, { size: bytes, mtimeMs, mode, uid, gid, inode }]) => {
+      size.bytes += bytes;
+      return [encodePath(name), bytes, mtimeMs, mode, uid, gid, several.has(inode) ? inode : 0];
+    });
+    size.files += files.size;
+    lines.push(Buffer.from(`${JSON.stringify({ directory: encodePath(DATA + path), files: listed })}\n`));
+  }
+  const list = gzipSync(Buffer.concat(lines), { level: 1 });
+  writeFileSync(join(backup, LINKED_LIST), list, { mode: 0o600 });
+  syncCopy(backup, null);
+  return { part: { name: LINKED_LIST, digest: digestBytes(list), without: [] }, ...size };
+}
+
+function inodesWithSeveralNames(linked: readonly LinkedDirectory[]): ReadonlySet<number> {
+  const [seen, several] = [new Set<number>(), new Set<number>()];
+  for (const { files } of linked) for (const { inode } of files.values()) (seen.has(inode) ? several : seen).add(inode);
+  return several;
+}
+
+/** Reads a backup's list. Throws if it is damaged, or if a directory of the links is reached by a symbolic link. */
+export function* linkedInBackup(backup: string, digest: string): Generator<LinkedDirectory> {
+  const list = readFileSync(join(backup, LINKED_LIST));
+  if (digestBytes(list) !== digest) throw new Error('it has another digest than the list of parts says');
+  const [lines, top] = [gunzipSync(list), `${realpathSync.native(backup, 'latin1')}/${LINKED_TREE}`];
+  for (let from = 0, end = lines.indexOf(NEWLINE); end !== -1; from = end + 1, end = lines.indexOf(NEWLINE, from)) {
+    const line = lineSchema.parse(JSON.parse(lines.toString('utf8', from, end)));
+    const directory = decodePath(line.directory);
+    const place = `${top}/${directory}`;
+    if (!directory.startsWith(`${DATA}/`) || realpathSync.native(bytesOf(place), 'latin1') !== place)
+      throw new Error(`${line.directory} is no directory of the backup`);
+    const files = line.files.map(([name, size, mtimeMs, mode, uid, gid, inode]): [RawPath, LinkedFile] => {
+      if (name.includes('/')) throw new Error(`${name} is no name of a file`);
+      return [decodePath(name), { size, mtimeMs, mode, uid, gid, inode }];
+    });
+    yield { path: directory.slice(DATA.length), files: new Map(files) };
+  }
+}
+
+/** Gives a backup's linked files to `take`, as if an archive had them. A file is read only if `take` reads it. */
+export async function readLinked(backup: string, digest: string, take: ArchiveSink['entry']): Promise<void> {
+  const [top, firstNames] = [rawPath(join(backup, LINKED_TREE, DATA)), new Map<number, string>()];
+  for (const { path: directory, files } of linkedInBackup(backup, digest))
+    for (const [name, recorded] of files) {
+      const [file, path] = [bytesOf(`${top}${directory}/${name}`), encodePath(`${DATA}${directory}/${name}`)];
+      const status = lstatSync(file, { throwIfNoEntry: false });
+      if (status?.isFile() !== true) throw new Error(`${readable(directory.slice(1))}/${readable(name)} is missing`);
+      const linkname = firstNames.get(recorded.inode) ?? null;
+      if (recorded.inode !== 0 && linkname === null) firstNames.set(recorded.inode, `${STATE}/${path}`);
+      const content = linkname === null ? { type: 'file', size: status.size } : { type: 'link', size: 0 };
+      const entry = { path, mode: recorded.mode & 0o777, linkname, ...content } as ArchiveEntry;
+      await take(entry, detailsOf(file, status, recorded), contentOf(file, entry.size));
+    }
+}
+
+function detailsOf(file: Buffer, status: Stats, recorded: LinkedFile): EntryDetails {
+  const [{ mode, uid, gid }, isEdited] = [recorded, hasOtherContent(recorded, status)];
+  const mtime = new Date(isEdited ? Math.floor(status.mtimeMs) : recorded.mtimeMs);
+  const pax = paxOf({ ...metadataOf(file, status), uid, gid });
+  const header = { name: '', mode, uid, gid, pax } as NonNullable<EntryDetails['header']>;
+  return { mtime, mode, isSparse: isSparse(status), uid, gid, header, linked: { file, isEdited } };
+}
+
+async function* contentOf(file: Buffer, size: number): AsyncGenerator<Uint8Array> {
+  if (size === 0) return;
+  using pinned = pinSync(file);
+  let left = size;
+  if (pinned?.status.isFile() === true)
+    for await (const chunk of fileChunks(pinned.path, { end: size - 1 })) {
+      left -= chunk.length;
+      yield chunk;
+    }
+  if (left !== 0) throw new Error(`${file.toString()} changed while it was read`);
+}

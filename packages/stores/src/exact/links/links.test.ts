@@ -1,0 +1,276 @@
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import * as fc from 'fast-check';
+import { removeBackup } from '../../backups/directory.ts';
+import { repack } from '../../backups/repack.ts';
+import { mirror } from '../mirror.ts';
+import { INDEX_FILE, type MirrorEntry, writeIndex } from '../mirror-index.ts';
+import { packExactParts } from '../pack-parts.ts';
+import { facts, state as someState } from '../testing/backups.ts';
+import { describeTree } from '../testing/trees.ts';
+import { unpackExact } from '../unpack.ts';
+import { editedInLayers } from './copied-up.ts';
+import { mountLayers, setLowerLayer, unmountLayers } from './layers.ts';
+import { canClone } from './linked-file.ts';
+import { placeLinked } from './place.ts';
+
+const SEED = Number(process.env['IDUNN_TEST_SEED'] ?? 98);
+/** A time at which every file counts as settled. */
+const LATER_MS = 2 ** 48;
+const UPLOADS = '/volumes/uploads';
+const isClone = canClone(tmpdir(), tmpdir());
+const onlyHardLinks = { skip: isClone && 'this file system has clones' };
+const asRoot = { skip: process.geteuid?.() !== 0 && 'an overlay needs root' };
+
+/** A copy's files have more names than a restored tree's. */
+const content = (top: string) => describeTree(top).map((entry) => ({ ...entry, links: 0 }));
+
+class Project {
+  readonly root = fs.mkdtempSync(join(tmpdir(), 'links-'));
+  readonly live = join(this.root, 'data');
+  readonly state = { ...someState, root: this.root };
+  readonly #known = new Map<string, MirrorEntry>();
+  #backups = 0;
+
+  constructor(t?: TestContext) {
+    t?.after(() => this.remove());
+    this.write('a/photo.jpg', 'a photo');
+    fs.utimesSync(this.at('a/photo.jpg'), 1e9, 1e9);
+  }
+
+  async remove(): Promise<void> {
+    await unmountLayers(join(this.root, 'trial/data'));
+    fs.rmSync(this.root, { recursive: true });
+  }
+
+  at(path: string, top = this.live): string {
+    return join(top, UPLOADS, path);
+  }
+
+  write(path: string, text: string | Buffer): void {
+    fs.mkdirSync(dirname(this.at(path)), { recursive: true });
+    fs.writeFileSync(this.at(path), text);
+  }
+
+  /** Runs one pass into the copy `name`. The copy `trial` has its links apart. */
+  async pass(name = 'snapshot', { checksCopy = true, hasIndex = true, copied = [] as string[], open = [0] } = {}) {
+    const [to, apartIn] = [join(this.root, name, 'data'), name === 'trial' ? join(this.root, 'links') : undefined];
+    fs.mkdirSync(dirname(to), { recursive: true });
+    const links = { rules: { linked: [UPLOADS], copied }, isClone, open: new Set(open), apartIn };
+    const how = { beganMs: LATER_MS, mapped: new Set<number>(), checksCopy, mayBeLinked: !apartIn, onChunk() {} };
+    const result = await mirror({ from: this.live, to, links, ...how }, hasIndex ? this.#known.get(name) : undefined);
+    this.#known.set(name, result.top);
+    await writeIndex(join(dirname(to), INDEX_FILE), to, { top: result.top, isDurable: false });
+    this.#awaitTick();
+    return { ...result, to };
+  }
+
+  async mounted(): Promise<string> {
+    const data = join(this.root, 'trial/data');
+    fs.mkdirSync(join(this.root, 'links'), { recursive: true });
+    await setLowerLayer(data, join(this.root, 'links'));
+    await mountLayers(data);
+    return data;
+  }
+
+  async backUp(): Promise<string> {
+    const file = join(this.root, `${++this.#backups}.parts`);
+    fs.mkdirSync(file);
+    const shared = join(this.root, 'shared');
+    await packExactParts({ root: join(this.root, 'snapshot'), file, facts, shared, renewsParts: true });
+    return file;
+  }
+
+  async restore(file: string, linked?: 'link-back', state = this.state) {
+    const root = join(fs.mkdtempSync(join(this.root, 'restored-')), 'state');
+    const unpacked = await unpackExact(file, root, state, undefined, linked);
+    assert.ok(unpacked.ok, JSON.stringify(unpacked));
+    const data = join(root, 'data');
+    if (unpacked.value.project?.linked) await placeLinked({ from: { backup: file }, to: data });
+    return { data, warnings: unpacked.value.warnings ?? [] };
+  }
+
+  isLinked(path: string, copy: string): boolean {
+    return fs.statSync(this.at(path, copy)).ino === fs.statSync(this.at(path)).ino;
+  }
+
+  /** Passes here count every ctime as settled, which is true once the kernel's clock has moved on. */
+  #awaitTick(): void {
+    const tick = (): number => {
+      fs.writeFileSync(join(this.root, 'tick'), 'x');
+      return fs.statSync(join(this.root, 'tick')).ctimeMs;
+    };
+    for (const first = tick(); tick() === first; );
+  }
+}
+
+test('a copy links uploads, and copies what programs write in place', onlyHardLinks, async (t) => {
+  const project = new Project(t);
+  const copied = [
+    'app.db',
+    'app.db-wal',
+    'error.log',
+    'pg/PG_VERSION',
+    'pg/base/1',
+    'wal/0001',
+    'open.jpg',
+    'named.jpg',
+  ];
+  copied.push('.marker', 'counter', 'settings1.json');
+  for (const path of [...copied, 'wal/archive_status/x']) project.write(path, 'rows');
+  project.write('nameless1', Buffer.concat([Buffer.from('SQLite format 3\0')], 4_096));
+  const open = [fs.statSync(project.at('open.jpg')).ino];
+  const { to, linkedBytes } = await project.pass('snapshot', { open, copied: [`${UPLOADS}/named.jpg`] });
+  assert.deepEqual(content(to), content(project.live));
+  assert.deepEqual(
+    [...copied, 'nameless1', 'a/photo.jpg'].filter((path) => project.isLinked(path, to)),
+    ['a/photo.jpg'],
+  );
+  assert.equal(linkedBytes, 'a photo'.length);
+});
+
+test('a file that is edited in place is reported, and has a copy from then on', onlyHardLinks, async (t) => {
+  const project = new Project(t);
+  await project.pass();
+  const before = await project.backUp();
+  project.write('a/photo.jpg', 'a better photo');
+  const { to, edited } = await project.pass();
+  assert.deepEqual([edited, project.isLinked('a/photo.jpg', to)], [[`${UPLOADS}/a/photo.jpg`], false]);
+
+  const { data, warnings } = await project.restore(before);
+  assert.equal(fs.readFileSync(project.at('a/photo.jpg', data), 'utf8'), 'a better photo');
+  assert.match(warnings.join(), /changed in place since: uploads\/a\/photo\.jpg\./);
+});
+
+test('a file that is no longer to be linked gets a copy, also without an index', onlyHardLinks, async (t) => {
+  const project = new Project(t);
+  await project.pass();
+  const { to } = await project.pass('snapshot', { hasIndex: false, copied: [UPLOADS] });
+  assert.equal(project.isLinked('a/photo.jpg', to), false);
+});
+
+test('a backup brings back deleted files, modes and several names, also as one file', async (t) => {
+  const project = new Project(t);
+  project.write('b/caf\u00e9 \uFFFD.jpg', 'another');
+  fs.linkSync(project.at('a/photo.jpg'), project.at('b/album.jpg'));
+  await project.pass();
+  const [file, before] = [await project.backUp(), content(project.live)];
+  fs.chmodSync(project.at('a/photo.jpg'), 0o600);
+  fs.rmSync(project.at('b'), { recursive: true });
+
+  const single = join(project.root, 'single.tar.gz');
+  fs.writeFileSync(single, '');
+  assert.ok((await repack({ from: file, file: single })).ok);
+  for (const restore of [() => project.restore(single), () => project.restore(file, 'link-back')]) {
+    const { data } = await restore();
+    assert.deepEqual(content(data), before);
+    assert.equal(fs.statSync(project.at('a/photo.jpg', data)).ino, fs.statSync(project.at('b/album.jpg', data)).ino);
+  }
+  await removeBackup(file);
+  assert.equal(fs.existsSync(file), false);
+});
+
+test('only the data that a backup was taken of gets its links back', onlyHardLinks, async (t) => {
+  const project = new Project(t);
+  await project.pass();
+  const file = await project.backUp();
+  const other = { ...project.state, root: join(project.root, 'shared') };
+  assert.equal(project.isLinked('a/photo.jpg', (await project.restore(file, 'link-back')).data), true);
+  assert.equal(project.isLinked('a/photo.jpg', (await project.restore(file, 'link-back', other)).data), false);
+});
+
+test('a backup that lacks a linked file, or reaches one by a symbolic link, is damaged', async (t) => {
+  const project = new Project(t);
+  await project.pass();
+  const file = await project.backUp();
+  const whyRefused = async (name: string): Promise<string> => {
+    const unpacked = await unpackExact(file, join(project.root, name), project.state, undefined, 'none');
+    return unpacked.ok ? '' : unpacked.refusal.reason;
+  };
+  const folder = project.at('a', join(file, 'linked/data'));
+  fs.rmSync(join(folder, 'photo.jpg'));
+  assert.match(await whyRefused('one'), /uploads\/a\/photo\.jpg is missing/);
+  fs.rmdirSync(folder);
+  fs.symlinkSync(project.at('a'), folder);
+  assert.match(await whyRefused('two'), /uploads\/a is no directory of the backup/);
+});
+
+test('a program on an overlay changes nothing live, and its edits in place are found', asRoot, async (t) => {
+  const project = new Project(t);
+  for (const name of ['deleted', 'replaced', 'owned', 'opened']) project.write(`b/${name}.jpg`, name);
+  const before = content(project.live);
+  await project.pass('trial');
+  const data = await project.mounted();
+  const at = (path: string): string => project.at(path, data);
+  fs.appendFileSync(at('a/photo.jpg'), ', edited');
+  fs.rmSync(at('b/deleted.jpg'));
+  fs.writeFileSync(at('b/new'), 'new');
+  fs.renameSync(at('b/new'), at('b/replaced.jpg'));
+  fs.chownSync(at('b/owned.jpg'), 7, 7);
+  fs.closeSync(fs.openSync(at('b/opened.jpg'), 'r+'));
+  fs.renameSync(at('b'), at('c'));
+  assert.deepEqual([...editedInLayers(data)], [`${UPLOADS}/a/photo.jpg`]);
+  assert.deepEqual(content(project.live), before);
+
+  await unmountLayers(data);
+  await project.pass('trial');
+  assert.deepEqual(content(await project.mounted()), before);
+});
+
+const path = fc.array(fc.constantFrom('1', '2', 'c.log'), { minLength: 1, maxLength: 3 }).map((all) => all.join('/'));
+const change = fc.record({ kind: fc.constantFrom('put', 'put', 'delete', 'move', 'database'), path, other: path });
+const round = fc.record({
+  changes: fc.array(change, { maxLength: 5 }),
+  how: fc.constantFrom({ checksCopy: false }, { checksCopy: false }, { checksCopy: true }, { hasIndex: false }),
+});
+
+/** Changes a tree as apps do that write no upload in place. A change that the tree does not allow is skipped. */
+function apply(top: string, { kind, path: one, other }: typeof change extends fc.Arbitrary<infer T> ? T : never) {
+  const at = (name: string): string => join(top, UPLOADS, name);
+  try {
+    if (kind === 'move') return fs.renameSync(at(one), at(other));
+    fs.rmSync(at(one), { recursive: true, force: true });
+    if (kind === 'delete') return;
+    const file = kind === 'put' ? at(one) : at(`${one}/PG_VERSION`);
+    fs.mkdirSync(dirname(file), { recursive: true });
+    fs.writeFileSync(file, one + other);
+  } catch (error) {
+    assert.match(Object(error).code, /^E(?:NOENT|NOTDIR|ISDIR|EXIST|NOTEMPTY|INVAL)$/);
+  }
+}
+
+test('after any changes, the snapshot equals the data, and every backup stays as it was', async () => {
+  const run = fc.asyncProperty(fc.array(round, { minLength: 2, maxLength: 5 }), async (rounds) => {
+    const [project, backups] = [new Project(), new Map<string, unknown>()];
+    for (const { changes, how } of rounds) {
+      for (const one of changes) apply(project.live, one);
+      assert.deepEqual(content((await project.pass('snapshot', how)).to), content(project.live));
+      if (backups.size < 2) backups.set(await project.backUp(), content(project.live));
+    }
+    for (const [file, then] of backups)
+      assert.deepEqual(content((await project.restore(file, 'link-back')).data), then);
+    await project.remove();
+  });
+  await fc.assert(run, { seed: SEED, numRuns: Number(process.env['IDUNN_TEST_RUNS'] ?? 12) });
+});
+
+test('after any changes to the data and on its overlay, the next overlay equals the data', asRoot, async () => {
+  const run = fc.asyncProperty(fc.array(fc.tuple(round, round), { minLength: 2, maxLength: 4 }), async (rounds) => {
+    const project = new Project();
+    for (const [live, onCopy] of rounds) {
+      await project.pass('trial', { ...live.how, checksCopy: true });
+      for (const one of live.changes) apply(project.live, one);
+      await project.pass('trial', { checksCopy: false });
+      const [data, before] = [await project.mounted(), content(project.live)];
+      assert.deepEqual(content(data), before);
+      for (const one of onCopy.changes) apply(data, one);
+      assert.deepEqual(content(project.live), before);
+      await unmountLayers(data);
+    }
+    await project.remove();
+  });
+  await fc.assert(run, { seed: SEED, numRuns: Number(process.env['IDUNN_TEST_RUNS'] ?? 12) });
+});

@@ -1,0 +1,131 @@
+// A project whose uploads fill most of its disk.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { mkdir, readdir, readFile, statfs, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { enterComposeHost } from './lib/compose-host.ts';
+import { addProject, composeFleet, type Project } from './lib/compose-project.ts';
+import { GUESTBOOK, GUESTBOOK_COMPOSE, guestbookPage, shown, sign } from './lib/guestbook.ts';
+import { until } from './lib/until.ts';
+
+const skip = await enterComposeHost();
+
+const [DISK_MB, PHOTOS, PHOTO_MB] = [750, 45, 10];
+
+const inSidecar = async (project: Project, line: string): Promise<string> => {
+  const { code, out, err } = await project.idunn('exec', 'guestbook', 'sidecar', '--', 'sh', '-c', line);
+  assert.equal(code, 0, err);
+  return out;
+};
+
+const dataOf = (project: Project): Promise<string> =>
+  inSidecar(project, 'cd /entries; find . -type f | sort | xargs md5sum; find . | sort | xargs stat -c "%n %u %g %a"');
+
+/** The old website cannot start on migrated data. The new one starts only on a copy, which has no default route. */
+const websiteUnless = (condition: string) => ({
+  'web/Dockerfile': `FROM busybox\nCOPY www /www\nCMD ["sh", "-c", "${condition} && exit 3; exec httpd -f -h /www"]\n`,
+});
+const FAILS_LIVE = websiteUnless("grep -q '^eth0.00000000' /proc/net/route");
+
+const migratingBy = (line: string) => ({
+  'compose.yaml': GUESTBOOK_COMPOSE.replace(
+    '  sidecar:',
+    () => `    depends_on: { migrate: { condition: service_completed_successfully } }
+  migrate:
+    image: busybox
+    command: sh -ec 'cd /entries; ${line}'
+    volumes: ["entries:/entries"]
+  sidecar:`,
+  ),
+});
+
+/** A live guestbook whose photos fill 60 % of the disk that has its data and its backups. */
+async function withPhotos(t: TestContext, editBinding = (text: string) => text) {
+  let unmount = (): void => {};
+  t.after(() => unmount());
+  const fleet = await composeFleet(t);
+  const disk = join(fleet.directory, 'data');
+  await mkdir(disk, { recursive: true });
+  execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${DISK_MB}m,mode=0755`, 'tmpfs', disk]);
+  unmount = () => void execFileSync('umount', ['--lazy', disk]);
+  await fleet.daemon();
+  const project = await addProject(fleet, 'guestbook', { ...GUESTBOOK, ...websiteUnless('[ -e /entries/migrated ]') });
+  await project.firstUp();
+  await until(
+    () => project.must('backup', 'guestbook', '--list'),
+    (listed) => /UTC +scheduled/.test(listed),
+    { againMs: 500 },
+  );
+
+  const binding = join(fleet.directory, 'bindings/guestbook.toml');
+  const addToState = async (line: string): Promise<void> =>
+    writeFile(binding, (await readFile(binding, 'utf8')).replace('[state]\n', `[state]\n${line}\n`));
+  await writeFile(binding, editBinding(await readFile(binding, 'utf8')));
+  await mkdir(join(disk, 'backups'));
+  await addToState(`backup_root = "${disk}/backups"`);
+  await sign(project, 'first');
+  const photo = `head -c ${PHOTO_MB * 1_024 ** 2} /dev/urandom > photos/$at`;
+  await inSidecar(
+    project,
+    `cd /entries; mkdir photos; for at in $(seq ${PHOTOS}); do ${photo}; done; chown -R 7:8 photos`,
+  );
+  const freeMb = async (): Promise<number> => statfs(disk).then(({ bavail, bsize }) => (bavail * bsize) / 1_024 ** 2);
+  return { project, addToState, freeMb };
+}
+
+test('it is rehearsed, undone, backed up, tested and restored without a second copy', { skip }, async (t) => {
+  const { project, freeMb } = await withPhotos(t);
+  const before = await dataOf(project);
+  const migration = 'test -s photos/45; touch migrated; rm photos/1*; chown -R 0 photos; echo new 1<> photos/2';
+  await project.commit({ ...migratingBy(migration), ...FAILS_LIVE });
+  const failed = await project.idunn('up', 'guestbook');
+  assert.match(failed.err + failed.out, /web exited with code 3/);
+  assert.doesNotMatch(failed.err + failed.out, /not rehearsed|no backup/);
+  assert.deepEqual([await shown(project), await dataOf(project)], ['one: first', before]);
+
+  const described = /hold entries \(\d+(?:\.\d)? MiB in \d+ files\) as hard links.* entries\/photos\/2, and copies/s;
+  for (const command of ['status', 'plan'])
+    assert.match((await project.must(command, 'guestbook')).replaceAll(/\s+/g, ' '), described);
+
+  assert.match(await project.must('backup', 'guestbook'), /no independent copy/);
+  const { file } = JSON.parse(await project.must('backup', 'guestbook', '--list', '--json')).backups[0];
+  assert.match(file, /_manual\.parts$/);
+  assert.match(await project.must('backup', 'guestbook', '--try'), /verified|started/);
+
+  await inSidecar(project, 'cd /entries; rm photos/[1-3]*');
+  await project.must('restore', 'guestbook', '--from', file, '--path', 'entries/photos', '--missing');
+  assert.equal(await dataOf(project), before);
+  await inSidecar(project, 'cd /entries; rm photos/4*; chmod 600 photos/*');
+  await sign(project, 'second');
+  await project.must('restore', 'guestbook', '--from', file);
+  assert.deepEqual([await shown(project), await dataOf(project)], ['one: first', before]);
+
+  const root = await project.stateRoot();
+  await until(
+    () => readdir(root),
+    (names) => !names.some((name) => /^\.idunn-(?:held|replaced)-/.test(name)),
+  );
+  assert.ok((await freeMb()) > 200, 'all copies together take little room');
+  assert.doesNotMatch(readFileSync('/proc/self/mountinfo', 'utf8'), /idunn-copy/);
+});
+
+test('an older project is linked once it has no room, and needs consent if it edits many files', {
+  skip,
+}, async (t) => {
+  const { project, addToState } = await withPhotos(t, (text) => text.replace('link_large_folders = true\n', ''));
+  await project.commit(guestbookPage('two'));
+  assert.doesNotMatch(await project.must('up', 'guestbook'), /not rehearsed|no backup/);
+
+  await project.commit(migratingBy('for file in photos/[12]*; do echo new 1<> $$file; done'));
+  const before = await dataOf(project);
+  const { code, err, out } = await project.idunn('up', 'guestbook');
+  assert.notEqual(code, 0);
+  assert.match((err + out).replaceAll(/\s+/g, ' '), /entries needs a copy.* folders\."entries" = "link"/);
+  assert.equal(await dataOf(project), before);
+
+  await addToState('folders."entries" = "link"');
+  await project.commit(migratingBy('echo new 1<> photos/45'));
+  assert.match(await project.must('up', 'guestbook'), /An undo cannot bring back files in entries/);
+});
