@@ -1,4 +1,11 @@
-import type { BackupAnswer, ContainerStatus, ProjectStatus, TargetStatus, WebsiteStatus } from '@idunn/schemas';
+import type {
+  BackupAnswer,
+  ContainerStatus,
+  LargeFolder,
+  ProjectStatus,
+  TargetStatus,
+  WebsiteStatus,
+} from '@idunn/schemas';
 import type { DeepReadonly } from '@idunn/schemas/answer';
 import { bytes } from './sizes.ts';
 
@@ -47,12 +54,19 @@ export const websiteProtection = ({
 export const unprotectedText = (paths: readonly string[]): string =>
   `No backup holds ${paths.join(', ')}: host paths and external volumes are not copied.`;
 
-type LargeFolder = NonNullable<DeepReadonly<ProjectStatus>['largeFolders']>[number];
-
 /** Says how snapshots and local backups hold a large folder, and what they therefore bring back. */
-export function largeFolderText({ name, heldAs, files, bytes: size, edited, isOftenEdited }: LargeFolder): string {
+export function largeFolderText({
+  name,
+  heldAs,
+  files,
+  bytes: size,
+  edited,
+  isOftenEdited,
+}: DeepReadonly<LargeFolder>): string {
   if (heldAs === 'copy')
-    return `${name} is copied whole${isOftenEdited ? `, because files such as ${edited[0]} are changed in place` : ''}.`;
+    return isOftenEdited
+      ? `${name} is copied, because files such as ${edited[0]} change in place.`
+      : `${name} is copied.`;
   const folder = files === 0 ? name : `${name} (${bytes(size)} in ${files} ${files === 1 ? 'file' : 'files'})`;
   const offsite = 'Only an off-site backup survives the disk.';
   if (heldAs === 'clone') return `Snapshots and local backups share the blocks of ${folder}. ${offsite}`;
@@ -95,12 +109,10 @@ export const isOfContainer = ({ activation }: { readonly activation: string }): 
   activation.startsWith('container-');
 
 /** Sentences that say what even an exact backup of a Compose project does not contain. */
-export const backupLimits = ({ project }: Pick<BackupAnswer, 'project'>): readonly string[] => [
+export const backupLimits = ({ project, linked }: Pick<BackupAnswer, 'project' | 'linked'>): readonly string[] => [
   ...(typeof project?.frozenMs === 'number'
     ? ['It holds what the app had saved to disk, and nothing that was only in memory.']
     : []),
-  ...(project?.linked
-    ? [`It shares ${bytes(project.linked.bytes)} with the live data, so it is no independent copy.`]
-    : []),
+  ...(linked ? [`It shares ${bytes(linked.bytes)} with the live data, so it is no independent copy.`] : []),
   ...(project?.unprotected.length ? [unprotectedText(project.unprotected)] : []),
 ];

@@ -63,10 +63,10 @@ export const backup = z.object({
       unprotected: z.array(z.string()),
       /** How long the project's containers were paused for the backup. `null` if none was running. */
       frozenMs: z.number().nullable(),
-      /** The files that the backup shares with the live data in the directory `root`. `bytes` above is without them. */
-      linked: z.exactOptional(z.object({ files: z.int(), bytes: z.int(), root: z.string() })),
     }),
   ),
+  /** The files that the backup shares with the live data in the directory `root`. `bytes` above is without them. */
+  linked: z.exactOptional(z.object({ files: z.int(), bytes: z.int(), root: z.string() })),
   /** The app's parts whose data is outside the app's stores. Each names its backup that was taken with this one. */
   parts: z.exactOptional(
     z.array(z.object({ target: z.string(), file: z.string().nullable(), bytes: z.exactOptional(z.int()) })),

@@ -93,10 +93,10 @@ const snapshotTransition = (schema: string, { state }: Binding): TransitionContr
 function projectState(binding: Binding, outline: ProjectOutline): StateContract {
   const { state: granted, target } = binding;
   if (granted === undefined) throw new TypeError('an unchecked binding');
-  // Drop what today's binding decides, because the outline may come from an earlier plan.
-  const { sharedWriters: _, links: __, ...project } = outline.state;
+  // Drop `sharedWriters`, because the outline may come from an earlier plan. Today's binding decides.
+  const { sharedWriters: _, ...project } = outline.state;
   const { link_large_folders: large, folders } = granted;
-  const links = { ...(large !== undefined && { large }), ...(folders !== undefined && { folders }) };
+  const folderLinks = { ...(large !== undefined && { large }), ...(folders !== undefined && { folders }) };
   const schema = `${target}/1`;
   return {
     ...compileBoundState(granted, binding),
@@ -106,11 +106,8 @@ function projectState(binding: Binding, outline: ProjectOutline): StateContract 
     ...(granted.backup_in_parts === true && { backupInParts: true }),
     lease: 'file',
     fence: 'tree-empty',
-    project: {
-      ...project,
-      ...(granted.shared_writers === true && { sharedWriters: true }),
-      ...(Object.keys(links).length > 0 && { links }),
-    },
+    ...(Object.keys(folderLinks).length > 0 && { folderLinks }),
+    project: { ...project, ...(granted.shared_writers === true && { sharedWriters: true }) },
   };
 }
 

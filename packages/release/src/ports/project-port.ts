@@ -15,6 +15,7 @@ export type {
   DeclaredProtection,
   DeclaredProxy,
   DeclaredRoute,
+  LargeFolder,
   ProjectDeclarations,
   ProjectGrant,
   ProjectStatus,

@@ -121,13 +121,4 @@ export const projectState = z.object({
   bypassesRoute: z.exactOptional(z.literal(true)),
   /** Two containers of the website may write to its mounts at once, unless those hold a database (C1). */
   sharedWriters: z.exactOptional(z.literal(true)),
-  /** Which folders a copy of the data links, and does not copy. */
-  links: z.exactOptional(
-    z.object({
-      /** Whether large folders are linked. Without it, they are only if the disk has no room for a copy. */
-      large: z.exactOptional(z.boolean()),
-      /** The operator's choice for single folders, by their names in the compose file. */
-      folders: z.exactOptional(z.record(z.string(), z.enum(['link', 'copy']))),
-    }),
-  ),
 });

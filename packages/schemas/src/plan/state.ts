@@ -53,6 +53,15 @@ export const state = z.object({
   project: z.exactOptional(projectState),
   /** A deployment's backup of many files is a directory, which shares unchanged files with earlier ones. */
   backupInParts: z.exactOptional(z.literal(true)),
+  /** Which folders a copy of a project's data links, and does not copy. */
+  folderLinks: z.exactOptional(
+    z.object({
+      /** Whether large folders are linked. Without it, they are only if the disk has no room for a copy. */
+      large: z.exactOptional(z.boolean()),
+      /** The operator's choice for single folders, by their names in the compose file. */
+      folders: z.exactOptional(z.record(z.string(), z.enum(['link', 'copy']))),
+    }),
+  ),
   /** Set for a preview. A temporary server with a copy of this state sees only its own files, and has no network. */
   isolated: z.exactOptional(z.literal(true)),
   /**

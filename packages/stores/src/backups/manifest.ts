@@ -24,8 +24,6 @@ const projectSchema = z.object({
   frozenMs: z.number().nullable(),
   /** The digest that the backup had before it was packed. A transaction knows it by that one. */
   unpackedDigest: z.exactOptional(z.string()),
-  /** The files that a backup in parts shares with the live data in the state root `root`. */
-  linked: z.exactOptional(z.object({ files: z.int(), bytes: z.int(), root: z.string() })),
 });
 
 export const manifestSchema = z.object({
@@ -71,6 +69,8 @@ export const manifestSchema = z.object({
    */
   rows: z.exactOptional(z.record(z.string(), z.number())),
   project: z.exactOptional(projectSchema),
+  /** The files that a backup in parts shares with the live data in the state root `root`. */
+  linked: z.exactOptional(z.object({ files: z.int(), bytes: z.int(), root: z.string() })),
   entries: z.int().nonnegative(),
   contentBytes: z.int().nonnegative(),
   /** How many of the content bytes are holes in sparse files, which need no space. */

@@ -18,7 +18,7 @@ const MARGIN = { bytes: 1_048_576, entries: 16 } as const;
 export function whyNoRoomBeside({ root, stores }: StateContract, scratch: string, size: BackupSize): Refusal | null {
   if (stores.length === 0 || mountOf(root) === mountOf(scratch)) return null;
   const room = freeRoomAtSync(root);
-  const linked = size.project?.linked ?? { files: 0, bytes: 0 };
+  const linked = size.linked ?? { files: 0, bytes: 0 };
   // Each entry may leave most of a block unused.
   const unusedBytes = (size.entries - linked.files) * Math.min(room.blockBytes, 4_096);
   const bytes = size.contentBytes - linked.bytes - (size.holeBytes ?? 0) + unusedBytes + MARGIN.bytes;

@@ -78,7 +78,7 @@ async function newManifest({ from, upload }: RepackOrders): Promise<Outcome<Back
   const manifest = { ...given, ...content.end(), holeBytes, flaws: [...flaws, ...editedWarnings(edited)] };
   // The new file must not pass for the snapshot of a transaction.
   delete manifest.project?.unpackedDigest;
-  delete manifest.project?.linked;
+  delete manifest.linked;
   if (upload === undefined) return ok(manifest);
   const { fleet, target, actor } = upload;
   return ok<BackupManifest>({ ...manifest, fleet, target, actor, kind: 'manual', reason: 'uploaded' });

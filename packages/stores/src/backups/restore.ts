@@ -137,7 +137,7 @@ export class Restorer {
   async #addLinked(request: ReplaceOrder, to: string, signal: AbortSignal): Promise<Outcome<readonly string[]>> {
     const [{ id, file }, manifest] = [request, this.#staging.manifestOf(request.id)];
     if (manifest === undefined) return (await request.addLinked?.(to)) ?? ok([]);
-    if (manifest.project?.linked === undefined) return ok([]);
+    if (manifest.linked === undefined) return ok([]);
     const context = this.#deps.scratch.contextOf(id, signal);
     return runArchiver({ kind: 'place-linked', from: { backup: file }, to }, context);
   }

@@ -8,7 +8,14 @@ import { type BackupFacts, type BackupManifest, MANIFEST } from '../backups/mani
 import { choose, type ScannedEntry } from '../backups/parts/choose.ts';
 import { readHistory } from '../backups/parts/deltas/history.ts';
 import { isOfDeltas, shareDeltas, writeDeltas } from '../backups/parts/deltas/write.ts';
-import { CHANGES, PART_LIST, PART_SCHEMA, type PartManifest, partManifestSchema } from '../backups/parts/layout.ts';
+import {
+  CHANGES,
+  LINKED_TREE,
+  PART_LIST,
+  PART_SCHEMA,
+  type PartManifest,
+  partManifestSchema,
+} from '../backups/parts/layout.ts';
 import { isDirectory, isSame } from '../backups/parts/scan.ts';
 import {
   type IndexEntry,
@@ -21,6 +28,7 @@ import {
 } from '../backups/parts/shared.ts';
 import { readTar } from '../backups/read-tar.ts';
 import { writeSources } from '../backups/write-archive.ts';
+import { removeLinks } from './links/layers.ts';
 import { packLinks } from './links/pack.ts';
 import type { LinkRules } from './links/rules.ts';
 import { type DataListing, entriesAt, listData } from './listing.ts';
@@ -52,11 +60,11 @@ function checkDaemonLives(): void {
 /** Packs the data as a backup in parts. It is safe to repeat after a crash. */
 export async function packExactParts(orders: ExactPartsOrders): Promise<BackupManifest> {
   const { root, file, shared } = orders;
-  for (const name of readdirSync(file))
-    if (name !== MANIFEST && name !== PART_LIST) rmSync(join(file, name), { recursive: true });
+  await removeLinks(join(file, LINKED_TREE));
+  for (const name of readdirSync(file)) if (name !== MANIFEST && name !== PART_LIST) rmSync(join(file, name));
   mkdirSync(shared, { recursive: true, mode: 0o700 });
 
-  const { linked, namesIn, facts } = packLinks(orders);
+  const { linked, namesIn, facts } = await packLinks(orders);
   const listing = listData(root, namesIn);
   const history = readHistory(shared);
   const surveyed = survey(orders, listing.shareable, readShared(shared), history);

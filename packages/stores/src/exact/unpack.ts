@@ -32,7 +32,7 @@ export const ATTRIBUTES_LOST = 'This disk does not take all extended attributes 
 
 /**
  * Like `unpack`, but every owner, mode, name and link comes back as it was. No file is judged as a database. The result
- * has `project.linked` only if the linked files were left out.
+ * has `linked` only if the linked files were left out.
  */
 export async function unpackExact(
   file: string,
@@ -60,7 +60,7 @@ export async function unpackExact(
       isExact: true,
       begin(read) {
         links.areLeftOut = linked === 'none' || (linked === 'link-back' && mayLinkBack(read, file, state));
-        const contentBytes = read.contentBytes - (links.areLeftOut ? (read.project?.linked?.bytes ?? 0) : 0);
+        const contentBytes = read.contentBytes - (links.areLeftOut ? (read.linked?.bytes ?? 0) : 0);
         found.unfit = whyUnfit(read, state, fromService) ?? whyNoRoom({ ...read, contentBytes }, to);
         return found.unfit === null;
       },
@@ -82,7 +82,7 @@ export async function unpackExact(
     const odd = oddStore(to, state);
     if (odd !== null) throw new Error(odd);
     for (const [path, metadata] of [...directories].toReversed()) finish(path, metadata);
-    if (!links.areLeftOut) delete manifest.project?.linked;
+    if (!links.areLeftOut) delete manifest.linked;
     const warnings = [...found.warnings, ...editedWarnings(links.edited)];
     return ok(withWarnings({ ...manifest, stateSchema: schemaIn(state, manifest) }, warnings));
   } catch (error) {

@@ -21,7 +21,7 @@ export interface StorePort {
   drop(state: StateContract): Promise<Outcome<unknown>>;
 }
 
-export type BackupSize = Pick<BackupManifest, 'entries' | 'contentBytes' | 'holeBytes' | 'project'>;
+export type BackupSize = Pick<BackupManifest, 'entries' | 'contentBytes' | 'holeBytes' | 'linked'>;
 
 export interface SnapshotOrder {
   readonly state: StateContract;

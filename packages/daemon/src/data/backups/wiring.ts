@@ -106,8 +106,9 @@ export function wireBackups(
   ): BackupAnswer => {
     const { losses: _, rows: __, project, ...manifest } = fullManifest;
     const parts = partsOfBackup(fleet.last.fleet, fullManifest, snapshots);
-    const { unpackedDigest: ___, ...shown } = project ?? {};
-    const projectFields = project && { project: shown as typeof project };
+    const projectFields = project && {
+      project: { images: project.images, unprotected: project.unprotected, frozenMs: project.frozenMs },
+    };
     const uploaded = isUploadedBackup(file) && { isUploaded: true as const };
     return { ...manifest, schema: 'idunn.backup/v1', file, bytes, ...parts, ...projectFields, ...uploaded };
   };

@@ -120,11 +120,14 @@ async function copyPass(checksCopy: boolean): Promise<CopiedPass> {
 async function approach(isNear = false): Promise<CopiedPass> {
   const durationsMs: number[] = [];
   for (;;) {
-    const copied = await copyPass(durationsMs.length === 0 && !(isNear && copiedTree !== undefined));
+    const checksCopy = durationsMs.length === 0 && !(isNear && copiedTree !== undefined);
+    const copied = await copyPass(checksCopy);
     durationsMs.push(copied.tookMs);
     // Without a container nothing writes, so another pass would read next to nothing.
     if (containers.length === 0) return { ...copied, nextMs: 0 };
-    if (copied.isWhole || !needsAnotherPass(durationsMs)) return copied;
+    // A pass that has looked at each linked file says nothing about the length of the freeze, which skips those.
+    const isMeasured = !checksCopy || copied.linkedBytes === 0;
+    if ((copied.isWhole && isMeasured) || !needsAnotherPass(durationsMs)) return copied;
   }
 }
 

@@ -33,7 +33,7 @@ export interface CopierSetting extends MirrorPaths {
 }
 
 export type CopierStep =
-  /** Copies in repeated passes while the containers run, until little is left. A copy that `isNear` was just made so. */
+  /** Copies in repeated passes while the containers run, until little is left. `isNear` follows such a step. */
   | { readonly kind: 'approach'; readonly isNear?: boolean }
   /** Runs one more live pass, unless the copy `isNear`. Then runs a pass in a freeze, unless nothing has changed. */
   | { readonly kind: 'finish'; readonly limitMs: number; readonly checksCopy: boolean; readonly isNear: boolean }

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { type Outcome, type Refusal, refusal, refused } from '@idunn/kernel';
-import type { LargeFolder } from './folders/choose.ts';
+import type { LargeFolder } from '@idunn/release';
 import type { CopierAnswer } from './orders.ts';
 
 const MORE_ROOM = 'Free space on that disk or enlarge it, and try again. idunn doctor --disk shows what can be freed.';

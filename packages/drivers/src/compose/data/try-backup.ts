@@ -46,8 +46,8 @@ export async function tryProjectBackup(
       if (!judged.ok) return judged;
       const { warnings = [], ...verdict } = judged.value;
       const notes = [...manifest.flaws, ...(manifest.warnings ?? []).filter((one) => !isObstacle(one)), ...warnings];
-      const { unprotected = [], linked } = manifest.project ?? {};
-      const files = counted.value.files + (linked?.files ?? 0);
+      const { unprotected = [] } = manifest.project ?? {};
+      const files = counted.value.files + (manifest.linked?.files ?? 0);
       if (unprotected.length > 0) notes.push(`No backup holds ${unprotected.join(', ')}.`);
       return ok({ ...about, ...verdict, counts: { tables: 0, rows: 0, files }, notes });
     });
@@ -71,7 +71,7 @@ async function judge(
       reason: `The project was not started. ${target} has no release here that may run.`,
     });
   await makeDirectory(data);
-  if (manifest.project?.linked !== undefined) {
+  if (manifest.linked !== undefined) {
     // The overlay goes with the scratch directory.
     await setLowerLayer(data, dataDirectory({ root: join(file, LINKED_TREE) }));
     const unmounted = await whyNotMounted(context, { target, data });

@@ -11,7 +11,7 @@ import { copyPlacement, LABEL, type ProjectPlacement, projectDirectory } from '.
 import { containersWith } from '../run/engine-api.ts';
 import { removeResources } from '../run/resources.ts';
 import { removeContainers } from '../run/stop.ts';
-import { dropLayers } from './layers.ts';
+import { dropLayers } from './drop-layers.ts';
 
 /**
  * A copy is kept if it has at least `leastBytes`, and the disk has `freeTimes` the room free that it takes. The next

@@ -1,20 +1,18 @@
 // Gives a copy its data. The files of large folders are not copied: the copy sees links to them through an overlay.
 import { statfs } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { StateContract } from '@idunn/config';
 import { messageOf, type Outcome } from '@idunn/kernel';
-import { OWN_FILES } from '@idunn/kernel/state-files';
 import type { ReleaseProgress } from '@idunn/release';
-import { lowerLayerOf, mountLayers, removeLinks, setLowerLayer, unmountLayers } from '@idunn/stores';
-import { makeDirectory, namesIn, readIfThere } from '@idunn/system/files';
+import { mountLayers, removeLinks, setLowerLayer, unmountLayers } from '@idunn/stores';
+import { makeDirectory, readIfThere } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { FolderLinks } from '../data/folders/seen.ts';
 import { type FinishedCopy, ProjectDataCopy } from '../data/project-copy.ts';
 import { runningContainers } from '../data/thaw.ts';
 import { dataDirectory, type ProjectPlacement } from '../names.ts';
+import { LINKS_PREFIX } from './drop-layers.ts';
 
-/** Links must lie on the disk of the data, so they are in its state root. */
-const LINKS_PREFIX = `${OWN_FILES}links-`;
 /** See statfs(2). */
 const OVERLAY_MAGIC = 0x794c7630;
 
@@ -88,13 +86,3 @@ async function isSeenByDocker(context: ComposeContext, target: string, data: str
 /** Records which linked files a program has changed in place on the copy. The snapshot then copies those. */
 export const noteEditedFiles = (place: DataPlace, live: LiveData, signal: AbortSignal): Promise<void> =>
   copyOf(place, live, signal).copy.noteEdited();
-
-/** Unmounts the overlays of the copy in `directory` and of its providers, and deletes their links. */
-export async function dropLayers(directory: string): Promise<void> {
-  const providers = join(directory, 'providers');
-  for (const name of await namesIn(providers)) await dropLayers(join(providers, name));
-  const data = dataDirectory({ root: directory });
-  await unmountLayers(data);
-  const links = await lowerLayerOf(data);
-  if (links !== null && basename(links).startsWith(LINKS_PREFIX)) await removeLinks(links);
-}

@@ -50,7 +50,7 @@ class Project {
     return join(top, UPLOADS, path);
   }
 
-  write(path: string, text: string | Buffer): void {
+  write(path: string, text: string | Uint8Array): void {
     fs.mkdirSync(dirname(this.at(path)), { recursive: true });
     fs.writeFileSync(this.at(path), text);
   }
@@ -89,7 +89,7 @@ class Project {
     const unpacked = await unpackExact(file, root, state, undefined, linked);
     assert.ok(unpacked.ok, JSON.stringify(unpacked));
     const data = join(root, 'data');
-    if (unpacked.value.project?.linked) await placeLinked({ from: { backup: file }, to: data });
+    if (unpacked.value.linked) await placeLinked({ from: { backup: file }, to: data });
     return { data, warnings: unpacked.value.warnings ?? [] };
   }
 

@@ -1,5 +1,5 @@
 // Finds the linked files of a copy that is packed in parts, and gives the backup links to them.
-import { lstatSync, rmSync } from 'node:fs';
+import { lstatSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { PROJECT_STORE } from '@idunn/config';
 import type { BackupFacts } from '../../backups/manifest.ts';
@@ -9,6 +9,7 @@ import { bytesOf, encodePath, type RawPath, rawPath } from '../names.ts';
 import type { NameFilter } from '../walk.ts';
 import { editedWarnings } from './edited.ts';
 import { type LinkedPart, linkIntoBackup } from './in-backup.ts';
+import { removeLinks } from './layers.ts';
 import { factsOf, fileOf, hasOtherContent, type LinkedDirectory, type LinkedFile, linkedIn } from './linked-file.ts';
 import { type LinkRules, linkableFiles } from './rules.ts';
 
@@ -33,12 +34,12 @@ export interface PackedLinks {
  * A snapshot's index says which files are linked. Data that a restore has set aside has none, and needs the rules.
  * Either lies directly in the state root.
  */
-export function packLinks({ root, file, facts, links }: LinkingOrders): PackedLinks {
+export async function packLinks({ root, file, facts, links }: LinkingOrders): Promise<PackedLinks> {
   const top = indexIn(root);
   const directories = top === undefined ? linkableIn(root, links) : [...linkedIn(top)];
   const linked = directories.length === 0 ? null : linkIntoBackup(root, file, directories);
   if (linked === null) {
-    rmSync(join(file, LINKED_TREE), { recursive: true, force: true });
+    await removeLinks(join(file, LINKED_TREE));
     return {
       linked,
       facts: { ...facts, flaws: [...facts.flaws, ...editedWarnings([...editedIn(root, directories)])] },
@@ -46,9 +47,8 @@ export function packLinks({ root, file, facts, links }: LinkingOrders): PackedLi
   }
   const byPath = new Map(directories.map(({ path, files }) => [DATA + path, files]));
   const namesIn: NameFilter = (path, names) => names.filter((name) => byPath.get(path)?.has(name) !== true);
-  const { project = { images: {}, unprotected: [], frozenMs: null } } = facts;
   const shared = { files: linked.files, bytes: linked.bytes, root: dirname(root) };
-  return { linked, namesIn, facts: { ...facts, project: { ...project, linked: shared } } };
+  return { linked, namesIn, facts: { ...facts, linked: shared } };
 }
 
 function linkableIn(root: string, rules: LinkRules | undefined): readonly LinkedDirectory[] {

@@ -34,8 +34,8 @@ export interface PlaceOrders {
  * Whether a backup's linked files may become the live ones again. Only the data that they were linked from may get
  * them, because two services must never share a file.
  */
-export function mayLinkBack({ project }: BackupManifest, backup: string, state: StateContract): boolean {
-  if (project?.linked?.root !== state.root || state.project?.links?.large === false) return false;
+export function mayLinkBack({ linked }: BackupManifest, backup: string, state: StateContract): boolean {
+  if (linked?.root !== state.root || state.folderLinks?.large === false) return false;
   return statSync(backup).dev === statSync(state.root, { throwIfNoEntry: false })?.dev;
 }
 

@@ -1,6 +1,6 @@
 // Decides which folders of a project's data are linked, from the binding and from what earlier copies have seen. Pure.
 import { PROJECT_STORE, type StateContract } from '@idunn/config';
-import type { ProjectStatus } from '@idunn/release';
+import type { LargeFolder } from '@idunn/release';
 import { PROJECT_NAMES } from '@idunn/stores';
 import { type LinkRules, type RawPath, rawPath, readable } from '@idunn/stores/exact';
 import { z } from 'zod';
@@ -19,8 +19,7 @@ export const seenSchema = z.object({
   isClone: z.boolean().default(false),
 });
 export type SeenFolders = z.infer<typeof seenSchema>;
-export type LinkSettings = NonNullable<StateContract['project']>['links'];
-export type LargeFolder = NonNullable<ProjectStatus['largeFolders']>[number];
+export type LinkSettings = StateContract['folderLinks'];
 
 const isAt = (folder: RawPath, path: RawPath): boolean => `${path}/`.startsWith(`${folder}/`);
 

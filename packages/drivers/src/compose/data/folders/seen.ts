@@ -3,23 +3,16 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { PROJECT_STORE, type StateContract } from '@idunn/config';
 import { parseJsonOrNull, replaceFile, Turns } from '@idunn/kernel';
+import type { LargeFolder } from '@idunn/release';
 import { PROJECT_AREAS, PROJECT_NAMES } from '@idunn/stores';
 import { type RawPath, rawPath } from '@idunn/stores/exact';
 import { makeDirectory, namesIn, readIfThere } from '@idunn/system/files';
 import type { ComposeContext } from '../../context.ts';
 import { projectDirectory } from '../../names.ts';
-import {
-  describeFolders,
-  type LargeFolder,
-  nameOf,
-  rulesOf,
-  type SeenFolders,
-  seenSchema,
-  withEdited,
-} from './choose.ts';
+import { describeFolders, nameOf, rulesOf, type SeenFolders, seenSchema, withEdited } from './choose.ts';
 import type { FoundFolders, LinkingOrders } from './survey.ts';
 
-type Linked = Pick<StateContract, 'root' | 'project'>;
+type Linked = Pick<StateContract, 'root' | 'folderLinks'>;
 
 const turns = new Turns();
 
@@ -32,7 +25,7 @@ export async function readSeen(context: ComposeContext, target: string): Promise
 }
 
 export const largeFoldersOf = async (context: ComposeContext, target: string, state: Linked): Promise<LargeFolder[]> =>
-  describeFolders(state.project?.links, await readSeen(context, target));
+  describeFolders(state.folderLinks, await readSeen(context, target));
 
 /** The links of one copy of a project's data. It remembers what its steps find, even if a full disk loses the file. */
 export class FolderLinks {
@@ -50,7 +43,7 @@ export class FolderLinks {
   /** Returns `undefined` unless Idunn runs as root. Nobody else may link others' files, or mount an overlay. */
   async orders(): Promise<LinkingOrders | undefined> {
     if (process.getuid?.() !== 0) return undefined;
-    const [settings, stored] = [this.#state.project?.links, await readSeen(this.#context, this.#target)];
+    const [settings, stored] = [this.#state.folderLinks, await readSeen(this.#context, this.#target)];
     const seen = { ...stored, large: [...new Set([...stored.large, ...this.#large])] };
     const rules = rulesOf(settings, seen);
     const isOpen = (folder: RawPath): boolean => !seen.large.includes(folder) && !rules.copied.includes(folder);
@@ -66,7 +59,7 @@ export class FolderLinks {
       const before = await readSeen(context, target);
       const grown = { ...before, ...measured, large: [...new Set([...before.large, ...large])] };
       // An edit of the live file leaves its clones as they are.
-      const seen = withEdited(this.#state.project?.links, grown, grown.isClone ? [] : edited);
+      const seen = withEdited(this.#state.folderLinks, grown, grown.isClone ? [] : edited);
       if (isDeepStrictEqual(seen, before)) return;
       const [first, ...more] = seen.edited.filter((path) => !before.edited.includes(path));
       if (first !== undefined) {
