@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { constants, copyFileSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { constants, copyFileSync, cpSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
-import { dirname, join, relative } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { rolldown } from 'rolldown';
 import { buildPage, PAGE } from './build-page.mjs';
@@ -25,9 +25,17 @@ export async function bundleCommand() {
   writeFileSync(join(directory, 'licences.txt'), licencesOf([...new Set([...bundled, node])]));
 }
 
-/** `up` and `status` share the command's first file, because each further file delays their start. */
+/**
+ * `up` and `status` share the command's first file, because each further file delays their start. The second has what
+ * each `up` of a Compose project needs besides. Both get compiled code.
+ */
 const EVERYDAY = {
-  codeSplitting: { groups: [{ name: 'everyday', test: /\/cli\/dist\/(?:index|deploy\/up|status\/status)\.js$/ }] },
+  codeSplitting: {
+    groups: [
+      { name: 'everyday', test: /\/cli\/dist\/(?:index|deploy\/up|status\/status)\.js$/, priority: 1 },
+      { name: 'project-up', test: /\/cli\/dist\/project\/outside\/compare\.js$/ },
+    ],
+  },
 };
 
 /**
@@ -64,9 +72,11 @@ async function bundleCli(dir) {
   const names = { entryFileNames: 'command.js', chunkFileNames: '[name]-[hash].js' };
   const chunks = { dir, format: 'cjs', strict: true, dynamicImportInCjs: false, ...names, ...EVERYDAY };
   const modules = await bundle(builtFile('cli/index'), '.', chunks, { define: { 'import.meta': 'importMeta' } });
-  const everyday = readdirSync(dir).find((name) => /^everyday-.*\.js$/.test(name));
   const node = join(packageRoot(nodePackage(), ROOT), 'bin/node');
-  execFileSync(node, [script('compile-chunk'), join(dir, everyday)], { env: {} });
+  for (const { name } of EVERYDAY.codeSplitting.groups) {
+    const [chunk] = globSync(`${name}-*.js`, { cwd: dir });
+    execFileSync(node, [script('compile-chunk'), join(dir, chunk)], { env: {} });
+  }
   return modules;
 }
 
@@ -81,7 +91,9 @@ const packagesIn = (modules) => modules.flatMap((id) => /^\/.*\/node_modules\/(?
 export async function bundleAgent(directory) {
   const manifests = writeManifests(directory, '@idunn/agent', await sourcesVersion());
   const modules = await bundlePrograms(directory, AGENT_PROGRAMS);
-  const files = [...manifests, ...AGENT_PROGRAMS.map((program) => placeOf(builtFile(program)))];
+  const places = AGENT_PROGRAMS.map((program) => placeOf(builtFile(program)));
+  const chunks = places.flatMap((place) => globSync(place.replace(/\.js$/, '.*.js'), { cwd: directory }).toSorted());
+  const files = [...manifests, ...places, ...chunks];
   cpSync(join(ROOT, 'packages/agent/folder'), join(directory, 'agent'), { recursive: true });
   writeFileSync(join(directory, 'agent/files.json'), JSON.stringify(files));
   const terms = [readFileSync(join(ROOT, 'LICENSE'), 'utf8'), licencesOf(new Set(packagesIn(modules)))];
@@ -110,18 +122,32 @@ const builtFile = (program) => join(ROOT, 'packages', `${program.replace('/', '/
  * use. Those get files of their own, which no upgrade takes away: a daemon runs from its fleet's copy of the package.
  * The entry stays apart from what it imports. It awaits the start, so a chunk that imported it would wait for ever.
  */
-const inChunks = (entry, place) => ({
+const inChunks = (entry, place, name) => ({
   dir: dirname(place),
   chunkFileNames: '[name]-[hash].js',
-  codeSplitting: { groups: [{ name: 'daemon', tags: ['$initial'], test: (id) => id !== entry }] },
+  codeSplitting: { groups: [{ name, tags: ['$initial'], test: (id) => id !== entry }] },
 });
+
+/**
+ * Each deployment starts these programs, also while visitors wait. Most of their text is for seldom cases, which they
+ * import on use. In a single file, Node would parse it at each start.
+ */
+const WITH_SELDOM_CODE = ['drivers/compose/data/data-copier', 'drivers/compose/data/freeze-guard'];
+
+/** The chunks of `NAME.js` are `NAME.*.js` beside it, which is how the agent's list finds them. */
+function outputOf(program, place) {
+  const entry = builtFile(program);
+  if (program === 'daemon/main') return inChunks(entry, place, 'daemon');
+  if (!WITH_SELDOM_CODE.includes(program)) return { file: place, codeSplitting: false };
+  return { ...inChunks(entry, place, 'start'), chunkFileNames: `${basename(program)}.[name]-[hash].js` };
+}
 
 /** One after the other: all at once, they take over 2 GiB. Answers the modules that went into them. */
 async function bundlePrograms(directory, programs) {
   const modules = [];
-  for (const file of programs.map(builtFile)) {
-    const place = madePlace(directory, file);
-    const output = file === builtFile('daemon/main') ? inChunks(file, place) : { file: place, codeSplitting: false };
+  for (const program of programs) {
+    const file = builtFile(program);
+    const output = outputOf(program, madePlace(directory, file));
     modules.push(...(await bundle(file, dirname(placeOf(file)), output)));
   }
   return modules;

@@ -25,6 +25,8 @@ export interface PassCost {
 
 /** Passes go on while each is clearly shorter than the one before. */
 export function needsAnotherPass(durationsMs: readonly number[]): boolean {
+  // Only a second pass can find that nothing changes. That spares the copy its last step, and so a process.
+  if (durationsMs.length === 1) return true;
   const [last = Number.POSITIVE_INFINITY, before = Number.POSITIVE_INFINITY] = durationsMs.toReversed();
   return durationsMs.length < PASSES_LIMIT && last > SHORT_PASS_MS && last <= before * 0.7;
 }

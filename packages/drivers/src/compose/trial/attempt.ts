@@ -9,7 +9,15 @@ import type { DataCopy } from '../ports.ts';
 import { clearCopy, type IsolatedCopy } from './copy.ts';
 import { copyLiveData, noteEditedFiles } from './layers.ts';
 import { withDependencies, withoutServices } from './services.ts';
-import { type CopyStart, isolated, type NotStarted, type StartedCopy, startIsolated, yieldCopy } from './start.ts';
+import {
+  type CopyStart,
+  createNetworks,
+  isolated,
+  type NotStarted,
+  type StartedCopy,
+  startIsolated,
+  yieldCopy,
+} from './start.ts';
 import { type DataFingerprints, fingerprintsOf } from './written.ts';
 
 export interface FreshStart extends StartedCopy {
@@ -89,7 +97,9 @@ export function attempt<T>(
     if (!cleared.ok) return cleared;
     const beganMs = context.clock.monotonicMs();
     const countBefore = start.countsData ? beginCounts({ context, project: start.project, state, signal }) : undefined;
-    const data = await copyLiveData(copy, start, signal);
+    const copying = copyLiveData(copy, start, signal);
+    await Promise.allSettled([copying, createNetworks(copy, start)]);
+    const data = await copying;
     copy.size = data.ok ? data.value : undefined;
     if (!data.ok) return data;
     await using afterwards = new AsyncDisposableStack();

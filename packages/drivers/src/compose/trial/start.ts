@@ -7,6 +7,8 @@ import { kernelFile } from '@idunn/system';
 import { LABEL } from '../names.ts';
 import type { RunnableProject, StartOrders, StartReport } from '../ports.ts';
 import { inspectContainer } from '../run/engine-api.ts';
+import { ensureResources } from '../run/resources.ts';
+import { mapValues } from '../run/services.ts';
 import { startProject } from '../run/start.ts';
 import type { IsolatedCopy } from './copy.ts';
 import { diagnose } from './diagnosis.ts';
@@ -72,6 +74,17 @@ export async function isolated(
     model: isolateModel(model, { fleet: context.fleet, placement, hasNetwork, standIns }),
     ...(owner && { sharesOn: owner }),
   };
+}
+
+/**
+ * Creates the copy's networks ahead of its start, because they need no data. The start creates what is missing, so it
+ * also reports any failure.
+ */
+export async function createNetworks({ context, placement }: IsolatedCopy, start: CopyStart): Promise<void> {
+  const { services, networks = {} } = withoutServices(start.project.model, [...start.leftOut.keys()]);
+  const unmounted = { services: mapValues(services, (service) => ({ ...service, volumes: [] })), networks };
+  const isolation = { fleet: context.fleet, placement, hasNetwork: start.hasNetwork, standIns: new Map() };
+  await ensureResources(context, isolateModel(unmounted, isolation), placement).catch(() => undefined);
 }
 
 /**

@@ -24,6 +24,7 @@ async function startDocker(t: TestContext, least: string, most: string) {
     served: [] as string[],
     info: {},
     exit: 0,
+    pings: 0,
   };
   const serve = async (request: IncomingMessage, answer: ServerResponse): Promise<void> => {
     const [, version = docker.most, path] = /^(?:\/v([\d.]+))?([^?]*)/.exec(request.url ?? '') ?? [];
@@ -33,7 +34,8 @@ async function startDocker(t: TestContext, least: string, most: string) {
       const message = `client version ${version} is too ${version < docker.least ? 'old' : 'new'}.`;
       return void answer.writeHead(400).end(JSON.stringify({ message }));
     }
-    if (path !== '/_ping') docker.served.push(`${version} ${path} ${body}`.trim());
+    if (path === '/_ping') docker.pings++;
+    else docker.served.push(`${version} ${path} ${body}`.trim());
     const answers: Record<string, unknown> = {
       info: { SecurityOptions: docker.SecurityOptions, ...docker.info },
       build: { aux: { ID: 'sha256:1' } },
@@ -59,6 +61,17 @@ test('each call speaks a version that the engine has, also right after an upgrad
   assert.equal((await tryContainers(docker.socket)).kind, 'usable');
   assert.deepEqual(docker.served.slice(0, 3), ['1.41 /containers/json', '1.44 /build context', '1.44 /info']);
   assert.match(docker.served.join(), /idunn-probe-[\w-]+\/start/);
+});
+
+test('a read reuses the version, and is sent again if the engine was replaced by one without it', async (t) => {
+  const docker = await startDocker(t, '1.12', '1.41');
+  const engine = new ContainerEngine(docker.socket);
+  await engine.list({});
+  await engine.list({});
+  assert.equal(docker.pings, 1);
+  Object.assign(docker, { least: '1.44', most: '1.52' });
+  assert.deepEqual(await engine.list({}), ok([]));
+  assert.equal(docker.served.at(-1), '1.44 /containers/json');
 });
 
 test('an engine that shares no version with Idunn is refused with what to change', async (t) => {

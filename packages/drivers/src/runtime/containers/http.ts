@@ -11,6 +11,10 @@ const TOO_OLD = /client version (\S+) is too old/;
 const TOO_NEW = /client version \S+ is too new/;
 /** The idle timeout of a call that has no abort signal. */
 const SILENCE_MS = 60_000;
+/** The status with which an engine refuses an API version. */
+const BAD_REQUEST = 400;
+
+let lastNegotiated: { readonly socket: string; readonly version: string } | undefined;
 
 export interface Call {
   readonly method: 'GET' | 'POST' | 'DELETE';
@@ -32,7 +36,7 @@ export async function call<T>(
   read: (answer: IncomingMessage) => Promise<T>,
 ): Promise<Outcome<T>> {
   try {
-    const answer = await send(socket, { ...apiCall, path: `/v${await versionFor(socket, apiCall)}${apiCall.path}` });
+    const answer = await sendWithVersion(socket, apiCall);
     const { statusCode = 0 } = answer;
     if (statusCode < 300 || apiCall.allow?.includes(statusCode) === true) return ok(await read(answer));
     const errorBody = await textOf(answer);
@@ -45,9 +49,21 @@ export async function call<T>(
 }
 
 /**
- * Negotiates the API version before every call. A package upgrade can replace the container engine at any time, and a
- * streamed body cannot be sent again.
+ * A package upgrade can replace the container engine at any time. So each call that changes something negotiates the
+ * API version first. A read means the same in both versions and can be sent again, so it first tries the last one.
  */
+async function sendWithVersion(socket: string, apiCall: Call): Promise<IncomingMessage> {
+  const sendAs = (version: string) => send(socket, { ...apiCall, path: `/v${version}${apiCall.path}` });
+  if (apiCall.method === 'GET' && lastNegotiated?.socket === socket) {
+    const answer = await sendAs(lastNegotiated.version);
+    if (answer.statusCode !== BAD_REQUEST) return answer;
+    answer.resume();
+  }
+  const version = await versionFor(socket, apiCall);
+  lastNegotiated = { socket, version };
+  return sendAs(version);
+}
+
 async function versionFor(socket: string, { signal }: Call): Promise<string> {
   const { headers } = (await send(socket, { method: 'GET', path: '/_ping', ...(signal && { signal }) })).resume();
   const [major = 0, minor = 0] = String(headers['api-version']).split('.').map(Number);
