@@ -99,7 +99,8 @@ async function readBeginning(body: Readable): Promise<Buffer> {
 /** Carries a WebSocket. Its messages pass unchanged. */
 export function proxyUpgrade(request: IncomingMessage, browser: Duplex, head: Buffer, passage: CopyPassage): void {
   const outgoing = ask(request, passage, { connection: 'Upgrade', upgrade: request.headers.upgrade });
-  browser.on('close', () => passage.socket.destroy());
+  const abandon = (): void => void passage.socket.destroy();
+  browser.on('close', abandon);
   outgoing.on('error', () => browser.destroy());
   outgoing.on('response', ({ statusCode }) =>
     browser.end(`HTTP/1.1 ${statusCode} Refused\r\nconnection: close\r\n\r\n`),
@@ -110,6 +111,9 @@ export function proxyUpgrade(request: IncomingMessage, browser: Duplex, head: Bu
     browser.write(['HTTP/1.1 101 Switching Protocols', ...lines, '', ''].join('\r\n'), 'latin1');
     if (appHead.length > 0) browser.write(appHead);
     if (head.length > 0) app.write(head);
+    // A side that has closed may still have bytes on the way to it or from it. Only a failure ends both at once.
+    browser.off('close', abandon);
+    app.allowHalfOpen = true;
     pipeline(browser, app, browser, () => {});
   });
   outgoing.end();

@@ -4,8 +4,10 @@ import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { type AddressInfo, connect, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
+import type { Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
 import { redisProgram, startEmptyRedis } from '../../rehearsal/start/empty-redis.ts';
 import { withStandIns } from '../../rehearsal/start/stand-ins.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
@@ -62,6 +64,30 @@ test('a request and an upgrade reach a route under its domain and prefix', async
   const client = connect(at);
   client.write('GET /live HTTP/1.1\r\nHost: web\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n');
   assert.equal(await text(client), 'shop.test/api/live websocket');
+});
+
+test('an upgraded connection loses no byte in either direction if the route closes first', async (t) => {
+  const message = Buffer.alloc(8_000_000);
+  /** A slow reader leaves the last bytes waiting in the relay. */
+  async function readSlowly(socket: Duplex): Promise<number> {
+    let bytes = 0;
+    for await (const chunk of socket.iterator({ destroyOnReturn: false })) {
+      bytes += chunk.length;
+      await pause(1);
+    }
+    return bytes;
+  }
+  const route = createServer();
+  const at = await listen(t, throughRoute(await listen(t, route), { domain: 'shop.test', prefix: '', tls: false }));
+  const client = connect({ ...at, allowHalfOpen: true });
+  t.after(() => void client.destroy());
+  client.write('GET /live HTTP/1.1\r\nHost: web\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n');
+  const [, app] = (await once(route, 'upgrade')) as [unknown, Duplex];
+  t.after(() => void app.destroy());
+  app.end(message);
+  assert.equal(await readSlowly(client), message.length);
+  client.end(message);
+  assert.equal(await readSlowly(app), message.length);
 });
 
 test('a Redis that cannot protect its directory gets no CONFIG', async () => {

@@ -26,6 +26,8 @@ export function throughRoute(
       ([name, all]) => `${name}: ${all.join(', ')}\r\n`,
     );
     const server = createConnection();
+    // A socket that closed as soon as the route ends would cut off what is still on the way.
+    server.allowHalfOpen = true;
     server.write(
       Buffer.concat([Buffer.from(`${method} ${prefix}${url} HTTP/1.1\r\n${lines.join('')}\r\n`, 'latin1'), head]),
     );
