@@ -1,4 +1,5 @@
 // Groups raw history entries into happenings: one summary for each deployment, job run, incident or other event.
+import { restoreSourceOf } from '@idunn/kernel/messages';
 import type { HistoryEntryAnswer } from '@idunn/schemas';
 import { runEnd, short } from './format.ts';
 
@@ -220,6 +221,9 @@ const STARTING: ReadonlySet<string> = new Set(['up', 'rollback', 'restart', 'arr
 /** Outcomes that name the commit which keeps serving, not the one that was tried. */
 const UNDONE: ReadonlySet<string> = new Set(['aborted', 'cancelled', 'expired', 'rolled-back']);
 
+/** The only path that a request restores, if it names one. */
+const restoredPathIn = (request: unknown): string | undefined => restoreSourceOf(text(objectIn(request)['file'])).path;
+
 function summarizeTransaction(entries: Entries): Summary {
   const { request, cause, afterRestore, outOfMemory, transaction: id } = bodyOf(entries[0]);
   const transaction = text(id);
@@ -239,6 +243,7 @@ function summarizeTransaction(entries: Entries): Summary {
     what: words(
       kind === 'up' || kind === 'replicate' ? 'deploy' : kind,
       STARTING.has(kind) ? commit + carried : text(objectIn(request)['replicas']),
+      restoredPathIn(request) ?? '',
     ),
     outcome: 'outcome' in end ? withCode(text(end['outcome']), codeIn(end)) : phase === '' ? 'queued' : `in ${phase}`,
     transaction,

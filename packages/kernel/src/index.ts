@@ -151,7 +151,7 @@ export { pause, unless, within } from './waiting.ts';
 
 // Aliases for the names that were released.
 
-export { fileWithPath, type RestoreSource, restoreSourceOf } from './restore-source.ts';
+export { fileWithPath, type RestoreSource, restoreSourceOf } from './messages/restore-source.ts';
 export {
   DATABASE_KINDS,
   DATABASES,

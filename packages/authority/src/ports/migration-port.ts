@@ -162,7 +162,7 @@ export interface MigrationPort {
   /** The pages of `inspect`. An older daemon calls this, and an older agent has only this. */
   replay?(change: ReplayChange, signal: AbortSignal): Promise<Outcome<readonly ReplayedPage[]>>;
   /** Takes a backup and verifies it. A repeat returns the same backup, and never backs up a state that has changed. */
-  backUp(grant: MigrationGrant, signal: AbortSignal): Promise<Outcome<MigrationBackup>>;
+  backUp(grant: MigrationGrant, signal: AbortSignal, progress?: ReleaseProgress): Promise<Outcome<MigrationBackup>>;
   /** Runs the migrations, or sets the state aside for a fresh root. A repeat returns the first run's result. */
   run(grant: MigrationGrant, signal: AbortSignal): Promise<Outcome<MigrationEnd>>;
   /** Revokes the grant and stops its processes. `absent`: the grant was never used, and now never will be. */

@@ -34,7 +34,12 @@ export function upCommand(idunn: Command, environment: Environment, finish: Fini
           'if data is gone or was recovered to an earlier time: accept what is there now',
         ).conflicts('at'),
       )
-      .addOption(new Option('--without-undo', 'migrate although a failure could not be undone').conflicts('at'))
+      .addOption(
+        new Option(
+          '--without-undo',
+          'deploy although a failure could not be undone, as when a snapshot has no room',
+        ).conflicts('at'),
+      )
       .addOption(
         new Option('--deploy-anyway', 'go on this time, whatever the rehearsal finds on the copy').conflicts('at'),
       )

@@ -4,6 +4,7 @@ import { stripVTControlCharacters } from 'node:util';
 import type { HistoryEntryAnswer } from '@idunn/client';
 import { happeningsOf } from '@idunn/client/happenings';
 import { openFailureIn, timelineOf, withoutIds } from '@idunn/client/timeline';
+import { fileWithPath } from '@idunn/kernel';
 import { run } from '../run.ts';
 import { stage } from '../testing/stage.ts';
 
@@ -134,6 +135,15 @@ test('scheduled runs that differ only in their duration are one line', () => {
     ),
     ['job sweep|schedule|failed after 30 ms (exit 3)|', 'job sweep|schedule|succeeded after 40 ms (2 times)|'],
   );
+});
+
+test('a restore of one path names it', () => {
+  const restore = (file: string): string[] =>
+    lines(['command.accepted', { transaction: 'a', request: { kind: 'restore', file } }]);
+  assert.deepEqual(restore(fileWithPath('/b/one.tar', 'uploads/für mich')), [
+    'restore uploads/für mich|login:ada|queued|',
+  ]);
+  assert.deepEqual(restore('/b/one.tar'), ['restore|login:ada|queued|']);
 });
 
 test('the start after a restore does not read like a crash', () => {

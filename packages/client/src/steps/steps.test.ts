@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EventAnswer, TransactionAnswer } from '@idunn/schemas';
-import { stepsOf, visitorsOf } from './steps.ts';
+import { copyUnderWay, stepsOf, visitorsOf } from './steps.ts';
 
 const at = (ms: number): string => new Date(ms).toISOString();
 const LOG = ['the rehearsal on a copy of the state', 'real requests on a copy'].map(
@@ -55,4 +55,10 @@ test('a reused build gets no tick, and a passed trial shows no refused connectio
   const [build, trial] = stepsOf(tx, [...LOG, ...lines]);
   assert.deepEqual([build?.state, trial?.state, trial?.output], ['not run', 'passed', []]);
   assert.equal(stepsOf(tx, [line(101, 'install', 'npm ci')], true)[0]?.state, 'passed');
+});
+
+test('a copy is under way until anything else happens', () => {
+  const copying = line(1, 'progress', 'copying the data, 7 MiB so far');
+  assert.equal(copyUnderWay([...LOG, copying]), 'copying the data, 7 MiB so far');
+  assert.equal(copyUnderWay([copying, line(2, 'trial', 'sending real requests')]), null);
 });

@@ -1,4 +1,4 @@
-import { MARKS, startsWithMark } from '@idunn/kernel/messages';
+import { COPY_STEP, MARKS, startsWithMark } from '@idunn/kernel/messages';
 import type { EventAnswer, TransactionAnswer } from '@idunn/schemas';
 import { findingRows, SKIPPED_COMMAND } from '../database-text.ts';
 import {
@@ -139,3 +139,9 @@ export const warningsOf = ({ phases, result }: TransactionAnswer): string[] => [
   ...notesOf(phases).flatMap(({ note, isWarning }) => (isWarning ? note : [])),
   ...(result?.warnings ?? []),
 ];
+
+/** How far the copy is that a running transaction makes. Any later event means that the copy has ended. */
+export function copyUnderWay(log: readonly EventAnswer[]): string | null {
+  const last = log.at(-1);
+  return last?.event === 'progress' && last.step === COPY_STEP ? last.text : null;
+}

@@ -1,5 +1,6 @@
 // Joins the drivers of a host into one. Each call goes to the driver of its service.
 import { absent, type Evidence, seen } from '@idunn/kernel';
+import { withCopyProgress } from '@idunn/kernel/helper';
 import type { DriverChoice, DriverUpkeep, DriverWorkload, LinuxServiceDriver, ServiceDriver } from './port.ts';
 
 /**
@@ -22,7 +23,8 @@ function workloadOf({ all, ofPlan, ofRecord }: DriverChoice<ServiceDriver>): Dri
   return {
     mint: (request) => ofPlan(request).workload.mint(request),
     start: (request) => ofPlan(request).workload.start(request),
-    rehearse: (request, ...rest) => ofPlan(request).workload.rehearse(request, ...rest),
+    rehearse: (request, signal, progress) =>
+      withCopyProgress(progress, () => ofPlan(request).workload.rehearse(request, signal, progress)),
     strayDatabases: (request, activation) => ofPlan(request).workload.strayDatabases(request, activation),
     observe: (handle, release) => ofRecord(handle).workload.observe(handle, release),
     confirm: (handle, release) => ofRecord(handle).workload.confirm(handle, release),
@@ -77,10 +79,11 @@ export const dispatchLinuxDrivers = ({
 }: DriverChoice<LinuxServiceDriver>): LinuxServiceDriver => ({
   exec: { start: (orders) => ofPlan(orders).exec.start(orders) },
   migration: {
-    rehearse: (change, ...rest) => ofPlan(change.plan).migration.rehearse(change, ...rest),
+    rehearse: (change, signal, progress) =>
+      withCopyProgress(progress, () => ofPlan(change.plan).migration.rehearse(change, signal, progress)),
     inspect: (change, signal) => ofPlan(change.plan).migration.inspect(change, signal),
     replay: (change, signal) => ofPlan(change.plan).migration.replay(change, signal),
-    backUp: (grant, signal) => ofPlan(grant.plan).migration.backUp(grant, signal),
+    backUp: (grant, ...rest) => ofPlan(grant.plan).migration.backUp(grant, ...rest),
     run: (grant, signal) => ofPlan(grant.plan).migration.run(grant, signal),
     revoke: (grant) => ofPlan(grant.plan).migration.revoke(grant),
     isUnchanged: (grant) => ofPlan(grant.plan).migration.isUnchanged(grant),

@@ -2,6 +2,7 @@
 import type { MigrationGrant } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
 import { type Digest, messageOf, type Outcome, restoreSourceOf } from '@idunn/kernel';
+import { withCopyProgress } from '@idunn/kernel/helper';
 import type { SqliteLease, StorePort } from '@idunn/stores';
 import { directoryFinder, type OpenedBackups } from '../backups/backups.ts';
 import type { LinuxServiceDriver } from '../drivers/port.ts';
@@ -67,7 +68,9 @@ export function openProjectData(
     },
     inspect: (change, signal) => load().then(({ driver, context }) => driver.inspectProject(context, change, signal)),
     replay: (change, signal) => load().then(({ driver, context }) => driver.replayProject(context, change, signal)),
-    backUp: async (grant, signal) => (await load()).snapshots.backUp(grant, signal),
+    // The pause does not wait for a measurement: the copier measures only a first copy, and the snapshot is prepared.
+    backUp: (grant, signal, progress) =>
+      withCopyProgress(progress, async () => (await load()).snapshots.backUp(grant, signal)),
     run: async (grant, signal) => (isFreshRoot(grant) ? files : (await load()).snapshots).run(grant, signal),
     revoke: async (grant) => (isFreshRoot(grant) ? files : (await load()).snapshots).revoke(grant),
     isUnchanged: async (grant) => (await load()).snapshots.isUnchanged(grant),

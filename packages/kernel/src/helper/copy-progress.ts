@@ -1,9 +1,6 @@
 // Carries the progress of long copies to the caller that waits for them, past the layers in between.
 import { AsyncLocalStorage } from 'node:async_hooks';
 
-/** The step of a note about a copy. It tells such notes from the others of a call to an agent. */
-export const COPY_STEP = 'progress';
-
 export type CopyListener = (note: { readonly step: string; readonly text: string }) => void;
 
 const listeners = new AsyncLocalStorage<CopyListener>();

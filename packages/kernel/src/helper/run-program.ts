@@ -1,10 +1,11 @@
 import { fileURLToPath } from 'node:url';
 import type { Timers } from '../clock.ts';
 import { parseJsonOrNull } from '../json.ts';
+import { COPY_STEP } from '../messages/codes.ts';
 import { runToEnd } from '../programs/run.ts';
 import { backgroundWork, noteKill } from './background.ts';
 import { PROGRESS_MARK, PROGRESS_VARIABLE } from './copy-meter.ts';
-import { COPY_STEP, copyListener } from './copy-progress.ts';
+import { copyListener } from './copy-progress.ts';
 import { workTimers } from './time-limit.ts';
 
 /** The default timeout. */

@@ -53,3 +53,6 @@ export interface AnyRefusal {
 
 /** The `detail` of a refusal with this subcode. */
 export const subcode = (name: Subcode): { subcode: Subcode } => ({ subcode: name });
+
+/** The step of a note about how far a long copy is. It tells such notes from the others of a deployment. */
+export const COPY_STEP = 'progress';

@@ -1,4 +1,4 @@
-export { type Subcode, subcode, type WaitCode, type WaitFacts } from './codes.ts';
+export { COPY_STEP, type Subcode, subcode, type WaitCode, type WaitFacts } from './codes.ts';
 export { missingVariablesOf, subcodeOf, unknownNameOf, waitFacts } from './facts.ts';
 export {
   advisesBindingChange,
@@ -17,4 +17,5 @@ export {
   startsWithMark,
   withoutPrinted,
 } from './released-wording.ts';
+export { restoreSourceOf } from './restore-source.ts';
 export { CHECKS, checkOfReplica, withoutReplica } from './verify-checks.ts';

@@ -1,6 +1,7 @@
 import { MachineSilent } from '@idunn/authority';
 import { type Json, type Refusal, refusal, refused, unknown } from '@idunn/kernel';
-import { COPY_STEP, copyListener, isAwaited } from '@idunn/kernel/helper';
+import { copyListener, isAwaited } from '@idunn/kernel/helper';
+import { COPY_STEP } from '@idunn/kernel/messages';
 import type { ReleaseProgress } from '@idunn/release';
 import { z } from 'zod';
 import type { Caller } from '../connection.ts';
@@ -39,7 +40,7 @@ export function stubOf<Port extends keyof CarriedPorts>(
       if (why !== null && needed.length > 0) return answerFor(row, why);
     }
 
-    const onCopy = copyListener();
+    const onCopy = copyListener() ?? listener;
     const progress = (notes: Json): void => {
       for (const note of notesSchema.safeParse(notes).data ?? []) (note.step === COPY_STEP ? onCopy : listener)?.(note);
     };

@@ -63,7 +63,7 @@ export async function migration(
     ...(upgrades && { upgrades }),
   };
 
-  if (effect.kind === 'back-up') return port.backUp({ ...grant, ...effect.version }, signal);
+  if (effect.kind === 'back-up') return port.backUp({ ...grant, ...effect.version }, signal, context.progress);
   if (effect.kind === 'migrate') {
     const { incumbent: old } = effect;
     const incumbent = old && { plan: await livePlanOf(context, old), release: old.release };

@@ -38,9 +38,9 @@ export function withBackupSettings(
   });
   const migration = (port: MigrationPort): MigrationPort => ({
     rehearse: (change, ...rest) => port.rehearse(withRoot(change), ...rest),
-    async backUp(grant, signal) {
+    async backUp(grant, ...rest) {
       const servedRelease = await keeper.projectRelease(grant.plan);
-      const taken = await port.backUp(withRoot({ ...grant, ...(servedRelease && { servedRelease }) }), signal);
+      const taken = await port.backUp(withRoot({ ...grant, ...(servedRelease && { servedRelease }) }), ...rest);
       if (!taken.ok) return taken;
       // Record the backup before returning. The engine never repeats this call, so a later crash would lose the entry.
       const { undo: _, ...backup } = taken.value;

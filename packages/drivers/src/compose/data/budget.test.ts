@@ -4,7 +4,14 @@ import { needsAnotherPass, planFreeze } from './budget.ts';
 
 test('passes end once one is short, or no shorter than the last', () => {
   assert.deepEqual([[150], [9_000], [9_000, 900]].map(needsAnotherPass), [true, true, true]);
-  assert.deepEqual([[900, 850], [900, 150], [9e4, 9e3, 3e3, 900, 400]].map(needsAnotherPass), [false, false, false]);
+  assert.deepEqual(
+    [
+      [900, 850],
+      [900, 150],
+      [9e4, 9e3, 3e3, 900, 400],
+    ].map(needsAnotherPass),
+    [false, false, false],
+  );
 });
 
 test('only a large server that breaks the budget copies itself', () => {

@@ -1,6 +1,14 @@
 import type { RefusalAnswer, TransactionAnswer, WaitNoteAnswer } from '@idunn/client';
 import { mayHaveRun, UNMANAGED_DATA } from '@idunn/client/database-words';
-import { type DeploymentStep, likelyCause, ordinaryWait, stepsOf, visitorsOf, warningsOf } from '@idunn/client/steps';
+import {
+  copyUnderWay,
+  type DeploymentStep,
+  likelyCause,
+  ordinaryWait,
+  stepsOf,
+  visitorsOf,
+  warningsOf,
+} from '@idunn/client/steps';
 import { nameOfActor, operationTitle, withoutIds } from '@idunn/client/timeline';
 import { errorLineOf, outputIn, remedyFor, withoutOutput } from '@idunn/client/words';
 import { stepWords } from '@idunn/schemas/traits';
@@ -46,6 +54,7 @@ export function Deployment({ id, isAlone, isExplained, isOfSettings, children, d
   const { override } = Object(result?.refusal?.detail) as { override?: { ref?: string; noCache?: true } };
   const advice = override ? STOPPED_ADVICE : adviceFor(result?.refusal?.code ?? '', remedy);
   const doing = waitingOn && ordinaryWait(waitingOn);
+  const copying = result === null ? copyUnderWay(log) : null;
   const spared: DeploymentStep[] = visitors?.isSpared
     ? [{ name: 'switch', state: 'not run', facts: ['not reached'], output: [] }]
     : [];
@@ -77,6 +86,7 @@ export function Deployment({ id, isAlone, isExplained, isOfSettings, children, d
       {steps.length > 0 && (
         <Steps tx={tx} mayReadLogs={mayOperate(session, target)} steps={[...steps, ...spared]} doing={doing} />
       )}
+      {copying !== null && <p className="muted sentence">{copying}</p>}
       {tx.kind === 'deploy' && <Report id={tx.id} phase={result?.outcome ?? tx.phase} />}
       {tx.phase === 'queued' && !result && <p className="muted">It waits for its turn.</p>}
       {waitingOn && doing === null && <Wait wait={waitingOn} target={target} />}
