@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { enterComposeHost } from './lib/compose-host.ts';
 import { GUESTBOOK_COMPOSE, liveGuestbook, shown } from './lib/guestbook.ts';
+import { until } from './lib/until.ts';
 
 const skip = await enterComposeHost();
 
@@ -51,15 +52,14 @@ async function slowCopies(signal: AbortSignal): Promise<void> {
 
 test('the rehearsal’s copy, the snapshot and the undo each tell how far they are', { skip }, async (t) => {
   const project = await liveGuestbook(t, websiteUnless('[ -e /entries/migrated ]'));
-  await project.must(
-    'exec',
-    'guestbook',
-    'sidecar',
-    '--',
-    'sh',
-    '-c',
-    'head -c 125829120 /dev/urandom > /entries/large',
+  // The first backup would bring the large file into the snapshot, and leave the deployment nothing to copy.
+  await until(
+    () => project.must('backup', 'guestbook', '--list'),
+    (listed) => /UTC +scheduled/.test(listed),
+    { againMs: 500 },
   );
+  const fill = `head -c ${120 * 1_024 ** 2} /dev/urandom > /entries/large`;
+  await project.must('exec', 'guestbook', 'sidecar', '--', 'sh', '-c', fill);
   await project.commit({ 'compose.yaml': MIGRATING, ...websiteUnless("grep -q '^eth0.00000000' /proc/net/route") });
   const done = new AbortController();
   const [{ out }] = await Promise.all([
@@ -73,10 +73,10 @@ test('the rehearsal’s copy, the snapshot and the undo each tell how far they a
     assert.ok(first !== -1 && last !== -1, out);
     return events.slice(first, last).join('\n');
   };
-  const [preparing, failed] = [/preparing the snapshot/, /"phase":"(?:aborting|returning)"/];
+  const [preparing, started] = [/preparing the snapshot/, /"phase":"write-lease-granted"/];
   const timeLeft = /copying the data, \d+ % of 12\d MiB, about .* left/;
   assert.match(between(/"step":"trial"/, preparing), timeLeft);
-  assert.match(between(preparing, failed), /copying the data, \d+ (?:%|MiB)/);
-  assert.match(between(failed, /"event":"outcome"/), timeLeft);
+  assert.match(between(preparing, started), /copying the data, \d+ MiB so far/);
+  assert.match(between(started, /"event":"outcome"/), timeLeft);
   assert.equal(await shown(project), 'one: first');
 });

@@ -221,9 +221,6 @@ const STARTING: ReadonlySet<string> = new Set(['up', 'rollback', 'restart', 'arr
 /** Outcomes that name the commit which keeps serving, not the one that was tried. */
 const UNDONE: ReadonlySet<string> = new Set(['aborted', 'cancelled', 'expired', 'rolled-back']);
 
-/** The only path that a request restores, if it names one. */
-const restoredPathIn = (request: unknown): string | undefined => restoreSourceOf(text(objectIn(request)['file'])).path;
-
 function summarizeTransaction(entries: Entries): Summary {
   const { request, cause, afterRestore, outOfMemory, transaction: id } = bodyOf(entries[0]);
   const transaction = text(id);
@@ -243,7 +240,7 @@ function summarizeTransaction(entries: Entries): Summary {
     what: words(
       kind === 'up' || kind === 'replicate' ? 'deploy' : kind,
       STARTING.has(kind) ? commit + carried : text(objectIn(request)['replicas']),
-      restoredPathIn(request) ?? '',
+      restoreSourceOf(text(objectIn(request)['file'])).path ?? '',
     ),
     outcome: 'outcome' in end ? withCode(text(end['outcome']), codeIn(end)) : phase === '' ? 'queued' : `in ${phase}`,
     transaction,

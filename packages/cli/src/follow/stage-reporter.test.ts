@@ -100,14 +100,6 @@ test('a rollback builds nothing, and says so by leaving the stage out', async (t
   assert.match(after(), /^Rolling back shop\n {2}✔ start .*\n {2}✔ switch .*\n✔ shop is rolled back and live at d{7} /);
 });
 
-test('the copy of an undo shows its progress during the cleanup', async (t) => {
-  const { phase, tell, after } = await terminal(t);
-  for (const name of ['planned', 'sealed', 'write-lease-granted']) phase(name);
-  phase('aborting', 'candidate-exited');
-  tell({ event: 'progress', step: 'progress', text: 'copying the data, 25 % of 4.0 GiB, about 30 s left' });
-  assert.match(after(), /clean up\n {4}progress: copying the data, 25 % of 4.0 GiB, about 30 s left$/);
-});
-
 test('a failure names its stage, its cause and the next command', async (t) => {
   const { phase, after, end } = await terminal(t);
   for (const name of ['planned', 'materialized', 'sealed']) phase(name);

@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import { isNotable, type PassedStage, passedStages, STAGE_WIDTH } from '@idunn/client/steps';
 import { shownStep } from '@idunn/client/words';
-import { COPY_STEP, isCachedStep } from '@idunn/kernel/messages';
+import { isCachedStep } from '@idunn/kernel/messages';
 import type { Environment } from '../edge/environment.ts';
 import { abridged, plural, span, stageText } from '../render/format.ts';
 import { printable } from '../render/print.ts';
@@ -88,9 +88,7 @@ function currentLines(progress: TransactionProgress, nowMs: number, frame: numbe
   const time = nowMs - sinceMs < 1_000 ? '' : span(nowMs - sinceMs);
   const head = `  ${style.bold(`${spinner[frame % spinner.length]} ${pad(name, STAGE_WIDTH)}`)}  ${time}`.trimEnd();
 
-  // An undo copies the data back during the cleanup.
-  const copy = progress.step?.step === COPY_STEP ? progress.step : undefined;
-  const step = isCleaningUp || rollout !== undefined ? copy : stage?.step;
+  const step = isCleaningUp || rollout !== undefined ? undefined : stage?.step;
   const stepLines = step === undefined ? [] : [`    ${style.dim(stepText(step))}`];
   // Omit the wait during a snapshot step's rehearsal, which reports its own steps and may not migrate anything.
   const isSnapshotRehearsal = stageHistory.trial !== undefined && stage?.name === 'rehearsal';

@@ -144,6 +144,14 @@ test('a restore of one path names it', () => {
     'restore uploads/für mich|login:ada|queued|',
   ]);
   assert.deepEqual(restore('/b/one.tar'), ['restore|login:ada|queued|']);
+
+  const request = { kind: 'restore', file: fileWithPath('/b/one.tar', 'uploads/a') };
+  const entries = entriesOf([
+    ['command.accepted', { transaction: 'a', request }],
+    ['transaction.outcome', { transaction: 'a', outcome: 'done', refusal: null, requests: { measured: false } }],
+  ]);
+  const [shown] = timelineOf({ entries }, 'notes');
+  assert.deepEqual([shown?.title, shown?.detail], ['Restored a backup (only uploads/a)', 'from one.tar']);
 });
 
 test('the start after a restore does not read like a crash', () => {

@@ -59,6 +59,6 @@ test('a reused build gets no tick, and a passed trial shows no refused connectio
 
 test('a copy is under way until anything else happens', () => {
   const copying = line(1, 'progress', 'copying the data, 7 MiB so far');
-  assert.equal(copyUnderWay([...LOG, copying]), 'copying the data, 7 MiB so far');
-  assert.equal(copyUnderWay([copying, line(2, 'trial', 'sending real requests')]), null);
+  assert.equal(copyUnderWay([line(0, 'trial', 'copying the data'), copying]), 'copying the data, 7 MiB so far');
+  assert.equal(copyUnderWay([line(2, 'trial', 'sending real requests'), copying]), null);
 });

@@ -142,6 +142,7 @@ export const warningsOf = ({ phases, result }: TransactionAnswer): string[] => [
 
 /** How far the copy is that a running transaction makes. Any later event means that the copy has ended. */
 export function copyUnderWay(log: readonly EventAnswer[]): string | null {
-  const last = log.at(-1);
+  // A stored log is not in the order of time.
+  const last = log.toSorted((one, other) => Date.parse(one.at) - Date.parse(other.at)).at(-1);
   return last?.event === 'progress' && last.step === COPY_STEP ? last.text : null;
 }

@@ -1,4 +1,5 @@
 // Turns history entries into the titles and details that the timeline shows.
+import { restoreSourceOf } from '@idunn/kernel/messages';
 import type { HistoryEntryAnswer, TransactionResultAnswer } from '@idunn/schemas';
 import { abridged, bytes, errorLineOf, hasInternalTerm, incidentTitle, plural, span, withoutIds } from '../format.ts';
 import { bodyOf, type Happening, isWithdrawal, objectIn, text } from '../happenings.ts';
@@ -216,8 +217,11 @@ function describeOperation(first: HistoryEntryAnswer, group: readonly HistoryEnt
 
   const isOfSettings =
     kind === 'up' && !noCache && !artifacts && !newState && !images && bodies.some((body) => body['isLive'] === true);
+  const source = restoreSourceOf(text(file));
+  const { title, tone } = operationTitle(isOfSettings ? 'settings' : text(kind), result);
   const heading = {
-    ...operationTitle(isOfSettings ? 'settings' : text(kind), result),
+    title: source.path === undefined ? title : `${title} (only ${source.path})`,
+    tone,
     operation: text(kind),
     commit,
     isOfSettings,
@@ -234,7 +238,7 @@ function describeOperation(first: HistoryEntryAnswer, group: readonly HistoryEnt
   const replayFailures = replay?.failed ? `, of which ${replay.failed} failed` : '';
 
   const facts = [
-    file !== undefined && `from ${text(file).split('/').at(-1)}`,
+    file !== undefined && `from ${source.file.split('/').at(-1)}`,
     replicas !== undefined && `to ${plural(Number(replicas), 'replica')}`,
     replay && `rehearsed with ${plural(replay.tried, 'real request')}${replayFailures}`,
     held + failed > 0 && `at the switch ${replay ? held : plural(held, 'request')} waited, ${failed || 'none'} failed`,
