@@ -84,7 +84,7 @@ export async function createNetworks({ context, placement }: IsolatedCopy, start
   const { services, networks = {} } = withoutServices(start.project.model, [...start.leftOut.keys()]);
   const unmounted = { services: mapValues(services, (service) => ({ ...service, volumes: [] })), networks };
   const isolation = { fleet: context.fleet, placement, hasNetwork: start.hasNetwork, standIns: new Map() };
-  await ensureResources(context, isolateModel(unmounted, isolation), placement).catch(() => undefined);
+  await ensureResources(context, isolateModel(unmounted, isolation), placement);
 }
 
 /**
