@@ -96,7 +96,7 @@ test('a set-up with age switches to restic, and both kinds of backup restore', {
   await writeFile(join(uploads, 'later'), 'after the switch');
   assert.match(await must('offsite', 'init', ...access, '--format', 'restic'), /"0 \* \* \* \*" \(UTC\) with restic/);
   const { source } = await until(list, (offsite) => offsite.backups.filter(({ snapshot }) => snapshot).length === 2);
-  assert.match(await must('backup', 'notes', '--try'), /fetched, decrypted, and identical/);
+  assert.match(await must('backup', 'notes', '--try'), /restic read all .* back, and every hash matches/);
   assert.match(await fails('offsite', 'init', ...access, '--key', join(safe, 'other')), /A new key needs a new URL/);
 
   const guide = await readFile(join(import.meta.dirname, '../../docs/guides/offsite.md'), 'utf8');
@@ -207,4 +207,27 @@ test('a folder gets only the changes, and Idunn copes with what goes wrong there
     assert.match(await fails('offsite', 'fetch', 'notes', '--key', key, '--to', to), /could not be fetched/);
     assert.deepEqual(await readdir(to), []);
   });
+});
+
+const NO_MOUNTS = process.geteuid?.() !== 0 && 'a small disk needs root';
+
+test('a full destination is pruned, and then takes backups again', { skip: NO_RESTIC || NO_MOUNTS }, async (t) => {
+  const folder = await mkdtemp('/tmp/restic-full-');
+  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=64m', 'tmpfs', folder]);
+  t.after(() => void execFileSync('sh', ['-c', 'umount --lazy "$0" && rmdir "$0"', folder]));
+  const { must, fails, list, key, uploads } = await liveSite(t);
+  await must('offsite', 'init', folder, '--key', key);
+  await must('offsite', 'backup');
+  await writeFile(join(uploads, 'film'), randomBytes(24 * 2 ** 20));
+  await must('offsite', 'backup');
+  await rm(join(uploads, 'film'));
+  await must('offsite', 'backup');
+
+  // Retention drops the backup with the film in this way, and somebody else takes the last byte.
+  const dropped = (await list()).backups.find(({ bytes }) => bytes > 24 * 2 ** 20) ?? assert.fail();
+  await rm(join(folder, dropped.object));
+  await assert.rejects(writeFile(join(folder, 'other'), Buffer.alloc(64 * 2 ** 20)), { code: 'ENOSPC' });
+  assert.match(await fails('offsite', 'backup'), /no space left/);
+  await must('offsite', 'backup');
+  assert.ok(existsSync(join(folder, dropped.source, 'room-for-pruning')));
 });

@@ -257,6 +257,8 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     initOffsite: call('initOffsite'),
     /** Backs up every target and the fleet. Resolves once everything is in the bucket. */
     backUpOffsite: call('backUpOffsite'),
+    /** The same, with lines of progress before the result. */
+    followOffsiteBackup: (body: CallRequest<'followOffsiteBackup'>) => stream('followOffsiteBackup', { body }),
     /** Adds an app with its parts, secrets and commits from another fleet's backup, and starts nothing. */
     importService: call('importService'),
     /** A build that is sealed in the fleet or was imported. */

@@ -134,7 +134,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
   });
   const attending = attendWatched(workload, attendant, (text) => log('attendant', text));
   const plainBackups = openBackups(options, lease, servers, inBackground, importOf);
-  const projectData = openProjectData(projects, options, plainBackups, lease);
+  const projectData = openProjectData(projects, options, plainBackups, lease, projectBuilds.keepImages);
   const { assemble, driver: backup, backups, restore, withCopy } = plainBackups;
   const migrations = linux && openMigration(options, linux, { backup, lease, release, servers, inBackground });
   const watched = watchProjects(projects, options);

@@ -4,6 +4,7 @@ import { backup } from './backup.ts';
 import { backupFile, pathInBackup } from './backup-file.ts';
 import { reasonShape } from './command.ts';
 import { instant, problem } from './common.ts';
+import { offsite } from './offsite.ts';
 
 /** The most entries in one answer. */
 const CONTENTS_LIMIT = 5_000;
@@ -86,6 +87,7 @@ export const followBackupRequest = z.strictObject({
 export const copyProgress = z.object({ schema: z.literal('idunn.copy-progress/v1'), text: z.string() });
 
 export const backupEvent = z.discriminatedUnion('schema', [copyProgress, backup, problem]);
+export const offsiteBackupEvent = z.discriminatedUnion('schema', [copyProgress, offsite, problem]);
 export const backupContentsEvent = z.discriminatedUnion('schema', [copyProgress, backupContents, problem]);
 export const copyFromBackupEvent = z.discriminatedUnion('schema', [copyProgress, copiedFromBackup, problem]);
 

@@ -196,6 +196,8 @@ export interface MaintenanceOrders {
       readonly backup: StoredBackup;
       /** The one service that is restored. Its files stay until `endService`. */
       readonly service?: string;
+      /** The service is restored on this machine, so a project may be answered as a directory of plain files. */
+      readonly isForThisMachine?: true;
     };
     answer: string;
   };

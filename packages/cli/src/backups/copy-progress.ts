@@ -8,6 +8,16 @@ type Problem = { readonly schema: 'idunn.refusal/v1'; readonly refusal: RefusalA
 /** Progress is only for a terminal, because cron would mail it. */
 export const showsProgress = ({ environment, json }: Context): boolean => !json && environment.err.terminal;
 
+/** Shows in one line the progress that `work` reports. */
+export async function withProgressLine<T>(
+  context: Context,
+  work: (onProgress: (text: string) => void) => Promise<T>,
+): Promise<T> {
+  if (!showsProgress(context)) return work(() => {});
+  const area = liveArea(context.environment.err);
+  return work((text) => area.draw([`  ${printable(text)}`])).finally(() => area.draw([]));
+}
+
 /** Waits for the result of a call that copies data, and meanwhile shows its progress in one line. */
 export async function awaitCopy<Event extends { readonly schema: string }>(
   context: Context,

@@ -1,6 +1,9 @@
 import { resolve } from 'node:path';
+import type { Answer, Offsite } from '@idunn/client';
 import { maintain } from '@idunn/install/system';
-import { type CommonOptions, openContext, refuse, show } from '../context.ts';
+import { subcodeOf } from '@idunn/kernel/messages';
+import { awaitCopy, showsProgress, withProgressLine } from '../backups/copy-progress.ts';
+import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { reasonIn } from '../region/members.ts';
 import { readKeyFile } from './key-file.ts';
@@ -18,9 +21,17 @@ export async function offsiteBackup(
 ): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
-  const { client, json, style } = opened.value;
+  const { json, style } = opened.value;
   if (!json && environment.err.terminal) environment.err.write('Backing up and uploading…\n');
-  return show(opened.value, client.backUpOffsite(reasonIn(options)), (value) => renderUploaded(value, style));
+  return show(opened.value, requestUpload(opened.value, reasonIn(options)), (value) => renderUploaded(value, style));
+}
+
+async function requestUpload(context: Context, request: { readonly reason?: string }): Promise<Answer<Offsite>> {
+  const { client } = context;
+  if (!showsProgress(context)) return client.backUpOffsite(request);
+  const uploaded = await awaitCopy(context, client.followOffsiteBackup(request));
+  // An older daemon uploads without progress.
+  return !uploaded.ok && subcodeOf(uploaded.refusal) === 'unknown-route' ? client.backUpOffsite(request) : uploaded;
 }
 
 /** `idunn offsite fetch BACKUP --key FILE`: works with or without a daemon. */
@@ -35,5 +46,6 @@ export async function offsiteFetch(
   const keyFile = await readKeyFile(resolve(environment.directory, options.key));
   if (!keyFile.ok) return refuse(environment, json, keyFile.refusal);
   const request = { name, keys: keyFile.value.keys, directory: resolve(environment.directory, options.to ?? '.') };
-  return show(opened.value, maintain(located.directory, 'fetch', request), (value) => renderFetched(value, style));
+  const fetched = withProgressLine(opened.value, (report) => maintain(located.directory, 'fetch', request, report));
+  return show(opened.value, fetched, (value) => renderFetched(value, style));
 }

@@ -4,6 +4,7 @@ import { hostname } from 'node:os';
 import { type Answer, answered, declined, type FoundService, type Status, type TargetStatus } from '@idunn/client';
 import { maintain } from '@idunn/install/system';
 import { pause } from '@idunn/kernel';
+import { withProgressLine } from '../backups/copy-progress.ts';
 import type { Context } from '../context.ts';
 import { EXIT } from '../exit.ts';
 import { grantOnMachine } from '../machines/grant.ts';
@@ -55,7 +56,9 @@ export async function restoreInFleet(
   const files: Record<string, string> = {};
   for (const backup of backups) {
     if (!json) environment.out.write(`Fetching ${backup.name}…\n`);
-    const file = await maintain(fleet, 'fetchForRecovery', { bucket, keys, service, backup });
+    const file = await withProgressLine(context, (report) =>
+      maintain(fleet, 'fetchForRecovery', { bucket, keys, service, backup }, report),
+    );
     if (!file.ok) return file;
     files[backup.subject] = file.value;
   }

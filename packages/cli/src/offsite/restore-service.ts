@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { type Answer, answered, declined, FLEET_FILE, type FoundService, type ImportedService } from '@idunn/client';
 import { exists, maintain } from '@idunn/install/system';
+import { withProgressLine } from '../backups/copy-progress.ts';
 import { type Context, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
@@ -96,7 +97,10 @@ async function fromOtherFleet(
     await resumeUploads(context, access, found.fleet.snapshot !== undefined);
 
   const results = await bringBack(context, planned.value, {
-    fetch: (backup) => maintain(fleet, 'fetchForRecovery', { bucket, keys, service, backup }),
+    fetch: (backup) =>
+      withProgressLine(context, (report) =>
+        maintain(fleet, 'fetchForRecovery', { bucket, keys, service, backup, isForThisMachine: true }, report),
+      ),
     prepareServer: (target) => setUpAgain(context, target, socketDirectory === undefined ? {} : { socketDirectory }),
   });
   const code = printRestore(context, source, results);

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { type Answer, declined, type FleetRecovery, type NamedBucket } from '@idunn/client';
 import { maintain, systemdRuns } from '@idunn/install/system';
+import { withProgressLine } from '../backups/copy-progress.ts';
 import { refuse, serverOf } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
@@ -106,7 +107,10 @@ async function restoreWholeFleet(
   interrupts.defer(environment.onInterrupt(() => environment.endInterrupted()));
   await resumeUploads(opened.value, access);
   const results = await bringBack(opened.value, targets, {
-    fetch: (backup) => maintain(directory, 'fetchForRecovery', { ...access, backup }),
+    fetch: (backup) =>
+      withProgressLine(opened.value, (report) =>
+        maintain(directory, 'fetchForRecovery', { ...access, backup, isForThisMachine: true }, report),
+      ),
     prepareServer: (target) =>
       setUpAgain(opened.value, target, socketDirectory === undefined ? {} : { socketDirectory }),
   });

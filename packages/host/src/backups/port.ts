@@ -85,7 +85,14 @@ export type WithStateCopy = <T>(
   signal: AbortSignal,
   use: CopyReader<T>,
 ) => Promise<Outcome<T>>;
-export type CopyReader<T> = (directory: string, facts: BackupFacts, signal: AbortSignal) => Promise<Outcome<T>>;
+
+/** `further` are the paths in `directory` that belong in an off-site backup besides the data. */
+export type CopyReader<T> = (
+  directory: string,
+  facts: BackupFacts,
+  signal: AbortSignal,
+  further?: readonly string[],
+) => Promise<Outcome<T>>;
 
 /** Makes a backup from stores that the caller fetches. It replaces a file of the same `name` at the location. */
 export type AssembleBackup = (

@@ -1,10 +1,12 @@
 // The snapshots, backups and restores of Compose projects.
+import { once } from 'node:events';
 import type { MigrationGrant } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
 import { type Digest, messageOf, type Outcome, restoreSourceOf } from '@idunn/kernel';
 import { withCopyProgress } from '@idunn/kernel/helper';
 import type { SqliteLease, StorePort } from '@idunn/stores';
 import { directoryFinder, type OpenedBackups } from '../backups/backups.ts';
+import type { WithStateCopy } from '../backups/port.ts';
 import type { LinuxServiceDriver } from '../drivers/port.ts';
 import type { HostOptions } from '../options.ts';
 import type { Projects } from './projects.ts';
@@ -32,6 +34,7 @@ export function openProjectData(
   { directories, timers, warn }: Pick<HostOptions, 'directories' | 'timers' | 'warn'>,
   { driver: backup, takeFrom, withCopyFrom }: OpenedBackups,
   lease: SqliteLease,
+  keepImages: () => Promise<void>,
 ): ProjectData {
   const report = (error: unknown): void => warn('compose', messageOf(error));
   async function open() {
@@ -102,12 +105,21 @@ export function openProjectData(
     discard: async (transaction) => packLater(transaction),
   });
 
+  const withCopy: WithStateCopy = ({ release, ...request }, signal, use) =>
+    withCopyFrom(storeOf(release))(request, signal, async (directory, facts, stop) => {
+      const { driver, context } = await load();
+      if (!(await driver.hasBuiltImages(context, release)) && !stop.aborted)
+        await Promise.race([keepImages().catch(report), once(stop, 'abort')]);
+      const copy = { release, revision: facts.revision, directory };
+      return driver.withBuiltImages(context, copy, (paths) => use(directory, facts, stop, paths));
+    });
+
   return {
     driver: (files) => ({
       migration: migrationOf(files.migration),
       looks: { run: (...request) => load().then(({ driver, context }) => driver.lookAtProject(context, ...request)) },
       backups: backupsOf(files.backups),
-      withCopy: ({ release, ...request }, ...rest) => withCopyFrom(storeOf(release))(request, ...rest),
+      withCopy,
       trials: {
         tryOut: (request, signal) =>
           load().then(({ driver, store }) => driver.tryProjectBackup(store, request, signal)),

@@ -13,6 +13,8 @@ export interface ProjectBuilds {
   readonly images: Pick<ProjectImages, 'archive' | 'load'>;
   /** Removes unused images and copies new ones, in the background. */
   tidy(): void;
+  /** Resolves once the images that no registry has are copied into Idunn's store, as far as that is possible. */
+  readonly keepImages: () => Promise<void>;
   close(): Promise<void>;
 }
 
@@ -66,6 +68,7 @@ export function createProjectBuilds({ directories, warn }: HostOptions, projects
       load: async (...request) => (await open()).load(...request),
     },
     tidy,
+    keepImages: async () => (await open()).updateStore(),
     close: async () => (await opening)?.close(),
   };
 }

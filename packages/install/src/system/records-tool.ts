@@ -1,5 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import type { Answer, MaintenanceOrders } from '@idunn/client';
+import { withoutProgress } from '@idunn/kernel/helper';
 import { runToEnd } from '@idunn/kernel/programs';
 import { decline } from './decline.ts';
 
@@ -8,11 +9,16 @@ export async function maintain<Kind extends keyof MaintenanceOrders>(
   directory: string,
   kind: Kind,
   ask: MaintenanceOrders[Kind]['ask'],
+  onProgress?: (text: string) => void,
 ): Promise<Answer<MaintenanceOrders[Kind]['answer']>> {
   const program = fileURLToPath(import.meta.resolve('@idunn/daemon/maintenance'));
-  const { stdout, stderr } = await runToEnd(process.execPath, ['--no-warnings', ...process.execArgv, program], {
+  let stderr = '';
+  const { stdout } = await runToEnd(process.execPath, ['--no-warnings', ...process.execArgv, program], {
     input: JSON.stringify({ kind, directory, ask }),
     limitBytes: Number.POSITIVE_INFINITY,
+    onStderr(text) {
+      stderr = withoutProgress(stderr + text, onProgress);
+    },
   });
   if (stdout.endsWith('\n')) return JSON.parse(stdout) as Answer<MaintenanceOrders[Kind]['answer']>;
   const detail = { lastOutput: stderr.trimEnd().split('\n').slice(-20) };

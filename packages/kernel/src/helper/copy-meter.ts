@@ -32,7 +32,7 @@ function spanText(ms: number): string {
 }
 
 /** The time left follows from the average speed so far. Without a total, or beyond it, only the amount is known. */
-function progressText(doneBytes: number, totalBytes: number | null, tookMs: number): string {
+export function progressText(doneBytes: number, totalBytes: number | null, tookMs: number): string {
   if (totalBytes === null || doneBytes > totalBytes) return `${sizeText(doneBytes)} so far`;
   const leftMs = (tookMs * (totalBytes - doneBytes)) / doneBytes;
   return `${Math.floor((100 * doneBytes) / totalBytes)} % of ${sizeText(totalBytes)}, about ${spanText(leftMs)} left`;

@@ -10,7 +10,7 @@ export {
 export { boundedLog, type EventLogFile } from './bounded-log.ts';
 export { installedBuild } from './build.ts';
 export { ownBundles } from './bundles.ts';
-export { type CopyMeter, copyMeter, sizeText } from './copy-meter.ts';
+export { type CopyMeter, copyMeter, PROGRESS_MARK, progressText, sizeText } from './copy-meter.ts';
 export * from './copy-progress.ts';
 export { type CpuSample, CpuWaitMeter, sampleCpu, threadsOf } from './cpu-wait.ts';
 export * from './descriptors.ts';

@@ -29,6 +29,13 @@ export interface Failed {
   readonly because: string;
 }
 
+/** Passes the whole lines of progress in a program's standard error to `onProgress`, and returns the rest. */
+export const withoutProgress = (output: string, onProgress?: (text: string) => void): string =>
+  output.replaceAll(PROGRESS_LINE, (_, line: string) => {
+    onProgress?.(line);
+    return '';
+  });
+
 /**
  * Runs one of Idunn's helper programs with JSON input and output. Disk and process failures are returned, not thrown.
  */
@@ -53,10 +60,7 @@ export async function runProgram<Answer>(program: URL, orders: object, context: 
       answer = (answer + text).slice(0, answerLimit);
     },
     onStderr(text) {
-      const others = (errors + text).replaceAll(PROGRESS_LINE, (_, line: string) => {
-        listener?.({ step: COPY_STEP, text: line });
-        return '';
-      });
+      const others = withoutProgress(errors + text, (line) => listener?.({ step: COPY_STEP, text: line }));
       errors = others.slice(-OUTPUT_LIMIT);
     },
   });

@@ -40,6 +40,8 @@ export interface ProjectStep extends SourceHistory {
   readonly launch: LaunchContract;
   /** After a restore, the data there may hold images that no registry has. */
   readonly stateRoot?: string;
+  /** A restore may also bring the images that were built from this commit. */
+  readonly commit?: string;
   /** The release that served last. `isSameCode` is true if it has this build's code version. */
   readonly served?: { readonly release: Digest; readonly pinnedTags: readonly string[]; readonly isSameCode: boolean };
 }

@@ -126,7 +126,7 @@ async function projectStep(ports: StepsContext, plan: AnyPlan, stage: StageId): 
     pinnedTags: Object.keys(registryPinsOf(last.plan)),
     isSameCode: codeVersionOfPlan(last.plan) === codeVersionOfPlan(plan),
   };
-  const state = 'state' in plan && plan.state && { stateRoot: plan.state.root };
+  const state = 'state' in plan && plan.state && { stateRoot: plan.state.root, commit: plan.source.commit };
   return { target, launch, ...state, ...(served && { served }), ...historyOf(ports, plan, stage) };
 }
 

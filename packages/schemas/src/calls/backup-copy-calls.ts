@@ -6,6 +6,13 @@ const AT = '/v1/targets/:target/backups';
 /** The calls about backups that stream: their bytes, or the progress of a copy. */
 export const backupCopies = {
   followBackup: post(`${AT}/take`, 'Take a backup, with progress', 'followBackupRequest', 'backupEvent', LINES),
+  followOffsiteBackup: post(
+    '/v1/offsite/backups/take',
+    'Back up and upload everything, with progress',
+    'offsiteBackupRequest',
+    'offsiteBackupEvent',
+    LINES,
+  ),
   browseBackup: post(`${AT}/contents`, 'What a backup holds', 'backupContentsRequest', 'backupContentsEvent', LINES),
   copyFromBackup: post(
     `${AT}/copy`,

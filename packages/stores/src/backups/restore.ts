@@ -12,6 +12,7 @@ import { INCOMING, isRestoredBy, isRestoring, replacedIn } from '../sqlite-lease
 import type { ServerRestore } from '../store/server-port.ts';
 import { serverFor } from '../store/stores.ts';
 import { backupAt, fileNameOf } from './directory.ts';
+import { isFetched, takeFetched } from './fetched.ts';
 import { whyImmovable } from './obstacles.ts';
 import { inParts, sharedIn } from './parts/layout.ts';
 import { holdsAllParts } from './parts/shared.ts';
@@ -115,6 +116,7 @@ export class Restorer {
     if (!fenced.ok) return fenced;
     // Move the new stores first, so that the backup of the old state cannot use up the space that was checked.
     await carry(unpackedIn(this.#deps.scratch, id), join(state.root, INCOMING), id);
+    if (isFetched(request.file, state)) await takeFetched(request.file, state, join(state.root, INCOMING, 'new'));
     const completed = await this.#addLinked(request, join(state.root, INCOMING, 'new', PROJECT_STORE.path), signal);
     if (!completed.ok) return completed;
     // If the old state cannot be backed up, as when it is damaged, its files and its database are kept as they are.

@@ -1,3 +1,4 @@
+import { mkdir } from 'node:fs/promises';
 import type { ReplaceRequest, RestoreRequest, VerifiedBackup } from '@idunn/authority';
 import type { Plan, StateContract } from '@idunn/config';
 import { catalogue, type Outcome, ok, refusal, refused, SERVER_STORE_KINDS, SERVERS } from '@idunn/kernel';
@@ -6,10 +7,11 @@ import { writeRows } from '../store/root.ts';
 import type { ServerRestore } from '../store/server-port.ts';
 import { serverFor, storesFor } from '../store/stores.ts';
 import type { BackupDeps } from './copy-state.ts';
+import { isFetched, verifyFetched } from './fetched.ts';
 import { type BackupManifest, migrationFacts, pulledImages } from './manifest.ts';
 import { whyImmovable } from './obstacles.ts';
 import { restoresOnly, stateOf } from './stores.ts';
-import { unpackedIn, verifyBackup } from './verify.ts';
+import { unpackedIn, type VerifyRequest, verifyBackup } from './verify.ts';
 
 /**
  * For a server's own snapshot file, returns how to make a state of it in a new directory. `null` for any other file.
@@ -88,9 +90,9 @@ export class RestoreStaging {
     // A missing root is created after the backup has been verified.
     const immovable = isThere(state.root) ? whyImmovable(state) : null;
     if (immovable !== null) return refused(immovable);
-    const verified = await verifyBackup(scratch, { id, file, state, fromService, linked: 'link-back' }, signal);
+    const verified = await this.#verified({ id, file, state, fromService, linked: 'link-back' }, signal);
     if (!verified.ok) return verified;
-    const { manifest } = verified.value;
+    const manifest = verified.value;
     const { digest, takenAt, stateSchema, epoch, revision, unverified, warnings } = manifest;
     this.#waiting.set(id, { plan, digest, manifest });
     if (signal.aborted) await this.discard(id);
@@ -141,6 +143,18 @@ export class RestoreStaging {
   async sweep(state: StateContract): Promise<void> {
     const isAwaited = [...this.#waiting.values()].some(({ plan }) => plan.state?.stateId === state.stateId);
     if (!isAwaited) await serverFor(this.#deps.servers, state)?.sweep(state);
+  }
+
+  /** Fetched files stay on the state's disk until the exchange, so their scratch directory gets only the lease rows. */
+  async #verified(request: VerifyRequest, signal: AbortSignal): Promise<Outcome<BackupManifest>> {
+    const [{ scratch }, { id, file, state, fromService }] = [this.#deps, request];
+    if (!isFetched(file, state)) {
+      const verified = await verifyBackup(scratch, request, signal);
+      return verified.ok ? ok(verified.value.manifest) : verified;
+    }
+    const manifest = await verifyFetched(file, state, fromService);
+    if (manifest.ok) await scratch.begin(id).then(() => mkdir(unpackedIn(scratch, id), { mode: 0o700 }));
+    return manifest;
   }
 
   /** Sessions are checked first, so that a restore that waits for one does not unpack the backup at each attempt. */

@@ -16,6 +16,7 @@ import {
 import { dirname, join } from 'node:path';
 import type { StateContract } from '@idunn/config';
 import { freeBytesAtSync, isErrno, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { sizeText } from '@idunn/kernel/helper';
 import { CopyFindings, isEncrypted } from '@idunn/kernel/state-files';
 import { RESTING } from '@idunn/system/user/id-range';
 import { leaseCarriers } from '@idunn/system/user/lease-carriers';
@@ -114,8 +115,12 @@ export function whyNoRoom({ contentBytes, holeBytes = 0 }: BackupManifest, to: s
   const freeBytes = freeBytesAtSync(to);
   const bytes = contentBytes - holeBytes;
   if (bytes + RESERVE_BYTES <= freeBytes) return null;
-  const reason = `The backup holds ${bytes} bytes; ${freeBytes} are free in ${dirname(to)}.`;
-  return refusal('backup-no-space', reason);
+  const needs = `${sizeText(bytes + RESERVE_BYTES)} in ${dirname(to)}`;
+  const reason = `To be unpacked, the backup needs ${needs}; ${sizeText(freeBytes)} are free.`;
+  const remedy =
+    'Make room on that disk: idunn doctor --disk shows what can be freed. ' +
+    'idunn restore --path needs room only for one volume, folder or file.';
+  return refusal('backup-no-space', reason, { remedy });
 }
 
 /** Finds a store that is not of its declared kind or is reached through a link. */

@@ -58,6 +58,10 @@ export function backupRoutes(
     return isSession(request) ? initFromPage(parts.domains.context, offsite, { body, by }) : offsite.init(body);
   });
   serve('importService', {}, async ({ body, by }) => offsite?.importService(body, await by()) ?? NOT_CONFIGURED);
+  serve('followOffsiteBackup', {}, async ({ by, signal, reply }) => {
+    const requester = await by();
+    return answerWithCopyProgress(reply, async () => offsite?.backUp(requester, signal) ?? NOT_CONFIGURED);
+  });
   serve('backUpOffsite', {}, async ({ by, signal, request }) => {
     // Leaving the page must not cancel this, or a new bucket would get only the older backups.
     return offsite?.backUp(await by(), isSession(request) ? undefined : signal) ?? NOT_CONFIGURED;

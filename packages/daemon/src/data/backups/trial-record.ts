@@ -69,7 +69,8 @@ export async function trialsByFile(
 export function isTrialOwed(record: TrialRecord | undefined, takenMs: number, everyDays: number): boolean {
   if (everyDays === 0 || record === undefined) return everyDays > 0;
   const { last } = record;
-  const isWhole = hasPassed(last) && (last.offsite?.outcome ?? 'identical') === 'identical';
+  // Without room for the local backup, only the off-site copy is read. An early repeat would just download it again.
+  const isWhole = last.offsite === undefined ? hasPassed(last) : last.offsite.outcome === 'identical';
   const sinceMs = takenMs - Date.parse(last.triedAt);
   return sinceMs >= (isWhole ? everyDays * 24 * HOUR_MS - SLACK_MS : TRY_AGAIN_MS);
 }

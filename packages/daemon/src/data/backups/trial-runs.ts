@@ -10,7 +10,7 @@ import type { Drivers } from '../../core/drivers.ts';
 import { readRecord, readServicePlan } from '../../core/records.ts';
 import { asRefused, whyMachineRefuses } from '../../hosts/machines/refusals.ts';
 import { tooOldFor } from '../../hosts/machines/too-old.ts';
-import { isCovered } from '../offsite/settings.ts';
+import { isCopiedByRestic, isCovered } from '../offsite/settings.ts';
 import type { TryOffsiteCopy } from '../offsite/wiring.ts';
 import { type BackupKeeper, IDUNN } from './manager.ts';
 import type { TrialOrder } from './trials.ts';
@@ -67,11 +67,13 @@ export async function runTrial(
       [findings, commit] = [{ ...second.value, notes: [note, ...second.value.notes] }, codeVersionOf(named)];
   }
 
-  const { isUnfit: _, revision: __, ...result } = findings;
+  const { isUnfit: _, revision: __, lacksRoom, ...result } = findings;
   const hasOffsite = order.file === undefined && isCovered(context.fleet.last.fleet, target);
   const read = () => host.read(target, file);
+  // restic's snapshot is a copy of its own, and reading it back needs no room.
+  const isOnlyTest = lacksRoom === true && isCopiedByRestic(context.fleet.last.fleet, target);
   const offsite =
-    hasOffsite && (result.outcome === 'verified' || result.outcome === 'loaded')
+    hasOffsite && (result.outcome === 'verified' || result.outcome === 'loaded' || isOnlyTest)
       ? await deps.tryCopy({ target, name: basename(file), read }, signal)
       : null;
 

@@ -20,6 +20,8 @@ export const AFTER_DEPLOYMENT_MS = 900_000;
 export const WAITING_LIMIT = 3;
 /** Pruning lists the whole repository and rewrites parts of it, so it is done only this often. */
 export const PRUNE_EVERY_MS = 24 * 3_600_000;
+/** While uploads fail, the destination may be full. Pruning is then tried this often. */
+export const PRUNE_AFTER_FAILURE_MS = 3_600_000;
 const CODES: ReadonlySet<IncidentCode> = new Set(['offsite-failed', 'offsite-overdue', 'offsite-second-machine']);
 
 export interface UploaderDeps {
@@ -34,7 +36,7 @@ export interface UploaderDeps {
   /** The further work for the format restic. */
   readonly restic?: {
     readonly copy: (settings: OffsiteSettings, round: CopyRound) => Promise<CopiedServices>;
-    readonly prune: (settings: OffsiteSettings, signal: AbortSignal) => Promise<Outcome<unknown>>;
+    readonly prune: (settings: OffsiteSettings, mayBeFull: boolean, signal: AbortSignal) => Promise<Outcome<unknown>>;
   };
   /** Called after each listing, with the backups that a restore of this machine would choose from. */
   readonly listed?: (backups: readonly StoredBackup[]) => void;
@@ -76,6 +78,7 @@ export class OffsiteUploader {
   #stored: ReadonlySet<string> | null = null;
   #hasTried = false;
   #prunedMs = Number.NEGATIVE_INFINITY;
+  #prunedAfterFailureMs = Number.NEGATIVE_INFINITY;
 
   constructor(deps: UploaderDeps) {
     this.#deps = deps;
@@ -208,7 +211,9 @@ export class OffsiteUploader {
 
     const followed = this.#followed;
     const nowMs = clock.wallMs();
+    let hasListed = false;
     const saw = (stored: readonly StoredBackup[]): void => {
+      hasListed = true;
       // Ignore a listing that was made with settings that have changed since.
       if (followed !== this.#followed) return;
       this.#stored = new Set(stored.map(({ name }) => name));
@@ -224,9 +229,15 @@ export class OffsiteUploader {
     const awaited = this.awaited(fleetBackups);
     await local.remove(fleetBackups.slice(1).filter((backup) => !awaited.includes(backup)));
     if (restic !== undefined && uploaded.ok && Math.abs(nowMs - this.#prunedMs) >= PRUNE_EVERY_MS) {
-      const pruned = await restic.prune(settings, signal);
+      const pruned = await restic.prune(settings, false, signal);
       if (pruned.ok) this.#prunedMs = nowMs;
       else faults.push(pruned.refusal);
+    }
+    // A place that did not list its backups in this round cannot be pruned either.
+    const mayBeFull = hasListed && faults.some((fault) => !isBusy(fault));
+    if (restic !== undefined && mayBeFull && Math.abs(nowMs - this.#prunedAfterFailureMs) >= PRUNE_AFTER_FAILURE_MS) {
+      this.#prunedAfterFailureMs = nowMs;
+      await restic.prune(settings, true, signal);
     }
     if (hasServed && faults.length === 0)
       this.#dueMs = Math.min(this.#dueMs, this.#fleetDueMs(settings, listed.backups));

@@ -1,6 +1,7 @@
 import { type EngineApi, WHOLE_FLEET } from '@idunn/authority';
 import type { BackupTrial } from '@idunn/client';
 import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
+import { type CopyListener, copyListener, withCopyProgress } from '@idunn/kernel/helper';
 import type { OffsiteParts } from '../../access/api/deps.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
@@ -47,6 +48,11 @@ export function wireOffsite(
    */
   const stillOurs = (backups: readonly LocalBackup[]): LocalBackup[] =>
     watch.markers.some(isOfWholeFleet) ? [] : backups.filter(({ subject }) => !watch.markerOf(subject));
+  /** The callers that wait for an upload. They also see the round that was under way before their own. */
+  const waiting = new Set<CopyListener>();
+  function tellWaiting(note: Parameters<CopyListener>[0]): void {
+    for (const listener of waiting) listener(note);
+  }
   const uploader = new OffsiteUploader({
     settings: () => fleet.last.fleet.offsite,
     local,
@@ -55,14 +61,16 @@ export function wireOffsite(
       const checked = await watch.check();
       if (!checked.ok) return checked;
       const { upload } = await (settings.format === 'restic' ? resticActions() : actions());
-      return upload(context, settings, { ...round, local: stillOurs(round.local) });
+      const own = { ...round, local: stillOurs(round.local) };
+      return withCopyProgress(tellWaiting, () => upload(context, settings, own));
     },
     restic: {
       async copy(settings, round) {
         const checked = await watch.check();
         if (!checked.ok || watch.markers.some(isOfWholeFleet))
           return { count: 0, faults: checked.ok ? [] : [checked.refusal] };
-        return (await resticActions()).copy({ context, keeper, whenReady, isRestoredElsewhere }, settings, round);
+        const [{ copy }, deps] = [await resticActions(), { context, keeper, whenReady, isRestoredElsewhere }];
+        return withCopyProgress(tellWaiting, () => copy(deps, settings, round));
       },
       prune: async (...request) =>
         readers > 0
@@ -121,7 +129,9 @@ export function wireOffsite(
         const missed = backup.ok ? (backup.value.missed ?? []) : [];
         if (missed.length > 0) outcome = refused(refusal('backup-failed', `${target}: ${missed.join(' ')}`));
       }
-      const uploaded = await uploader.run(true);
+      const listener = copyListener() ?? (() => {});
+      waiting.add(listener);
+      const uploaded = await uploader.run(true).finally(() => waiting.delete(listener));
       if (!outcome.ok) return outcome;
       return uploaded.ok ? list() : uploaded;
     },

@@ -4,6 +4,7 @@ import { homedir } from 'node:os';
 import { text } from 'node:stream/consumers';
 import type { MaintenanceOrders } from '@idunn/client';
 import { type Outcome, ownUser, refusal, refused, StoreFault, systemClock, systemTimers } from '@idunn/kernel';
+import { PROGRESS_MARK, withCopyProgress } from '@idunn/kernel/helper';
 import { backUpFleet } from '../backups/fleet-backup.ts';
 import { restoreFleet } from '../backups/fleet-restore.ts';
 import { serviceChanges } from './changes.ts';
@@ -46,7 +47,11 @@ interface Orders<K extends Kind> {
 
 function follow<K extends Kind>({ kind, directory, ask }: Orders<K>): Promise<Outcome<unknown>> {
   const account = { root: process.geteuid?.() === 0, home: homedir(), environment: process.env };
-  return WORK[kind]({ directory, account, user: ownUser(), clock: systemClock(), timers: systemTimers }, ask);
+  const context = { directory, account, user: ownUser(), clock: systemClock(), timers: systemTimers };
+  return withCopyProgress(
+    (note) => void process.stderr.write(`${PROGRESS_MARK}${note.text}\n`),
+    () => WORK[kind](context, ask),
+  );
 }
 
 // This program writes private keys.

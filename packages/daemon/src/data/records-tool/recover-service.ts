@@ -13,7 +13,7 @@ import { backupsFor, fleetOf } from '../offsite/layout.ts';
 import { appliesTo, chooseServiceSource, hostIn, markerChanges } from '../offsite/markers.ts';
 import { backupToRestore } from '../offsite/possible-loss.ts';
 import type { MaintenanceContext } from './context.ts';
-import { recoveryOf, withBucket, without, workOf } from './recover.ts';
+import { fetchPlaces, recoveryOf, withBucket, without, workOf } from './recover.ts';
 
 type Ask<Kind extends keyof MaintenanceOrders> = MaintenanceOrders[Kind]['ask'];
 type Backups = FoundService['backups'];
@@ -115,6 +115,8 @@ export async function endService(
   { service, isDone }: Ask<'endService'>,
 ): Promise<Outcome<null>> {
   await removeTree(workOf(context, service));
+  const fetched = (await fetchPlaces(context)).get(service);
+  if (fetched !== undefined) await removeTree(fetched);
   const opened = await openFleet(context.directory, context.account);
   if (!opened.ok) return opened;
   if (isDone) await removeTree(intentFile(opened.value.last.fleet.directories.state, service));

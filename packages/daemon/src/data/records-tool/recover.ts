@@ -1,12 +1,12 @@
 // The first step of a recovery on a new machine: restores the fleet's own backup, and plans each target's recovery.
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { FleetRecovery, MaintenanceOrders, NamedBucket, StoredBackup, TargetRecovery } from '@idunn/client';
-import { type Binding, isFromGit, parseImageName, serverStoreOf } from '@idunn/config';
+import { type Binding, isFromGit, PROJECT_STORE, parseImageName, serverStoreOf } from '@idunn/config';
 import { type Outcome, ok, type RecordStore, type Refusal, refusal, refused, replaceFile } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { CLAIM_FILE } from '@idunn/stores';
+import { CLAIM_FILE, fetchedIn } from '@idunn/stores';
 import { RECORDS } from '../../core/context.ts';
 import { backupOfServer, serverOfStore, storesIn, storesInReach } from '../../core/fleet/apps.ts';
 import { type FleetReading, openFleet } from '../../core/fleet/fleet-source.ts';
@@ -93,7 +93,7 @@ function offeringOlder(why: Refusal, { name }: StoredBackup): Outcome<never> {
 
 export async function fetchForRecovery(
   context: MaintenanceContext,
-  { bucket: namedBucket, keys, backup, service }: MaintenanceOrders['fetchForRecovery']['ask'],
+  { bucket: namedBucket, keys, backup, service, isForThisMachine }: MaintenanceOrders['fetchForRecovery']['ask'],
 ): Promise<Outcome<string>> {
   await mkdir(workOf(context, service), { recursive: true, mode: 0o700 });
   const file = service === undefined ? decryptedBackupPath(context) : join(workOf(context, service), backup.name);
@@ -101,9 +101,24 @@ export async function fetchForRecovery(
   // for an earlier run.
   if (service !== undefined && existsSync(file)) return ok(file);
   await rm(file, { force: true });
-  const order = { backup, keys, file, home: resticHome(workOf(context, service)) };
+  const place = isForThisMachine && backup.snapshot ? (await fetchPlaces(context)).get(backup.subject) : undefined;
+  const tree = place && join(place, basename(backup.name, '.tar.gz'));
+  if (tree && existsSync(join(tree, PROJECT_STORE.path))) return ok(tree);
+  if (place) await removeTree(place).then(() => mkdir(place, { mode: 0o700 }));
+  const order = { backup, keys, file, tree, home: resticHome(workOf(context, service)) };
   const fetched = await withBucket(context, namedBucket, (bucket) => fetchStored(context, bucket, order));
-  return fetched.ok ? ok(file) : offeringOlder(fetched.refusal, backup);
+  return fetched.ok ? fetched : offeringOlder(fetched.refusal, backup);
+}
+
+/** By project, where its files are downloaded. That is on the disk of its data, so that a rename restores them. */
+export async function fetchPlaces({ directory, account }: MaintenanceContext): Promise<ReadonlyMap<string, string>> {
+  const opened = await openFleet(directory, account);
+  const places = new Map<string, string>();
+  for (const [target, { binding }] of opened.ok ? opened.value.last.fleet.bindings : []) {
+    const root = binding.compose !== undefined && binding.node === MACHINE ? binding.state?.root : undefined;
+    if (root !== undefined) places.set(target, fetchedIn({ root }));
+  }
+  return places;
 }
 
 export async function endRecovery(
@@ -111,6 +126,7 @@ export async function endRecovery(
   { isDone }: MaintenanceOrders['endRecovery']['ask'],
 ): Promise<Outcome<null>> {
   await (isDone ? removeTree(workOf(context)) : rm(decryptedBackupPath(context), { force: true }));
+  for (const place of (await fetchPlaces(context)).values()) await removeTree(place);
   return ok(null);
 }
 

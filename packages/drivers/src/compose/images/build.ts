@@ -4,6 +4,8 @@ import { availableParallelism, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { projectOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { isThere } from '@idunn/kernel/state-files';
+import { SNAPSHOT_IMAGES } from '@idunn/stores';
 import { placePrivate } from '@idunn/system/files';
 import { asClone, type ContextUse } from '../../build/dockerfile/clone.ts';
 import { escaped, unescaped } from '../model.ts';
@@ -27,6 +29,7 @@ import { furtherImagesOf, furtherKey } from './further.ts';
 import { entryOf, type ImageEntry, type ImageList, readImageList } from './list.ts';
 import { findImage, type NamedImageWork } from './named.ts';
 import { builtName, heldName, repositoryOf } from './names.ts';
+import { loadBuiltImage } from './offsite.ts';
 import { argsOf } from './promoted.ts';
 import { obtainImage, type WantedImage } from './pull.ts';
 import { hasNoRegistry, originOf } from './registry.ts';
@@ -59,7 +62,8 @@ export async function makeImages(work: ProjectBuild): Promise<Outcome<ImageList>
 
   const pulled = await pullAll(work, wanted, images);
   if (!pulled.ok) return pulled;
-  const built = builds.length === 0 ? pulled : await buildAll(work, builds, images);
+  const isDone = builds.length === 0 || (await takeRestored(work, builds, images));
+  const built = isDone ? pulled : await buildAll(work, builds, images);
   if (!built.ok) return built;
   for (const { name, ownedBy } of further) {
     const entry = ownedBy === undefined ? undefined : images.get(ownedBy);
@@ -100,6 +104,39 @@ async function pullAll(
   return ok('done');
 }
 
+/** Takes the images that a restore from the bucket has brought. Returns false unless that replaces every build. */
+async function takeRestored(
+  work: ProjectBuild,
+  builds: readonly ProjectImageBuild[],
+  images: Images,
+): Promise<boolean> {
+  const { tree, loaded, clearsCache } = work;
+  const { stateRoot: root, commit } = work.project;
+  if (root === undefined || commit === undefined || clearsCache || !isThere(join(root, SNAPSHOT_IMAGES))) return false;
+  const restored: Images = new Map();
+  for (const build of builds) {
+    const [service] = build.services;
+    const uploads = await copiedUploads(tree, build.section, loaded.uploads);
+    const args = argsOf(await declaredSection(work, build));
+    const image = await loadBuiltImage(work, { root, commit }, { service, ...args, uploads });
+    const held = image?.ok ? await hold(work, image.value) : image;
+    if (held?.ok === false) work.line(`${held.refusal.reason} Idunn builds it instead.`);
+    if (!held?.ok) return false;
+    const entry = entryOf(held.value, { name: null, pulledAs: null, ...args });
+    for (const name of build.services) restored.set(name, entry);
+  }
+  for (const [service, entry] of restored) images.set(service, entry);
+  for (const build of builds) await recordUploads(work, build, images);
+  work.line(`Idunn uses the backup’s images of ${[...restored.keys()].join(', ')}, and builds nothing.`);
+  return true;
+}
+
+/** A lone Dockerfile gets the variables that it declares as arguments. */
+async function declaredSection({ tree, project, loaded }: ProjectBuild, { section }: ProjectImageBuild) {
+  const isLone = projectOf(project.launch)?.dockerfile !== undefined;
+  return isLone ? withDeclaredArgs(tree, section, loaded.variables) : section;
+}
+
 async function buildAll(
   work: ProjectBuild,
   builds: readonly ProjectImageBuild[],
@@ -108,10 +145,8 @@ async function buildAll(
   const { tree, project, loaded } = work;
   const ordered: OrderedBuild[] = [];
   const uses: ContextUse[] = [];
-  const isLone = projectOf(project.launch)?.dockerfile !== undefined;
   for (const written of builds) {
-    const section = isLone ? await withDeclaredArgs(tree, written.section, loaded.variables) : written.section;
-    const build = { ...written, section };
+    const build = { ...written, section: await declaredSection(work, written) };
     const facts = await readFacts(tree, build.section);
     if (work.clearsCache) await renewBases(work, facts.images);
     ordered.push({ ...withBases(loaded.model, build, facts), section: stagedSection(tree, build.section) });

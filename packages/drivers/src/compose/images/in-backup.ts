@@ -73,14 +73,22 @@ export async function addImages(
  * than `sealedId`.
  */
 export async function loadRestoredImage(
-  { context, signal }: ImageWork,
+  work: ImageWork,
   root: string,
   name: string,
   sealedId?: Digest,
 ): Promise<Outcome<EngineImage> | null> {
   const file = (await namesIn(folderIn(root))).find((one) => one.startsWith(prefixOf(name, sealedId)));
-  if (file === undefined) return null;
-  const loaded = await loadImage(context.engine, untagged(join(folderIn(root), file)), signal);
+  return file === undefined ? null : loadCopy(work, name, untagged(join(folderIn(root), file)));
+}
+
+/** Loads a backup's archive of one image, which must have no tags. */
+export async function loadCopy(
+  { context, signal }: ImageWork,
+  name: string,
+  archive: Readable,
+): Promise<Outcome<EngineImage>> {
+  const loaded = await loadImage(context.engine, archive, signal);
   // The id is taken from Docker, because it differs between its two image stores.
   const id = loaded.ok ? /Loaded image ID: (sha256:[0-9a-f]{64})/.exec(loaded.value)?.[1] : undefined;
   const image = id === undefined ? null : await inspectImage(context.engine, id);

@@ -7,7 +7,7 @@ import { z } from 'zod';
 import type { ComposeContext } from '../context.ts';
 import type { EngineImage } from './engine.ts';
 
-const entrySchema = z.object({
+export const entrySchema = z.object({
   id: z.string().refine(isDigest),
   name: z.string().nullable(),
   pulledAs: z.string().nullable(),

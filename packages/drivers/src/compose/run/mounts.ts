@@ -6,6 +6,7 @@ import { PROJECT_ARTIFACTS } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { mountModeOf } from '@idunn/kernel/text';
+import { SNAPSHOT_IMAGES } from '@idunn/stores';
 import { makeDirectory, namesIn, unlinkIfThere } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { PLAIN_PATH, type ProjectPlacement } from '../names.ts';
@@ -86,6 +87,8 @@ export async function prepareMounts(context: ComposeContext, project: RunnablePr
   await makeDirectory(placement.data);
   // Delete the folder for plain Compose. A restore brings it along, and it would be outdated in the next snapshot.
   await removeTree(join(placement.data, PLAIN_PATH));
+  // The release has its images by now, so those of a restore only take room.
+  if (!placement.isCopy) await removeTree(join(placement.data, '..', SNAPSHOT_IMAGES));
   const presence = await checkVolumes(placement, mounts);
   if (!presence.ok) return presence;
 

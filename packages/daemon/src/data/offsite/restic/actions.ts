@@ -2,6 +2,7 @@
 import type { BackupTrial } from '@idunn/client';
 import type { OffsiteSettings } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { sizeText } from '@idunn/kernel/helper';
 import type { DaemonContext } from '../../../core/context.ts';
 import { type UploadRound, uploadRound } from '../round.ts';
 import { ResticBackups } from './backups.ts';
@@ -28,8 +29,8 @@ export const upload = (
     uploadRound({ ...round, bucket, settings, folders }),
   );
 
-export const prune = (context: DaemonContext, settings: OffsiteSettings, signal: AbortSignal) =>
-  ResticBackups.use(context, settings, signal, (backups) => backups.prune(signal));
+export const prune = (context: DaemonContext, settings: OffsiteSettings, mayBeFull: boolean, signal: AbortSignal) =>
+  ResticBackups.use(context, settings, signal, (backups) => backups.prune(mayBeFull, signal));
 
 /** Reads a service's newest snapshot back, for a test restore. That needs no room on the disk. */
 export async function readBack(
@@ -42,11 +43,12 @@ export async function readBack(
   const finding = await ResticBackups.use(context, settings, signal, async (backups): Promise<Outcome<Finding>> => {
     const stored = await backups.list();
     if (!stored.ok) return stored;
-    const { name, snapshot } = stored.value.find(({ subject }) => subject === target) ?? {};
+    const { name, snapshot, bytes = 0 } = stored.value.find(({ subject }) => subject === target) ?? {};
     if (snapshot === undefined)
       return ok({ outcome: 'not-tried', reason: 'restic has no backup of it yet. Run idunn offsite backup first.' });
     const read = await backups.repository.readBack(snapshot, signal);
-    if (read.ok) return ok({ outcome: 'identical', reason: null });
+    const tested = `restic read all ${sizeText(bytes)} of ${name} back, and every hash matches. Nothing ran on it.`;
+    if (read.ok) return ok({ outcome: 'identical', reason: tested });
     // A place that has stopped answering says nothing about the backup (I10).
     const answer = await backups.list();
     return answer.ok ? ok({ outcome: 'failed', reason: `${name} cannot be read. ${read.refusal.reason}` }) : answer;

@@ -1,5 +1,6 @@
 // This machine's backups in its restic repository. A snapshot counts as a backup once a plain file names it, so that
 // listing, retention and the choice of a backup need no key, and work the same for both formats.
+import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import type { StoredBackup } from '@idunn/client';
 import type { OffsiteSettings } from '@idunn/config';
@@ -15,10 +16,14 @@ import { openRepository, readPassword, resticHome } from './open.ts';
 import type { ResticRepository, SnapshotSource } from './repository.ts';
 import { toForget } from './schedule.ts';
 
+/** restic must write a lock and an index before it can delete anything. This file keeps room for them. */
+const RESERVE = { name: 'room-for-pruning', bytes: 16 * 1_048_576 } as const;
+
 export class ResticBackups {
   readonly folders: Folders;
   readonly repository: ResticRepository;
   readonly #bucket: OffsiteBucket;
+  #listed: readonly StoredBackup[] = [];
 
   private constructor(bucket: OffsiteBucket, repository: ResticRepository, folders: Folders) {
     this.#bucket = bucket;
@@ -49,7 +54,9 @@ export class ResticBackups {
   /** Newest first. Call it before restic runs, which would try an unreachable place for 15 minutes. */
   async list(): Promise<Outcome<readonly StoredBackup[]>> {
     const stored = await this.#bucket.list(this.folders.fleet);
-    return stored.ok ? ok(stored.value.filter(({ source }) => source === this.folders.source)) : stored;
+    if (!stored.ok) return stored;
+    this.#listed = stored.value.filter(({ source }) => source === this.folders.source);
+    return ok(this.#listed);
   }
 
   async add(
@@ -57,7 +64,8 @@ export class ResticBackups {
     source: SnapshotSource,
     signal: AbortSignal,
   ): Promise<Outcome<string>> {
-    const snapshot = await this.repository.backUp(backup, source, signal);
+    const last = this.#listed.find(({ subject, snapshot }) => subject === backup.subject && snapshot !== undefined);
+    const snapshot = await this.repository.backUp({ ...backup, expectedBytes: last?.bytes }, source, signal);
     if (!snapshot.ok) return snapshot;
     const { id } = snapshot.value;
     const content = Readable.from([Buffer.from(`This backup is the restic snapshot ${id}.\n`)]);
@@ -76,13 +84,30 @@ export class ResticBackups {
   }
 
   /** Frees the room of the backups that retention has dropped. */
-  async prune(signal: AbortSignal): Promise<Outcome<unknown>> {
+  async prune(mayBeFull: boolean, signal: AbortSignal): Promise<Outcome<unknown>> {
     const stored = await this.list();
     if (!stored.ok) return stored;
     if (stored.value.every(({ snapshot }) => snapshot === undefined)) return ok(null);
     const snapshots = await this.repository.snapshots(signal);
     if (!snapshots.ok) return snapshots;
     const old = toForget(snapshots.value, stored.value);
-    return old.length === 0 ? ok(null) : this.repository.forget(old, signal);
+    if (old.length === 0) return mayBeFull ? ok(null) : this.#keepRoom(signal);
+    const freed = await this.#bucket.place.remove([this.#reserve]);
+    const pruned = freed.ok ? await this.repository.forget(old, mayBeFull, signal) : freed;
+    await this.#keepRoom(signal);
+    return pruned;
+  }
+
+  get #reserve(): string {
+    return `${this.folders.source}/${RESERVE.name}`;
+  }
+
+  /** The bytes are random, so that no file system compresses them. If they do not fit, the next pruning tries again. */
+  async #keepRoom(signal: AbortSignal): Promise<Outcome<unknown>> {
+    const { place } = this.#bucket;
+    const found = await place.find(this.#reserve);
+    if (found.ok && found.value.every(({ key }) => key !== this.#reserve))
+      await place.upload(this.#reserve, Readable.from([randomBytes(RESERVE.bytes)]), signal);
+    return ok(null);
   }
 }

@@ -72,8 +72,8 @@ async function copyApp(
   async function copy(target: string, occasion: { isWithApp?: true; snapshots?: readonly string[] }) {
     const name = fileNameOf({ target, takenAt, kind: 'scheduled' });
     const copied = await keeper
-      .withCopy(target, { takenAt, ...occasion }, signal, (directory, facts, stop) =>
-        withFacts(directory, facts, (source) => backups.add({ name, subject: target, takenAt }, source, stop)),
+      .withCopy(target, { takenAt, ...occasion }, signal, (directory, facts, stop, further) =>
+        withFacts(directory, facts, (source) => backups.add({ name, subject: target, takenAt }, source, stop), further),
       )
       .catch((error: unknown) => refused(refusal('offsite-failed', `${messageOf(error)}.`)));
     return copied.ok ? ok({ file: name }) : copied;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, globSync } from 'node:fs';
-import { mkdtemp, readFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -33,6 +33,49 @@ test('a backup that cannot read every file fails, and leaves no snapshot', { ski
   const stored = await repository.backUp(BACKUP, { directory, paths: ['data'] }, t.signal);
   assert.match(stored.ok ? '' : stored.refusal.reason, /could not be read/);
   assert.deepEqual(await repository.snapshots(t.signal), ok([]));
+});
+
+test('files are not read again when they gain links, or lie in another directory', { skip }, async (t) => {
+  const settings = await newRepository(t);
+  const [repository, at] = [new ResticRepository(settings), (path: string) => join(settings.home, path)];
+  const backUp = (directory: string) =>
+    repository.backUp(BACKUP, { directory: at(directory), paths: ['data'], isLinked: true }, t.signal);
+  async function write(name: string, text: string, mtimeSeconds: number): Promise<void> {
+    await writeFile(at(`snapshot/data/${name}`), text);
+    await utimes(at(`snapshot/data/${name}`), 0, mtimeSeconds);
+  }
+  await mkdir(at('snapshot/data'), { recursive: true });
+  for (const name of ['quiet', 'changed']) await write(name, 'old', 1);
+  assert.ok((await backUp('snapshot')).ok);
+
+  // Only a restic that reads `quiet` again can find its new content.
+  await write('quiet', 'new', 1);
+  await write('changed', 'new', 1.000_002);
+  execFileSync('cp', ['-al', at('snapshot'), at('held')]);
+  const second = await backUp('held');
+  assert.ok(second.ok);
+  assert.ok((await repository.restore(second.value.id, { directory: at('back'), subject: 'notes' })).ok);
+  const read = (name: string) => readFile(at(`back/data/${name}`), 'utf8');
+  assert.deepEqual([await read('quiet'), await read('changed')], ['old', 'new']);
+});
+
+test('a backup goes on while a file grows and shrinks, and the next one has its last content', { skip }, async (t) => {
+  const settings = await newRepository(t);
+  const [repository, directory] = [new ResticRepository(settings), join(settings.home, 'snapshot')];
+  const backUp = () => repository.backUp(BACKUP, { directory, paths: ['log'], isLinked: true }, t.signal);
+  await mkdir(directory);
+  await writeFile(join(directory, 'log'), '');
+  const running = { isOver: false };
+  const first = backUp().finally(() => (running.isOver = true));
+  for (let round = 0; !running.isOver; round++)
+    await writeFile(join(directory, 'log'), Buffer.alloc((1 + (round % 8)) * 2 ** 20, round));
+  assert.partialDeepStrictEqual(await first, { ok: true });
+
+  await writeFile(join(directory, 'log'), 'last');
+  const second = await backUp();
+  assert.ok(second.ok);
+  await repository.restore(second.value.id, { directory: join(settings.home, 'back'), subject: 'notes' });
+  assert.equal(await readFile(join(settings.home, 'back/log'), 'utf8'), 'last');
 });
 
 /** Prints a line once restic has read more than its pipe can hold, and then never ends the input. */

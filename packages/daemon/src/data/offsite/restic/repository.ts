@@ -10,6 +10,7 @@ import { removeTree } from '@idunn/kernel/ownership';
 import { endingWithParent, runToEnd } from '@idunn/kernel/programs';
 import { z } from 'zod';
 import type { ResticLocation } from '../places/port.ts';
+import { progressReader } from './progress.ts';
 
 const EXIT = { incomplete: 3, noRepository: 10, locked: 11, wrongPassword: 12 } as const;
 /** How much of the end of each output stream is kept. */
@@ -24,6 +25,7 @@ const GO_LIMITS = { GOMAXPROCS: '2', GOMEMLIMIT: '200MiB' };
 const REPACK_LIMIT = '2G';
 
 const summary = z.object({ snapshot_id: z.hex().length(64), total_bytes_processed: z.int() });
+const sizes = z.object({ total_size: z.int(), total_uncompressed_size: z.int().default(0) });
 const snapshots = z.array(z.object({ id: z.string(), time: z.string(), tags: z.array(z.string()).default([]) }));
 export type ResticSnapshot = z.infer<typeof snapshots>[number];
 
@@ -35,12 +37,34 @@ export interface ResticSettings {
   readonly password: string;
 }
 
-/** Paths in a directory, or one file that is read from a stream. */
+/**
+ * Paths in a directory, or one file that is read from a stream. With `isLinked`, the files gain and lose hard links,
+ * which moves their ctimes. A file whose content has changed must then have another mtime.
+ */
 export type SnapshotSource =
-  | { readonly directory: string; readonly paths: readonly string[] }
+  | { readonly directory: string; readonly paths: readonly string[]; readonly isLinked?: boolean }
   | { readonly name: string; readonly read: () => AsyncIterable<Uint8Array> };
 
+export interface NewSnapshot {
+  readonly subject: string;
+  readonly takenAt: string;
+  /** The size of the last snapshot, for the time left. Without it, restic measures the files beside its work. */
+  readonly expectedBytes?: number | undefined;
+}
+
+export interface RestoreOrder {
+  /** A new directory. */
+  readonly directory: string;
+  readonly subject: string;
+  /** Names at the top of the snapshot that are left out. */
+  readonly excluded?: readonly string[];
+  readonly signal?: AbortSignal;
+  /** Called about once a second. */
+  readonly onOutput?: () => void;
+}
+
 interface RunOptions {
+  readonly onOutput?: (text: string) => void;
   readonly signal?: AbortSignal | undefined;
   readonly cwd?: string;
   readonly read?: () => AsyncIterable<Uint8Array>;
@@ -68,15 +92,19 @@ export class ResticRepository {
 
   /** Stores a snapshot with the tag `subject`. The newest one with that tag tells restic which files it may skip. */
   async backUp(
-    { subject, takenAt }: { readonly subject: string; readonly takenAt: string },
+    { subject, takenAt, expectedBytes }: NewSnapshot,
     source: SnapshotSource,
     signal: AbortSignal,
   ): Promise<Outcome<{ readonly id: string; readonly bytes: number }>> {
     const time = takenAt.slice(0, 'YYYY-MM-DDThh:mm:ss'.length).replace('T', ' ');
-    const args = ['backup', '--json', '--no-scan', '--group-by=tags', `--tag=${subject}`, `--time=${time}`];
+    // restic compares with the last snapshot of the same tag, so the directory may be another one each time.
+    const args = ['backup', '--json', '--group-by=tags', `--tag=${subject}`, `--time=${time}`];
+    if (expectedBytes !== undefined || 'read' in source) args.push('--no-scan');
+    if ('paths' in source && source.isLinked === true) args.push('--ignore-ctime');
+    const options = { signal, onOutput: progressReader(`uploading ${subject}`, expectedBytes) };
     const ended = await ('read' in source
-      ? this.#write([...args, '--stdin', `--stdin-filename=${source.name}`], { signal, read: source.read })
-      : this.#write([...args, '--', ...source.paths], { signal, cwd: source.directory }));
+      ? this.#write([...args, '--stdin', `--stdin-filename=${source.name}`], { ...options, read: source.read })
+      : this.#write([...args, '--', ...source.paths], { ...options, cwd: source.directory }));
     const lines = ended.stdout.split('\n');
     const result = lines.map((line) => summary.safeParse(parseJsonOrNull(line)).data).findLast(Boolean);
     // restic keeps a snapshot that lacks files, and `restic restore latest` would take it.
@@ -96,8 +124,24 @@ export class ResticRepository {
   }
 
   /** Writes a snapshot into a new directory. Only root gets the files' owners back. */
-  async restore(id: string, directory: string): Promise<Outcome<unknown>> {
-    return outcomeOf(await this.#run(['restore', id, '--json', '--no-lock', '--sparse', `--target=${directory}`], {}));
+  async restore(id: string, { directory, subject, excluded = [], ...order }: RestoreOrder): Promise<Outcome<unknown>> {
+    const args = ['restore', id, '--json', '--no-lock', '--sparse', `--target=${directory}`];
+    const report = progressReader(`downloading ${subject}`);
+    function onOutput(text: string): void {
+      report(text);
+      order.onOutput?.();
+    }
+    const exclusions = excluded.map((name) => `--exclude=/${name}`);
+    return outcomeOf(await this.#run([...args, ...exclusions], { signal: order.signal, onOutput }));
+  }
+
+  /** The size of a snapshot's content without its repeats and holes, and what that takes in the repository. */
+  async sizesOf(id: string): Promise<Outcome<{ readonly distinctBytes: number; readonly storedBytes: number }>> {
+    const answer = outcomeOf(await this.#run(['stats', id, '--json', '--quiet', '--no-lock', '--mode=raw-data'], {}));
+    if (!answer.ok) return answer;
+    const read = sizes.safeParse(parseJsonOrNull(answer.value)).data;
+    if (read === undefined) return failed('it named no size');
+    return ok({ distinctBytes: Math.max(read.total_uncompressed_size, read.total_size), storedBytes: read.total_size });
   }
 
   /** Downloads all of a snapshot, and keeps nothing. restic compares each piece with its hash from the backup. */
@@ -105,11 +149,14 @@ export class ResticRepository {
     return outcomeOf(await this.#run(['dump', id, '/', '--no-lock', '--no-cache'], { signal, output: 'none' }));
   }
 
-  /** Deletes snapshots, and then the data that no snapshot needs, including that of interrupted backups. */
-  async forget(ids: readonly string[], signal: AbortSignal): Promise<Outcome<unknown>> {
+  /**
+   * Deletes snapshots, and then the data that no snapshot needs, including that of interrupted backups. With
+   * `mayBeFull` it only deletes whole files, because rewriting the others needs room.
+   */
+  async forget(ids: readonly string[], mayBeFull: boolean, signal: AbortSignal): Promise<Outcome<unknown>> {
     await removeTree(join(this.#settings.home, 'tmp'));
     const forgotten = outcomeOf(await this.#write(['forget', ...ids], { signal }));
-    const prune = ['prune', '--cleanup-cache', `--max-repack-size=${REPACK_LIMIT}`];
+    const prune = ['prune', '--cleanup-cache', `--max-repack-size=${mayBeFull ? 0 : REPACK_LIMIT}`];
     return forgotten.ok ? outcomeOf(await this.#write(prune, { signal })) : forgotten;
   }
 
@@ -125,12 +172,13 @@ export class ResticRepository {
     return remedied.code === 0 ? this.#run(args, options) : remedied;
   }
 
-  async #run(args: readonly string[], { signal, cwd, read, output }: RunOptions): Promise<Ended> {
+  async #run(args: readonly string[], { signal, cwd, read, output, onOutput }: RunOptions): Promise<Ended> {
     const { program, home, location, password } = this.#settings;
     await mkdir(join(home, 'tmp'), { recursive: true, mode: 0o700 });
     const tails = { stdout: '', stderr: '' };
     const keep = (stream: keyof typeof tails) => (text: string) => {
       tails[stream] = (tails[stream] + text).slice(-TAIL_CHARACTERS);
+      if (stream === 'stdout') onOutput?.(text);
     };
     // An orphan would store the part of its input that it has got, or files that the next daemon is changing.
     const result = await runToEnd(...endingWithParent(program, [...location.args, ...args]), {

@@ -11,6 +11,8 @@ import { BLOB, type BlobSource, blobsIn, hexOf, readBlob, writeBlob } from './bl
 /** A file of an image's archive. */
 export type ArchiveFile = BlobSource | { readonly name: string; readonly link: string };
 
+const [LISTS, BLOBS] = ['images', 'blobs'];
+
 const listSchema = z.array(
   z.union([
     z.object({ name: z.string(), blob: z.string().regex(BLOB) }),
@@ -25,8 +27,8 @@ export class ImageStore {
   readonly #blobs: string;
 
   constructor(directory: string) {
-    this.#lists = join(directory, 'images');
-    this.#blobs = join(directory, 'blobs');
+    this.#lists = join(directory, LISTS);
+    this.#blobs = join(directory, BLOBS);
   }
 
   has(id: Digest): boolean {
@@ -62,6 +64,13 @@ export class ImageStore {
         else await add({ name: file.name, size: Number(BLOB.exec(file.blob)?.[2]) }, this.#read(file.blob));
       }
     });
+  }
+
+  /** The files that hold an image, relative to the store's directory. There are none if it is not kept. */
+  filesOf(id: Digest): readonly string[] {
+    const list = this.#listOf(hexOf(id));
+    if (list === null) return [];
+    return [join(LISTS, hexOf(id)), ...list.flatMap((file) => ('blob' in file ? join(BLOBS, file.blob) : []))];
   }
 
   /** Deletes every image that is not in `used`, and the blobs that no remaining image needs. */

@@ -45,6 +45,8 @@ export interface BackupFindings {
   readonly notes: readonly string[];
   /** Set if this release did not accept the data. Another release may. */
   readonly isUnfit?: true;
+  /** Set if the backup was not tried because it does not fit on the disk. */
+  readonly lacksRoom?: true;
 }
 
 /** A backup's data, for a person to look at. */
@@ -112,7 +114,8 @@ export function unloaded(
   const unfit = code === 'backup-not-accepted' && ({ isUnfit: true } as const);
   const hasRemedy = outcome === 'not-tried' && code !== 'rehearsal-failed';
   const reason = hasRemedy ? inWords(why) : why.reason.replace(`${file} is`, 'It is');
-  return ok({ ...about, counts: null, notes: [], outcome, reason, ...unfit });
+  const room = code === 'backup-no-space' && ({ lacksRoom: true } as const);
+  return ok({ ...about, counts: null, notes: [], outcome, reason, ...unfit, ...room });
 }
 
 const openBackup = (
