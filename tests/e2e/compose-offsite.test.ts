@@ -51,13 +51,8 @@ test('a project that fills 60 % of its disk comes back from the bucket, with its
   assert.match(builtStamp, /^[0-9a-f]{32}/);
   await old.must('offsite', 'init', ...access);
 
-  await t.test('whoever waits sees the progress of the upload', async () => {
-    const events = await fleet.client.followOffsiteBackup({});
-    assert.ok(events.ok);
-    const all = await Array.fromAsync(events.value);
-    assert.equal(all.at(-1)?.schema, 'idunn.offsite/v1');
-    t.diagnostic(JSON.stringify(all.slice(0, -1)));
-  });
+  const events = await fleet.client.followOffsiteBackup({});
+  assert.equal(events.ok && (await Array.fromAsync(events.value)).at(-1)?.schema, 'idunn.offsite/v1');
 
   await t.test('without room for a second copy, a test restore reads the snapshot, and a restore refuses', async () => {
     const file = hostFile('guestbook.tar.gz');

@@ -165,6 +165,17 @@ test('a folder gets only the changes, and Idunn copes with what goes wrong there
     assert.ok(status.ok && (status.value.targets[0]?.possibleLoss?.since ?? '') > writtenAt);
   });
 
+  await t.test('the fleet is backed up again only once it has changed', async () => {
+    async function countAfterBackup(): Promise<number> {
+      await must('offsite', 'backup');
+      return (await list()).backups.filter(({ subject }) => subject.endsWith('.fleet')).length;
+    }
+    const before = await countAfterBackup();
+    assert.equal(await countAfterBackup(), before);
+    await must('backup', 'notes');
+    assert.equal(await countAfterBackup(), before + 1);
+  });
+
   await t.test('a disk that is not mounted gets nothing, and opens an incident', async () => {
     await rename(folder, `${folder} away`);
     await mkdir(folder);

@@ -121,10 +121,18 @@ function partsOf(fleet: Fleet): Promise<readonly Part[]> {
   ]);
 }
 
-function stampOf(parts: readonly Part[]): string {
-  const paths = parts.flatMap(({ from, entries }) =>
-    entries.filter((one) => one !== RECORDS).map((one) => join(from, one)),
-  );
+/** A text that changes with every file and record of the fleet's backup, except those below `ignored`. */
+export async function stampOfFleet(fleet: Fleet, ignored: string): Promise<string> {
+  const records = join(fleet.directories.state, RECORDS);
+  return stampOfPaths([...pathsOf(await partsOf(fleet)).filter((path) => path !== ignored), records, `${records}-wal`]);
+}
+
+const pathsOf = (parts: readonly Part[]): readonly string[] =>
+  parts.flatMap(({ from, entries }) => entries.filter((one) => one !== RECORDS).map((one) => join(from, one)));
+
+const stampOf = (parts: readonly Part[]): string => stampOfPaths(pathsOf(parts));
+
+function stampOfPaths(paths: readonly string[]): string {
   const stamp = (path: string): unknown => {
     const status = statSync(path, { throwIfNoEntry: false });
     return [path, status?.ino, status?.size, status?.mtimeMs];

@@ -9,7 +9,7 @@ import { type BackupFile, fileNameOf } from '@idunn/stores';
 import type { DaemonContext } from '../../core/context.ts';
 import { builtLast } from '../../deploy/verify/dossier.ts';
 import { asRefused } from '../../hosts/machines/refusals.ts';
-import { backUpFleet } from '../backups/fleet-backup.ts';
+import { backUpFleet, stampOfFleet } from '../backups/fleet-backup.ts';
 import { type BackupKeeper, IDUNN } from '../backups/manager.ts';
 import { sortedNamesIn } from '../records-tool/context.ts';
 import { fleetSubject } from './layout.ts';
@@ -42,6 +42,8 @@ export class LocalBackups {
   readonly #keeper: BackupKeeper;
   readonly #source: Pick<GitSource, 'bundle'>;
   readonly #backups: HostBackups;
+  /** The stamp from just before the last whole backup of the fleet. */
+  #takenStamp: string | null = null;
 
   constructor(context: DaemonContext, keeper: BackupKeeper, source: Pick<GitSource, 'bundle'>, backups: HostBackups) {
     this.#backups = backups;
@@ -77,13 +79,26 @@ export class LocalBackups {
   /** Backs up the fleet itself. If an origin's commits are unavailable, it continues and reports that in `lacks`. */
   async takeFleet(signal: AbortSignal): Promise<Outcome<{ readonly lacks: Refusal | null }>> {
     const { fleet, machine } = this.#context;
+    const stamp = await this.#stamp();
     const bundled = await this.#bundleOrigins(signal);
     const site = { ...machine, directory: fleet.directory, signal };
     const taken = await backUpFleet(site, { to: null, reason: null }, 'scheduled');
     if (!taken.ok) return taken;
+    this.#takenStamp = bundled.ok ? stamp : null;
     const { file, bytes, digest } = taken.value;
     await this.#record('backup.taken', { file, bytes, digest });
     return ok({ lacks: bundled.ok ? null : bundled.refusal });
+  }
+
+  /** Whether no setting, secret or record has changed since this daemon's last backup of the fleet. */
+  async isFleetUnchanged(): Promise<boolean> {
+    return this.#takenStamp !== null && this.#takenStamp === (await this.#stamp());
+  }
+
+  /** Each backup writes the bundles anew. A commit in them counts only once it has served, which changes a record. */
+  #stamp(): Promise<string | null> {
+    const { fleet, directories } = this.#context;
+    return stampOfFleet(fleet.last.fleet, sourcesIn(directories.state)).catch(() => null);
   }
 
   /** Deletes scheduled backups of the fleet. */

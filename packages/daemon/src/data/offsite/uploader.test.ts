@@ -39,6 +39,8 @@ function bench(settings: OffsiteSettings = SETTINGS) {
     copies: 0,
     copyFault: null as Refusal | null,
     prunings: 0,
+    pruningsForRoom: 0,
+    isFleetUnchanged: false,
     isBusy: false,
     causes: [] as string[],
     isUnsure: false,
@@ -67,6 +69,7 @@ function bench(settings: OffsiteSettings = SETTINGS) {
       local: {
         list: async () => ({ backups: [...world.local], faults: [] }),
         hasServed: async () => world.hasServed,
+        isFleetUnchanged: async () => world.isFleetUnchanged,
         takeFleet: async () => {
           if (world.isBusy) return refused(refusal('backup-failed', 'Files changed.', { detail: { isBusy: true } }));
           take('main.fleet');
@@ -82,7 +85,7 @@ function bench(settings: OffsiteSettings = SETTINGS) {
           world.copies += 1;
           return world.copyFault === null ? { count: 1, faults: [] } : { count: 0, faults: [world.copyFault] };
         },
-        prune: async () => ok((world.prunings += 1)),
+        prune: async (_, mayBeFull) => ok((world[mayBeFull ? 'pruningsForRoom' : 'prunings'] += 1)),
       },
       upload: (_, round) => uploadRound({ ...round, bucket, settings, folders: FOLDERS }),
       lastDrill: () => world.drill,
@@ -264,4 +267,29 @@ test('with restic, services and the fleet go hourly, pruning is daily, and a fai
   world.copyFault = null;
   await pass(RETRY_MS.longest);
   assert.deepEqual(world.causes, []);
+});
+
+const HOURLY: OffsiteSettings = { ...SETTINGS, format: 'restic', schedule: { cron: '0 * * * *', timeZone: 'UTC' } };
+
+test('with restic, an unchanged fleet is backed up daily, and a changed one with the next copy', async () => {
+  const { world, start, pass, subjects } = bench(HOURLY);
+  world.isFleetUnchanged = true;
+  start();
+  await pass(0);
+  await pass(DAY_MS + 120 * MINUTE_MS);
+  assert.deepEqual([world.copies, subjects().length], [27, 2]);
+  world.isFleetUnchanged = false;
+  await pass(60 * MINUTE_MS);
+  assert.deepEqual([world.copies, subjects().length], [28, 3]);
+});
+
+test('while uploads fail, restic prunes hourly, unless the bucket does not answer', async () => {
+  const { world, start, pass } = bench(HOURLY);
+  world.refuses = 'main.fleet';
+  start();
+  await pass(150 * MINUTE_MS);
+  assert.equal(world.pruningsForRoom, 3);
+  world.store = 'away';
+  await pass(150 * MINUTE_MS);
+  assert.equal(world.pruningsForRoom, 3);
 });

@@ -16,6 +16,8 @@ export const RETRY_MS = { first: 10_000, longest: 300_000 };
 export const OVERDUE_MS = 6 * 3_600_000;
 /** A deployment triggers a fleet backup at most this often. */
 export const AFTER_DEPLOYMENT_MS = 900_000;
+/** Beside restic's copies of services, an unchanged fleet is backed up only this often. */
+const UNCHANGED_FLEET_MS = 24 * 3_600_000;
 /** The limit on a target's backups that await upload. More would fill the disk while the bucket is unreachable. */
 export const WAITING_LIMIT = 3;
 /** Pruning lists the whole repository and rewrites parts of it, so it is done only this often. */
@@ -26,7 +28,7 @@ const CODES: ReadonlySet<IncidentCode> = new Set(['offsite-failed', 'offsite-ove
 
 export interface UploaderDeps {
   readonly settings: () => OffsiteSettings | undefined;
-  readonly local: Pick<LocalBackups, 'list' | 'hasServed' | 'takeFleet' | 'remove'>;
+  readonly local: Pick<LocalBackups, 'list' | 'hasServed' | 'takeFleet' | 'isFleetUnchanged' | 'remove'>;
   /** Chooses the folders in the bucket, which the fleet's backup must name. */
   readonly prepare: () => Promise<Folders>;
   readonly upload: (
@@ -69,6 +71,8 @@ export class OffsiteUploader {
   #isDeployed = true;
   /** The last backup of the fleet failed. */
   #isFleetOwed = false;
+  /** When the fleet was last found to equal its newest backup. */
+  #fleetUnchangedMs = Number.NEGATIVE_INFINITY;
   /** Why the last backup of the fleet lacks commits. That is no reason to take it again before its time. */
   #lacks: Refusal | null = null;
   #secondMachine: string | null = null;
@@ -195,10 +199,13 @@ export class OffsiteUploader {
     const copied = await restic?.copy(settings, { isForced: withFleet, signal });
     const faults: Refusal[] = [...(copied?.faults ?? [])];
     // The bindings, secrets and commits that go with the copied data must be in the bucket too.
-    this.#isFleetOwed ||= (copied?.count ?? 0) > 0;
+    const hasCopied = (copied?.count ?? 0) > 0;
     let listed = await local.list();
     const hasServed = await local.hasServed();
-    if (hasServed && (withFleet || this.#isFleetOwed || this.#fleetDueMs(settings, listed.backups) <= clock.wallMs())) {
+    const isDue = withFleet || hasCopied || this.#isFleetOwed || this.#fleetDueMs(settings, listed.backups) <= clock.wallMs();
+    if (hasCopied && (await this.#isFleetStored(listed.backups))) {
+      [this.#fleetUnchangedMs, this.#isDeployed, this.#isFleetOwed] = [clock.wallMs(), false, false];
+    } else if (hasServed && isDue) {
       this.#isDeployed = false;
       const taken = await local
         .takeFleet(signal)
@@ -244,14 +251,27 @@ export class OffsiteUploader {
     return [...faults, ...listed.faults];
   }
 
+  /** Whether the bucket has a recent backup of the fleet as it is. Another would double the time of a small round. */
+  async #isFleetStored(backups: readonly LocalBackup[]): Promise<boolean> {
+    const nowMs = this.#deps.clock.wallMs();
+    const [newest] = newestFirst(backups.filter(isOfFleet));
+    if (newest === undefined || this.#stored?.has(newest.name) !== true) return false;
+    const ageMs = nowMs - Date.parse(newest.takenAt);
+    return ageMs >= 0 && ageMs < UNCHANGED_FLEET_MS && this.#deps.local.isFleetUnchanged();
+  }
+
   /**
    * When the fleet's next backup is due. It is also due after each target's backup, so that the bindings, secrets and
    * commits that go with it are there too.
    */
   #fleetDueMs({ schedule }: OffsiteSettings, backups: readonly LocalBackup[]): number {
-    const [newest] = newestFirst(upTo(this.#deps.clock.wallMs(), backups));
-    if (newest === undefined || !isOfFleet(newest)) return 0;
-    const lastMs = Date.parse(newest.takenAt);
+    const nowMs = this.#deps.clock.wallMs();
+    const [newest] = newestFirst(upTo(nowMs, backups));
+    if (newest === undefined) return 0;
+    const newestMs = Date.parse(newest.takenAt);
+    const isConfirmed = newestMs <= this.#fleetUnchangedMs && this.#fleetUnchangedMs <= nowMs;
+    if (!isConfirmed && !isOfFleet(newest)) return 0;
+    const lastMs = isConfirmed ? this.#fleetUnchangedMs : newestMs;
     const scheduledMs = nextTime(schedule, lastMs) ?? Number.POSITIVE_INFINITY;
     return this.#isDeployed ? Math.min(scheduledMs, lastMs + AFTER_DEPLOYMENT_MS) : scheduledMs;
   }
