@@ -2,7 +2,7 @@
 // files into place, so it needs room for the data only once.
 import { lstat, readFile, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { PROJECT_STORE, type StateContract } from '@idunn/config';
+import { PROJECT_STORE, type StateContract, traitsOf } from '@idunn/config';
 import { digestBytes, messageOf, type Outcome, ok, refusal, refused, syncToDisk } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere, OWN_FILES } from '@idunn/kernel/state-files';
@@ -20,7 +20,7 @@ export const SNAPSHOT_IMAGES = `${OWN_FILES}images`;
 export const fetchedIn = ({ root }: Rooted): string => join(root, `${OWN_FILES}fetched`);
 
 export const isFetched = (file: string, state: StateContract): boolean =>
-  state.project !== undefined && dirname(file) === fetchedIn(state) && !file.endsWith('.tar.gz');
+  traitsOf(state).hasPlainCopy && dirname(file) === fetchedIn(state) && !file.endsWith('.tar.gz');
 
 /** Checks that fetched files fit the state. restic has already compared their content with its hashes. */
 export async function verifyFetched(

@@ -1,8 +1,8 @@
-import { mkdir } from 'node:fs/promises';
 import type { ReplaceRequest, RestoreRequest, VerifiedBackup } from '@idunn/authority';
 import type { Plan, StateContract } from '@idunn/config';
 import { catalogue, type Outcome, ok, refusal, refused, SERVER_STORE_KINDS, SERVERS } from '@idunn/kernel';
 import { isThere } from '@idunn/kernel/state-files';
+import { makeDirectory } from '@idunn/system/files';
 import { writeRows } from '../store/root.ts';
 import type { ServerRestore } from '../store/server-port.ts';
 import { serverFor, storesFor } from '../store/stores.ts';
@@ -153,7 +153,7 @@ export class RestoreStaging {
       return verified.ok ? ok(verified.value.manifest) : verified;
     }
     const manifest = await verifyFetched(file, state, fromService);
-    if (manifest.ok) await scratch.begin(id).then(() => mkdir(unpackedIn(scratch, id), { mode: 0o700 }));
+    if (manifest.ok) await scratch.begin(id).then(() => makeDirectory(unpackedIn(scratch, id)));
     return manifest;
   }
 

@@ -100,6 +100,7 @@ export const DATA: readonly Exception[] = [
   { path: `${stores}/backups/receive.ts`, rule: 'write', because: 'stores a backup from another machine' },
   { path: `${stores}/backups/transfer.ts`, rule: 'write', because: 'stores an uploaded backup' },
   { path: `${stores}/backups/copy-state.ts`, rule: 'write', because: 'puts a dump beside the copied stores' },
+  { path: `${stores}/backups/fetched.ts`, rule: 'write', because: 'renames fetched files into place' },
   { path: `${stores}/backups/take.ts`, rule: 'write', because: 'completes a backup and names it' },
   { path: `${stores}/backups/directory.ts`, rule: 'write', because: 'deletes a backup' },
   { path: `${stores}/backups/parts/changes.ts`, rule: 'write', because: 'writes a backup in parts' },

@@ -29,6 +29,7 @@ export const DRIVERS: readonly Exception[] = [
   { path: `${drivers}/compose/postgres/dump-file.ts`, rule: 'write', because: 'edits that dump' },
   { path: `${drivers}/compose/postgres/files.ts`, rule: 'write', because: 'carries settings to the new server' },
   { path: `${drivers}/compose/images/in-backup.ts`, rule: 'write', because: 'adds images to a backup' },
+  { path: `${drivers}/compose/images/offsite.ts`, rule: 'write', because: 'adds built images to a copy' },
   { path: `${drivers}/compose/preview/network.ts`, rule: 'write', because: 'sets the kernel’s options of a link' },
   { path: `${drivers}/compose/preview/start.ts`, rule: 'write', because: 'gives the data to the preview’s user' },
   { path: `${drivers}/compose/preview/user-layer.ts`, rule: 'write', because: 'writes a layer for that user' },

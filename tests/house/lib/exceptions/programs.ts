@@ -63,7 +63,8 @@ export const PROGRAMS: readonly Exception[] = [
   { path: `${daemon}/data/offsite/import-service.ts`, rule: 'write', because: 'copies an app’s files from a backup' },
   { path: `${daemon}/data/offsite/places/folder.ts`, rule: 'write', because: 'keeps off-site files in a folder' },
   { path: `${daemon}/data/offsite/places/sftp.ts`, rule: 'write', because: 'gives ssh its key and its settings' },
-  { path: `${daemon}/data/offsite/restic/content.ts`, rule: 'write', because: 'makes a backup file of a snapshot' },
+  { path: `${daemon}/data/offsite/restic/content.ts`, rule: 'write', because: 'adds the facts to a copy' },
+  { path: `${daemon}/data/offsite/restic/download.ts`, rule: 'write', because: 'makes a backup file of a snapshot' },
   { path: `${daemon}/data/offsite/restic/repository.ts`, rule: 'write', because: 'makes restic’s directory' },
   { path: `${daemon}/data/offsite/local.ts`, rule: 'write', because: 'removes old backups of the fleet' },
   {

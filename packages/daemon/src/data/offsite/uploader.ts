@@ -202,7 +202,8 @@ export class OffsiteUploader {
     const hasCopied = (copied?.count ?? 0) > 0;
     let listed = await local.list();
     const hasServed = await local.hasServed();
-    const isDue = withFleet || hasCopied || this.#isFleetOwed || this.#fleetDueMs(settings, listed.backups) <= clock.wallMs();
+    const isDue =
+      withFleet || hasCopied || this.#isFleetOwed || this.#fleetDueMs(settings, listed.backups) <= clock.wallMs();
     if (hasCopied && (await this.#isFleetStored(listed.backups))) {
       [this.#fleetUnchangedMs, this.#isDeployed, this.#isFleetOwed] = [clock.wallMs(), false, false];
     } else if (hasServed && isDue) {

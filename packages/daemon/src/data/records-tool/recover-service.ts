@@ -7,13 +7,14 @@ import { removeTree } from '@idunn/kernel/ownership';
 import { partsWithData } from '../../core/fleet/apps.ts';
 import { openFleet } from '../../core/fleet/fleet-source.ts';
 import { MACHINE } from '../../hosts/machine.ts';
+import { fetchPlacesOf } from '../../projects/fetch-places.ts';
 import { allOwnSources, ownFolders } from '../offsite/folders.ts';
 import { intentFile, nameTaken, readIntent } from '../offsite/import-intent.ts';
 import { backupsFor, fleetOf } from '../offsite/layout.ts';
 import { appliesTo, chooseServiceSource, hostIn, markerChanges } from '../offsite/markers.ts';
 import { backupToRestore } from '../offsite/possible-loss.ts';
 import type { MaintenanceContext } from './context.ts';
-import { fetchPlaces, recoveryOf, withBucket, without, workOf } from './recover.ts';
+import { recoveryOf, withBucket, without, workOf } from './recover.ts';
 
 type Ask<Kind extends keyof MaintenanceOrders> = MaintenanceOrders[Kind]['ask'];
 type Backups = FoundService['backups'];
@@ -115,10 +116,10 @@ export async function endService(
   { service, isDone }: Ask<'endService'>,
 ): Promise<Outcome<null>> {
   await removeTree(workOf(context, service));
-  const fetched = (await fetchPlaces(context)).get(service);
-  if (fetched !== undefined) await removeTree(fetched);
   const opened = await openFleet(context.directory, context.account);
   if (!opened.ok) return opened;
+  const fetched = fetchPlacesOf(opened.value.last.fleet).get(service);
+  if (fetched !== undefined) await removeTree(fetched);
   if (isDone) await removeTree(intentFile(opened.value.last.fleet.directories.state, service));
   return ok(null);
 }

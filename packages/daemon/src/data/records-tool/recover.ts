@@ -6,7 +6,7 @@ import type { FleetRecovery, MaintenanceOrders, NamedBucket, StoredBackup, Targe
 import { type Binding, isFromGit, PROJECT_STORE, parseImageName, serverStoreOf } from '@idunn/config';
 import { type Outcome, ok, type RecordStore, type Refusal, refusal, refused, replaceFile } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { CLAIM_FILE, fetchedIn } from '@idunn/stores';
+import { CLAIM_FILE } from '@idunn/stores';
 import { RECORDS } from '../../core/context.ts';
 import { backupOfServer, serverOfStore, storesIn, storesInReach } from '../../core/fleet/apps.ts';
 import { type FleetReading, openFleet } from '../../core/fleet/fleet-source.ts';
@@ -14,6 +14,7 @@ import { listRecords } from '../../core/records.ts';
 import { builtLast } from '../../deploy/verify/dossier.ts';
 import { MACHINE } from '../../hosts/machine.ts';
 import { metadataOf } from '../../hosts/region/settings.ts';
+import { fetchPlacesOf } from '../../projects/fetch-places.ts';
 import { restoreFleet } from '../backups/fleet-restore.ts';
 import { OffsiteBucket } from '../offsite/bucket.ts';
 import { chooseSource } from '../offsite/layout.ts';
@@ -110,15 +111,9 @@ export async function fetchForRecovery(
   return fetched.ok ? fetched : offeringOlder(fetched.refusal, backup);
 }
 
-/** By project, where its files are downloaded. That is on the disk of its data, so that a rename restores them. */
-export async function fetchPlaces({ directory, account }: MaintenanceContext): Promise<ReadonlyMap<string, string>> {
+async function fetchPlaces({ directory, account }: MaintenanceContext): Promise<ReadonlyMap<string, string>> {
   const opened = await openFleet(directory, account);
-  const places = new Map<string, string>();
-  for (const [target, { binding }] of opened.ok ? opened.value.last.fleet.bindings : []) {
-    const root = binding.compose !== undefined && binding.node === MACHINE ? binding.state?.root : undefined;
-    if (root !== undefined) places.set(target, fetchedIn({ root }));
-  }
-  return places;
+  return opened.ok ? fetchPlacesOf(opened.value.last.fleet) : new Map();
 }
 
 export async function endRecovery(

@@ -4,8 +4,8 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline as connect, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { pathsOfCopy } from '@idunn/host';
-import { type BackupFacts, isOfExactCopy, SNAPSHOT_FACTS } from '@idunn/stores';
+import { isOfExactCopy, pathsOfCopy, SNAPSHOT_FACTS } from '@idunn/host';
+import type { BackupFacts } from '@idunn/stores';
 import type { SnapshotSource } from './repository.ts';
 
 export const TAR = 'backup.tar';

@@ -4,11 +4,11 @@ import { mkdir, readFile, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
-import { packArchive } from '@idunn/host';
+import { packArchive, SNAPSHOT_FACTS, SNAPSHOT_IMAGES } from '@idunn/host';
 import { freeBytesAtSync, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import { fileChunks, sizeText } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
-import { type BackupFacts, SNAPSHOT_FACTS, SNAPSHOT_IMAGES } from '@idunn/stores';
+import type { BackupFacts } from '@idunn/stores';
 import { TAR } from './content.ts';
 import type { ResticRepository } from './repository.ts';
 
