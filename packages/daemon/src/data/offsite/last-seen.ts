@@ -19,6 +19,8 @@ export interface SeenInBucket {
   readonly startedUnansweredMs?: number | null;
   /** The backups that a restore of this machine would choose from, newest first. */
   readonly backups?: readonly StoredBackup[];
+  /** The backup that the fleet was last found to equal, and when. */
+  readonly unchangedFleet?: { readonly name: string; readonly at: string };
 }
 
 export interface LastSeen {

@@ -2,6 +2,7 @@
 import type { PossibleLoss, StoredBackup } from '@idunn/client';
 import type { Fleet } from '@idunn/config';
 import { backupOfServer, snapshotTaker, storesIn } from '../../core/fleet/apps.ts';
+import type { SeenInBucket } from './last-seen.ts';
 import { isOfFleet, madeAt } from './layout.ts';
 import { isCovered } from './settings.ts';
 
@@ -40,6 +41,7 @@ export function possibleLoss(
   fleet: Fleet,
   target: string,
   uploaded: readonly StoredBackup[] | undefined,
+  unchangedFleet?: SeenInBucket['unchangedFleet'],
 ): PossibleLoss | undefined {
   const binding = fleet.bindings.get(target)?.binding;
   const holders = dataHolders(fleet, target);
@@ -58,6 +60,7 @@ export function possibleLoss(
   // The data is of no use without the secrets and commits that go with it.
   const ofFleet = uploaded.find(isOfFleet);
   if (ofFleet === undefined) return everything('the bucket lacks its settings and secrets; run idunn offsite backup');
-  const since = times.reduce((oldest, time) => (time < oldest ? time : oldest), madeAt(ofFleet));
+  const fleetAt = unchangedFleet?.name === ofFleet.name ? unchangedFleet.at : madeAt(ofFleet);
+  const since = times.reduce((oldest, time) => (time < oldest ? time : oldest), fleetAt);
   return { kind: 'since', since, reason: null };
 }

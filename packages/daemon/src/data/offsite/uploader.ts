@@ -42,6 +42,8 @@ export interface UploaderDeps {
   };
   /** Called after each listing, with the backups that a restore of this machine would choose from. */
   readonly listed?: (backups: readonly StoredBackup[]) => void;
+  /** Called when the fleet is not backed up, because it still equals the backup `name`. */
+  readonly fleetUnchanged?: (found: { readonly name: string; readonly at: string }) => void;
   /** The marker of the last drill: a restore of the whole fleet elsewhere, during which this machine kept serving. */
   readonly lastDrill?: () => StoredMarker | undefined;
   readonly report: (causes: ReadonlyMap<IncidentCode, string>, unsure?: ReadonlySet<IncidentCode>) => void;
@@ -204,8 +206,10 @@ export class OffsiteUploader {
     const hasServed = await local.hasServed();
     const isDue =
       withFleet || hasCopied || this.#isFleetOwed || this.#fleetDueMs(settings, listed.backups) <= clock.wallMs();
-    if (hasCopied && (await this.#isFleetStored(listed.backups))) {
+    const current = hasCopied ? await this.#currentFleetBackup(listed.backups) : null;
+    if (current !== null) {
       [this.#fleetUnchangedMs, this.#isDeployed, this.#isFleetOwed] = [clock.wallMs(), false, false];
+      this.#deps.fleetUnchanged?.({ name: current.name, at: new Date(this.#fleetUnchangedMs).toISOString() });
     } else if (hasServed && isDue) {
       this.#isDeployed = false;
       const taken = await local
@@ -252,13 +256,13 @@ export class OffsiteUploader {
     return [...faults, ...listed.faults];
   }
 
-  /** Whether the bucket has a recent backup of the fleet as it is. Another would double the time of a small round. */
-  async #isFleetStored(backups: readonly LocalBackup[]): Promise<boolean> {
+  /** The bucket's recent backup of the fleet as it is now, if any. Another would double the time of a small round. */
+  async #currentFleetBackup(backups: readonly LocalBackup[]): Promise<LocalBackup | null> {
     const nowMs = this.#deps.clock.wallMs();
     const [newest] = newestFirst(backups.filter(isOfFleet));
-    if (newest === undefined || this.#stored?.has(newest.name) !== true) return false;
+    if (newest === undefined || this.#stored?.has(newest.name) !== true) return null;
     const ageMs = nowMs - Date.parse(newest.takenAt);
-    return ageMs >= 0 && ageMs < UNCHANGED_FLEET_MS && this.#deps.local.isFleetUnchanged();
+    return ageMs >= 0 && ageMs < UNCHANGED_FLEET_MS && (await this.#deps.local.isFleetUnchanged()) ? newest : null;
   }
 
   /**

@@ -78,6 +78,7 @@ export function wireOffsite(
           : turns.take('repository', async () => (await resticActions()).prune(context, ...request)),
     },
     listed: (backups) => void lastSeen.update({ backups }),
+    fleetUnchanged: (unchangedFleet) => void lastSeen.update({ unchangedFleet }),
     lastDrill: () => lastSeen.read().lastDrill,
     report: (causes, unsure) => engine.reportBackups(WHOLE_FLEET, causes, unsure),
     clock: machine.clock,
@@ -95,7 +96,10 @@ export function wireOffsite(
   const parts: OffsiteParts = {
     list,
     isRestoredElsewhere,
-    possibleLoss: (target) => possibleLoss(fleet.last.fleet, target, lastSeen.read().backups),
+    possibleLoss(target) {
+      const { backups, unchangedFleet } = lastSeen.read();
+      return possibleLoss(fleet.last.fleet, target, backups, unchangedFleet);
+    },
     importService: (request, by) =>
       turns.take('import', async () => (await import('./import-service.ts')).importService(context, request, by)),
     async init(request) {
