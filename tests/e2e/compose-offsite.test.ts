@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { globSync } from 'node:fs';
+import { globSync, statSync } from 'node:fs';
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -15,7 +15,7 @@ import { addAwkwardFiles, NO_RESTIC, putResticOnPath, treeOf } from './lib/resti
 const skip = (await enterComposeHost()) || NO_RESTIC;
 putResticOnPath();
 
-const DATA_MB = 180;
+const DATA_MB = 240;
 const SIZES = /needs (about )?\d+ MiB in .*; \d+ MiB are free/;
 /** No second build gives the same image. */
 const STAMPED = `FROM busybox
@@ -23,6 +23,9 @@ COPY www /www
 RUN head -c 16 /dev/urandom | md5sum > /www/stamp
 CMD ["httpd", "-f", "-h", "/www"]
 `;
+
+/** Leaves out the number of links, which each backup of a large folder raises. */
+const contentOf = (directory: string): string[] => treeOf(directory).map((line) => line.replace(/(:\d+) \d+ /, '$1 '));
 
 test('a project that fills 60 % of its disk comes back from the bucket, with its image', { skip }, async (t) => {
   const mounted = new Set<string>();
@@ -47,7 +50,7 @@ test('a project that fills 60 % of its disk comes back from the bucket, with its
   const [photos, access] = [join(root, 'data/volumes/entries/photos'), [hostFile('bucket'), '--key', key]];
   await addAwkwardFiles(photos, { isExact: true });
   for (let at = 0; at < DATA_MB / 10; at++) await writeFile(join(photos, `${at}.jpg`), randomBytes(10 * 2 ** 20));
-  const [tree, builtStamp] = [treeOf(photos), await stamp()];
+  const [tree, builtStamp] = [contentOf(photos), await stamp()];
   assert.match(builtStamp, /^[0-9a-f]{32}/);
   await old.must('offsite', 'init', ...access);
 
@@ -59,7 +62,7 @@ test('a project that fills 60 % of its disk comes back from the bucket, with its
     await old.must('backup', 'guestbook');
     await old.must('backup', 'guestbook', '--to', file);
     const [scratch = ''] = globSync([join(fleet.work, '{*,*/*,*/*/*}/.copies')]);
-    await mountDisk(scratch, 120);
+    await mountDisk(scratch, 60);
     const tried = await fails('backup', 'guestbook', '--try');
     assert.match(tried, SIZES);
     assert.match(tried, /restic read all \d+ MiB of guestbook_\S+ back, and every hash matches/);
@@ -88,9 +91,11 @@ test('a project that fills 60 % of its disk comes back from the bucket, with its
 
   execFileSync('mount', ['-o', `remount,size=${DATA_MB / 0.6}m`, root]);
   await project.must('offsite', 'restore', ...access, '--yes', '--no-setup');
-  assert.deepEqual(treeOf(photos), tree);
+  assert.deepEqual(contentOf(photos), tree);
+  assert.equal(statSync(join(photos, 'second name')).ino, statSync(join(photos, 'my photo ü.jpg')).ino);
   assert.equal(await stamp(), builtStamp);
   await sign(project, 'second');
   assert.equal(await shown(project), 'one: first second');
   assert.deepEqual(globSync('.idunn-{fetched,images}', { cwd: root }), []);
+  await project.must('offsite', 'backup');
 });
