@@ -1,6 +1,7 @@
 // Turns restic's lines of status into Idunn's lines of progress.
 import { parseJsonOrNull } from '@idunn/kernel';
-import { COPY_STEP, copyListener, progressText } from '@idunn/kernel/helper';
+import { copyListener, progressText } from '@idunn/kernel/helper';
+import { COPY_STEP } from '@idunn/kernel/messages';
 import { z } from 'zod';
 
 /** restic leaves out the fields that are zero. */
