@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
 import { z } from 'zod';
 import { removeBackup } from '../backups/directory.ts';
 import { DIGESTS_ENDING } from '../backups/parts/deltas/digests.ts';
@@ -140,6 +141,37 @@ test('if the records beside the parts are damaged or lost, the next backup only 
     await series.assertRestores(backup);
   }
 });
+
+/** Takes a backup, and calls `change` once the data is listed. */
+async function takeDuring(series: BackupSeries, change: () => void): Promise<SeriesBackup> {
+  const { readFileSync } = fs;
+  const reading = mock.method(fs, 'readFileSync', (...given: Parameters<typeof readFileSync>) => {
+    if (given[0] === join(series.shared, HISTORY)) change();
+    return readFileSync(...given);
+  });
+  syncBuiltinESMExports();
+  try {
+    return await series.take();
+  } finally {
+    reading.mock.restore();
+    syncBuiltinESMExports();
+  }
+}
+
+// A backup on another disk packs the linked files, which the running service can still write.
+for (const [name, blocks] of [
+  ['db', BLOCKS / 2],
+  ['db', 0],
+  ['db', BLOCKS + 1],
+  ['new', BLOCKS + 1],
+] as const)
+  test(`a backup restores if the file ${name} gets a size of ${blocks} blocks after the listing`, async () => {
+    using series = await begin();
+    series.rewrite(name, 0, name === 'new' ? BLOCKS : 1);
+    const backup = await takeDuring(series, () => fs.truncateSync(join(series.data, name), blocks * BLOCK_BYTES));
+    await series.assertRestores(backup);
+    await series.assertRestores(await takeChanged(series, 0, 1));
+  });
 
 test('a packing that fails gives the room of its deltas back', async () => {
   using series = await begin();

@@ -1,4 +1,5 @@
-// Lists the data once for all steps of a packing. Nothing changes the data meanwhile, so a path finds an entry again.
+// Lists the data once for all steps of a packing. No name changes meanwhile, so a path finds an entry again. A size may
+// change: a backup on another disk packs the linked files too, and the service can still write those.
 import { lstatSync } from 'node:fs';
 import { PROJECT_STORE } from '@idunn/config';
 import type { ScannedEntry } from '../backups/parts/choose.ts';

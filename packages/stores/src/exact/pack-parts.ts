@@ -33,11 +33,11 @@ import { packLinks } from './links/pack.ts';
 import type { LinkRules } from './links/rules.ts';
 import { type DataListing, entriesAt, listData } from './listing.ts';
 import { CHECK_ONLY, exactSources } from './pack.ts';
-import { digestPart } from './part-digests.ts';
+import { digestPart, type PackedFile } from './part-digests.ts';
 import { type PartSurvey, type PartUsage, survey } from './survey.ts';
 
 export interface ExactPartsOrders {
-  /** The directory to pack, which has the layout of a state root. Nothing may change it meanwhile. */
+  /** The directory to pack, which has the layout of a state root. Only its linked files may change meanwhile. */
   readonly root: string;
   /** The backup's directory. Its manifest is replaced last. */
   readonly file: string;
@@ -144,16 +144,21 @@ async function renewParts(
   await writePart(orders, join(shared, name), packed);
   const { digest, holeBytes = 0, files } = await digestPart(join(shared, name));
 
-  const entries = packed.map(
-    ({ path, stamp }): IndexEntry =>
-      isDirectory(stamp) ? [path, [stamp[0], 0, 0, 0, 0], ''] : [path, stamp, ...(files.get(path) ?? [''])],
-  );
+  const entries = packed.map((entry) => indexEntryOf(entry, files.get(entry.path)));
   const sequence = (uses[0]?.part.sequence ?? 0) + 1;
   const part = { name, sequence, digest, seal: sealOf(join(shared, name)) ?? '', holeBytes, entries };
   checkDaemonLives();
   await writeIndex(shared, part);
-  const used = packed.filter(({ stamp }) => !isDirectory(stamp));
+  const used = entries.flatMap(([path, stamp]) => (isDirectory(stamp) ? [] : { path, stamp }));
   return [{ part, stamps: entries.map(([, stamp]) => stamp), used }, ...kept];
+}
+
+/** The size is the packed one, because a restore refuses a backup that holds more than its manifest counts. */
+function indexEntryOf({ path, stamp }: ScannedEntry, packed: PackedFile | undefined): IndexEntry {
+  const [mode, , mtimeMs, inode, ctimeMs] = stamp;
+  if (isDirectory(stamp)) return [path, [mode, 0, 0, 0, 0], ''];
+  if (packed === undefined) throw new Error(`${path} is missing from the new part`);
+  return [path, [mode, packed.size, mtimeMs, inode, ctimeMs], ...packed.digests];
 }
 
 /** Gives each file that its content has shown to be unchanged its new stamp, so that it is not read again. */

@@ -39,28 +39,32 @@ export function* chunksOf(file: Buffer): Generator<Buffer> {
     yield chunkBuffer.subarray(0, length);
 }
 
-/** The end of a file's entry in an index. */
-type FileDigests = readonly [digest: string, blocksAt?: number];
+/** A file as a part holds it. */
+export interface PackedFile {
+  readonly size: number;
+  /** The end of its entry in the index. */
+  readonly digests: readonly [digest: string, blocksAt?: number];
+}
 
 /**
- * Verifies a new part, and returns the digests of its files by path. It writes the digests of the large files' blocks
- * beside the part. They need no sync, because whoever reads them compares them with the index.
+ * Verifies a new part, and returns its files by path. It writes the digests of the large files' blocks beside the part.
+ * They need no sync, because whoever reads them compares them with the index.
  */
-export async function digestPart(part: string): Promise<PartManifest & { files: ReadonlyMap<string, FileDigests> }> {
+export async function digestPart(part: string): Promise<PartManifest & { files: ReadonlyMap<string, PackedFile> }> {
   using opened = new DisposableStack();
   const beside = opened.adopt(openSync(`${part}${DIGESTS_ENDING}`, 'wx', 0o600), closeSync);
-  const files = new Map<string, FileDigests>();
+  const files = new Map<string, PackedFile>();
   let blocksAt = 0;
   const manifest = await readTar<PartManifest>(part, partManifestSchema, {
     ...CHECK_ONLY,
     async entry({ path, size }, details, chunks) {
       if (size < DELTA_FROM_BYTES) {
-        files.set(path, [digestOfContent(metadataIn(details), [await buffer(chunks)])]);
+        files.set(path, { size, digests: [digestOfContent(metadataIn(details), [await buffer(chunks)])] });
         return;
       }
       const digests = await blockDigestsIn(chunks);
       writeFileSync(beside, digests);
-      files.set(path, [digestOfBlocks(metadataIn(details), digests), blocksAt]);
+      files.set(path, { size, digests: [digestOfBlocks(metadataIn(details), digests), blocksAt] });
       blocksAt += digests.length;
     },
   });

@@ -121,7 +121,10 @@ function judgeByContent(comparing: Comparing, match: Match): Finding {
   }
 
   const hasHoles = isSparse(status);
-  const { digests, holeBytes, packedShare } = readBlocks(file, hasHoles, comparing.meter);
+  const [, size, mtimeMs] = stamp;
+  const { bytes, digests, holeBytes, packedShare } = readBlocks(file, hasHoles, comparing.meter);
+  // A linked file has changed since the listing. A delta with the listed size would not match these digests.
+  if (bytes !== size) return 'fresh';
   if (looksAlike(stamp, baseStamp) && digestOfBlocks(metadata, digests) === baseDigest) return 'unchanged';
   const base = baseDigests(comparing.shared, match, metadata);
   const layers = (earlier?.delta.layers ?? []).flatMap((layer) => withTable(comparing, layer));
@@ -131,7 +134,6 @@ function judgeByContent(comparing: Comparing, match: Match): Finding {
 
   comparing.packedSize.bytes += rowsIn(compared.table) * BLOCK_BYTES * packedShare;
   const needed = layers.map(({ layer }) => layer).filter((_, index) => compared.usedBlocks[index] !== 0);
-  const [, size, mtimeMs] = stamp;
   const delta = { path, size, mtimeMs, isSparse: hasHoles, digest: digestBytes(digests), layers: needed };
   const usedBlocks = compared.usedBlocks.filter((count) => count !== 0);
   return { record: { part: use.part.name, stamp, holeBytes, delta, usedBlocks }, file, table: compared.table };
@@ -142,7 +144,7 @@ function readBlocks(
   file: Buffer,
   hasHoles: boolean,
   meter: CopyMeter,
-): { digests: Buffer; holeBytes: number; packedShare: number } {
+): { bytes: number; digests: Buffer; holeBytes: number; packedShare: number } {
   const digests: Buffer[] = [];
   const packed = new PackedSize();
   let [bytes, holeBytes] = [0, 0];
@@ -153,7 +155,7 @@ function readBlocks(
     bytes += chunk.length;
     meter(chunk.length);
   }
-  return { digests: Buffer.concat(digests), holeBytes, packedShare: packed.bytes / bytes };
+  return { bytes, digests: Buffer.concat(digests), holeBytes, packedShare: packed.bytes / bytes };
 }
 
 /** The digests of the base's blocks. `null` if they are lost or damaged, or the base has other metadata. */
