@@ -2,8 +2,9 @@ import type { BigIntStats } from 'node:fs';
 import { realpath, stat, statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { isErrno } from '@idunn/kernel';
-import { type MeasuredSize, measureTree, OwnBytes, uncountedBytes } from './disk-usage.ts';
+import { measureTree } from './disk-usage.ts';
 import { measureHeadroom } from './headroom.ts';
+import { type MeasuredSize, SpaceCounter } from './space-counter.ts';
 
 /** The type that statfs(2) reports for Btrfs. Each subvolume of a Btrfs disk has its own device number. */
 const BTRFS = 0x9123683e;
@@ -131,23 +132,19 @@ async function itemsOf(places: readonly FoundPlace[], signal: AbortSignal): Prom
   const distinct = [...byPath.values()].flatMap(([place, ...others]) =>
     place ? { ...place, target: others.every(({ target }) => target === place.target) ? place.target : null } : [],
   );
-  const linked = new Set<bigint>();
+  const counter = new SpaceCounter();
   for (const alike of byOwner(distinct.toSorted((one, other) => KINDS.indexOf(one.kind) - KINDS.indexOf(other.kind)))) {
-    const [own, sizes] = [new OwnBytes(), [] as MeasuredSize[]];
+    const sizes: MeasuredSize[] = [];
     for (const { path, status } of alike) {
       const skips = (below: string, entry: BigIntStats): boolean =>
         byPath.has(below) || (entry.isDirectory() && entry.dev !== status.dev);
-      if (status.isDirectory()) sizes.push(await measureTree(path, signal, { linked, skips, own }));
-      else {
-        own.add(status);
-        sizes.push({ bytes: uncountedBytes(status, linked), isPartial: false });
-      }
+      sizes.push(status.isDirectory() ? await measureTree(path, signal, { counter, skips }) : counter.count(status));
       signal.throwIfAborted();
     }
     const { kind, target } = alike[0];
     const isPrunable = kind === 'rehearsals' || kind === 'caches';
     const paths = kind === 'replaced' && { paths: alike.map(({ path }) => path) };
-    items.push({ kind, target, ...sumOf(sizes), ownBytes: own.bytes, isPrunable, ...paths });
+    items.push({ kind, target, ...sumOf(sizes), ownBytes: counter.endGroup(), isPrunable, ...paths });
   }
   return items.filter(({ bytes, isPartial }) => bytes > 0 || isPartial);
 }

@@ -2,23 +2,16 @@ import type { BigIntStats } from 'node:fs';
 import { lstat, opendir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isErrno } from '@idunn/kernel';
+import { type MeasuredSize, SpaceCounter } from './space-counter.ts';
 
 /** A walk ends after so many entries. */
 const ENTRY_LIMIT = 1_000_000;
-const BLOCK_BYTES = 512;
 
 interface WalkOptions {
   readonly limit?: number;
-  /** The files with several links that have been counted. Walks that share this set count each file once. */
-  readonly linked?: Set<bigint>;
+  /** Walks that share a counter count each file once. */
+  readonly counter?: SpaceCounter;
   readonly skips?: (path: string, status: BigIntStats) => boolean;
-  readonly own?: OwnBytes;
-}
-
-export interface MeasuredSize {
-  readonly bytes: number;
-  /** Whether part of the tree could not be measured. */
-  readonly isPartial: boolean;
 }
 
 /** The size of the whole tree, or `null` if that cannot be told. */
@@ -32,55 +25,30 @@ export async function diskUsage(root: string, signal: AbortSignal): Promise<numb
  * flight, so that it never competes with the service for the disk.
  */
 export async function measureTree(root: string, signal: AbortSignal, options: WalkOptions = {}): Promise<MeasuredSize> {
-  const { limit = ENTRY_LIMIT, linked = new Set<bigint>(), skips, own } = options;
+  const { limit = ENTRY_LIMIT, counter = new SpaceCounter(), skips } = options;
   let [bytes, entries, isPartial] = [0, 0, false];
-  const directories = [root];
-  for (let directory = directories.pop(); directory !== undefined; directory = directories.pop()) {
+  // These paths have one character for each byte, because a file's name need not be UTF-8.
+  const top = Buffer.from(root).toString('latin1');
+  // The root's own directories go first. So the limit may cut a backup's tree of links short, but misses no archive.
+  const [first, deeper] = [[top], [] as string[]];
+  for (let directory = first.pop(); directory !== undefined; directory = first.pop() ?? deeper.pop()) {
     try {
-      for await (const entry of await opendir(directory)) {
+      for await (const entry of await opendir(Buffer.from(directory, 'latin1'), { encoding: 'latin1' })) {
         if (++entries > limit || signal.aborted) return { bytes, isPartial: true };
         const path = join(directory, entry.name);
+        const file = Buffer.from(path, 'latin1');
         // The service may delete a file meanwhile.
-        const status = await lstat(path, { bigint: true }).catch(() => null);
-        if (status === null || skips?.(path, status)) continue;
-        if (status.isDirectory()) directories.push(path);
-        bytes += uncountedBytes(status, linked);
-        own?.add(status);
+        const status = await lstat(file, { bigint: true }).catch(() => null);
+        if (status === null || skips?.(file.toString(), status)) continue;
+        if (status.isDirectory()) (directory === top ? first : deeper).push(path);
+        const added = counter.count(status);
+        bytes += added.bytes;
+        isPartial ||= added.isPartial;
       }
     } catch (error) {
-      const isSkipped = isErrno(error, 'ENOENT', 'ENOTDIR') || directory === join(root, 'lost+found');
-      if (directory === root || !isSkipped) isPartial = true;
+      const isSkipped = isErrno(error, 'ENOENT', 'ENOTDIR') || directory === join(top, 'lost+found');
+      if (directory === top || !isSkipped) isPartial = true;
     }
   }
   return { bytes, isPartial };
-}
-
-const hasSeveralNames = (status: BigIntStats): boolean => status.nlink > 1n && !status.isDirectory();
-/** The inode goes into the low bits, because V8 hashes only those. */
-const fileOf = ({ dev, ino }: BigIntStats): bigint => (dev << 64n) | ino;
-const bytesOf = ({ blocks }: BigIntStats): number => Number(blocks) * BLOCK_BYTES;
-
-/** The space of one entry, or 0 if `linked` has it under another name. */
-export function uncountedBytes(status: BigIntStats, linked: Set<bigint>): number {
-  if (hasSeveralNames(status)) {
-    if (linked.has(fileOf(status))) return 0;
-    linked.add(fileOf(status));
-  }
-  return bytesOf(status);
-}
-
-/** Sums what deleting some entries would free. A file with hard links counts only if all its names are among them. */
-export class OwnBytes {
-  readonly #unseenNames = new Map<bigint, number>();
-  bytes = 0;
-
-  add(status: BigIntStats): void {
-    if (hasSeveralNames(status)) {
-      const file = fileOf(status);
-      const unseen = (this.#unseenNames.get(file) ?? Number(status.nlink)) - 1;
-      if (unseen > 0) return void this.#unseenNames.set(file, unseen);
-      this.#unseenNames.delete(file);
-    }
-    this.bytes += bytesOf(status);
-  }
 }
