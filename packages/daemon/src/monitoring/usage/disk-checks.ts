@@ -26,7 +26,7 @@ export async function diskChecks(
 }
 
 function judge(disk: MeasuredDisk): Omit<DoctorCheck, 'check'> {
-  const { mount, totalBytes, freeBytes } = disk;
+  const { mount, totalBytes, freeBytes, mayShareBlocks } = disk;
   const largest = sharesByKind(disk)
     .filter(({ kind, bytes: size }) => kind !== 'rest' && size > 0)
     .toSorted((one, other) => other.bytes - one.bytes)
@@ -37,7 +37,7 @@ function judge(disk: MeasuredDisk): Omit<DoctorCheck, 'check'> {
   const facts = [
     `${bytes(freeBytes)} of ${bytes(totalBytes)} free on ${mount}`,
     largest.join(', '),
-    prunable > 0 && `${bytes(prunable)} can be freed`,
+    prunable > 0 && `${mayShareBlocks ? 'at most ' : ''}${bytes(prunable)} can be freed`,
     !isLow && 'see idunn doctor --disk',
   ];
   const detail = facts.filter(Boolean).join('; ');
