@@ -35,7 +35,7 @@ export interface MirrorEntry {
   copy: string;
   /** The entries of a directory, without its linked files. */
   children?: Map<RawPath, MirrorEntry>;
-  /** Set for a directory whose files are linked. Unless `isSettled`, one of them may still be being written. */
+  /** Set for a directory whose files are linked. Unless `isSettled`, the next pass must look at each of them. */
   linked?: Readonly<{ list: string; files: number; bytes: number; isSettled: boolean }> | undefined;
 }
 

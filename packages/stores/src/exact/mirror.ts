@@ -35,7 +35,7 @@ export interface PassOrders extends BlockWatch {
   /** The inodes that a process can write through memory, which moves no time. */
   readonly mapped: ReadonlySet<number>;
   /**
-   * Something else may have changed the copy since the last pass. Without this, a pass also skips the linked files of
+   * Something else may have changed the copy since the last pass. Without this, a pass also skips the hard links of
    * each directory whose names are unchanged.
    */
   readonly checksCopy: boolean;

@@ -62,7 +62,8 @@ export class Linker {
   /** Sorts a directory's entries, and changes nothing. Without `isLinked`, it has no files to link. */
   sort(path: RawPath, names: readonly RawPath[], last: MirrorEntry | undefined, isLinked: boolean): SortedEntries {
     const [known, wanted, others] = [factsIn(last?.linked?.list), new Map<RawPath, string>(), [] as RawPath[]];
-    let isSettled = true;
+    // A write in place does not reach a clone, and leaves no trace in its directory. So each pass looks at each clone.
+    let isSettled = !this.#orders.isClone;
     for (const name of names) {
       if (isLinked) this.#pass.onChunk(0, 0);
       const status = isLinked ? statusOf(bytesOf(name)) : undefined;
