@@ -22,6 +22,7 @@ export interface LinkOrders {
 }
 
 interface PassFacts extends BlockWatch {
+  readonly from: string;
   readonly to: string;
   readonly beganMs: number;
   readonly mapped: ReadonlySet<number>;
@@ -55,7 +56,7 @@ export class Linker {
     this.#orders = orders;
     this.#pass = pass;
     this.#to = rawPath(orders.apartIn ?? pass.to);
-    this.linkable = new Linkable(orders.rules);
+    this.linkable = new Linkable(orders.rules, pass.from);
     this.isApart = orders.apartIn !== undefined;
   }
 

@@ -1,5 +1,5 @@
 // Says which files of a project's data a copy may link. Paths are raw, and begin with a slash below the data directory.
-import { closeSync, openSync, readSync, type Stats } from 'node:fs';
+import { closeSync, openSync, readSync, type Stats, statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { pinSync, SQLITE_HEADER } from '@idunn/kernel/trees';
 import { isDatabaseDirectory } from '../../backups/paths/databases.ts';
@@ -31,8 +31,11 @@ const SQLITE_PAGE_BYTES = 512;
 export class Linkable {
   readonly #linked: ReadonlySet<RawPath>;
   readonly #copied: ReadonlySet<RawPath>;
+  /** Links lie beside the data directory, and none reaches a file system that is mounted inside it. */
+  readonly #device: number | undefined;
 
-  constructor({ linked, copied }: LinkRules) {
+  constructor({ linked, copied }: LinkRules, data: string) {
+    this.#device = statSync(dirname(data), { throwIfNoEntry: false })?.dev;
     this.#linked = new Set(linked);
     this.#copied = new Set(copied);
   }
@@ -54,7 +57,8 @@ export class Linkable {
 
   /** Whether an entry of such a directory may be linked. An empty file is often a lock, and costs nothing to copy. */
   isFile({ path, file, status }: ExactEntry): boolean {
-    if (!status.isFile() || status.size === 0 || this.isCopied(path) || WRITTEN_IN_PLACE.test(path)) return false;
+    if (!status.isFile() || status.dev !== this.#device) return false;
+    if (status.size === 0 || this.isCopied(path) || WRITTEN_IN_PLACE.test(path)) return false;
     return !(status.size <= EDITABLE_BYTES && EDITABLE.test(path)) && !isSqlite(file, status);
   }
 }
@@ -71,7 +75,7 @@ function isSqlite(file: Buffer, { size }: Stats): boolean {
 
 /** Yields the files of a data directory that the rules would link. It enters no directory that cannot have any. */
 export function* linkableFiles(data: string, rules: LinkRules): Generator<ExactEntry> {
-  const [linkable, linkedIn] = [new Linkable(rules), new Set<RawPath>()];
+  const [linkable, linkedIn] = [new Linkable(rules, data), new Set<RawPath>()];
   const inData = (path: RawPath): RawPath => path.slice(rawPath(basename(data)).length);
   const leadsToRule = (path: RawPath): boolean => rules.linked.some((one) => `${one}/`.startsWith(`${path}/`));
   const namesIn = (directory: RawPath, names: readonly RawPath[]): readonly RawPath[] => {
