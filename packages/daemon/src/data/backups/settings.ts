@@ -55,7 +55,7 @@ export function scheduledSettings(settings: BackupSettings, fleet: Fleet, target
  * single file.
  */
 export function inPartsFor(fleet: Fleet, target: string, isScheduled: boolean): true | 'if-linked' | undefined {
-  if (!isScheduled) return 'if-linked';
   if (isCovered(fleet, target) && !isCopiedByRestic(fleet, target)) return undefined;
+  if (!isScheduled) return 'if-linked';
   return fleet.bindings.get(target)?.binding.state?.backup_scheduled_in_parts === true || 'if-linked';
 }
