@@ -5,7 +5,7 @@ import { messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@id
 import { holesIn } from '../copy/sparse.ts';
 import { metadataIn, paxOf } from '../exact/headers.ts';
 import { editedWarnings } from '../exact/links/edited.ts';
-import { type BackupManifest, ContentDigest } from './manifest.ts';
+import { type BackupManifest, ContentDigest, withWarnings } from './manifest.ts';
 import { NOWHERE, readArchive, readManifest } from './read-archive.ts';
 import { whyNoRoom, whyUnfit } from './unpack.ts';
 import { isMisplaced, isPrivileged, withoutPrivileges } from './untrusted.ts';
@@ -75,7 +75,7 @@ async function newManifest({ from, upload }: RepackOrders): Promise<Outcome<Back
       }
     },
   });
-  const manifest = { ...given, ...content.end(), holeBytes, flaws: [...flaws, ...editedWarnings(edited)] };
+  const manifest = withWarnings({ ...given, ...content.end(), holeBytes, flaws: [...flaws] }, editedWarnings(edited));
   // The new file must not pass for the snapshot of a transaction.
   delete manifest.project?.unpackedDigest;
   delete manifest.linked;

@@ -140,8 +140,8 @@ export class Restorer {
     const [{ id, file }, manifest] = [request, this.#staging.manifestOf(request.id)];
     if (manifest === undefined) return (await request.addLinked?.(to)) ?? ok([]);
     if (manifest.linked === undefined) return ok([]);
-    const context = this.#deps.scratch.contextOf(id, signal);
-    return runArchiver({ kind: 'place-linked', from: { backup: file }, to }, context);
+    const [context, setAside] = [this.#deps.scratch.contextOf(id, signal), replacedIn(stateOf(request.plan), id)];
+    return runArchiver({ kind: 'place-linked', from: { backup: file }, to, setAside }, context);
   }
 
   /** Locks every role out. Only the owner may do that, so an existing claim is renewed or taken over first (I1). */

@@ -3,6 +3,7 @@
 import { lstatSync } from 'node:fs';
 import { PROJECT_STORE } from '@idunn/config';
 import type { ScannedEntry } from '../backups/parts/choose.ts';
+import { type FormerOwners, withFormerOwner } from './links/owners.ts';
 import { bytesOf, decodePath, encodePath, rawPath } from './names.ts';
 import { type ExactEntry, type NameFilter, walkTree } from './walk.ts';
 
@@ -35,6 +36,9 @@ export function entryAt(root: string, listedPath: string): ExactEntry {
   return { path, file, status: lstatSync(file) };
 }
 
-export function* entriesAt(root: string, listed: readonly ScannedEntry[]): Generator<ExactEntry> {
-  for (const { path } of listed) yield entryAt(root, path);
+export function* entriesAt(root: string, listed: readonly ScannedEntry[], owners: FormerOwners): Generator<ExactEntry> {
+  for (const { path } of listed) {
+    const entry = entryAt(root, path);
+    yield { ...entry, status: withFormerOwner(entry.status, owners) };
+  }
 }

@@ -74,10 +74,16 @@ export function readIndex(file: string, copy: string): MirrorIndex | undefined {
 /** The file beside a snapshot's data that has its index. */
 export const INDEX_FILE = 'index';
 
-/** Reads the index beside the data in `root`, which may be the snapshot or hard links to it. */
+/**
+ * Reads the index beside the data in `root`, which may be the snapshot or hard links to it. A failed read throws: the
+ * steps of an undo must agree on which files are linked, or none of them would bring those back.
+ */
 export function indexIn(root: string): MirrorEntry | undefined {
+  const file = join(root, INDEX_FILE);
+  if (lstatSync(file, { throwIfNoEntry: false }) === undefined) return undefined;
+  const bytes = readFileSync(file);
   try {
-    return (deserialize(readFileSync(join(root, INDEX_FILE))) as MirrorIndex).top;
+    return (deserialize(bytes) as MirrorIndex).top;
   } catch {
     return undefined;
   }

@@ -29,6 +29,7 @@ import {
 import { readTar } from '../backups/read-tar.ts';
 import { writeSources } from '../backups/write-archive.ts';
 import { removeLinks } from './links/layers.ts';
+import type { FormerOwners } from './links/owners.ts';
 import { packLinks } from './links/pack.ts';
 import type { LinkRules } from './links/rules.ts';
 import { type DataListing, entriesAt, listData } from './listing.ts';
@@ -64,10 +65,12 @@ export async function packExactParts(orders: ExactPartsOrders): Promise<BackupMa
   for (const name of readdirSync(file)) if (name !== MANIFEST && name !== PART_LIST) rmSync(join(file, name));
   mkdirSync(shared, { recursive: true, mode: 0o700 });
 
-  const { linked, namesIn, facts } = await packLinks(orders);
+  const { linked, namesIn, owners, facts } = await packLinks(orders);
   const listing = listData(root, namesIn);
   const history = readHistory(shared);
-  const surveyed = survey(orders, listing.shareable, readShared(shared), history);
+  // A shared part knows a file by its present stamp, so it must not hold one with another owner.
+  const shareable = listing.shareable.filter(({ stamp: [, , , inode] }) => !owners.has(inode));
+  const surveyed = survey(orders, shareable, readShared(shared), history);
   const uses = (orders.renewsParts ? await renewParts(orders, listing, surveyed) : surveyed.uses).filter(
     ({ used }) => used.length > 0,
   );
@@ -76,7 +79,7 @@ export async function packExactParts(orders: ExactPartsOrders): Promise<BackupMa
   const deltas = await writeDeltas(orders, planned, history.blockFiles);
   const sharedPaths = new Set(uses.flatMap(({ used }) => used.map(({ path }) => path)));
   const unshared = listing.entries.filter(({ path }) => !sharedPaths.has(path));
-  await writePart(orders, join(file, CHANGES), unshared);
+  await writePart(orders, join(file, CHANGES), unshared, owners);
   const changes = await readTar<PartManifest>(join(file, CHANGES), partManifestSchema, CHECK_ONLY);
   const parts = [...deltas.listed, { name: CHANGES, digest: changes.digest, without: [] as string[] }];
   const size = { entries: changes.entries, contentBytes: changes.contentBytes, holeBytes: changes.holeBytes ?? 0 };
@@ -173,8 +176,9 @@ async function writePart(
   { root, facts }: ExactPartsOrders,
   file: string,
   entries: readonly ScannedEntry[],
+  owners: FormerOwners = new Map(),
 ): Promise<void> {
   await writeFile(file, '', { flag: 'wx', mode: 0o600 });
-  const sources = () => exactSources(root, entriesAt(root, entries));
+  const sources = () => exactSources(root, entriesAt(root, entries, owners));
   await writeSources(sources, file, { schema: PART_SCHEMA, takenAt: facts.takenAt });
 }

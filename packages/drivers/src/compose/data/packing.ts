@@ -32,6 +32,7 @@ import {
   type Scratch,
   sharedIn,
 } from '@idunn/stores';
+import { formerOwnersFile } from '@idunn/stores/exact';
 import { makeDirectory, namesIn, readIfThere, unlinkIfThere } from '@idunn/system/files';
 import { z } from 'zod';
 import type { ComposeContext } from '../context.ts';
@@ -149,6 +150,7 @@ export async function pack(
     }
     // Delete the data that a restore has set aside only if a backup now contains it.
     if (isSetAside(job) ? manifest !== null : !holdsSnapshot(job)) await removeLinks(copy);
+    await unlinkIfThere(formerOwnersFile(copy));
     await deleteJob(context, job);
     return ok(null);
   } catch (error) {

@@ -11,7 +11,7 @@ export function editedWarnings(paths: readonly string[]): readonly string[] {
     .join(', ');
   const more = paths.length > NAMED_FILES ? ` and ${paths.length - NAMED_FILES} more` : '';
   return [
-    `This backup shares files with the live data, and these were changed in place since: ${names}${more}. ` +
-      'It has only their later content. An off-site backup has the earlier one.',
+    `Linked files of this backup were changed in place since: ${names}${more}. ` +
+      'It has only their later content. Look for the earlier one in an off-site backup.',
   ];
 }

@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import * as fc from 'fast-check';
 import { removeBackup } from '../../backups/directory.ts';
+import { readManifest } from '../../backups/read-archive.ts';
 import { repack } from '../../backups/repack.ts';
+import { unmountBelow } from '../../copy/trial/overlays.ts';
 import { mirror } from '../mirror.ts';
 import { INDEX_FILE, type MirrorEntry, writeIndex } from '../mirror-index.ts';
 import { packExactParts } from '../pack-parts.ts';
@@ -15,7 +18,8 @@ import { unpackExact } from '../unpack.ts';
 import { editedInLayers } from './copied-up.ts';
 import { mountLayers, setLowerLayer, unmountLayers } from './layers.ts';
 import { canClone } from './linked-file.ts';
-import { placeLinked } from './place.ts';
+import { mayLinkBack, placeLinked } from './place.ts';
+import { linkableFiles } from './rules.ts';
 
 const SEED = Number(process.env['IDUNN_TEST_SEED'] ?? 98);
 /** A time at which every file counts as settled. */
@@ -23,7 +27,8 @@ const LATER_MS = 2 ** 48;
 const UPLOADS = '/volumes/uploads';
 const isClone = canClone(tmpdir(), tmpdir());
 const onlyHardLinks = { skip: isClone && 'this file system has clones' };
-const asRoot = { skip: process.geteuid?.() !== 0 && 'an overlay needs root' };
+const onlyClones = { skip: !isClone && 'this file system has no clones' };
+const asRoot = { skip: process.geteuid?.() !== 0 && 'a mount needs root' };
 
 /** A copy's files have more names than a restored tree's. */
 const content = (top: string) => describeTree(top).map((entry) => ({ ...entry, links: 0 }));
@@ -43,6 +48,7 @@ class Project {
 
   async remove(): Promise<void> {
     await unmountLayers(join(this.root, 'trial/data'));
+    unmountBelow(this.root);
     fs.rmSync(this.root, { recursive: true });
   }
 
@@ -76,11 +82,18 @@ class Project {
     return data;
   }
 
-  async backUp(): Promise<string> {
-    const file = join(this.root, `${++this.#backups}.parts`);
+  /** Mounts another file system, until the project is removed. */
+  addDisk(directory: string): string {
+    fs.mkdirSync(directory);
+    execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', directory]);
+    return directory;
+  }
+
+  async backUp(directory = this.root, root = join(this.root, 'snapshot')): Promise<string> {
+    const file = join(directory, `${++this.#backups}.parts`);
     fs.mkdirSync(file);
-    const shared = join(this.root, 'shared');
-    await packExactParts({ root: join(this.root, 'snapshot'), file, facts, shared, renewsParts: true });
+    const [shared, links] = [join(directory, 'shared'), { linked: [UPLOADS], copied: [] }];
+    await packExactParts({ root, file, facts, shared, renewsParts: true, links });
     return file;
   }
 
@@ -89,7 +102,8 @@ class Project {
     const unpacked = await unpackExact(file, root, state, undefined, linked);
     assert.ok(unpacked.ok, JSON.stringify(unpacked));
     const data = join(root, 'data');
-    if (unpacked.value.linked) await placeLinked({ from: { backup: file }, to: data });
+    if (unpacked.value.linked)
+      await placeLinked({ from: { backup: file }, to: data, setAside: join(this.root, 'aside') });
     return { data, warnings: unpacked.value.warnings ?? [] };
   }
 
@@ -143,6 +157,11 @@ test('a file that is edited in place is reported, and has a copy from then on', 
   const { data, warnings } = await project.restore(before);
   assert.equal(fs.readFileSync(project.at('a/photo.jpg', data), 'utf8'), 'a better photo');
   assert.match(warnings.join(), /changed in place since: uploads\/a\/photo\.jpg\./);
+
+  const download = join(project.root, 'download.tar.gz');
+  fs.writeFileSync(download, '');
+  assert.ok((await repack({ from: before, file: download })).ok);
+  assert.deepEqual((await project.restore(download)).warnings, warnings);
 });
 
 test('a file that is no longer to be linked gets a copy, also without an index', onlyHardLinks, async (t) => {
@@ -180,6 +199,70 @@ test('only the data that a backup was taken of gets its links back', onlyHardLin
   const other = { ...project.state, root: join(project.root, 'shared') };
   assert.equal(project.isLinked('a/photo.jpg', (await project.restore(file, 'link-back')).data), true);
   assert.equal(project.isLinked('a/photo.jpg', (await project.restore(file, 'link-back', other)).data), false);
+  const successor = { ...project.state, stateId: 'another' };
+  assert.equal(mayLinkBack(await readManifest(file), file, successor), false);
+});
+
+test('the last pass gives a clone what was written in place since the first', onlyClones, async (t) => {
+  const project = new Project(t);
+  await project.pass();
+  project.write('a/photo.jpg', 'a better photo');
+  const { to } = await project.pass('snapshot', { checksCopy: false });
+  assert.deepEqual(content(to), content(project.live));
+});
+
+test('a folder on another file system is copied once, and not in each pass', asRoot, async (t) => {
+  const project = new Project(t);
+  project.addDisk(project.at('disk'));
+  project.write('disk/photo.jpg', 'elsewhere');
+  await project.pass();
+  const { to, changes } = await project.pass();
+  assert.deepEqual([content(to), changes], [content(project.live), 0]);
+  const linkable = [...linkableFiles(project.live, { linked: [UPLOADS], copied: [] })].map(({ path }) => path);
+  assert.deepEqual(linkable, [`${UPLOADS}/a/photo.jpg`]);
+});
+
+test('a backup on another disk has the owners of its time, and its restore names edited files', asRoot, async (t) => {
+  const project = new Project(t);
+  const disk = project.addDisk(join(project.root, 'disk'));
+  await project.pass();
+  await project.backUp(disk);
+  const before = content(project.live);
+  fs.chownSync(project.at('a/photo.jpg'), 7, 7);
+  fs.chmodSync(project.at('a/photo.jpg'), 0o600);
+  assert.deepEqual(content((await project.restore(await project.backUp(disk))).data), before);
+
+  project.write('a/photo.jpg', 'a better photo');
+  const { warnings } = await project.restore(await project.backUp(disk));
+  assert.equal(/changed in place.*uploads\/a\/photo\.jpg/.test(warnings.join()), !isClone);
+});
+
+test('the backup of replaced data has the owners from before the restore', asRoot, async (t) => {
+  const project = new Project(t);
+  await project.pass();
+  const file = await project.backUp();
+  fs.chownSync(project.at('a/photo.jpg'), 7, 7);
+  const before = content(project.live);
+  // The second restore stands for a repetition after a crash.
+  for (const _ of [1, 2]) await project.restore(file, 'link-back');
+  const aside = join(project.root, 'aside');
+  fs.mkdirSync(aside);
+  fs.renameSync(project.live, join(aside, 'data'));
+  for (const directory of [project.root, project.addDisk(join(project.root, 'disk'))])
+    assert.deepEqual(content((await project.restore(await project.backUp(directory, aside))).data), before);
+});
+
+test('a restore that cannot link every file changes no live owner', asRoot, async (t) => {
+  const project = new Project(t);
+  project.write('b/photo.jpg', 'another');
+  await project.pass();
+  const file = await project.backUp();
+  fs.chownSync(project.at('a/photo.jpg'), 7, 7);
+  const to = join(project.root, 'incoming');
+  for (const name of ['a', 'b']) fs.mkdirSync(project.at(name, to), { recursive: true });
+  fs.rmSync(project.at('b/photo.jpg', join(file, 'linked/data')));
+  await assert.rejects(placeLinked({ from: { backup: file }, to }), /ENOENT/);
+  assert.equal(fs.statSync(project.at('a/photo.jpg')).uid, 7);
 });
 
 test('a backup that lacks a linked file, or reaches one by a symbolic link, is damaged', async (t) => {
