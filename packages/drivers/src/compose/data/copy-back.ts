@@ -4,9 +4,9 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { grantIdOf, type Replaced, type ReplaceRequest } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
-import { type Outcome, ok, replaceFile, syncToDisk } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused, replaceFile, syncToDisk } from '@idunn/kernel';
 import { isThere, OWN_FILES } from '@idunn/kernel/state-files';
-import { backupAt, isRestoredBy, isRestoring, restoringOnly, runArchiver, stateOf } from '@idunn/stores';
+import { backupAt, isRestoredBy, isRestoring, replacedIn, restoringOnly, runArchiver, stateOf } from '@idunn/stores';
 import { INDEX_FILE } from '@idunn/stores/exact';
 import { readIfThere, unlinkIfThere } from '@idunn/system/files';
 import { dataDirectory } from '../names.ts';
@@ -35,8 +35,13 @@ export async function replaceFromBackup(
     await syncToDisk(state.root);
   }
 
-  const quickly = (root: string) => copyBack(store, request, { to: dataDirectory({ root }) }, signal);
-  const addLinked = (to: string) => linkBack(store, request, to, signal);
+  const how = { store, request, signal };
+  const quickly = (root: string) =>
+    onUnpacked(store, request, (copy) => copyBack(how, copy, { to: dataDirectory({ root }) }));
+  // A backup that was packed since may have the linked files in its archives. The engine retries, and then reads those.
+  const addLinked = async (to: string) =>
+    (await onUnpacked(store, request, (copy) => linkBack(how, copy, { to, setAside: replacedIn(state, id) }))) ??
+    refused(refusal('restore-unfinished', `${request.file} was packed meanwhile, so its restore starts again.`));
   const replaced = await backup.replace({ ...request, quickly, addLinked }, signal);
   // Nobody has written to the data of a failed deployment (P6), so nothing is lost with it.
   const isUndo = (await unpackedJob(store, request))?.takenBy === grantIdOf(id);
@@ -46,8 +51,11 @@ export async function replaceFromBackup(
   // The copy comes before any other write, because it frees what the failed migration has filled. The service is down,
   // so nothing else needs the rest of the disk.
   const over = { to: dataDirectory(state), isDurable: true, spareBytes: 0 };
-  const copied = (await backup.inTurn(state.root, () => copyBack(store, request, over, signal))) ?? replaced;
-  const linked = copied.ok ? await backup.inTurn(state.root, () => linkBack(store, request, over.to, signal)) : copied;
+  const overwrite = async (copy: string) => {
+    const copied = await copyBack(how, copy, over);
+    return copied.ok ? linkBack(how, copy, { to: over.to }) : copied;
+  };
+  const linked = (await backup.inTurn(state.root, () => onUnpacked(store, request, overwrite))) ?? replaced;
   if (!linked.ok) return linked;
   const marked = await replaceFile(inPlaceMark(state), id);
   const finished = marked.kind === 'durable' ? await replaceLease(store, request, signal) : replaced;
@@ -70,42 +78,46 @@ async function unpackedJob({ deps }: ProjectStore, { plan, file, digest }: Repla
   return (await packingJobs(deps.context, plan.target)).find((job) => job.file === file);
 }
 
-/** Adds the linked files that `copyBack` has left out, and returns warnings. The backup may have been packed since. */
-async function linkBack(
+/**
+ * Runs `work` on the plain copy of a backup, which is not packed meanwhile. Returns `null` for a backup that is packed.
+ */
+async function onUnpacked<T>(
   store: ProjectStore,
   request: ReplaceRequest,
-  to: string,
-  signal: AbortSignal,
-): Promise<Outcome<readonly string[]>> {
-  const [{ backup }, { id, file }] = [store.deps, request];
-  const place = (from: { root: string } | { backup: string }) =>
-    runArchiver({ kind: 'place-linked', from, to }, backup.scratch.contextOf(id, signal));
-  const job = await unpackedJob(store, request);
-  const fromCopy =
-    job &&
-    (await store.holds.interruptJob(job, async ({ copy }) => {
-      if ((await unpackedJob(store, request)) === undefined) return null;
-      return isThere(join(copy, INDEX_FILE)) ? place({ root: copy }) : ok([]);
-    }));
-  return fromCopy ?? place({ backup: file });
-}
-
-/** Copies all but the linked files. Returns `null` for a backup that is packed. */
-async function copyBack(
-  store: ProjectStore,
-  request: ReplaceRequest,
-  how: Pick<CopierSetting, 'to' | 'isDurable' | 'spareBytes'>,
-  signal: AbortSignal,
-): Promise<Outcome<unknown> | null> {
-  const { context, backup } = store.deps;
+  work: (copy: string) => Promise<T>,
+): Promise<T | null> {
   const job = await unpackedJob(store, request);
   if (job === undefined) return null;
-  return store.holds.interruptJob(job, async ({ copy }) => {
-    // The packing may have ended between its last step and the removal of its job.
-    if ((await unpackedJob(store, request)) === undefined) return null;
-    const paths = { ...how, from: dataDirectory({ root: copy }), index: null, leavesLinked: true };
-    const setting = { ...paths, socket: context.engine.socket, containers: [], daemon: process.pid };
-    const answer = await runDataCopier({ kind: 'approach', ...setting }, backup.scratch.contextOf(request.id, signal));
-    return answer.kind === 'copied' ? ok(null) : notCopied({ target: request.plan.target, to: how.to }, answer);
-  });
+  // The packing may have ended between its last step and the removal of its job.
+  return store.holds.interruptJob(job, async ({ copy }) => ((await unpackedJob(store, request)) ? work(copy) : null));
+}
+
+interface CopyBack {
+  readonly store: ProjectStore;
+  readonly request: ReplaceRequest;
+  readonly signal: AbortSignal;
+}
+
+/** Copies all but the linked files. */
+async function copyBack(
+  { store, request, signal }: CopyBack,
+  copy: string,
+  how: Pick<CopierSetting, 'to' | 'isDurable' | 'spareBytes'>,
+): Promise<Outcome<unknown>> {
+  const { context, backup } = store.deps;
+  const paths = { ...how, from: dataDirectory({ root: copy }), index: null, leavesLinked: true };
+  const setting = { ...paths, socket: context.engine.socket, containers: [], daemon: process.pid };
+  const answer = await runDataCopier({ kind: 'approach', ...setting }, backup.scratch.contextOf(request.id, signal));
+  return answer.kind === 'copied' ? ok(null) : notCopied({ target: request.plan.target, to: how.to }, answer);
+}
+
+/** Adds the linked files that `copyBack` has left out, and returns warnings. */
+async function linkBack(
+  { store, request, signal }: CopyBack,
+  copy: string,
+  how: Readonly<{ to: string; setAside?: string }>,
+): Promise<Outcome<readonly string[]>> {
+  if (!isThere(join(copy, INDEX_FILE))) return ok([]);
+  const context = store.deps.backup.scratch.contextOf(request.id, signal);
+  return runArchiver({ kind: 'place-linked', from: { root: copy }, ...how }, context);
 }

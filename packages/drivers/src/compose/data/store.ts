@@ -129,11 +129,13 @@ export class ProjectStore {
     }
   }
 
-  /** Deletes the snapshot of a removed project. Its backups stay, so they are finished first. */
+  /** Deletes the snapshot and the rehearsal's copy of a removed project. Its backups stay, so they are packed first. */
   async dropSnapshot(target: string, state: Pick<StateContract, 'root'>): Promise<void> {
     const [{ context, backup }, { signal }] = [this.deps, this.#closed];
     await this.#packAll(await packingJobs(context, target), signal);
     await removeTree(stagingRoot(state));
+    // Only that copy knows where its links lie, also in the state roots of other projects.
+    await dropTrialCopy(context, target);
     await backup.inTurn(state.root, async () => {
       await this.holds.released(state);
       if (isThere(snapshotRoot(state)) && (await this.#free(target, state, signal)).ok)
