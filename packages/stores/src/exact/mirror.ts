@@ -34,10 +34,7 @@ export interface PassOrders extends BlockWatch {
   readonly beganMs: number;
   /** The inodes that a process can write through memory, which moves no time. */
   readonly mapped: ReadonlySet<number>;
-  /**
-   * Something else may have changed the copy since the last pass. Without this, a pass also skips the hard links of
-   * each directory whose names are unchanged.
-   */
+  /** Something else may have changed the copy since the last pass. */
   readonly checksCopy: boolean;
   /** No program runs on the copy, but `linkTree` may give its files further names, which moves their ctimes. */
   readonly mayBeLinked?: boolean | undefined;
@@ -74,6 +71,8 @@ export async function mirror(orders: PassOrders, known: MirrorEntry | undefined)
   const { changes, entries, bytes, linkedBytes, flaws, linker } = pass;
   return { top: entry, changes, entries, bytes: bytes + linkedBytes, linkedBytes, edited: linker?.edited ?? [], flaws };
 }
+
+type SeenDirectory = Readonly<{ path: RawPath; name: RawPath; status: Stats }>;
 
 interface ListedDirectory {
   readonly children: Map<RawPath, MirrorEntry>;
@@ -126,8 +125,8 @@ class Pass {
     // A short path is much quicker to resolve than one through `/proc`.
     process.chdir(source.path);
     const children = last?.children ?? new Map<RawPath, MirrorEntry>();
-    const { names, linked } = this.#hasSameLinks(path, source.status, last, isBelowLinks)
-      ? { names: [...children.keys()].toSorted(), linked: last.linked }
+    const { names, linked } = this.#hasSameLinks({ path, name: '.', status: source.status }, last, isBelowLinks)
+      ? { names: [...children.keys()].toSorted(), linked: last?.linked }
       : await this.#list(path, last, { children, isTrusted, isBelowLinks });
     this.#count(names.length, linked);
     const done = this.#orders.onDirectory?.(path, names);
@@ -137,10 +136,16 @@ class Pass {
     return { ...this.#finish(bytesOf(`${source.path}/.`), source.status, path), children, linked };
   }
 
-  /** Whether a directory's linked files need no look. While its stamp stays, each name leads to the same inode. */
-  #hasSameLinks(path: RawPath, status: Stats, last: MirrorEntry | undefined, isAbove: boolean): last is MirrorEntry {
-    if (this.#orders.checksCopy || last?.linked?.isSettled !== true || last.children === undefined) return false;
-    return this.linker?.linkable.covers(path, isAbove) === true && this.#isCurrent(status, null, last);
+  /**
+   * Whether a directory need not be listed. While its stamp stays, each name leads to the same inode. `name` leads
+   * there from the working directory.
+   */
+  #hasSameLinks({ path, name, status }: SeenDirectory, last: MirrorEntry | undefined, isAbove: boolean): boolean {
+    const { linker } = this;
+    if (last?.linked?.isSettled !== true || linker?.linkable.covers(path, isAbove) !== true) return false;
+    // The copied entries of a directory may be due for a link.
+    if (last.children === undefined || (this.#orders.checksCopy && last.children.size > 0)) return false;
+    return this.#isCurrent(status, bytesOf(this.#to + path), last) && linker.areCurrent(path, name, last.linked.list);
   }
 
   /** Lists the working directory, updates its links, and deletes what it no longer has. Returns the names to copy. */
@@ -194,7 +199,8 @@ class Pass {
       }
       if (status.isDirectory()) {
         // Most directories of a large folder have only linked files, and entering each would lengthen the freeze.
-        if (last?.children?.size === 0 && this.#hasSameLinks(path, status, last, hasLinks)) this.#count(0, last.linked);
+        if (last?.children?.size === 0 && this.#hasSameLinks({ path, name, status }, last, hasLinks))
+          this.#count(0, last.linked);
         else directories.push(name);
       } else {
         this.bytes += status.isFile() ? status.size : 0;

@@ -36,6 +36,8 @@ import { roomOfTree, SPARE_BYTES, whyNoRoom } from './room.ts';
 const CHECK_EVERY = 64;
 /** The most files that an answer names as changed in place. */
 const EDITED_NAMED = 1_000;
+/** About how long it takes to look at one linked file. */
+const LOOK_MS = 0.005;
 const POSTGRES_FILES = ['PG_VERSION', 'postmaster.pid', 'global'];
 
 const orders = JSON.parse(await text(process.stdin)) as CopierOrders;
@@ -44,7 +46,10 @@ const clock = systemClock();
 const counters = { calls: 0, readBytes: 0, grownBytes: 0 };
 const flaws = new Set(systemCalls() === null ? ['this Node.js cannot copy extended attributes'] : []);
 const savedIndex = index === null || orders.kind === 'find-edited' ? undefined : readIndex(index, to);
-let copiedTree = savedIndex?.top;
+const apartIn = orders.linking?.apartIn;
+// The index counts on the links, which somebody may have deleted to make room.
+const lacksLinks = apartIn !== undefined && orders.linking?.rules.linked.length !== 0 && !existsSync(apartIn);
+let copiedTree = lacksLinks ? undefined : savedIndex?.top;
 const written = new Set<RawPath>();
 const onWritten = (path: RawPath): void => void (written.size <= SYNCED_SINGLY && written.add(path));
 const snapshot = orders.leavesLinked === true ? indexIn(dirname(from)) : undefined;
@@ -79,7 +84,8 @@ function onChunk(readBytes: number, growsBytes: number): void {
   counters.grownBytes = 0;
 }
 
-async function copyPass(checksCopy: boolean): Promise<CopiedPass> {
+/** Nothing writes during a pass that `isLast`, so that pass makes the copy whole. */
+async function copyPass(checksCopy: boolean, isLast = containers.length === 0): Promise<CopiedPass> {
   const [beganMs, startMs] = [clock.wallMs(), clock.monotonicMs()];
   const servers: ServerCost[] = [];
   const onDirectory: PassOrders['onDirectory'] = (path, names) => {
@@ -93,8 +99,11 @@ async function copyPass(checksCopy: boolean): Promise<CopiedPass> {
 
   const skipped = new Set(orders.skipped?.map((path) => rawPath(`/${path}`)));
   const { rules, isClone } = links;
+  // A rehearsal can do without the last seconds' writes in place. A snapshot cannot, and must know of each.
+  const needsEach = isClone && apartIn === undefined;
+  const looksAtEach = checksCopy ? isClone || apartIn === undefined : isLast && needsEach;
   const passOptions = {
-    links: rules && { rules, isClone, open: inodesOpenForWriting(containers), apartIn: orders.linking?.apartIn },
+    links: rules && { rules, isClone, looksAtEach, open: inodesOpenForWriting(containers), apartIn },
     leftOut,
     beganMs,
     mapped: mappedInodes(containers),
@@ -111,9 +120,10 @@ async function copyPass(checksCopy: boolean): Promise<CopiedPass> {
   links.edited.push(...rest.edited.slice(0, EDITED_NAMED));
 
   const tookMs = clock.monotonicMs() - startMs;
-  const cost = { tookMs, nextMs: tookMs, servers };
+  const isPartial = needsEach && !looksAtEach;
+  const cost = { tookMs, nextMs: tookMs + (isPartial ? entries * LOOK_MS : 0), servers };
   const size = { entries, bytes, linkedBytes };
-  return { kind: 'copied', isWhole: changes === 0, frozenMs: 0, ...size, flaws: [...flaws], ...cost };
+  return { kind: 'copied', isWhole: changes === 0 && !isPartial, frozenMs: 0, ...size, flaws: [...flaws], ...cost };
 }
 
 /** Repeats passes while the containers run, so that little is left to copy during the freeze. */
@@ -126,7 +136,7 @@ async function approach(isNear = false): Promise<CopiedPass> {
     // Without a container nothing writes, so another pass would read next to nothing.
     if (containers.length === 0) return { ...copied, nextMs: 0 };
     // A pass that has looked at each linked file says nothing about the length of the freeze, which skips those.
-    const isMeasured = !checksCopy || copied.linkedBytes === 0;
+    const isMeasured = !checksCopy || copied.linkedBytes === 0 || links.isClone;
     if ((copied.isWhole && isMeasured) || !needsAnotherPass(durationsMs)) return copied;
   }
 }
@@ -144,7 +154,7 @@ async function finish({ limitMs, checksCopy, isNear }: CopierStep & { kind: 'fin
   } catch {
     // Without the right to raise the priority, the freeze only takes longer on a busy machine.
   }
-  const { result, ...end } = await whileFrozen({ socket, containers, limitMs }, () => copyPass(false));
+  const { result, ...end } = await whileFrozen({ socket, containers, limitMs }, () => copyPass(false, true));
   return { ...result, ...end };
 }
 

@@ -1,5 +1,6 @@
 // The part of a mirror's pass that keeps the links of one directory current. That directory is the working directory.
 import { lstatSync, mkdirSync, readdirSync, type Stats, unlinkSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { isErrno, removeTree } from '@idunn/kernel/trees';
 import type { BlockWatch } from '../blocks.ts';
 import { type MirrorEntry, SETTLED_AFTER_MS } from '../mirror-index.ts';
@@ -17,6 +18,11 @@ export interface LinkOrders {
   readonly isClone: boolean;
   /** The inodes that a process has open for writing. */
   readonly open: ReadonlySet<number>;
+  /**
+   * Whether the pass looks at each linked file. Otherwise it trusts a directory whose names are unchanged, and so
+   * misses a write in place, which a hard link has anyway, but a clone lacks.
+   */
+  readonly looksAtEach: boolean;
   /** A directory for the links, if they must not lie in the copy. */
   readonly apartIn?: string | undefined;
 }
@@ -51,20 +57,39 @@ export class Linker {
   readonly #orders: LinkOrders;
   readonly #pass: PassFacts;
   readonly #to: RawPath;
+  /** The directories in which the rules name something to copy. */
+  readonly #withCopied: ReadonlySet<RawPath>;
 
   constructor(orders: LinkOrders, pass: PassFacts) {
     this.#orders = orders;
     this.#pass = pass;
     this.#to = rawPath(orders.apartIn ?? pass.to);
     this.linkable = new Linkable(orders.rules, pass.from);
+    this.#withCopied = new Set(orders.rules.copied.map((path) => dirname(path)));
     this.isApart = orders.apartIn !== undefined;
+  }
+
+  /**
+   * Whether the linked files of an unchanged directory are as the index has them. `directory` leads there from the
+   * working directory. This runs in a freeze, so it does as little as it can for each file.
+   */
+  areCurrent(path: RawPath, directory: RawPath, list: string): boolean {
+    const [{ isClone, looksAtEach, open }, { mapped }] = [this.#orders, this.#pass];
+    if (this.#withCopied.has(path) && this.#pass.checksCopy) return false;
+    const words = looksAtEach ? list.split('/') : [];
+    for (let at = 1; at < words.length; at += 2) {
+      this.#pass.onChunk(0, 0);
+      const status = statusOf(bytesOf(`${directory}/${words[at - 1]}`));
+      if (status === undefined || open.has(status.ino) || mapped.has(status.ino)) return false;
+      if (words[at] !== (isClone ? `${factsOf(status)} ${status.ctimeMs}` : factsOf(status))) return false;
+    }
+    return true;
   }
 
   /** Sorts a directory's entries, and changes nothing. Without `isLinked`, it has no files to link. */
   sort(path: RawPath, names: readonly RawPath[], last: MirrorEntry | undefined, isLinked: boolean): SortedEntries {
     const [known, wanted, others] = [factsIn(last?.linked?.list), new Map<RawPath, string>(), [] as RawPath[]];
-    // A write in place does not reach a clone, and leaves no trace in its directory. So each pass looks at each clone.
-    let isSettled = !this.#orders.isClone;
+    let isSettled = true;
     for (const name of names) {
       if (isLinked) this.#pass.onChunk(0, 0);
       const status = isLinked ? statusOf(bytesOf(name)) : undefined;

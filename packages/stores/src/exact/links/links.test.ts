@@ -65,7 +65,13 @@ class Project {
   async pass(name = 'snapshot', { checksCopy = true, hasIndex = true, copied = [] as string[], open = [0] } = {}) {
     const [to, apartIn] = [join(this.root, name, 'data'), name === 'trial' ? join(this.root, 'links') : undefined];
     fs.mkdirSync(dirname(to), { recursive: true });
-    const links = { rules: { linked: [UPLOADS], copied }, isClone, open: new Set(open), apartIn };
+    const links = {
+      rules: { linked: [UPLOADS], copied },
+      isClone,
+      looksAtEach: checksCopy || (isClone && !apartIn),
+      open: new Set(open),
+      apartIn,
+    };
     const how = { beganMs: LATER_MS, mapped: new Set<number>(), checksCopy, mayBeLinked: !apartIn, onChunk() {} };
     const result = await mirror({ from: this.live, to, links, ...how }, hasIndex ? this.#known.get(name) : undefined);
     this.#known.set(name, result.top);
