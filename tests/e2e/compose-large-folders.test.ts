@@ -72,7 +72,8 @@ async function withPhotos(t: TestContext, editBinding = (text: string) => text) 
     `cd /entries; mkdir photos; for at in $(seq ${PHOTOS}); do ${photo}; done; chown -R 7:8 photos`,
   );
   const freeMb = async (): Promise<number> => statfs(disk).then(({ bavail, bsize }) => (bavail * bsize) / 1_024 ** 2);
-  return { project, addToState, freeMb };
+  const log = (): Promise<string> => readFile(join(fleet.work, 'logs/daemon.log'), 'utf8');
+  return { project, binding, addToState, freeMb, log };
 }
 
 test('it is rehearsed, undone, backed up, tested and restored without a second copy', { skip }, async (t) => {
@@ -128,4 +129,31 @@ test('an older project is linked once it has no room, and needs consent if it ed
   await addToState('folders."entries" = "link"');
   await project.commit(migratingBy('echo new 1<> photos/45'));
   assert.match(await project.must('up', 'guestbook'), /An undo cannot bring back files in entries/);
+});
+
+test('a deployment warns of a misspelt folder, and of default backups on another disk', { skip }, async (t) => {
+  const { project, binding, addToState } = await withPhotos(t);
+  await addToState('folders."entires" = "copy"\nfolders."entries/photos/" = "link"');
+  const deploy = async (page: string): Promise<string> => {
+    await project.commit(guestbookPage(page));
+    return (await project.must('up', 'guestbook')).replaceAll(/\s+/g, ' ');
+  };
+  const misspelt = await deploy('two');
+  assert.match(misspelt, /folders\."entires" under \[state\] has no effect/);
+  assert.doesNotMatch(misspelt, /photos\/" under|on another disk/);
+
+  await writeFile(binding, (await readFile(binding, 'utf8')).replace(/^backup_root.*\n/m, ''));
+  assert.match(await deploy('three'), /on another disk than the data.* for all of entries/);
+});
+
+test('the packing of a backup stops before it fills the disk of the data', { skip }, async (t) => {
+  const { project, addToState, freeMb, log } = await withPhotos(t);
+  await addToState('folders."entries/videos" = "copy"');
+  // After the snapshot's copy, the archive would fit with less than the reserve to spare.
+  const videoMb = Math.floor((await freeMb()) / 2) - 8;
+  await inSidecar(project, `mkdir /entries/videos; head -c ${videoMb * 1_024 ** 2} /dev/urandom > /entries/videos/1`);
+  await project.commit(guestbookPage('two'));
+  await project.must('up', 'guestbook');
+  await until(log, (text) => /stopped to protect the running services.*data\/backups/.test(text), { againMs: 500 });
+  assert.ok((await freeMb()) > 100, 'the unfinished archive is deleted');
 });

@@ -69,13 +69,13 @@ export function largeFolderText({
       : `${name} is copied.`;
   const folder = files === 0 ? name : `${name} (${bytes(size)} in ${files} ${files === 1 ? 'file' : 'files'})`;
   const offsite = 'Only an off-site backup survives the disk.';
-  if (heldAs === 'clone') return `Snapshots and local backups share the blocks of ${folder}. ${offsite}`;
+  if (heldAs === 'clone') return `Snapshots, and backups on the same disk, share the blocks of ${folder}. ${offsite}`;
   const more = edited.length > 1 ? ` and ${edited.length - 1} more` : '';
   const inPlace = isOftenEdited
     ? 'The app changes many in place, and the binding accepts that.'
     : `Idunn has seen that of ${edited[0]}${more}, and copies those.`;
   return [
-    `Snapshots and local backups hold ${folder} as hard links.`,
+    `Snapshots, and backups on the same disk, hold ${folder} as hard links.`,
     'They bring back a deleted or replaced file, but not one that is changed in place.',
     ...(edited.length > 0 ? [inPlace] : []),
     offsite,

@@ -40,6 +40,8 @@ export async function look(context: Context, target: string, options: UpOptions)
   // Somebody else, or a script's next command, may have decided meanwhile.
   const status = await client.status(target);
   if (status.ok && status.value.targets[0]?.waiting === undefined) return choice.ok ? EXIT.done : exit;
+  // A running deployment is about to end the wait, and is usually the one that `--go-live` began.
+  if (status.ok && status.value.targets[0]?.transaction) return exit;
   if (!json) printLines(environment.err, waitingAdvice(context, target, waiting.value));
   return exit;
 }

@@ -29,6 +29,7 @@ export function renderInit(
   style: Style,
 ): string[] {
   const isRestic = offsite.format === 'restic';
+  const withLogin = offsite.bucket.startsWith('/') ? '' : ', with the bucket’s access key';
   return [
     `${successLabel('tested', style)} backups go to ${printable(offsite.bucket)}, as [offsite] of fleet.toml says`,
     scheduleText(offsite),
@@ -50,7 +51,7 @@ export function renderInit(
       : [
           '',
           `${style.bold('Without the key, nobody can open the backups.')} It is in ${printable(keyFile)}.`,
-          'Copy it into your password manager, with the bucket’s access key. The server does not need the file.',
+          `Copy it into your password manager${withLogin}. The server does not need the file.`,
           ...(isRestic ? ['The server keeps restic’s password, so it can read its own backups.'] : []),
         ]),
   ];

@@ -125,7 +125,8 @@ export function openBackups(
     const shared = sharedIn(backupDirectory(directories, request), request.about);
     const parts = request.isInParts && (request.isInParts === true ? { shared } : { sharedIfLinked: shared });
     const take = (stop: AbortSignal) => driver.take({ ...request, ...parts, root, file: fileFor(request) }, stop);
-    return inBackground('backup', signal, take, { directories: [request.state.root] });
+    const written = [request.state.root, ...(request.to === undefined ? [backupDirectory(directories, request)] : [])];
+    return inBackground('backup', signal, take, { directories: written });
   };
   const withCopy: WithStateCopy = (request, signal, use) =>
     inBackground('backup', signal, (stop) => driver.withCopy(copyRequestOf(request), stop, use));

@@ -111,7 +111,7 @@ test('I7: a restore that the state’s disk has no room for is refused, and a ba
   const { file, manifest } = await take();
   assert.equal(manifest.warnings, undefined);
   write(root, { filler: cipherText(4_000_000) });
-  assert.match(JSON.stringify(await verify(file)), /backup-no-space.*bytes beside the old state/);
+  assert.match(JSON.stringify(await verify(file)), /backup-no-space.*MiB beside the old state/);
   assert.deepEqual(readdirSync(root).toSorted(), ['filler', 'uploads']);
   for (const one of [await take(), await check(file)])
     assert.match(one.manifest.warnings?.[0] ?? '', /would be refused/);

@@ -2,6 +2,7 @@ import { accessSync, constants, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { StateContract } from '@idunn/config';
 import { freeRoomAtSync, isWithin, messageOf, type Refusal, refusal } from '@idunn/kernel';
+import { sizeText } from '@idunn/kernel/helper';
 import { pinDirectory } from '@idunn/kernel/state-files';
 import { claimedAbove } from '../sqlite-lease/claim-file.ts';
 import { parseMounts } from '../sqlite-lease/mounts.ts';
@@ -23,10 +24,10 @@ export function whyNoRoomBeside({ root, stores }: StateContract, scratch: string
   const unusedBytes = (size.entries - linked.files) * Math.min(room.blockBytes, 4_096);
   const bytes = size.contentBytes - linked.bytes - (size.holeBytes ?? 0) + unusedBytes + MARGIN.bytes;
   const entries = size.entries - linked.files + MARGIN.entries;
-  const lack = (needed: string, free: number): Refusal =>
+  const lack = (needed: string, free: string): Refusal =>
     refusal('backup-no-space', `A restore needs ${needed} beside the old state; ${free} are free in ${root}.`);
-  if (bytes > room.bytes) return lack(`${bytes} bytes`, room.bytes);
-  return entries > room.inodes ? lack(`${entries} inodes`, room.inodes) : null;
+  if (bytes > room.bytes) return lack(sizeText(bytes), sizeText(room.bytes));
+  return entries > room.inodes ? lack(`${entries} inodes`, `${room.inodes}`) : null;
 }
 
 function mountOf(path: string): string {

@@ -25,7 +25,7 @@ import { dataDirectory } from '../names.ts';
 import { endUpgrade, upgradeLive } from '../postgres/live.ts';
 import { FREEZE_BUDGET_MS } from './budget.ts';
 import { factsOfCopy } from './facts.ts';
-import { largeFoldersOf } from './folders/seen.ts';
+import { folderWarnings } from './folders/warnings.ts';
 import { holdsSnapshot, listUnpacked, packingJobs } from './packing.ts';
 import { ProjectDataCopy, seconds } from './project-copy.ts';
 import { snapshotPaths, snapshotRoot } from './snapshot-place.ts';
@@ -85,11 +85,7 @@ export class ProjectSnapshots {
     if (nextMs > FREEZE_BUDGET_MS) progress?.({ step: 'snapshot', text });
     const added = [
       ...(nextMs > FREEZE_BUDGET_MS ? [`${text}.`] : []),
-      ...(await largeFoldersOf(context, plan.target, state)).flatMap(({ name, heldAs, isOftenEdited }) =>
-        heldAs === 'hard-link' && isOftenEdited
-          ? `An undo cannot bring back files in ${name} that are changed in place.`
-          : [],
-      ),
+      ...(await folderWarnings(context, plan.target, state, backupRoot === undefined ? directory : null)),
     ];
     const warnings = added.length > 0 && { warnings: [...(rehearsed.warnings ?? []), ...added] };
 

@@ -1,6 +1,6 @@
 // Manages a project's backups. All are packed from its snapshot, which may be changed only in the state's turn, that
 // is, inside `backup.inTurn`.
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { LeasePort } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
 import { type Digest, messageOf, type Outcome, ok, type Refusal, refused } from '@idunn/kernel';
@@ -121,8 +121,7 @@ export class ProjectStore {
           await this.holds.interruptJob(job, (now) => writeJob(context, { ...now, hasEnded: true }));
         // The newest snapshot may belong to a transaction that still runs. Its undo needs no room while it is unpacked.
         const due = jobs.filter((job) => job !== jobs.at(-1) || job.hasEnded || own.includes(job) || isSetAside(job));
-        if (due.length > 0)
-          await context.inBackground('backup', this.#closed.signal, (stop) => this.#packAll(due, stop));
+        if (due.length > 0) await this.#packInBackground(target, due);
       }
     } catch (error) {
       context.warn(`a backup could not be packed: ${messageOf(error)}`);
@@ -158,11 +157,20 @@ export class ProjectStore {
     return ok(null);
   }
 
-  /** A failure is only a warning. */
+  /** The backups' disk may be that of the live data, so the packing stops before it is full. */
+  async #packInBackground(target: string, jobs: readonly PackingJob[]): Promise<void> {
+    const [{ context }, { signal }] = [this.deps, this.#closed];
+    const directories = [...new Set(jobs.map(({ file }) => dirname(file)))];
+    const packed = await context.inBackground('backup', signal, (stop) => this.#packAll(jobs, stop), { directories });
+    if (!packed.ok && !signal.aborted) context.warn(packed.refusal.reason, target);
+  }
+
+  /** A failure is only a warning. Whoever stops the packing knows why, and gets a refusal. */
   async #packAll(jobs: readonly PackingJob[], signal: AbortSignal): Promise<Outcome<unknown>> {
     for (const job of jobs) {
       const packed = await this.#pack(job, signal);
       if (packed.ok) continue;
+      if (signal.aborted) return packed;
       this.deps.context.warn(packed.refusal.reason, job.target);
       // Each later backup would read all the data only to find the same.
       if (lacksRoom(packed.refusal)) break;
