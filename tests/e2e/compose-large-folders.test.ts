@@ -149,8 +149,9 @@ test('a deployment warns of a misspelt folder, and of default backups on another
 test('the packing of a backup stops before it fills the disk of the data', { skip }, async (t) => {
   const { project, addToState, freeMb, log } = await withPhotos(t);
   await addToState('folders."entries/videos" = "copy"');
-  // After the snapshot's copy, the archive would fit with less than the reserve to spare.
-  const videoMb = Math.floor((await freeMb()) / 2) - 8;
+  await inSidecar(project, 'rm -r /entries/photos');
+  // Beside the video and the snapshot's copy, the archive would fit with less than the reserve to spare.
+  const videoMb = Math.floor((await freeMb()) / 3) - 5;
   await inSidecar(project, `mkdir /entries/videos; head -c ${videoMb * 1_024 ** 2} /dev/urandom > /entries/videos/1`);
   await project.commit(guestbookPage('two'));
   await project.must('up', 'guestbook');
