@@ -10,6 +10,7 @@ import {
   installNomad,
   installPostgres,
   installRegionTools,
+  installRestic,
   installWasmTools,
 } from './lib/preparation.mjs';
 import { PROOF_RUNNER, proofNames, whySkipped } from './lib/proofs.mjs';
@@ -31,7 +32,8 @@ if (words.includes('component')) installWasmTools();
 if (words.some((word) => word.endsWith('-wine'))) await installWineTools();
 if (words.includes('apparmor') || words.includes('--all')) installGuestTools();
 if (words.includes('nomad') || words.includes('--all')) installNomad();
-const ON_DOCKER = ['compose', 'compose-life', 'many-websites', 'grow', 'real-upgrades', '--all'];
+if (words.includes('large-data') || words.includes('--all')) installRestic();
+const ON_DOCKER = ['compose', 'compose-life', 'many-websites', 'grow', 'large-data', 'real-upgrades', '--all'];
 if (['postgres-fence', 'undo', ...ON_DOCKER].some((word) => words.includes(word))) installPostgres();
 if (words.includes('real-upgrades') || words.includes('--all')) {
   installMysql();

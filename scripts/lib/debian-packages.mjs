@@ -124,6 +124,12 @@ export const WINE_PACKAGES = [
   { package: 'xz-utils', program: 'xz', because: 'the source of Git is unpacked' },
 ];
 
+/** @type {readonly DebianPackage[]} For the benchmark `large-data`. `verify` does not install XFS. */
+export const DISK_PACKAGES = [
+  ...DEBIAN_PACKAGES.filter((one) => ['e2fsprogs', 'mount'].includes(one.package)),
+  { package: 'xfsprogs', program: 'mkfs.xfs', because: 'copies share their blocks on XFS' },
+];
+
 /** @type {readonly DebianPackage[]} For WordPress in the proof `stacks`. `verify` does not install them. */
 export const STACK_PACKAGES = [
   { package: 'wordpress', program: '/usr/share/wordpress/index.php', because: 'its image is made of it, with Apache' },

@@ -47,7 +47,7 @@ export interface Project {
 const OUTPUT_LIMIT = 64 * 1_024 ** 2;
 
 /** A fleet without a service or a daemon. Its containers and networks are removed with the scope. */
-export async function composeFleet(scope: Scope, name?: string): Promise<Fleet> {
+export async function composeFleet(scope: Scope, name?: string, base: string = hostFile('.')): Promise<Fleet> {
   const withContainers: Scope = {
     get passed() {
       return scope.passed;
@@ -61,7 +61,7 @@ export async function composeFleet(scope: Scope, name?: string): Promise<Fleet> 
         await deleteFiles();
       }),
   };
-  const fleet: Fleet = await makeFleet(withContainers, name, hostFile('.'));
+  const fleet: Fleet = await makeFleet(withContainers, name, base);
   await rm(join(fleet.directory, 'bindings/ghostlight.toml'));
   const file = join(fleet.directory, 'fleet.toml');
   await writeFile(file, (await readFile(file, 'utf8')).replace(/\n\[profiles\]\n.*\n/, ''));
@@ -86,8 +86,12 @@ export async function removeContainers(fleet: Pick<Fleet, 'id'>): Promise<void> 
 }
 
 /** Makes a repository with one commit. Nothing is deployed yet. */
-export async function addProject(fleet: Fleet, name: string, files: Files): Promise<Project> {
-  const repository = join(fleet.work, 'repositories', name);
+export async function addProject(
+  fleet: Fleet,
+  name: string,
+  files: Files,
+  repository: string = join(fleet.work, 'repositories', name),
+): Promise<Project> {
   await mkdir(repository, { recursive: true });
   git(repository, 'init', '--quiet', '--initial-branch=main');
   const project = projectAt(fleet, name, repository);
