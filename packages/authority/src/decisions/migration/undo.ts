@@ -144,9 +144,10 @@ function* restore(h: HandoverContext, migration: Migration, why: Refusal, epoch:
   }
 
   const { code, reason } = answered.outcome.refusal;
-  // Wait for a missing disk or database server, unless another command is queued. If the disk or server is lost for
+  // Wait for room, a missing disk or a database server, unless another command is queued. If the obstacle stays for
   // good, the wait must not block the command that gives the service a state again.
-  const awaitsState = (code === 'state-gone' || code === 'postgres-unavailable') && e.target.queue.length === 1;
+  const mayPass = code === 'backup-no-space' || code === 'state-gone' || code === 'postgres-unavailable';
+  const awaitsState = mayPass && e.target.queue.length === 1;
   // A driver that threw may already have begun the restore, so a driver fault is retried too (I10).
   const mayHaveBegun = code === 'restore-unfinished' || code === 'driver-fault';
   if (mayHaveBegun ? isLeftUnfinished(e, h.plan) : !awaitsState) {
