@@ -1,6 +1,5 @@
 // Each kind of copy: how a user causes it, and how it shows among the processes.
-import { existsSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { rmSync, statSync } from 'node:fs';
 import { differences, inventoryOf } from './audit.ts';
 import { sql } from './database.ts';
 import type { Seen, Strike } from './faults.ts';
@@ -18,7 +17,10 @@ export interface Copy {
 }
 
 const hasOpen = ({ files }: Seen, path: RegExp): boolean => files.some((file) => path.test(file));
-const isStopped = ({ volumes }: Site): boolean => !existsSync(join(volumes, 'db/postmaster.pid'));
+/** The failing migration gives the first albums to this user. */
+const MIGRATED_OWNER = 7;
+const isMigrated = ({ library }: Site): boolean =>
+  statSync(library.firstAlbum(), { throwIfNoEntry: false })?.uid === MIGRATED_OWNER;
 const SNAPSHOT = /\/\.idunn-(?:snapshot|held-[^/]+)\/data\//;
 const VOLUMES = /\/data\/volumes\//;
 const isPacking = (seen: Seen): boolean => seen.command.includes('/archiver.') && hasOpen(seen, SNAPSHOT);
@@ -85,7 +87,7 @@ export const COPIES: readonly Copy[] = [
   {
     name: 'undo',
     stopsProject: true,
-    isSeen: (seen, site) => isStopped(site) && hasOpen(seen, VOLUMES),
+    isSeen: (seen, site) => isMigrated(site) && hasOpen(seen, VOLUMES),
     cause: deployment({ fails: 'live' }),
   },
   {

@@ -1,7 +1,7 @@
 // Years of uploads: files of mixed sizes that no compression shrinks, in nested folders, with several owners.
 import { createCipheriv, randomBytes } from 'node:crypto';
 import { chownSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 
 const ALBUM_FILES = 100;
 const SHELF_ALBUMS = 20;
@@ -50,6 +50,10 @@ export class Library {
       rmSync(path);
       this.#files[index] = this.#write(bytes);
     }
+  }
+
+  firstAlbum(): string {
+    return dirname(this.#files[0]?.path ?? '');
   }
 
   /** The path of one of the largest files. */
