@@ -14,7 +14,7 @@ import { type Claim, claim, type Proof, type ProofRun, round } from './lib/proof
 import { withScope } from './lib/stage.ts';
 
 const DISK_BYTES = 1.5 * 2 ** 30;
-const DATA_SHARE = Number(process.env['SHARE'] ?? 0.6);
+const DATA_SHARE = 0.6;
 const QUICK_COPIES = ['undo'];
 /** A short copy may be over before the proof has seen it. */
 const ATTEMPTS = 3;
@@ -45,7 +45,7 @@ async function measure(scope: Scope, { quick, note }: ProofRun): ReturnType<Proo
   const access = [minio.url, '--key', hostFile('offsite.key'), '--credentials-file', minio.credentialsFile];
   const site = await startSite(scope, {
     fileSystem: 'ext4',
-    diskBytes: DISK_BYTES * Number(process.env['ROOM'] ?? 1),
+    diskBytes: DISK_BYTES,
     hasMigration: true,
   });
   const { totalBytes } = await site.disk.usage();
@@ -54,6 +54,7 @@ async function measure(scope: Scope, { quick, note }: ProofRun): ReturnType<Proo
   const stage = new Stage(site, note);
   stage.expected = await inventoryOf(site);
   site.clients.start();
+  note(`${site.library.count} files and the database fill ${Math.round(dataBytes / 1e6)} MB`);
 
   const claims: Claim[] = [];
   let faults = 0;
@@ -89,7 +90,7 @@ async function measure(scope: Scope, { quick, note }: ProofRun): ReturnType<Proo
     figures,
     claims: [
       claim('the proof ran to its end', hasEnded === true),
-      claim('the data filled 60 % of the disk', figures.dataShare >= 0.59),
+      claim('the data filled 60 % of the disk', figures.dataShare >= DATA_SHARE),
       claim('clients wrote throughout', figures.writes >= LEAST_WRITES),
       claim('each fault struck during each copy', faults === copies.length * FAULTS.length),
       claim('no acknowledged write was lost', figures.lost === 0),

@@ -5,14 +5,14 @@ import { dirname, join } from 'node:path';
 
 const ALBUM_FILES = 100;
 const SHELF_ALBUMS = 20;
-/** The mean size of each file of an album, which has 4.5 MB. So 4.5 GB are 100,000 files. */
+/** The mean size of each file of an album, which takes 4.5 MB of the disk. So 4.5 GB are 100,000 files. */
 const SIZES: readonly number[] = [
   ...Array<number>(70).fill(4_000),
   ...Array<number>(25).fill(40_000),
   ...Array<number>(4).fill(300_000),
-  2_020_000,
+  1_820_000,
 ];
-const ALBUM_BYTES = SIZES.reduce((sum, size) => sum + size);
+const BLOCK_BYTES = 4_096;
 const OWNERS = [
   { id: 1_000, mode: 0o644 },
   { id: 1_000, mode: 0o600 },
@@ -24,7 +24,7 @@ export class Library {
   readonly directory: string;
   /** A cipher's stream is as good as random bytes here, and several times faster. */
   readonly #noise = createCipheriv('aes-128-ctr', randomBytes(16), randomBytes(16));
-  /** The present files. The first ones' indexes tell their album and their size. */
+  /** The present files. A new one takes the index, and so the size, of the one that it replaces. */
   readonly #files: { readonly path: string; readonly bytes: number }[] = [];
   #written = 0;
   #changes = 0;
@@ -37,9 +37,15 @@ export class Library {
     return this.#files.length;
   }
 
-  fill(bytes: number): void {
-    for (let album = 0; album < Math.round(bytes / ALBUM_BYTES); album++)
-      for (const mean of SIZES) this.#files.push(this.#write(Math.round(mean * (0.5 + Math.random()))));
+  /** Adds whole albums until they take `diskBytes`. */
+  fill(diskBytes: number): void {
+    for (let taken = 0; taken < diskBytes; ) {
+      for (const mean of SIZES) {
+        const bytes = Math.round(mean * (0.5 + Math.random()));
+        this.#files.push(this.#write(bytes));
+        taken += Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
+      }
+    }
   }
 
   /** Deletes one file of every album, and adds as many bytes in new albums. Each size is taken equally often. */
