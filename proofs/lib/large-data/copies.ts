@@ -1,5 +1,6 @@
 // Each kind of copy: how a user causes it, and how it shows among the processes.
-import { rmSync, statSync } from 'node:fs';
+import { existsSync, rmSync, statSync } from 'node:fs';
+import { join } from 'node:path';
 import { differences, inventoryOf } from './audit.ts';
 import { sql } from './database.ts';
 import type { Seen, Strike } from './faults.ts';
@@ -22,6 +23,7 @@ const MIGRATED_OWNER = 7;
 const isMigrated = ({ library }: Site): boolean =>
   statSync(library.firstAlbum(), { throwIfNoEntry: false })?.uid === MIGRATED_OWNER;
 const SNAPSHOT = /\/\.idunn-(?:snapshot|held-[^/]+)\/data\//;
+const UNPACKED = /\/state\/data\/volumes\//;
 const VOLUMES = /\/data\/volumes\//;
 const isPacking = (seen: Seen): boolean => seen.command.includes('/archiver.') && hasOpen(seen, SNAPSHOT);
 
@@ -90,10 +92,12 @@ export const COPIES: readonly Copy[] = [
     isSeen: (seen, site) => isMigrated(site) && hasOpen(seen, VOLUMES),
     cause: deployment({ fails: 'live' }),
   },
+  // A restore unpacks its backup while the project serves, and then stops it to put the files in place.
+  { name: 'unpacking', isSeen: (seen) => hasOpen(seen, UNPACKED), cause: restore },
   {
     name: 'restore',
-    isSeen: (seen) => hasOpen(seen, /\/\.idunn-(?!snapshot|held)[^/]+\/.*data\/volumes\//),
     stopsProject: true,
+    isSeen: (_, { volumes }) => existsSync(join(volumes, '../../.idunn-incoming')),
     cause: restore,
   },
 ];
