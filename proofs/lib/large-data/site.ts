@@ -138,11 +138,11 @@ async function dailyBackups(project: Project): Promise<string[]> {
 }
 
 /**
- * Has the scheduler take the daily backup now, and runs `meanwhile` with a test for its end. Returns that backup's file,
- * if there is one by then.
+ * Has the scheduler take the daily backup now, and runs `meanwhile` with a test for its end. Returns that backup's
+ * file, if there is one by then.
  *
- * A schedule fires at most once a minute, but a first backup is due at once, and a renamed backup does not count. So the
- * earlier ones get other names meanwhile, and another minute in the schedule makes the daemon look again.
+ * A schedule fires at most once a minute, but a first backup is due at once, and a renamed backup does not count. So
+ * the earlier ones get other names meanwhile, and another minute in the schedule makes the daemon look again.
  */
 export async function withDailyBackup(
   { project }: Site,
