@@ -1,7 +1,7 @@
 import { writeSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { traitsOf } from '@idunn/config/traits';
-import { messageOf, type Outcome, ok } from '@idunn/kernel';
+import { isErrno, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { placeLinked } from '../exact/links/place.ts';
 import { packExact } from '../exact/pack.ts';
 import { packExactParts } from '../exact/pack-parts.ts';
@@ -40,7 +40,10 @@ async function follow(orders: ArchiverOrders): Promise<Outcome<ArchiverResult<Ar
         orders.linked,
       );
     case 'place-linked':
-      return ok(await placeLinked(orders));
+      return placeLinked(orders).then(ok, (error: unknown) => {
+        if (!isErrno(error, 'ENOSPC', 'EDQUOT')) throw error;
+        return refused(refusal('backup-no-space', 'The disk has no room for the links to the backup’s files.'));
+      });
     case 'browse':
       return browseBackup(orders);
     case 'stage-path':

@@ -58,7 +58,10 @@ export async function replaceFromBackup(
   const linked = (await backup.inTurn(state.root, () => onUnpacked(store, request, overwrite))) ?? replaced;
   if (!linked.ok) return linked;
   const marked = await replaceFile(inPlaceMark(state), id);
-  const finished = marked.kind === 'durable' ? await replaceLease(store, request, signal) : replaced;
+  // The data is the snapshot's already, so the engine must try again, and not give the undo up.
+  if (marked.kind !== 'durable')
+    return refused(refusal('restore-unfinished', `The undo cannot be recorded in ${state.root}: ${marked.because}.`));
+  const finished = await replaceLease(store, request, signal);
   return finished.ok && linked.value.length > 0 ? ok({ ...finished.value, warnings: linked.value }) : finished;
 }
 
