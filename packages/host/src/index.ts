@@ -1,4 +1,4 @@
-export { fetchedIn, isOfExactCopy, SNAPSHOT_FACTS, SNAPSHOT_IMAGES } from '@idunn/stores';
+export { discardFetched, fetchedIn, isOfExactCopy, SNAPSHOT_FACTS, SNAPSHOT_IMAGES } from '@idunn/stores';
 export { copyStores, newArchiveFile, packArchive, pathsOfCopy, unpackArchive } from './backups/archives.ts';
 export { backupDirectory, manifestAt, openBackups } from './backups/backups.ts';
 export type * from './backups/port.ts';

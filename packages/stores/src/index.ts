@@ -16,7 +16,7 @@ export {
   removeBackup,
 } from './backups/directory.ts';
 export { type BackupDriver, createBackupDriver } from './backups/driver.ts';
-export { fetchedIn, SNAPSHOT_FACTS, SNAPSHOT_IMAGES } from './backups/fetched.ts';
+export { discardFetched, fetchedIn, SNAPSHOT_FACTS, SNAPSHOT_IMAGES } from './backups/fetched.ts';
 export {
   type BackupFacts,
   type BackupManifest,

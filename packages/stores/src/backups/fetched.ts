@@ -3,7 +3,7 @@
 import { lstat, readFile, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { PROJECT_STORE, type StateContract, traitsOf } from '@idunn/config';
-import { digestBytes, messageOf, type Outcome, ok, refusal, refused, syncToDisk } from '@idunn/kernel';
+import { digestBytes, isErrno, messageOf, type Outcome, ok, refusal, refused, syncToDisk } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere, OWN_FILES } from '@idunn/kernel/state-files';
 import { type BackupManifest, manifestSchema } from './manifest.ts';
@@ -43,15 +43,35 @@ export async function verifyFetched(
   }
 }
 
-/**
- * Moves fetched files, which must be on the disk already, among the new stores in `to`. If the daemon dies before the
- * exchange begins, they are deleted with `to`. The restore then fails with the old state intact.
- */
+/** Moves fetched files, which must be on the disk already, among the new stores in `to`. */
 export async function takeFetched(directory: string, state: Rooted, to: string): Promise<void> {
-  await removeTree(join(state.root, SNAPSHOT_IMAGES));
-  if (isThere(join(directory, SNAPSHOT_IMAGES)))
+  if (isThere(join(directory, SNAPSHOT_IMAGES))) {
+    await removeTree(join(state.root, SNAPSHOT_IMAGES));
     await rename(join(directory, SNAPSHOT_IMAGES), join(state.root, SNAPSHOT_IMAGES));
+  }
   await rename(join(directory, PROJECT_STORE.path), join(to, PROJECT_STORE.path));
   await syncToDisk(to);
-  await removeTree(fetchedIn(state));
+}
+
+/** Takes back the data that a killed daemon has moved to `from`, so that its restore can begin again. */
+export async function returnFetched(directory: string, from: string): Promise<void> {
+  const [taken, place] = [join(from, PROJECT_STORE.path), join(directory, PROJECT_STORE.path)];
+  if (isThere(taken) && isThere(directory) && !isThere(place)) await rename(taken, place);
+}
+
+/**
+ * Deletes a directory for fetched files. It loses its name first, because a repeated command or a restore that still
+ * runs would take half-deleted files for a whole backup.
+ */
+export async function discardFetched(place: string): Promise<void> {
+  const discarded = `${place}-discarded`;
+  await removeTree(discarded);
+  try {
+    await rename(place, discarded);
+  } catch (error) {
+    if (isErrno(error, 'ENOENT')) return;
+    throw error;
+  }
+  await syncToDisk(dirname(place));
+  await removeTree(discarded);
 }

@@ -12,7 +12,7 @@ import { INCOMING, isRestoredBy, isRestoring, replacedIn } from '../sqlite-lease
 import type { ServerRestore } from '../store/server-port.ts';
 import { serverFor } from '../store/stores.ts';
 import { backupAt, fileNameOf } from './directory.ts';
-import { isFetched, takeFetched } from './fetched.ts';
+import { isFetched, returnFetched, takeFetched } from './fetched.ts';
 import { whyImmovable } from './obstacles.ts';
 import { inParts, sharedIn } from './parts/layout.ts';
 import { holdsAllParts } from './parts/shared.ts';
@@ -69,6 +69,7 @@ export class Restorer {
     const database = databaseRestoreOf(this.#deps, request);
     const swapped = (await database?.isSwapped()) ?? ok(false);
     if (!swapped.ok) return unfinished(swapped.refusal);
+    if (isFetched(request.file, state)) await returnFetched(request.file, join(state.root, INCOMING, 'new'));
     if (!swapped.value) await removeTree(join(state.root, INCOMING));
     const finished = await this.#deps.lease.finishExchange(state, { id, keepsOld: await keepsFiles(request, oldFile) });
     if (!finished.ok) return finished;

@@ -3,6 +3,7 @@
 import type { FoundService, MaintenanceOrders, TargetRecovery } from '@idunn/client';
 import type { Fleet } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { discardFetched } from '@idunn/host';
 import { removeTree } from '@idunn/kernel/ownership';
 import { partsWithData } from '../../core/fleet/apps.ts';
 import { openFleet } from '../../core/fleet/fleet-source.ts';
@@ -119,7 +120,7 @@ export async function endService(
   const opened = await openFleet(context.directory, context.account);
   if (!opened.ok) return opened;
   const fetched = fetchPlacesOf(opened.value.last.fleet).get(service);
-  if (fetched !== undefined) await removeTree(fetched);
+  if (fetched !== undefined) await discardFetched(fetched);
   if (isDone) await removeTree(intentFile(opened.value.last.fleet.directories.state, service));
   return ok(null);
 }

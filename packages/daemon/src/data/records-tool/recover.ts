@@ -4,6 +4,7 @@ import { mkdir, readFile, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { FleetRecovery, MaintenanceOrders, NamedBucket, StoredBackup, TargetRecovery } from '@idunn/client';
 import { type Binding, isFromGit, PROJECT_STORE, parseImageName, serverStoreOf } from '@idunn/config';
+import { discardFetched } from '@idunn/host';
 import { type Outcome, ok, type RecordStore, type Refusal, refusal, refused, replaceFile } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { CLAIM_FILE } from '@idunn/stores';
@@ -105,7 +106,7 @@ export async function fetchForRecovery(
   const place = isForThisMachine && backup.snapshot ? (await fetchPlaces(context)).get(backup.subject) : undefined;
   const tree = place && join(place, basename(backup.name, '.tar.gz'));
   if (tree && existsSync(join(tree, PROJECT_STORE.path))) return ok(tree);
-  if (place) await removeTree(place).then(() => mkdir(place, { mode: 0o700 }));
+  if (place) await discardFetched(place).then(() => mkdir(place, { mode: 0o700 }));
   const order = { backup, keys, file, tree, home: resticHome(workOf(context, service)) };
   const fetched = await withBucket(context, namedBucket, (bucket) => fetchStored(context, bucket, order));
   return fetched.ok ? fetched : offeringOlder(fetched.refusal, backup);
@@ -121,7 +122,7 @@ export async function endRecovery(
   { isDone }: MaintenanceOrders['endRecovery']['ask'],
 ): Promise<Outcome<null>> {
   await (isDone ? removeTree(workOf(context)) : rm(decryptedBackupPath(context), { force: true }));
-  for (const place of (await fetchPlaces(context)).values()) await removeTree(place);
+  for (const place of (await fetchPlaces(context)).values()) await discardFetched(place);
   return ok(null);
 }
 

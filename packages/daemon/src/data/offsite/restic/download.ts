@@ -8,6 +8,7 @@ import { packArchive, SNAPSHOT_FACTS, SNAPSHOT_IMAGES } from '@idunn/host';
 import { freeBytesAtSync, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import { fileChunks, sizeText } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
+import { outputOf } from '@idunn/kernel/programs';
 import type { BackupFacts } from '@idunn/stores';
 import { TAR } from './content.ts';
 import type { ResticRepository } from './repository.ts';
@@ -46,7 +47,12 @@ export async function download(repository: Repository, order: DownloadOrder): Pr
   const restored = await restoreIfItFits(repository, order, copy);
   if (!restored.ok) return restored;
   // A project on an agent was uploaded as a backup file.
-  if (tree !== undefined && existsSync(join(copy, SNAPSHOT_FACTS))) return rename(copy, tree).then(() => ok(tree));
+  if (tree !== undefined && existsSync(join(copy, SNAPSHOT_FACTS))) {
+    // restic syncs nothing, and a run after a power cut would take the tree for whole.
+    await outputOf('sync', ['-f', copy], { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });
+    await rename(copy, tree);
+    return ok(tree);
+  }
   const target = tree === undefined ? file : `${tree}.tar.gz`;
   const packed = await pack({ copy, draft: join(work, 'draft'), file: target }, order.timers);
   return packed.ok ? ok(target) : packed;
