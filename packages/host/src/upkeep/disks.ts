@@ -30,6 +30,8 @@ const IN_STATE_ROOT = [
   [`${OWN_FILES}replaced-`, 'replaced'],
   [`${OWN_FILES}kept-`, 'replaced'],
   [`${OWN_FILES}copy-`, 'replaced'],
+  [`${OWN_FILES}fetched`, 'replaced'],
+  [`${OWN_FILES}images`, 'replaced'],
 ] as const;
 
 const loadContainers = () => import('@idunn/drivers/containers');
