@@ -18,7 +18,12 @@ import { entrySchema, type ImageEntry, readImageList } from './list.ts';
 import { imagePlaces } from './names.ts';
 
 const [LIST, STORE] = ['built.json', 'store'];
-const listSchema = z.object({ commit: z.string(), images: z.record(z.string(), entrySchema) });
+const listSchema = z.object({
+  commit: z.string(),
+  /** Of the machine that built the images, in Node's words. */
+  architecture: z.string(),
+  images: z.record(z.string(), entrySchema),
+});
 
 interface CopyOfData {
   /** The release that the data belongs to, and its code version. */
@@ -50,7 +55,7 @@ export async function withBuiltImages<T>(
   await removeTree(folder);
   await makeDirectory(folder);
   try {
-    const list = { commit: commitOfVersion(revision), images: Object.fromEntries(built) };
+    const list = { commit: commitOfVersion(revision), architecture: process.arch, images: Object.fromEntries(built) };
     await writeFile(join(folder, LIST), `${JSON.stringify(list, null, 2)}\n`);
     await symlink(store, join(folder, STORE));
     const files = new Set(built.flatMap(([, { id }]) => new ImageStore(store).filesOf(id)));
@@ -77,7 +82,8 @@ export async function loadBuiltImage(
 ): Promise<Outcome<EngineImage> | null> {
   const folder = join(root, SNAPSHOT_IMAGES);
   const list = listSchema.safeParse(parseJsonOrNull(await readFile(join(folder, LIST), 'utf8').catch(() => ''))).data;
-  const entry = list?.commit === commit ? list.images[service] : undefined;
+  // Docker would load the image of another architecture, but could not run it.
+  const entry = list?.commit === commit && list.architecture === process.arch ? list.images[service] : undefined;
   if (entry === undefined || entry.args !== args || !isDeepStrictEqual(entry.uploads ?? {}, uploads)) return null;
   const archive = await new ImageStore(join(folder, STORE)).archive(entry.id).catch((error: unknown) => {
     work.line(`The backup’s image of ${service} cannot be read: ${messageOf(error)}.`);
