@@ -222,10 +222,26 @@ test('a folder gets only the changes, and Idunn copes with what goes wrong there
 
 const NO_MOUNTS = process.geteuid?.() !== 0 && 'a small disk needs root';
 
-test('a full destination is pruned, and then takes backups again', { skip: NO_RESTIC || NO_MOUNTS }, async (t) => {
+async function smallDisk(t: TestContext): Promise<string> {
   const folder = await mkdtemp('/tmp/restic-full-');
   execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=64m', 'tmpfs', folder]);
   t.after(() => void execFileSync('sh', ['-c', 'umount --lazy "$0" && rmdir "$0"', folder]));
+  return folder;
+}
+
+test('an upload that is too large does not leave its destination full', { skip: NO_RESTIC || NO_MOUNTS }, async (t) => {
+  const folder = await smallDisk(t);
+  const { must, fails, key, uploads } = await liveSite(t);
+  await must('offsite', 'init', folder, '--key', key);
+  await must('offsite', 'backup');
+  await writeFile(join(uploads, 'film'), randomBytes(80 * 2 ** 20));
+  assert.match(await fails('offsite', 'backup'), /no space left/);
+  await writeFile(join(uploads, 'film'), randomBytes(30 * 2 ** 20));
+  await must('offsite', 'backup');
+});
+
+test('a full destination is pruned, and then takes backups again', { skip: NO_RESTIC || NO_MOUNTS }, async (t) => {
+  const folder = await smallDisk(t);
   const { must, fails, list, key, uploads } = await liveSite(t);
   await must('offsite', 'init', folder, '--key', key);
   await must('offsite', 'backup');

@@ -85,7 +85,7 @@ function bench(settings: OffsiteSettings = SETTINGS) {
           world.copies += 1;
           return world.copyFault === null ? { count: 1, faults: [] } : { count: 0, faults: [world.copyFault] };
         },
-        prune: async (_, mayBeFull) => ok((world[mayBeFull ? 'pruningsForRoom' : 'prunings'] += 1)),
+        prune: async (_, cause) => ok((world[cause === 'daily' ? 'prunings' : 'pruningsForRoom'] += 1)),
       },
       upload: (_, round) => uploadRound({ ...round, bucket, settings, folders: FOLDERS }),
       lastDrill: () => world.drill,

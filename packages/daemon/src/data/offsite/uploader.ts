@@ -7,6 +7,7 @@ import { backupsFor, isOfFleet, newestFirst, secondMachine, upTo } from './layou
 import type { LocalBackup, LocalBackups } from './local.ts';
 import type { StoredMarker } from './markers.ts';
 import type { CopiedServices, CopyRound } from './restic/copies.ts';
+import { causeOfPruning, type PruneCause } from './restic/schedule.ts';
 import type { UploadRound } from './round.ts';
 import { NOT_CONFIGURED } from './settings.ts';
 
@@ -38,7 +39,7 @@ export interface UploaderDeps {
   /** The further work for the format restic. */
   readonly restic?: {
     readonly copy: (settings: OffsiteSettings, round: CopyRound) => Promise<CopiedServices>;
-    readonly prune: (settings: OffsiteSettings, mayBeFull: boolean, signal: AbortSignal) => Promise<Outcome<unknown>>;
+    readonly prune: (settings: OffsiteSettings, cause: PruneCause, signal: AbortSignal) => Promise<Outcome<unknown>>;
   };
   /** Called after each listing, with the backups that a restore of this machine would choose from. */
   readonly listed?: (backups: readonly StoredBackup[]) => void;
@@ -241,7 +242,7 @@ export class OffsiteUploader {
     const awaited = this.awaited(fleetBackups);
     await local.remove(fleetBackups.slice(1).filter((backup) => !awaited.includes(backup)));
     if (restic !== undefined && uploaded.ok && Math.abs(nowMs - this.#prunedMs) >= PRUNE_EVERY_MS) {
-      const pruned = await restic.prune(settings, false, signal);
+      const pruned = await restic.prune(settings, 'daily', signal);
       if (pruned.ok) this.#prunedMs = nowMs;
       else faults.push(pruned.refusal);
     }
@@ -249,7 +250,7 @@ export class OffsiteUploader {
     const mayBeFull = hasListed && faults.some((fault) => !isBusy(fault));
     if (restic !== undefined && mayBeFull && Math.abs(nowMs - this.#prunedAfterFailureMs) >= PRUNE_AFTER_FAILURE_MS) {
       this.#prunedAfterFailureMs = nowMs;
-      await restic.prune(settings, true, signal);
+      await restic.prune(settings, causeOfPruning(faults), signal);
     }
     if (hasServed && faults.length === 0)
       this.#dueMs = Math.min(this.#dueMs, this.#fleetDueMs(settings, listed.backups));

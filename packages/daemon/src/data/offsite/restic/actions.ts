@@ -7,6 +7,7 @@ import type { DaemonContext } from '../../../core/context.ts';
 import { type UploadRound, uploadRound } from '../round.ts';
 import { ResticBackups } from './backups.ts';
 import { type CopiedServices, type CopyRound, copyServices, type ServiceCopyDeps } from './copies.ts';
+import type { PruneCause } from './schedule.ts';
 
 export async function copy(
   deps: ServiceCopyDeps,
@@ -29,8 +30,8 @@ export const upload = (
     uploadRound({ ...round, bucket, settings, folders }),
   );
 
-export const prune = (context: DaemonContext, settings: OffsiteSettings, mayBeFull: boolean, signal: AbortSignal) =>
-  ResticBackups.use(context, settings, signal, (backups) => backups.prune(mayBeFull, signal));
+export const prune = (context: DaemonContext, settings: OffsiteSettings, cause: PruneCause, signal: AbortSignal) =>
+  ResticBackups.use(context, settings, signal, (backups) => backups.prune(cause, signal));
 
 /** Reads a service's newest snapshot back, for a test restore. That needs no room on the disk. */
 export async function readBack(

@@ -14,7 +14,7 @@ import { placeSettings } from '../settings.ts';
 import { unzipped } from './content.ts';
 import { openRepository, readPassword, resticHome } from './open.ts';
 import type { ResticRepository, SnapshotSource } from './repository.ts';
-import { toForget } from './schedule.ts';
+import { type PruneCause, toForget } from './schedule.ts';
 
 /** restic must write a lock and an index before it can delete anything. This file keeps room for them. */
 const RESERVE = { name: 'room-for-pruning', bytes: 16 * 1_048_576 } as const;
@@ -83,17 +83,20 @@ export class ResticBackups {
     };
   }
 
-  /** Frees the room of the backups that retention has dropped. */
-  async prune(mayBeFull: boolean, signal: AbortSignal): Promise<Outcome<unknown>> {
+  /**
+   * Frees the room of the backups that retention has dropped. A full place also loses the data of failed uploads.
+   * Otherwise that is worth keeping, because the next attempt need not send it again.
+   */
+  async prune(cause: PruneCause, signal: AbortSignal): Promise<Outcome<unknown>> {
     const stored = await this.list();
     if (!stored.ok) return stored;
     if (stored.value.every(({ snapshot }) => snapshot === undefined)) return ok(null);
     const snapshots = await this.repository.snapshots(signal);
     if (!snapshots.ok) return snapshots;
     const old = toForget(snapshots.value, stored.value);
-    if (old.length === 0) return mayBeFull ? ok(null) : this.#keepRoom(signal);
+    if (old.length === 0 && cause !== 'full') return cause === 'daily' ? this.#keepRoom(signal) : ok(null);
     const freed = await this.#bucket.place.remove([this.#reserve]);
-    const pruned = freed.ok ? await this.repository.forget(old, mayBeFull, signal) : freed;
+    const pruned = freed.ok ? await this.repository.forget(old, cause !== 'daily', signal) : freed;
     await this.#keepRoom(signal);
     return pruned;
   }

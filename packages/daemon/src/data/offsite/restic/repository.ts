@@ -155,7 +155,7 @@ export class ResticRepository {
    */
   async forget(ids: readonly string[], mayBeFull: boolean, signal: AbortSignal): Promise<Outcome<unknown>> {
     await removeTree(join(this.#settings.home, 'tmp'));
-    const forgotten = outcomeOf(await this.#write(['forget', ...ids], { signal }));
+    const forgotten = ids.length === 0 ? ok(null) : outcomeOf(await this.#write(['forget', ...ids], { signal }));
     const prune = ['prune', '--cleanup-cache', `--max-repack-size=${mayBeFull ? 0 : REPACK_LIMIT}`];
     return forgotten.ok ? outcomeOf(await this.#write(prune, { signal })) : forgotten;
   }

@@ -1,8 +1,15 @@
 // Decides which services are copied now, and which snapshots are deleted.
 import type { StoredBackup } from '@idunn/client';
 import { nextTime, type Schedule } from '@idunn/config';
+import type { Refusal } from '@idunn/kernel';
 import { upTo } from '../layout.ts';
 import type { ResticSnapshot } from './repository.ts';
+
+/** Why a repository is pruned. After a `failure` its place may be full, and with `full` the error has said so. */
+export type PruneCause = 'daily' | 'failure' | 'full';
+
+export const causeOfPruning = (faults: readonly Refusal[]): PruneCause =>
+  faults.some(({ reason }) => /no space left|quota/i.test(reason)) ? 'full' : 'failure';
 
 /**
  * Whether a service lacks a snapshot since the last scheduled time. `stored` are this machine's backups, newest first.
