@@ -2,8 +2,8 @@
 // another bucket, or for none.
 import type { FoundService, MaintenanceOrders, TargetRecovery } from '@idunn/client';
 import type { Fleet } from '@idunn/config';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { discardFetched } from '@idunn/host';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { partsWithData } from '../../core/fleet/apps.ts';
 import { openFleet } from '../../core/fleet/fleet-source.ts';

@@ -231,8 +231,11 @@ function feed(child: ChildProcess, content: AsyncIterable<Uint8Array>, report: (
   if (child.stdin !== null) pipeline(watched(), child.stdin).catch(() => {});
 }
 
-const failed = (because: string): Outcome<never> =>
-  refused(refusal('offsite-failed', `restic failed: ${because.replace(/\.$/, '')}.`));
+function failed(because: string): Outcome<never> {
+  // restic has no exit code for a full place.
+  const room = /no space left|quota/i.test(because) ? { detail: { isFull: true } } : {};
+  return refused(refusal('offsite-failed', `restic failed: ${because.replace(/\.$/, '')}.`, room));
+}
 
 function outcomeOf({ code, stdout, stderr }: Ended): Outcome<string> {
   if (code === 0) return ok(stdout);

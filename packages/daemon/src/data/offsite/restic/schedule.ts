@@ -9,7 +9,7 @@ import type { ResticSnapshot } from './repository.ts';
 export type PruneCause = 'daily' | 'failure' | 'full';
 
 export const causeOfPruning = (faults: readonly Refusal[]): PruneCause =>
-  faults.some(({ reason }) => /no space left|quota/i.test(reason)) ? 'full' : 'failure';
+  faults.some(({ detail }) => typeof detail === 'object' && detail !== null && 'isFull' in detail) ? 'full' : 'failure';
 
 /**
  * Whether a service lacks a snapshot since the last scheduled time. `stored` are this machine's backups, newest first.
