@@ -21,7 +21,7 @@ export const NARROW_SWEEPS = pathsOf({
 });
 
 /** Below `packages`. CI always runs them, because any change to a record can break them. */
-export const STORED_DATA = ['daemon/src/core/golden-data', 'daemon/src/core/golden-app'];
+export const STORED_DATA = ['data', 'app', 'restic'].map((name) => `daemon/src/core/golden-${name}`);
 
 /** Below `packages`. CI runs them in its slice, and first where a file beside them has changed. */
 export const SLOW_UNITS = pathsOf({

@@ -17,6 +17,9 @@ export const GOLDEN_APP_RELEASES = GOLDEN_RELEASES.slice(2);
 /** The releases whose folder has the files of `scripts/golden-project.ts`. */
 export const GOLDEN_PROJECT_RELEASES = ['6cc5d56c'] as const;
 
+/** The commits whose folder has the file of `scripts/golden-restic.ts`. */
+export const GOLDEN_RESTIC_RELEASES = ['954f487d'] as const;
+
 /** The script's first commit and the two files of its program, which are the same in every release. */
 export const GOLDEN_APP = {
   commit: '785e06bf27e102e75b76ee134cd5ebb665cc6507',

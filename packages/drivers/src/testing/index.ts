@@ -16,5 +16,6 @@ export {
   GOLDEN_DATA_RELEASES,
   GOLDEN_PROJECT_RELEASES,
   GOLDEN_RELEASES,
+  GOLDEN_RESTIC_RELEASES,
   goldenDirectory,
 } from './golden.ts';
