@@ -231,11 +231,10 @@ function feed(child: ChildProcess, content: AsyncIterable<Uint8Array>, report: (
   if (child.stdin !== null) pipeline(watched(), child.stdin).catch(() => {});
 }
 
-function failed(because: string): Outcome<never> {
-  // restic has no exit code for a full place.
-  const room = /no space left|quota/i.test(because) ? { detail: { isFull: true } } : {};
-  return refused(refusal('offsite-failed', `restic failed: ${because.replace(/\.$/, '')}.`, room));
-}
+const failed = (because: string, isFull = false): Outcome<never> =>
+  refused(
+    refusal('offsite-failed', `restic failed: ${because.replace(/\.$/, '')}.`, isFull ? { detail: { isFull } } : {}),
+  );
 
 function outcomeOf({ code, stdout, stderr }: Ended): Outcome<string> {
   if (code === 0) return ok(stdout);
@@ -244,7 +243,9 @@ function outcomeOf({ code, stdout, stderr }: Ended): Outcome<string> {
     return refused(refusal('offsite-key-unusable', 'The key does not open the restic repository.', { remedy }));
   }
   const lines = stderr.trim().split('\n').slice(-3);
-  return failed(lines.map(messageIn).join('; ').replaceAll(/\s+/g, ' '));
+  // restic has no exit code for a full place.
+  const isFull = /no space left|quota/i.test(stderr);
+  return failed(lines.map(messageIn).join('; ').replaceAll(/\s+/g, ' '), isFull);
 }
 
 const jsonError = z.union([
