@@ -155,7 +155,7 @@ export class ResticRepository {
    */
   async forget(ids: readonly string[], mayBeFull: boolean, signal: AbortSignal): Promise<Outcome<unknown>> {
     await removeTree(join(this.#settings.home, 'tmp'));
-    const forgotten = outcomeOf(await this.#write(['forget', ...ids], { signal }));
+    const forgotten = ids.length === 0 ? ok(null) : outcomeOf(await this.#write(['forget', ...ids], { signal }));
     const prune = ['prune', '--cleanup-cache', `--max-repack-size=${mayBeFull ? 0 : REPACK_LIMIT}`];
     return forgotten.ok ? outcomeOf(await this.#write(prune, { signal })) : forgotten;
   }
@@ -231,8 +231,10 @@ function feed(child: ChildProcess, content: AsyncIterable<Uint8Array>, report: (
   if (child.stdin !== null) pipeline(watched(), child.stdin).catch(() => {});
 }
 
-const failed = (because: string): Outcome<never> =>
-  refused(refusal('offsite-failed', `restic failed: ${because.replace(/\.$/, '')}.`));
+const failed = (because: string, isFull = false): Outcome<never> =>
+  refused(
+    refusal('offsite-failed', `restic failed: ${because.replace(/\.$/, '')}.`, isFull ? { detail: { isFull } } : {}),
+  );
 
 function outcomeOf({ code, stdout, stderr }: Ended): Outcome<string> {
   if (code === 0) return ok(stdout);
@@ -241,7 +243,9 @@ function outcomeOf({ code, stdout, stderr }: Ended): Outcome<string> {
     return refused(refusal('offsite-key-unusable', 'The key does not open the restic repository.', { remedy }));
   }
   const lines = stderr.trim().split('\n').slice(-3);
-  return failed(lines.map(messageIn).join('; ').replaceAll(/\s+/g, ' '));
+  // restic has no exit code for a full place.
+  const isFull = /no space left|quota/i.test(stderr);
+  return failed(lines.map(messageIn).join('; ').replaceAll(/\s+/g, ' '), isFull);
 }
 
 const jsonError = z.union([
