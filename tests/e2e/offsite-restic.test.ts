@@ -229,14 +229,21 @@ async function smallDisk(t: TestContext): Promise<string> {
   return folder;
 }
 
-test('an upload that is too large does not leave its destination full', { skip: NO_RESTIC || NO_MOUNTS }, async (t) => {
+test('a full destination loses the data of a failed upload', { skip: NO_RESTIC || NO_MOUNTS }, async (t) => {
   const folder = await smallDisk(t);
-  const { must, fails, key, uploads } = await liveSite(t);
+  const { must, fails, list, key, uploads } = await liveSite(t);
   await must('offsite', 'init', folder, '--key', key);
   await must('offsite', 'backup');
-  await writeFile(join(uploads, 'film'), randomBytes(80 * 2 ** 20));
+  await writeFile(join(uploads, 'film'), randomBytes(24 * 2 ** 20));
+  await must('offsite', 'backup');
+  await rm(join(uploads, 'film'));
+
+  // A failed upload leaves its data, and no snapshot.
+  const failed = (await list()).backups.find(({ bytes }) => bytes > 24 * 2 ** 20) ?? assert.fail();
+  await rm(join(folder, failed.object));
+  await rm(join(folder, 'restic', failed.source, 'snapshots', failed.snapshot ?? assert.fail()));
+  await assert.rejects(writeFile(join(folder, 'other'), Buffer.alloc(64 * 2 ** 20)), { code: 'ENOSPC' });
   assert.match(await fails('offsite', 'backup'), /no space left/);
-  await writeFile(join(uploads, 'film'), randomBytes(30 * 2 ** 20));
   await must('offsite', 'backup');
 });
 
