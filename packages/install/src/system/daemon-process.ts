@@ -8,12 +8,15 @@ import { SMALL_HEAP } from '@idunn/kernel';
 
 /** Without this flag, V8 lets each thread's young generation grow to 48 MB before it collects garbage. */
 const YOUNG_SPACE = '--max-semi-space-size=2';
+/** Without this flag, V8 lets the old generation grow to four times what is in use, as in a row of deployments. */
+const OLD_SPACE = '--heap-growing-percent=50';
 /** The daemon mostly waits, so V8's top-tier optimising compiler would cost more memory and time than it saves. */
 const NO_TOP_TIER = '--max-opt=2';
 
 /** The daemon is a separate program, found through its package. The CLI never imports it. */
 const daemonArgs = (fleet: string): string[] => [
   YOUNG_SPACE,
+  OLD_SPACE,
   NO_TOP_TIER,
   ...process.execArgv,
   fileURLToPath(import.meta.resolve('@idunn/daemon/main')),

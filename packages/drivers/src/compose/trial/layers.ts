@@ -7,7 +7,7 @@ import type { ReleaseProgress } from '@idunn/release';
 import { mountLayers, removeLinks, setLowerLayer, unmountLayers } from '@idunn/stores';
 import { makeDirectory, readIfThere } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
-import { FolderLinks } from '../data/folders/seen.ts';
+import { FolderLinks, readSeen } from '../data/folders/seen.ts';
 import { type FinishedCopy, ProjectDataCopy } from '../data/project-copy.ts';
 import { runningContainers } from '../data/thaw.ts';
 import { dataDirectory, type ProjectPlacement } from '../names.ts';
@@ -84,5 +84,8 @@ async function isSeenByDocker(context: ComposeContext, target: string, data: str
 }
 
 /** Records which linked files a program has changed in place on the copy. The snapshot then copies those. */
-export const noteEditedFiles = (place: DataPlace, live: LiveData, signal: AbortSignal): Promise<void> =>
-  copyOf(place, live, signal).copy.noteEdited();
+export async function noteEditedFiles(place: DataPlace, live: LiveData, signal: AbortSignal): Promise<void> {
+  // An edit of a live file leaves its clones as they are.
+  if (!(await readSeen(place.context, place.placement.target)).isClone)
+    await copyOf(place, live, signal).copy.noteEdited();
+}

@@ -105,3 +105,20 @@ test('restic ends with a killed daemon, and does not store the part that it has 
   while (await isRunning()) await pause(25, null, { signal: t.signal });
   assert.deepEqual(await new ResticRepository(settings).snapshots(t.signal), ok([]));
 });
+
+test('a backup that hangs is ended, and one that only goes slowly is not', { skip }, async (t) => {
+  const settings = await newRepository(t);
+  async function backUp(name: string, bytesAfterAnHour: number, end: string) {
+    const status = (seconds: number, bytes: number): string =>
+      `echo '{"message_type":"status","seconds_elapsed":${seconds},"bytes_done":${bytes}}'`;
+    const stub = join(settings.home, name);
+    // More than a pipe holds lies between the lines, so that they arrive apart.
+    const first = `${status(1, 5)}; head -c 100000 /dev/zero; echo`;
+    await writeFile(stub, `#!/bin/sh\n${first}; ${status(3_600, bytesAfterAnHour)}; ${end}\n`, { mode: 0o700 });
+    const repository = new ResticRepository({ ...settings, program: stub });
+    const stored = await repository.backUp(BACKUP, { directory: settings.home, paths: ['.'] }, t.signal);
+    return stored.ok ? '' : stored.refusal.reason;
+  }
+  assert.match(await backUp('hanging', 5, 'exec sleep 1d'), /no further for 20 minutes/);
+  assert.match(await backUp('slow', 6, 'exit 0'), /named no snapshot/);
+});

@@ -10,7 +10,7 @@ import { removeTree } from '@idunn/kernel/ownership';
 import { endingWithParent, runToEnd } from '@idunn/kernel/programs';
 import { z } from 'zod';
 import type { ResticLocation } from '../places/port.ts';
-import { progressReader } from './progress.ts';
+import { progressReader, STALL_MINUTES, stallReader } from './progress.ts';
 
 const EXIT = { incomplete: 3, noRepository: 10, locked: 11, wrongPassword: 12 } as const;
 /** How much of the end of each output stream is kept. */
@@ -101,10 +101,19 @@ export class ResticRepository {
     const args = ['backup', '--json', '--group-by=tags', `--tag=${subject}`, `--time=${time}`];
     if (expectedBytes !== undefined || 'read' in source) args.push('--no-scan');
     if ('paths' in source && source.isLinked === true) args.push('--ignore-ctime');
-    const options = { signal, onOutput: progressReader(`uploading ${subject}`, expectedBytes) };
+    // restic 0.18 can hang for ever once its place is full, and every later backup would wait for it.
+    const [stalled, hasStalled] = [new AbortController(), stallReader()];
+    const report = progressReader(`uploading ${subject}`, expectedBytes);
+    function onOutput(text: string): void {
+      report(text);
+      if (hasStalled(text)) stalled.abort();
+    }
+    const options = { signal: AbortSignal.any([signal, stalled.signal]), onOutput };
     const ended = await ('read' in source
       ? this.#write([...args, '--stdin', `--stdin-filename=${source.name}`], { ...options, read: source.read })
       : this.#write([...args, '--', ...source.paths], { ...options, cwd: source.directory }));
+    if (stalled.signal.aborted)
+      return failed(`it got no further for ${STALL_MINUTES} minutes, so its place may be full or out of reach`, true);
     const lines = ended.stdout.split('\n');
     const result = lines.map((line) => summary.safeParse(parseJsonOrNull(line)).data).findLast(Boolean);
     // restic keeps a snapshot that lacks files, and `restic restore latest` would take it.

@@ -58,8 +58,7 @@ export class FolderLinks {
     return turns.take(fileOf(context, target), async () => {
       const before = await readSeen(context, target);
       const grown = { ...before, ...measured, large: [...new Set([...before.large, ...large])] };
-      // An edit of the live file leaves its clones as they are.
-      const seen = withEdited(this.#state.folderLinks, grown, grown.isClone ? [] : edited);
+      const seen = withEdited(this.#state.folderLinks, grown, edited);
       if (isDeepStrictEqual(seen, before)) return;
       const [first, ...more] = seen.edited.filter((path) => !before.edited.includes(path));
       if (first !== undefined) {
