@@ -87,7 +87,7 @@ const STALLED_DAEMON = `
     console.log('read');
     await new Promise(() => {});
   }
-  new ResticRepository(settings).backUp(backup, { name: 'backup.tar', read });`;
+  new ResticRepository(settings).backUp(backup, { name: 'backup.tar', read }, new AbortController().signal);`;
 
 test('restic ends with a killed daemon, and does not store the part that it has got', { skip }, async (t) => {
   const settings = await newRepository(t);
