@@ -41,6 +41,8 @@ export interface PassOrders extends BlockWatch {
   readonly links?: LinkOrders | undefined;
   /** By directory, the names that are neither copied nor deleted in the copy. */
   readonly leftOut?: ReadonlyMap<RawPath, { has(name: RawPath): boolean }> | undefined;
+  /** Whether a file of the copy may be written in place. Without this, only one with a single name may. */
+  readonly mayOverwrite?: ((inode: number) => boolean) | undefined;
   /** Directories whose copy stays as it is. */
   readonly skipped?: ReadonlySet<RawPath>;
   /** Called for each entry whose copy may have changed. */
@@ -268,7 +270,8 @@ class Pass {
     if (present !== undefined && this.#mayStayLinked(name, source, copy, present))
       return this.#finish(name, source.status, path);
     // Writing into a file with several names would change the others too.
-    if (present !== undefined && !(seen.isFile() && present.isFile() && present.nlink === 1)) await this.#remove(copy);
+    const isWritable = ({ nlink, ino }: Stats): boolean => this.#orders.mayOverwrite?.(ino) ?? nlink === 1;
+    if (present !== undefined && !(seen.isFile() && present.isFile() && isWritable(present))) await this.#remove(copy);
     if (seen.isFile()) {
       using files = new DisposableStack();
       const from = files.adopt(openSync(source.path, 'r'), closeSync);

@@ -72,6 +72,15 @@ function chooseLinks(): void {
   links.isClone = linked.length > 0 && canClone(from, dirname(from));
 }
 
+/**
+ * For an undo over the live data. A live file may have links in backups and in a rehearsal's copy, which would keep its
+ * room if it were replaced. So it is overwritten, unless it is one of the `linked` files or has served another name.
+ */
+function overwritable(linked: NonNullable<typeof leftOut>): (inode: number) => boolean {
+  const taken = new Set([...linked.values()].flatMap((files) => [...files.values()].map(({ inode }) => inode)));
+  return (inode) => taken.size < taken.add(inode).size;
+}
+
 function onChunk(readBytes: number, growsBytes: number): void {
   meter(readBytes);
   counters.readBytes += readBytes;
@@ -105,6 +114,7 @@ async function copyPass(checksCopy: boolean, isLast = containers.length === 0): 
   const passOptions = {
     links: rules && { rules, isClone, looksAtEach, open: inodesOpenForWriting(containers), apartIn },
     leftOut,
+    mayOverwrite: leftOut && overwritable(leftOut),
     beganMs,
     mapped: mappedInodes(containers),
     checksCopy,
