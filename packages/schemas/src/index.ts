@@ -26,6 +26,7 @@ export * from './machine.ts';
 export * from './machine-usage.ts';
 export * from './new-service.ts';
 export * from './notify.ts';
+export * from './loss.ts';
 export * from './offsite.ts';
 export * from './package.ts';
 export * from './people.ts';

@@ -81,15 +81,6 @@ export const offsiteRestore = z.object({
   ),
 });
 
-/** What the loss of a service's machine would cost now. The entry of an app covers its parts. */
-export const possibleLoss = z.object({
-  kind: z.enum(['since', 'everything', 'unknown']),
-  /** For the kind `since`: the bucket contains every write from before this time. */
-  since: instant.nullable(),
-  /** For the kinds `everything` and `unknown`: why all data would be lost, or why the loss is unknown. */
-  reason: z.string().nullable(),
-});
-
 /** `file` is the decrypted backup of another fleet, and `source` its folder in the bucket. */
 export const importServiceRequest = z.strictObject({
   service: name,
@@ -111,7 +102,6 @@ export const importedService = z.object({
   changes: z.array(z.string()),
 });
 
-export type PossibleLoss = z.infer<typeof possibleLoss>;
 export type ImportServiceRequest = z.infer<typeof importServiceRequest>;
 export type ImportedService = z.infer<typeof importedService>;
 export type OffsiteInitRequest = z.infer<typeof offsiteInitRequest>;

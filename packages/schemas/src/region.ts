@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { operationId } from './command.ts';
 import { instant } from './common.ts';
 import { relations } from './graph.ts';
+import { possibleLoss } from './loss.ts';
 
 const name = z.string().min(1).max(512);
 const maybeNumber = z.number().nullable();
@@ -47,6 +48,7 @@ const service = z.object({
   copyOverdueMs: z.exactOptional(z.number()),
   copiedByKind: z.exactOptional(z.object({ databasesAgoMs: z.number(), filesAgoMs: z.number() })),
   storesInServer: z.exactOptional(z.enum(['all', 'some'])),
+  possibleLoss: z.exactOptional(possibleLoss),
   firstCopy: z.object({ percent: maybeNumber }).nullable(),
   copyProblem: maybeText,
   copies: z.array(
@@ -102,7 +104,8 @@ export const regionRequest = z.discriminatedUnion('action', [
     autoScalingGroup: z.exactOptional(z.string().min(1).max(255)),
     ...entering,
   }),
-  z.strictObject({ action: z.literal('join'), code: z.string().max(32_768), ...entering }),
+  /** `isAlone`: the other members are dead, so this machine needs no address that they reach. */
+  z.strictObject({ action: z.literal('join'), code: z.string().max(32_768), isAlone: z.exactOptional(z.boolean()), ...entering }),
   z.strictObject({ action: z.literal('code') }),
   z.strictObject({ action: z.literal('policy') }),
   z.strictObject({ action: z.literal('drain'), machine: name, ...why }),

@@ -7,7 +7,7 @@ import { createClient } from '@idunn/client';
 import { endFleet } from '../../../scripts/lib/end-fleet.mjs';
 import { IDUNN } from './fleet.ts';
 import { startMinio } from './minio.ts';
-import { makeNetwork } from './network.ts';
+import { makeNetwork, type WallSocket } from './network.ts';
 
 const DIRECTORIES = ['state', 'runtime', 'releases', 'logs', 'cache'].map((one) => `${one} = "var/${one}"\n`);
 
@@ -26,9 +26,11 @@ export async function plainRegion(t: TestContext) {
   const sh = async (line: string): Promise<string> =>
     (await promisify(execFile)('sh', ['-ec', `exec >&2; ${line}`], { cwd: clone })).stderr;
 
-  /** The daemon sees `disk` of its fleet at `ownPath`. */
+  const sockets = new Map<number, WallSocket>();
+  /** The daemon sees `disk` of its fleet at `ownPath`. An earlier machine with the same number loses its cable. */
   async function machine(name: string, number: number, more = '', ownPath?: string) {
-    const [fleet, socket] = [join(work, name), network.socket(number)];
+    const [fleet, socket] = [join(work, name), sockets.get(number) ?? network.socket(number)];
+    sockets.set(number, socket);
     await mkdir(join(fleet, 'bindings'), { recursive: true });
     const head = `schema = "idunn.fleet/v1"\nid = "pushed-${process.pid}-${name}"\n`;
     await writeFile(join(fleet, 'fleet.toml'), `${head}${more}[directories]\n${DIRECTORIES.join('')}`);

@@ -4,13 +4,13 @@ import { within } from '@idunn/kernel';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { askAndGrant } from '../machines/ask-owner.ts';
-import { cloneHere } from '../project/name-meaning.ts';
 import { hostOf, type SshHost } from '../remote/host.ts';
-import { HOST_SETTING, rememberedServer, rememberServer } from '../remote/remembered.ts';
+import { rememberedServer } from '../remote/remembered.ts';
 import { runOnServer, runThrough } from '../remote/run-on-server.ts';
-import { commandFor, SshTunnel } from '../remote/tunnel.ts';
+import { SshTunnel } from '../remote/tunnel.ts';
 import { printLines } from '../render/print.ts';
 import { destinationAt, installOnServer } from '../server/further.ts';
+import { pointCloneAt } from '../server/remember.ts';
 import type { OffsiteRestoreOptions, RestoreAccess } from './restore-input.ts';
 
 const STATUS_TIMEOUT_MS = 8_000;
@@ -39,15 +39,7 @@ export async function restoreOnServer(
   );
   if (!code.ok || code.value !== EXIT.done) return code;
 
-  const { url } = destination.host;
-  const here = await cloneHere(environment);
-  const isServicesClone =
-    service !== undefined && here !== null && [...here.targets, await here.clone.service()].includes(service);
-  const line =
-    isServicesClone && (await rememberServer(environment.directory, { host: url, fleet: destination.fleet }))
-      ? `Commands in this repository now go to ${url}. In other clones, run git config ${HOST_SETTING} ${url}`
-      : `Reach it with ${commandFor(destination)}, or run in each clone: git config ${HOST_SETTING} ${url}`;
-  printLines(environment.err, [line]);
+  printLines(environment.err, [await pointCloneAt(environment, destination, service === undefined ? [] : [service])]);
   return code;
 }
 

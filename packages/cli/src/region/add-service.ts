@@ -3,13 +3,63 @@ import {
   answered,
   declined,
   type RefusalAnswer,
+  type RegionAnswer,
   type RegionMoves,
   type RegionRequest,
 } from '@idunn/client';
-import type { Context } from '../context.ts';
+import { pause } from '@idunn/kernel';
+import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
 import { EXIT, exitOfOutcome } from '../exit.ts';
 import { type FollowOptions, followTransaction } from '../follow/follow.ts';
 import { printLines } from '../render/print.ts';
+import { renderRegion } from './render.ts';
+
+const POLL_MS = 500;
+
+/** `idunn region add SERVICE`: the service stays on its machine. The command ends once the bucket has a copy. */
+export async function regionAdd(
+  environment: Environment,
+  service: string,
+  options: CommonOptions & FollowOptions,
+): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const context = opened.value;
+  const before = await context.client.region();
+  if (!before.ok) return refuse(environment, context.json, before.refusal);
+  const isElsewhere = before.value.services.some((one) => one.service === service && one.home !== before.value.machine);
+  const added = isElsewhere ? answered(null) : await addToRegion(context, service, options);
+  if (!added.ok) return refuse(environment, context.json, added.refusal);
+
+  const view = await followFirstCopies(context, options);
+  const code = await show(context, Promise.resolve(view), (region) =>
+    renderRegion(region, [], environment.nowMs(), context.style),
+  );
+  return view.ok && uncopied(view.value).length > 0 ? EXIT.going : code;
+}
+
+/** The services of this machine that could not fail over yet. */
+const uncopied = ({ services, machine }: RegionAnswer): RegionAnswer['services'] =>
+  services.filter(({ home, wanted, possibleLoss }) => home === machine && wanted === 'running' && possibleLoss?.since === null);
+
+async function followFirstCopies({ environment, client }: Context, { timeout }: FollowOptions): Promise<Answer<RegionAnswer>> {
+  const untilMs = environment.nowMs() + (timeout ?? Number.POSITIVE_INFINITY) * 1_000;
+  const told = new Set<string>();
+  for (;;) {
+    const view = await client.region();
+    if (!view.ok) return view;
+    const waiting = uncopied(view.value);
+    const isStalled = view.value.troubles.some(({ code }) => code === 'copy-stalled' || code === 'bucket-unreachable');
+    if (waiting.length === 0 || isStalled || environment.nowMs() >= untilMs) return view;
+    for (const { service, firstCopy } of waiting) {
+      const line = `Copying ${service} to the bucket: ${10 * Math.floor((firstCopy?.percent ?? 0) / 10)} %`;
+      if (!told.has(line)) printLines(environment.err, [line]);
+      told.add(line);
+    }
+    await pause(environment, POLL_MS);
+  }
+}
 
 /** Requests a move. If the service is not in the region yet, adds it to the region first. */
 export async function askForMove(

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { type Answer, type RegionJoined, type RegionRequest } from '@idunn/client';
+import { type Answer, answered, type RegionJoined, type RegionRequest } from '@idunn/client';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { credentialsOf, hidden, withDaemon } from '../offsite/bucket-access.ts';
@@ -36,13 +36,14 @@ export async function regionInit(
   const { autoScalingGroup } = options;
   return enter(context, autoScalingGroup === undefined ? request : { ...request, autoScalingGroup }, ({ code }) => [
     '',
-    'Add each further server: idunn region join root@SERVER',
-    'Or run idunn region join on that server, and paste this code:',
+    'Keep this code away from this server, such as in a password manager.',
+    'If the server dies, idunn region replace needs it. Without it, nobody can decrypt the secrets in the bucket.',
     '',
     code ?? '',
     '',
     `${SECRET_NOTE} idunn region code prints it again.`,
-    'Then idunn move SERVICE MACHINE puts a service into the region.',
+    'Next, put each service into the region: idunn region add SERVICE',
+    'One machine is enough. To add another: idunn region join root@SERVER',
   ]);
 }
 
@@ -50,9 +51,9 @@ export async function regionInit(
 export async function regionJoin(environment: Environment, options: JoinOptions): Promise<number> {
   const opened = await withDaemon(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
-  const code = await hidden(environment, 'Paste the region’s code (hidden): ');
-  if (code === '') return refuse(environment, opened.value.json, NO_CODE);
-  return enter(opened.value, { action: 'join', code, ...selfOf(environment, options) }, () => [
+  const code = await askForCode(environment);
+  if (!code.ok) return refuse(environment, opened.value.json, code.refusal);
+  return enter(opened.value, { action: 'join', code: code.value, ...selfOf(environment, options) }, () => [
     'idunn status shows the region.',
   ]);
 }
@@ -60,8 +61,13 @@ export async function regionJoin(environment: Environment, options: JoinOptions)
 const NO_CODE = {
   code: 'region-code-invalid',
   reason: 'No code was given.',
-  remedy: 'Run idunn region code on a member. Paste what it prints when asked, or pipe it in.',
+  remedy: 'Paste the code that you kept from idunn region init, or pipe it in. idunn region code prints it on a member.',
 };
+
+export async function askForCode(environment: Environment): Promise<Answer<string>> {
+  const code = await hidden(environment, 'Paste the region’s code (hidden): ');
+  return code === '' ? { ok: false, refusal: NO_CODE } : answered(code);
+}
 
 /** `idunn region code`: prints only the code on standard output, so that it can be piped. */
 export async function regionCode(environment: Environment, options: CommonOptions): Promise<number> {
@@ -91,7 +97,9 @@ export async function askToEnter(
   if (first.ok || json) return first;
   const { addresses } = (first.refusal.detail ?? {}) as { readonly addresses?: readonly string[] };
   if (addresses === undefined) return first;
-  const address = (await environment.ask(`${first.refusal.reason} Which one do the other machines reach? `))?.trim();
+  const alone = request.action === 'init' || request.isAlone ? ' (With one machine, any will do.)' : '';
+  const question = `${first.refusal.reason} Which one do the other machines reach?${alone} `;
+  const address = (await environment.ask(question))?.trim();
   return address ? client.askRegion({ ...request, address }) : first;
 }
 

@@ -58,7 +58,10 @@ async function unreachedMembers(client: Client): Promise<readonly string[]> {
   const warnings: string[] = [];
   for (const { name, address, state } of machines) {
     if (name === machine || state !== 'alive' || (await client.on(name).version()).ok) continue;
-    warnings.push(`warning: ${machine} does not reach ${name} at ${address}. Open that port, and run idunn doctor.`);
+    const remedy = address.startsWith('127.0.0.1:')
+      ? `On ${name}, set region.address in fleet.toml to its private address, and restart the daemon.`
+      : 'Open that port, and run idunn doctor.';
+    warnings.push(`warning: ${machine} does not reach ${name} at ${address}. ${remedy}`);
   }
   return warnings;
 }

@@ -1,8 +1,9 @@
-import type { RegionAnswer, RegionEndFacts } from '@idunn/client';
-import { type CommonOptions, openContext, refuse, show } from '../context.ts';
+import { type Answer, answered, declined, type RegionAnswer, type RegionEndFacts } from '@idunn/client';
+import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { confirmName } from '../render/confirm.ts';
+import { dateTimeOf } from '../render/format.ts';
 import { printLines } from '../render/print.ts';
 import { copiedText, keptText, span } from './render.ts';
 
@@ -21,38 +22,55 @@ export const reasonIn = ({ reason }: { readonly reason?: string }): { readonly r
 export async function regionEnded(environment: Environment, machine: string, options: MemberOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
-  const { client, json } = opened.value;
-  const facts = await client.askRegion({ action: 'end-facts', machine });
-  if (!facts.ok) return refuse(environment, json, facts.refusal);
-  const view = await client.region();
-  if (!view.ok) return refuse(environment, json, view.refusal);
-
-  const { runs, beat, services } = facts.value;
-  if (runs.length === 0) {
-    const done = { schema: 'idunn.region-done/v1', action: 'ended', subject: machine };
-    const answer = Promise.resolve({ ok: true, value: done } as const);
-    return show(opened.value, answer, () => [`${machine} is already confirmed off.`]);
+  const ended = await confirmEnd(opened.value, machine, options);
+  if (!ended.ok) {
+    const code = refuse(environment, opened.value.json, ended.refusal);
+    return ended.refusal.code === 'words-invalid' ? EXIT.usage : code;
   }
+  const { runs, services } = ended.value;
+  const done = { schema: 'idunn.region-done/v1', action: 'ended', subject: machine };
+  const taking = services.length === 0 ? [] : [`The others now take ${services.join(', ')}; follow it: idunn status --watch`];
+  return show(opened.value, Promise.resolve(answered(done)), () =>
+    runs.length === 0 ? [`${machine} is already confirmed off.`] : [`${machine} is recorded as off.`, ...taking],
+  );
+}
+
+/** Shows what is known of a machine, and records its end once a person has typed that it is off. */
+export async function confirmEnd(
+  { environment, client }: Context,
+  machine: string,
+  options: MemberOptions,
+): Promise<Answer<RegionEndFacts>> {
+  const facts = await client.askRegion({ action: 'end-facts', machine });
+  if (!facts.ok) return facts;
+  const view = await client.region();
+  if (!view.ok) return view;
+  const { runs, beat } = facts.value;
+  if (runs.length === 0) return facts;
 
   printLines(environment.err, factLines(facts.value, view.value));
   const words = `${machine} is off`;
   const typed = await environment.ask(`Type "${words}" to go on: `);
   if (typed?.trim() !== words) {
-    refuse(environment, json, {
-      code: 'words-invalid',
-      reason: `${typed === null ? 'nobody answered at a terminal' : `the answer is not "${words}"`}; nothing changed`,
-      remedy: `Run idunn region ended ${machine} on a terminal. [region.end] in fleet.toml needs no person.`,
-    });
-    return EXIT.usage;
+    return declined(
+      'words-invalid',
+      `${typed === null ? 'nobody answered at a terminal' : `the answer is not "${words}"`}; nothing changed`,
+      `Run idunn region ended ${machine} on a terminal. [region.end] in fleet.toml needs no person.`,
+    );
   }
-  return show(opened.value, client.askRegion({ action: 'ended', machine, runs, beat, ...reasonIn(options) }), () => [
-    `${machine} is recorded as off.`,
-    ...(services.length === 0 ? [] : [`The others now take ${services.join(', ')}; follow it: idunn status --watch`]),
-  ]);
+  const ended = await client.askRegion({ action: 'ended', machine, runs, beat, ...reasonIn(options) });
+  return ended.ok ? facts : ended;
 }
 
 const lossText = ({ storesInServer }: RegionAnswer['services'][number]): string =>
   storesInServer === 'all' ? '' : `; what it wrote ${storesInServer ? 'to the other stores ' : ''}after that is lost`;
+
+function copyFacts(service: RegionAnswer['services'][number], machine: string): string {
+  if (service.copiedAgoMs === null) return `${machine} has named no copy of it`;
+  // A member that has just joined cannot know how long the machine has been silent, so it needs the copy's own time.
+  const since = service.possibleLoss?.since;
+  return `${since ? `the bucket has its data of ${dateTimeOf(since)}` : copiedText(service)}${lossText(service)}`;
+}
 
 function factLines({ machine, silentForMs, routerAnswers, services }: RegionEndFacts, view: RegionAnswer): string[] {
   const hosted = view.services.filter(({ service }) => services.includes(service));
@@ -62,11 +80,7 @@ function factLines({ machine, silentForMs, routerAnswers, services }: RegionEndF
       ? 'ITS ROUTER STILL ANSWERS: the machine is on, and its services may be writing.'
       : 'Its router does not answer. A machine that is only cut off from the network looks the same.',
     ...(hosted.length === 0 ? ['It runs no service.'] : []),
-    ...hosted.map((one) =>
-      one.copiedAgoMs === null
-        ? `  ${one.service}: ${machine} has named no copy of it`
-        : `  ${one.service}: ${copiedText(one)}${lossText(one)}`,
-    ),
+    ...hosted.map((one) => `  ${one.service}: ${copyFacts(one, machine)}`),
     `Say it only if you have seen that ${machine} is powered off or destroyed. If it runs, there will be two writers.`,
   ];
 }

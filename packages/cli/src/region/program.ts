@@ -7,7 +7,11 @@ import { hostOf, type SshHost } from '../remote/host.ts';
 const INIT_HELP = `
 The bucket's key is asked for, or read from standard input as lines AWS_ACCESS_KEY_ID=… and AWS_SECRET_ACCESS_KEY=….
 Make a key for this region alone: whoever can write to the bucket decides for the region.
-idunn move SERVICE MACHINE then puts a service into the region.`;
+idunn region add SERVICE then puts a service into the region. One machine is enough.`;
+
+const REPLACE_HELP = `
+Run it on the new server after idunn setup, or with --host USER@SERVER. It asks for the code that idunn region init
+printed, and whether the old machine is off. It needs a terminal, and is safe to repeat.`;
 
 const UPGRADE_HELP = `
 It checks the package on every member and installs it as the command there. Then it runs idunn upgrade on one member
@@ -35,11 +39,11 @@ const withMembership = (command: Command): Command =>
 
 /** The commands for several machines that share one bucket. */
 export function regionCommands(idunn: Command, environment: Environment, finish: Finish): void {
-  const region = idunn.command('region').description('join machines through one bucket, so that services can move');
+  const region = idunn.command('region').description('copy services to a bucket, so that they can move and outlive their machine');
   withMembership(
     region
       .command('init')
-      .description('test a bucket, make a region in it, and print the code for the other machines')
+      .description('test a bucket, make a region in it, and print the code for other machines')
       .argument('<url>', 'an S3 bucket, such as https://s3.example.org/BUCKET'),
   )
     .option('--name <name>', 'the region’s name (default: the fleet’s id)', regionName)
@@ -80,6 +84,22 @@ export function regionCommands(idunn: Command, environment: Environment, finish:
       }
       const { regionJoin } = await import('./enter.ts');
       finish(await regionJoin(environment, command.optsWithGlobals()));
+    });
+  region
+    .command('add')
+    .description('put a running service into the region, without moving it')
+    .argument('<service>', 'a service of this machine', targetName)
+    .addOption(timeout)
+    .action(async (service: string, _options, command: Command) => {
+      const { regionAdd } = await import('./add-service.ts');
+      finish(await regionAdd(environment, service, command.optsWithGlobals()));
+    });
+  withMembership(region.command('replace').description('take over the services of a region whose only machine is dead'))
+    .addOption(timeout)
+    .addHelpText('after', REPLACE_HELP)
+    .action(async (_options, command: Command) => {
+      const { regionReplace } = await import('./replace.ts');
+      finish(await regionReplace(environment, command.optsWithGlobals()));
     });
   region
     .command('code')

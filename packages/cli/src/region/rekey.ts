@@ -8,6 +8,6 @@ export async function regionRekey(environment: Environment, options: MemberOptio
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   return show(opened.value, opened.value.client.askRegion({ action: 'rekey', ...reasonIn(options) }), ({ members }) => [
     `The region has a new key, for ${members.join(', ')}. They take it from the bucket within half a minute.`,
-    'Join codes from before no longer work. For the new one: idunn region code',
+    'Codes from before no longer work, not even to replace a dead machine. Keep the new one: idunn region code',
   ]);
 }

@@ -1,5 +1,6 @@
 import type { RegionAnswer, RegionMachineAnswer, RegionMoves, RegionServiceAnswer } from '@idunn/client';
 import { bytes, dateTimeOf, duration, plural, roomText, timeOf } from '../render/format.ts';
+import { lossLine } from '../render/loss.ts';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
@@ -31,6 +32,9 @@ export function renderRegion(region: RegionAnswer, told: readonly string[], nowM
     [first, head],
     ...rest.map((line) => ['', line]),
   ];
+  // The status of a service on this machine has that line already.
+  const lossElsewhere = ({ home, possibleLoss }: RegionServiceAnswer): string[] =>
+    possibleLoss === undefined || home === region.machine ? [] : [lossLine(possibleLoss, nowMs, style)];
   const troubles = region.troubles.filter(({ detail }) => !told.some((one) => one.includes(detail)));
   return [
     `${style.bold(`region ${name}`)}  ${plural(machines.length, 'machine')}  ${bucketText(region, style)}`,
@@ -44,12 +48,12 @@ export function renderRegion(region: RegionAnswer, told: readonly string[], nowM
       : []),
     '',
     ...(services.length === 0 && standing !== 'unknown'
-      ? ['  No service takes part yet: add [region] to a binding, and run idunn up SERVICE.']
+      ? ['  No service takes part yet: idunn region add SERVICE']
       : []),
     ...table(
       services.flatMap((one) => [
         [`  ${one.service}`, one.home ?? '-', stateText(one, style), copyText(one, style)],
-        ...pastLines(one, nowMs, style).map((line) => ['', '', '', line]),
+        ...[...pastLines(one, nowMs, style), ...lossElsewhere(one)].map((line) => ['', '', '', line]),
       ]),
     ).map((line) => line.trimEnd()),
     ...troubles.map(({ subject, code, detail }) => `${no} ${style.bad(code)}  ${subject}: ${printable(detail)}`),

@@ -24,7 +24,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['region init', 'region join', 'region code', 'region policy', 'region ended', 'region leave', 'region dismiss'],
     ['offsite init', 'offsite list', 'offsite backup', 'notify add', 'notify list', 'notify test', 'notify remove'],
     ['dashboard domain', 'people invite', 'people list', 'people change', 'people link', 'people remove'],
-    ['drain', 'move', 'rebalance', 'update begin', 'region upgrade'],
+    ['region add', 'region replace', 'drain', 'move', 'rebalance', 'update begin', 'region upgrade'],
     ['authorize', 'key list', 'key show', 'key create', 'key rotate', 'key authorizer', 'key publisher', 'completion'],
   ].flat(),
 );
@@ -71,6 +71,7 @@ const ONLY_WITH: Readonly<Record<string, readonly string[]>> = {
   'offsite init': ['key', 'recipient', 'format', 'instanceRole', 'credentialsFile'],
   'region init': ['address', 'machine', 'name', 'instanceRole', 'autoScalingGroup'],
   'region join': ['address', 'machine', 'docker', 'yes'],
+  'region replace': ['address', 'machine', 'timeout'],
   remove: ['confirm', 'withParts', 'deleteState', 'backup', 'reason', 'operationId', 'detach', 'timeout', 'plain'],
 };
 

@@ -1,4 +1,6 @@
 import { shellLine } from '@idunn/install/shell';
+import type { Environment } from '../edge/environment.ts';
+import { cloneHere } from '../project/name-meaning.ts';
 import { HOST_SETTING, isRemembered, rememberedServer, rememberServer } from '../remote/remembered.ts';
 import type { SshDestination } from '../remote/ssh.ts';
 import { commandFor } from '../remote/tunnel.ts';
@@ -20,4 +22,19 @@ export async function remember(
   return (await rememberServer(directory, { host: url, fleet: destination.fleet }))
     ? { idunn: 'idunn', lines: [`Commands in this repository now go to ${url} (git config ${HOST_SETTING}).`] }
     : { idunn: commandFor(destination), lines: [] };
+}
+
+/** Makes the clone of one of `services` use the server that has taken them over. Returns a line for the user. */
+export async function pointCloneAt(
+  environment: Environment,
+  destination: SshDestination,
+  services: readonly string[],
+): Promise<string> {
+  const { url } = destination.host;
+  const here = await cloneHere(environment);
+  const own = here === null || services.length === 0 ? [] : [...here.targets, await here.clone.service()];
+  const isServicesClone = services.some((service) => own.includes(service));
+  return isServicesClone && (await rememberServer(environment.directory, { host: url, fleet: destination.fleet }))
+    ? `Commands in this repository now go to ${url}. In other clones, run git config ${HOST_SETTING} ${url}`
+    : `Reach it with ${commandFor(destination)}, or run in each clone: git config ${HOST_SETTING} ${url}`;
 }

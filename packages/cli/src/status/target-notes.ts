@@ -4,7 +4,8 @@ import type { DeepReadonly, DeploymentWatch, TargetStatus } from '@idunn/client'
 import { fileWritersText, writersText } from '@idunn/client/database-words';
 import { SERVERS } from '@idunn/kernel';
 import { serverStoreOf } from '@idunn/schemas/traits';
-import { ago, bytes, dateTimeOf, duration, plural, short } from '../render/format.ts';
+import { ago, bytes, duration, plural, short } from '../render/format.ts';
+import { lossLine } from '../render/loss.ts';
 import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
 
@@ -93,12 +94,7 @@ export function dataLines({ data }: TargetStatus, style: Style): string[] {
 
 /** Says which data could be lost. A part gets no line, because the line of its app covers it. */
 export function lossLines({ possibleLoss: loss, partOf }: TargetStatus, nowMs: number, style: Style): string[] {
-  if (loss === undefined || partOf !== undefined) return [];
-  const what =
-    loss.since === null
-      ? `${style.note(loss.kind)} (${printable(loss.reason ?? '')})`
-      : `what was written since ${dateTimeOf(loss.since)} (${ago(loss.since, nowMs)})`;
-  return [`could be lost: ${what}`];
+  return loss === undefined || partOf !== undefined ? [] : [lossLine(loss, nowMs, style)];
 }
 
 export const hasTrialProblem = ({ backupTrial: last }: TargetStatus): boolean =>

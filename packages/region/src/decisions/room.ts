@@ -76,13 +76,14 @@ export function hasMeasuredRoom(leaving: SeenMember, others: readonly SeenMember
 
 /**
  * The memory that would be left if the largest active member were lost and all services ran on the others. This is a
- * sum, so it does not promise that each service fits on one machine. `null` if no member is active.
+ * sum, so it does not promise that each service fits on one machine. `null` if no member is active. A region that is
+ * content with one machine, by a `least` of 1, waits for a replacement after a loss, so none is subtracted.
  */
-export function headroomBytes(peers: readonly SeenMember[], claims: readonly Claim[]): number | null {
+export function headroomBytes(peers: readonly SeenMember[], claims: readonly Claim[], least = 2): number | null {
   const offers = peers
     .filter(isActive)
     .map(({ beat }) => Math.max(0, (beat?.offer.memoryBytes ?? 0) - (beat?.offer.reservedBytes ?? 0)));
   if (offers.length === 0) return null;
   const wanted = claims.filter((claim) => claim.wanted === 'running' || claim.wanted === 'held');
-  return sum(offers) - Math.max(...offers) - sum(wanted.map(({ needs }) => needs.memoryBytes));
+  return sum(offers) - (least > 1 ? Math.max(...offers) : 0) - sum(wanted.map(({ needs }) => needs.memoryBytes));
 }

@@ -20,6 +20,13 @@ test('the first active member asks for more when there are too few, or too littl
   assert.deepEqual(scaleStep('web1', 2, many, [aClaim('huge', null, { needs: { memoryBytes: 1_500 } })]), GROW);
 });
 
+test('with a least of 1, one machine is enough for as long as the services fit on it', () => {
+  const needing = (memoryBytes: number) => [aClaim('shop', 'web1', { needs: { memoryBytes } })];
+  assert.equal(scaleStep('web1', 1, [aPeer('web1')], needing(600)), null);
+  assert.deepEqual(scaleStep('web1', 1, [aPeer('web1')], needing(1_500)), GROW);
+  assert.deepEqual(scaleStep('web1', 1, TWO, needing(600)), { step: 'drain', machine: 'web2' });
+});
+
 test('the emptiest machine that the region can do without is drained', () => {
   const three = [aPeer('web0'), ...TWO];
   const shop = aClaim('shop', 'web2');

@@ -49,7 +49,7 @@ export function scaleStep(
       !active.some((peer) => peer.member.name === claim.home?.member) &&
       !active.some((peer) => freeBytes(peer, claims) >= claim.needs.memoryBytes),
   );
-  const isShort = living.length < least || lacksRoom || (headroomBytes(peers, claims) ?? -1) < 0;
+  const isShort = living.length < least || lacksRoom || (headroomBytes(peers, claims, least) ?? -1) < 0;
 
   // Only a machine that scaling has drained is given back. An operator's drain is for maintenance, so that machine
   // stays.
@@ -81,7 +81,7 @@ function canGo(spare: SeenMember, least: number, peers: readonly SeenMember[], c
   const { member, beat } = spare;
   if (beat?.offer.ownServices !== 0 || beat.kept.length > 0) return false;
   const others = peers.filter((peer) => peer.member.name !== member.name && isActive(peer));
-  if (others.length < least || (headroomBytes(others, claims) ?? -1) < 0) return false;
+  if (others.length < least || (headroomBytes(others, claims, least) ?? -1) < 0) return false;
   if (!hasMeasuredRoom(spare, others, claims)) return false;
   return planDrain(member.name, others, claims).every(({ to }) => to !== null);
 }

@@ -6,6 +6,7 @@ import type { RegionMachineView, RegionServiceView } from '../model/view.ts';
 import type { SeenMember } from '../ports/roster.ts';
 import { choose, whyNowhere } from './choose.ts';
 import { wishFor } from './planned-moves.ts';
+import { possibleLossOf } from './possible-loss.ts';
 import { FRESH_BEAT_MS, freeBytes, isAlive } from './room.ts';
 import { endOf, type KnownEnd } from './silence.ts';
 
@@ -74,6 +75,7 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
   const agoMs = (atMs: number): number => Math.max(0, Math.round((beat?.atMs ?? 0) - atMs + (home?.silentMs ?? 0)));
   const untilMs = sending?.untilMs ?? null;
   const storesInServer = storesInServerOf(claim, sending);
+  const possibleLoss = possibleLossOf(claim, sending);
   return {
     service,
     stamp,
@@ -93,6 +95,7 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
         filesAgoMs: agoMs(sending.byKind.filesUntilMs),
       },
     }),
+    ...(possibleLoss && { possibleLoss }),
     firstCopy: sending?.whole === false ? { percent: sending.percent } : null,
     copyProblem: copyProblemOf(claim, sending?.problem ?? null),
     copies: facts.peers.filter(isAlive).flatMap((peer) => {

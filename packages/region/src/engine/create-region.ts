@@ -44,13 +44,14 @@ export function createRegion(given: RegionPorts, options: RegionOptions): Region
       routerAnswers: ends.routerAnswers(),
       ...(routerStamps === undefined ? {} : { routerStamps }),
     };
+    const memberCount = facts.peers.filter(({ member }) => member.wanted !== 'left').length;
     const seen = {
       name: reader.region?.name ?? null,
       ...(reader.region === null ? {} : { floor: reader.region.format }),
       machine: members.self,
       standing: members.standing(),
       bucket: ports.bucket.health(),
-      headroomBytes: facts.unread.size > 0 ? null : headroomBytes(facts.peers, facts.claims),
+      headroomBytes: facts.unread.size > 0 ? null : headroomBytes(facts.peers, facts.claims, memberCount),
       machines: facts.peers
         .map((peer) => machineView(peer, facts))
         .filter(({ wanted, services }) => wanted !== 'left' || services.length > 0),

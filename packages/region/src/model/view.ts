@@ -1,5 +1,5 @@
 import type { Trouble } from '../ports/claims.ts';
-import type { Cut, FollowedCopy, Hosted, Kept, Measured } from './beat.ts';
+import type { Cut, FollowedCopy, Hosted, Kept, Measured, Sending } from './beat.ts';
 import type { Claim, Loss, Source } from './claim.ts';
 import type { EndRecord } from './ended.ts';
 import type { RegionMember } from './member.ts';
@@ -56,6 +56,13 @@ export interface RegionMachineView {
   readonly kept: readonly Kept[];
 }
 
+/** What a failover would lose: the writes `since` a time, or `everything`. The other two kinds have a `reason`. */
+export interface PossibleLoss extends Pick<Sending, 'round'> {
+  readonly kind: 'since' | 'everything' | 'unknown';
+  readonly since: string | null;
+  readonly reason: string | null;
+}
+
 export interface RegionServiceView {
   readonly service: string;
   readonly stamp: number;
@@ -81,6 +88,8 @@ export interface RegionServiceView {
   readonly copiedByKind?: { readonly databasesAgoMs: number; readonly filesAgoMs: number };
   /** Which stores are in a database server, and so in no copy. Absent if none is, or if the home has not reported. */
   readonly storesInServer?: 'all' | 'some';
+  /** Absent if the service keeps no data on its machine. */
+  readonly possibleLoss?: PossibleLoss;
   /** A full copy is under way. */
   readonly firstCopy: { readonly percent: number | null } | null;
   readonly copyProblem: string | null;

@@ -1,13 +1,14 @@
 // Reads the status of the fleet and of its targets for the API.
 
 import { type TargetView, WHOLE_FLEET } from '@idunn/authority';
-import type { DeepReadonly, FleetAnswer, FleetStatus, Status, TargetStatus } from '@idunn/client';
+import type { DeepReadonly, FleetAnswer, FleetStatus, RegionAnswer, Status, TargetStatus } from '@idunn/client';
 import type { Outcome } from '@idunn/kernel';
 import { sharedRead } from '@idunn/kernel/ownership';
 import { OBSERVER_TARGET } from '../../core/context.ts';
 import { openBatches } from '../../deploy/batches/view.ts';
 import { withDependencies } from '../../deploy/graph/view.ts';
 import { isInUse } from '../../hosts/machines/checks.ts';
+import { lossInRegion } from '../../hosts/region/possible-loss.ts';
 import { healthWith, isSettled, troubleOf } from '../../projects/status.ts';
 import type { ApiParts } from './deps.ts';
 import { targetStatusOf } from './views.ts';
@@ -91,6 +92,7 @@ async function readOnce(parts: ApiParts, only: readonly string[] | undefined): P
   const [attended, views] = await Promise.all([parts.attended(only), viewsOf(parts, only)]);
   const runsAs = await parts.runsAs(views);
   const needs = await parts.graphViews?.dependencies(views);
+  const region = parts.region?.view() ?? null;
   const projects = new Map(
     await Promise.all(
       views.map(async (one) => {
@@ -115,7 +117,7 @@ async function readOnce(parts: ApiParts, only: readonly string[] | undefined): P
       const followedTags = parts.tags?.statusOf(view.target, view.transaction ? undefined : view.admitted?.incarnation);
       const backupTrial = parts.backups.trialOf(view.target);
       const hasData = view.away === undefined && (view.admitted ?? view.down) !== undefined;
-      const possibleLoss = hasData && parts.offsite?.possibleLoss(view.target);
+      const possibleLoss = hasData && possibleLossOf(parts, region, view.target);
       const project = projects.get(view.target);
       const detail = project && view.admitted !== null ? troubleOf(project) : undefined;
       const symptom = parts.usage.symptomOf(view.target) ?? (detail && ({ health: 'degraded', detail } as const));
@@ -149,6 +151,12 @@ async function readOnce(parts: ApiParts, only: readonly string[] | undefined): P
       );
       return { ...baseStatus, ...more, ...(project && { project, health: healthWith(baseStatus.health, project) }) };
     });
+}
+
+function possibleLossOf(parts: ApiParts, region: DeepReadonly<RegionAnswer> | null, target: string) {
+  if (!region?.services.some(({ service }) => service === target)) return parts.offsite?.possibleLoss(target);
+  const ownParts = region.services.filter(({ service }) => parts.appOf?.(service).partOf === target);
+  return lossInRegion(region, [target, ...ownParts.map(({ service }) => service)]);
 }
 
 function withCopy(parts: ApiParts, target: string, waiting: NonNullable<TargetView['waiting']>) {

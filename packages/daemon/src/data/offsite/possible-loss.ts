@@ -34,8 +34,8 @@ const everything = (reason: string): PossibleLoss => ({ kind: 'everything', sinc
 
 /**
  * Says which writes would be lost with the machine. `uploaded` is absent if the bucket has never answered. A backup's
- * time is when its copy began, so it holds every earlier write. Returns `undefined` for a service without data, a
- * preview, and a service that its region copies.
+ * time is when its copy began, so it holds every earlier write. Returns `undefined` for a service without data, and
+ * for a preview.
  */
 export function possibleLoss(
   fleet: Fleet,
@@ -45,7 +45,7 @@ export function possibleLoss(
 ): PossibleLoss | undefined {
   const binding = fleet.bindings.get(target)?.binding;
   const holders = dataHolders(fleet, target);
-  if (holders.length === 0 || (binding?.preview_of ?? binding?.region) !== undefined) return undefined;
+  if (holders.length === 0 || binding?.preview_of !== undefined) return undefined;
   if (fleet.offsite === undefined) return everything('no off-site backups; run idunn offsite init URL');
   if (uploaded === undefined) return { kind: 'unknown', since: null, reason: 'the bucket has not answered yet' };
 

@@ -30,6 +30,10 @@ test('the one private address is found beside public ones and those of container
   assert.equal(found(RENTED), 'The server has no address in a private network.');
 });
 
+test('the only machine of a region needs no private network', () => {
+  assert.deepEqual(findAddress({}, undefined, true), { ok: true, value: '127.0.0.1' });
+});
+
 test('of several, only the network of another member decides', () => {
   const cards = { eth0: '10.19.0.5/16', eth1: '10.114.0.3/20' };
   assert.equal(found(cards, '10.114.0.2'), '10.114.0.3');

@@ -13,6 +13,8 @@ const invitationSchema = z.object({
     z.object({ accessKeyId: z.string(), secretAccessKey: z.string(), sessionToken: z.exactOptional(z.string()) }),
   ]),
   key: z.string().refine(isRegionKey),
+  /** The region's earlier keys. What was encrypted before `idunn region rekey` needs them. */
+  formerKeys: z.array(z.string().refine(isRegionKey)).optional(),
   autoScalingGroup: z.string().optional(),
   /** The IP address of the member that invites. An older Idunn ignores this and the following fields. */
   peer: z.string().optional(),

@@ -38,7 +38,7 @@ export async function regionChecks(
     ...(await groupChecks(context, membership.settings)),
     ...routers,
     ...loopbackChecks(fleet),
-    await endCheck(written ?? membership.settings),
+    await endCheck(written ?? membership.settings, membership.region.view().machines.length === 1),
   ];
 }
 
@@ -101,14 +101,19 @@ function routerChecks({ region, traffic }: RegionMembership): Promise<DoctorChec
       if (answer.kind === 'seen' && answer.value.member === name)
         return good('member', `${name} answers at ${address}`);
       const because = answer.kind === 'unknown' ? answer.because : 'another router answers there';
-      const check = `Check that ${name} runs, and that no firewall keeps the members from ${address} (TCP).`;
+      const check = address.startsWith('127.0.0.1:')
+        ? `On ${name}, set region.address in fleet.toml to its private address, and restart the daemon.`
+        : `Check that ${name} runs, and that no firewall keeps the members from ${address} (TCP).`;
       const remedy = `${check} ${MISSED_REKEY}`;
       return bad('member', { reason: `${name} does not answer at ${address}: ${because}`, remedy });
     }),
   );
 }
 
-async function endCheck({ end }: RegionSettings): Promise<DoctorCheck> {
+async function endCheck({ end }: RegionSettings, isAlone: boolean): Promise<DoctorCheck> {
+  if (end === null && isAlone) {
+    return good('failover', 'a new machine takes the services over with idunn region replace and the region’s code');
+  }
   if (end === null) {
     const remedy = 'To have them come back unattended, add [region.end] to fleet.toml.';
     return note('failover', 'the services of a dead machine wait for idunn region ended', remedy);

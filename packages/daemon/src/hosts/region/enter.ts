@@ -10,11 +10,13 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { foundRegion, joinRegion } from '@idunn/region';
 import { ec2Identity, instanceOf } from '@idunn/replication/machine-end';
 import {
+  areKeysOutdated,
   createRegionKey,
   credentialsFileIn,
   forgetLeft,
   type RegionKey,
   readRegionKey,
+  readRegionKeys,
   writeCredentials,
   writeRegionKey,
 } from '@idunn/replication/packages';
@@ -39,16 +41,34 @@ type Entering = Extract<RegionRequest, { action: 'init' | 'join' }>;
 
 interface Wish extends Pick<BucketSettings, 'url' | 'credentials'>, Pick<Invitation, 'peer' | 'bucketCa' | 'acme'> {
   readonly name: string;
-  /** `null` if this machine creates the region. */
-  readonly key: RegionKey | null;
+  /** The current key first. Empty if this machine creates the region. */
+  readonly keys: readonly RegionKey[];
   readonly autoScalingGroup: string | undefined;
 }
+
+const LAST_NAME_NUMBER = 9;
+
+const OUTDATED_CODE: Outcome<never> = refused(
+  refusal('region-code-invalid', 'The code is from before the last idunn region rekey, so it opens no secret.', {
+    remedy: 'Use a code from after that. idunn region code prints it on a member.',
+  }),
+);
 
 /**
  * Makes this machine a member, and writes `[region]`. Tests everything before writing anything. A retry resumes from
  * any step: the keys are written first, then the member's record, and fleet.toml last.
  */
 export async function enter(context: DaemonContext, request: Entering): Promise<Outcome<RegionJoined>> {
+  let entered = await enterAs(context, request);
+  if (request.action !== 'join' || request.isAlone !== true || request.machine !== undefined) return entered;
+  // A replacement often has the old machine's host name. Under that name, it would pass for the old one's next boot (R2).
+  for (let number = 2; number <= LAST_NAME_NUMBER && !entered.ok && entered.refusal.code === 'member-exists'; number++) {
+    entered = await enterAs(context, { ...request, machine: `${nameOfHost().slice(0, 60)}-${number}` });
+  }
+  return entered;
+}
+
+async function enterAs(context: DaemonContext, request: Entering): Promise<Outcome<RegionJoined>> {
   const { fleet } = await context.fleet.read();
   const { state } = context.directories;
   const wish = parseRequest(request, fleet.id, fleet.region);
@@ -58,7 +78,8 @@ export async function enter(context: DaemonContext, request: Entering): Promise<
   if (!location.ok) return location;
 
   const given = request.address === 'auto' ? fleet.region?.address : request.address;
-  const chosen = given === undefined ? findAddress(networkInterfaces(), peer) : ok(given);
+  const isAlone = autoScalingGroup === undefined && (request.action === 'init' || request.isAlone === true);
+  const chosen = given === undefined ? findAddress(networkInterfaces(), peer, isAlone) : ok(given);
   if (!chosen.ok) return chosen;
   const address = regionAddress(chosen.value);
   if (address === null) return badAddress(`${chosen.value} is no IP address of a private network.`);
@@ -99,6 +120,10 @@ export async function enter(context: DaemonContext, request: Entering): Promise<
   cleanup.defer(() => bucket.value.close());
   const tested = await bucket.value.test(RACE_AT_INIT);
   if (!tested.ok) return tested;
+  const isNewcomer = request.action === 'join' && fleet.region === undefined;
+  const isOutdated = isNewcomer ? await areKeysOutdated(bucket.value, wish.value.keys) : ok(false);
+  if (!isOutdated.ok) return isOutdated;
+  if (isOutdated.value) return OUTDATED_CODE;
 
   const saved = await saveKeys(state, wish.value, fleet.region !== undefined);
   if (!saved.ok) return saved;
@@ -129,17 +154,19 @@ export async function invite(context: DaemonContext, settings: RegionSettings): 
   if (!key.ok) return key;
   const read = credentials === 'instance-role' ? ok(credentials) : await readCredentialsFile(credentials.file);
   if (!read.ok) return read;
+  const [, ...formerKeys] = await readRegionKeys(context.directories.state);
+  const keys = { key: key.value, ...(formerKeys.length > 0 && { formerKeys }) };
   const authorities = { bucketCa: await readCaFile(settings.caFile), acme: await acmeSettings(context) };
   const peer = addressOf(settings.address).host;
-  return ok(codeOf({ name, bucket, credentials: read.value, key: key.value, autoScalingGroup, peer, ...authorities }));
+  return ok(codeOf({ name, bucket, credentials: read.value, ...keys, autoScalingGroup, peer, ...authorities }));
 }
 
 function parseRequest(request: Entering, fleetId: string, present: RegionSettings | undefined): Outcome<Wish> {
   if (request.action === 'join') {
     const read = readCode(request.code);
     if (!read.ok) return read;
-    const { bucket, autoScalingGroup, ...rest } = read.value;
-    return ok({ ...rest, url: bucket, autoScalingGroup });
+    const { bucket, autoScalingGroup, key, formerKeys = [], ...rest } = read.value;
+    return ok({ ...rest, url: bucket, keys: [key, ...formerKeys], autoScalingGroup });
   }
   const given = request.credentials ?? present?.credentials;
   if (given === undefined) return refused(refusal('bucket-credentials-unusable', 'No key was given.'));
@@ -148,18 +175,18 @@ function parseRequest(request: Entering, fleetId: string, present: RegionSetting
   if (!credentials.ok) return credentials;
   const name = request.name ?? present?.name ?? fleetId;
   const url = request.bucket.trim().replace(/\/$/, '');
-  return ok({ name, url, credentials: credentials.value, key: null, autoScalingGroup: request.autoScalingGroup });
+  return ok({ name, url, credentials: credentials.value, keys: [], autoScalingGroup: request.autoScalingGroup });
 }
 
-async function saveKeys(state: string, { credentials, key }: Wish, isMember: boolean): Promise<Outcome<unknown>> {
+async function saveKeys(state: string, { credentials, keys }: Wish, isMember: boolean): Promise<Outcome<unknown>> {
   if (typeof credentials === 'object' && 'accessKeyId' in credentials) {
     const written = await writeCredentials(state, credentialsText(credentials));
     if (!written.ok) return written;
   }
   const present = await readRegionKey(state);
   // An existing member keeps its key, which may be newer than the one in an old join code.
-  if (present.ok && (key === null || isMember)) return present;
-  return writeRegionKey(state, key ?? createRegionKey());
+  if (present.ok && (keys.length === 0 || isMember)) return present;
+  return writeRegionKey(state, ...(keys.length > 0 ? keys : [createRegionKey()]));
 }
 
 function isSameMember(present: RegionSettings, wanted: RegionSettings): Outcome<'same'> {

@@ -4,7 +4,7 @@ import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 import { useAnswer } from '../../api.ts';
 import { Section } from '../../components/form.tsx';
-import { Ago, Prose, Refusal } from '../../components/index.ts';
+import { Ago, durationText, Prose, Refusal } from '../../components/index.ts';
 import { useFleet } from '../../live/index.ts';
 import { mayOperate, useSession } from '../../session.ts';
 import { Facts, serviceLink, type TabProps, Tag } from '../service/bits.tsx';
@@ -51,7 +51,7 @@ export function LastBackup({ status, version }: TabProps) {
   return <BackupFacts status={owner} version={version} />;
 }
 
-export const Loss = ({ kind, since, reason, advice }: PossibleLoss & { readonly advice?: ReactNode }) =>
+export const Loss = ({ kind, since, reason, round, advice }: PossibleLoss & { readonly advice?: ReactNode }) =>
   since === null ? (
     <>
       <Tag tone="warn">{kind}</Tag> {advice || <Prose text={reason ?? ''} />}
@@ -59,13 +59,15 @@ export const Loss = ({ kind, since, reason, advice }: PossibleLoss & { readonly 
   ) : (
     <>
       what was written since <Ago at={since} />
+      {round && `; copied every ${durationText(round.everyMs)}, with a freeze of ${durationText(round.frozenMs)}`}
     </>
   );
 
 function BackupFacts(props: TabProps) {
   const { target, lease, backupTrial, possibleLoss, server } = props.status;
   const { listed, own, newest } = useBackups(props);
-  const lacksBucket = listed?.ok && !listed.value.hasOffsite && possibleLoss?.kind === 'everything';
+  const isInRegion = useFleet()?.region?.services.some(({ service }) => service === target);
+  const lacksBucket = !isInRegion && listed?.ok && !listed.value.hasOffsite && possibleLoss?.kind === 'everything';
   const setUp = mayOperate(useSession()) ? (
     <Link href={serviceLink(target, { tab: 'settings' })}>Set up off-site backups</Link>
   ) : (

@@ -7,6 +7,7 @@ import { CommandLine, FleetCommand } from '../../components/command.tsx';
 import { dateTimeText, durationText, Health } from '../../components/index.ts';
 import { Subject } from '../../components/subject.tsx';
 import { Table } from '../../components/table.tsx';
+import { Loss } from '../backups/last-backup.tsx';
 import { lossText, serviceStanding, standingOf } from './status-text.ts';
 
 const COPIES = { fetching: 'fetching to', warm: 'warm on', ready: 'ready on', unable: 'none on' } as const;
@@ -51,7 +52,7 @@ export function Region({ region }: { readonly region: RegionAnswer }) {
       </div>
       {services.length === 0 ? (
         <p className="muted">
-          No service takes part yet. <FleetCommand line="idunn move SERVICE MACHINE" /> puts one into the region.
+          No service takes part yet. <FleetCommand line="idunn region add SERVICE" /> puts one into the region.
         </p>
       ) : (
         <Table head={['Service', 'State', 'Home', 'Bucket’s copy', 'Other copies', 'Notes', 'Action']}>
@@ -154,6 +155,11 @@ function Service({ one, region }: { readonly one: RegionServiceAnswer; readonly 
             {text}
           </p>
         ))}
+        {one.possibleLoss && (
+          <p>
+            Could be lost: <Loss {...one.possibleLoss} />
+          </p>
+        )}
         {came && home !== null && (
           <p className="muted">{`${CAME[came.how]} ${came.from} at ${dateTimeText(came.atMs)}.`}</p>
         )}

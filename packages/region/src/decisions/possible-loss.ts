@@ -1,0 +1,23 @@
+import type { Sending } from '../model/beat.ts';
+import type { Claim } from '../model/claim.ts';
+import type { PossibleLoss } from '../model/view.ts';
+
+const since = (atMs: number): PossibleLoss => ({ kind: 'since', since: new Date(atMs).toISOString(), reason: null });
+const everything = (reason: string): PossibleLoss => ({ kind: 'everything', since: null, reason });
+
+/**
+ * What a failover would lose, by the copy that a taker would choose. It names a time and no span, so it stays true
+ * however long the next copy takes. Returns `undefined` if the service keeps no data on its machine.
+ */
+export function possibleLossOf({ pinned, source }: Claim, sending: Sending | null): PossibleLoss | undefined {
+  if (sending?.whole === true && Object.keys(sending.positions).length === 0) return undefined;
+  if (pinned === null) return everything('its migration is not copied yet');
+  // Newer copies may exist, but a taker may not use them (R10).
+  if (pinned !== undefined) return since(pinned.untilMs);
+  if (sending?.whole === true && sending.untilMs !== null) {
+    return { ...since(sending.untilMs), ...(sending.round && { round: sending.round }) };
+  }
+  if (source?.copy) return Object.keys(source.copy.positions).length === 0 ? undefined : since(source.copy.untilMs);
+  if (sending?.whole === false) return everything('its first copy is not complete yet');
+  return { kind: 'unknown', since: null, reason: 'its machine has not reported a copy' };
+}
