@@ -19,13 +19,17 @@ tls = { certificate = "/root/certificate.pem", key = "/root/key.pem" }`;
 const ALONE = '--address 127.0.0.1';
 
 const statusOf = async (host: Host): Promise<Status> => JSON.parse(await host.sh('idunn status --json'));
-const lossOn = async (host: Host) => (await statusOf(host)).targets.find((one) => one.target === 'almanac')?.possibleLoss;
+const lossOn = async (host: Host) =>
+  (await statusOf(host)).targets.find((one) => one.target === 'almanac')?.possibleLoss;
 
 test('one machine is a region, and another replaces it from the bucket', { skip: NO_REGION }, async (t) => {
   const site = await makeRegionFixture(t, ['web1', 'new', 'second']);
   const [web1, replacement, second] = [site.host('web1'), site.host('new'), site.host('second')];
   await replacement.sh('hostname web1');
-  await Promise.all([...site.hosts.map((host) => host.sh('idunn setup --yes')), makeRepositories(web1.path('/opt/src'))]);
+  await Promise.all([
+    ...site.hosts.map((host) => host.sh('idunn setup --yes')),
+    makeRepositories(web1.path('/opt/src')),
+  ]);
   await web1.sh(`idunn init; ${COMMIT}; ${CERTIFICATE}`, { directory: CLONE });
   const binding = await readFile(web1.path(BINDING), 'utf8');
   await writeFile(web1.path(BINDING), binding.replace(/^listen = .*/m, ROUTE));
@@ -33,7 +37,8 @@ test('one machine is a region, and another replaces it from the bucket', { skip:
   const certificate = await readFile(web1.path('/root/certificate.pem'), 'utf8');
   const curl = (host: Host, words = ''): Promise<string> =>
     host.sh(
-      `cat > /tmp/ca.pem; curl -sSf --cacert /tmp/ca.pem --resolve ${DOMAIN}:443:127.0.0.1 https://${DOMAIN}/entries ${words}`,
+      `cat > /tmp/ca.pem; curl -sSf --cacert /tmp/ca.pem \
+        --resolve ${DOMAIN}:443:127.0.0.1 https://${DOMAIN}/entries ${words}`,
       { input: certificate },
     );
   const write = (host: Host, id: string) => curl(host, `--json '{"id":"${id}","text":"kept"}'`);
@@ -58,7 +63,8 @@ test('one machine is a region, and another replaces it from the bucket', { skip:
   });
 
   await t.test('after a new key, the old code is refused before anything is written', async () => {
-    const sealed = (): Promise<string> => web1.sh('find /var/lib/idunn -path "*almanac*" -name "secrets*" -type f -exec cat {} +');
+    const sealed = (): Promise<string> =>
+      web1.sh('find /var/lib/idunn -path "*almanac*" -name "secrets*" -type f -exec cat {} +');
     const before = await sealed();
     await web1.sh('idunn region rekey');
     code = await web1.sh('idunn region code');

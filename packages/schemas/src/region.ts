@@ -105,7 +105,12 @@ export const regionRequest = z.discriminatedUnion('action', [
     ...entering,
   }),
   /** `isAlone`: the other members are dead, so this machine needs no address that they reach. */
-  z.strictObject({ action: z.literal('join'), code: z.string().max(32_768), isAlone: z.exactOptional(z.boolean()), ...entering }),
+  z.strictObject({
+    action: z.literal('join'),
+    code: z.string().max(32_768),
+    isAlone: z.exactOptional(z.boolean()),
+    ...entering,
+  }),
   z.strictObject({ action: z.literal('code') }),
   z.strictObject({ action: z.literal('policy') }),
   z.strictObject({ action: z.literal('drain'), machine: name, ...why }),

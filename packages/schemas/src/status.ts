@@ -5,8 +5,8 @@ import { fault, incarnationKey, instant, refusal, rollout, waitNote } from './co
 import { dependencyStatus } from './graph.ts';
 import { jobStatus } from './job.ts';
 import { waitingStatus } from './look.ts';
-import { machineAnswer, targetMachine } from './machine.ts';
 import { possibleLoss } from './loss.ts';
+import { machineAnswer, targetMachine } from './machine.ts';
 import { admitted, continuity, incarnation, pods, presenceState, replica } from './process-status.ts';
 import { projectStatus } from './project-status.ts';
 import { regionAnswer } from './region.ts';

@@ -83,6 +83,11 @@ export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
   { page: 'docs/guides/machines.md', begins: 'idunn machine add', because: 'the proof grow does the same' },
   { page: 'docs/guides/lost-machine.md', begins: 'idunn offsite restore', because: 'the proof grow does the same' },
   { page: 'docs/guides/offsite.md', begins: 'export RESTIC', because: 'tests/e2e/offsite-restic.test.ts runs it' },
+  ...['idunn region init', 'idunn region add', 'idunn setup'].map((begins) => ({
+    page: 'docs/guides/one-machine.md',
+    begins,
+    because: 'tests/e2e/region-one-machine.test.ts does the same',
+  })),
   { page: 'docs/guides/aws.md', begins: 'idunn setup', because: 'it needs AWS' },
   { page: 'docs/guides/aws.md', begins: 'address=', because: 'it needs AWS' },
   { page: 'docs/guides/migrations.md', begins: 'idunn up', because: 'the first step of postgres.md types the same' },

@@ -41,9 +41,14 @@ export async function regionAdd(
 
 /** The services of this machine that could not fail over yet. */
 const uncopied = ({ services, machine }: RegionAnswer): RegionAnswer['services'] =>
-  services.filter(({ home, wanted, possibleLoss }) => home === machine && wanted === 'running' && possibleLoss?.since === null);
+  services.filter(
+    ({ home, wanted, possibleLoss }) => home === machine && wanted === 'running' && possibleLoss?.since === null,
+  );
 
-async function followFirstCopies({ environment, client }: Context, { timeout }: FollowOptions): Promise<Answer<RegionAnswer>> {
+async function followFirstCopies(
+  { environment, client }: Context,
+  { timeout }: FollowOptions,
+): Promise<Answer<RegionAnswer>> {
   const untilMs = environment.nowMs() + (timeout ?? Number.POSITIVE_INFINITY) * 1_000;
   const told = new Set<string>();
   for (;;) {

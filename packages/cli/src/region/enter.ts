@@ -61,7 +61,8 @@ export async function regionJoin(environment: Environment, options: JoinOptions)
 const NO_CODE = {
   code: 'region-code-invalid',
   reason: 'No code was given.',
-  remedy: 'Paste the code that you kept from idunn region init, or pipe it in. idunn region code prints it on a member.',
+  remedy:
+    'Paste the code that you kept from idunn region init, or pipe it in. idunn region code prints it on a member.',
 };
 
 export async function askForCode(environment: Environment): Promise<Answer<string>> {

@@ -29,7 +29,8 @@ export async function regionEnded(environment: Environment, machine: string, opt
   }
   const { runs, services } = ended.value;
   const done = { schema: 'idunn.region-done/v1', action: 'ended', subject: machine };
-  const taking = services.length === 0 ? [] : [`The others now take ${services.join(', ')}; follow it: idunn status --watch`];
+  const taking =
+    services.length === 0 ? [] : [`The others now take ${services.join(', ')}; follow it: idunn status --watch`];
   return show(opened.value, Promise.resolve(answered(done)), () =>
     runs.length === 0 ? [`${machine} is already confirmed off.`] : [`${machine} is recorded as off.`, ...taking],
   );

@@ -39,7 +39,9 @@ const withMembership = (command: Command): Command =>
 
 /** The commands for several machines that share one bucket. */
 export function regionCommands(idunn: Command, environment: Environment, finish: Finish): void {
-  const region = idunn.command('region').description('copy services to a bucket, so that they can move and outlive their machine');
+  const region = idunn
+    .command('region')
+    .description('copy services to a bucket, so that they can move and outlive their machine');
   withMembership(
     region
       .command('init')

@@ -7,8 +7,8 @@ import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { withDaemon } from '../offsite/bucket-access.ts';
 import { dnsAdvice } from '../offsite/dns-advice.ts';
-import { pointCloneAt } from '../server/remember.ts';
 import { printable, printJson, printLines } from '../render/print.ts';
+import { pointCloneAt } from '../server/remember.ts';
 import { askForCode, askToEnter, type JoinOptions, joinedLines, selfOf } from './enter.ts';
 import { confirmEnd } from './members.ts';
 import { renderRegion } from './render.ts';
@@ -54,7 +54,12 @@ async function joinUnlessMember(context: Context, options: ReplaceOptions): Prom
   if (view.ok || view.refusal.code !== 'region-missing') return view;
   const code = await askForCode(environment);
   if (!code.ok) return code;
-  const joined = await askToEnter(context, { action: 'join', code: code.value, ...selfOf(environment, options), isAlone: true });
+  const joined = await askToEnter(context, {
+    action: 'join',
+    code: code.value,
+    ...selfOf(environment, options),
+    isAlone: true,
+  });
   if (joined.ok) printLines(environment.err, joinedLines(joined.value));
   return joined;
 }
@@ -120,6 +125,7 @@ async function report(context: Context, isDone: boolean): Promise<number> {
     : ['Not every service runs here yet. See to the causes above, and run this command again.'];
   if (json) printJson(environment, view.value);
   else printLines(environment.out, [...renderRegion(view.value, [], environment.nowMs(), style), '', ...next]);
-  if (server !== undefined) printLines(environment.err, [await pointCloneAt(environment, server.destination, services)]);
+  if (server !== undefined)
+    printLines(environment.err, [await pointCloneAt(environment, server.destination, services)]);
   return isDone ? EXIT.done : EXIT.aborted;
 }

@@ -1,15 +1,15 @@
 import type { Sending } from '../model/beat.ts';
 import type { Claim } from '../model/claim.ts';
-import type { PossibleLoss } from '../model/view.ts';
+import type { FailoverLoss } from '../model/view.ts';
 
-const since = (atMs: number): PossibleLoss => ({ kind: 'since', since: new Date(atMs).toISOString(), reason: null });
-const everything = (reason: string): PossibleLoss => ({ kind: 'everything', since: null, reason });
+const since = (atMs: number): FailoverLoss => ({ kind: 'since', since: new Date(atMs).toISOString(), reason: null });
+const everything = (reason: string): FailoverLoss => ({ kind: 'everything', since: null, reason });
 
 /**
  * What a failover would lose, by the copy that a taker would choose. It names a time and no span, so it stays true
  * however long the next copy takes. Returns `undefined` if the service keeps no data on its machine.
  */
-export function possibleLossOf({ pinned, source }: Claim, sending: Sending | null): PossibleLoss | undefined {
+export function possibleLossOf({ pinned, source }: Claim, sending: Sending | null): FailoverLoss | undefined {
   if (sending?.whole === true && Object.keys(sending.positions).length === 0) return undefined;
   if (pinned === null) return everything('its migration is not copied yet');
   // Newer copies may exist, but a taker may not use them (R10).

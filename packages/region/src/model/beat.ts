@@ -15,6 +15,8 @@ export const sendingSchema = z.strictObject({
   dueMs: wallSchema.optional(),
   /** Format 3. `untilMs` for each kind of store, if the service has both. */
   byKind: z.strictObject({ databasesUntilMs: wallSchema, filesUntilMs: wallSchema }).exactOptional(),
+  /** Format 4. For data that is copied in rounds: the time between two, and how long the last froze the service. */
+  round: z.strictObject({ everyMs: z.number(), frozenMs: z.number() }).exactOptional(),
   /** Why the copying is stalled or must restart. */
   problem: z.string().max(4_096).nullable(),
 });

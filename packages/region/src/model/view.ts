@@ -57,7 +57,7 @@ export interface RegionMachineView {
 }
 
 /** What a failover would lose: the writes `since` a time, or `everything`. The other two kinds have a `reason`. */
-export interface PossibleLoss extends Pick<Sending, 'round'> {
+export interface FailoverLoss extends Pick<Sending, 'round'> {
   readonly kind: 'since' | 'everything' | 'unknown';
   readonly since: string | null;
   readonly reason: string | null;
@@ -89,7 +89,7 @@ export interface RegionServiceView {
   /** Which stores are in a database server, and so in no copy. Absent if none is, or if the home has not reported. */
   readonly storesInServer?: 'all' | 'some';
   /** Absent if the service keeps no data on its machine. */
-  readonly possibleLoss?: PossibleLoss;
+  readonly possibleLoss?: FailoverLoss;
   /** A full copy is under way. */
   readonly firstCopy: { readonly percent: number | null } | null;
   readonly copyProblem: string | null;

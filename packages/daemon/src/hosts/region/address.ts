@@ -15,7 +15,11 @@ const LOOPBACK = '127.0.0.1';
  * Finds this machine's address in a private network. `peer` is a member's IP address. If several fit, the refusal lists
  * them in `detail.addresses`. A machine that `isAlone` needs no such network.
  */
-export function findAddress(interfaces: NodeJS.Dict<readonly Assigned[]>, peer?: string, isAlone = false): Outcome<string> {
+export function findAddress(
+  interfaces: NodeJS.Dict<readonly Assigned[]>,
+  peer?: string,
+  isAlone = false,
+): Outcome<string> {
   const usable = Object.entries(interfaces)
     .flatMap(([name, assigned = []]) => (LOCAL_BRIDGE.test(name) ? [] : assigned))
     .filter(({ internal, address }) => !internal && isPrivateAddress(address) && !LINK_LOCAL.test(address));

@@ -61,8 +61,12 @@ const OUTDATED_CODE: Outcome<never> = refused(
 export async function enter(context: DaemonContext, request: Entering): Promise<Outcome<RegionJoined>> {
   let entered = await enterAs(context, request);
   if (request.action !== 'join' || request.isAlone !== true || request.machine !== undefined) return entered;
-  // A replacement often has the old machine's host name. Under that name, it would pass for the old one's next boot (R2).
-  for (let number = 2; number <= LAST_NAME_NUMBER && !entered.ok && entered.refusal.code === 'member-exists'; number++) {
+  // A replacement often has the old machine's host name. Under it, it would pass for that one's next boot (R2).
+  for (
+    let number = 2;
+    number <= LAST_NAME_NUMBER && !entered.ok && entered.refusal.code === 'member-exists';
+    number++
+  ) {
     entered = await enterAs(context, { ...request, machine: `${nameOfHost().slice(0, 60)}-${number}` });
   }
   return entered;

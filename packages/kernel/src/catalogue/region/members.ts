@@ -3,7 +3,8 @@ import { entries, systemFinal, systemRetryable, userFinal, userRetryable } from 
 export const membersErrors = entries({
   'region-exists': userFinal({
     reason: 'The bucket holds a region already.',
-    remedy: 'Join it with idunn region join, or with idunn region replace if its machine is dead. Or name another bucket or prefix.',
+    remedy:
+      'Join it with idunn region join, or with idunn region replace if its machine is dead. Or name another bucket or prefix.',
   }),
   'region-absent': userFinal({
     reason: 'The bucket holds no region.',
