@@ -315,6 +315,7 @@ export { hasWebsite } from './project/health.ts';
 export { type BoundJob, boundJobsOf, servicesForJobs } from './project/jobs.ts';
 export { withCurrentNetworks } from './project/links.ts';
 export { boundGrants, idleLimitWarnings, outlineIn } from './project/outline.ts';
+export { homePortWarnings, hostResourcesIn } from './project/region.ts';
 export { codeVersionOfPlan, registryPinsOf, tagUpdatedSince, withPinsOf } from './project/pinned-images.ts';
 export { checkProjectBinding, compileProjectPlan } from './project/plan.ts';
 export { healthOfWebsite, type ProjectWebsite, projectWebsites } from './project/probed-websites.ts';

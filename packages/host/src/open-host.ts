@@ -41,6 +41,7 @@ import { createProjectBuilds } from './projects/images.ts';
 import { withProjectJobs } from './projects/jobs.ts';
 import { createProjects } from './projects/projects.ts';
 import { projectReading } from './projects/reading.ts';
+import { regionContainers } from './projects/region.ts';
 import { createRegionHost } from './region/region.ts';
 import { createReleases } from './release/release.ts';
 import { openRoutes } from './routes/open-routes.ts';
@@ -224,7 +225,8 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
         if (linux) removeFleetGroups(name, linux.delegated);
       },
     },
-    region: createRegionHost(traffic, { mover, fetchImage, assembleBackup: assemble }),
+    region: createRegionHost(traffic, {
+ mover, fetchImage, containers: regionContainers(projects, projectBuilds, projectData), assembleBackup: assemble }),
     accepts: (plan) => runtime.accepts?.(plan) ?? ok(null),
     projectImages: projectBuilds.images,
     endLeftoverBuilds: () => linux?.endLeftoverBuilds(),

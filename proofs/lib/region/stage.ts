@@ -54,15 +54,18 @@ interface StageOptions {
   readonly powerSwitch?: boolean;
   /** So many hosts, from the first on, run 56900372. The first founds the region, so it lets both versions in. */
   readonly released?: number;
+  /** The hosts can run a Docker. `tests/e2e/lib/region-projects.ts` installs it. */
+  readonly containers?: boolean;
 }
 
 export async function stageRegion(
   scope: Scope,
-  { hosts: count, powerSwitch = false, released = 0 }: StageOptions,
+  { hosts: count, powerSwitch = false, released = 0, containers = false }: StageOptions,
 ): Promise<RegionStage> {
   const site = await makeRegionFixture(
     scope,
     Array.from({ length: count }, (_, index) => `web${index + 1}`),
+    { containers },
   );
   scope.after(async () => {
     if (!scope.passed) for (const host of site.hosts) scope.diagnostic(await lastWords(host));

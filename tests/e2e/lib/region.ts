@@ -44,7 +44,7 @@ export interface RegionFixture {
 }
 
 /** `powerOff` of a host pulls the cable first: a machine without power closes no connection. */
-export async function makeRegionFixture(owner: Pick<Scope, 'after'>, names: readonly string[]): Promise<RegionFixture> {
+export async function makeRegionFixture(owner: Pick<Scope, 'after'>, names: readonly string[], { containers = false } = {}): Promise<RegionFixture> {
   // A test runs its hooks in the order of their making, and the hosts must end before their disks.
   const ends = new AsyncDisposableStack();
   owner.after(() => ends.disposeAsync());
@@ -56,7 +56,7 @@ export async function makeRegionFixture(owner: Pick<Scope, 'after'>, names: read
   const network = await makeNetwork(scope);
   const [minio, ...hosts] = await Promise.all([
     startMinio(scope, { address: network.hub, port: 9_000, within: network.inHub }),
-    ...names.map((name, index) => bootHost(scope, { work, network, name, number: 11 + index })),
+    ...names.map((name, index) => bootHost(scope, { work, network, name, number: 11 + index, containers })),
   ]);
   for (const one of hosts) await copyFile(minio.credentialsFile, one.path(CREDENTIALS));
   const host = (name: string): Host => {
@@ -89,9 +89,18 @@ switch.sendall(sys.argv[1].encode() + b"\\n")
 print(switch.makefile().read(), end="")
 `;
 
+interface HostPlace {
+  readonly work: string;
+  readonly network: Network;
+  readonly name: string;
+  readonly number: number;
+  /** It can run a Docker. */
+  readonly containers: boolean;
+}
+
 async function bootHost(
   scope: Pick<Scope, 'after'>,
-  { work, network, name, number }: { work: string; network: Network; name: string; number: number },
+  { work, network, name, number, containers }: HostPlace,
 ): Promise<Host> {
   const socket = network.socket(number);
   // Databases and their copies may be larger than memory.
@@ -99,10 +108,12 @@ async function bootHost(
     '/srv': join(work, name, 'srv'),
     '/var/lib/idunn': join(work, name, 'lib'),
     '/var/cache/idunn': join(work, name, 'cache'),
+    ...(containers && { '/var/lib/docker': join(work, name, 'docker') }),
   };
   for (const directory of Object.values(volumes)) await mkdir(directory, { recursive: true, mode: 0o755 });
   const shared = [join(work, 'switch')];
-  const server = await bootServer(scope, { network: () => socket.connect(), volumes, shared, hostname: name });
+  const options = { network: () => socket.connect(), volumes, shared, hostname: name };
+  const server = await bootServer(scope, { ...options, ...(containers && { containers }) });
   await writeFile(server.path(POWER_OFF), powerOffProgram(join(work, 'switch/socket')), { mode: 0o755 });
   let isOn = true;
   // One change of power at a time: the switch and the test may ask at once.

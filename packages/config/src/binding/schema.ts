@@ -234,6 +234,8 @@ const region = z.strictObject({
   warm_copies: z.int().min(0).max(16).default(1),
   group: id.optional(),
   failover_without_confirmation: z.boolean().optional(),
+  /** The operator's word that every member has the host paths, volumes and devices that a project uses. */
+  same_host_resources: z.boolean().optional(),
   files: z.union([z.literal('continuous'), span('1s', '1d')], '"continuous", or a time such as "15m"').prefault('15m'),
 });
 

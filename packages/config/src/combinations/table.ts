@@ -116,7 +116,6 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     region: 'Take [region] out of the binding: the cluster replaces lost pods.',
   },
   region: {
-    compose: NO_REGION,
     server:
       'Its data stays on one machine, and so must its app: take [region] out of the binding. ' +
       'Or back the app up, and restore it into a PostgreSQL server that every machine reaches.',

@@ -5,6 +5,7 @@ import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { cellFaults, refusedCell } from '../combinations/cells.ts';
 import { placesOfBinding, placesOfPlan } from '../combinations/places.ts';
+import { runtimeHas } from '../combinations/runtimes.ts';
 import { faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
 import type { Plan } from '../model/plan.ts';
@@ -20,7 +21,10 @@ export const sharesWriters = ({ state, rollout }: Binding): boolean =>
 /** `recipe` is omitted for a service that has files and no recipe. */
 export function checkSharedWriters({ binding, document }: BindingDocument, recipe?: Recipe): ConfigFault[] {
   if (binding.state?.shared_writers !== true || (recipe !== undefined && recipe.state === undefined)) return [];
-  const cell = refusedCell('shared-writers', placesOfBinding(binding));
+  // A region copies all volumes of such a runtime at one instant, so it does not matter how many containers write.
+  const isCopiedWhole = runtimeHas(binding.workload, 'scales-process-types');
+  const places = placesOfBinding(binding).filter((place) => place !== 'region' || !isCopiedWhole);
+  const cell = refusedCell('shared-writers', places);
   const where = 'state.shared_writers needs a service that stays on one Linux machine';
   if (cell !== null) return cellFaults(cell, document, FIELD, 'feature-not-yet-supported', where);
   const why = whyNotShared(recipe ?? {}, binding);

@@ -24,6 +24,7 @@ import { snapshotStep } from '../traits.ts';
 import { projectBuild } from './build.ts';
 import { projectHealth, protocolOf } from './health.ts';
 import { projectLaunch, variablesOf } from './launch.ts';
+import { checkProjectInRegion } from './region.ts';
 
 /** The time that the container engine gets to remove the containers once they have stopped. */
 const REMOVAL_MS = 60_000;
@@ -53,7 +54,7 @@ export function checkProjectBinding({
 export function compileProjectPlan(inputs: BoundInputs, outline: ProjectOutline): Outcome<Plan> {
   const { binding: bound } = inputs;
   const { binding } = bound;
-  const faults = checkProjectBinding(inputs);
+  const faults = [...checkProjectBinding(inputs), ...checkProjectInRegion(bound, outline.contract)];
   if (faults.length > 0) return refusedFaults(faults);
   const launch = projectLaunch(inputs, outline);
   const loginFaults = checkSourceSecrets(bound, launch.secrets);

@@ -62,6 +62,7 @@ import type { Agents } from '../hosts/machines/agents.ts';
 import { createHosts, type Hosts } from '../hosts/machines/hosts.ts';
 import { machineForPlanning } from '../hosts/machines/projects.ts';
 import { MoveStore } from '../hosts/move/move-store.ts';
+import type { RegionSlot } from '../hosts/region/slot.ts';
 import { DeploymentLogs } from '../monitoring/logs/deployment-logs.ts';
 import { whoseLog } from '../monitoring/logs/whose-log.ts';
 import { assembleObserver } from '../monitoring/observer/installed-program.ts';
@@ -94,7 +95,8 @@ export interface Drivers {
 }
 
 /** Opens this machine's host, and creates the drivers of the fleet. Starts the router if none runs. */
-export async function createDrivers(context: DaemonContext, agents: Agents, home: HomePort): Promise<Outcome<Drivers>> {
+export async function createDrivers(context: DaemonContext, agents: Agents, region: Pick<RegionSlot, 'home' | 'sendImages'>): Promise<Outcome<Drivers>> {
+  const { home } = region;
   const { machine, directories, fleet, keyring, authority } = context;
   const { clock, timers, ids } = machine;
   const { id } = fleet.last.fleet;
@@ -257,6 +259,11 @@ export async function createDrivers(context: DaemonContext, agents: Agents, home
     ...local,
     planAny,
     plan: async (request, signal) => onlyService(await planAny(request, signal)),
+    async seal(plan, signal, progress) {
+      const sealed = await local.seal(plan, signal, progress);
+      if (sealed.ok) await region.sendImages(plan, sealed.value.release, signal, progress);
+      return sealed;
+    },
     async collect(keep, before) {
       await retireSigners(context, machine.name, host.keys);
       await local.collect(keep, async (one, sealed) => {

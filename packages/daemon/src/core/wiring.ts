@@ -81,7 +81,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
       telemetry.hear(event);
     },
   }));
-  const made = await createDrivers(context, agents.value, region.home);
+  const made = await createDrivers(context, agents.value, region);
   if (!made.ok) return made;
   const drivers: Drivers = made.value;
   const self = selfConnection({

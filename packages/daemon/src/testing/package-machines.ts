@@ -222,6 +222,13 @@ export class PackageMachines {
           clock: machine.clock,
         }),
         fetchImage: async () => ok(null),
+        containers: {
+          describeImages: async () => ok({}),
+          readBlob: () => ReadableStream.from([]),
+          receiveImages: async () => ok(null),
+          needs: async () => ok([]),
+          lacks: async () => [],
+        },
         mover: () => loadReleaseMover(local),
         readSecret: (secret) => readSecret(secret, { ...sources, carried: (one) => packagedIn(context).secret(one) }),
         acme: createAcmeDriver(directories.state, machine.timers),

@@ -1,6 +1,7 @@
 export * from './activation/index.ts';
 export type { ComposeContext, ProjectRelease } from './context.ts';
 export * from './data/index.ts';
+export type { ArrivingImages, CarriedImages } from './images/carried.ts';
 export { newerImages } from './images/newer.ts';
 export { hasBuiltImages, withBuiltImages } from './images/offsite.ts';
 export { ProjectImages } from './images/project-images.ts';
@@ -21,6 +22,7 @@ export { writePlaceholders } from './read/placeholders.ts';
 export { outlineProject } from './read/plan.ts';
 export { surveyProject } from './read/survey.ts';
 export { readProjectTexts } from './read/texts.ts';
+export { lackedNeeds, projectNeeds } from './region/needs.ts';
 export { unenforcedLimits } from './run/enforcement.ts';
 export { projectScrubber } from './scrub/scrub-project.ts';
 export { copiesRemoved, removeKeptCopies, removeLeftoverCopies } from './trial/copy.ts';

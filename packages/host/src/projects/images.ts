@@ -11,6 +11,7 @@ export interface ProjectBuilds {
   runner(runner: RunnerPort): RunnerPort;
   releases(service: ReleaseService): ReleaseService;
   readonly images: Pick<ProjectImages, 'archive' | 'load'>;
+  open(): Promise<ProjectImages>;
   /** Removes unused images and copies new ones, in the background. */
   tidy(): void;
   /** Resolves once the images that no registry has are copied into Idunn's store, as far as that is possible. */
@@ -67,6 +68,7 @@ export function createProjectBuilds({ directories, warn }: HostOptions, projects
       archive: async (...request) => (await open()).archive(...request),
       load: async (...request) => (await open()).load(...request),
     },
+    open,
     tidy,
     keepImages: async () => (await open()).updateStore(),
     close: async () => (await opening)?.close(),

@@ -3,6 +3,7 @@ import type { AcmeDriver } from '@idunn/drivers';
 import type { Digest, Outcome, Refusal } from '@idunn/kernel';
 import type { ReleaseMover } from '@idunn/release';
 import type { AssembleBackup } from '../backups/port.ts';
+import type { RegionContainers } from '../projects/region.ts';
 import type { TrafficDrivers } from '../routes/open-routes.ts';
 import { releaseStrayRouter } from './stray-router.ts';
 import { createTraffic, type RegionTraffic, type TrafficOptions } from './traffic.ts';
@@ -15,12 +16,13 @@ export interface HostRegion {
   readonly certificates: Pick<AcmeDriver, 'text' | 'take'>;
   readonly mover: () => Promise<ReleaseMover>;
   readonly fetchImage: (plan: AnyPlan, release: Digest) => Promise<Outcome<unknown>>;
+  readonly containers: RegionContainers;
   readonly assembleBackup: AssembleBackup;
 }
 
 export const createRegionHost = (
   { router, routes, acme }: TrafficDrivers,
-  files: Pick<HostRegion, 'mover' | 'fetchImage' | 'assembleBackup'>,
+  files: Pick<HostRegion, 'mover' | 'fetchImage' | 'containers' | 'assembleBackup'>,
 ): HostRegion => ({
   ...files,
   openTraffic: (options) => createTraffic({ ...options, router: router.driver, front: routes.region }),

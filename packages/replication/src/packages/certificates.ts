@@ -1,5 +1,5 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import type { AnyPlan } from '@idunn/config';
+import type { AnyPlan, RouteContract } from '@idunn/config';
 import { rebased } from '@idunn/release';
 import { ANY_FLEET, type Bundle, type Carried, sourceId } from './carried.ts';
 import type { PackagesOptions } from './context.ts';
@@ -7,6 +7,10 @@ import { filesOf, keepText, readText } from './files.ts';
 import { isNewer } from './packaged.ts';
 
 type Pair = Bundle['pairs'][number];
+
+/** A route's own website, and its further ones. */
+export const websitesIn = (route: RouteContract | null): readonly Pick<RouteContract, 'tls' | 'names'>[] =>
+  route === null ? [] : [route, ...(route.websites ?? [])];
 
 /** This machine's own certificate and key, if they are newer than the received bundle and match each other. */
 async function newerLocalPair(files: Pair['files'], carried: Carried | null): Promise<string | null> {
@@ -28,7 +32,7 @@ export async function gatherCertificates(
   carried: Carried | null,
 ): Promise<Pick<Bundle, 'pairs' | 'acme'>> {
   const { root } = context.fleet.last.fleet;
-  const routes = plans.flatMap(({ route }) => route ?? []);
+  const routes = plans.flatMap(({ route }) => websitesIn(route));
   const pairs: Pair[] = [];
   for (const files of routes.flatMap(({ tls }) => tls?.certificates ?? [])) {
     const source = sourceId(files, root);

@@ -6,6 +6,10 @@ import { isEdited } from './binding.ts';
 import { SECRETS_PREFIX } from './carried.ts';
 import { listPacks, packsOf } from './commits.ts';
 import { claimOf, isHome, type PackagesOptions, required } from './context.ts';
+import type { Listed } from '@idunn/region';
+import { buildBucketOf, keyName, parseKey } from './encrypted.ts';
+import { blobsOf } from './images.ts';
+import { readRegionKey } from './region-key.ts';
 import { fetchManifest } from './fetch.ts';
 import { filesOf, hexOf, readText } from './files.ts';
 import { changeInventory, type HeldPackage, PACKAGES_KEPT, readInventory } from './inventory.ts';
@@ -57,8 +61,6 @@ export async function cleanBucket(options: PackagesOptions, service: string): Pr
   const { held } = await readInventory(context.directories.state, service);
   const isRemoved = claim.wanted === 'removed';
   const needed = new Set<string>();
-  const packs = await listPacks(options, service);
-  if (!packs.ok) return packs;
   // Fetch the manifests of the live and the previous version, because the previous one may have run on another machine.
   const live = isRemoved ? [] : (await liveVersions(options, service)).flatMap((version) => version.package ?? []);
   for (const release of live) await fetchManifest(options, service, release);
@@ -66,20 +68,39 @@ export async function cleanBucket(options: PackagesOptions, service: string): Pr
     const text = await readText(filesOf(context.directories.state, service).manifest(release));
     // Without the manifest, the package's build is unknown, so delete nothing (I10).
     if (text === null) return ok(null);
-    const { build, plan } = manifestIn(text);
+    const manifest = manifestIn(text);
+    const { build, plan } = manifest;
+    const packs = await listPacks(buildBucketOf(options, plan), service);
+    if (!packs.ok) return packs;
+    for (const blob of blobsOf(manifest)) needed.add(PACKAGE_KEYS.images(service) + blob);
     for (const { key } of packsOf(packs.value, plan.source.commit)) needed.add(key);
     needed.add(PACKAGE_KEYS.build(service, build)).add(PACKAGE_KEYS.documents(service, release));
   }
 
+  const regionKey = await readRegionKey(context.directories.state);
+  if (!regionKey.ok) return regionKey;
   const cutoffMs = context.machine.clock.wallMs() - keepMs;
   for (const prefix of [PACKAGE_KEYS.builds(service), ...(isRemoved ? [PACKAGE_KEYS.manifests(service)] : [])]) {
     const listed = required(prefix, await bucket.list(prefix));
     if (!listed.ok) return listed;
-    const old = listed.value.filter(({ key, modifiedMs }) => !needed.has(key) && modifiedMs < cutoffMs);
-    const removed = old.length === 0 ? ok(null) : await bucket.remove(old.map(({ key }) => key));
+    const old = unneededKeys(listed.value, { needed, cutoffMs, currentKeyName: keyName(regionKey.value) });
+    const removed = old.length === 0 ? ok(null) : await bucket.remove(old);
     if (!removed.ok) return removed;
   }
   return ok(null);
+}
+
+/** The old objects that no package needs, and those under an earlier region key that the current one has too. Pure. */
+export function unneededKeys(
+  objects: readonly Pick<Listed, 'key' | 'modifiedMs'>[],
+  { needed, cutoffMs, currentKeyName }: { needed: ReadonlySet<string>; cutoffMs: number; currentKeyName: string },
+): readonly string[] {
+  const parsed = objects.map(({ key: stored, modifiedMs }) => ({ stored, modifiedMs, ...parseKey(stored) }));
+  const current = new Set(parsed.flatMap((one) => (one.keyName === currentKeyName ? one.key : [])));
+  return parsed.flatMap((one) => {
+    const isReplaced = one.keyName !== null && one.keyName !== currentKeyName && current.has(one.key);
+    return isReplaced || (!needed.has(one.key) && one.modifiedMs < cutoffMs) ? one.stored : [];
+  });
 }
 
 /** Deletes the stored data of a service that was removed or has left the region. Its directory is deleted last. */

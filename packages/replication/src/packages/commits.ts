@@ -4,6 +4,7 @@
 import { type AnyPlan, PUSHED_ORIGIN } from '@idunn/config';
 import { messageOf, type Outcome, ok } from '@idunn/kernel';
 import { type PackagesOptions, required, unreachable } from './context.ts';
+import { type BuildBucket, buildBucketOf } from './encrypted.ts';
 import { PACKAGE_KEYS } from './manifest.ts';
 
 const TRANSFER_MS = 30 * 60_000;
@@ -17,7 +18,7 @@ interface CommitPack {
 }
 
 /** Lists a service's commit packs in the bucket, the newest first. */
-export async function listPacks({ bucket }: PackagesOptions, service: string): Promise<Outcome<readonly CommitPack[]>> {
+export async function listPacks(bucket: BuildBucket, service: string): Promise<Outcome<readonly CommitPack[]>> {
   const prefix = PACKAGE_KEYS.commits(service);
   const listed = required(prefix, await bucket.list(prefix));
   if (!listed.ok) return listed;
@@ -61,9 +62,9 @@ const travelsByBucket = ({ context }: PackagesOptions, { target, source: { origi
 /** Uploads a plan's commit, if this machine has it and the bucket does not. */
 export async function uploadCommit(options: PackagesOptions, plan: AnyPlan): Promise<Outcome<unknown>> {
   if (!travelsByBucket(options, plan)) return ok(null);
-  const { bucket, drivers } = options;
+  const [bucket, { drivers }] = [buildBucketOf(options, plan), options];
   const [{ target }, { commit, origin }] = [plan, plan.source];
-  const packs = await listPacks(options, target);
+  const packs = await listPacks(bucket, target);
   if (!packs.ok || packsOf(packs.value, commit).length > 0) return packs;
   const known = baseAmong(packs.value);
   const key = PACKAGE_KEYS.commits(target) + [commit, ...known].join('-');
@@ -88,11 +89,12 @@ export async function downloadCommit(options: PackagesOptions, plan: AnyPlan): P
   const { source } = options.drivers;
   const [{ target }, { commit: wanted }] = [plan, plan.source];
   if (!travelsByBucket(options, plan) || (await source.hasPushed(target, wanted))) return ok(null);
-  const packs = await listPacks(options, target);
+  const bucket = buildBucketOf(options, plan);
+  const packs = await listPacks(bucket, target);
   if (!packs.ok) return packs;
   for (const { key, commit } of packsOf(packs.value, wanted)) {
     if (await source.hasPushed(target, commit)) continue;
-    const body = required(key, await options.bucket.download(key));
+    const body = required(key, await bucket.download(key));
     if (!body.ok) return body;
     // No limits apply here: the machine that took the push checked its size, and each plan checks the minimum revision.
     const push = { target, commit, minimumRevision: commit, preview: true, limitBytes: Number.POSITIVE_INFINITY };

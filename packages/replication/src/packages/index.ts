@@ -2,7 +2,7 @@ export { isEdited } from './binding.ts';
 export { type PackagesOptions, required } from './context.ts';
 export { keptManifest } from './fetch.ts';
 export { areKeysOutdated } from './key-check.ts';
-export { openManifest, PACKAGE_KEYS } from './manifest.ts';
+export { isEngineNeed, openManifest, PACKAGE_KEYS } from './manifest.ts';
 export type { CarriedAcme, MemberRecords } from './member.ts';
 export { packagedIn } from './packaged.ts';
 export { createPackages, lacking, type PackageService } from './packages.ts';

@@ -6,6 +6,8 @@ import { makeAccounts } from './accounts.ts';
 import { arrivingBinding, placeBinding } from './binding.ts';
 import { downloadCommit } from './commits.ts';
 import { isHome, type PackagesOptions, required, unreachable } from './context.ts';
+import { buildBucketOf } from './encrypted.ts';
+import { checkEngine } from './images.ts';
 import { fetchManifest, keptManifest } from './fetch.ts';
 import { makeStateRoot } from './files.ts';
 import { changeInventory, type HeldPackage, readInventory, withFirst, withSecond } from './inventory.ts';
@@ -127,6 +129,8 @@ async function planHere(options: PackagesOptions, manifest: PackageManifest): Pr
   const { target } = manifest.plan;
   const barred = whyForeign(manifest, context.machine.user.uid);
   if (barred !== null) return barred;
+  const fits = await checkEngine(options, manifest);
+  if (!fits.ok) return fits;
   const { fleet } = await context.fleet.read();
   const bound = await arrivingBinding(options, manifest);
   if (!bound.ok) return bound;
@@ -174,13 +178,13 @@ function whyForeign({ plan, architecture, isRoot }: PackageManifest, uid: number
  * of a download from the bucket.
  */
 async function seal(
-  { drivers, bucket }: PackagesOptions,
+  options: PackagesOptions,
   { build, provenance }: PackageManifest,
   plan: AnyPlan,
   installed: SealedRelease | null,
   keep: (release: Digest) => Promise<void>,
 ): Promise<Outcome<SealedRelease>> {
-  const mover = await drivers.mover();
+  const [mover, bucket] = [await options.drivers.mover(), buildBucketOf(options, plan)];
   const key = PACKAGE_KEYS.build(plan.target, build);
   const localArchive = installed === null ? null : await mover.pack(installed.release);
   const archive = localArchive?.ok === true ? localArchive : required(key, await bucket.download(key));

@@ -1,4 +1,4 @@
-import { type AnyPlan, IMAGE_ORIGIN, type Plan, traitsOf } from '@idunn/config';
+import { type AnyPlan, containersOf, IMAGE_ORIGIN, type Plan, traitsOf } from '@idunn/config';
 import {
   canonicalJson,
   type Digest,
@@ -15,7 +15,7 @@ import {
 import type { Needs } from '@idunn/region';
 import { hostInterpreters } from '@idunn/release';
 import { hexOf } from './files.ts';
-import type { CarriedAcme } from './member.ts';
+import type { CarriedAcme, CarriedImages } from './member.ts';
 
 /** A member's signed description of a release that it sealed. The digest of the signed bytes identifies the package. */
 export interface PackageManifest {
@@ -35,6 +35,10 @@ export interface PackageManifest {
   readonly provenance: Digest;
   /** The ACME settings, if the route gets its certificates by ACME. A later home needs them for renewals. */
   readonly acme?: CarriedAcme;
+  /** Format 4. The images that travel beside the build. */
+  readonly images?: CarriedImages;
+  /** Format 4. What the container engine of another member must be like. */
+  readonly engineNeeds?: readonly string[];
 }
 
 const PAYLOAD_TYPE = 'application/vnd.idunn.package+json';
@@ -50,6 +54,8 @@ export const PACKAGE_KEYS = {
   documents: (service: string, release: Digest): string => `builds/${service}/${hexOf(release)}.documents`,
   /** The packs of pushed commits. They are deleted like a build too. */
   commits: (service: string): string => `builds/${service}/commits/`,
+  /** The blobs of images, each named by its content. They are deleted like a build too. */
+  images: (service: string): string => `builds/${service}/images/`,
 } as const;
 
 export const signManifest = (manifest: PackageManifest, key: SigningKey): string =>
@@ -90,6 +96,9 @@ export const architectureNeed = (architecture: string): string => `arch:${archit
  */
 export const NEWER_IDUNN = 'a newer Idunn';
 
+/** Whether a need is one of `engineNeeds`, about which only the container engine can be asked. */
+export const isEngineNeed = (need: string): boolean => need.startsWith('Docker ');
+
 /** A static release has neither a launch nor a state. */
 type PlanParts = Pick<Partial<Plan>, 'launch' | 'region' | 'state' | 'tools' | 'source' | 'graph'>;
 
@@ -104,9 +113,15 @@ function programsNeeded({ launch, tools = [], source, graph }: PlanParts): reado
   return [architectureNeed(process.arch), ...paths, ...version];
 }
 
-export const needsOf = ({ launch, region, state = null, ...rest }: PlanParts): Needs => ({
-  memoryBytes: launch?.limits.memoryBytes ?? 0,
-  interpreters: programsNeeded({ ...rest, ...(launch && { launch }) }),
+export const needsOf = (
+  { launch, region, state = null, ...rest }: PlanParts,
+  engineNeeds: readonly string[] = [],
+): Needs => ({
+  memoryBytes: containersOf(launch).reduce(
+    (sum, { limits }) => sum + (limits.memoryBytes ?? 0),
+    launch?.limits.memoryBytes ?? 0,
+  ),
+  interpreters: [...programsNeeded({ ...rest, ...(launch && { launch }) }), ...engineNeeds],
   users: launch?.identity?.users.map(({ name }) => name) ?? [],
   warmCopies: region?.warmCopies ?? 0,
   group: region?.group ?? null,

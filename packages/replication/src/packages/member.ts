@@ -1,4 +1,4 @@
-import type { AnyPlan, Directories, Fleet, SecretGrant } from '@idunn/config';
+import type { AnyPlan, Directories, Fleet, LaunchContract, SecretGrant } from '@idunn/config';
 import type { Clock, Digest, KeyFile, Outcome, Timers } from '@idunn/kernel';
 import type { ReleaseMover } from '@idunn/release';
 
@@ -78,7 +78,26 @@ interface MemberSource {
   ): Promise<Outcome<'kept'>>;
 }
 
+type ImageFile = { readonly name: string; readonly blob: string } | { readonly name: string; readonly link: string };
+
+/** The files of each image's archive, by the image's id. A blob is a compressed file that is named by its content. */
+export type CarriedImages = Readonly<Record<Digest, ImageFile[]>>;
+
+/** The container engine, for a runtime that keeps the images of its releases. */
+export interface MemberContainers {
+  describeImages(target: string, release: Digest): Promise<Outcome<CarriedImages>>;
+  readBlob(name: string): AsyncIterable<Uint8Array>;
+  receiveImages(
+    target: string,
+    release: Digest,
+    arriving: { readonly images: CarriedImages; readonly download: (blob: string) => AsyncIterable<Uint8Array> },
+  ): Promise<Outcome<unknown>>;
+  needs(launch: LaunchContract): Promise<Outcome<readonly string[]>>;
+  lacks(needs: readonly string[]): Promise<readonly string[]>;
+}
+
 export interface MemberDrivers {
+  readonly containers: MemberContainers;
   readonly source: MemberSource;
   /** Gives the container engine the image of a release, if it has one. */
   readonly fetchImage: (plan: AnyPlan, release: Digest) => Promise<Outcome<unknown>>;

@@ -54,18 +54,21 @@ export function packagedIn({
       return boundSecrets(binding).flatMap((secret) => (valueIn(carried, secret) === undefined ? [] : secret.name));
     },
     async route(service, route) {
-      const { tls } = route;
       const hasLeft = bindings.has(service) && bindings.get(service)?.binding.region === undefined;
-      const carried = tls === null || hasLeft ? null : await receivedBundle(service);
-      if (tls === null || carried === null) return route;
-      const certificates = tls.certificates.map((pair) => {
-        const source = sourceId(pair, root);
-        const file = filesOf(state, service).pair(source);
-        return carried.bundle.pairs.some((carriedPair) => carriedPair.source === source)
-          ? { certificate: file, key: file }
-          : pair;
-      });
-      return { ...route, tls: { ...tls, certificates } };
+      const hasTls = [route, ...(route.websites ?? [])].some(({ tls }) => tls !== null);
+      const carried = hasTls && !hasLeft ? await receivedBundle(service) : null;
+      if (carried === null) return route;
+      const withCarriedPairs = <Website extends Pick<RouteContract, 'tls'>>(website: Website): Website => {
+        const certificates = website.tls?.certificates.map((pair) => {
+          const source = sourceId(pair, root);
+          const file = filesOf(state, service).pair(source);
+          return carried.bundle.pairs.some((carriedPair) => carriedPair.source === source)
+            ? { certificate: file, key: file }
+            : pair;
+        });
+        return certificates === undefined ? website : { ...website, tls: { ...website.tls, certificates } };
+      };
+      return { ...withCarriedPairs(route), ...(route.websites && { websites: route.websites.map(withCarriedPairs) }) };
     },
     async latest(service) {
       if (bindings.get(service)?.binding.region === undefined || (await receivedBundle(service)) === null) return null;

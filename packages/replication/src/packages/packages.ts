@@ -1,15 +1,18 @@
 import { basename, dirname } from 'node:path';
-import { explicitWaits, parseBinding, withMoveHold } from '@idunn/config';
+import { type AnyPlan, explicitWaits, parseBinding, withMoveHold } from '@idunn/config';
 import { type Digest, findProgram, type Outcome, ok, within } from '@idunn/kernel';
 import type { Needs, Trouble } from '@idunn/region';
 import { createLanes, rebased } from '@idunn/release';
 import { type LiveVersion, readCarried } from './carried.ts';
 import { followCommit } from './commits.ts';
 import { claimOf, isHome, orNotKept, type PackagesOptions } from './context.ts';
+import { carriesImages } from './encrypted.ts';
+import { checkPlanFitsFloor } from './floor.ts';
+import { describeImages, downloadImages, uploadImages } from './images.ts';
 import { fetchManifest, keptManifest } from './fetch.ts';
 import { installEarlier, installPackage } from './install.ts';
 import { readInventory } from './inventory.ts';
-import { architectureNeed, NEWER_IDUNN } from './manifest.ts';
+import { architectureNeed, isEngineNeed, NEWER_IDUNN } from './manifest.ts';
 import { packagedIn } from './packaged.ts';
 import type { LocalPackage, RegionPackages } from './port.ts';
 import type { RegionKey } from './region-key.ts';
@@ -30,6 +33,8 @@ export interface PackageService extends RegionPackages {
   /** The live version and the one before, on whichever machines they ran. */
   versions(service: string): Promise<readonly LiveVersion[]>;
   installEarlier(service: string, release: Digest): Promise<Outcome<LocalPackage>>;
+  /** Uploads the images of a sealed release ahead of its package, which has only the time of a start. */
+  sendImages(plan: AnyPlan, sealed: Digest): Promise<Outcome<unknown>>;
   troubles(): readonly Trouble[];
   /** Gives every member that has not left a new region key. */
   rekey(): Promise<Outcome<Rekeyed>>;
@@ -65,24 +70,33 @@ export function createPackages(options: PackagesOptions): PackageService {
     });
 
   /** Fetches an installed package's image. Call it after the secrets have come, because a registry may need a login. */
-  async function withImage(installed: Outcome<LocalPackage>): Promise<Outcome<LocalPackage>> {
+  async function withImage(installed: Outcome<LocalPackage>, release: Digest): Promise<Outcome<LocalPackage>> {
     if (!installed.ok) return installed;
-    const fetched = await options.drivers.fetchImage(installed.value.plan, installed.value.release.release);
+    const [{ plan }, sealed] = [installed.value, installed.value.release.release];
+    const manifest = carriesImages(plan) ? await keptManifest(state, plan.target, release) : null;
+    const fetched = await (manifest === null
+      ? options.drivers.fetchImage(plan, sealed)
+      : orNotKept(() => downloadImages(options, manifest, sealed)));
     return fetched.ok ? installed : fetched;
   }
 
   return {
     local,
     versions: (service) => liveVersions(options, service),
-    installEarlier: (service, release) =>
-      inTurn(service, () => installEarlier(options, service, release)).then(withImage),
+    installEarlier: async (service, release) =>
+      withImage(await inTurn(service, () => installEarlier(options, service, release)), release),
+    async sendImages(plan, sealed) {
+      const fits = checkPlanFitsFloor(plan, options.floor?.());
+      const described = fits.ok ? await orNotKept(() => describeImages(options, plan, sealed)) : fits;
+      return described.ok ? uploadImages(options, plan.target, described.value) : described;
+    },
     store: (service, sealed) =>
       inTurn(service, () => {
         keeper.stored(service);
         return storePackage(options, service, sealed);
       }),
     async install(service, release) {
-      const installed = await withImage(await local(service, release));
+      const installed = await withImage(await local(service, release), release);
       return installed.ok ? ok('installed') : installed;
     },
     async storesOf(service) {
@@ -127,9 +141,10 @@ export function createPackages(options: PackagesOptions): PackageService {
   };
 }
 
-/** The services' needs that this machine lacks. A root daemon creates missing users itself. */
+/** The services' needs that this machine lacks, except those of the container engine. A root daemon creates missing users itself. */
 export function lacking({ interpreters, users }: Pick<Needs, 'interpreters' | 'users'>): readonly string[] {
   const isAvailable = (need: string): boolean =>
     [architectureNeed(process.arch), NEWER_IDUNN].includes(need) || findProgram(basename(need), dirname(need)) !== null;
-  return [...interpreters.filter((need) => !isAvailable(need)), ...(process.geteuid?.() === 0 ? [] : users)];
+  const programs = interpreters.filter((need) => !isEngineNeed(need));
+  return [...programs.filter((need) => !isAvailable(need)), ...(process.geteuid?.() === 0 ? [] : users)];
 }

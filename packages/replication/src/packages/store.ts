@@ -1,5 +1,9 @@
 import { type Digest, digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { SealedRef, StoredPackage } from '@idunn/region';
+import { websitesIn } from './certificates.ts';
+import { buildBucketOf } from './encrypted.ts';
+import { keptManifest } from './fetch.ts';
+import { describeImages, uploadImages } from './images.ts';
 import { uploadCommit } from './commits.ts';
 import { claimOf, type PackagesOptions, unreachable } from './context.ts';
 import { filesOf, keepText, readText } from './files.ts';
@@ -25,21 +29,19 @@ export async function storePackage(
   if (!isThere) {
     const committed = await uploadCommit(options, one.plan);
     if (!committed.ok) return committed;
-    const uploaded = await upload(options, service, one.package, sealed.release);
+    const uploaded = await uploadPackage(options, service, one.package, sealed.release);
     if (!uploaded.ok) return uploaded;
     const published = await publishSecrets(options, service, one);
     if (!published.ok) return published;
   }
   if (one !== held[0]) await changeInventory(state, service, (inventory) => withFirst(inventory, one));
-  return ok({ release: one.package, needs: needsOf(one.plan) });
+  const manifest = await keptManifest(state, service, one.package);
+  return ok({ release: one.package, needs: needsOf(one.plan, manifest?.engineNeeds) });
 }
 
 /** Creates, signs and stores the manifest of a local release. */
-async function describe(
-  { context, records, drivers, floor }: PackagesOptions,
-  service: string,
-  ref: SealedRef,
-): Promise<Outcome<HeldPackage>> {
+async function describe(options: PackagesOptions, service: string, ref: SealedRef): Promise<Outcome<HeldPackage>> {
+  const { context, records, drivers, floor } = options;
   const { directories, authority, machine } = context;
   const plan = await records.plan(ref.plan);
   const release = await (await drivers.mover()).record(ref.release);
@@ -56,7 +58,10 @@ async function describe(
     const reason = `${service} runs as a service of the region, and has no binding with [region] any more.`;
     return refused(refusal('target-unknown', reason, { remedy: `Put the binding of ${service} back.` }));
   }
-  const acme = plan.route?.tls?.acme === true ? await records.acmeSettings() : undefined;
+  const images = await describeImages(options, plan, ref.release);
+  if (!images.ok) return images;
+  const usesAcme = websitesIn(plan.route).some(({ tls }) => tls?.acme === true);
+  const acme = usesAcme ? await records.acmeSettings() : undefined;
   const text = signManifest(
     {
       schema: 'idunn.package/v1',
@@ -69,6 +74,7 @@ async function describe(
       build: release.build,
       provenance: release.provenance,
       ...(acme && { acme }),
+      ...images.value,
     },
     authority.signingKey,
   );
@@ -77,29 +83,33 @@ async function describe(
   return ok({ package: digestBytes(text), plan, releases: [ref.release], isWhole: true });
 }
 
-/** Uploads the build before the manifest, so that every manifest in the bucket has its build. */
-async function upload(
-  { context, drivers, bucket }: PackagesOptions,
+/** Uploads what the bucket lacks of a package. The manifest comes last, so that each one in the bucket has its build. */
+export async function uploadPackage(
+  options: PackagesOptions,
   service: string,
   release: Digest,
   sealed: Digest,
 ): Promise<Outcome<'stored'>> {
+  const { context, drivers, bucket } = options;
   const file = filesOf(context.directories.state, service).manifest(release);
   const text = await readText(file);
   if (text === null) return refused(refusal('package-not-kept', `${file} is gone.`));
-  const { build, plan } = manifestIn(text);
+  const manifest = manifestIn(text);
+  const { build, plan } = manifest;
+  const images = await uploadImages(options, service, manifest);
+  if (!images.ok) return images;
   if (plan.package !== undefined) {
     const packed = await (await drivers.mover()).packDocuments(plan.package.digest);
     if (!packed.ok) return packed;
     const stored = await bucket.upload(PACKAGE_KEYS.documents(service, release), ReadableStream.from([packed.value]));
     if (!stored.ok) return stored;
   }
-  const key = PACKAGE_KEYS.build(service, build);
-  const listed = await bucket.list(key);
+  const [builds, key] = [buildBucketOf(options, plan), PACKAGE_KEYS.build(service, build)];
+  const listed = await builds.list(key);
   if (listed.kind === 'unknown') return unreachable(`The package of ${service} was not stored`, listed.because);
   if (listed.kind === 'absent' || listed.value.length === 0) {
     const archive = await (await drivers.mover()).pack(sealed);
-    const stored = archive.ok ? await bucket.upload(key, archive.value) : archive;
+    const stored = archive.ok ? await builds.upload(key, archive.value) : archive;
     if (!stored.ok) return stored;
   }
   // The key is the digest of the bytes, so a refused write means that the same bytes are already there.

@@ -7,6 +7,9 @@ import { placeCertificates } from './certificates.ts';
 import { cleanBucket, collectPackages, forgetService } from './collect.ts';
 import { downloadCommit, uploadCommit } from './commits.ts';
 import { claimOf, isHome, type PackagesOptions } from './context.ts';
+import { carriesImages, keyName } from './encrypted.ts';
+import { readRegionKey } from './region-key.ts';
+import { uploadPackage } from './store.ts';
 import { keptManifest } from './fetch.ts';
 import { readInventory } from './inventory.ts';
 import { KeyWatch } from './key-watch.ts';
@@ -37,6 +40,8 @@ export class PackageKeeper {
   readonly #checks = new Map<string, Promise<unknown>>();
   /** How the last exchange of each service's live commit went. */
   readonly #commits = new Map<string, { readonly commit: string; readonly outcome: Outcome<unknown> }>();
+  /** By service: the name of a region key, followed by the package that the bucket is known to have under it. */
+  readonly #encrypted = new Map<string, string>();
   #ticks = 0;
   readonly #loop: Loop;
   #stopped = false;
@@ -149,11 +154,28 @@ export class PackageKeeper {
     const carried = await readCarried(state, service);
     if (carried !== null) await placeCertificates(options, service, carried);
     if (versions !== null) await collectPackages(options, service);
+    const renewed = exchanged.ok && versions !== null ? await this.#encryptAgain(service) : exchanged;
     if (versions !== null) await this.#exchangeCommit(service);
 
-    const checked = exchanged.ok ? await this.#checkBinding(service) : exchanged;
+    const checked = renewed.ok ? await this.#checkBinding(service) : renewed;
     // Report the first failure: of the secrets, then of the binding, then of the last exchange of the commit.
     return checked.ok ? (this.#commits.get(service)?.outcome ?? checked) : checked;
+  }
+
+  /** The home uploads an encrypted package again after a rekey, because a member that joins later lacks the old key. */
+  async #encryptAgain(service: string): Promise<Outcome<unknown>> {
+    const options = this.#options;
+    const { state } = options.context.directories;
+    const live = (await readInventory(state, service)).held.find((one) => one.package === claimOf(options, service)?.release);
+    if (live?.releases[0] === undefined || !carriesImages(live.plan) || !isHome(options, service)) return ok(null);
+    const key = await readRegionKey(state);
+    if (!key.ok || this.#encrypted.get(service) === keyName(key.value) + live.package) return key;
+    const committed = await uploadCommit(options, live.plan);
+    const uploaded = committed.ok ? await uploadPackage(options, service, live.package, live.releases[0]) : committed;
+    if (!uploaded.ok) return uploaded;
+    if (this.#encrypted.get(service)?.startsWith(keyName(key.value)) === false) this.#doneMs.delete(`clean ${service}`);
+    this.#encrypted.set(service, keyName(key.value) + live.package);
+    return uploaded;
   }
 
   /**

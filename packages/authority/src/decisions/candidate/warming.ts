@@ -1,4 +1,5 @@
 import { refusal } from '@idunn/kernel';
+import { overlapsAfterGrant } from '../../records/migration.ts';
 import type { ObservedLaunch, Replica } from '../../records/replica.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { isOlderThanClaim } from '../checks/claim.ts';
@@ -19,7 +20,7 @@ import { otherThanLaunched } from '../checks/sealed.ts';
 import { checksLeaseRow, endsFirst } from '../checks/strategy.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import { late } from '../recovery/failing.ts';
-import { announce } from '../region/announce.ts';
+import { announce, pinCopy } from '../region/announce.ts';
 import { passStages } from '../rollout/stages.ts';
 import { isPast, overdue } from '../steps/deadline.ts';
 import type { Decision } from '../steps/decision.ts';
@@ -76,6 +77,8 @@ export function* prepareHandover(
 
   const freeze = yield* passFreeze(tx, e, 'warming');
   yield* announce(at);
+  // R10: the candidate may migrate the data as it starts, and this handover has no fence at which to pin the copy.
+  if (overlapsAfterGrant(tx)) yield* pinCopy(at);
   const [echoed] = yield* together([collectEchoes(at, holder), writeClaim(at, lease)]);
   return { ...recordIntent(at, lease, echoed), freeze };
 }

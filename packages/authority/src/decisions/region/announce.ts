@@ -1,7 +1,6 @@
 import { traitsOf } from '@idunn/config';
 import { blockedBy, type CandidateContext } from '../candidate/intent.ts';
 import { agreedPosition } from '../checks/rows.ts';
-import type { HandoverContext } from '../handover/progress.ts';
 import { attempt, bestEffort, type Fallible } from '../steps/steps.ts';
 import { isRegional, stampOfEpoch, whyNotClaimed } from './home.ts';
 
@@ -41,7 +40,7 @@ function leastStampFor({ e, plan }: CandidateContext): { readonly leastStamp?: n
  * Asks the region to pin its copy of the fenced data before a migration (R10). Requests wait meanwhile, so a refusal is
  * not retried, and the old version returns. A deployment that takes the service out of its region needs no bucket.
  */
-export function* pinCopy({ e, plan, untilMs }: HandoverContext): Fallible {
+export function* pinCopy({ e, plan, untilMs }: Pick<CandidateContext, 'e' | 'plan' | 'untilMs'>): Fallible {
   const what = 'the region to store the data from before the migration';
   if (isRegional(plan)) yield* attempt(e, { kind: 'pin-copy' }, { what, untilMs, failFast: true });
   else if (e.home?.kind === 'here') yield* bestEffort(e, { kind: 'pin-copy' }, what, 1);

@@ -1,4 +1,4 @@
-import { traitsOf } from '@idunn/config';
+import { type Plan, traitsOf } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import { isPhase, phaseRow } from '../../model/phase-table.ts';
@@ -7,6 +7,7 @@ import type { Deployable } from '../../records/replica.ts';
 import { type Admitted, onDuty } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { handoverContext } from '../handover/context.ts';
+import { keepsUnchanged } from '../handover/kept.ts';
 import { mayAbort } from '../handover/progress.ts';
 import { comparesSchemas } from '../migration/choose.ts';
 import { takeToStop } from '../operator/stop-everything.ts';
@@ -140,6 +141,13 @@ export function whyArrivalOver(tx: TransactionRecord, e: DeployEvidence, request
   if (!isPast(e, dueMs(tx, request))) return null;
   return refusal('arrival-overdue', `${tx.target} did not go live within ${request.withinMs} ms.`);
 }
+
+/**
+ * The time for an arrival that the region wants `withinMs`. Kept processes include databases, whose start depends on
+ * the data and on how they last ended. So they get as long as in a deployment, whatever an earlier arrival took.
+ */
+export const arrivalLimitMs = (plan: Plan | null, withinMs: number): number =>
+  plan !== null && keepsUnchanged(plan) ? Math.max(withinMs, plan.deadlines.startMs + plan.deadlines.readyMs) : withinMs;
 
 const dueMs = ({ intakeAt }: TransactionRecord, { withinMs }: ArriveRequest): number => intakeAt.monotonicMs + withinMs;
 

@@ -5,6 +5,7 @@ import { incumbentsOf } from '../checks/lease-check.ts';
 import { agreedPosition } from '../checks/rows.ts';
 import { checksLeaseRow } from '../checks/strategy.ts';
 import { swapOf } from '../handover/fence.ts';
+import { mayHaveJoined } from '../handover/kept.ts';
 import { FINISH_MS } from '../handover/route-hold.ts';
 import { stopEverything } from '../operator/stop-everything.ts';
 import { awaitRequests } from '../recovery/clearing.ts';
@@ -33,9 +34,9 @@ export function* stopToLeave(tx: TransactionRecord, e: DeployEvidence, state: St
  * gone.
  */
 function* stopJoined(e: DeployEvidence, { plan, document: { activation } }: Replica): Steps<boolean> {
+  if (!mayHaveJoined(planOf(e, plan))) return true;
   const { launch, deadlines } = planOf(e, plan);
   const names = joinedNames(launch);
-  if (names.length === 0) return true;
   const effect = { kind: 'stop-companions', activation, names, graceMs: deadlines.stopMs } as const;
   return (yield* bestEffort(e, effect, `the further processes of ${activation} to end`, 1)) !== null;
 }

@@ -2,6 +2,7 @@ import { type StateContract, traitsOf } from '@idunn/config';
 import { absent, type Digest, type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
 import { whyNotPermitted } from '../../decisions/checks/permit.ts';
 import { progressOf } from '../../decisions/jobs/jobs.ts';
+import { arrivalLimitMs } from '../../decisions/region/arrive.ts';
 import { withReleaseBeforeMove } from '../../decisions/region/previous.ts';
 import { machineFor } from '../../ports/engine-ports.ts';
 import { type ArriveRequest, isMove, type MoveRequest } from '../../records/move.ts';
@@ -138,7 +139,8 @@ export class MoveCoordinator implements MovesApi {
   }
 
   async arrive(target: string, request: Omit<ArriveRequest, 'kind'>): Promise<Outcome<{ readonly startMs: number }>> {
-    const moved = await this.#move(target, { kind: 'arrive', ...request });
+    const withinMs = arrivalLimitMs(await this.#core.library.plan(request.subject.plan), request.withinMs);
+    const moved = await this.#move(target, { kind: 'arrive', ...request, withinMs });
     if (!moved.ok) return moved;
     if (moved.value?.result?.outcome === 'admitted') return ok({ startMs: startMsOf(moved.value) });
     const { journal } = this.#core;

@@ -1,6 +1,6 @@
 // Decides which bindings change, and how, when a service enters the region.
 
-import { type Binding, type BindingDocument } from '@idunn/config';
+import { type Binding, type BindingDocument, runtimeHas } from '@idunn/config';
 import { withSetting } from '@idunn/config/toml';
 
 interface Relations {
@@ -51,7 +51,7 @@ export function withRegion({ binding, document }: BindingDocument): { text: stri
       `Allowed pushes, because only this machine has ${source.origin}. Deploy by: idunn up ${target} --from .`,
     );
   }
-  if (state?.shared_writers === true) {
+  if (state?.shared_writers === true && !runtimeHas(binding.workload, 'scales-process-types')) {
     text = withSetting(text, 'state', 'shared_writers', null);
     notes.push('Took shared_writers out, which a region cannot do. Requests now wait briefly during each deployment.');
   }

@@ -4,13 +4,35 @@ import { totalmem } from 'node:os';
 import { createStops, WHOLE_FLEET } from '@idunn/authority';
 import { type Claim, FORMAT_2, type ThisMachine } from '@idunn/region';
 import { uidOf } from '@idunn/release';
-import { lacking } from '@idunn/replication/packages';
+import { within } from '@idunn/kernel';
+import { isEngineNeed, lacking } from '@idunn/replication/packages';
 import { admittedDossier } from '../../deploy/verify/dossier.ts';
 import { roomMeter } from './measure.ts';
 import type { RegionDeps } from './membership.ts';
 
-export function thisMachine({ context }: RegionDeps, claims: () => readonly Claim[], floor: () => number): ThisMachine {
+/** How often the container engine is asked, and how long a beat waits for its answer. */
+const ENGINE = { everyMs: 15_000, waitMs: 1_000 };
+
+/** The needs that the container engine lacks. A slow engine delays no beat: its last answer counts meanwhile. */
+function engineLacks({ context, drivers }: RegionDeps): (needs: readonly string[]) => Promise<readonly string[]> {
+  const { clock, timers } = context.machine;
+  let asked = { needs: '', atMs: 0 };
+  let lacked: readonly string[] | null = null;
+  return async (needs) => {
+    if (needs.length === 0) return [];
+    if (asked.needs !== needs.join() || clock.monotonicMs() - asked.atMs >= ENGINE.everyMs) {
+      asked = { needs: needs.join(), atMs: clock.monotonicMs() };
+      const answering = drivers.hosts.local.region.containers.lacks(needs).then((answer) => (lacked = answer));
+      await within(timers, ENGINE.waitMs, answering);
+    }
+    return lacked ?? needs;
+  };
+}
+
+export function thisMachine(deps: RegionDeps, claims: () => readonly Claim[], floor: () => number): ThisMachine {
+  const { context } = deps;
   const { fleet, store, directories, machine } = context;
+  const lackedByEngine = engineLacks(deps);
   const stops = createStops({ state: directories.state, uid: machine.user.uid, uidOf });
   const measure = roomMeter(context);
   return {
@@ -32,7 +54,7 @@ export function thisMachine({ context }: RegionDeps, claims: () => readonly Clai
         ownServices,
         // A member of format 1 cannot read a beat with this field.
         ...(floor() >= FORMAT_2 && { measured: measure() }),
-        lacks: lacking(needs),
+        lacks: [...lacking(needs), ...(await lackedByEngine(needs.interpreters.filter(isEngineNeed)))],
       };
     },
     isFrozen: async () => (await stops.read(WHOLE_FLEET, null)).kind !== 'absent',

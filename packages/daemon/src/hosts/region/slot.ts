@@ -1,6 +1,8 @@
 import { type HomePort, type Requester, WHOLE_FLEET } from '@idunn/authority';
 import type { DeepReadonly, DoctorCheck, RegionAnswer } from '@idunn/client';
-import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { type AnyPlan, launchHas } from '@idunn/config';
+import { type Digest, type Outcome, ok, type Refusal, refusal, refused, unless } from '@idunn/kernel';
+import type { ReleaseService } from '@idunn/release';
 import type { ApiReply } from '../../access/api/serve.ts';
 import { admittedDossier } from '../../deploy/verify/dossier.ts';
 import type { MemberRequest, MembershipSlot, RegionDeps, RegionMembership } from './membership.ts';
@@ -8,6 +10,8 @@ import type { MemberRequest, MembershipSlot, RegionDeps, RegionMembership } from
 /** The region operations that the API exposes. */
 export type RegionParts = Pick<RegionSlot, 'view' | 'look' | 'act' | 'fetchPrevious' | 'doctor'> &
   Partial<Pick<RegionSlot, 'forwarder' | 'lives' | 'setMaintenance'>>;
+
+type Progress = Parameters<ReleaseService['seal']>[2];
 
 /** Retry interval for a region that cannot be opened, e.g. because a file is missing. */
 const AGAIN_MS = 10_000;
@@ -117,6 +121,16 @@ export class RegionSlot implements MembershipSlot {
     return membership === null
       ? ok(null)
       : (await import('./rollback.ts')).fetchPrevious(this.#deps(), membership, service, to);
+  }
+
+  /**
+   * Uploads a release's images while its deployment still has the time of a build. A failure is left to `announce`,
+   * which tries again and reports it.
+   */
+  async sendImages(plan: AnyPlan, sealed: Digest, signal: AbortSignal, progress: Progress): Promise<void> {
+    if (this.#membership === null || plan.region === undefined || !launchHas(plan.launch, 'keeps-images')) return;
+    progress({ step: 'region', text: 'storing the images in the region’s bucket' });
+    await unless(signal, this.#membership.packages.sendImages(plan, sealed)).catch(() => null);
   }
 
   async doctor(): Promise<readonly DoctorCheck[]> {

@@ -17,6 +17,7 @@ import {
 import { createBucket } from '@idunn/replication/s3';
 import { listenForRole } from '../../access/sockets.ts';
 import { FirstHomes } from './first-home.ts';
+import { leftCopiesSweep } from './former-home.ts';
 import { Forwarder } from './forward.ts';
 import { applicantOf } from './identity.ts';
 import { thisMachine } from './machine.ts';
@@ -58,6 +59,7 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
     drivers: {
       ...drivers,
       fetchImage: host.region.fetchImage,
+      containers: host.region.containers,
       acme: host.region.certificates,
       router: { reloadCertificates: () => host.certificates.reload() },
     },
@@ -151,8 +153,10 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
     troubles: [...view.troubles, ...packages.troubles(), ...own.all()],
   });
   let isStopped = false;
+  const sweepLeftCopies = leftCopiesSweep(deps, packages, settings.machine);
   region.watch(() => {
     if (isStopped) return;
+    sweepLeftCopies(region.claims());
     const view = answerOf(region.view());
     // Status lists only incidents of targets and of the fleet, so report a machine's problems under the fleet.
     const isService = (subject: string): boolean => view.services.some(({ service }) => service === subject);

@@ -82,11 +82,12 @@ export async function loadRestoredImage(
   return file === undefined ? null : loadCopy(work, name, untagged(join(folderIn(root), file)));
 }
 
-/** Loads a backup's archive of one image, which must have no tags. */
+/** Loads the archive of one image, which must have no tags. */
 export async function loadCopy(
-  { context, signal }: ImageWork,
+  { context, signal }: Pick<ImageWork, 'context' | 'signal'>,
   name: string,
   archive: Readable,
+  owner = 'backup',
 ): Promise<Outcome<EngineImage>> {
   const loaded = await loadImage(context.engine, archive, signal);
   // The id is taken from Docker, because it differs between its two image stores.
@@ -94,7 +95,7 @@ export async function loadCopy(
   const image = id === undefined ? null : await inspectImage(context.engine, id);
   if (image?.ok && image.value !== null) return ok(image.value);
   const why = loaded.ok ? loaded.value.trim() : loaded.refusal.reason;
-  return refused(refusal('image-unavailable', `The backup’s copy of ${name} could not be loaded: ${why}`));
+  return refused(refusal('image-unavailable', `The ${owner}’s copy of ${name} could not be loaded: ${why}`));
 }
 
 /** I11: a backup may have been uploaded, and a tag in it would replace the image of another project. */

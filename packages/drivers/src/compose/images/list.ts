@@ -1,11 +1,15 @@
 // Reads and describes a release's artifact `images`, which lists the image of each service, and its further images.
 import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { PROJECT_ARTIFACTS } from '@idunn/config';
 import { type Digest, isDigest, parseJsonOrNull } from '@idunn/kernel';
 import { imageName } from '@idunn/kernel/dockerfile';
+import { readOwnIfThere } from '@idunn/system/files';
 import { z } from 'zod';
+import { hexOf } from '../../runtime/containers/store/blobs.ts';
 import type { ComposeContext } from '../context.ts';
 import type { EngineImage } from './engine.ts';
+import { imagePlaces } from './names.ts';
 
 export const entrySchema = z.object({
   id: z.string().refine(isDigest),
@@ -24,8 +28,27 @@ export const entrySchema = z.object({
 export type ImageEntry = z.infer<typeof entrySchema>;
 export type ImageList = Readonly<Record<string, ImageEntry>>;
 
-/** `null` if the release has no readable list. */
+/** The images under the ids that this machine's Docker has for them. `null` if the release has no readable list. */
 export async function readImageList(
+  context: Pick<ComposeContext, 'artifactPath' | 'directories'>,
+  release: Digest,
+): Promise<ImageList | null> {
+  const sealed = await readSealedImages(context, release);
+  const entries = Object.entries(sealed ?? {}).map(([key, one]) => [key, { ...one, id: localId(context, one.id) }]);
+  return sealed && Object.fromEntries(entries);
+}
+
+export const localIdFile = (context: Pick<ComposeContext, 'directories'>, sealedId: Digest): string =>
+  join(imagePlaces(context).localIds, hexOf(sealedId));
+
+/** Docker's two image stores give one image different ids, and another member of a region may have the other store. */
+export function localId(context: Pick<ComposeContext, 'directories'>, sealedId: Digest): Digest {
+  const noted = readOwnIfThere(localIdFile(context, sealedId)) ?? '';
+  return isDigest(noted) ? noted : sealedId;
+}
+
+/** The images under the ids that they had where the release was built. */
+export async function readSealedImages(
   { artifactPath }: Pick<ComposeContext, 'artifactPath'>,
   release: Digest,
 ): Promise<ImageList | null> {

@@ -29,7 +29,7 @@ export function imagePlaces({ directories }: Pick<Machine, 'directories'>) {
   return {
     /** Has a directory for each target that may have image tags in Docker. */
     targets,
-    /** Has an empty file for each release of the target. */
+    /** Has a file for each release of the target. It is empty unless the release is in a region. */
     releasesOf: (target: string): string => join(targets, target, 'releases'),
     /** Has a line for each `up --no-cache` that was carried out. */
     cacheClearedOf: (target: string): string => join(targets, target, 'cache-cleared'),
@@ -37,6 +37,8 @@ export function imagePlaces({ directories }: Pick<Machine, 'directories'>) {
     pulled: join(root, 'pulled'),
     /** Has a file for each image with its registry's last answer. */
     registry: join(root, 'registry'),
+    /** Has a file for each image of another machine that got a new id in this Docker. It holds that id. */
+    localIds: join(root, 'local-ids'),
     store: join(root, 'store'),
   };
 }

@@ -1,16 +1,18 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
-import { type Digest, messageOf, type Outcome, ok, RoundLoop, refusal, refused } from '@idunn/kernel';
+import { type Digest, messageOf, type Outcome, ok, RoundLoop, refusal, refused, Turns } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { releaseDirectory, writeDurably } from '@idunn/release';
-import { makeDirectory, namesIn, unlinkIfThere } from '@idunn/system/files';
+import { makeDirectory, namesIn, readOwnIfThere, unlinkIfThere } from '@idunn/system/files';
 import { hexOf } from '../../runtime/containers/store/blobs.ts';
 import { keepImage } from '../../runtime/containers/store/keep.ts';
-import { ImageStore } from '../../runtime/containers/store/store.ts';
+import { type FileList, ImageStore } from '../../runtime/containers/store/store.ts';
 import type { ComposeContext } from '../context.ts';
+import { projectDirectory } from '../names.ts';
+import { type ArrivingImages, type CarriedImages, receiveImage } from './carried.ts';
 import { hasContainers, inspectImage, listImages, loadImage, removeImage } from './engine.ts';
-import { type ImageEntry, readImageList } from './list.ts';
+import { type ImageEntry, localId, readImageList, readSealedImages } from './list.ts';
 import { imagePlaces, repositoryOf } from './names.ts';
 import { pulledFile, pulledNames } from './pull.ts';
 import { askRegistry, hasNoRegistry } from './registry.ts';
@@ -19,9 +21,16 @@ import { askRegistry, hasNoRegistry } from './registry.ts';
 const KEEP_MS = 3_600_000;
 /** How often the registries' answers are checked for their age. */
 const ASK_AGAIN_MS = 3 * 3_600_000;
+/** The text of a release's marker if the store must keep all of its images, so that no failover needs a registry. */
+const IN_REGION = 'region';
+
+type UsedImage = ImageEntry & { readonly isInRegion: boolean };
 
 const digestsIn = async (directory: string): Promise<readonly Digest[]> =>
   (await namesIn(directory)).filter((name) => /^[0-9a-f]{64}$/.test(name)).map((hex): Digest => `sha256:${hex}`);
+
+const withoutList = (target: string, release: Digest): Outcome<never> =>
+  refused(refusal('release-missing', `The release ${release} of ${target} has no list of its images.`));
 
 /** Keeps the images of the fleet's releases in Docker and in Idunn's image store, and removes Idunn's unused images. */
 export class ProjectImages {
@@ -37,6 +46,8 @@ export class ProjectImages {
   #copying: { readonly target: string; readonly stop: AbortController } | null = null;
   #removing: Promise<void> = Promise.resolve();
   readonly #storing: RoundLoop;
+  /** Only one change of the store may run at a time. */
+  readonly #turns = new Turns();
 
   constructor(context: ComposeContext) {
     this.#context = context;
@@ -58,9 +69,7 @@ export class ProjectImages {
       await this.#removing;
       const sealed = await seal();
       if (!sealed.ok) return sealed;
-      const marker = join(this.#places.releasesOf(target), hexOf(sealed.value.release));
-      await makeDirectory(dirname(marker));
-      if (!existsSync(marker)) await writeDurably(marker, '', 0o600);
+      await this.#mark(target, sealed.value.release, '');
       return sealed;
     } finally {
       this.#sealing.splice(this.#sealing.indexOf(target), 1);
@@ -99,9 +108,57 @@ export class ProjectImages {
     return refused(refusal('image-unavailable', `The engine did not load ${id}: ${loaded.value.trim()}`, { remedy }));
   }
 
+  /** Copies every image of a release into the store, and lists their files for the other members of a region. */
+  async describe(target: string, release: Digest): Promise<Outcome<CarriedImages>> {
+    const sealed = await readSealedImages(this.#context, release);
+    if (sealed === null) return withoutList(target, release);
+    await this.#mark(target, release, IN_REGION);
+    const images: Record<Digest, FileList> = {};
+    for (const { id: sealedId } of Object.values(sealed)) {
+      const id = localId(this.#context, sealedId);
+      const kept = this.#store.has(id) ? ok(null) : await this.#copy(id, this.#closing.signal);
+      if (!kept.ok) return kept;
+      images[sealedId] = this.#store.listOf(id) ?? [];
+    }
+    return ok(images);
+  }
+
+  /** A blob that `describe` has listed. */
+  blob(name: string): AsyncIterable<Uint8Array> {
+    return this.#store.compressed(name);
+  }
+
+  /** Makes the store and Docker have the images of a release that another member has built. A repeat is quick. */
+  async receive(target: string, release: Digest, arriving: ArrivingImages): Promise<Outcome<unknown>> {
+    const [context, store] = [this.#context, this.#store];
+    const sealed = await readSealedImages(context, release);
+    if (sealed === null) return withoutList(target, release);
+    // The host tells a project by this directory.
+    await makeDirectory(projectDirectory(context, target));
+    const receiveAll = async (signal: AbortSignal): Promise<Outcome<{ readonly release: Digest }>> => {
+      for (const [service, entry] of Object.entries(sealed)) {
+        const received = await receiveImage({ ...arriving, context, store, target, signal }, service, entry);
+        if (!received.ok) return received;
+      }
+      await this.#mark(target, release, IN_REGION);
+      return ok({ release });
+    };
+    const isKept = Object.values(sealed).every(({ id }) => store.has(localId(context, id)));
+    const { signal } = this.#closing;
+    return this.sealing(target, () =>
+      this.#turns.take('store', () => (isKept ? receiveAll(signal) : context.inBackground('images', signal, receiveAll))),
+    );
+  }
+
   async close(): Promise<void> {
     this.#closing.abort();
     await this.#storing.stop();
+  }
+
+  async #mark(target: string, release: Digest, text: string): Promise<void> {
+    const marker = join(this.#places.releasesOf(target), hexOf(release));
+    await makeDirectory(dirname(marker));
+    if (![text, IN_REGION].includes(readOwnIfThere(marker) ?? 'none')) await writeDurably(marker, text, 0o600);
   }
 
   #warn(error: unknown): void {
@@ -109,13 +166,14 @@ export class ProjectImages {
   }
 
   /** The images of each target's releases. Throws if a list is unreadable, because any image might then be in use. */
-  async #used(): Promise<ReadonlyMap<string, readonly ImageEntry[]>> {
-    const used = new Map<string, ImageEntry[]>();
+  async #used(): Promise<ReadonlyMap<string, readonly UsedImage[]>> {
+    const used = new Map<string, UsedImage[]>();
     for (const target of await namesIn(this.#places.targets)) {
-      const [markers, images] = [this.#places.releasesOf(target), [] as ImageEntry[]];
+      const [markers, images] = [this.#places.releasesOf(target), [] as UsedImage[]];
       for (const release of await digestsIn(markers)) {
         const list = await readImageList(this.#context, release);
-        if (list !== null) images.push(...Object.values(list));
+        const isInRegion = readOwnIfThere(join(markers, hexOf(release))) === IN_REGION;
+        if (list !== null) images.push(...Object.values(list).map((image) => ({ ...image, isInRegion })));
         else if (existsSync(releaseDirectory(this.#context.directories.releases, release))) {
           throw new Error(`the release ${release} of ${target} has no readable list of its images`);
         } else if (!this.#sealing.includes(target)) await unlinkIfThere(join(markers, hexOf(release)));
@@ -182,7 +240,11 @@ export class ProjectImages {
       // On shutdown, skip the pruning, so that the next daemon can reuse the layers that are already copied.
       if (!this.#store.has(id) && this.#closing.signal.aborted) return;
     }
-    await this.#store.prune(wanted);
+    await this.#turns.take('store', async () => {
+      // Read the releases again, because one may have come from another member meanwhile.
+      const inRegion = [...(await this.#used()).values()].flat().filter(({ isInRegion }) => isInRegion);
+      await this.#store.prune(new Set([...wanted, ...inRegion.map(({ id }) => id)]));
+    });
     const ids = new Set(used.map(({ image }) => image.id));
     for (const id of this.#sealing.length > 0 ? [] : await digestsIn(this.#places.registry)) {
       if (!ids.has(id)) await unlinkIfThere(join(this.#places.registry, hexOf(id)));
@@ -199,11 +261,20 @@ export class ProjectImages {
     return isGone;
   }
 
+  #copy(id: Digest, outer: AbortSignal): Promise<Outcome<unknown>> {
+    const { engine, inBackground } = this.#context;
+    return this.#turns.take('store', async () => {
+      if (this.#store.has(id)) return ok(null);
+      const signal = AbortSignal.any([outer, AbortSignal.timeout(KEEP_MS)]);
+      return inBackground('images', signal, (stop) => keepImage(engine, this.#store, id, stop));
+    });
+  }
+
   async #keep(id: Digest, target: string): Promise<void> {
-    const { engine, inBackground, warn } = this.#context;
+    const { warn } = this.#context;
     this.#copying = { target, stop: new AbortController() };
-    const signal = AbortSignal.any([this.#closing.signal, this.#copying.stop.signal, AbortSignal.timeout(KEEP_MS)]);
-    const kept = await inBackground('images', signal, (stop) => keepImage(engine, this.#store, id, stop));
+    const signal = AbortSignal.any([this.#closing.signal, this.#copying.stop.signal]);
+    const kept = await this.#copy(id, signal);
     if (kept.ok) this.#reported.delete(id);
     if (kept.ok || this.#closing.signal.aborted || this.#reported.has(id)) return;
     // Do not warn if the target was removed meanwhile.

@@ -48,8 +48,10 @@ export const blobsIn = async (directory: string): Promise<ReadonlyMap<Digest, Im
   blobsAmong((await namesIn(directory)).map((name) => join(directory, name)));
 
 /** Opens the file only while it is read. */
-export async function* readBlob(file: string): AsyncGenerator<Buffer> {
-  const compressed = fileChunks(file, { highWaterMark: CHUNK_BYTES });
+export const readBlob = (file: string): AsyncGenerator<Buffer> =>
+  decompressed(fileChunks(file, { highWaterMark: CHUNK_BYTES }));
+
+export async function* decompressed(compressed: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
   // The callback ignores an error, because the reader's loop receives it.
   yield* pipe(compressed, createZstdDecompress({ chunkSize: CHUNK_BYTES }), () => {});
 }

@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { Digest } from '@idunn/kernel';
+import { fileChunks } from '@idunn/kernel/helper';
 import { syncPath, writeDurably } from '@idunn/release';
 import { tarOf } from '@idunn/release/tar';
 import { makeDirectory, namesIn, unlinkIfThere } from '@idunn/system/files';
@@ -19,7 +20,8 @@ const listSchema = z.array(
     z.object({ name: z.string(), link: z.string() }),
   ]),
 );
-type FileList = z.infer<typeof listSchema>;
+/** The files of an image's archive, each with the name of its blob. */
+export type FileList = z.infer<typeof listSchema>;
 
 /** Keeps the archives of images, and stores equal blobs once. Only one `keep` or `prune` may run at a time. */
 export class ImageStore {
@@ -56,7 +58,7 @@ export class ImageStore {
 
   /** What `docker load` reads. `null` if the image is not kept. */
   async archive(id: Digest): Promise<Readable | null> {
-    const list = this.#listOf(hexOf(id));
+    const list = this.listOf(id);
     if (list === null) return null;
     return tarOf(async (add) => {
       for (const file of list) {
@@ -68,7 +70,7 @@ export class ImageStore {
 
   /** The files that hold an image, relative to the store's directory. There are none if it is not kept. */
   filesOf(id: Digest): readonly string[] {
-    const list = this.#listOf(hexOf(id));
+    const list = this.listOf(id);
     if (list === null) return [];
     return [join(LISTS, hexOf(id)), ...list.flatMap((file) => ('blob' in file ? join(BLOBS, file.blob) : []))];
   }
@@ -78,13 +80,19 @@ export class ImageStore {
     const needed = new Set<string>();
     for (const hex of await namesIn(this.#lists)) {
       if (!used.has(`sha256:${hex}`)) await unlinkIfThere(join(this.#lists, hex));
-      else for (const file of this.#listOf(hex) ?? []) if ('blob' in file) needed.add(file.blob);
+      else for (const file of this.listOf(`sha256:${hex}`) ?? []) if ('blob' in file) needed.add(file.blob);
     }
     for (const name of await namesIn(this.#blobs)) if (!needed.has(name)) await unlinkIfThere(join(this.#blobs, name));
   }
 
-  #listOf(hex: string): FileList | null {
-    const file = join(this.#lists, hex);
+  /** A blob as it is stored: compressed. */
+  compressed(blob: string): AsyncIterable<Uint8Array> {
+    return fileChunks(join(this.#blobs, blob));
+  }
+
+  /** `null` if the image is not kept. */
+  listOf(id: Digest): FileList | null {
+    const file = join(this.#lists, hexOf(id));
     return existsSync(file) ? listSchema.parse(JSON.parse(readFileSync(file, 'utf8'))) : null;
   }
 
