@@ -315,7 +315,6 @@ export { hasWebsite } from './project/health.ts';
 export { type BoundJob, boundJobsOf, servicesForJobs } from './project/jobs.ts';
 export { withCurrentNetworks } from './project/links.ts';
 export { boundGrants, idleLimitWarnings, outlineIn } from './project/outline.ts';
-export { homePortWarnings, hostResourcesIn } from './project/region.ts';
 export { codeVersionOfPlan, registryPinsOf, tagUpdatedSince, withPinsOf } from './project/pinned-images.ts';
 export { checkProjectBinding, compileProjectPlan } from './project/plan.ts';
 export { healthOfWebsite, type ProjectWebsite, projectWebsites } from './project/probed-websites.ts';
@@ -327,6 +326,7 @@ export {
   protectionsAt,
   waiverOf,
 } from './project/protections.ts';
+export { homePortWarnings, hostResourcesIn } from './project/region.ts';
 export { clientCommand, type ProjectServer, passwordVariableOf, serverContainer } from './project/servers.ts';
 export { takeOverWords } from './project/take-over-words.ts';
 export { canServeInternal } from './proxies/check.ts';

@@ -226,7 +226,11 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
       },
     },
     region: createRegionHost(traffic, {
- mover, fetchImage, containers: regionContainers(projects, projectBuilds, projectData), assembleBackup: assemble }),
+      mover,
+      fetchImage,
+      containers: regionContainers(projects, projectBuilds, projectData),
+      assembleBackup: assemble,
+    }),
     accepts: (plan) => runtime.accepts?.(plan) ?? ok(null),
     projectImages: projectBuilds.images,
     endLeftoverBuilds: () => linux?.endLeftoverBuilds(),

@@ -44,7 +44,11 @@ export interface RegionFixture {
 }
 
 /** `powerOff` of a host pulls the cable first: a machine without power closes no connection. */
-export async function makeRegionFixture(owner: Pick<Scope, 'after'>, names: readonly string[], { containers = false } = {}): Promise<RegionFixture> {
+export async function makeRegionFixture(
+  owner: Pick<Scope, 'after'>,
+  names: readonly string[],
+  { containers = false } = {},
+): Promise<RegionFixture> {
   // A test runs its hooks in the order of their making, and the hosts must end before their disks.
   const ends = new AsyncDisposableStack();
   owner.after(() => ends.disposeAsync());

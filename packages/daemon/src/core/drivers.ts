@@ -95,7 +95,11 @@ export interface Drivers {
 }
 
 /** Opens this machine's host, and creates the drivers of the fleet. Starts the router if none runs. */
-export async function createDrivers(context: DaemonContext, agents: Agents, region: Pick<RegionSlot, 'home' | 'sendImages'>): Promise<Outcome<Drivers>> {
+export async function createDrivers(
+  context: DaemonContext,
+  agents: Agents,
+  region: Pick<RegionSlot, 'home' | 'sendImages'>,
+): Promise<Outcome<Drivers>> {
   const { home } = region;
   const { machine, directories, fleet, keyring, authority } = context;
   const { clock, timers, ids } = machine;

@@ -1,19 +1,19 @@
 import { join } from 'node:path';
 import { type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import type { Listed } from '@idunn/region';
 import { namesIfDirectory } from '@idunn/release';
 import { isEdited } from './binding.ts';
 import { SECRETS_PREFIX } from './carried.ts';
 import { listPacks, packsOf } from './commits.ts';
 import { claimOf, isHome, type PackagesOptions, required } from './context.ts';
-import type { Listed } from '@idunn/region';
 import { buildBucketOf, keyName, parseKey } from './encrypted.ts';
-import { blobsOf } from './images.ts';
-import { readRegionKey } from './region-key.ts';
 import { fetchManifest } from './fetch.ts';
 import { filesOf, hexOf, readText } from './files.ts';
+import { blobsOf } from './images.ts';
 import { changeInventory, type HeldPackage, PACKAGES_KEPT, readInventory } from './inventory.ts';
 import { manifestIn, PACKAGE_KEYS } from './manifest.ts';
+import { readRegionKey } from './region-key.ts';
 import { liveVersions } from './versions.ts';
 
 /**

@@ -1,13 +1,13 @@
 import { type Digest, digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { SealedRef, StoredPackage } from '@idunn/region';
 import { websitesIn } from './certificates.ts';
-import { buildBucketOf } from './encrypted.ts';
-import { keptManifest } from './fetch.ts';
-import { describeImages, uploadImages } from './images.ts';
 import { uploadCommit } from './commits.ts';
 import { claimOf, type PackagesOptions, unreachable } from './context.ts';
+import { buildBucketOf } from './encrypted.ts';
+import { keptManifest } from './fetch.ts';
 import { filesOf, keepText, readText } from './files.ts';
 import { checkPlanFitsFloor } from './floor.ts';
+import { describeImages, uploadImages } from './images.ts';
 import { changeInventory, type HeldPackage, readInventory, withBinding, withFirst } from './inventory.ts';
 import { manifestIn, needsOf, PACKAGE_KEYS, signManifest } from './manifest.ts';
 import { publishSecrets } from './secrets.ts';

@@ -8,13 +8,13 @@ import { cleanBucket, collectPackages, forgetService } from './collect.ts';
 import { downloadCommit, uploadCommit } from './commits.ts';
 import { claimOf, isHome, type PackagesOptions } from './context.ts';
 import { carriesImages, keyName } from './encrypted.ts';
-import { readRegionKey } from './region-key.ts';
-import { uploadPackage } from './store.ts';
 import { keptManifest } from './fetch.ts';
 import { readInventory } from './inventory.ts';
 import { KeyWatch } from './key-watch.ts';
+import { readRegionKey } from './region-key.ts';
 import { KEY_CHANGE } from './rekey.ts';
 import { importSecrets, isPublished, publishSecrets, receiveSecrets } from './secrets.ts';
+import { uploadPackage } from './store.ts';
 
 /** A home checks the secrets of its services on every fifth tick. */
 const TICK_MS = 1_000;
@@ -166,7 +166,9 @@ export class PackageKeeper {
   async #encryptAgain(service: string): Promise<Outcome<unknown>> {
     const options = this.#options;
     const { state } = options.context.directories;
-    const live = (await readInventory(state, service)).held.find((one) => one.package === claimOf(options, service)?.release);
+    const live = (await readInventory(state, service)).held.find(
+      (one) => one.package === claimOf(options, service)?.release,
+    );
     if (live?.releases[0] === undefined || !carriesImages(live.plan) || !isHome(options, service)) return ok(null);
     const key = await readRegionKey(state);
     if (!key.ok || this.#encrypted.get(service) === keyName(key.value) + live.package) return key;

@@ -147,7 +147,9 @@ export function whyArrivalOver(tx: TransactionRecord, e: DeployEvidence, request
  * the data and on how they last ended. So they get as long as in a deployment, whatever an earlier arrival took.
  */
 export const arrivalLimitMs = (plan: Plan | null, withinMs: number): number =>
-  plan !== null && keepsUnchanged(plan) ? Math.max(withinMs, plan.deadlines.startMs + plan.deadlines.readyMs) : withinMs;
+  plan !== null && keepsUnchanged(plan)
+    ? Math.max(withinMs, plan.deadlines.startMs + plan.deadlines.readyMs)
+    : withinMs;
 
 const dueMs = ({ intakeAt }: TransactionRecord, { withinMs }: ArriveRequest): number => intakeAt.monotonicMs + withinMs;
 

@@ -2,9 +2,9 @@
 
 import { totalmem } from 'node:os';
 import { createStops, WHOLE_FLEET } from '@idunn/authority';
+import { within } from '@idunn/kernel';
 import { type Claim, FORMAT_2, type ThisMachine } from '@idunn/region';
 import { uidOf } from '@idunn/release';
-import { within } from '@idunn/kernel';
 import { isEngineNeed, lacking } from '@idunn/replication/packages';
 import { admittedDossier } from '../../deploy/verify/dossier.ts';
 import { roomMeter } from './measure.ts';

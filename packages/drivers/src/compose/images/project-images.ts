@@ -146,7 +146,9 @@ export class ProjectImages {
     const isKept = Object.values(sealed).every(({ id }) => store.has(localId(context, id)));
     const { signal } = this.#closing;
     return this.sealing(target, () =>
-      this.#turns.take('store', () => (isKept ? receiveAll(signal) : context.inBackground('images', signal, receiveAll))),
+      this.#turns.take('store', () =>
+        isKept ? receiveAll(signal) : context.inBackground('images', signal, receiveAll),
+      ),
     );
   }
 
