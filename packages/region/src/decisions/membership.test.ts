@@ -33,10 +33,10 @@ test('a new run needs the identity, and brings it up to date; the same run needs
 
 test('the floor rises over a member that left or has ended, but not over an old or silent one, and never falls', () => {
   const region = { schema: 'idunn.region/v1', write: '', name: 'fra', format: 1 } as const;
-  const [old, current] = [aPeer('web1', { beat: { formats: [1] } }), aPeer('web2', { beat: { formats: [1, 2, 3] } })];
+  const [old, current] = [aPeer('web1', { beat: { formats: [1] } }), aPeer('web2', { beat: { formats: [1, 4] } })];
   const left = { ...old, member: { ...old.member, wanted: 'left' } } as const;
-  assert.deepEqual(withRaisedFloor(region, [current, left, { ...old, ended: true }]), ok({ ...region, format: 3 }));
+  assert.deepEqual(withRaisedFloor(region, [current, left, { ...old, ended: true }]), ok({ ...region, format: 4 }));
   const kept = withRaisedFloor(region, [old, { ...current, silentMs: 60_000 }]);
   assert.match(kept.ok ? '' : kept.refusal.reason, /web1 runs an older version; web2 is silent/);
-  assert.deepEqual(withRaisedFloor({ ...region, format: 3 }, [current]), ok({ ...region, format: 3 }));
+  assert.deepEqual(withRaisedFloor({ ...region, format: 4 }, [current]), ok({ ...region, format: 4 }));
 });

@@ -8,10 +8,12 @@ export const FORMAT_2 = 2;
  * maintenance mode, and dependencies between services.
  */
 export const FORMAT_3 = 3;
+/** Adds Compose projects, added servers, copies of blocks, sleep, and sites that every member serves. */
+export const FORMAT_4 = 4;
 /** The newest format of the bucket's records. A new region starts with it. */
-export const REGION_FORMAT: number = FORMAT_3;
+export const REGION_FORMAT: number = FORMAT_4;
 /** The formats in which this version can take part. */
-export const REGION_FORMATS: readonly number[] = [1, FORMAT_2, REGION_FORMAT];
+export const REGION_FORMATS: readonly number[] = [1, FORMAT_2, FORMAT_3, REGION_FORMAT];
 
 export const sharesFormat = (formats: readonly number[]): boolean => formats.some((f) => REGION_FORMATS.includes(f));
 

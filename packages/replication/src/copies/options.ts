@@ -10,6 +10,8 @@ export interface ServiceStores extends Pick<StorePlace, 'owner'> {
   readonly stores: readonly StateStore[];
   /** How often stores of files are copied, in milliseconds. */
   readonly filesEvery: number | 'continuous';
+  /** The stores of files hold databases, so each copy must be of one instant. It also keeps the files' owners. */
+  readonly isExact?: boolean;
 }
 
 export interface CopiesOptions {

@@ -1,7 +1,9 @@
 // Makes the bytes of one open file equal to another's, and writes as little as it can.
 import { fstatSync, ftruncateSync, readSync, writeSync } from 'node:fs';
 import { isSparse } from '../copy/sparse.ts';
+import { extentsOf, movedRanges } from './extents.ts';
 import { systemCalls } from './system-calls.ts';
+import type { ByteRange } from './written.ts';
 
 const BLOCK_BYTES = 4_096;
 /** How much is compared at once. It is small enough for both buffers to stay in the processor's cache. */
@@ -20,13 +22,17 @@ export interface BlockWatch {
   onChunk(readBytes: number, growsBytes: number): void;
 }
 
-/** Shares the blocks if the file system can. Otherwise compares the files, and writes the blocks that differ. */
-export function copyBlocks(source: number, target: number, watch: BlockWatch): void {
+/**
+ * Shares the blocks if the file system can. Otherwise compares the files, and writes the blocks that differ. Adds the
+ * ranges that may have changed to `written`.
+ */
+export function copyBlocks(source: number, target: number, watch: BlockWatch, written?: ByteRange[]): void {
   const status = fstatSync(source);
   const oldSize = fstatSync(target).size;
   const { size } = status;
   if (oldSize !== size) ftruncateSync(target, size);
-  if (size === 0 || shareBlocks(source, target)) return;
+  if (oldSize !== size) written?.push([Math.min(oldSize, size), Math.max(oldSize, size)]);
+  if (size === 0 || cloneFile(source, target, written)) return;
 
   const hasHoles = isSparse(status);
   for (let position = 0; position < size; ) {
@@ -41,8 +47,10 @@ export function copyBlocks(source: number, target: number, watch: BlockWatch): v
     if (position >= oldSize && !hasHoles) write(target, 0, length, position);
     else {
       targetBuffer.fill(0, readSync(target, targetBuffer, 0, length, position), length);
-      if (sourceBuffer.compare(targetBuffer, 0, length, 0, length) !== 0)
+      if (sourceBuffer.compare(targetBuffer, 0, length, 0, length) !== 0) {
+        written?.push([position, position + length]);
         writeDiffering(target, length, position, hasHoles);
+      }
     }
     position += length;
   }
@@ -63,8 +71,19 @@ export function shareBlocks(source: number, target: number): boolean {
   return systemCalls()?.ioctl(target, FICLONERANGE, new Uint8Array(wholeFile.buffer)) === 0;
 }
 
+/** The kernel locks both files for a clone. So a block that has kept its address has kept its bytes. */
+function cloneFile(source: number, target: number, written: ByteRange[] | undefined): boolean {
+  if (written === undefined) return shareBlocks(source, target);
+  const before = extentsOf(target);
+  if (!shareBlocks(source, target)) return false;
+  const after = extentsOf(target);
+  const moved = before === null || after === null ? null : movedRanges(before, after);
+  for (const range of moved ?? [[0, Number.MAX_SAFE_INTEGER] as const]) written.push(range);
+  return true;
+}
+
 /** Where the next block with data begins; `size` if only a hole is left. */
-function nextData(file: number, position: number, size: number): number {
+export function nextData(file: number, position: number, size: number): number {
   const calls = systemCalls();
   if (calls === null) return position;
   const dataOffset = Number(calls.lseek(file, BigInt(position), SEEK_DATA));
@@ -88,7 +107,7 @@ function writeDiffering(target: number, length: number, position: number, hasHol
   write(target, from, length, position);
 }
 
-const punchHole = (file: number, position: number, length: number): boolean =>
+export const punchHole = (file: number, position: number, length: number): boolean =>
   systemCalls()?.fallocate(file, PUNCH_HOLE, BigInt(position), BigInt(length)) === 0;
 
 function write(target: number, from: number, end: number, position: number): void {

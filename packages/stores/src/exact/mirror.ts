@@ -23,9 +23,11 @@ import { applyMetadata, makeFifo, metadataOf, moveMicroseconds } from './metadat
 import { type MirrorEntry, SETTLED_AFTER_MS, stampOf } from './mirror-index.ts';
 import { bytesOf, PATH_LIMIT_BYTES, type RawPath, rawPath, readable } from './names.ts';
 import { sortedNames } from './walk.ts';
+import { type ByteRange, contentStamp, noteWritten } from './written.ts';
 
 /** The most entries that a pass names as not copied exactly. */
 const FLAWS_LIMIT = 20;
+const NOTED_BYTES = 1_024 ** 2;
 
 export interface PassOrders extends BlockWatch {
   readonly from: string;
@@ -47,6 +49,8 @@ export interface PassOrders extends BlockWatch {
   readonly skipped?: ReadonlySet<RawPath>;
   /** Called for each entry whose copy may have changed. */
   readonly onWritten?: (path: RawPath) => void;
+  /** A file in which to note the ranges that are written into large files. See `WrittenRanges`. */
+  readonly writtenIn?: string | undefined;
   /** Called before a directory's entries are copied. What it returns is called afterwards. */
   readonly onDirectory?: (path: RawPath, names: readonly RawPath[]) => (() => void) | undefined;
 }
@@ -271,7 +275,12 @@ class Pass {
       return this.#finish(name, source.status, path);
     // Writing into a file with several names would change the others too.
     const isWritable = ({ nlink, ino }: Stats): boolean => this.#orders.mayOverwrite?.(ino) ?? nlink === 1;
-    if (present !== undefined && !(seen.isFile() && present.isFile() && isWritable(present))) await this.#remove(copy);
+    const isReplaced = present !== undefined && !(seen.isFile() && present.isFile() && isWritable(present));
+    if (isReplaced) await this.#remove(copy);
+    const { writtenIn } = this.#orders;
+    // A small file is quicker to read whole.
+    const isNoted = writtenIn !== undefined && present?.isFile() === true && present.size >= NOTED_BYTES && !isReplaced;
+    const written: ByteRange[] | undefined = isNoted && seen.isFile() ? [] : undefined;
     if (seen.isFile()) {
       using files = new DisposableStack();
       const from = files.adopt(openSync(source.path, 'r'), closeSync);
@@ -279,7 +288,7 @@ class Pass {
         openSync(copy, constants.O_RDWR | constants.O_CREAT | constants.O_NOFOLLOW, 0o600),
         closeSync,
       );
-      copyBlocks(from, to, this.#orders);
+      copyBlocks(from, to, this.#orders, written);
       if (this.#orders.mayBeLinked === true && present !== undefined) moveMicroseconds(copy, present, source.status);
     } else if (seen.isSymbolicLink()) {
       const aim = aimOf(name);
@@ -289,7 +298,9 @@ class Pass {
       this.#note(path, `${MARKS.leftOut}: no named pipe can be made here`);
       return null;
     }
-    return this.#finish(name, source.status, path);
+    const entry = this.#finish(name, source.status, path);
+    if (isNoted && written) noteWritten(writtenIn, path, contentStamp(present), contentStamp(lstatSync(copy)), written);
+    return entry;
   }
 
   /** Whether a file that `linkTree` shares still equals its original. A new copy of it would take room. */

@@ -3,7 +3,7 @@
 import type { FollowedCopy, Hosted, Sending } from '../../model/beat.ts';
 import { type Claim, isPinned, isRemoved, lossOfTake } from '../../model/claim.ts';
 import { isSameRun } from '../../model/field-schemas.ts';
-import { FORMAT_3 } from '../../model/member.ts';
+import { FORMAT_3, FORMAT_4 } from '../../model/member.ts';
 import type { OwnSending } from '../../ports/copies.ts';
 import type { SeenMember } from '../../ports/roster.ts';
 import type { Edge } from '../../ports/traffic.ts';
@@ -52,8 +52,9 @@ export function hostedOf(e: ServiceEvidence): Hosted | null {
   return { service, stamp, claim: write, state: hostedState(e, claim), sending, arrival, ...ownJobs(e, claim) };
 }
 
-function sendingInBeat({ stamp: _stamp, scanMs: _scanMs, byKind, ...sending }: OwnSending, floor = 1): Sending {
-  return byKind === undefined || floor < FORMAT_3 ? sending : { ...sending, byKind };
+function sendingInBeat(own: OwnSending, floor = 1): Sending {
+  const { stamp: _stamp, scanMs: _scanMs, byKind, round, ...sending } = own;
+  return { ...sending, ...(byKind && floor >= FORMAT_3 && { byKind }), ...(round && floor >= FORMAT_4 && { round }) };
 }
 
 function hostedState(e: ServiceEvidence, claim: Claim): Hosted['state'] {

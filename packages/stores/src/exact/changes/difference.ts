@@ -1,0 +1,55 @@
+// Compares a tree with a catalog whose digests were all computed from packs.
+import { closeSync, constants, openSync, readdirSync } from 'node:fs';
+import { nextData } from '../blocks.ts';
+import { type RawPath, rawPath, readable } from '../names.ts';
+import type { Catalog } from './catalog.ts';
+import { BLOCK_BYTES, SEGMENT_BLOCKS, type TreeEntry } from './format.ts';
+import { entryOf, readBlocks, type SeenEntry, TreeReader } from './tree.ts';
+
+/** Describes the first difference, or returns `null`. Times do not count. */
+export function firstDifference(catalog: Catalog, top: string, comparesOwners: boolean): string | null {
+  const reader = new TreeReader(rawPath(top));
+  const fields = ['kind', 'size', 'target', 'mode', ...(comparesOwners ? (['uid', 'gid'] as const) : [])] as const;
+  const name = (path: RawPath): string => readable(path.slice(1));
+
+  function inDirectory({ path, file }: SeenEntry): string | null {
+    const stored = new Map(
+      catalog.children(path).map((row): [RawPath, TreeEntry] => [row.path, JSON.parse(row.entry)]),
+    );
+    const names = readdirSync(file, 'latin1').toSorted();
+    const inside = names.flatMap((one) => reader.look(`${path}/${one}`) ?? []);
+    for (const seen of inside) {
+      const [ours, theirs] = [entryOf(seen), stored.get(seen.path)];
+      if (theirs === undefined) return `the copy lacks ${name(seen.path)}`;
+      const field = fields.find((one) => ours[one] !== theirs[one]);
+      if (field !== undefined) return `${name(seen.path)} has another ${field}`;
+      if (ours.kind === 'file' && !hasStoredBytes(catalog, seen)) return `${name(seen.path)} has other bytes`;
+      stored.delete(seen.path);
+    }
+    for (const surplus of stored.keys()) return `only the copy has ${name(surplus)}`;
+    for (const seen of inside) {
+      const difference = seen.status.isDirectory() ? inDirectory(seen) : null;
+      if (difference !== null) return difference;
+    }
+    return null;
+  }
+
+  const seen = reader.look('');
+  return seen?.status.isDirectory() === true ? inDirectory(seen) : 'it is not a directory';
+}
+
+function hasStoredBytes(catalog: Catalog, { path, file, status: { size } }: SeenEntry): boolean {
+  using files = new DisposableStack();
+  const descriptor = files.adopt(openSync(file, constants.O_RDONLY | constants.O_NOFOLLOW), closeSync);
+  const blocks = Math.ceil(size / BLOCK_BYTES);
+  let isSame = true;
+  for (let first = 0; first < blocks && isSame; first += SEGMENT_BLOCKS) {
+    const { segment } = catalog.segment(path, first / SEGMENT_BLOCKS);
+    const end = Math.min(blocks, first + SEGMENT_BLOCKS);
+    if (segment.length === 0 && nextData(descriptor, first * BLOCK_BYTES, size) >= end * BLOCK_BYTES) continue;
+    readBlocks(descriptor, { first, end, size }, (block, digest) => {
+      isSame &&= digest === segment.digestAt(block - first);
+    });
+  }
+  return isSame;
+}

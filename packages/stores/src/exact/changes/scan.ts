@@ -1,0 +1,187 @@
+// Compares a still tree with the catalog. What differs goes into the catalog, into packs, and into the next list.
+import { hash } from 'node:crypto';
+import { closeSync, constants, openSync, readdirSync } from 'node:fs';
+import { nextData } from '../blocks.ts';
+import { type RawPath, rawPath } from '../names.ts';
+import { type ByteRange, contentStamp, WrittenRanges } from '../written.ts';
+import type { Catalog, CatalogRow } from './catalog.ts';
+import { BLOCK_BYTES, type ListRecord, SEGMENT_BLOCKS, type TreeEntry } from './format.ts';
+import type { StillTree } from './orders.ts';
+import type { PackWriter } from './outbox.ts';
+import { isZeros } from './segment.ts';
+import { entryOf, readBlocks, type SeenEntry, TreeReader } from './tree.ts';
+
+const SEGMENT_BYTES = SEGMENT_BLOCKS * BLOCK_BYTES;
+
+export interface ScanSetting {
+  readonly catalog: Catalog;
+  readonly packs: PackWriter;
+  readonly limitBlocks: number;
+  /** Whether a renamed file may keep the blocks that were sent under its old name. */
+  readonly reusesPacks: boolean;
+  /** Called often. It may end the process. */
+  readonly onWork: () => void;
+}
+
+type BlockRange = readonly [first: number, end: number];
+
+export class Scan {
+  hasChanges = false;
+  passedBytes = 0;
+  readonly #setting: ScanSetting;
+  readonly #catalog: Catalog;
+  readonly #reader: TreeReader;
+  readonly #written: WrittenRanges;
+  /** These are removed last, so that a renamed file still finds its blocks. */
+  readonly #gone: RawPath[] = [];
+
+  constructor(setting: ScanSetting, tree: StillTree) {
+    this.#setting = setting;
+    this.#catalog = setting.catalog;
+    this.#reader = new TreeReader(rawPath(tree.path));
+    this.#written = new WrittenRanges(tree.writtenIn);
+  }
+
+  /** Returns false if the scan has stopped at its limit. */
+  run(): boolean {
+    const top = this.#reader.look('');
+    if (top?.status.isDirectory() !== true) throw new Error('the snapshot is not a directory');
+    if (!this.#directory(top)) return false;
+    for (const path of this.#gone) this.#remove(path);
+    return true;
+  }
+
+  #directory(seen: SeenEntry): boolean {
+    this.#setting.onWork();
+    const row = this.#catalog.row(seen.path);
+    this.#update(seen, row);
+    const names = readdirSync(seen.file, 'latin1').toSorted();
+    const inside = names.flatMap((name) => this.#reader.look(`${seen.path}/${name}`) ?? []);
+    const listing = listingOf(inside);
+    if (listing === row?.listing)
+      for (const { status } of inside) this.passedBytes += status.isFile() ? status.size : 0;
+    else if (!this.#leaves(seen.path, inside, listing)) return false;
+    return inside.every((entry) => !entry.status.isDirectory() || this.#directory(entry));
+  }
+
+  #leaves(path: RawPath, inside: readonly SeenEntry[], listing: string): boolean {
+    this.#catalog.run('UPDATE entries SET listing = NULL WHERE path = ?', path);
+    const rows = new Map(this.#catalog.children(path).map((row) => [row.path, row]));
+    for (const seen of inside) {
+      if (!seen.status.isDirectory() && !this.#update(seen, rows.get(seen.path))) return false;
+      this.passedBytes += seen.status.isFile() ? seen.status.size : 0;
+      rows.delete(seen.path);
+    }
+    for (const gone of rows.keys()) this.#gone.push(gone);
+    // The scan may stop before it removes those, and the next one must then find them again.
+    if (rows.size === 0) this.#catalog.run('UPDATE entries SET listing = ? WHERE path = ?', listing, path);
+    return true;
+  }
+
+  /** Returns false if the scan has reached its limit before the entry was complete. */
+  #update(seen: SeenEntry, known: CatalogRow | undefined): boolean {
+    const { path, status, firstName } = seen;
+    const stamp = firstName === undefined ? contentStamp(status) : `link ${firstName}`;
+    if (known?.stamp === stamp && known.ctime === status.ctimeMs) return true;
+
+    const entry = entryOf(seen);
+    const row = known && JSON.parse(known.entry).kind === entry.kind ? known : undefined;
+    if (known !== row) this.#remove(path);
+    if (row?.entry !== JSON.stringify(entry)) {
+      this.#catalog.putEntry(path, entry);
+      this.#record(['entry', path, entry]);
+    }
+    if (row === undefined && entry.size > 0 && this.#setting.reusesPacks) this.#adoptBlocks(path, entry);
+    const isWhole = entry.size === 0 || this.#blocks(seen, row?.stamp ?? '');
+    this.#catalog.run(
+      'UPDATE entries SET stamp = ?, ctime = ? WHERE path = ?',
+      isWhole ? stamp : '',
+      status.ctimeMs,
+      path,
+    );
+    return isWhole;
+  }
+
+  /** Gives a new file the blocks of one with the same size and time. They are compared all the same. */
+  #adoptBlocks(path: RawPath, { size, mtimeMs }: TreeEntry): void {
+    const sql = "SELECT path, stamp FROM entries WHERE size = ? AND mtime = ? AND stamp != '' AND path != ? LIMIT 1";
+    const twin = this.#catalog.one<CatalogRow>(sql, size, mtimeMs, path);
+    if (twin === undefined) return;
+    for (const number of this.#catalog.segmentNumbers(twin.path)) {
+      const { segment } = this.#catalog.segment(twin.path, number);
+      this.#catalog.putSegment(path, number, segment);
+      this.#record(['blocks', path, number, segment.runs()]);
+    }
+  }
+
+  #blocks(seen: SeenEntry, knownStamp: string): boolean {
+    const { path, file, status } = seen;
+    const ranges = this.#written.between(path, knownStamp, contentStamp(status)) ?? [[0, status.size]];
+    if (ranges.length === 0) return true;
+    using files = new DisposableStack();
+    const descriptor = files.adopt(openSync(file, constants.O_RDONLY | constants.O_NOFOLLOW), closeSync);
+    for (const [number, blocks] of bySegment(ranges, status.size)) {
+      if (this.#setting.packs.blocks >= this.#setting.limitBlocks) return false;
+      this.#segment(seen, descriptor, number, blocks);
+    }
+    return true;
+  }
+
+  #segment({ path, status }: SeenEntry, descriptor: number, number: number, ranges: readonly BlockRange[]): void {
+    this.#setting.onWork();
+    const [{ size }, stamp, base] = [status, contentStamp(status), number * SEGMENT_BLOCKS];
+    const { segment, stamp: comparedWith } = this.#catalog.segment(path, number);
+    // An earlier scan has stopped further on in this file.
+    if (comparedWith === stamp) return;
+    const start = number * SEGMENT_BYTES;
+    if (comparedWith === undefined && nextData(descriptor, start, size) >= Math.min(size, start + SEGMENT_BYTES))
+      return;
+
+    const changed = new Set<number>();
+    for (const [first, end] of ranges)
+      readBlocks(descriptor, { first, end, size }, (block, digest, bytes) => {
+        if (digest === segment.digestAt(block - base)) return;
+        const [pack, index] = isZeros(digest) ? [null, 0] : this.#setting.packs.add(bytes);
+        segment.set(block - base, pack, index, digest);
+        changed.add(block - base);
+      });
+    if (changed.size === 0) return;
+    this.#catalog.putSegment(path, number, segment, stamp);
+    this.#record(['blocks', path, number, segment.runs((block) => changed.has(block))]);
+  }
+
+  #remove(path: RawPath): void {
+    for (const child of this.#catalog.children(path)) this.#remove(child.path);
+    this.#catalog.removeEntry(path);
+    this.#record(['remove', path]);
+  }
+
+  #record(record: ListRecord): void {
+    this.hasChanges = true;
+    this.#catalog.run('INSERT INTO pending (record) VALUES (?)', JSON.stringify(record));
+  }
+}
+
+/** While this digest stays, the catalog need not be asked about any entry but the directories. */
+function listingOf(entries: readonly SeenEntry[]): string {
+  const lines = entries.map(({ path, status, firstName = '' }) =>
+    status.isDirectory() ? path : `${path}\0${contentStamp(status)} ${status.ctimeMs} ${firstName}`,
+  );
+  return hash('sha256', lines.join('\0'), 'base64');
+}
+
+/** Turns ranges of bytes into sorted ranges of whole blocks within a file, for each segment. */
+function bySegment(ranges: readonly ByteRange[], size: number): ReadonlyMap<number, readonly BlockRange[]> {
+  const segments = new Map<number, BlockRange[]>();
+  let next = 0;
+  for (const [startByte, endByte] of ranges.toSorted(([one], [other]) => one - other)) {
+    const end = Math.ceil(Math.min(endByte, size) / BLOCK_BYTES);
+    for (let first = Math.max(next, Math.floor(startByte / BLOCK_BYTES)); first < end; first = next) {
+      const number = Math.floor(first / SEGMENT_BLOCKS);
+      next = Math.min(end, (number + 1) * SEGMENT_BLOCKS);
+      if (!segments.has(number)) segments.set(number, []);
+      segments.get(number)?.push([first, next]);
+    }
+  }
+  return segments;
+}

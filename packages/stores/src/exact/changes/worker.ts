@@ -1,0 +1,32 @@
+// The process that cuts or applies the changes of a tree. It takes its orders on stdin, and answers on stdout.
+import { mkdirSync } from 'node:fs';
+import { constants, setPriority } from 'node:os';
+import { text } from 'node:stream/consumers';
+import { messageOf } from '@idunn/kernel/trees';
+import { apply } from './apply.ts';
+import { Catalog } from './catalog.ts';
+import { cut } from './cut.ts';
+import type { AppliedChanges, CutChanges, WorkerOrders } from './orders.ts';
+
+const orders = JSON.parse(await text(process.stdin)) as WorkerOrders & { readonly caller: number };
+
+/** Exits once the caller has died, because its successor may change the tree. */
+function onWork(): void {
+  if (process.ppid !== orders.caller) process.exit(1);
+}
+
+async function runOrders(): Promise<CutChanges | AppliedChanges> {
+  if (orders.isBackground === true) setPriority(constants.priority.PRIORITY_LOW);
+  mkdirSync(orders.work, { recursive: true, mode: 0o700 });
+  using catalog = new Catalog(orders.work);
+  if (orders.kind === 'apply') return await apply(catalog, orders, onWork);
+  const answer = cut(catalog, orders, onWork);
+  const { user, system } = process.cpuUsage();
+  return { ...answer, cpuMs: (user + system) / 1_000 };
+}
+
+const answer = await runOrders().catch((error: unknown) => {
+  Catalog.dropIfDamaged(orders.work, error);
+  return { kind: 'failed', because: messageOf(error) };
+});
+process.stdout.write(`${JSON.stringify(answer)}\n`);
