@@ -82,6 +82,7 @@ const WIDE_SWEEPS = [
   ['codes/codes', 'explore/explore', 'explore/mutants', 'region/explore/explore', 'false-answers', 'misfortunes'],
   ['table', 'moves', 'kinds', 'proxied', 'restored', 'run-seeds', 'postgres-migrations'],
   ['overlap/handover', 'overlap/replicas', 'cluster/sweep', 'region-relations', 'region/group', 'region/server'],
+  ['region/sets'],
 ]
   .flat()
   .map((name) => `src/${name}`);

@@ -49,6 +49,10 @@ const service = z.object({
   copiedByKind: z.exactOptional(z.object({ databasesAgoMs: z.number(), filesAgoMs: z.number() })),
   storesInServer: z.exactOptional(z.enum(['all', 'some'])),
   possibleLoss: z.exactOptional(possibleLoss),
+  /** That server is this service of the region, whose copy has them. */
+  storeIn: z.exactOptional(z.string()),
+  /** The other services that share its machine, and move with it. */
+  movesWith: z.exactOptional(z.array(z.string())),
   firstCopy: z.object({ percent: maybeNumber }).nullable(),
   copyProblem: maybeText,
   copies: z.array(

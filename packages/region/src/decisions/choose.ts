@@ -5,16 +5,24 @@ import type { Claim } from '../model/claim.ts';
 import { sharesFormat } from '../model/member.ts';
 import type { SeenMember } from '../ports/roster.ts';
 import { FULLNESS_STEP, freeBytes, fullness, isAlive, placedOn, shareOf, usedShare } from './room.ts';
+import { needsOfSet, setOf } from './sets.ts';
 
 export { FRESH_BEAT_MS } from './room.ts';
 
-const othersThan = (claim: Claim, claims: readonly Claim[]): readonly Claim[] =>
-  claims.filter(({ service }) => service !== claim.service);
+/** The claims outside a service's set. A member is always judged for the whole set. */
+function othersThan(claim: Claim, claims: readonly Claim[]): readonly Claim[] {
+  const set = setOf(claim, claims).map(({ service }) => service);
+  return claims.filter(({ service }) => !set.includes(service));
+}
+
+/** The fraction of a member's memory that a service's set counts for. */
+export const shareOfSet = (claim: Claim, peer: SeenMember, claims: readonly Claim[]): number =>
+  setOf(claim, claims).reduce((sum, one) => sum + shareOf(one, peer), 0);
 
 /** Why a member may not take a service, as the rest of a sentence that begins with its name; `null` when it may. */
 export function whyIneligible(claim: Claim, peer: SeenMember, claims: readonly Claim[]): string | null {
   const { member, beat } = peer;
-  const { needs } = claim;
+  const needs = needsOfSet(claim, claims);
   if (member.name === claim.home?.member) return 'already runs it';
   if (member.wanted !== 'active') return member.wanted === 'left' ? 'has left' : 'is drained';
   if (beat === null || !isAlive(peer)) return peer.ended === true ? 'has ended' : 'is silent';
@@ -35,7 +43,10 @@ export const hasGroup = (claim: Claim, name: string, claims: readonly Claim[]): 
 
 /** How full a member would be once the service has come to it. */
 const fullnessWith = (claim: Claim, peer: SeenMember, claims: readonly Claim[]): number =>
-  fullness(peer, [...othersThan(claim, claims), { ...claim, next: peer.member.name, wanted: 'running' }]);
+  fullness(peer, [
+    ...othersThan(claim, claims),
+    ...setOf(claim, claims).map((one) => ({ ...one, next: peer.member.name, wanted: 'running' as const })),
+  ]);
 
 /** The members that may take a service, best first. Its current home is never included. */
 export function choose(claim: Claim, peers: readonly SeenMember[], claims: readonly Claim[]): readonly string[] {
@@ -47,7 +58,7 @@ export function choose(claim: Claim, peers: readonly SeenMember[], claims: reado
         name: peer.member.name,
         group: Number(hasGroup(claim, peer.member.name, claims)),
         full: Math.floor(fullnessWith(claim, peer, claims) / FULLNESS_STEP),
-        used: usedShare(peer, others) + shareOf(claim, peer),
+        used: usedShare(peer, others) + shareOfSet(claim, peer, claims),
         lot: digestBytes(`${claim.service}\n${peer.member.name}`),
       }))
       // Prefer a member without a service of the same group, then the emptier one. A hash breaks ties.

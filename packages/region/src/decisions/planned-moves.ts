@@ -1,9 +1,11 @@
 import type { Claim } from '../model/claim.ts';
+import { isSameRun } from '../model/field-schemas.ts';
 import type { RegionMember } from '../model/member.ts';
 import type { PlannedMove } from '../ports/region.ts';
 import type { SeenMember } from '../ports/roster.ts';
-import { choose, hasGroup } from './choose.ts';
-import { FULLNESS_STEP, fullness, isActive, shareOf, usedShare } from './room.ts';
+import { choose, hasGroup, shareOfSet } from './choose.ts';
+import { FULLNESS_STEP, fullness, isActive, usedShare } from './room.ts';
+import { isHeld, leaderOf, matesOf, setOf } from './sets.ts';
 
 /** `rebalance = "auto"` moves services while two machines differ by more than this fraction of their memory. */
 export const AUTO_REBALANCE_GAP = 0.25;
@@ -16,8 +18,11 @@ export const wishFor = ({ service, stamp, home }: Claim, peers: readonly SeenMem
     .find(({ member }) => member.name === home?.member)
     ?.member.moves.find((wish) => wish.service === service && wish.stamp === stamp);
 
-const withNextHome = (claims: readonly Claim[], service: string, next: string | null): readonly Claim[] =>
-  claims.map((claim) => (claim.service === service ? { ...claim, next } : claim));
+/** The claims once a service and the others of its set are bound for `next`. */
+function withNextHome(claims: readonly Claim[], moved: Claim, next: string | null): readonly Claim[] {
+  const set = setOf(moved, claims).map(({ service }) => service);
+  return claims.map((claim) => (set.includes(claim.service) ? { ...claim, next } : claim));
+}
 
 /** Where the services of a member would go, one after the other. */
 export function planDrain(
@@ -29,8 +34,10 @@ export function planDrain(
   return claims
     .filter(({ home, wanted }) => home?.member === from && wanted !== 'removed')
     .map((claim) => {
-      const to = claim.wanted === 'held' ? null : (claim.next ?? choose(claim, peers, planned)[0] ?? null);
-      planned = withNextHome(planned, claim.service, to);
+      const leader = leaderOf(claim, planned);
+      const gone = leader.home?.member === from ? undefined : leader.home?.member;
+      const to = isHeld(claim, claims) ? null : (gone ?? leader.next ?? choose(leader, peers, planned)[0] ?? null);
+      planned = withNextHome(planned, claim, to);
       return { service: claim.service, stamp: claim.stamp, from, to };
     });
 }
@@ -43,31 +50,40 @@ export function planRebalance(peers: readonly SeenMember[], claims: readonly Cla
   const moves: PlannedMove[] = [];
   let planned: readonly Claim[] = claims.map((claim) => ({
     ...claim,
-    next: claim.next ?? wishFor(claim, peers)?.to ?? null,
+    next: claim.next ?? wishFor(leaderOf(claim, claims), peers)?.to ?? null,
   }));
   // A service that was given a `next` is not moved again, so this loop terminates.
-  for (let move = bestMove(peers, planned, gap); move !== undefined; move = bestMove(peers, planned, gap)) {
-    moves.push(move);
-    planned = withNextHome(planned, move.service, move.to);
+  for (let best = bestMove(peers, planned, gap); best !== undefined; best = bestMove(peers, planned, gap)) {
+    const { claim, from, to } = best;
+    moves.push(...setOf(claim, planned).map(({ service, stamp }) => ({ service, stamp, from, to })));
+    planned = withNextHome(planned, claim, to);
   }
   return moves;
 }
 
-function bestMove(peers: readonly SeenMember[], claims: readonly Claim[], gap: number): PlannedMove | undefined {
+/** `claim` is a service that is alone, or leads its set. */
+function bestMove(
+  peers: readonly SeenMember[],
+  claims: readonly Claim[],
+  gap: number,
+): { readonly claim: Claim; readonly from: string; readonly to: string } | undefined {
   const active = peers.filter((peer) => isActive(peer) && peer.beat?.offer.updating === false);
   const usageByMember = new Map(active.map((peer) => [peer.member.name, { peer, share: usedShare(peer, claims) }]));
   const options = claims.flatMap((claim) => {
     const from = usageByMember.get(claim.home?.member ?? '');
     if (from === undefined || claim.wanted !== 'running' || !claim.settled || claim.next !== null) return [];
+    const isGathered = matesOf(claim, claims).every(({ home, settled }) => settled && isSameRun(home, claim.home));
+    if (leaderOf(claim, claims) !== claim || !isGathered || isHeld(claim, claims)) return [];
+    const shareOn = (peer: SeenMember): number => shareOfSet(claim, peer, claims);
     return choose(claim, active, claims).flatMap((name) => {
       const to = usageByMember.get(name);
       if (to === undefined || from.share - to.share <= gap || hasGroup(claim, name, claims)) return [];
       if (fullness(to.peer, claims) - fullness(from.peer, claims) >= FULLNESS_STEP) return [];
       // The gain is how far the higher of the two members' used shares would fall.
-      const gain = from.share - Math.max(from.share - shareOf(claim, from.peer), to.share + shareOf(claim, to.peer));
+      const gain = from.share - Math.max(from.share - shareOn(from.peer), to.share + shareOn(to.peer));
       // A move interrupts the service, so it must do more than swap the roles of two nearly equal machines.
-      if (gain < shareOf(claim, from.peer) / 2) return [];
-      const move = { service: claim.service, stamp: claim.stamp, from: from.peer.member.name, to: name };
+      if (gain < shareOn(from.peer) / 2) return [];
+      const move = { claim, from: from.peer.member.name, to: name };
       return [{ move, fullness: from.share, gain }];
     });
   });

@@ -4,6 +4,7 @@ import type { Claim } from '../model/claim.ts';
 import type { SeenMember } from '../ports/roster.ts';
 import { planDrain } from './planned-moves.ts';
 import { freeBytes, hasMeasuredRoom, headroomBytes, isActive, isAlive, placedOn } from './room.ts';
+import { needsOfSet } from './sets.ts';
 
 /**
  * A spare machine gets `drain` first, and `shrink` once it is empty. `keep` cancels the drain if it is needed again.
@@ -47,7 +48,7 @@ export function scaleStep(
       claim.wanted === 'running' &&
       claim.next === null &&
       !active.some((peer) => peer.member.name === claim.home?.member) &&
-      !active.some((peer) => freeBytes(peer, claims) >= claim.needs.memoryBytes),
+      !active.some((peer) => freeBytes(peer, claims) >= needsOfSet(claim, claims).memoryBytes),
   );
   const isShort = living.length < least || lacksRoom || (headroomBytes(peers, claims, least) ?? -1) < 0;
 

@@ -8,6 +8,7 @@ import { choose, whyNowhere } from './choose.ts';
 import { wishFor } from './planned-moves.ts';
 import { possibleLossOf } from './possible-loss.ts';
 import { FRESH_BEAT_MS, freeBytes, isAlive } from './room.ts';
+import { isHeld, leaderOf, matesOf, setOf, whyHeld } from './sets.ts';
 import { endOf, type KnownEnd } from './silence.ts';
 
 export interface ViewFacts {
@@ -70,7 +71,8 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
       ? null
       : [...facts.routerStamps].filter(([, stamps]) => (stamps?.[service] ?? 0) < stamp).map(([name]) => name);
 
-  const requested = wishFor(claim, facts.peers)?.to ?? null;
+  const [leader, mates] = [leaderOf(claim, facts.claims), matesOf(claim, facts.claims)];
+  const requested = wishFor(leader, facts.peers)?.to ?? null;
   // Both times come from the home's clock, so clock skew has no effect.
   const agoMs = (atMs: number): number => Math.max(0, Math.round((beat?.atMs ?? 0) - atMs + (home?.silentMs ?? 0)));
   const untilMs = sending?.untilMs ?? null;
@@ -85,10 +87,12 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
     wanted: claim.wanted,
     state,
     settled: claim.settled,
-    stays: whyItStays(claim, state, home, facts),
+    ...(mates.length > 0 && { movesWith: mates.map((mate) => mate.service) }),
+    stays: whyItStays(leader, state, home, facts),
     copiedAgoMs: untilMs === null ? null : agoMs(untilMs),
     ...(untilMs !== null && storesInServer !== 'all' && { copyOverdueMs: agoMs(sending?.dueMs ?? untilMs) }),
     ...(storesInServer !== null && { storesInServer }),
+    ...(claim.needs.storeIn !== undefined && { storeIn: claim.needs.storeIn }),
     ...(sending?.byKind && {
       copiedByKind: {
         databasesAgoMs: agoMs(sending.byKind.databasesUntilMs),
@@ -121,6 +125,7 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
     moved:
       (state === 'serving' || state === 'down') &&
       claim.settled &&
+      mates.every((mate) => mate.settled && mate.home?.member === claim.home?.member) &&
       sending?.whole !== false &&
       routersBehind?.length === 0,
   };
@@ -140,9 +145,12 @@ function homelessState(claim: Claim, { peers, claims, ends, unread }: ViewFacts)
   const hasNoHome = home === null || Boolean(endOf(ends, home.member, home.run)?.record.ended);
   // A member that has rebooted takes its own claims back.
   const isBack = peers.some((peer) => peer.member.name === (home?.member ?? claim.source?.from) && isAlive(peer));
-  const isUnplaced =
-    hasNoHome && !isBack && unread.size === 0 && whyNowhere({ ...claim, avoid: [] }, null, peers, claims) !== null;
-  if (claim.wanted !== 'held' && isUnplaced) return 'unplaced';
+  const leader = leaderOf(claim, claims);
+  const isLeaderPlaced = leader.home !== null && leader.home.member !== home?.member;
+  const hasNoTaker = (): boolean =>
+    !isLeaderPlaced && whyNowhere({ ...leader, avoid: [] }, null, peers, claims) !== null;
+  const isUnplaced = hasNoHome && !isBack && unread.size === 0 && hasNoTaker();
+  if (!isHeld(claim, claims) && isUnplaced) return 'unplaced';
   return home === null ? 'open' : 'unknown';
 }
 
@@ -156,15 +164,18 @@ function whyItStays(
   if (state === 'unplaced') return whyNowhere(claim, null, peers, claims);
   const wish = wishFor(claim, peers);
   if (home === undefined || (wish === undefined && home.member.wanted !== 'draining')) return null;
-  if (claim.wanted === 'held') return 'it is on hold';
+  if (claim.home?.member !== home.member.name) return null;
+  const held = whyHeld(claim, claims);
+  if (held !== null) return held;
   if (!isAlive(home) && home.ended !== true) return `${home.member.name} does not answer`;
   if (home.beat?.offer.updating === true) return `${home.member.name} is being updated`;
   if (claim.next === null) return whyNowhere(claim, wish?.to ?? null, peers, claims);
 
   const problems = (wish?.to ? [wish.to] : choose(claim, peers, claims)).map((name) => {
     const copies = peers.find(({ member }) => member.name === name)?.beat?.copies;
-    const copy = copies?.find(({ service }) => service === claim.service);
-    return copy?.state === 'unable' ? `${name} cannot prepare it: ${copy.problem}` : null;
+    const set = setOf(claim, claims).map(({ service }) => service);
+    const copy = copies?.find(({ service, state: its }) => set.includes(service) && its === 'unable');
+    return copy ? `${name} cannot prepare ${set.length > 1 ? copy.service : 'it'}: ${copy.problem}` : null;
   });
   return problems.includes(null) ? null : problems.join('; ') || null;
 }

@@ -36,6 +36,13 @@ export const needsSchema = z.strictObject({
   hasServer: z.literal(true).exactOptional(),
   /** Format 3. The database server has the only store, and the operator lets its fence replace the end proof (R2). */
   failsOverOnSilence: z.literal(true).exactOptional(),
+  /**
+   * Format 4. What the service uses on its own machine: other services, or something that several share, such as
+   * `network:NAME`. All that these names connect is one set, which moves as one.
+   */
+  beside: z.array(nameSchema).max(64).readonly().exactOptional(),
+  /** Format 4. The one of those services that is the database server of `hasServer`. Its copy has that store. */
+  storeIn: nameSchema.exactOptional(),
 });
 export type Needs = z.infer<typeof needsSchema>;
 

@@ -78,6 +78,8 @@ export interface RegionServiceView {
    */
   readonly state: Hosted['state'] | 'open' | 'unplaced' | 'unknown';
   readonly settled: boolean;
+  /** The other services that share its machine, and move with it. */
+  readonly movesWith?: readonly string[];
   /** Why a requested move has no destination, or else `null`. */
   readonly stays: string | null;
   /** The age of the oldest store in the bucket's copy. `null` if the home has reported no copy. */
@@ -90,6 +92,8 @@ export interface RegionServiceView {
   readonly storesInServer?: 'all' | 'some';
   /** Absent if the service keeps no data on its machine. */
   readonly possibleLoss?: FailoverLoss;
+  /** That server is this service of the region, whose copy has them. */
+  readonly storeIn?: string;
   /** A full copy is under way. */
   readonly firstCopy: { readonly percent: number | null } | null;
   readonly copyProblem: string | null;

@@ -127,4 +127,6 @@ export const needsOf = (
   group: region?.group ?? null,
   ...(traitsOf(state).hasServer && { hasServer: true }),
   ...(region?.failsOverOnSilence && { failsOverOnSilence: true }),
+  ...(region?.beside && { beside: region.beside }),
+  ...(region?.storeIn && { storeIn: region.storeIn }),
 });

@@ -98,4 +98,8 @@ export const region = z.object({
   filesEveryMs: z.number().nullable(),
   /** Another machine takes the service when its home is silent. The fence in its database replaces the end proof. */
   failsOverOnSilence: z.exactOptional(z.literal(true)),
+  /** What it uses on its own machine, and so moves with: services, or something shared such as `network:NAME`. */
+  beside: z.exactOptional(z.array(z.string())),
+  /** The one of those services that is the server of its store. */
+  storeIn: z.exactOptional(z.string()),
 });

@@ -46,7 +46,7 @@ export async function startDaemon(
   const life = new DaemonLife(machine);
   const authority = new FakeAuthority(life);
   const store = machine.disk.store.open();
-  const needs: Needs = {
+  const needsOf = (service: string): Needs => ({
     memoryBytes: GIGABYTE,
     interpreters: [],
     users: [],
@@ -54,7 +54,9 @@ export async function startDaemon(
     group: null,
     ...(scenario.server !== undefined && { hasServer: true }),
     ...(scenario.server === 'silence' && { failsOverOnSilence: true }),
-  };
+    ...(scenario.beside?.[service] && { beside: scenario.beside[service] }),
+    ...(scenario.storeIn?.[service] && { hasServer: true, storeIn: scenario.storeIn[service] }),
+  });
   const ports: RegionPorts = {
     clock: machine.clock(),
     timers: life.timers,
@@ -64,7 +66,7 @@ export async function startDaemon(
     copies: scenario.server === undefined ? fakeCopies(life) : noCopies(life),
     restrictions: authority.restrictions,
     services: authority.services,
-    packages: fakePackages(life, needs),
+    packages: fakePackages(life, needsOf),
     traffic: fakeTraffic(life),
     machine: {
       offer: () => Promise.resolve({ memoryBytes: 8 * GIGABYTE, reservedBytes: 0, ownServices: 0, lacks: [] }),

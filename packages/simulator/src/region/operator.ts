@@ -2,7 +2,7 @@ import { digestJson } from '@idunn/kernel';
 import type { SimulatedDaemon } from './daemon.ts';
 import type { RegionMachines } from './machines.ts';
 import { SECRET } from './ports/secrets.ts';
-import type { OperatorCommand } from './scenario.ts';
+import type { OperatorCommand, RegionScenario } from './scenario.ts';
 import type { SimulatedMachine } from './world/machine.ts';
 import type { RegionWorld } from './world/world.ts';
 
@@ -17,9 +17,11 @@ export class Operator {
   readonly #machines: RegionMachines;
   readonly #offSinceMs = new Map<SimulatedMachine, number>();
   readonly #declared = new Set<string>();
+  readonly #beside: NonNullable<RegionScenario['beside']>;
   #releases = 0;
 
-  constructor(world: RegionWorld, machines: RegionMachines) {
+  constructor(world: RegionWorld, machines: RegionMachines, beside: RegionScenario['beside'] = {}) {
+    this.#beside = beside;
     this.#world = world;
     this.#machines = machines;
   }
@@ -109,7 +111,7 @@ export class Operator {
     for (const service of services) {
       const claim = store.claims.get(service);
       const isUnclaimed = claim === undefined || claim.wanted === 'removed';
-      const home = isUnclaimed ? machines.find(({ isOn }) => isOn) : this.homeOf(service);
+      const home = isUnclaimed ? (this.#homeOfSet(service) ?? machines.find(({ isOn }) => isOn)) : this.homeOf(service);
       if (home === undefined) continue;
       if (isUnclaimed || claim.wanted === 'down') this.give('deploy', service, home);
       // The region uses no power switch for a service that is down, so the operator must declare its home off.
@@ -120,6 +122,19 @@ export class Operator {
         store.uploads(service, claim?.stamp ?? 0).length > 0;
       if (claim?.wanted === 'held' || claim?.pinned === null || !hasCopy) this.#machines.turnOn(home);
     }
+  }
+
+  /** Where a service must be deployed, because a service that it is tied to runs there. */
+  #homeOfSet(service: string): SimulatedMachine | undefined {
+    const names = (one: string): readonly string[] => [one, ...(this.#beside[one] ?? [])];
+    const tied = [...this.#world.store.claims.keys()].filter((one) =>
+      names(one).some((name) => names(service).includes(name)),
+    );
+    const [home, ...others] = tied.flatMap((one) => this.homeOf(one) ?? []);
+    // The deployment is refused until they are on one machine.
+    if (others.some((other) => other !== home))
+      for (const one of tied) void this.#anywhere()?.region.move(one, home?.name ?? null);
+    return home;
   }
 
   async #command(service: string, machine: SimulatedMachine): Promise<void> {

@@ -1,5 +1,6 @@
 import { type Counts, check, countsOf } from './checkers/check.ts';
 import { amiss } from './checkers/outcome.ts';
+import { apart } from './checkers/sets.ts';
 import type { RegionViolation } from './checkers/violation.ts';
 import type { Tampering } from './daemon.ts';
 import { RegionMachines } from './machines.ts';
@@ -63,8 +64,9 @@ class RegionRun {
     this.#services = Object.keys(scenario.services);
     this.world = new RegionWorld(scenario.seed, scenario.members, this.#calm(), trace);
     if (scenario.server !== undefined) this.world.server = new SimulatedServer(this.world.ledger);
+    this.world.storeIn = new Map(Object.entries(scenario.storeIn ?? {}));
     this.#machines = new RegionMachines(this.world, scenario, tampering);
-    this.#operator = new Operator(this.world, this.#machines);
+    this.#operator = new Operator(this.world, this.#machines, scenario.beside);
   }
 
   /** Returns what was still wrong when the time ran out. */
@@ -134,7 +136,8 @@ class RegionRun {
       const untilMs = time.nowMs + TIDY_EVERY_MS;
       await time.run(() => false, untilMs);
       if (time.nowMs < untilMs) return [{ of: 'fault', atMs: time.nowMs, detail: 'the engines do not come to rest' }];
-      const left = [...this.#services.flatMap((service) => [...amiss(this.world, service)]), ...more()];
+      const amissNow = this.#services.flatMap((service) => [...amiss(this.world, service)]);
+      const left = [...amissNow, ...apart(this.world, this.#scenario), ...more()];
       if (left.length === 0 ? time.nowMs > quietMs : time.nowMs >= limitMs) return left;
     }
   }

@@ -78,6 +78,10 @@ export interface RegionScenario {
   readonly group?: GroupScenario;
   /** Every service has its only store in PostgreSQL, and fails over after an end proof or on silence. */
   readonly server?: 'proof' | 'silence';
+  /** By service, what it uses on its own machine. */
+  readonly beside?: Readonly<Record<string, readonly string[]>>;
+  /** By service, the one of those whose data has the service's schema. */
+  readonly storeIn?: Readonly<Record<string, string>>;
   readonly weather: Weather;
   readonly happenings: readonly RegionHappening[];
   readonly strikes: readonly RegionStrike[];

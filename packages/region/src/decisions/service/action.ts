@@ -12,8 +12,12 @@ export type ServiceAction =
   | { readonly kind: 'write-claim'; readonly claim: Claim }
   | { readonly kind: 'record'; readonly tenure: Tenure }
   | { readonly kind: 'store-package'; readonly sealed: SealedRef }
-  /** Installs the package, and does every step before a start that needs no data. */
-  | { readonly kind: 'prepare'; readonly release: Digest }
+  /** Installs the packages of `servers`, then its own, and does every step before a start that needs no data. */
+  | {
+      readonly kind: 'prepare';
+      readonly release: Digest;
+      readonly servers?: readonly Pick<Claim, 'service' | 'release'>[];
+    }
   /** Reads the newest copy under `stamp`. With `own`, also checks whether the local data is at least as new. */
   | { readonly kind: 'survey'; readonly stamp: number; readonly own: boolean; readonly isLast: boolean }
   | { readonly kind: 'write-mark'; readonly mark: Mark }
@@ -29,6 +33,8 @@ export type ServiceAction =
     }
   /** Uploads the data. With `after`, the bucket needs it only up to the end of the migration to that release. */
   | { readonly kind: 'flush'; readonly after?: Digest }
+  /** Uploads the data of the server to which `release` has written. */
+  | { readonly kind: 'flush-server'; readonly release: Digest; readonly server: string }
   | { readonly kind: 'leave' }
   | { readonly kind: 'finish'; readonly mark: Mark }
   | { readonly kind: 'halt' }

@@ -8,10 +8,10 @@ import { changed, IDLE, record, type ServiceAction, type ServiceDecision } from 
 import { failuresOf, known, peerOf, type ServiceEvidence } from './evidence.ts';
 import { dataUntilMs } from './jobs.ts';
 import { isLive } from './may-run.ts';
+import { awaitedServers, followsTo, INSTALL_ATTEMPTS, isOverdue, isStranded, ledBy, prepare } from './together.ts';
 
 /** After this many takes without an admission, the service stays where it is and needs an operator. */
 export const TAKES_LIMIT = 3;
-const INSTALL_ATTEMPTS = 3;
 
 const LEAST_START_MS = 15_000;
 const UNKNOWN_START_MS = 60_000;
@@ -48,7 +48,7 @@ export function decideInstalling(e: ServiceEvidence, claim: Claim): ServiceDecis
     return record(tenure, { phase: 'releasing', claim: openClaim });
   }
 
-  if (source.from !== e.me.member && e.memory.prepared !== release) return { kind: 'prepare', release };
+  if (source.from !== e.me.member && e.memory.prepared !== release) return prepare(e, claim);
   const { copy, marker, how } = source;
   // The copy may be from before a migration. Stop the service first, so that neither that migration nor its build
   // continues on the copy.
@@ -66,7 +66,10 @@ export function decideArriving(e: ServiceEvidence, tenure: Tenure, claim: Claim)
   if (e.memory.done.arrived === true) return record(tenure, { phase: 'serving', claim, ran: true });
   const untried = releasesFor(e, claim).find((release) => !e.memory.tried.includes(release));
   if (untried === undefined || claim.wanted !== 'running') return record(tenure, { phase: 'serving', claim });
-  return sendIfNeeded(e, claim) ?? arrive(e, claim, untried);
+  if (awaitedServers(e, claim).length === 0) return sendIfNeeded(e, claim) ?? arrive(e, claim, untried);
+  // A long wait goes on in the `serving` phase, in which the service can go back, and an operator can act on it.
+  const isLong = isOverdue(e) || isStranded(e, claim);
+  return sendIfNeeded(e, claim) ?? (isLong ? record(tenure, { phase: 'serving', claim }) : IDLE);
 }
 
 /** The releases to try. The one that may have written the data last comes first, so that code and schema match. */
@@ -97,16 +100,25 @@ export function sendIfNeeded(e: ServiceEvidence, { stamp, source, release }: Cla
   return { kind: 'send', stamp, source: source?.copy ?? null, release };
 }
 
-/** The member that gets a service that cannot start here: the home that released it, or else the best member. */
+/**
+ * The member that gets a service that cannot start here: the home that released it, or else the best member. In a set,
+ * the leader chooses for all.
+ */
 export function successorOf(e: ServiceEvidence, claim: Claim): string | null {
   const { source } = claim;
+  const leader = ledBy(e, claim);
+  if (leader !== null) return followsTo(e, claim, leader);
   if (source === null || source.how === 'rebooted' || claim.attempts >= TAKES_LIMIT) return null;
   if (!e.isBucketQuick) return null;
-  const former = peerOf(e, source.from);
-  const isAvailable = former !== undefined && former.member.wanted !== 'left' && former.silentMs < FRESH_BEAT_MS;
-  const mayReturn = isAvailable && source.from !== e.me.member && !claim.avoid.includes(source.from);
-  if (source.how === 'released' && mayReturn) return source.from;
+  if (source.how === 'released' && mayReturn(e, claim, source.from)) return source.from;
   return choose(claim, e.peers, e.claims)[0] ?? null;
+}
+
+/** Whether a service may go back to a former home. It may even if that member is being drained. */
+export function mayReturn(e: ServiceEvidence, claim: Claim, name: string): boolean {
+  const former = peerOf(e, name);
+  const isAvailable = former !== undefined && former.member.wanted !== 'left' && former.silentMs < FRESH_BEAT_MS;
+  return isAvailable && name !== e.me.member && !claim.avoid.includes(name);
 }
 
 /** Releases the claim of a service that has left the region. The claim gets no source, so no member takes it. */

@@ -6,6 +6,7 @@ import type { Tenure } from '../../model/tenure.ts';
 import type { Following, Mark, OwnSending } from '../../ports/copies.ts';
 import type { EndProof, SeenMember } from '../../ports/roster.ts';
 import type { LocalService } from '../../ports/services.ts';
+import { setOf } from '../sets.ts';
 import type { ActionKind } from './action.ts';
 import type { ServiceMemory } from './memory.ts';
 
@@ -31,6 +32,10 @@ export interface ServiceEvidence {
   readonly peers: readonly SeenMember[];
   /** The claims of all services. */
   readonly claims: readonly Claim[];
+  /** The daemon has just started, and may not have read the claims that tie this service to others. */
+  readonly isSetUnknown?: boolean;
+  /** The evidence for each other service of its set, without their own `mates`. */
+  readonly mates?: readonly ServiceEvidence[];
 
   readonly tenure: Tenure | null;
   readonly local: Evidence<LocalService>;
@@ -55,5 +60,9 @@ export const peerOf = (e: Pick<ServiceEvidence, 'peers'>, name: string | null): 
 /** What a member last reported about its copy of a claim's service. */
 export const copyOn = (e: ServiceEvidence, name: string | null, claim: Claim): FollowedCopy | undefined =>
   peerOf(e, name)?.beat?.copies.find(({ service }) => service === claim.service);
+
+/** Whether a member reports that it cannot prepare the service, or another one of its set. */
+export const isUnable = (e: ServiceEvidence, name: string, claim: Claim): boolean =>
+  setOf(claim, e.claims).some((one) => copyOn(e, name, one)?.state === 'unable');
 
 export const failuresOf = (e: ServiceEvidence, kind: ActionKind): number => e.memory.failed[kind]?.count ?? 0;

@@ -2,7 +2,8 @@ import type { Claim } from '../../model/claim.ts';
 import type { FollowPace } from '../../ports/copies.ts';
 import { choose } from '../choose.ts';
 import { IDLE, type ServiceDecision } from './action.ts';
-import { copyOn, failuresOf, type ServiceEvidence } from './evidence.ts';
+import { copyOn, failuresOf, isUnable, type ServiceEvidence } from './evidence.ts';
+import { isHere, ledBy, matesIn, prepare } from './together.ts';
 
 /**
  * Another member is the home. This member keeps a copy if it is `next`, or if it is chosen for one of the service's
@@ -20,7 +21,7 @@ export function decideFollowing(e: ServiceEvidence, claim: Claim): ServiceDecisi
   if (pace === null) return e.following === null ? IDLE : { kind: 'halt' };
   // The beat reports `unable` until the refused action has succeeded, so repeat it even if everything is in place.
   const isPrepared = e.memory.prepared === claim.release && failuresOf(e, 'prepare') === 0;
-  if (!isPrepared) return { kind: 'prepare', release: claim.release };
+  if (!isPrepared) return prepare(e, claim);
   const isFollowed = e.following?.stamp === claim.stamp && e.following.pace === pace;
   return isFollowed && failuresOf(e, 'follow') === 0 ? IDLE : { kind: 'follow', stamp: claim.stamp, pace };
 }
@@ -32,8 +33,12 @@ export function decideFollowing(e: ServiceEvidence, claim: Claim): ServiceDecisi
 export function paceOf(e: ServiceEvidence, claim: Claim): FollowPace | null {
   const me = e.me.member;
   if (claim.next === me) return 'close';
+  // The copies of a set lie on the members that have its leader, or a copy of that.
+  const leader = matesIn(e).find((mate) => mate.claim.service === ledBy(e, claim)?.service);
+  if (leader !== undefined) return isHere(e, leader.claim) || paceOf(leader.e, leader.claim) !== null ? 'warm' : null;
+
   const stateOn = (name: string): string | undefined => copyOn(e, name, claim)?.state;
-  const able = choose(claim, e.peers, e.claims).filter((name) => name === me || stateOn(name) !== 'unable');
+  const able = choose(claim, e.peers, e.claims).filter((name) => name === me || !isUnable(e, name, claim));
   const hasCopy = (name: string): boolean => (name === me ? e.following !== null : stateOn(name) !== undefined);
   const keepers = [...able.filter(hasCopy).sort(), ...able.filter((name) => !hasCopy(name))];
   return keepers.slice(0, claim.needs.warmCopies).includes(me) ? 'warm' : null;

@@ -41,6 +41,8 @@ export interface ServiceMemory {
   readonly prepared: Digest | null;
   /** The package whose stores are being sent. */
   readonly sent: Digest | null;
+  /** The package since whose admission the service's server was flushed. */
+  readonly flushedFor?: Digest;
   /** Packages whose program did not get ready under this stamp. */
   readonly tried: readonly Digest[];
   /** The packages in `tried` whose build is revoked. */
@@ -85,6 +87,8 @@ export function afterSuccess(before: ServiceMemory, action: ServiceAction, resul
       return installed === undefined ? memory : { ...did({ installed }), bytes: installed.bytes };
     case 'send':
       return { ...memory, sent: action.release };
+    case 'flush-server':
+      return { ...memory, flushedFor: action.release };
     case 'arrive': {
       const arrival = { startMs: arrived?.startMs ?? 0, bytes: memory.bytes };
       return { ...did({ arrived: true }), prepared: null, tried: [], arrival, arrivalMs };

@@ -3,8 +3,10 @@
 import type { Claim } from '../../model/claim.ts';
 import { isSameRun } from '../../model/field-schemas.ts';
 import { choose, FRESH_BEAT_MS } from '../choose.ts';
-import { avoiding } from './arriving.ts';
-import { copyOn, peerOf, type ServiceEvidence } from './evidence.ts';
+import { isHeld } from '../sets.ts';
+import { avoiding, mayReturn } from './arriving.ts';
+import { copyOn, isUnable, peerOf, type ServiceEvidence } from './evidence.ts';
+import { destinationOf, followsTo, isAtRest, isHere, isStuck, ledBy, type Mate, matesIn } from './together.ts';
 
 /** How many services leave one machine at a time. */
 export const DEPARTURES_AT_ONCE = 2;
@@ -15,9 +17,15 @@ export const SCANS_PER_COPY = 4;
 
 /** The change to `next` that a drain or a move needs. Returns `null` if `next` is already right. */
 export function nameNext(e: ServiceEvidence, claim: Claim): Partial<Claim> | null {
-  const candidates = candidatesFor(e, claim);
   const { next } = claim;
-  const able = candidates.filter((name) => copyOn(e, name, claim)?.state !== 'unable');
+  const leader = ledBy(e, claim);
+  if (leader !== null) {
+    const to = claim.wanted === 'held' ? null : destinationOf(e, leader);
+    return to === next ? null : { next: to };
+  }
+  const stuck = matesIn(e).find(isStuck);
+  const candidates = candidatesFor(e, claim, stuck);
+  const able = candidates.filter((name) => !isUnable(e, name, claim));
   if (next !== null && candidates.includes(next)) {
     // If no other candidate can prepare the service, `next` stays, so that it keeps trying and its failure is shown.
     if (able.includes(next) || able[0] === undefined) return null;
@@ -25,19 +33,44 @@ export function nameNext(e: ServiceEvidence, claim: Claim): Partial<Claim> | nul
   }
   const leaving = e.claims.filter((other) => other.next !== null && isSameRun(other.home, e.me)).length;
   const best = next === null && leaving >= DEPARTURES_AT_ONCE ? null : (able[0] ?? candidates[0] ?? null);
-  return best === next ? null : { next: best };
+  if (best === next) return null;
+  // A set that flees from this member must not come back to it, or it could move for ever.
+  return { next: best, ...(stuck && best !== null && { avoid: avoiding(claim, e.me.member) }) };
 }
 
-function candidatesFor(e: ServiceEvidence, claim: Claim): readonly string[] {
+/** `stuck` is a service of the set that cannot run here. The leader then goes to where that one is, or came from. */
+function candidatesFor(e: ServiceEvidence, claim: Claim, stuck: Mate | undefined): readonly string[] {
   const me = peerOf(e, e.me.member);
-  if (me === undefined || me.beat?.offer.updating === true || claim.wanted === 'held') return [];
+  if (me === undefined || me.beat?.offer.updating === true || isHeld(claim, e.claims)) return [];
   const move = me.member.moves.find(({ service, stamp }) => service === claim.service && stamp === claim.stamp);
+  if (move === undefined && stuck !== undefined) {
+    const { home, source } = stuck.claim;
+    const back = [home?.member ?? [], source?.from ?? []].flat().filter((name) => mayReturn(e, claim, name));
+    return [...back, ...choose(claim, e.peers, e.claims)];
+  }
   if (move === undefined && me.member.wanted === 'active') return [];
   const to = move?.to ?? null;
   if (to === null) return choose(claim, e.peers, e.claims);
   // An operator who names a machine may retry one that failed before.
   return choose({ ...claim, avoid: [] }, e.peers, e.claims).filter((name) => name === to);
 }
+
+/** Whether a service that is settled here should stop now, and go to `next`. */
+export function mayLeave(e: ServiceEvidence, claim: Claim): boolean {
+  const leader = ledBy(e, claim);
+  if (leader !== null) {
+    // While the leader is on its way, its clients are waiting already, so nothing is gained by a fresher copy.
+    const isUrgent = leader.home === null || !leader.settled;
+    const isDue = claim.next !== null && claim.next === followsTo(e, claim, leader);
+    return isDue && (isUrgent ? mayRelease(e) : isReadyToGo(e, claim));
+  }
+  const canFollow = (mate: Mate): boolean =>
+    isStuck(mate) || (isAtRest(mate) && mate.claim.next === claim.next && isReadyToGo(mate.e, mate.claim));
+  return isReadyToGo(e, claim) && matesIn(e).every((mate) => !isHere(e, mate.claim) || canFollow(mate));
+}
+
+const isReadyToGo = (e: ServiceEvidence, claim: Claim): boolean =>
+  isNextReady(e, claim) && isFlushShort(e) && mayRelease(e);
 
 export function isNextReady(e: ServiceEvidence, claim: Claim): boolean {
   const copy = copyOn(e, claim.next, claim);

@@ -6,7 +6,14 @@ import { FORMAT_2 } from '../../model/member.ts';
 import { type ActionKind, IDLE, type ServiceDecision, troubled, writeClaim } from './action.ts';
 import { known, type ServiceEvidence } from './evidence.ts';
 
-const UNPIN_ACTIONS: readonly ActionKind[] = ['store-package', 'write-mark', 'send', 'flush', 'write-claim'];
+const UNPIN_ACTIONS: readonly ActionKind[] = [
+  'store-package',
+  'write-mark',
+  'send',
+  'flush',
+  'flush-server',
+  'write-claim',
+];
 
 /** While its claim is pinned, the home neither starts a release nor gives the service away (R10). */
 export function decidePinned(e: ServiceEvidence, claim: Claim, wanted: Claim['wanted']): ServiceDecision {

@@ -123,7 +123,7 @@ function whyNotCopied(e: ServiceEvidence): string | null {
   if (liveTenure(e) === null) return null;
   const claim = known(e.claim);
   const isStaying = claim?.settled === true && claim.next === null;
-  const kinds: ActionKind[] = ['send', 'write-mark', 'store-package'];
+  const kinds: ActionKind[] = ['send', 'write-mark', 'store-package', 'flush-server'];
   // Report a failed flush only while the claim is pinned. Other flushes are not retried, so their incident would never
   // close.
   if (claim !== null && isPinned(claim)) kinds.push('flush');

@@ -1,11 +1,12 @@
 import { canonicalJson } from '@idunn/kernel';
 import { type Claim, isPinned } from '../../model/claim.ts';
 import type { Tenure } from '../../model/tenure.ts';
-import { IDLE, record, type ServiceAction, type ServiceDecision, writeClaim } from './action.ts';
+import { IDLE, record, type ServiceAction, type ServiceDecision, troubled, writeClaim } from './action.ts';
 import { arrive, giveUp, releasesFor, sendIfNeeded, successorOf, withRelease } from './arriving.ts';
 import { failuresOf, known, type ServiceEvidence } from './evidence.ts';
-import { isFlushShort, isNextReady, mayRelease, nameNext } from './next.ts';
+import { mayLeave, mayRelease, nameNext } from './next.ts';
 import { decidePinned, withSchemas } from './pinned.ts';
+import { awaitedServers, isStranded, ledBy, serverToFlush } from './together.ts';
 
 /**
  * Decides the next step of a service's home. The home keeps the bucket's copy, the mark beside its data and the claim
@@ -27,10 +28,10 @@ export function decideServing(e: ServiceEvidence, tenure: Tenure, claim: Claim):
   const correction = reconcile(e, claim, wanted);
   if (correction !== null) return correction;
 
+  if (e.isSetUnknown === true) return IDLE;
   const next = e.claim.kind === 'seen' ? nameNext(e, claim) : null;
   if (next !== null) return writeClaim(e, claim, next);
-  const mayLeave = isNextReady(e, claim) && isFlushShort(e) && mayRelease(e);
-  return mayLeave ? record(tenure, { phase: 'leaving', claim }) : IDLE;
+  return mayLeave(e, claim) ? record(tenure, { phase: 'leaving', claim }) : IDLE;
 }
 
 /** What the operator wants. This machine's records decide it once the service has run or been stopped here. */
@@ -55,8 +56,12 @@ export function wantedHere(e: ServiceEvidence, tenure: Tenure, claim: Claim): Cl
 /** The program did not become ready. Hand it to another member if one may take it, and otherwise retry forever. */
 function startAgain(e: ServiceEvidence, tenure: Tenure, claim: Claim): ServiceDecision {
   const failures = failuresOf(e, 'arrive');
-  const mayGiveWay = !claim.settled && failures > 0 && successorOf(e, claim) !== null;
-  if (mayGiveWay && mayRelease(e)) return record(tenure, { phase: 'leaving', claim });
+  const hasFailed = !claim.settled && (failures > 0 || isStranded(e, claim));
+  const mayGiveWay = (hasFailed || ledBy(e, claim) !== null) && successorOf(e, claim) !== null;
+  if (mayGiveWay && mayRelease(e) && e.isSetUnknown !== true) return record(tenure, { phase: 'leaving', claim });
+  const awaited = awaitedServers(e, claim);
+  if (awaited.length > 0)
+    return troubled('arrival-failed', `It starts once ${awaited.join(' and ')} can run on ${e.me.member} too.`);
   const releases = releasesFor(e, claim);
   return arrive(e, claim, releases[failures % releases.length] ?? claim.release);
 }
@@ -72,17 +77,26 @@ function reconcile(e: ServiceEvidence, claim: Claim, wanted: Claim['wanted']): S
   const isStored = stored !== null && stored.sealed.plan === sealed?.plan && stored.sealed.release === sealed.release;
   if (sealed !== null && !isStored && !e.resting.includes('store-package')) return { kind: 'store-package', sealed };
 
-  const isKnown = sealed === null || isStored;
-  const { release, needs } = isStored ? stored : claim;
+  const isNew = isStored && (stored.release !== claim.release || (claim.source === null && !claim.settled));
+  const server = isNew && e.memory.flushedFor !== stored.release ? serverToFlush(e, stored.needs) : null;
+  if (isNew && server !== null && !e.resting.includes('flush-server'))
+    return { kind: 'flush-server', release: stored.release, server };
+
+  // A failover can start the admitted release only once the bucket has its package, and what it wrote to its server.
+  const isCopied = isStored && server === null;
+  const isKnown = sealed === null || isCopied;
+  const { release, needs } = isCopied ? stored : claim;
   const mark = isKnown ? correctMark(e, claim.stamp, release) : null;
   if (mark !== null && !e.resting.includes('write-mark')) return mark;
 
   if (e.claim.kind !== 'seen') return IDLE;
   const { halfMigrated: _, ...mended } = claim;
-  const base = isStored ? mended : claim;
+  const base = isCopied ? mended : claim;
   const described = isKnown && e.tenure?.ran === true ? withSchemas(e, base, release) : base;
-  const isDescribed =
-    canonicalJson(described) === canonicalJson(claim) && needs.failsOverOnSilence === claim.needs.failsOverOnSilence;
+  // `announce` changes these needs ahead of a release, which may then fail.
+  const hasNeeds =
+    needs.failsOverOnSilence === claim.needs.failsOverOnSilence && needs.beside?.join() === claim.needs.beside?.join();
+  const isDescribed = canonicalJson(described) === canonicalJson(claim) && hasNeeds;
   if (claim.settled && claim.wanted === wanted && claim.release === release && isDescribed) {
     return isKnown && mark === null && e.mark.kind !== 'unknown' ? null : IDLE;
   }

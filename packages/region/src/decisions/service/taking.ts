@@ -5,11 +5,13 @@ import { type Copy, isSameRun, type Run } from '../../model/field-schemas.ts';
 import type { RestrictedStep } from '../../ports/restrictions.ts';
 import type { EndProof } from '../../ports/roster.ts';
 import { choose } from '../choose.ts';
+import { isHeld } from '../sets.ts';
 import { IDLE, type ServiceAction, type ServiceDecision, troubled, writeClaim } from './action.ts';
 import { copyOn, known, peerOf, type ServiceEvidence } from './evidence.ts';
 import { survivingJobs } from './jobs.ts';
 import { abandonPin, isAccountedFor } from './pinned.ts';
 import { wantedHere } from './serving.ts';
+import { ledBy, prepare } from './together.ts';
 
 /**
  * How long a released claim must have been open before its old home may take it back, and before any member may take
@@ -38,9 +40,10 @@ export const TAKE_SILENT_MS = 20_000;
 export function decideTaking(e: ServiceEvidence, claim: Claim): ServiceDecision | null {
   const { home } = claim;
   if (home?.member !== e.me.member && hasNamesake(e)) return null;
+  if (home?.member === e.me.member) return takeAfterReboot(e, claim, home);
+  if (e.isSetUnknown === true) return IDLE;
   if (home === null) return takeOpen(e, claim);
-  if (home.member === e.me.member) return takeAfterReboot(e, claim, home);
-  if (claim.wanted === 'held') return null;
+  if (ledBy(e, claim) === null ? isHeld(claim, e.claims) : claim.wanted === 'held') return null;
   if (e.proof !== null && isSameRun(e.proof.run, home)) return takeOver(e, claim, home, e.proof);
   return mayTakeFromSilent(e, claim) ? takeOver(e, claim, home, null) : null;
 }
@@ -79,6 +82,8 @@ function hasNamesake(e: ServiceEvidence): boolean {
 
 function takeOpen(e: ServiceEvidence, claim: Claim): ServiceDecision {
   const me = e.me.member;
+  const leader = ledBy(e, claim);
+  if (leader !== null) return isSameRun(leader.home, e.me) ? take(e, claim, {}) : IDLE;
   const isFormerHome = claim.source?.from === me;
   const mayTakeBack = isFormerHome && e.claimKnownForMs >= (claim.avoid.includes(me) ? TAKE_OPEN_MS : TAKE_BACK_MS);
   if (claim.next === me || mayTakeBack) return take(e, claim, {});
@@ -95,9 +100,12 @@ function takeOpen(e: ServiceEvidence, claim: Claim): ServiceDecision {
  */
 function takeOver(e: ServiceEvidence, claim: Claim, home: Run, proof: EndProof | null): ServiceDecision {
   const me = e.me.member;
-  const takers = possibleTakers(e, claim);
+  // Only the leader's new home takes the others of a set. It takes them even if it is full, since the leader waits.
+  const leader = ledBy(e, claim);
+  if (leader !== null && !isSameRun(leader.home, e.me)) return IDLE;
+  const takers = leader === null ? possibleTakers(e, claim) : [me];
   if (takers.length === 0) return unplaced(claim);
-  if (!takers.includes(me) || isFull(e)) return IDLE;
+  if (!takers.includes(me) || (leader === null && isFull(e))) return IDLE;
 
   const warm = takers.filter((name) => ['warm', 'ready'].includes(copyOn(e, name, claim)?.state ?? ''));
   const isFirst = warm.length > 0 ? warm.includes(me) : takers[0] === me;
@@ -182,8 +190,8 @@ function take(e: ServiceEvidence, claim: Claim, changes: Partial<Claim>): Servic
 }
 
 /** A machine prepares the release first, so that it claims only a service that it can start. */
-const prepareIfNeeded = (e: ServiceEvidence, { release }: Claim): ServiceAction | null =>
-  e.memory.prepared === release ? null : { kind: 'prepare', release };
+const prepareIfNeeded = (e: ServiceEvidence, claim: Claim): ServiceAction | null =>
+  e.memory.prepared === claim.release ? null : prepare(e, claim);
 
 /**
  * The members that may take the service, best first. If there are none, those on which the program once failed count

@@ -1,10 +1,11 @@
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { canonicalJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { hasLeft } from '../../decisions/membership.ts';
 import { writeClaim } from '../../decisions/service/action.ts';
 import { known, peerOf } from '../../decisions/service/evidence.ts';
 import { standingOf } from '../../decisions/service/may-run.ts';
+import { whyApart } from '../../decisions/service/together.ts';
 import { type Claim, isRemoved } from '../../model/claim.ts';
-import { isSameRun } from '../../model/field-schemas.ts';
+import { isSameRun, type Needs } from '../../model/field-schemas.ts';
 import type { SealedRef, StoredPackage } from '../../ports/services.ts';
 import type { ClaimsContext } from './context.ts';
 import { flush, heldClaim, mayPin } from './pin.ts';
@@ -31,6 +32,8 @@ export async function announce(
 
   const stored = await context.ports.packages.store(service, sealed);
   if (!stored.ok) return stored;
+  const apart = whyApart(state.evidence(), service, stored.value.needs, migrates);
+  if (apart !== null) return refused(apart);
   if (standingOf(state.evidence()).kind !== 'here') {
     const claimed = await claimFirst(context, state, service, stored.value, migrates, leastStamp);
     if (!claimed.ok) return claimed;
@@ -42,8 +45,8 @@ export async function announce(
   }
   const { stamp } = standing;
 
-  const withdrawn = await withdrawSilentFailover(context, state, service, stored.value);
-  if (!withdrawn.ok) return withdrawn;
+  const tightened = await tightenNeeds(context, state, service, stored.value);
+  if (!tightened.ok) return tightened;
 
   if (migrates) {
     // Leave the mark unchanged, because the data does not fit the new release yet. Flush now, so that fewer uploads
@@ -60,23 +63,30 @@ export async function announce(
 }
 
 /**
- * Removes `failsOverOnSilence` from the claim if the next release lacks it. The database alone does not fence such a
- * release, so it may write only once no member can take the service on silence (R2).
+ * Changes the claim's needs before the next release may write. The database alone does not fence a release that lacks
+ * `failsOverOnSilence`, so no member may take it on silence (R2). And a server that it begins to use must not move away.
  */
-async function withdrawSilentFailover(
+async function tightenNeeds(
   { ports }: ClaimsContext,
   state: ServiceState,
   service: string,
-  next: StoredPackage,
+  { needs: next }: StoredPackage,
 ): Promise<Outcome<unknown>> {
+  const tightened = ({ failsOverOnSilence, ...needs }: Needs): Needs => ({
+    ...needs,
+    ...(failsOverOnSilence && next.failsOverOnSilence && { failsOverOnSilence }),
+    ...(next.beside && { beside: [...new Set([...(needs.beside ?? []), ...next.beside])] }),
+  });
   const { claim: claimEvidence, tenure } = state.evidence();
-  const mayBeTaken = (known(claimEvidence) ?? tenure?.claim)?.needs.failsOverOnSilence === true;
-  if (!mayBeTaken || next.needs.failsOverOnSilence === true) return ok(null);
+  const present = (known(claimEvidence) ?? tenure?.claim)?.needs;
+  if (present === undefined || canonicalJson(tightened(present)) === canonicalJson(present)) return ok(null);
   const held = await heldClaim(state, service);
   if (!held.ok) return held;
   const { claim, version } = held.value;
-  const { failsOverOnSilence: _, ...needs } = claim.needs;
-  return state.act(writeClaim({ freshId: ports.ids.fresh('write') }, claim, { needs }), version);
+  return state.act(
+    writeClaim({ freshId: ports.ids.fresh('write') }, claim, { needs: tightened(claim.needs) }),
+    version,
+  );
 }
 
 /** Makes the first claim if there is none, or if the service was removed. The caller checks who holds it. */

@@ -1,4 +1,5 @@
 import type { Refusal } from '@idunn/kernel';
+import type { ServiceEvidence } from '../../decisions/service/evidence.ts';
 import type { Claim } from '../../model/claim.ts';
 import type { Run } from '../../model/field-schemas.ts';
 import type { MoveEvent } from '../../ports/claims.ts';
@@ -13,11 +14,21 @@ export interface ClaimsPorts extends Omit<RegionPorts, 'machine' | 'restrictions
   whyNot(step: RestrictedStep, service: string): Promise<Refusal | null>;
 }
 
+/** What the actors of one set may do with each other. */
+export interface SetMate {
+  evidence(): ServiceEvidence;
+  wake(): void;
+}
+
 export interface ClaimsContext {
   readonly ports: ClaimsPorts;
   readonly me: Run;
   isStopped(): boolean;
   claims(): readonly Claim[];
+  /** Whether this daemon has yet to read all claims for the first time. */
+  isReadingClaims(): boolean;
+  /** The actors of the other services of a claim's set. */
+  matesOf(claim: Claim): readonly SetMate[];
   /** Called when a new version of a claim was read. */
   claimChanged(): void;
   /** Called when the beat's report on a service may have changed. */

@@ -3,6 +3,7 @@ import { known } from '../../decisions/service/evidence.ts';
 import { standingOf } from '../../decisions/service/may-run.ts';
 import { isInCut } from '../../decisions/service/reading.ts';
 import { followedOf, hostedOf, troublesOf } from '../../decisions/service/report.ts';
+import { matesOf } from '../../decisions/sets.ts';
 import type { BeatReport } from '../../model/beat.ts';
 import type { Claim } from '../../model/claim.ts';
 import { KEYS } from '../../model/keys.ts';
@@ -16,6 +17,8 @@ import { ServiceActor } from './service-actor.ts';
 
 /** All claims are read this often, in case a hint was missed. */
 const REPAIR_MS = 600_000;
+/** A claim that cannot be read keeps the other services from moving for only this long after the first listing. */
+const FIRST_READ_MS = 15_000;
 
 /** The claims' engine of one member: one actor for each service that it knows. */
 export function createClaims(ports: ClaimsPorts, { member }: { readonly member: string }): Claims {
@@ -29,6 +32,7 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
   let life: 'new' | 'running' | 'stopped' = 'new';
   let claims: readonly Claim[] = [];
   let listedAtMs: number | null = null;
+  let firstReadEndsMs = Number.POSITIVE_INFINITY;
   let listing: Promise<boolean> | null = null;
   let reporting: (() => void) | null = null;
   let reported = '';
@@ -38,6 +42,12 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
     me,
     isStopped: () => life !== 'running',
     claims: () => claims,
+    isReadingClaims: () => clock.monotonicMs() < firstReadEndsMs,
+    matesOf: (claim) =>
+      matesOf(claim, claims).map(({ service }) => {
+        const actor = actorOf(service);
+        return { evidence: () => actor.state.ownEvidence(), wake: () => actor.wake() };
+      }),
     claimChanged() {
       claims = [...actors.values()].flatMap(({ state }) => known(state.view.claim) ?? []);
       roster.know(claims);
@@ -90,9 +100,15 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
     });
     // A claim that cannot be read now has an actor, which keeps retrying.
     listedAtMs = clock.monotonicMs();
+    firstReadEndsMs = Math.min(firstReadEndsMs, listedAtMs + FIRST_READ_MS);
     for (const service of waiting) context.standingChanged(service);
     waiting.clear();
-    return (await Promise.all(reads)).every(Boolean);
+    const areRead = (await Promise.all(reads)).every(Boolean);
+    if (areRead && context.isReadingClaims()) {
+      firstReadEndsMs = Number.NEGATIVE_INFINITY;
+      for (const actor of actors.values()) actor.wake();
+    }
+    return areRead;
   }
 
   function refresh(): Promise<boolean> {

@@ -26,7 +26,7 @@ export async function perform(
 ): Promise<Performed> {
   const { copies, services, packages } = ports;
   // Extra time for two copies of the files: a flush waits for the copy in progress, and then makes its own.
-  const filesMs = (): number => Math.round(2 * SCANS_PER_COPY * (copies.sending(service)?.scanMs ?? 0));
+  const filesMs = (of = service): number => Math.round(2 * SCANS_PER_COPY * (copies.sending(of)?.scanMs ?? 0));
   switch (action.kind) {
     case 'record': {
       const mutation = { key: tenureKey(service), expect: 'any', next: action.tenure } as const;
@@ -57,6 +57,8 @@ export async function perform(
       const flushed = after === undefined ? copies.flush(service, withinMs) : unpinning.flush(after, withinMs);
       return as(await flushed, (copy) => ({ copy }));
     }
+    case 'flush-server':
+      return done(await copies.flush(action.server, FLUSH_MS + filesMs(action.server)));
     case 'leave':
       return done(await services.leave(service));
     case 'finish':
@@ -72,7 +74,12 @@ export async function perform(
 
 type Of<K extends ServiceAction['kind']> = Extract<ServiceAction, { kind: K }>;
 
-async function prepare(ports: ClaimsPorts, service: string, { release }: Of<'prepare'>): Promise<Performed> {
+async function prepare(ports: ClaimsPorts, service: string, action: Of<'prepare'>): Promise<Performed> {
+  const { release, servers = [] } = action;
+  for (const server of servers) {
+    const placed = await ports.packages.install(server.service, server.release);
+    if (!placed.ok) return placed;
+  }
   const installed = await ports.packages.install(service, release);
   return installed.ok ? done(await ports.services.prepare(service, release)) : installed;
 }

@@ -4,6 +4,7 @@ import { sendIfNeeded, withRelease } from '../../decisions/service/arriving.ts';
 import { known } from '../../decisions/service/evidence.ts';
 import { standingOf } from '../../decisions/service/may-run.ts';
 import { mayUnpin, withSchemas } from '../../decisions/service/pinned.ts';
+import { serverToFlush } from '../../decisions/service/together.ts';
 import { type Claim, unpinned } from '../../model/claim.ts';
 import type { Copy } from '../../model/field-schemas.ts';
 import { FORMAT_2 } from '../../model/member.ts';
@@ -93,7 +94,13 @@ async function uploadDataAndRelease(
     if (!marked.ok) return marked;
   }
 
-  const matching = { ...withRelease(withSchemas(evidence, claim, release), release), needs };
+  const server = when === undefined ? null : serverToFlush(evidence, needs);
+  const flushed = server === null ? ok(null) : await state.act({ kind: 'flush-server', release, server }, null);
+  if (!flushed.ok) return flushed;
+
+  // Before a migration, the claim keeps the servers that `announce` has added for the next release.
+  const beside = when === undefined && claim.needs.beside && { beside: claim.needs.beside };
+  const matching = { ...withRelease(withSchemas(evidence, claim, release), release), needs: { ...needs, ...beside } };
   const copy = await flush(state, matching, when);
   return copy.ok ? ok({ claim: matching, copy: copy.value }) : copy;
 }

@@ -50,6 +50,13 @@ export class ServiceState {
   }
 
   evidence(): ServiceEvidence {
+    const claim = known(this.view.claim);
+    const mates = claim === null ? [] : this.#context.matesOf(claim).map((mate) => mate.evidence());
+    return { ...this.ownEvidence(), ...(mates.length > 0 && { mates }) };
+  }
+
+  /** The evidence without that of the other services of the set. */
+  ownEvidence(): ServiceEvidence {
     const { ports, me } = this.#context;
     const { roster, copies, clock } = ports;
     const home = known(this.view.claim)?.home ?? null;
@@ -67,6 +74,7 @@ export class ServiceState {
       heardStamp: this.heardStamp,
       peers: roster.peers(),
       claims: this.#context.claims(),
+      isSetUnknown: this.#context.isReadingClaims(),
       tenure: this.#tenure,
       local: this.#local,
       mark: this.#mark,

@@ -3,6 +3,7 @@ import { choose, whyNowhere } from '../../decisions/choose.ts';
 import { hasLeft, noSuchMember, withRaisedFloor, withWanted } from '../../decisions/membership.ts';
 import { type MoveWish, planDrain, planRebalance, wishFor } from '../../decisions/planned-moves.ts';
 import { isAlive } from '../../decisions/room.ts';
+import { leaderOf, whyHeld } from '../../decisions/sets.ts';
 import { unprovenRuns } from '../../decisions/silence.ts';
 import { KEYS } from '../../model/keys.ts';
 import { memberSchema, type RegionMember, regionSchema } from '../../model/member.ts';
@@ -101,21 +102,24 @@ export function regionCommands(parts: CommandParts): Commands {
     async move(service, to) {
       const peers = await readPeers();
       if (!peers.ok) return peers;
-      const claim = claims.all().find((candidate) => candidate.service === service && candidate.wanted !== 'removed');
-      if (claim === undefined) return refuse('service-unclaimed', `The region has no service ${service}.`);
+      const named = claims.all().find((candidate) => candidate.service === service && candidate.wanted !== 'removed');
+      if (named === undefined) return refuse('service-unclaimed', `The region has no service ${service}.`);
+      // Moving any service of a set moves its leader, and the others follow.
+      const claim = leaderOf(named, claims.all());
       if (to !== null && !peers.value.some(({ member }) => member.name === to)) return refused(noSuchMember(to));
 
       const home = peers.value.find(({ member }) => member.name === claim.home?.member);
       const cannot = (why: string): Outcome<never> => refuse('move-impossible', `${service} cannot move: ${why}.`);
-      if (claim.wanted === 'held') return cannot('it is on hold');
-      if (home === undefined) return cannot('it is moving already');
+      const held = whyHeld(claim, claims.all());
+      if (held !== null) return cannot(held);
+      if (home === undefined || named.home?.member !== home.member.name) return cannot('it is moving already');
       const from = home.member.name;
       // A move to the current home cancels the pending request to move.
       if (to === from && wishFor(claim, peers.value) !== undefined) {
         const withdrawn = await changeMember(parts, from, (member) =>
-          ok({ ...member, moves: member.moves.filter((wish) => wish.service !== service) }),
+          ok({ ...member, moves: member.moves.filter((wish) => wish.service !== claim.service) }),
         );
-        return withdrawn.ok ? ok({ service, stamp: claim.stamp, from, to }) : withdrawn;
+        return withdrawn.ok ? ok({ service, stamp: named.stamp, from, to }) : withdrawn;
       }
 
       if (!isAlive(home)) return cannot(`its machine ${from} is silent`);
@@ -124,8 +128,8 @@ export function regionCommands(parts: CommandParts): Commands {
       if (noDestination !== null) return cannot(noDestination);
 
       const best = to ?? claim.next ?? choose(claim, peers.value, claims.all())[0] ?? null;
-      const requested = await wishMoves(parts, from, [{ service, stamp: claim.stamp, to }]);
-      return requested.ok ? ok({ service, stamp: claim.stamp, from, to: best }) : requested;
+      const requested = await wishMoves(parts, from, [{ service: claim.service, stamp: claim.stamp, to }]);
+      return requested.ok ? ok({ service, stamp: named.stamp, from, to: best }) : requested;
     },
 
     async rebalance({ dryRun }) {

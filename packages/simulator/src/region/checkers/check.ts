@@ -5,6 +5,7 @@ import { losses, sources } from './data.ts';
 import { revocations } from './revocations.ts';
 import { onePath, oneWriter, takes } from './rights.ts';
 import { lateWrites } from './server.ts';
+import { orderInSets } from './sets.ts';
 import type { RegionViolation } from './violation.ts';
 import { wishes } from './wishes.ts';
 
@@ -54,6 +55,7 @@ export function* check(world: RegionWorld, { services, server }: RegionScenario)
       yield { ...violation, detail: `${service}: ${violation.detail}` };
     }
   }
+  yield* orderInSets(facts);
   const { writes, moves, failovers } = countsOf(facts);
   if (writes < LEAST_WRITES || moves + failovers === 0) {
     yield { of: 'too-little', atMs: world.time.nowMs, detail: `${writes} writes, ${moves + failovers} takes` };

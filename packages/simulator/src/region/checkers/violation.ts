@@ -17,6 +17,9 @@ export type RegionPromise =
   | 'loss-kept'
   | 'newest-served'
   | 'somewhere'
+  | 'together'
+  | 'servers-first'
+  | 'clients-first'
   | 'too-little'
   | 'fault';
 

@@ -125,14 +125,16 @@ export class FakeAuthority {
     const { machine } = this.#life;
     const [opens, found] = [machine.world.schemas.get(release), machine.schemaOf(service)];
     const detail = `${machine.name} starts a build of schema ${opens} on ${service}'s data of schema ${found}`;
-    if (opens !== found) machine.world.ledger.note({ kind: 'misfit', detail });
+    const isServer = [...machine.world.storeIn.values()].includes(service);
+    if (opens !== found && !isServer) machine.world.ledger.note({ kind: 'misfit', detail });
     return machine.startProgram(service);
   }
 
   #setSchema(service: string, schema: number): void {
     const { machine } = this.#life;
+    const keeper = machine.world.storeIn.get(service) ?? service;
     if (machine.world.server !== null) machine.world.server.migrate(machine, service, schema);
-    else machine.place(service, { ...committed(machine.dataOf(service)), schema });
+    else machine.place(keeper, { ...committed(machine.dataOf(keeper)), schema });
   }
 
   /** Takes over the row in the database server under the claim's stamp, as the driver does: the marker comes first. */
@@ -216,6 +218,7 @@ export class FakeAuthority {
     if (state === 'admitted' && machine.programs.get(service)?.isReady === true) return ok({ startMs: 0 });
     if (!this.#has(release)) return no('Its package is not installed.');
     const untilMs = machine.world.time.nowMs + withinMs;
+    machine.world.ledger.note({ kind: 'arriving', run: machine.run, service });
     return this.#begin(service, { kind: 'arrive', sealed: { plan: release, release }, stamp, untilMs });
   }
 

@@ -46,6 +46,7 @@ export function fakeCopies(life: DaemonLife): Copies {
 
   async function finish(service: string, mark: Mark, withinMs: number): Promise<Outcome<Copy>> {
     expectNoProgram('finish', service);
+    world.ledger.note({ kind: 'last-copy', run, service });
     write(service, mark);
     await life.point(`amid finish ${service}`);
     if (!machine.copiers.has(service)) startCopier(machine, service, mark.stamp, () => {});

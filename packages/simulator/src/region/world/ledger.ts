@@ -11,6 +11,8 @@ export type Fact =
   | { readonly kind: 'proof'; readonly of: Run }
   | { readonly kind: 'started'; readonly run: Run; readonly service: string; readonly data: Commit | null }
   | { readonly kind: 'stopped'; readonly run: Run; readonly service: string }
+  /** A home began the last copy before a release; a machine began to start a service that has come to it. */
+  | { readonly kind: 'last-copy' | 'arriving'; readonly run: Run; readonly service: string }
   /** An operator's command was carried out. */
   | { readonly kind: 'down' | 'removed'; readonly run: Run; readonly service: string }
   /** A machine that has no receipt for a command ran it, or refused it with this code. */
@@ -111,6 +113,8 @@ function inWords(fact: Fact): string {
     case 'run-ended':
       return `${nameOf(fact.run)} ENDED`;
     case 'stopped':
+    case 'last-copy':
+    case 'arriving':
     case 'down':
     case 'removed':
     case 'handover':

@@ -15,6 +15,7 @@ export interface MachineWorld {
   readonly time: VirtualTime;
   readonly dice: Dice;
   readonly schemas: Map<string, number>;
+  readonly storeIn: ReadonlyMap<string, string>;
   readonly ledger: RegionLedger;
   readonly store: ObjectStore;
   readonly server: SimulatedServer | null;
@@ -131,7 +132,8 @@ export class SimulatedMachine {
   }
 
   schemaOf(service: string): number {
-    return (this.world.server?.databaseOf(service) ?? this.dataOf(service))?.schema ?? 0;
+    const { server, storeIn } = this.world;
+    return (server?.databaseOf(service) ?? this.dataOf(storeIn.get(service) ?? service))?.schema ?? 0;
   }
 
   /** Replaces the service's data durably. */

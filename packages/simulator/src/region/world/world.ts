@@ -19,6 +19,8 @@ export class RegionWorld implements MachineWorld {
   readonly ids: Ids = { fresh: (prefix) => `${prefix}-${(this.#ids += 1)}` };
   /** The database server. If it is set, every service keeps its only store there. */
   server: SimulatedServer | null = null;
+  /** By service, the server in the region whose data has the service's schema. */
+  storeIn: ReadonlyMap<string, string> = new Map();
   weather: Weather;
   /** The number of active bucket outages. */
   outages = 0;
