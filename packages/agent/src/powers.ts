@@ -39,6 +39,7 @@ const BY_CALL: Readonly<Record<string, AgentPower>> = {
   routeSettings: 'route',
   traffic: 'route',
   'traffic.tryFirewall': 'firewall',
+  forwarding: 'route',
   certificates: 'acme',
   site: 'static',
   contracts: 'contracts',
@@ -79,6 +80,7 @@ const BY_CALL: Readonly<Record<string, AgentPower>> = {
 const FREE: Readonly<Record<string, readonly string[]>> = {
   route: ['read', 'open', 'openOlderThan', 'switchReport', 'tally', 'release', 'shun', 'drain', 'remove'],
   traffic: ['checks', 'portAccess'],
+  forwarding: ['end'],
   certificates: ['names', 'read', 'remove'],
   site: ['link', 'served', 'isRouted', 'withdraw', 'prune'],
   keys: ['retire'],

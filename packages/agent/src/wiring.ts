@@ -40,6 +40,8 @@ const LOGGED: ReadonlySet<string> = new Set([
   'backups.upload',
   'backups.copyPath',
   'certificates.send',
+  'forwarding.accept',
+  'forwarding.pass',
   'backups.tryOut',
   'site.flip',
   'restore.replace',

@@ -24,6 +24,7 @@ import type { TryBuild } from './migration/try-build.ts';
 import type { ProjectContainers } from './projects/containers.ts';
 import type { ProjectBuilds } from './projects/images.ts';
 import type { HostRegion } from './region/region.ts';
+import type { ForwardingPort } from './routes/forwarding.ts';
 import type { TrafficDrivers } from './routes/open-routes.ts';
 import type { CertificatePort, RouteSettingsPort, TrafficPort } from './routes/port.ts';
 import type { HostUpkeep, TargetFiles } from './upkeep/port.ts';
@@ -44,6 +45,8 @@ export interface Host extends MachinePorts {
   readonly certificates?: CertificatePort;
   readonly routeSettings?: RouteSettingsPort;
   readonly traffic?: TrafficPort;
+  /** Absent on Windows, in a cluster, and on an older agent. */
+  readonly forwarding?: ForwardingPort;
   /** Checks whether this machine can run Compose projects. Absent in a cluster. */
   readonly tryProjects?: () => Promise<DriverTrial>;
   /** Absent on Windows, in a cluster, and on an older agent. */

@@ -17,6 +17,7 @@ export { createTraffic, type RegionTraffic } from './region/traffic.ts';
 export { architecturesOf } from './release/architecture.ts';
 export { draftFacts } from './release/release.ts';
 export { cachedSource, openSource } from './release/source.ts';
+export type { ForwardingPort } from './routes/forwarding.ts';
 export { OWN_ACTIVATION, ROUTED_SITES, type TrafficDrivers } from './routes/open-routes.ts';
 export type * from './routes/port.ts';
 export { type LinuxRuntime, openLinuxRuntime } from './runtime/linux.ts';

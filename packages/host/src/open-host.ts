@@ -189,6 +189,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
       certificates: traffic.certificates,
       routeSettings: traffic.settings,
       traffic: traffic.port,
+      forwarding: traffic.forwarding,
     }),
     logs: logReader(directories.logs, workload, options.whoseLog),
     upkeep: {

@@ -133,6 +133,10 @@ export const LIMITS = {
   passedHeaderBytes: 65_536,
   /** The delay between attempts to serve a route of the region that cannot listen or lacks its certificate. */
   edgeRetryMs: { first: 1_000, longest: 15_000 },
+  /** The longest time for which a service's old machine may be told to forward. */
+  forwardingMs: 14 * 86_400_000,
+  /** How many listeners of the new machine it tries. */
+  entrances: 64,
 
   controlConnections: 16,
   observations: 1_024,

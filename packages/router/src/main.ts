@@ -132,7 +132,7 @@ async function run(log: Log): Promise<Outcome<'serving'>> {
         logins: () => router.settings.logins(),
         async letGo() {
           await gate.close();
-          await router.membership.file.pause();
+          await Promise.all([router.membership.file.pause(), router.forwardings.file.pause()]);
           control.close();
           lock.close();
         },
@@ -141,6 +141,7 @@ async function run(log: Log): Promise<Outcome<'serving'>> {
           if (!again.ok) return 'superseded';
           lock = again.value;
           router.membership.file.resume();
+          router.forwardings.file.resume();
           control = await listenForControl(options.control, context, log, systemTimers);
           return 'taken';
         },

@@ -1,13 +1,16 @@
 import type { RouteContract } from '@idunn/config';
 import { type Outcome, type Refusal, refusal } from '@idunn/kernel';
 import { clashes, placesOf } from './model/place.ts';
+import type { ListenerSurroundings } from './proxy/http-listener.ts';
 import { Listeners } from './proxy/listeners.ts';
 import type { LiveRoute } from './proxy/route.ts';
 import type { RouteSurroundings } from './proxy/route-surroundings.ts';
 import type { Inheritance } from './succession/inheritance.ts';
 import { Certificates } from './tls/certificates.ts';
 
-export interface PlaceSurroundings extends Pick<RouteSurroundings, 'clock' | 'timers' | 'log'> {
+export interface PlaceSurroundings
+  extends Pick<RouteSurroundings, 'clock' | 'timers' | 'log'>,
+    Pick<ListenerSurroundings, 'admitRouter'> {
   /** The directory of the router's state. */
   readonly state: string;
   readonly inheritance: Inheritance;
@@ -34,7 +37,7 @@ export class Places {
       if (what === 'served') this.listeners.refresh();
       surroundings.certificatesChanged();
     });
-    this.listeners = new Listeners(this.certificates, surroundings, surroundings.inheritance);
+    this.listeners = new Listeners(this.certificates, surroundings, surroundings.inheritance, surroundings.admitRouter);
   }
 
   async resumeCertificates({ served, staged }: LiveRoute): Promise<void> {
@@ -87,7 +90,7 @@ export class Places {
       if (route.target === target) continue;
       const clash = route.contracts.flatMap(placesOf).find((place) => wanted.some((own) => clashes(own, place)));
       if (clash === undefined) continue;
-      const holder = `route ${route.name} (target ${route.target}${route.edge === null ? '' : ', of the region'})`;
+      const holder = `route ${route.name} (target ${route.target}${route.edge?.contract?.inRegion ? ', of the region' : ''})`;
       return refusal('route-listener-unavailable', `${clash.text} of route ${contract.name} is that of ${holder}.`);
     }
     return null;

@@ -4,6 +4,7 @@ import type { RouteEvent, RouteMember, RouteState, Staged } from '@idunn/authori
 import { FIRST_WEBSITE } from '@idunn/config/model/websites';
 import { type Clock, type Outcome, ok, pause, type Refusal, refusal, refused, type Timers, Turns } from '@idunn/kernel';
 import { AccessLog } from './access/access-log.ts';
+import { Forwardings } from './forwarding/forwardings.ts';
 import { LIMITS } from './limits.ts';
 import type { Log } from './log.ts';
 import { placesOf } from './model/place.ts';
@@ -19,6 +20,7 @@ import { SettingsCache } from './proxy/settings-cache.ts';
 import { Membership } from './region/membership.ts';
 import type { StampHeard } from './region/schema.ts';
 import { faultOf, openState, type StatePersister } from './state/persister.ts';
+import { whyBusy } from './succession/busy.ts';
 import { type Inheritance, NOTHING_INHERITED } from './succession/inheritance.ts';
 import { TrafficControl } from './traffic-control.ts';
 
@@ -50,6 +52,7 @@ export interface RouterMetrics {
 /** All routes of one fleet, with their listeners and their persistent state. */
 export class Router {
   readonly membership: Membership;
+  readonly forwardings: Forwardings;
   readonly settings: SettingsCache;
   readonly #accessLog: AccessLog;
   readonly #options: RouterOptions;
@@ -72,21 +75,23 @@ export class Router {
     for (const [target, logins] of Object.entries(options.inheritance?.logins ?? {}))
       this.settings.of(target).logins?.inherit(logins);
     this.#observations = new Observations(options.clock);
-    const surroundings = { ...options, inheritance: options.inheritance ?? NOTHING_INHERITED };
+    const surroundings = { inheritance: NOTHING_INHERITED, ...options, routes: () => this.#all };
     this.#places = new Places({
       ...surroundings,
       state: dirname(options.stateFile),
-      routes: () => this.#all,
       certificatesChanged: () => this.#emit({ kind: 'certificates' }),
+      admitRouter: (client, head) => this.forwardings.admit(client, head),
     });
-    this.membership = new Membership(options.stateFile, {
+    const context = {
       ...surroundings,
       places: this.#places,
       turns: this.#turns,
       own: this.#routes,
-      newRoute: (name, target) => this.#newRoute(name, target),
-      emit: (heard) => this.#emit(heard),
-    });
+      newRoute: (name: string, target: string) => this.#newRoute(name, target),
+      emit: (heard: StampHeard) => this.#emit(heard),
+    };
+    this.membership = new Membership(options.stateFile, context);
+    this.forwardings = new Forwardings(options.stateFile, context);
   }
 
   /** Opens the state and serves what was acknowledged last. Refuses an unreadable state (F9). */
@@ -112,7 +117,9 @@ export class Router {
     await Promise.all(routes.map((route) => this.#places.resumeCertificates(route)));
     const restored = await this.membership.restore();
     if (!restored.ok) return restored;
-    await Promise.all([...routes.map((route) => this.#places.rebind(route)), this.membership.region?.join()]);
+    await this.forwardings.restore();
+    const rebound = routes.map((route) => this.#places.rebind(route));
+    await Promise.all([...rebound, this.membership.region?.join(), this.forwardings.review()]);
     return ok(this);
   }
 
@@ -130,6 +137,7 @@ export class Router {
     const decided = decideStage(records, this.#generationFloor, request);
     if (!decided.ok) return decided;
     const snapshot = decided.value;
+    this.forwardings.giveWay(request.contract, request.target);
     const taken = this.membership.region === null ? null : this.#places.taken(request.contract, request.target);
     if (taken !== null) return refused(taken);
     const known = this.#all.find((one) => one.name === name && one.target === request.target);
@@ -290,16 +298,7 @@ export class Router {
   /** Why replacing the router now would lose state that is only in memory. Returns `null` if it would not. */
   busy(): string | null {
     if (this.#leaving.size > 0) return 'a removed route is draining';
-    for (const route of this.#all) {
-      const awaitsWake = route.sleep !== null && route.line.length > 0;
-      const holds = route.holding || route.quiescence !== null;
-      if (holds || route.awaitsHome || awaitsWake) return `route ${route.name} holds its requests`;
-      if (!route.atRest) return `route ${route.name} is draining`;
-      const states = route.served === null ? [] : this.#places.certificates.states(route.served.contract);
-      const broken = states.find(({ problem }) => problem !== null);
-      if (broken !== undefined) return `${broken.file} could not be read again`;
-    }
-    return null;
+    return this.#all.flatMap((route) => whyBusy(route, this.#places.certificates) ?? [])[0] ?? null;
   }
 
   /** The socket that listens on an address. */
@@ -314,7 +313,7 @@ export class Router {
     const { region, file } = this.membership;
     const tell = (what: 'notice' | 'cut'): void => {
       for (const route of routes) route[what]();
-      region?.tell(what);
+      for (const part of [region, this.forwardings]) part?.tell(what);
     };
     tell('notice');
     await this.#places.listeners.close(
@@ -324,7 +323,7 @@ export class Router {
       region?.port?.close(state === 'write' ? 'now' : 'after-answer'),
     );
     this.#places.certificates.close();
-    if (state === 'write') await Promise.all([this.#opened.close(), file.pause()]);
+    if (state === 'write') await Promise.all([this.#opened.close(), file.pause(), this.forwardings.file.pause()]);
     await this.#flushAccessLog();
   }
 
@@ -333,9 +332,11 @@ export class Router {
     await Promise.race([this.#accessLog.flush(), pause(this.#options.timers, 1_000)]);
   }
 
-  /** The routes of this machine, and those of its region. */
+  /** The routes of this machine, those of its region, and those that it forwards. */
   get #all(): readonly LiveRoute[] {
-    return [...new Set([...this.#routes.values(), ...(this.membership.region?.routes ?? [])])];
+    return [
+      ...new Set([...this.#routes.values(), ...(this.membership.region?.routes ?? []), ...this.forwardings.routes]),
+    ];
   }
 
   get #opened(): StatePersister {
@@ -375,7 +376,7 @@ export class Router {
       const before = this.#routes.get(name);
       return change().finally(() => {
         const route = this.#routes.get(name) ?? before;
-        if (route !== undefined) void this.membership.region?.review(route.target);
+        for (const part of [this.membership.region, this.forwardings]) if (route) void part?.review(route.target);
       });
     });
   }

@@ -25,15 +25,16 @@ export function certificatePort(
       return text !== null && acme.take(name, text);
     },
     reload: async () => (router.isUsed() ? router.driver.reloadCertificates() : ok('reloaded')),
-    async addresses() {
-      try {
-        const allAddresses = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
-        return allAddresses.flatMap(({ internal, address }) =>
-          internal || address.startsWith('fe80:') ? [] : address,
-        );
-      } catch {
-        return []; // A service manager may forbid netlink sockets.
-      }
-    },
+    addresses: async () => ownAddresses(),
   };
+}
+
+/** The machine's addresses other than loopback. */
+export function ownAddresses(): readonly string[] {
+  try {
+    const allAddresses = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+    return allAddresses.flatMap(({ internal, address }) => (internal || address.startsWith('fe80:') ? [] : address));
+  } catch {
+    return []; // A service manager may forbid netlink sockets.
+  }
 }

@@ -18,6 +18,7 @@ import { barFor } from './bar.ts';
 import { certificatePort } from './certificates.ts';
 import { allowChecks, fileServerChecks, routerChecks } from './checks.ts';
 import { withFirewall } from './firewall.ts';
+import { forwardingPort } from './forwarding.ts';
 import type { TrafficPort } from './port.ts';
 import { dispatchRoutes, tryProxy } from './proxies.ts';
 import { createHostRouter } from './router.ts';
@@ -94,6 +95,7 @@ export async function openRoutes(
     acme,
     site: createSiteDriver({ releases: directories.releases, routes: siteRoutes, digests, clock }),
     certificates: certificatePort(acme, router, host.key),
+    forwarding: forwardingPort(router, host),
     settings: new RouteSettingsFiles(host, router),
     barTo: (address: ListenAddress, route: HostQuestions['route']) => barFor(router, routes, address, route),
     /** Starts the router and the file server again if this machine has used them, as after a reboot. */

@@ -12,6 +12,7 @@ import type { AnyPlan } from '@idunn/config';
 import type {
   CertificatePort,
   ExecPort,
+  ForwardingPort,
   Host,
   HostBackups,
   HostKeys,
@@ -51,6 +52,7 @@ export interface AgentPorts {
   readonly routeSettings?: RouteSettingsPort;
   readonly certificates?: CertificatePort;
   readonly traffic?: TrafficPort;
+  readonly forwarding?: ForwardingPort;
   readonly site?: SitePort;
   readonly backups?: HostBackups;
   readonly migration?: MigrationPort;

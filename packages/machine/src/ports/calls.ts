@@ -5,6 +5,7 @@ import { certificates } from './certificate-calls.ts';
 import { count, list, nothing, text } from './common-shapes.ts';
 import { contracts } from './contract-calls.ts';
 import { type CarriedExec, execRows } from './exec-calls.ts';
+import { forwarding } from './forwarding-calls.ts';
 import { keys } from './key-calls.ts';
 import { lease } from './lease-calls.ts';
 import { type CarriedLooks, lookRows } from './look-calls.ts';
@@ -67,6 +68,7 @@ const TABLE: { readonly [Port in keyof CarriedPorts]: CallRows<CarriedPorts[Port
   routeSettings,
   certificates,
   traffic: trafficRows,
+  forwarding,
   site,
   backups,
   migration,
@@ -121,6 +123,7 @@ export const OPTIONAL_PORTS = [
   'routeSettings',
   'certificates',
   'traffic',
+  'forwarding',
   'backups',
   'migration',
   'restore',

@@ -66,6 +66,11 @@ const handlers: Handlers = {
   'region-remove': ({ router }, ask) => router.membership.change((region) => region.removeEdge(ask.service)),
   'region-ask': ({ router }, ask) => router.membership.read((region) => region.ask(ask.address)),
   'region-read': ({ router }) => router.membership.read((region) => ok(region.report())),
+  'forward-accept': ({ router }, ask) => router.forwardings.accept(ask),
+  'forward-reach': ({ router }, ask) => router.forwardings.reach(ask),
+  'forward-hold': ({ router }, ask) => router.forwardings.hold(ask),
+  'forward-pass': ({ router }, ask) => router.forwardings.pass(ask),
+  'forward-end': ({ router }, ask) => router.forwardings.end(ask),
 };
 
 /** Operations that bypass the gate, because they change nothing or stop the router. */
@@ -77,6 +82,7 @@ const PASSES: ReadonlySet<Operation> = new Set([
   'tally',
   'region-ask',
   'region-read',
+  'forward-reach',
   'stop',
   'succeed',
 ]);

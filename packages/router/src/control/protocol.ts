@@ -1,6 +1,7 @@
 import type { RouteEvent, RouteMember, RouteState, Staged, Tally } from '@idunn/authority';
 import type { Refusal } from '@idunn/kernel';
 import { z } from 'zod';
+import { forwardingAsks, type Reached } from '../forwarding/schema.ts';
 import { LIMITS } from '../limits.ts';
 import type { SampledLogin } from '../logins/model.ts';
 import { contractSchema, membersSchema, processSchema, shareSchema } from '../model/schema.ts';
@@ -77,6 +78,7 @@ export const asks = {
   'region-remove': z.strictObject({ service: route }),
   'region-ask': z.strictObject({ address: route }),
   'region-read': z.strictObject({}),
+  ...forwardingAsks,
 } as const;
 
 export type Operation = keyof typeof asks;
@@ -134,6 +136,12 @@ export interface Answers {
   /** The other router's reply, or why there was none. */
   readonly 'region-ask': News | { readonly because: string };
   readonly 'region-read': RegionReport;
+  /** The key that lets another router in. */
+  readonly 'forward-accept': string;
+  readonly 'forward-reach': Reached;
+  readonly 'forward-hold': 'done';
+  readonly 'forward-pass': 'done';
+  readonly 'forward-end': 'done';
 }
 
 export const requestSchema = z.strictObject({ id: z.int().min(0), op: z.string(), ask: z.unknown() });

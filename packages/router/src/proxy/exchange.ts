@@ -269,7 +269,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     member.begin(this);
     // Keep the login in a request to another router of the region, because that router checks it again.
     const keepsLogin = this.#route.gate === null || member.identity === null;
-    this.#backend = member.send(keepsLogin ? this.#head : withoutLogin(this.#head), this, fresh);
+    this.#backend = member.send(keepsLogin ? this.#head : withoutLogin(this.#head), this, fresh, this.#route.website);
     const { content, trailers } = this.#body;
     const isBlocked = (trailers !== null || content.length > 0) && this.#send(content, trailers) === 'blocked';
     // If we kept reading while the backend is blocked, the body would grow too large to resend.

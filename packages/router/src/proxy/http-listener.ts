@@ -1,5 +1,6 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import type { TLSSocket, TlsOptions } from 'node:tls';
+import { FORWARD_PROTOCOL } from '../forwarding/schema.ts';
 import { copyOf } from '../http/grammar.ts';
 import type { RequestHead } from '../http/request-head.ts';
 import { ClientConnection } from '../http1/client-connection.ts';
@@ -20,6 +21,8 @@ export interface ListenerSurroundings extends ConnectionSurroundings {
   readonly challenges?: Pick<Challenges, 'answerTo'>;
   /** Whether the certificate that a connection for `tlsName` gets is a wildcard over `name`. */
   readonly isCertified?: (tlsName: string, name: string) => boolean;
+  /** Takes the request with which a service's old machine enters. */
+  readonly admitRouter?: ((client: ClientSide, head: RequestHead) => void) | undefined;
 }
 
 /** An HTTP server, with TLS if `tls` is given. It dispatches each request to the website for its host and path. */
@@ -102,6 +105,8 @@ export class HttpListener {
   }
 
   #dispatch(client: ClientSide, head: RequestHead, name: string, tlsName: string | null): void {
+    const { admitRouter } = this.#surroundings;
+    if (head.upgrade === FORWARD_PROTOCOL && admitRouter !== undefined) return admitRouter(client, head);
     // ACME challenges are answered over HTTPS too: a CDN may redirect all HTTP there, and the certificate authority
     // follows the redirect.
     const proof = this.#kind === 'http' ? null : this.#surroundings.challenges?.answerTo(name, head.target);

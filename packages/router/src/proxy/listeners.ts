@@ -11,7 +11,7 @@ import { ACME_PROTOCOL, type Challenges } from '../tls/acme.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import type { Pair } from '../tls/pair.ts';
 import { wildcardOver } from '../tls/wildcards.ts';
-import { HttpListener } from './http-listener.ts';
+import { HttpListener, type ListenerSurroundings } from './http-listener.ts';
 import { Names } from './names.ts';
 import type { LiveRoute } from './route.ts';
 import type { RouteSurroundings } from './route-surroundings.ts';
@@ -42,12 +42,15 @@ export class Listeners {
   readonly #log: Log;
   readonly #time: Pick<RouteSurroundings, 'clock' | 'timers'>;
   readonly #inheritance: Inheritance;
+  readonly #admitRouter: ListenerSurroundings['admitRouter'];
 
   constructor(
     certificates: Certificates,
     { log, clock, timers }: Pick<RouteSurroundings, 'log' | 'clock' | 'timers'>,
     inheritance: Inheritance,
+    admitRouter?: ListenerSurroundings['admitRouter'],
   ) {
+    this.#admitRouter = admitRouter;
     this.#certificates = certificates;
     this.#log = log;
     this.#time = { clock, timers };
@@ -230,7 +233,7 @@ export class Listeners {
       else names.first.faulted(error);
     };
     const { challenges } = this.#certificates;
-    const surroundings = { ...this.#time, faulted, challenges };
+    const surroundings = { ...this.#time, faulted, challenges, admitRouter: this.#admitRouter };
     switch (place.kind) {
       case 'http':
       case 'redirect':

@@ -37,7 +37,8 @@ export interface Upstream {
   readonly identity: RouteMember | null;
   /** Why this upstream gets no requests. `null` if it gets them. */
   readonly absence: Absence | null;
-  send(head: RequestHead, events: BackendEvents, fresh: boolean): Backend;
+  /** `website` names the request's website to another router. A member has only one. */
+  send(head: RequestHead, events: BackendEvents, fresh: boolean, website?: string): Backend;
   /** Starts a connection, which either calls `reached` or emits an error. */
   stream(ends: StreamEnds, reached: () => void): Socket;
   begin(open: Open): void;

@@ -1,5 +1,4 @@
 import type { RoutedWebsite, RouteLimits } from '@idunn/config';
-import { FIRST_WEBSITE } from '@idunn/config/model/websites';
 import type { Clock, Timers } from '@idunn/kernel';
 import type { RequestHead } from '../http/request-head.ts';
 import type { Log } from '../log.ts';
@@ -112,8 +111,7 @@ export class LiveWebsite implements ServingRoute {
 
   pick(passes: number, from: RequestHead | string | null, avoided: Upstream | null = null): Upstream | RefusalCode {
     const { home } = this.route;
-    // The wire between routers names no website, so the home would serve the request as the first website's.
-    if (home !== 'here') return this.website === FIRST_WEBSITE ? onwardTo(home, passes) : 'request-without-home';
+    if (home !== 'here') return onwardTo(home, passes);
     if (from !== null) this.route.counts.sent++;
     return this.balancer.pick(from, avoided) ?? 'route-without-member';
   }

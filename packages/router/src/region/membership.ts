@@ -1,25 +1,27 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { faultOf } from '../state/persister.ts';
+import { SideFile } from '../state/side-file.ts';
 import { privateAddress } from './address.ts';
 import type { RegionContext, RouterRegion } from './region.ts';
-import { RegionFile } from './region-file.ts';
-import { REGION_SCHEMA, type RegionState, type RouterIdentity } from './schema.ts';
+import { REGION_SCHEMA, type RegionState, type RouterIdentity, regionStateSchema } from './schema.ts';
 
 /** The router's membership in a region. A router outside any region never loads `region.ts`, or TLS through it. */
 export class Membership {
   region: RouterRegion | null = null;
-  readonly file: RegionFile;
+  /** `STATE.region`: the router's key, peers and table. */
+  readonly file: SideFile<RegionState>;
   readonly #context: RegionContext;
 
   constructor(stateFile: string, context: RegionContext) {
     this.#context = context;
-    this.file = new RegionFile(stateFile, () => this.region?.state ?? null);
+    this.file = new SideFile(`${stateFile}.region`, regionStateSchema, () => this.region?.state ?? null);
   }
 
   /** Loads the table and its certificates. Nothing listens yet. */
   async restore(): Promise<Outcome<'restored'>> {
     const read = await this.file.read();
-    if (!read.ok) return read;
+    // Without its table, the router would serve a home that has been replaced.
+    if (!read.ok) return refused({ ...read.refusal, reason: `The router does not start: ${read.refusal.reason}` });
     if (read.value === null) return ok('restored');
     await this.#enter(read.value);
     const contracts = read.value.entries.flatMap(({ contract }) => contract ?? []);

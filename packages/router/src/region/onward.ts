@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { FIRST_WEBSITE } from '@idunn/config/model/websites';
 import type { RequestHead } from '../http/request-head.ts';
 import { Http1Pool } from '../http1/pool.ts';
 import type { Absence } from '../proxy/backend-address.ts';
@@ -17,14 +18,15 @@ export class Onward implements Upstream {
   readonly identity = null;
   readonly #peer: PeerRouter;
   readonly #passed: { readonly to: Whereabouts; readonly passes: number };
-  readonly #pool: Http1Pool;
+  readonly #route: LiveRoute;
+  /** By website, because a connection's opening names one. */
+  readonly #pools = new Map<string, Http1Pool>();
   #retired = false;
 
   constructor(peer: PeerRouter, to: Whereabouts, passes: number, route: LiveRoute) {
     this.#peer = peer;
     this.#passed = { to, passes };
-    const dial = (): Socket => peer.dial({ kind: 'requests', to, passes });
-    this.#pool = new Http1Pool(dial, route.timers, (error) => route.faulted(error));
+    this.#route = route;
   }
 
   get absence(): Absence | null {
@@ -32,8 +34,8 @@ export class Onward implements Upstream {
     return this.#peer.silence === null ? null : SILENT;
   }
 
-  send(head: RequestHead, events: BackendEvents, fresh: boolean): Backend {
-    return this.#pool.send(head, events, fresh);
+  send(head: RequestHead, events: BackendEvents, fresh: boolean, website: string = FIRST_WEBSITE): Backend {
+    return (this.#pools.get(website) ?? this.#openPool(website)).send(head, events, fresh);
   }
 
   /**
@@ -60,6 +62,14 @@ export class Onward implements Upstream {
   /** Open requests continue: the old home answers or forwards them. */
   retire(): void {
     this.#retired = true;
-    this.#pool.retire();
+    for (const pool of this.#pools.values()) pool.retire();
+  }
+
+  #openPool(website: string): Http1Pool {
+    const opening = { kind: 'requests', ...this.#passed, ...(website !== FIRST_WEBSITE && { website }) } as const;
+    const dial = (): Socket => this.#peer.dial(opening);
+    const pool = new Http1Pool(dial, this.#route.timers, (error) => this.#route.faulted(error));
+    this.#pools.set(website, pool);
+    return pool;
   }
 }

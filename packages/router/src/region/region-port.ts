@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import type { Server } from 'node:tls';
 import type { ListenAddress } from '@idunn/config';
+import { FIRST_WEBSITE } from '@idunn/config/model/websites';
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { Forwarding } from '../http/peer.ts';
 import { ClientConnection } from '../http1/client-connection.ts';
@@ -115,7 +116,8 @@ export class RegionPort {
     const host: ConnectionHost = {
       dispatch(client, head) {
         const route = routeOf(service);
-        if (route?.contract?.protocol === 'http') route.first.accept(client, head);
+        const website = route?.contract?.protocol === 'http' ? route.website(opening.website ?? FIRST_WEBSITE) : null;
+        if (website) website.accept(client, head);
         else refuse(client, 'request-without-home');
       },
       isProxy: () => true,

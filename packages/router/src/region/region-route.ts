@@ -17,7 +17,7 @@ export interface RouteContext extends Pick<RouteSurroundings, 'timers' | 'log'> 
   readonly places: Places;
   readonly turns: Turns;
   /** The routes that this machine's own deployments have staged. */
-  readonly own: ReadonlyMap<string, LiveRoute>;
+  readonly own: { values(): Iterable<LiveRoute> };
   readonly newRoute: (name: string, target: string) => LiveRoute;
 }
 

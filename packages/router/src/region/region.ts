@@ -26,6 +26,7 @@ import { decideHeard, decideRemoved, decideSet, decideWay, type Self, whereabout
 import { type PeerReply, PeerWire } from './wire.ts';
 
 export interface RegionContext extends RouteContext, Pick<RouteSurroundings, 'clock'> {
+  readonly own: ReadonlyMap<string, LiveRoute>;
   readonly inheritance: Inheritance;
   readonly runtime?: string;
   readonly emit: (heard: StampHeard) => void;
@@ -52,7 +53,7 @@ export class RouterRegion {
     this.#wire = new PeerWire(state.identity.key, context.timers);
     this.#peers = state.peers;
     for (const entry of state.entries) this.#enter(entry);
-    context.places.certificates.challenges.fromHome = (name) => this.#challengeFromHome(name);
+    context.places.certificates.challenges.homes.push((name) => this.#challengeFromHome(name));
   }
 
   get state(): RegionState {

@@ -65,7 +65,8 @@ export const openingSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('stamps'), news: newsSchema }),
   z.object({ kind: z.literal('challenge'), name }),
   z.object({ kind: z.literal('daemon'), member: name }),
-  z.object({ kind: z.literal('requests'), ...passed }),
+  // Routers of `6cc5d56c` ignore `website`, and would serve the request as the first website's.
+  z.object({ kind: z.literal('requests'), ...passed, website: name.exactOptional() }),
   z.object({ kind: z.literal('stream'), ...passed, client: end, local: end }),
 ]);
 export type PeerOpening = z.infer<typeof openingSchema>;

@@ -22,6 +22,12 @@ const TLS = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256', ca: [] a
 const IDENTITY = 'idunn-region/1';
 const LF = 0x0a;
 
+function privatePlace(address: string): ConnectionOptions {
+  const place = privateAddress(address);
+  if (!place.ok) throw new Error('an address was taken without its check');
+  return place.value;
+}
+
 /**
  * Connections between routers: TLS 1.3 with the region's key as the pre-shared key. Each side proves that it has the
  * key over the other's fresh random values, so no earlier message can be replayed.
@@ -29,9 +35,12 @@ const LF = 0x0a;
 export class PeerWire {
   readonly #psk: Buffer;
   readonly #timers: Timers;
+  readonly #placeOf: (address: string) => ConnectionOptions;
   readonly #context: SecureContext = createSecureContext(TLS);
 
-  constructor(key: string, timers: Timers) {
+  /** `placeOf` says where to connect for an address. */
+  constructor(key: string, timers: Timers, placeOf: (address: string) => ConnectionOptions = privatePlace) {
+    this.#placeOf = placeOf;
     this.#psk = createHash('sha256').update(key).digest();
     this.#timers = timers;
   }
@@ -43,10 +52,8 @@ export class PeerWire {
 
   /** Starts a connection. An error whose `syscall` is `connect` means that nothing was sent. */
   dial(address: string, opening: PeerOpening): TLSSocket {
-    const place = privateAddress(address);
-    if (!place.ok) throw new Error('an address was taken without its check');
     const options: ConnectionOptions & { readonly allowHalfOpen: true } = {
-      ...place.value,
+      ...this.#placeOf(address),
       allowHalfOpen: true,
       secureContext: this.#context,
       pskCallback: () => ({ psk: this.#psk, identity: IDENTITY }),
@@ -58,6 +65,8 @@ export class PeerWire {
     const withdraw = this.#timers.after(LIMITS.connectMs, late);
     const unsent = (error: Error): void => void Object.assign(error, { syscall: 'connect' });
     socket.setNoDelay(true).on('error', ignore).once('error', unsent).once('close', withdraw);
+    // TLS only emits the error of a stream that carries it, and would then end with an error of its own.
+    socket.once('error', (error: Error) => socket.destroy(error));
     socket.once('secureConnect', () => {
       withdraw();
       socket.off('error', unsent);

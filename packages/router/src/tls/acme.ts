@@ -31,10 +31,10 @@ const CHALLENGE_PATH = '/.well-known/acme-challenge/';
  */
 export class Challenges {
   /**
-   * Asks the home of the name's service, which places its ACME orders. Returns `null` unless the home is another
-   * machine.
+   * Each asks the home of the name's service, which places its ACME orders. It returns `null` unless it knows that
+   * home to be another machine.
    */
-  fromHome: (name: string) => Promise<PendingChallenge | null> | null = () => null;
+  readonly homes: ((name: string) => Promise<PendingChallenge | null> | null)[] = [];
   readonly #state: string;
   readonly #isManaged: (name: string) => boolean;
 
@@ -48,7 +48,7 @@ export class Challenges {
     if (!target.startsWith(CHALLENGE_PATH)) return null;
     const bodyOf = (pending: PendingChallenge | null): string | null =>
       pending?.type === 'http-01' && target === `${CHALLENGE_PATH}${pending.token}` ? pending.answer : null;
-    return bodyOf(this.pending(name)) ?? this.fromHome(name)?.then(bodyOf) ?? null;
+    return bodyOf(this.pending(name)) ?? this.#fromHome(name)?.then(bodyOf) ?? null;
   }
 
   /**
@@ -56,7 +56,7 @@ export class Challenges {
    * stale.
    */
   contextFor(name: string): SecureContext | Promise<SecureContext | null> | null {
-    return this.fromHome(name)?.then(challengeContext) ?? challengeContext(this.pending(name));
+    return this.#fromHome(name)?.then(challengeContext) ?? challengeContext(this.pending(name));
   }
 
   /**
@@ -73,6 +73,10 @@ export class Challenges {
     } catch {
       return null;
     }
+  }
+
+  #fromHome(name: string): Promise<PendingChallenge | null> | null {
+    return this.homes.reduce<Promise<PendingChallenge | null> | null>((found, ask) => found ?? ask(name), null);
   }
 }
 

@@ -69,9 +69,9 @@ interface RouterProtocol {
   readonly notice: Notice;
 }
 
-type RegionOperation = Extract<Operation, `region-${string}`>;
+type RegionOperation = Extract<Operation, `${'region' | 'forward'}-${string}`>;
 
-/** The router's operations for a region, from which the daemon builds the `Traffic` port. */
+/** The router's operations that concern other routers: in a region, and for a service that moves outside one. */
 export interface RegionLink {
   readonly call: <O extends RegionOperation>(op: O, ask: Ask<O>) => Promise<Outcome<Answers[O]>>;
   subscribe(listener: (heard: StampHeard) => void): void;
@@ -221,7 +221,9 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
         const answer = outcomeOf(await link.call(op, ask as never, DURABLE_ANSWER_MS), ROUTER);
         const isOutdated = link.hello !== null && link.hello.build !== build;
         if (answer.ok || answer.refusal.code !== 'router-request-invalid' || !isOutdated) return answer;
-        return refused(refusal('router-outdated', 'The running router is of another build, which knows no region.'));
+        return refused(
+          refusal('router-outdated', 'The running router is of another build, which knows no other routers.'),
+        );
       },
       subscribe: (hearer) => void hearers.add(hearer),
     },

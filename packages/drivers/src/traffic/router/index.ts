@@ -1,9 +1,11 @@
 export {
   type DaemonLink,
   dialDaemon,
+  type Entrance,
   loginDigest,
   loginHash,
   memberSocket,
+  type Reached,
   type RouteMetrics,
   type RouterMetrics,
   routerBuild,

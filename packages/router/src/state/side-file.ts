@@ -1,30 +1,31 @@
 import { rm } from 'node:fs/promises';
 import { type Outcome, ok, readPlainFile, refusal, refused, replaceFile, type Written } from '@idunn/kernel';
+import type { z } from 'zod';
 import { faultsOf } from '../model/schema.ts';
-import { STATE_LIMIT_BYTES } from '../state/persister.ts';
-import { type RegionState, regionStateSchema } from './schema.ts';
+import { STATE_LIMIT_BYTES } from './persister.ts';
 
-/** `STATE.region`: the router's key, peers and table. Only a router of a region has it. */
-export class RegionFile {
+/** A file beside the router's state, which only some routers have. It may hold keys, and `null` deletes it. */
+export class SideFile<State> {
   readonly #path: string;
-  readonly #render: () => RegionState | null;
+  readonly #schema: z.ZodType<State>;
+  readonly #render: () => State | null;
   #last: Promise<Written> = Promise.resolve({ kind: 'durable' });
   #next: Promise<Written> | null = null;
   #paused = false;
 
-  constructor(stateFile: string, render: () => RegionState | null) {
-    this.#path = `${stateFile}.region`;
+  constructor(path: string, schema: z.ZodType<State>, render: () => State | null) {
+    this.#path = path;
+    this.#schema = schema;
     this.#render = render;
   }
 
-  /** An unreadable file is a refusal: without its table, the router would serve a home that has been replaced. */
-  async read(): Promise<Outcome<RegionState | null>> {
+  async read(): Promise<Outcome<State | null>> {
     const unreadable = (because: string): Outcome<never> =>
-      refused(refusal('router-state-unreadable', `The router does not start: ${this.#path} ${because}.`));
+      refused(refusal('router-state-unreadable', `${this.#path} ${because}.`));
     try {
       const bytes = await readPlainFile(this.#path, { limitBytes: STATE_LIMIT_BYTES });
       if (bytes === null) return ok(null);
-      const parsed = regionStateSchema.safeParse(JSON.parse(bytes.toString('utf8')));
+      const parsed = this.#schema.safeParse(JSON.parse(bytes.toString('utf8')));
       return parsed.success ? ok(parsed.data) : unreadable(`is not valid: ${faultsOf(parsed.error)}`);
     } catch (error) {
       // Leave out the JSON parser's message, because it would quote the file's text, including the secret key.
