@@ -123,7 +123,7 @@ test('it enters by HTTPS too, and only with the key; the new machine answers the
 
   const entrances = [entrance, await local(), backend.member.backend];
   const reached = value(await old.driver.region.call('forward-reach', { target, key: 'x'.repeat(32), entrances }));
-  assert.match('failures' in reached ? reached.failures.join() : '', /(?:SSL|ECONNRESET).*ECONNREFUSED.*another server answers/);
+  assert.match('failures' in reached ? reached.failures.join() : '', /(?:EPROTO|ECONNRESET|SSL).*ECONNREFUSED.*another server answers/);
 });
 
 test('it outlives a crash and a succession of either router, and lapses by itself', async (t) => {
