@@ -24,7 +24,7 @@ export const ROOMS: Readonly<
   observer: { may: ['kernel', 'readiness'] },
   attendant: { may: ['kernel', 'workload'] },
   router: { may: ['kernel', 'config', 'authority'] },
-  replication: { may: ['kernel', 'config', 'release', 'region'] },
+  replication: { may: ['kernel', 'config', 'release', 'region', 'stores'] },
   system: { may: ['authority', 'config', 'kernel', 'readiness', 'release'] },
   stores: { may: ['authority', 'config', 'kernel', 'release', 'router', 'system'] },
   drivers: {

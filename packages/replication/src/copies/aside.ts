@@ -6,9 +6,9 @@ import { isThere } from '@idunn/kernel/state-files';
 import type { Copy, Kept } from '@idunn/region';
 import { KEEP_MS } from '../database-copies/deps.ts';
 import { sentence } from './attempt.ts';
-import { markNoteOf, readMarkNote } from './marks.ts';
+import { readMarkNote } from './marks.ts';
 import { isEmpty, move, pathsIn } from './moving.ts';
-import { makePrivate, removeNote, writeNote } from './notes.ts';
+import { makePrivate, markNoteOf, removeNote, writeNote } from './notes.ts';
 import type { CopiesOptions } from './options.ts';
 import { type CopiedStore, directoryOf, type StorePlaces } from './places.ts';
 import type { StoreCopier } from './store-copier.ts';
@@ -155,7 +155,10 @@ export class Asides {
       const what = `The released copy of ${store.id} of ${aside.service} was compared with ${path}, which is kept`;
       return alarm(aside.service, refusal(code, sentence(what, because)));
     }
-    await this.#save({ ...aside, state: 'equal' });
+    // Such data can be large, and the machine may need its room for a warm copy of the same.
+    const isLarge = aside.stores.some(({ isExact }) => isExact);
+    await this.#save({ ...aside, state: isLarge ? 'waste' : 'equal' });
+    if (isLarge) await this.#remove(aside);
   }
 
   async #save(aside: Aside): Promise<void> {

@@ -1,4 +1,6 @@
 import {
+  absent,
+  seen,
   type Code,
   type Evidence,
   messageOf,
@@ -9,6 +11,7 @@ import {
   refused,
   unknown,
 } from '@idunn/kernel';
+import type { StorePlace } from './store-copier.ts';
 
 /** An exception that carries a refusal out of multi-step work. */
 class Refused extends Error {
@@ -46,3 +49,20 @@ export async function all<T>(work: readonly Promise<T>[]): Promise<readonly T[]>
   await Promise.allSettled(work);
   return Promise.all(work);
 }
+
+const WORDS = { 'files-not-stored': 'stored', 'files-not-fetched': 'fetched' } as const satisfies Partial<
+  Record<Code, string>
+>;
+
+/** Converts the work of a copier of files into an outcome. */
+export const outcomeOf = <T>(code: keyof typeof WORDS, { service, id }: StorePlace, done: Promise<T>): Promise<Outcome<T>> =>
+  done.then(ok, (error) =>
+    refused(refusal(code, `The files of the store ${id} of ${service} were not ${WORDS[code]}: ${messageOf(error)}.`)),
+  );
+
+/** Converts a read into evidence. `null` means absent. */
+export const evidenceOf = <T>(read: () => Promise<T | null>): Promise<Evidence<T>> =>
+  read().then(
+    (value) => (value === null ? absent : seen(value)),
+    (error) => unknown(messageOf(error)),
+  );

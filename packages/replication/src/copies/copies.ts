@@ -21,7 +21,7 @@ const positionIn = (copy: Copy | null, { id }: CopiedStore): StorePosition | nul
  * the stores share.
  */
 export function createCopies(options: CopiesOptions): CopiesDriver {
-  const { clock, timers, files } = options;
+  const { clock, timers, files, blocks } = options;
   const turns = new Turns();
   const ending = new AbortController();
   const listeners: ((service: string) => void)[] = [];
@@ -32,9 +32,15 @@ export function createCopies(options: CopiesOptions): CopiesDriver {
   };
   // The callback reads the mark only for the side effect: the read writes the mark into a database that lacks it.
   const databases = new DatabaseCopier(options, (service) => void driver.mark(service));
-  const copierOf = ({ kind }: CopiedStore): StoreCopier => (kind === 'sqlite' ? databases : files);
+  const ofFiles = blocks === undefined ? [files] : [files, blocks];
+  function copierOf({ kind, isExact }: CopiedStore): StoreCopier {
+    if (kind === 'sqlite') return databases;
+    if (isExact !== true) return files;
+    if (blocks === undefined) throw new TypeError('an exact store needs a copier of blocks');
+    return blocks;
+  }
   const asides = new Asides(options, copierOf, changed);
-  for (const copier of [databases, files]) copier.subscribe(changed);
+  for (const copier of [databases, ...ofFiles]) copier.subscribe(changed);
 
   const inTurn = <T>(service: string, act: (places: StorePlaces) => Promise<T>): Promise<T> =>
     turns.take(service, async () => {
@@ -233,16 +239,17 @@ export function createCopies(options: CopiesOptions): CopiesDriver {
     async close() {
       ending.abort();
       asides.close();
-      await Promise.all([databases.close(), files.close()]);
+      await Promise.all([databases, ...ofFiles].map((copier) => copier.close()));
     },
 
     async end(withinMs) {
       ending.abort();
       asides.close();
       const flushes = [...sent.values()].flatMap(({ stamp, stores }) =>
-        stores.filter(({ kind }) => kind === 'files').map((store) => files.finish(store, stamp, withinMs)),
+        stores.filter(({ kind }) => kind === 'files').map((store) => copierOf(store).finish(store, stamp, withinMs)),
       );
-      await Promise.all([databases.end(withinMs), Promise.all(flushes).then(() => files.close())]);
+      const closed = Promise.all(flushes).then(() => Promise.all(ofFiles.map((copier) => copier.close())));
+      await Promise.all([databases.end(withinMs), closed]);
     },
   };
   return driver;

@@ -7,7 +7,7 @@ import type { Mark } from '@idunn/region';
 import type { DatabaseCopier } from '../database-copies/driver.ts';
 import { isSameMark } from '../database-copies/wal-reader/mark-row.ts';
 import { all } from './attempt.ts';
-import { readNote, writeNote } from './notes.ts';
+import { markNoteOf, readNote, writeNote } from './notes.ts';
 import { databasesOf, type StorePlaces } from './places.ts';
 
 /** The mark is written to this note first and then to the databases, so that a crash in between is recoverable. */
@@ -22,8 +22,6 @@ interface MarkNote {
 }
 
 type Rows = Pick<DatabaseCopier, 'readMark' | 'writeMark'>;
-
-export const markNoteOf = (directory: string): string => join(directory, 'mark.json');
 
 export const readMarkNote = ({ directory }: StorePlaces): Promise<MarkNote | null> => readNote(markNoteOf(directory));
 

@@ -1,6 +1,8 @@
 import { mkdir, readFile, rm } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { isErrno, replaceFile, syncToDisk } from '@idunn/kernel';
+
+export const markNoteOf = (directory: string): string => join(directory, 'mark.json');
 
 /**
  * Reads one of our small JSON files. Returns `null` if it is missing, or if a power cut corrupted it before it was

@@ -38,8 +38,11 @@ export interface CopiesOptions {
   readonly isArriving?: (service: string) => boolean;
   /** False while the claim is unread or pins a copy. No position of the service is merged or deleted then. */
   readonly mayThin?: (service: string) => boolean;
+  readonly isPinned?: (service: string) => boolean;
   /** The copier of stores of files. */
   readonly files: StoreCopier;
+  /** The copier of those that must be exact. */
+  readonly blocks?: StoreCopier;
   /** Reports a problem that an operator must see, such as a copy that differed from its database. */
   readonly alarm: (service: string, problem: Refusal) => void;
   /** Reports a non-fatal problem, such as an index that only the program's SQLite can check. */

@@ -2,13 +2,16 @@ import { constants, lstat, open, readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { isServerKind } from '@idunn/config/traits';
 import { OWN_FILES } from '@idunn/kernel/state-files';
+import type { Mark } from '@idunn/region';
 import { must } from './attempt.ts';
-import { makePrivate } from './notes.ts';
+import { makePrivate, markNoteOf, readNote } from './notes.ts';
 import type { CopiesOptions } from './options.ts';
 import type { StorePlace } from './store-copier.ts';
 
 export interface CopiedStore extends StorePlace {
   readonly kind: 'sqlite' | 'files';
+  /** See `ServiceStores.isExact`. */
+  readonly isExact?: boolean;
 }
 
 /** Where the data of one service is on this machine. */
@@ -31,7 +34,7 @@ export const databasesOf = ({ stores }: StorePlaces): readonly CopiedStore[] =>
   stores.filter(({ kind }) => kind === 'sqlite');
 
 export async function placesOf(options: CopiesOptions, service: string): Promise<StorePlaces> {
-  const { root, stores, filesEvery, owner } = must(await options.storesOf(service));
+  const { root, stores, filesEvery, owner, isExact } = must(await options.storesOf(service));
   const directory = directoryOf(options, service);
   await makePrivate(directory);
   if (root === null) return { service, root, directory, work: directory, stores: [] };
@@ -42,7 +45,11 @@ export async function placesOf(options: CopiesOptions, service: string): Promise
   };
   const mayThin = (): boolean => options.mayThin?.(service) ?? true;
   const isArriving = (): boolean => options.isArriving?.(service) ?? false;
-  const shared = { service, root, filesEvery, requireState, mayThin, isArriving, ...(owner && { owner }) };
+  const isPinned = (): boolean => options.isPinned?.(service) ?? false;
+  const release = async (): Promise<string | undefined> =>
+    (await readNote<{ readonly mark: Mark }>(markNoteOf(directory)))?.mark.release;
+  const questions = { requireState, mayThin, isArriving, isPinned, release };
+  const shared = { service, root, filesEvery, ...questions, ...(owner && { owner }), ...(isExact && { isExact }) };
   const found: CopiedStore[] = [];
   for (const { id, kind, path } of stores.toSorted((a, b) => a.path.length - b.path.length)) {
     if (isServerKind(kind)) continue;

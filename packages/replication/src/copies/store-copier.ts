@@ -24,6 +24,10 @@ export interface StorePlace {
   readonly requireState?: () => Promise<void>;
   /** Whether old positions may be merged or deleted now. */
   readonly mayThin?: () => boolean;
+  /** Whether the claim pins a copy (R10). */
+  readonly isPinned?: () => boolean;
+  /** The package whose program may have written last. */
+  readonly release?: () => Promise<string | undefined>;
   /** Whether the service has arrived but does not serve yet. */
   readonly isArriving?: () => boolean;
   /**
@@ -49,6 +53,8 @@ export interface StoreSending {
   readonly dueMs?: number;
   /** How long the last scan of a store of files took. */
   readonly scanMs?: number;
+  /** For a store that is copied in rounds: the time between two, and how long the last froze the service. */
+  readonly round?: { readonly everyMs: number; readonly frozenMs: number };
   readonly percent: number | null;
   readonly problem: string | null;
 }

@@ -27,8 +27,10 @@ export function sendingOf(
     const times = stores.filter((part) => part.kind === kind).map((part) => part.untilMs ?? 0);
     return times.length === 0 ? 0 : Math.min(nowMs, ...times);
   });
+  const [round] = stores.flatMap((part) => part.round ?? []).toSorted((one, other) => other.everyMs - one.everyMs);
   return {
     stamp,
+    ...(round && { round }),
     ...(databasesUntilMs && filesUntilMs ? { byKind: { databasesUntilMs, filesUntilMs } } : {}),
     ...(scanMs > 0 && { scanMs }),
     whole: stores.every(({ position }) => position !== null),

@@ -7,10 +7,11 @@ import {
   KEYS,
   type Listed,
   listsToDelete,
-  type Naming,
   type Retention,
   stampsToDelete,
 } from '@idunn/region';
+import { keptBlocks } from '../block-copies/retention.ts';
+import { BLOCKS_FOLDER, BlockShelf, type ShelfPorts } from '../block-copies/shelf.ts';
 import { filesOf, found, readList, stored } from './lists.ts';
 
 const FIRST_AFTER_MS = 600_000;
@@ -23,6 +24,8 @@ export interface CleanUpOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly keepMs: number;
+  /** Without them, a service that has lists of blocks is not cleaned up. */
+  readonly regionKeys?: ShelfPorts['regionKeys'];
   /** The claims that name this machine. They may be out of date. */
   readonly claims: () => readonly Claim[];
   /** Called with the reason when a cleanup ends early. The next cleanup starts from scratch. */
@@ -33,13 +36,13 @@ export interface CleanUpOptions {
  * Every few hours, deletes what this machine's services no longer need in the bucket. Returns a function that stops it.
  */
 export function startCleanUp(options: CleanUpOptions): () => Promise<void> {
-  const { bucket, keepMs, claims, onFault } = options;
+  const { bucket, keepMs, claims, onFault, regionKeys } = options;
   const loop = new Loop(options, async (signal) => {
     const failed = (error: unknown): void => (signal.aborted ? undefined : onFault(messageOf(error)));
     try {
       // Beats are written every few seconds, so the newest one gives the bucket's current time.
       const nowMs = Math.max(0, ...(await listed(bucket, KEYS.beats)).map(({ modifiedMs }) => modifiedMs));
-      for (const claim of claims()) await cleanUp(bucket, claim, { nowMs, keepMs }, signal).catch(failed);
+      for (const claim of claims()) await cleanUp(bucket, claim, { nowMs, keepMs }, signal, regionKeys).catch(failed);
       const left = (await listed(bucket, KEYS.raceTests)).filter(({ modifiedMs }) => nowMs - modifiedMs > RACE_TEST_MS);
       await remove(
         bucket,
@@ -61,6 +64,7 @@ export async function cleanUp(
   claim: Claim,
   retention: Retention,
   signal: AbortSignal,
+  regionKeys: ShelfPorts['regionKeys'] = async () => [],
 ): Promise<void> {
   signal.throwIfAborted();
   if (claim.pinned) return;
@@ -77,7 +81,27 @@ export async function cleanUp(
   const blobs = await listed(bucket, KEYS.blobs(claim.service));
   const kept = series.map((one) => one.filter(({ key }) => !old.has(key)));
   const naming = await readNaming(bucket, claim, kept, signal);
-  await remove(bucket, blobsToDelete(claim, blobs, naming, retention.nowMs), signal);
+  const folders = new Set<string>();
+  const left = data.filter(({ key }) => !old.has(key));
+  for (const { id, stamp } of seriesOfBlocks(claim, left)) {
+    const shelf = new BlockShelf({ bucket, regionKeys }, { service: claim.service, id }, stamp);
+    const { oldLists, packs, packFolders, newest } = await keptBlocks(shelf, retention, signal);
+    await remove(bucket, oldLists, signal);
+    for (const pack of packs) naming.blobs.add(pack);
+    for (const folder of packFolders) folders.add(folder);
+    if (stamp === claim.stamp) naming.positions.set(id, newest);
+  }
+  const candidates = blobs.filter(({ key }) => !folders.has(posix.dirname(key)));
+  await remove(bucket, blobsToDelete(claim, candidates, naming, retention.nowMs), signal);
+}
+
+/** Each store that has lists of blocks, with each of its stamps. */
+function seriesOfBlocks({ service }: Claim, data: readonly Listed[]): readonly { id: string; stamp: number }[] {
+  const folders = new Set(data.map(({ key }) => posix.dirname(key).slice(KEYS.stamps(service).length)));
+  return [...folders].flatMap((folder) => {
+    const [stamp, kind, id] = folder.split('/');
+    return kind === BLOCKS_FOLDER && id !== undefined ? { id, stamp: Number(stamp) } : [];
+  });
 }
 
 /** Throws unless every list could be read, because an unread list may name any blob. */
@@ -86,7 +110,7 @@ async function readNaming(
   { service, stamp }: Claim,
   series: readonly (readonly Listed[])[],
   signal: AbortSignal,
-): Promise<Naming> {
+): Promise<{ readonly blobs: Set<string>; readonly positions: Map<string, number> }> {
   const [blobs, positions] = [new Set<string>(), new Map<string, number>()];
   for (const lists of series) {
     for (const [index, { key }] of lists.toReversed().entries()) {

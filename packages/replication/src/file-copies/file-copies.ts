@@ -1,21 +1,8 @@
 import { once } from 'node:events';
-import {
-  absent,
-  type Clock,
-  type Code,
-  type Evidence,
-  messageOf,
-  type Outcome,
-  ok,
-  refusal,
-  refused,
-  seen,
-  type Timers,
-  unknown,
-  within,
-} from '@idunn/kernel';
+import { type Clock, ok, type Timers, within } from '@idunn/kernel';
 import { pinDirectory } from '@idunn/kernel/state-files';
 import type { BlobBucket } from '@idunn/region';
+import { evidenceOf, outcomeOf } from '../copies/attempt.ts';
 import type { StoreCopier, StorePlace } from '../copies/store-copier.ts';
 import { compare } from './compare.ts';
 import { Digests } from './digests.ts';
@@ -204,18 +191,3 @@ export function createFileCopies(ports: FileCopiesPorts): StoreCopier {
     },
   };
 }
-
-const WORDS = { 'files-not-stored': 'stored', 'files-not-fetched': 'fetched' } as const satisfies Partial<
-  Record<Code, string>
->;
-
-const outcomeOf = <T>(code: keyof typeof WORDS, { service, id }: StorePlace, done: Promise<T>): Promise<Outcome<T>> =>
-  done.then(ok, (error) =>
-    refused(refusal(code, `The files of the store ${id} of ${service} were not ${WORDS[code]}: ${messageOf(error)}.`)),
-  );
-
-const evidenceOf = <T>(read: () => Promise<T | null>): Promise<Evidence<T>> =>
-  read().then(
-    (value) => (value === null ? absent : seen(value)),
-    (error) => unknown(messageOf(error)),
-  );

@@ -119,6 +119,7 @@ async function copyPass(checksCopy: boolean, isLast = containers.length === 0): 
     mapped: mappedInodes(containers),
     checksCopy,
     mayBeLinked: orders.mayBeLinked,
+    writtenIn: orders.writtenIn,
     skipped,
     onChunk,
     onWritten,
@@ -202,7 +203,8 @@ async function runOrders(): Promise<CopierAnswer> {
   if (index === null || copiedTree === undefined) return copied;
   await writeIndex(index, to, { top: copiedTree, isDurable }, isDurable && copied.linkedBytes > 0);
   const { rules, ...found } = links;
-  return { ...copied, folders: { ...found, sizes: sizesIn(copiedTree, rules?.linked ?? []) } };
+  const { user, system } = process.cpuUsage();
+  return { ...copied, cpuMs: (user + system) / 1_000, folders: { ...found, sizes: sizesIn(copiedTree, rules?.linked ?? []) } };
 }
 
 const answer = await runOrders().catch(

@@ -16,6 +16,8 @@ export interface MirrorPaths {
   readonly index: string | null;
   /** The copy is a snapshot, whose files may get further names. */
   readonly mayBeLinked?: boolean | undefined;
+  /** A file in which to note the ranges that are written. */
+  readonly writtenIn?: string | undefined;
 }
 
 export interface CopierSetting extends MirrorPaths {
@@ -50,6 +52,8 @@ export interface CopiedPass extends PassCost {
   /** Whether the copy is consistent: it shows all the data as it was at one instant. */
   readonly isWhole: boolean;
   readonly frozenMs: number;
+  /** The processor time of the whole step. */
+  readonly cpuMs?: number;
   readonly entries: number;
   readonly bytes: number;
   readonly linkedBytes: number;

@@ -44,6 +44,8 @@ export interface FinishedCopy extends DataCopy {
   readonly linkedBytes: number;
   /** Whether a container was running, and so may have had data only in memory. */
   readonly wasLive: boolean;
+  /** Why it may not be of one instant. */
+  readonly whyTorn?: string | null;
 }
 
 export class ProjectDataCopy {
@@ -53,6 +55,7 @@ export class ProjectDataCopy {
   readonly #notes: string[] = [];
   /** The data directories that PostgreSQL has copied itself. */
   readonly #skipped: string[] = [];
+  #cpuMs = 0;
 
   constructor(context: ComposeContext, request: ProjectCopyRequest, signal: AbortSignal) {
     this.#context = context;
@@ -97,6 +100,28 @@ export class ProjectDataCopy {
       this.#say(text);
     }
     return this.#finish(expectedMs, { checksCopy: failures.length > 0, isNear: false });
+  }
+
+  /**
+   * Makes a whole copy of one instant, however long its freeze, or refuses. With `isUrgent`, only one pass comes before
+   * the freeze.
+   */
+  async atOneInstant(isUrgent: boolean): Promise<Outcome<FinishedCopy & { readonly cpuMs: number }>> {
+    const copied = await (isThere(this.#request.from) ? this.#withoutServerCopies(isUrgent) : this.catchUp());
+    if (!copied.ok) return copied;
+    const because = copied.value.whyTorn ?? null;
+    return because === null ? ok({ ...copied.value, cpuMs: this.#cpuMs }) : this.#refusal({ kind: 'failed', because });
+  }
+
+  async #withoutServerCopies(isUrgent: boolean): Promise<Outcome<FinishedCopy>> {
+    this.#notes.push(...(await this.save()));
+    if (isUrgent) return this.#finish(SNAPSHOT_EXPECTED_MS, { checksCopy: true, isNear: false });
+    const containers = await this.#containers();
+    const near = this.#copied(await this.#run({ kind: 'approach' }, containers));
+    if (!near.ok) return near;
+    // Without a list of containers, nothing would have shown the files that they write through memory.
+    if (near.value.isWhole && containers.length > 0) return ok(this.#result(near.value, containers));
+    return this.#finish(near.value.nextMs, { checksCopy: false, isNear: true });
   }
 
   /** Updates a copy that `approach` has made. Nothing may have used that copy since. `notes` are those of `save`. */
@@ -145,7 +170,7 @@ export class ProjectDataCopy {
       if (because !== null && attempt < FREEZES_LIMIT && copied.value.frozenMs < step.limitMs) continue;
       if (because !== null) this.#notes.push(`it may not be of one instant: ${because}`);
       if (frozenMs > FREEZE_BUDGET_MS) this.#notes.push(`the containers stood still for ${seconds(frozenMs)}`);
-      return ok(this.#result({ ...copied.value, frozenMs }, containers));
+      return ok({ ...this.#result({ ...copied.value, frozenMs }, containers), whyTorn: because });
     }
   }
 
@@ -175,11 +200,11 @@ export class ProjectDataCopy {
   }
 
   async #run(step: CopierStep, containers: readonly Freezable[]): Promise<CopierAnswer> {
-    const [{ engine, timers, ids }, { from, to, index, mayBeLinked, isDurable = false }] = [
+    const [{ engine, timers, ids }, { from, to, index, mayBeLinked, writtenIn, isDurable = false }] = [
       this.#context,
       this.#request,
     ];
-    const copy = { from, to, index, mayBeLinked, isDurable };
+    const copy = { from, to, index, mayBeLinked, writtenIn, isDurable };
     const setting = { ...copy, socket: engine.socket, containers, daemon: process.pid };
     const how = { activation: ids.fresh('copy'), timers, signal: this.#signal, limitMs: STEP_LIMIT_MS };
     const skipped = [...this.#skipped, ...(this.#request.skipped ?? [])];
@@ -189,6 +214,7 @@ export class ProjectDataCopy {
       { ...setting, ...step, skipped, linking: linking && { ...linking, apartIn } },
       how,
     );
+    if (answer.kind === 'copied') this.#cpuMs += answer.cpuMs ?? 0;
     if (answer.kind === 'copied' && answer.folders !== undefined) await links?.note(answer.folders);
     return answer;
   }

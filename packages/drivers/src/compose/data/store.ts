@@ -29,7 +29,7 @@ export interface ProjectStoreDeps {
   readonly directoryOf: (target: string, backupRoot?: string) => Promise<string>;
 }
 
-interface SnapshotUpdate extends Pick<ProjectCopyRequest, 'target' | 'isDurable'> {
+interface SnapshotUpdate extends Pick<ProjectCopyRequest, 'target' | 'isDurable' | 'writtenIn'> {
   readonly state: StateContract;
   /** Visitors are waiting, so there is no time for a second try. */
   readonly isPaused?: boolean;
@@ -79,14 +79,15 @@ export class ProjectStore {
    * that the running containers get that room back.
    */
   async updateSnapshot<T>(
-    { target, state, isDurable = false, isPaused = false }: SnapshotUpdate,
+    { target, state, isDurable = false, isPaused = false, writtenIn }: SnapshotUpdate,
     signal: AbortSignal,
     update: (copy: ProjectDataCopy) => Promise<Outcome<T>>,
   ): Promise<Outcome<T>> {
     const { context } = this.deps;
     const freed = await this.#free(target, state, signal);
     if (!freed.ok) return freed;
-    const request = { target, ...snapshotPaths(state), isDurable, links: new FolderLinks(context, target, state) };
+    const links = new FolderLinks(context, target, state);
+    const request = { target, ...snapshotPaths(state), isDurable, writtenIn, links };
     for (let isLastTry = isPaused; ; isLastTry = true) {
       const updated = await update(new ProjectDataCopy(context, request, signal));
       if (updated.ok || !lacksRoom(updated.refusal)) return updated;

@@ -19,7 +19,8 @@ export function cut(catalog: Catalog, orders: CutOrders, onWork: () => void): Om
   const answer = (isWhole: boolean, passedBytes = 0): Omit<CutChanges, 'cpuMs'> => {
     catalog.commit();
     tidy(catalog, outbox, orders);
-    const files = outbox.files();
+    const { untilMs } = catalog.progress.last ?? {};
+    const files = outbox.files().map((file) => (file.kind === 'list' ? { ...file, untilMs } : file));
     const position = files.at(-1)?.kind === 'list' ? (stored ?? 0) + 1 : stored;
     return { kind: 'cut', files, position, isWhole, passedBytes };
   };
@@ -34,6 +35,7 @@ export function cut(catalog: Catalog, orders: CutOrders, onWork: () => void): Om
     return answer(false);
   }
 
+  if (orders.mustBeEmpty === true && catalog.children('').length > 0) throw new Error('its directory is gone');
   const packs = new PackWriter(catalog, outbox, `${series}/${(stored ?? 0) + 1}`);
   // The packs may lie on the disk of the live data.
   const limitBytes = orders.limitBytes ?? Math.min(LIMIT_BYTES, freeBytesAtSync(orders.work) / 4);

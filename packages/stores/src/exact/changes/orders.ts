@@ -33,6 +33,8 @@ export interface CutOrders extends CommonOrders {
   readonly stored: number | null;
   /** A list of an earlier series, whose packs this series may use. */
   readonly source?: ListPosition | null;
+  /** The live data is missing. That is an error if it had entries, because a disk may be gone (I15). */
+  readonly mustBeEmpty?: boolean;
   /** The receiver keeps no pack. */
   readonly isDirect?: boolean;
   /** The packs that the store really has. Blocks of any other are sent again, and the next list is full. */
@@ -53,6 +55,8 @@ export interface OutgoingFile {
   readonly fileName: string;
   readonly path: string;
   readonly bytes: number;
+  /** For a list: it has all that was written before this time. */
+  readonly untilMs?: number | undefined;
 }
 
 export interface CutChanges {

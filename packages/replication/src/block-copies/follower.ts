@@ -1,0 +1,85 @@
+import { type Clock, Loop, messageOf, type Timers } from '@idunn/kernel';
+import type { Following, FollowPace } from '@idunn/region';
+import type { BlockReceiver } from './receiver.ts';
+import type { BlockShelf } from './shelf.ts';
+
+const LOOK_EVERY_MS: Readonly<Record<FollowPace, number>> = { warm: 5_000, close: 100 };
+const RETRY_MS = 5_000;
+/** A copy that takes longer than this to catch up is not current meanwhile. */
+const BEHIND_MS: Readonly<Record<FollowPace, number>> = { warm: 60_000, close: 5_000 };
+/** A follower that is more lists behind than this lists them all. */
+const PROBES = 3;
+
+export interface BlockFollowerPorts {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly tell: () => void;
+}
+
+/** Keeps a private tree up to date with the newest list of a stamp. */
+export class BlockFollower {
+  readonly shelf: BlockShelf;
+  readonly #ports: BlockFollowerPorts;
+  readonly #receiver: BlockReceiver;
+  readonly #loop: Loop;
+  #pace: FollowPace;
+  /** When the last step began that has left the tree at the newest list. */
+  #currentMs = Number.NEGATIVE_INFINITY;
+  #problem: string | null = null;
+  #told = '';
+
+  constructor(ports: BlockFollowerPorts, shelf: BlockShelf, receiver: BlockReceiver, pace: FollowPace) {
+    this.shelf = shelf;
+    this.#ports = ports;
+    this.#receiver = receiver;
+    this.#pace = pace;
+    this.#loop = new Loop(ports, (signal) => this.#step(signal));
+    this.#loop.within(0);
+  }
+
+  setPace(pace: FollowPace): void {
+    if (pace === this.#pace) return;
+    this.#pace = pace;
+    if (pace === 'close') this.#currentMs = Number.NEGATIVE_INFINITY;
+    this.#loop.within(0);
+  }
+
+  following(): Following {
+    const [pace, problem] = [this.#pace, this.#problem];
+    const isCurrent = problem === null && this.#ports.clock.monotonicMs() - this.#currentMs <= BEHIND_MS[pace];
+    return { stamp: this.shelf.stamp, pace, state: isCurrent ? 'current' : 'fetching', problem };
+  }
+
+  /** A running step may go on until `signal` aborts. */
+  end(signal?: AbortSignal): Promise<void> {
+    return this.#loop.end(signal);
+  }
+
+  async #step(signal: AbortSignal): Promise<number> {
+    const beganMs = this.#ports.clock.monotonicMs();
+    const before = JSON.stringify(this.following());
+    try {
+      const newest = await this.#newest(signal);
+      if (newest !== null) {
+        await this.#receiver.reach(this.shelf, newest, signal, this.#pace === 'warm');
+        this.#currentMs = beganMs;
+      }
+      this.#problem = null;
+    } catch (error) {
+      this.#problem = messageOf(error);
+    }
+    const after = JSON.stringify(this.following());
+    if (!signal.aborted && (after !== before || after !== this.#told)) this.#ports.tell();
+    this.#told = after;
+    return this.#problem === null ? LOOK_EVERY_MS[this.#pace] : RETRY_MS;
+  }
+
+  /** Asks for the next list by its name, because a week has 10,000 of them. */
+  async #newest(signal: AbortSignal): Promise<number | null> {
+    const held = this.#receiver.positionIn(this.shelf);
+    if (held === null) return this.shelf.newest();
+    for (let position = held; position <= held + PROBES; position++)
+      if ((await this.shelf.findHeader(position + 1, signal)) === null) return position;
+    return this.shelf.newest();
+  }
+}

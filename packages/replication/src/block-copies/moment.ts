@@ -1,0 +1,57 @@
+import { messageOf, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+import { KEYS } from '@idunn/region';
+import { type ListHeader, treeIn } from '@idunn/stores/changes';
+import { found } from '../file-copies/lists.ts';
+import { BlockReceiver } from './receiver.ts';
+import { BlockShelf, type ShelfPorts } from './shelf.ts';
+
+export interface BlocksMoment {
+  readonly service: string;
+  readonly id: string;
+  readonly atMs: number;
+  /** An empty private directory. */
+  readonly work: string;
+}
+
+export interface FetchedBlocks {
+  readonly path: string;
+  readonly storedMs: number;
+  readonly bytes: number;
+  /** The package whose program wrote the data then. */
+  readonly release: string | undefined;
+}
+
+/** Restores a store from its last list before a given time, under the highest stamp that reaches back that far. */
+export async function fetchBlocksAt(
+  ports: ShelfPorts & { readonly timers: Timers },
+  moment: BlocksMoment,
+  signal: AbortSignal,
+): Promise<Outcome<FetchedBlocks>> {
+  const { service, atMs, work } = moment;
+  try {
+    const folders = found(await ports.bucket.folders(KEYS.stamps(service))) ?? [];
+    const stamps = folders.map((name) => Number.parseInt(name, 10)).filter(Number.isInteger);
+    for (const stamp of stamps.toSorted((a, b) => b - a)) {
+      const shelf = new BlockShelf(ports, moment, stamp);
+      const header = await lastBefore(shelf, atMs, signal);
+      if (header === null) continue;
+      const { bytes } = await new BlockReceiver(ports.timers, { work }).reach(shelf, header.position, signal);
+      return ok({ path: treeIn(work), storedMs: header.untilMs, bytes, release: header.label });
+    }
+    const reason = `The bucket has no copy of ${service} from ${new Date(atMs).toISOString()} or before.`;
+    return refused(refusal('copy-missing', reason));
+  } catch (error) {
+    return refused(refusal('files-not-fetched', `The data of ${service} was not fetched: ${messageOf(error)}.`));
+  }
+}
+
+async function lastBefore(shelf: BlockShelf, atMs: number, signal: AbortSignal): Promise<ListHeader | null> {
+  let last: ListHeader | null = null;
+  for (let among = await shelf.lists(); among.length > 0; ) {
+    const middle = Math.floor(among.length / 2);
+    const header = await shelf.header(among[middle]?.position ?? 0, signal);
+    if (header.untilMs <= atMs) last = header;
+    among = header.untilMs <= atMs ? among.slice(middle + 1) : among.slice(0, middle);
+  }
+  return last;
+}

@@ -1,0 +1,81 @@
+import { createWriteStream } from 'node:fs';
+import { rename } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import type { Timers } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
+import {
+  type AppliedChanges,
+  type ApplyOrders,
+  applyChanges,
+  inboxIn,
+  listFileName,
+  packFileName,
+} from '@idunn/stores/changes';
+import { makePrivate } from '../copies/notes.ts';
+import { eachOf } from './each-of.ts';
+import type { BlockShelf } from './shelf.ts';
+
+/** What lies in the inbox at once: at most 256 MiB of packs, unless they are small. */
+const INBOX_BYTES = 256 * 1_024 ** 2;
+const PREFETCHED_PACKS = 32;
+
+export type ReceiverOrders = Omit<ApplyOrders, 'keys' | 'isBackground'>;
+
+/** Brings the tree in one work directory to any list of the bucket. It fetches only what that tree lacks. */
+export class BlockReceiver {
+  /** The last answer. `null` at first, and after a call has failed. */
+  applied: AppliedChanges | null = null;
+  readonly #timers: Timers;
+  readonly #orders: ReceiverOrders;
+
+  constructor(timers: Timers, orders: ReceiverOrders) {
+    this.#timers = timers;
+    this.#orders = orders;
+  }
+
+  /** The list of `shelf` that the tree equals, if that is known. */
+  positionIn({ stamp }: BlockShelf): number | null {
+    const at = this.applied?.missing.length === 0 ? this.applied.at : null;
+    return at?.series === stamp ? at.position : null;
+  }
+
+  async reach(shelf: BlockShelf, position: number, signal: AbortSignal, isBackground = false): Promise<AppliedChanges> {
+    const known = this.applied;
+    if (known !== null && this.positionIn(shelf) === position) return known;
+    this.applied = null;
+    const inbox = inboxIn(this.#orders.work);
+    await removeTree(inbox);
+    await makePrivate(inbox);
+    const orders = { ...this.#orders, keys: await shelf.keys(), isBackground };
+    const apply = (): Promise<AppliedChanges> => applyChanges(orders, { timers: this.#timers, signal });
+    let inboxBytes = 0;
+    const download = async (key: string, fileName: string): Promise<void> => {
+      const draft = createWriteStream(join(inbox, `${fileName}.draft`), { mode: 0o600 });
+      await pipeline(await shelf.download(key, signal), draft, { signal });
+      await rename(draft.path, join(inbox, fileName));
+      inboxBytes += draft.bytesWritten;
+    };
+    const downloadPack = (name: string): Promise<void> => download(shelf.packKey(name), packFileName(name));
+
+    const [{ at }, { base }] = [known ?? (await apply()), await shelf.header(position, signal)];
+    const isOnTheWay = at?.series === shelf.stamp && at.position >= base && at.position <= position;
+    const first = isOnTheWay ? at.position + 1 : base;
+    const lists = Array.from({ length: position - first + 1 }, (_, index) => first + index);
+    await eachOf(lists, (one) => download(shelf.listKey(one), listFileName(one)));
+    // Requests wait for the last list of a move. Fetching its packs now saves them the start of a process.
+    if (isOnTheWay && first === position)
+      await eachOf((await shelf.packs(position)).slice(0, PREFETCHED_PACKS), downloadPack);
+
+    let applied = await apply();
+    while (applied.missing.length > 0) {
+      inboxBytes = 0;
+      await eachOf(applied.missing, async (name) => (inboxBytes < INBOX_BYTES ? downloadPack(name) : undefined));
+      applied = await apply();
+    }
+    if (applied.at?.series !== shelf.stamp || applied.at.position !== position)
+      throw new Error(`something else has changed ${this.#orders.work}`);
+    this.applied = applied;
+    return applied;
+  }
+}

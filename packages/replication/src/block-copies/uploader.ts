@@ -1,0 +1,130 @@
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Clock, Timers } from '@idunn/kernel';
+import { isThere, RESTORING } from '@idunn/kernel/state-files';
+import { type CutChanges, type CutOrders, cutChanges, type Snapshots, type StoreSnapshot } from '@idunn/stores/changes';
+import { must } from '../copies/attempt.ts';
+import type { StorePlace, StorePosition } from '../copies/store-copier.ts';
+import { eachOf } from './each-of.ts';
+import type { BlockShelf } from './shelf.ts';
+
+/** How often the home checks that the bucket still has every list and pack of the newest copy. */
+const CHECK_EVERY_MS = 86_400_000;
+
+export interface BlockUploadPorts {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly snapshots: Snapshots;
+}
+
+/** What a round has cost. */
+export interface RoundCost {
+  readonly cpuMs: number;
+  readonly frozenMs: number;
+  /** `null` if it took several steps, as a first copy does. */
+  readonly tookMs: number | null;
+  readonly bytes: number;
+}
+
+/** Stores the rounds of one store under one stamp. */
+export class BlockUploader {
+  readonly shelf: BlockShelf;
+  /** The newest list in the bucket, and the time up to which it has every write. */
+  position: number | null = null;
+  untilMs: number | null = null;
+  percent: number | null = null;
+  readonly #ports: BlockUploadPorts;
+  readonly #source: StorePosition | null;
+  #isResumed = false;
+  /** The last cut, until all its files are in the bucket. */
+  #unsent: CutChanges | null = null;
+  #checkedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(ports: BlockUploadPorts, shelf: BlockShelf, source: StorePosition | null) {
+    this.shelf = shelf;
+    this.#ports = ports;
+    this.#source = source;
+  }
+
+  /**
+   * Uploads what an earlier round or daemon has cut. A new stamp gets its source as its first list. While this fails,
+   * the bucket is away, and no round freezes the service in vain.
+   */
+  async resume(store: StorePlace, signal: AbortSignal): Promise<void> {
+    if (!this.#isResumed) {
+      this.position = await this.shelf.newest();
+      if (this.position !== null) this.untilMs = (await this.shelf.header(this.position, signal)).untilMs;
+      this.#unsent = await this.#cut(store, { tree: null }, signal);
+      this.#isResumed = true;
+    }
+    await this.#upload(signal);
+  }
+
+  /** Stores all that was written before the call. `isUrgent`: somebody waits for that. */
+  async round(store: StorePlace, isUrgent: boolean, signal: AbortSignal): Promise<RoundCost> {
+    const { clock, snapshots } = this.#ports;
+    const beganMs = clock.monotonicMs();
+    await this.resume(store, signal);
+    let checks = isUrgent ? {} : await this.#checkBucket(signal);
+    const cost = { cpuMs: 0, frozenMs: 0 };
+    let resumes: StoreSnapshot | undefined;
+    for (let step = 1; ; step++) {
+      await requireData(store);
+      const request = { service: store.service, root: store.root, path: store.path, isUrgent, resumes };
+      const read = snapshots.read(request, signal, async (tree) => {
+        await requireData(store);
+        const mustBeEmpty = !isThere(join(store.root, store.path));
+        const orders = { tree, mustBeEmpty, label: await store.release?.(), isBackground: !isUrgent, ...checks };
+        this.#unsent = await this.#cut(store, orders, signal);
+        return { snapshot: tree, cut: this.#unsent };
+      });
+      const { snapshot, cut } = must(await read);
+      if (snapshot.id !== resumes?.id) cost.cpuMs += snapshot.cpuMs;
+      cost.cpuMs += cut.cpuMs;
+      cost.frozenMs = Math.max(cost.frozenMs, snapshot.frozenMs);
+      [resumes, checks] = [snapshot, {}];
+      await this.#upload(signal);
+      this.percent = cut.isWhole ? null : Math.min(99, Math.floor((100 * cut.passedBytes) / (snapshot.bytes || 1)));
+      if (!cut.isWhole) continue;
+      this.untilMs = snapshot.takenMs;
+      return { ...cost, tookMs: step === 1 ? clock.monotonicMs() - beganMs : null, bytes: snapshot.bytes };
+    }
+  }
+
+  async #cut(store: StorePlace, orders: Pick<CutOrders, 'tree'> & Partial<CutOrders>, signal: AbortSignal) {
+    const source = this.#source && { series: this.#source.stamp, position: this.#source.position };
+    const common = { work: store.work, keys: await this.shelf.keys(), series: this.shelf.stamp, stored: this.position };
+    return cutChanges({ ...common, source, ...orders }, { timers: this.#ports.timers, signal });
+  }
+
+  /** A file is deleted only once it is stored, and a list goes up only after its packs. */
+  async #upload(signal: AbortSignal): Promise<void> {
+    if (this.#unsent === null) return;
+    const { files, position } = this.#unsent;
+    const packs = files.filter(({ kind, path }) => kind === 'pack' && isThere(path));
+    await eachOf(packs, (pack) => this.shelf.upload(pack, signal).then(() => rm(pack.path)));
+    const list = files.find(({ kind }) => kind === 'list');
+    if (list !== undefined) {
+      await this.shelf.upload(list, signal);
+      [this.position, this.untilMs] = [position, list.untilMs ?? this.untilMs];
+    }
+    this.#unsent = null;
+    if (list !== undefined) await rm(list.path, { force: true });
+  }
+
+  /** A rule of the bucket may delete objects. A region of one machine has no follower that would notice. */
+  async #checkBucket(signal: AbortSignal): Promise<Pick<CutOrders, 'present' | 'isFullDue'>> {
+    const [nowMs, { position }] = [this.#ports.clock.monotonicMs(), this];
+    if (position === null || nowMs - this.#checkedMs < CHECK_EVERY_MS) return {};
+    const [lists, present] = [await this.shelf.lists(), await this.shelf.packs()];
+    const base = (await this.shelf.findHeader(position, signal))?.base ?? 0;
+    const chain = lists.filter((list) => list.position >= base && list.position <= position);
+    this.#checkedMs = nowMs;
+    return { present, isFullDue: chain.length !== position - base + 1 };
+  }
+}
+
+async function requireData({ root, requireState }: StorePlace): Promise<void> {
+  await requireState?.();
+  if (isThere(join(root, RESTORING))) throw new Error(`a restore is at work in ${root}`);
+}
