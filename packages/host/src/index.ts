@@ -13,6 +13,7 @@ export type * from './looks/port.ts';
 export { openHost } from './open-host.ts';
 export type * from './options.ts';
 export { secretsOfProjects } from './projects/secrets.ts';
+export type { HostRegion } from './region/region.ts';
 export { createTraffic, type RegionTraffic } from './region/traffic.ts';
 export { architecturesOf } from './release/architecture.ts';
 export { draftFacts } from './release/release.ts';

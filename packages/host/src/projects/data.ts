@@ -2,9 +2,11 @@
 import { once } from 'node:events';
 import type { MigrationGrant } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
+import type { ProjectAssembly } from '@idunn/drivers/compose';
 import { type Digest, messageOf, type Outcome, restoreSourceOf } from '@idunn/kernel';
 import { withCopyProgress } from '@idunn/kernel/helper';
-import type { SqliteLease, StorePort } from '@idunn/stores';
+import type { BackupFile, SqliteLease, StorePort } from '@idunn/stores';
+import type { SnapshotRequest, StoreSnapshot } from '@idunn/stores/changes';
 import { directoryFinder, type OpenedBackups } from '../backups/backups.ts';
 import type { WithStateCopy } from '../backups/port.ts';
 import type { LinuxServiceDriver } from '../drivers/port.ts';
@@ -21,6 +23,13 @@ export interface ProjectData {
   driver(files: DataDriver): DataDriver;
   /** Packs the backups that wait, and deletes the plain copy of the data. Call it before a removal. */
   dropSnapshot(target: string, state: StateContract | undefined): Promise<void>;
+  /** Implements `Snapshots.read` for a project with this state. */
+  readSnapshot<T>(
+    request: SnapshotRequest & { readonly state: StateContract },
+    signal: AbortSignal,
+    use: (snapshot: StoreSnapshot) => Promise<T>,
+  ): Promise<Outcome<T>>;
+  assembleBackup(request: ProjectAssembly, signal: AbortSignal): Promise<Outcome<BackupFile>>;
   close(): void;
 }
 
@@ -139,6 +148,8 @@ export function openProjectData(
     async dropSnapshot(target, state) {
       if (state?.project !== undefined) await (await load()).store.dropSnapshot(target, state);
     },
+    readSnapshot: (...request) => load().then(({ driver, store }) => driver.readProjectSnapshot(store, ...request)),
+    assembleBackup: (...request) => load().then(({ driver, store }) => driver.assembleProjectBackup(store, ...request)),
     close() {
       withdraw?.();
       void opening?.then(

@@ -6,7 +6,7 @@ import type { ProjectData } from './data.ts';
 import type { ProjectBuilds } from './images.ts';
 import type { Projects } from './projects.ts';
 
-export interface RegionContainers {
+export interface RegionContainers extends Pick<ProjectData, 'readSnapshot' | 'assembleBackup'> {
   /** Keeps a copy of each image of the release, and lists their blobs. */
   describeImages(target: string, release: Digest): Promise<Outcome<CarriedImages>>;
   readBlob(name: string): AsyncIterable<Uint8Array>;
@@ -26,5 +26,7 @@ export const regionContainers = (projects: Projects, builds: ProjectBuilds, data
   receiveImages: async (...request) => (await builds.open()).receive(...request),
   needs: (launch) => projects.load().then(({ driver, context }) => driver.projectNeeds(context, launch)),
   lacks: (needs) => projects.load().then(({ driver, context }) => driver.lackedNeeds(context, needs)),
+  readSnapshot: data.readSnapshot,
+  assembleBackup: data.assembleBackup,
   dropCopies: (target, state) => data.dropSnapshot(target, state),
 });

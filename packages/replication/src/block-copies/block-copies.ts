@@ -7,6 +7,7 @@ import { isThere } from '@idunn/kernel/state-files';
 import { catalogIn, inboxIn, treeIn } from '@idunn/stores/changes';
 import { evidenceOf, outcomeOf } from '../copies/attempt.ts';
 import type { StoreCopier, StorePlace, StorePosition } from '../copies/store-copier.ts';
+import { readSent } from '../file-copies/sent.ts';
 import { BlockFollower } from './follower.ts';
 import { BlockReceiver } from './receiver.ts';
 import { BlockSender, type BlockSenderPorts } from './sender.ts';
@@ -81,7 +82,8 @@ export function createBlockCopies(ports: BlockCopiesPorts): StoreCopier {
 
   /** A sender's catalog stays, so that the same data needs no full copy if it is sent again. */
   async function dropFollowed({ work }: StorePlace): Promise<'halted'> {
-    if (isThere(treeIn(work))) for (const path of [catalogIn(work), treeIn(work), inboxIn(work)]) await removeTree(path);
+    if (isThere(treeIn(work)))
+      for (const path of [catalogIn(work), treeIn(work), inboxIn(work)]) await removeTree(path);
     return 'halted';
   }
 
@@ -90,7 +92,8 @@ export function createBlockCopies(ports: BlockCopiesPorts): StoreCopier {
     try {
       await removeTree(work);
       const receiver = new BlockReceiver(timers, { work, owner: store.owner, comparesWith: path });
-      return (await receiver.reach(new BlockShelf(ports, store, at.stamp), at.position, closing.signal, true)).difference;
+      return (await receiver.reach(new BlockShelf(ports, store, at.stamp), at.position, closing.signal, true))
+        .difference;
     } finally {
       await removeTree(work);
     }
@@ -150,8 +153,11 @@ export function createBlockCopies(ports: BlockCopiesPorts): StoreCopier {
 
     // A round copies what a power cut at that instant might have left. So the disk after a later power cut has all
     // that its programs had made durable by then.
-    reaches: ({ root, path, work }) =>
-      evidenceOf(async () => isThere(join(root, path)) && isThere(catalogIn(work)) && !isThere(treeIn(work))),
+    reaches: (store, at) =>
+      evidenceOf(async () => {
+        const sent = await readSent(store);
+        return sent?.stamp === at.stamp && sent.position >= at.position && isThere(join(store.root, store.path));
+      }),
 
     async follow(store, stamp, pace) {
       const work = workOn(store);

@@ -1,4 +1,4 @@
-import { messageOf, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+import { type Digest, isDigest, messageOf, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import { KEYS } from '@idunn/region';
 import { type ListHeader, treeIn } from '@idunn/stores/changes';
 import { found } from '../file-copies/lists.ts';
@@ -16,9 +16,8 @@ export interface BlocksMoment {
 export interface FetchedBlocks {
   readonly path: string;
   readonly storedMs: number;
-  readonly bytes: number;
   /** The package whose program wrote the data then. */
-  readonly release: string | undefined;
+  readonly release: Digest | null;
 }
 
 /** Restores a store from its last list before a given time, under the highest stamp that reaches back that far. */
@@ -35,8 +34,9 @@ export async function fetchBlocksAt(
       const shelf = new BlockShelf(ports, moment, stamp);
       const header = await lastBefore(shelf, atMs, signal);
       if (header === null) continue;
-      const { bytes } = await new BlockReceiver(ports.timers, { work }).reach(shelf, header.position, signal);
-      return ok({ path: treeIn(work), storedMs: header.untilMs, bytes, release: header.label });
+      await new BlockReceiver(ports.timers, { work }).reach(shelf, header.position, signal);
+      const { label = '', untilMs } = header;
+      return ok({ path: treeIn(work), storedMs: untilMs, release: isDigest(label) ? label : null });
     }
     const reason = `The bucket has no copy of ${service} from ${new Date(atMs).toISOString()} or before.`;
     return refused(refusal('copy-missing', reason));

@@ -5,6 +5,7 @@ import { isThere, RESTORING } from '@idunn/kernel/state-files';
 import { type CutChanges, type CutOrders, cutChanges, type Snapshots, type StoreSnapshot } from '@idunn/stores/changes';
 import { must } from '../copies/attempt.ts';
 import type { StorePlace, StorePosition } from '../copies/store-copier.ts';
+import { writeSent } from '../file-copies/sent.ts';
 import { eachOf } from './each-of.ts';
 import type { BlockShelf } from './shelf.ts';
 
@@ -57,7 +58,7 @@ export class BlockUploader {
       this.#unsent = await this.#cut(store, { tree: null }, signal);
       this.#isResumed = true;
     }
-    await this.#upload(signal);
+    await this.#upload(store, signal);
   }
 
   /** Stores all that was written before the call. `isUrgent`: somebody waits for that. */
@@ -83,7 +84,7 @@ export class BlockUploader {
       cost.cpuMs += cut.cpuMs;
       cost.frozenMs = Math.max(cost.frozenMs, snapshot.frozenMs);
       [resumes, checks] = [snapshot, {}];
-      await this.#upload(signal);
+      await this.#upload(store, signal);
       this.percent = cut.isWhole ? null : Math.min(99, Math.floor((100 * cut.passedBytes) / (snapshot.bytes || 1)));
       if (!cut.isWhole) continue;
       this.untilMs = snapshot.takenMs;
@@ -98,13 +99,14 @@ export class BlockUploader {
   }
 
   /** A file is deleted only once it is stored, and a list goes up only after its packs. */
-  async #upload(signal: AbortSignal): Promise<void> {
+  async #upload(store: StorePlace, signal: AbortSignal): Promise<void> {
     if (this.#unsent === null) return;
     const { files, position } = this.#unsent;
     const packs = files.filter(({ kind, path }) => kind === 'pack' && isThere(path));
     await eachOf(packs, (pack) => this.shelf.upload(pack, signal).then(() => rm(pack.path)));
     const list = files.find(({ kind }) => kind === 'list');
     if (list !== undefined) {
+      await writeSent(store, { stamp: this.shelf.stamp, position: Number(list.name) });
       await this.shelf.upload(list, signal);
       [this.position, this.untilMs] = [position, list.untilMs ?? this.untilMs];
     }

@@ -1,6 +1,5 @@
 import {
   absent,
-  seen,
   type Code,
   type Evidence,
   messageOf,
@@ -9,6 +8,7 @@ import {
   type Refusal,
   refusal,
   refused,
+  seen,
   unknown,
 } from '@idunn/kernel';
 import type { StorePlace } from './store-copier.ts';
@@ -55,7 +55,11 @@ const WORDS = { 'files-not-stored': 'stored', 'files-not-fetched': 'fetched' } a
 >;
 
 /** Converts the work of a copier of files into an outcome. */
-export const outcomeOf = <T>(code: keyof typeof WORDS, { service, id }: StorePlace, done: Promise<T>): Promise<Outcome<T>> =>
+export const outcomeOf = <T>(
+  code: keyof typeof WORDS,
+  { service, id }: StorePlace,
+  done: Promise<T>,
+): Promise<Outcome<T>> =>
   done.then(ok, (error) =>
     refused(refusal(code, `The files of the store ${id} of ${service} were not ${WORDS[code]}: ${messageOf(error)}.`)),
   );

@@ -38,7 +38,7 @@ test('a moment becomes a backup that names the release and the schema of its tim
   };
   const at = (atMs: number) =>
     backUpMoment(
-      { context, assemble, bucket, copies: { restoreAt } },
+      { context, host: { assembleBackup: assemble } as never, bucket, copies: { restoreAt } },
       { service: 'shop', atMs },
       { actor: 'ada', tenant: 'local' },
       t.signal,

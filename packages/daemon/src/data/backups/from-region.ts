@@ -2,12 +2,13 @@ import { join } from 'node:path';
 import { askedEntry, hasNoProcess, type Requester } from '@idunn/authority';
 import type { RegionBackup } from '@idunn/client';
 import { type Plan, type StateStore, traitsOf } from '@idunn/config';
-import type { AssembleBackup } from '@idunn/host';
+import type { HostRegion } from '@idunn/host';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { BlobBucket } from '@idunn/region';
+import { fetchBlocksAt } from '@idunn/replication/block-copies';
 import type { CopiesDriver } from '@idunn/replication/copies';
 import { type FetchedFiles, fetchFilesAt } from '@idunn/replication/file-copies';
-import { openManifest, PACKAGE_KEYS, required } from '@idunn/replication/packages';
+import { openManifest, PACKAGE_KEYS, readRegionKeys, required } from '@idunn/replication/packages';
 import { fileNameOf } from '@idunn/stores';
 import type { DaemonContext } from '../../core/context.ts';
 import { servedLast } from '../../deploy/verify/dossier.ts';
@@ -15,19 +16,19 @@ import { backupSettings } from './settings.ts';
 
 export interface MomentDeps {
   readonly context: DaemonContext;
-  readonly assemble: AssembleBackup;
+  readonly host: Pick<HostRegion, 'assembleBackup' | 'containers'>;
   readonly bucket: BlobBucket;
   readonly copies: Pick<CopiesDriver, 'restoreAt'>;
 }
 
 /** Writes the bucket's copy of a service, as of a moment, into a backup file, for an ordinary restore. */
 export async function backUpMoment(
-  { context, assemble, bucket, copies }: MomentDeps,
+  { context, host, bucket, copies }: MomentDeps,
   { service, atMs }: { readonly service: string; readonly atMs: number },
   by: Requester,
   signal: AbortSignal,
 ): Promise<Outcome<RegionBackup>> {
-  const { clock, ids } = context.machine;
+  const { clock, ids, timers } = context.machine;
   const takenAt = new Date(atMs).toISOString();
   if (atMs > clock.wallMs()) {
     const remedy = 'Name a time in the past. One without a zone is read in the zone of this terminal.';
@@ -48,23 +49,26 @@ export async function backUpMoment(
   /** The package whose program wrote the databases then. */
   let writer: Digest | null = null;
 
-  async function fetch({ id, kind, path }: StateStore, work: string): Promise<Outcome<string>> {
+  const { hasPlainCopy } = traitsOf(state);
+  const regionKeys = () => readRegionKeys(context.directories.state);
+
+  function fetchStore({ id, kind, path }: StateStore, work: string, file: string) {
+    if (hasPlainCopy) return fetchBlocksAt({ bucket, timers, regionKeys }, { service, id, atMs, work }, signal);
+    if (kind === 'files') return fetchFilesAt(bucket, { service, id, path, atMs, work }, signal);
+    return copies.restoreAt(service, { store: id, atMs, file });
+  }
+
+  async function fetch(store: StateStore, work: string): Promise<Outcome<string>> {
     const file = join(work, 'database');
-    const fetched =
-      kind === 'files'
-        ? await fetchFilesAt(bucket, { service, id, path, atMs, work }, signal)
-        : await copies.restoreAt(service, { store: id, atMs, file });
+    const fetched = await fetchStore(store, work, file);
     if (!fetched.ok) {
       const remedy = `Name a later time, or restore a backup: idunn backup ${service} --list`;
       return fetched.refusal.code === 'copy-missing' ? refused({ ...fetched.refusal, remedy }) : fetched;
     }
-    stores.push({ id, storedAt: new Date(fetched.value.storedMs).toISOString() });
-    if ('path' in fetched.value) {
-      files.push(fetched.value);
-      return ok(fetched.value.path);
-    }
-    writer ??= fetched.value.release;
-    return ok(file);
+    stores.push({ id: store.id, storedAt: new Date(fetched.value.storedMs).toISOString() });
+    if ('flaws' in fetched.value) files.push(fetched.value);
+    else writer ??= fetched.value.release;
+    return ok('path' in fetched.value ? fetched.value.path : file);
   }
 
   const about = { fleet: plan.fleet, target: service, kind: 'manual', takenAt, actor: by.actor } as const;
@@ -83,10 +87,10 @@ export async function backUpMoment(
   const binding = context.fleet.last.fleet.bindings.get(service)?.binding;
   const { location } = backupSettings(service, binding);
   const name = fileNameOf(about).replace('_manual.', '_bucket.');
-  const made = await assemble(
-    { ...location, id: ids.fresh('backup'), stores: state.stores, name, fetch, facts },
-    signal,
-  );
+  const request = { ...location, id: ids.fresh('backup'), fetch, facts };
+  const made = await (hasPlainCopy
+    ? host.containers.assembleBackup({ ...request, state }, signal)
+    : host.assembleBackup({ ...request, stores: state.stores, name }, signal));
   if (!made.ok) return made;
   const { file, bytes, manifest } = made.value;
   const taken = {

@@ -130,7 +130,7 @@ export async function act(
         return refused(refusal('service-elsewhere', `${moment.service} runs on ${home}.`));
       }
       return backUpMoment(
-        { context: deps.context, assemble: deps.drivers.hosts.local.region.assembleBackup, bucket, copies },
+        { context: deps.context, host: deps.drivers.hosts.local.region, bucket, copies },
         moment,
         by,
         signal,

@@ -1,17 +1,18 @@
 import { join } from 'node:path';
 import { WHOLE_FLEET } from '@idunn/authority';
 import type { DeepReadonly, RegionAnswer } from '@idunn/client';
-import type { Plan, RegionSettings } from '@idunn/config';
+import type { RegionSettings } from '@idunn/config';
 import { memberSocket } from '@idunn/drivers';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { createRegion, type Region, type RegionView } from '@idunn/region';
-import { createCopies, type ServiceStores } from '@idunn/replication/copies';
+import { type Outcome, ok } from '@idunn/kernel';
+import { createRegion, isPinned, type Region, type RegionView } from '@idunn/region';
+import { createBlockCopies } from '@idunn/replication/block-copies';
+import { createCopies } from '@idunn/replication/copies';
 import { createFileCopies, startCleanUp } from '@idunn/replication/file-copies';
 import {
   createPackages,
   type PackageService,
-  type RegionPackages,
   readRegionKey,
+  readRegionKeys,
   routerKey,
 } from '@idunn/replication/packages';
 import { createBucket } from '@idunn/replication/s3';
@@ -32,6 +33,7 @@ import { memberLives, RegionLives } from './restrictions/lives.ts';
 import { ownRestrictions } from './restrictions/own.ts';
 import { answered, createServices } from './services.ts';
 import { bucketSettings, LAST_COPY_MS } from './settings.ts';
+import { snapshotsOf, storesOf } from './stores.ts';
 import { OwnTroubles } from './troubles.ts';
 import { until } from './until.ts';
 
@@ -79,6 +81,7 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
   packages.onRekey((next) => void traffic.rekey(routerKey(next)));
   const own = new OwnTroubles({ bucket, traffic, timers });
   const directory = join(state, 'region-copies');
+  const regionKeys = () => readRegionKeys(state);
   const copies = createCopies({
     clock,
     timers,
@@ -95,7 +98,9 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
     },
     isArriving: (service) => region.claims().some((claim) => claim.service === service && !claim.settled),
     mayThin: (service) => region.claims().some((claim) => claim.service === service && !claim.pinned),
+    isPinned: (service) => region.claims().some((claim) => claim.service === service && isPinned(claim)),
     files: createFileCopies({ clock, timers, bucket }),
+    blocks: createBlockCopies({ clock, timers, bucket, regionKeys, snapshots: snapshotsOf(host.region, packages) }),
     warn: (text) => context.log.warn({ part: 'region' }, text),
     alarm(service, problem) {
       own.alarm(service, problem);
@@ -142,6 +147,7 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
     bucket,
     keepMs: settings.keepMs,
     claims: ownClaims,
+    regionKeys,
     onFault: (because) => context.log.warn({ part: 'region', because }, 'the bucket was not cleaned up'),
   });
 
@@ -236,25 +242,4 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
       bucket.close();
     },
   });
-}
-
-async function storesOf(packages: RegionPackages, service: string): Promise<Outcome<ServiceStores>> {
-  const packaged = await packages.storesOf(service);
-  if (packaged === null) return refused(refusal('target-unknown', `No package of ${service} is on this machine.`));
-  const { state, region, plan } = packaged;
-  return ok({
-    ...(process.geteuid?.() === 0 && plan.launch && { owner: ownerOfCopy(plan) }),
-    root: state?.root ?? null,
-    stores: state?.stores ?? [],
-    filesEvery: region.filesEveryMs ?? 'continuous',
-  });
-}
-
-/**
- * The owner of a copy's files. With two users it is root, because only the start decides which gets the state. The
- * start checks the owner of only a few files, so all must have the same.
- */
-function ownerOfCopy({ launch: { identity }, state }: Plan): NonNullable<ServiceStores['owner']> {
-  if (identity?.users.length !== 1) return { uid: 0, gid: 0 };
-  return { uid: identity.users[0].uid, gid: (state?.group ?? identity.group).gid };
 }

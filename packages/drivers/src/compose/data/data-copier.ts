@@ -204,7 +204,11 @@ async function runOrders(): Promise<CopierAnswer> {
   await writeIndex(index, to, { top: copiedTree, isDurable }, isDurable && copied.linkedBytes > 0);
   const { rules, ...found } = links;
   const { user, system } = process.cpuUsage();
-  return { ...copied, cpuMs: (user + system) / 1_000, folders: { ...found, sizes: sizesIn(copiedTree, rules?.linked ?? []) } };
+  return {
+    ...copied,
+    cpuMs: (user + system) / 1_000,
+    folders: { ...found, sizes: sizesIn(copiedTree, rules?.linked ?? []) },
+  };
 }
 
 const answer = await runOrders().catch(

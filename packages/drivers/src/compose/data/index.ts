@@ -1,3 +1,4 @@
+export { assembleProjectBackup, type ProjectAssembly } from './assemble.ts';
 export { replaceProjectData } from './restore.ts';
 export { ProjectSnapshots } from './snapshots.ts';
 export { readProjectSnapshot } from './still-copy.ts';

@@ -5,6 +5,8 @@ import type { StateStore } from '@idunn/config';
 import { digestBytes, ok, type Refusal, systemClock, systemTimers } from '@idunn/kernel';
 import { until } from '@idunn/kernel/testing';
 import type { BlobBucket, Mark } from '@idunn/region';
+import { createBlockCopies } from '../../block-copies/index.ts';
+import { PlainSnapshots, regionKeys } from '../../block-copies/testing/snapshots.ts';
 import { createFileCopies } from '../../file-copies/index.ts';
 import { createCopies } from '../copies.ts';
 import type { CopiesDriver, CopiesOptions } from '../options.ts';
@@ -14,6 +16,8 @@ export const markOf = (stamp: number, marker: string | null = null): Mark => ({ 
 
 export interface MachineOptions extends Partial<CopiesOptions> {
   readonly stores?: readonly StateStore[];
+  readonly isExact?: boolean;
+  readonly roundEveryMs?: number;
 }
 
 /** One machine's copies of the service `shop`, over real files and a real WAL reader. */
@@ -22,13 +26,15 @@ export class CopyingMachine {
   readonly root: string;
   readonly database: string;
   readonly alarms: Refusal[] = [];
+  readonly snapshots: PlainSnapshots;
   readonly options: Omit<CopiesOptions, 'files'>;
 
   constructor(home: string, bucket: BlobBucket, options: MachineOptions = {}) {
-    const { stores = [{ id: 'main', kind: 'sqlite', path: 'shop.db' }], ...more } = options;
+    const { stores = [{ id: 'main', kind: 'sqlite', path: 'shop.db' }], isExact = false, ...more } = options;
     this.root = join(home, 'state root');
     this.database = join(this.root, 'shop.db');
     mkdirSync(this.root, { recursive: true });
+    this.snapshots = new PlainSnapshots(join(home, 'snapshot'));
     this.options = {
       clock: systemClock(),
       timers: systemTimers,
@@ -36,7 +42,7 @@ export class CopyingMachine {
       directory: join(home, 'copies'),
       runDirectory: join(home, 'run'),
       copyEveryMs: 50,
-      storesOf: async () => ok({ root: this.root, stores, filesEvery: 900_000 }),
+      storesOf: async () => ok({ root: this.root, stores, filesEvery: 900_000, isExact }),
       isBusy: async () => false,
       alarm: (_, problem) => void this.alarms.push(problem),
       ...more,
@@ -46,7 +52,8 @@ export class CopyingMachine {
 
   #create(): CopiesDriver {
     const files = createFileCopies(this.options);
-    return createCopies({ ...this.options, files });
+    const blocks = createBlockCopies({ ...this.options, regionKeys, snapshots: this.snapshots });
+    return createCopies({ ...this.options, files, blocks });
   }
 
   /** The daemon ends, and another begins. */
