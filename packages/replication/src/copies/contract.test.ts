@@ -94,7 +94,8 @@ for (const [name, { write, read, options }] of Object.entries(COPIERS)) {
         await serve(a);
         state.fails = fails;
         write(a, 2);
-        assert.equal((await a.copies.flush('shop', 3_000)).ok, false);
+        // A copier may find out that its upload has landed.
+        assert.ok(!(await a.copies.flush('shop', 3_000)).ok || fails === 'after');
         await a.restart(() => write(a, 3));
         state.fails = 'never';
         given(await a.copies.send('shop', 1, null));

@@ -1,12 +1,15 @@
 // The process that cuts or applies the changes of a tree. It takes its orders on stdin, and answers on stdout.
 import { mkdirSync } from 'node:fs';
-import { constants, setPriority } from 'node:os';
+import { getPriority, setPriority } from 'node:os';
 import { text } from 'node:stream/consumers';
 import { messageOf } from '@idunn/kernel/trees';
 import { apply } from './apply.ts';
 import { Catalog } from './catalog.ts';
 import { cut } from './cut.ts';
 import type { AppliedChanges, CutChanges, WorkerOrders } from './orders.ts';
+
+/** Low enough to yield to the services, and high enough for a copy to keep up on a busy machine. */
+const BACKGROUND_NICE = 5;
 
 const orders = JSON.parse(await text(process.stdin)) as WorkerOrders & { readonly caller: number };
 
@@ -16,7 +19,7 @@ function onWork(): void {
 }
 
 async function runOrders(): Promise<CutChanges | AppliedChanges> {
-  if (orders.isBackground === true) setPriority(constants.priority.PRIORITY_LOW);
+  if (orders.isBackground === true) setPriority(Math.max(getPriority(), BACKGROUND_NICE));
   mkdirSync(orders.work, { recursive: true, mode: 0o700 });
   using catalog = new Catalog(orders.work);
   if (orders.kind === 'apply') return await apply(catalog, orders, onWork);
