@@ -116,11 +116,14 @@ export type { SiteFlip } from './records/site.ts';
 export {
   type Admission,
   flipsOf,
+  isStopped,
   isStoppedByRestore,
   lastServed,
   onDuty,
   QUEUE_LIMIT,
+  releaseUp,
   servedSite,
+  sleepingArrivalOf,
   type TargetRecord,
 } from './records/target.ts';
 export { type TransactionRecord, warningsSchema } from './records/transaction.ts';

@@ -155,6 +155,8 @@ function summarize(entries: Entries): Summary {
       return { what: `build ${short(text(body['build']))}`, outcome: first.kind.slice('release.'.length) };
     case 'machine.removed':
       return { what: `machine ${text(body['name'])}`, outcome: body['destroyed'] === true ? 'destroyed' : 'removed' };
+    case 'target.arrived-asleep':
+      return { what: `arrive ${short(text(body['commit']))}`, outcome: 'asleep' };
     case 'continuity.deferred':
       return { what: 'restart', outcome: withCode('deferred', text(body['code'])) };
     default: {

@@ -40,6 +40,8 @@ const service = z.object({
   next: maybeText,
   wanted: z.enum(['running', 'down', 'held', 'removed']),
   state: z.enum(['arriving', 'serving', 'leaving', 'down', 'failing', 'open', 'unplaced', 'unknown']),
+  /** It sleeps on its home, and a request wakes it. */
+  asleep: z.exactOptional(z.literal(true)),
   settled: z.boolean(),
   /** The machine that a requested move names. */
   requested: z.exactOptional(z.string()),

@@ -122,6 +122,8 @@ export const targetStatus = z.object({
       revision: z.string().nullable(),
       /** The region, not an operator, stopped the target on this machine. */
       left: z.exactOptional(z.literal(true)),
+      /** Nobody stopped the target. It has arrived from another member asleep, and a request wakes it. */
+      asleep: z.exactOptional(z.literal(true)),
     }),
   ),
   /** Set while the target's route responds to every request with 503. */

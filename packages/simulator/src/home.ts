@@ -16,7 +16,7 @@ export interface HomeScenario {
    */
   readonly moves: readonly {
     readonly atMs: number;
-    readonly what: 'leaves' | 'returns' | 'arrives' | 'arrives-down';
+    readonly what: 'leaves' | 'returns' | 'arrives' | 'arrives-down' | 'arrives-asleep' | 'wakes';
   }[];
   /** The claim after a reboot: the local data counts, a copy must arrive, or the service is elsewhere. */
   readonly afterBoot?: 'here' | 'arrives' | 'elsewhere';
@@ -33,7 +33,8 @@ export const ARRIVAL_MS = 2_500;
 const READ_MS = 300;
 const ATTEMPTS = 3;
 
-type Task = 'leave' | 'release' | 'take' | 'arrive' | 'deliver';
+type Task = 'leave' | 'release' | 'take' | 'arrive' | 'deliver' | 'arrive-asleep';
+const AFTER_TAKE = { arrives: 'arrive', 'arrives-down': 'deliver', 'arrives-asleep': 'arrive-asleep' } as const;
 
 /** A stand-in for the claims' engine. It keeps a standing, and asks each new engine to do the remaining tasks. */
 export class StandInHome {
@@ -117,10 +118,11 @@ export class StandInHome {
 
   #wish(what: HomeScenario['moves'][number]['what']): void {
     const { kind } = this.#standing;
-    if (what === 'arrives' || what === 'arrives-down') {
+    if (what === 'wakes') this.#tasks.push('arrive');
+    else if (what !== 'leaves' && what !== 'returns') {
       const isAway =
         this.#tasks.length === 0 ? kind === 'elsewhere' || kind === 'unclaimed' : this.#tasks.at(-1) === 'release';
-      if (isAway) this.#tasks.push('take', what === 'arrives' ? 'arrive' : 'deliver');
+      if (isAway) this.#tasks.push('take', AFTER_TAKE[what]);
     } else if (kind === 'here') {
       this.#set({ kind: 'moving', stamp: this.#stamp });
       this.#tasks.push('leave', what === 'leaves' ? 'release' : 'arrive');
@@ -146,7 +148,7 @@ export class StandInHome {
   async #do(task: Task, moves: MovesApi): Promise<boolean> {
     const { target } = this.#scenario;
     if (task === 'arrive') return this.#arrive(moves);
-    if (task === 'deliver') return this.#deliver(moves);
+    if (task === 'deliver' || task === 'arrive-asleep') return this.#deliver(moves, task === 'arrive-asleep');
     if (task === 'release') this.#set({ kind: 'elsewhere', machine: 'web2' });
     if (task === 'take') this.#take();
     if (task !== 'leave') return true;
@@ -163,12 +165,15 @@ export class StandInHome {
     });
   }
 
-  async #deliver(moves: MovesApi): Promise<boolean> {
-    const { state } = this.#plan;
+  async #deliver(moves: MovesApi, isAsleep: boolean): Promise<boolean> {
+    const [{ state }, { target }, stamp] = [this.#plan, this.#scenario, this.#stamp];
     // A copy carries no owner claim.
     this.#world.stateOf(this.#scenario.target).claim = null;
-    if (!(await this.#prepare(moves)).ok) return false;
-    if (state !== null && !(await moves.delivered(this.#scenario.target, this.#stamp, state)).ok) return false;
+    const subject = await this.#prepare(moves);
+    if (!subject.ok) return false;
+    const arrival = { stamp, subject: subject.value, dataUntilMs: this.#world.time.clock.wallMs() };
+    const recorded = isAsleep ? moves.arriveAsleep(target, arrival) : state && moves.delivered(target, stamp, state);
+    if ((await recorded)?.ok === false) return false;
     this.#set({ kind: 'here', stamp: this.#stamp });
     return true;
   }

@@ -5,13 +5,17 @@ import { ALONE, CALM, GATED, OVERLAPPING } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import type { TargetShape } from './world/sources.ts';
 
+/** An engine that has died must hear nothing more. */
+const LISTENERS_PER_ENGINE = 2;
+
 /** A deployment, a sleep and a wake. The engine dies at the crash point `crashAt`. */
 async function sleepAndWake(shape: TargetShape, wakeAfterMs: number, crashAt: number | null) {
   let order: { readonly activation: string; readonly order: SleepOrder } | undefined;
-  let tell = (_target: string): void => undefined;
+  const listeners: ((target: string) => void)[] = [];
+  const tell = (target: string): void => listeners.slice(-LISTENERS_PER_ENGINE).forEach((listener) => listener(target));
   const sleep: SleepPort = {
     orderFor: (_, activation) => (order?.activation === activation ? order.order : undefined),
-    subscribe: (listener) => void (tell = listener),
+    subscribe: (listener) => void listeners.push(listener),
   };
   const deploys = [{ target: 'app', atMs: 10, behaviour: 'good', revision: 1 }] as const;
   // With one seed, each run is the calm one until its crash, and so reaches its crash point.

@@ -27,6 +27,8 @@ export interface ServingReplica {
   readonly isWell: boolean | null;
   /** Set once its process was seen gone. `stalled`: no successor is expected soon. */
   readonly gone?: 'gone' | 'stalled';
+  /** It has never run on this machine, so no route names it. */
+  readonly hasArrivedAsleep?: true;
   /** How each of its companions last ended. */
   readonly ends: readonly (Omit<CompanionEnd, 'at'> & Partial<Pick<CompanionEnd, 'at'>>)[];
 }

@@ -1,6 +1,7 @@
 import type { Digest, Outcome, Refusal } from '@idunn/kernel';
 import type { NeighbourRelease } from '../model/graph-evidence.ts';
 import type { JobProgress } from '../records/jobs.ts';
+import type { SleepOrder } from './sleep-port.ts';
 
 /** A state's current schema. `left` lists the schemas that it was migrated away from, oldest first. */
 export interface StateSchemas {
@@ -18,6 +19,10 @@ export interface LocalData {
   readonly writer?: { readonly plan: Digest; readonly release: Digest };
   readonly schemas?: StateSchemas;
   readonly jobs?: JobProgress;
+  /** The daemon's order for a service that sleeps. */
+  readonly sleep?: SleepOrder;
+  /** The service has arrived asleep, and has not run since. Only an arrival wakes it. */
+  readonly hasArrivedAsleep?: boolean;
 }
 
 /** Whether this boot of this machine may run a target of a region. */

@@ -1,5 +1,5 @@
 import { targetOf } from '../model/replica-name.ts';
-import { onDuty, type TargetRecord } from '../records/target.ts';
+import { onDuty, sleepingArrivalOf, type TargetRecord } from '../records/target.ts';
 
 /** Both orders stop the activation. `asleep` keeps it stopped, and `waking` replaces it with a new one. */
 export type SleepOrder = 'asleep' | 'waking';
@@ -14,6 +14,6 @@ export interface SleepPort {
 }
 
 export function sleepOf(port: SleepPort | undefined, record: TargetRecord | undefined): SleepOrder | undefined {
-  const replica = record && onDuty(record);
-  return replica ? port?.orderFor(targetOf(record.target), replica.document.activation) : undefined;
+  const activation = record && (onDuty(record)?.document.activation ?? sleepingArrivalOf(record)?.id);
+  return activation ? port?.orderFor(targetOf(record.target), activation) : undefined;
 }

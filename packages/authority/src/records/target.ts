@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { digestSchema, epochSchema, momentSchema, nameSchema, requesterShape } from './fields.ts';
+import { jobProgressSchema } from './jobs.ts';
 import { beforeBreakSchema, cutSchema, migratedSchema } from './migration.ts';
 import { arrivalSchema } from './move.ts';
 import { type Deployable, deployableSchema, type Replica, replicaSchema } from './replica.ts';
@@ -26,6 +27,15 @@ export const admittedSchema = z.strictObject({
 });
 export type Admitted = z.infer<typeof admittedSchema>;
 
+/** What the wake of a target needs that has arrived asleep. A sleep order names `id` in place of an activation. */
+const sleepingArrivalSchema = z.strictObject({
+  id: nameSchema,
+  stamp: z.int().min(1),
+  dataUntilMs: z.exactOptional(z.number()),
+  jobs: jobProgressSchema,
+});
+export type SleepingArrival = z.infer<typeof sleepingArrivalSchema>;
+
 /** Who took the target down, and the release that served until then. */
 const downSchema = z.strictObject({
   last: deployableSchema.nullable(),
@@ -33,6 +43,8 @@ const downSchema = z.strictObject({
   at: momentSchema,
   /** The region stopped the target, not an operator. */
   left: z.exactOptional(z.literal(true)),
+  /** Nobody stopped the target. `last` has arrived from another machine asleep, and starts at its wake. */
+  asleep: sleepingArrivalSchema.exactOptional(),
 });
 
 /** A release that was admitted, and so can be rolled back to. `transaction` admitted it last. */
@@ -154,6 +166,17 @@ export const onDuty = ({ stranded, admitted }: TargetRecord): Replica | null => 
 
 /** The current release, or the one that was current when the target was taken down. */
 export const lastServed = (target: TargetRecord): Deployable | null => onDuty(target) ?? target.down?.last ?? null;
+
+export const sleepingArrivalOf = (target: TargetRecord): SleepingArrival | null =>
+  onDuty(target) === null && target.down?.left !== true ? (target.down?.asleep ?? null) : null;
+
+/** The release of a service that is up: the current one, or the one that has arrived asleep. */
+export const releaseUp = (target: TargetRecord): Deployable | null =>
+  sleepingArrivalOf(target) === null ? onDuty(target) : lastServed(target);
+
+/** Whether an operator or a move has stopped the target. */
+export const isStopped = (target: TargetRecord): boolean =>
+  target.down !== undefined && sleepingArrivalOf(target) === null;
 
 /** The flips of a static release, newest first. Empty if the target has since served as a service. */
 export const flipsOf = (target: TargetRecord): readonly SiteFlip[] =>

@@ -101,9 +101,10 @@ function absenceLines(machine: RegionMachineAnswer, nowMs: number, style: Style)
 export const keptText = ({ service, path, lastWriteMs }: RegionMachineAnswer['kept'][number]): string =>
   `old data of ${service} in ${path}${lastWriteMs === null ? '' : `, last touched ${dateTimeOf(isoOf(lastWriteMs))}`}`;
 
-function stateText({ state, wanted, next }: RegionServiceAnswer, style: Style): string {
+function stateText({ state, asleep, wanted, next }: RegionServiceAnswer, style: Style): string {
   const isBad = ['failing', 'unplaced', 'unknown'].includes(state);
-  const word = state === 'serving' ? style.good(state) : isBad ? style.bad(state) : state;
+  const serving = asleep ? style.dim('asleep') : style.good(state);
+  const word = state === 'serving' ? serving : isBad ? style.bad(state) : state;
   const held = wanted === 'running' || wanted === state ? '' : `, ${wanted}`;
   return `${word}${held}${next === null ? '' : ` ${signsOf(style).arrow} ${next}`}`;
 }

@@ -152,6 +152,7 @@ export const isStopping = ({ health, transaction }: TargetStatus): boolean =>
 function downLines({ target, down, away, adoption, data }: TargetStatus, nowMs: number): string[] {
   if (away !== undefined) return [`away    ${printable(away.reason)} ${printable(away.remedy)}`];
   if (down === undefined) return [];
+  if (down.asleep === true) return [`asleep  since it arrived ${ago(down.since, nowMs)}; a request wakes it`];
   if (down.left === true) return [`left    this machine ${ago(down.since, nowMs)}`];
   const last = down.revision === null ? '' : `; it served ${short(down.revision)}`;
   const why = down.reason === undefined ? '' : `: ${printable(down.reason)}`;

@@ -122,7 +122,6 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     firewall: 'Open the port on every machine of the region yourself.',
     rollout: NO_REGION,
     replicas: NO_REGION,
-    sleep: STAY_AWAKE,
     'shared-writers': `${ONE_WRITER} Or take [region] out.`,
     mysql: NO_REGION,
     previews: NO_REGION,

@@ -21,10 +21,6 @@ export function checkRegion(fleet: Fleet, { binding, document }: BindingDocument
     const message = 'region: previews run on one machine, and the service could move away from them';
     return cellFaults(refusedCell('previews', ['region']), document, ['previews'], 'service-immovable', message);
   }
-  if (binding.route?.sleep_after !== undefined) {
-    const message = 'region: the other machines cannot wake a service that sleeps';
-    return cellFaults(refusedCell('sleep', ['region']), document, ['region'], 'service-immovable', message);
-  }
   if (Object.keys(binding.roots).length > 0) {
     const message = 'region: [roots] names directories of this machine, and the service could move away from them';
     return cellFaults(refusedCell('roots', ['region']), document, ['roots'], 'service-immovable', message);

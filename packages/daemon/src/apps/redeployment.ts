@@ -1,6 +1,6 @@
 // Finds what a change of settings deploys again, and which running command stands in its way.
 
-import { onDuty, servedSite, type TransactionRecord } from '@idunn/authority';
+import { releaseUp, servedSite, type TransactionRecord } from '@idunn/authority';
 import { type AnyPlan, traitsOf } from '@idunn/config';
 import type { ApiParts } from '../access/api/deps.ts';
 import { type RecordReader, readRecord, readServicePlan } from '../core/records.ts';
@@ -27,7 +27,7 @@ export async function readRedeployment(
   const record = await readRecord(store, 'target', target);
   const [head, next] = record?.queue ?? [];
   const tx = head === undefined ? null : await readRecord(store, 'transaction', head);
-  const serving = record && (onDuty(record) ?? servedSite(record));
+  const serving = record && (releaseUp(record) ?? servedSite(record));
   const mayNeedChange = tx !== null && (!serving || (await engine.transaction(tx.id))?.waitingOn?.hasFault === true);
   const starting = tx && (await startingPlan(store, tx, mayNeedChange));
   if (starting) return { plan: starting, blocker: next };

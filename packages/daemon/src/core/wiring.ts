@@ -116,6 +116,8 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
   const moves = new ServiceMoves({ context, drivers, engine });
   const events = new EventLog(context.machine.ids.fresh('life'));
   const certificates = wireCertificates(context, drivers, engine);
+  // A service that arrives asleep has no transaction, whose end would tell of its names.
+  sleep.port.subscribe((target) => certificates.follow(target, false));
   const targets = (): Promise<ReadTarget[]> => readTargets(served);
   const listMachines = () => served.machines?.list();
   const sampler: Sampler = wireSampler(context, drivers, engine, sleep, (target) => watching.isActing(target));

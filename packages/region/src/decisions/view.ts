@@ -86,6 +86,7 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
     ...(requested !== null && { requested }),
     wanted: claim.wanted,
     state,
+    ...(state === hosted?.state && hosted.asleep && { asleep: true }),
     settled: claim.settled,
     ...(mates.length > 0 && { movesWith: mates.map((mate) => mate.service) }),
     stays: whyItStays(leader, state, home, facts),

@@ -34,6 +34,8 @@ export const hostedSchema = z.strictObject({
   arrival: z.strictObject({ startMs: z.number(), bytes: z.number() }).nullable(),
   /** Format 3. The progress of the service's jobs. */
   jobs: jobProgressSchema.exactOptional(),
+  /** Format 4. The service sleeps. */
+  asleep: z.literal(true).exactOptional(),
 });
 export type Hosted = z.infer<typeof hostedSchema>;
 

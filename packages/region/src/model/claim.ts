@@ -28,6 +28,8 @@ export const sourceSchema = z.strictObject({
   proof: runSchema.nullable(),
   /** Format 3. How far the jobs had come with this data. */
   jobs: jobProgressSchema.exactOptional(),
+  /** Format 4. The service slept, so its next home does not start it. */
+  asleep: z.literal(true).exactOptional(),
   atMs: wallSchema,
 });
 export type Source = z.infer<typeof sourceSchema>;

@@ -29,6 +29,8 @@ export const tenureSchema = z.strictObject({
    * tenure, so only a later change shows a new wish.
    */
   found: claimSchema.shape.wanted.exactOptional(),
+  /** The service slept when it began to arrive or to leave. It means nothing in the phase `serving`. */
+  asleep: z.literal(true).exactOptional(),
 });
 export type Tenure = z.infer<typeof tenureSchema>;
 

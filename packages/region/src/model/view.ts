@@ -77,6 +77,8 @@ export interface RegionServiceView {
    * eligible.
    */
   readonly state: Hosted['state'] | 'open' | 'unplaced' | 'unknown';
+  /** It sleeps on its live home, and a request wakes it. */
+  readonly asleep?: true;
   readonly settled: boolean;
   /** The other services that share its machine, and move with it. */
   readonly movesWith?: readonly string[];

@@ -49,6 +49,8 @@ export interface Services {
       /** The data is whole up to this time. Scheduled runs that were due since about then are caught up. */
       readonly dataUntilMs?: number | undefined;
       readonly jobs?: JobProgress;
+      /** Nothing starts. The service sleeps here, until an arrival without this field wakes it. */
+      readonly asleep?: true;
     },
   ): Promise<Outcome<Arrived>>;
   /**

@@ -1,6 +1,6 @@
-import { type AnyPlan, isStaticPlan, type Plan, traitsOf } from '@idunn/config';
+import { type AnyPlan, type Binding, isStaticBinding, isStaticPlan, type Plan, traitsOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { FORMAT_3 } from '@idunn/region';
+import { FORMAT_3, FORMAT_4 } from '@idunn/region';
 
 /**
  * Refuses a plan that uses features which the oldest Idunn allowed in the region (the floor) lacks. An older member
@@ -15,6 +15,13 @@ export function checkPlanFitsFloor(plan: AnyPlan, floor: number | undefined): Ou
   if (newerFeatures.length === 0) return ok(null);
   const featureList = newerFeatures.join(', ');
   const reason = `${plan.target} uses ${featureList}, and its region still allows an older Idunn without that.`;
+  return refused(refusal('versions-differ', reason, { remedy: 'Run idunn region upgrade, and deploy again.' }));
+}
+
+/** No plan says that its service sleeps, and an older member would refuse the binding only at the failover. */
+export function checkSleepFitsFloor(binding: Binding, floor = FORMAT_4): Outcome<null> {
+  if (floor >= FORMAT_4 || binding.route?.sleep_after === undefined || isStaticBinding(binding)) return ok(null);
+  const reason = `${binding.target} uses route.sleep_after, and its region still allows an older Idunn without that.`;
   return refused(refusal('versions-differ', reason, { remedy: 'Run idunn region upgrade, and deploy again.' }));
 }
 

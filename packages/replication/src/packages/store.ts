@@ -6,7 +6,7 @@ import { claimOf, type PackagesOptions, unreachable } from './context.ts';
 import { buildBucketOf } from './encrypted.ts';
 import { keptManifest } from './fetch.ts';
 import { filesOf, keepText, readText } from './files.ts';
-import { checkPlanFitsFloor } from './floor.ts';
+import { checkPlanFitsFloor, checkSleepFitsFloor } from './floor.ts';
 import { describeImages, uploadImages } from './images.ts';
 import { changeInventory, type HeldPackage, readInventory, withBinding, withFirst } from './inventory.ts';
 import { manifestIn, needsOf, PACKAGE_KEYS, signManifest } from './manifest.ts';
@@ -58,6 +58,8 @@ async function describe(options: PackagesOptions, service: string, ref: SealedRe
     const reason = `${service} runs as a service of the region, and has no binding with [region] any more.`;
     return refused(refusal('target-unknown', reason, { remedy: `Put the binding of ${service} back.` }));
   }
+  const sleeps = checkSleepFitsFloor(bound.binding, floor?.());
+  if (!sleeps.ok) return sleeps;
   const images = await describeImages(options, plan, ref.release);
   if (!images.ok) return images;
   const usesAcme = websitesIn(plan.route).some(({ tls }) => tls?.acme === true);

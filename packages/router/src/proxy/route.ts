@@ -118,6 +118,7 @@ export class LiveRoute implements MemberRoute, WebsiteRoute {
     this.#edge = edge;
     this.#home = edge?.home ?? 'here';
     if (edge !== null) this.share.end();
+    this.#readSleep();
     this.#applyContract();
     if (this.#home === before.home && edge?.moving === before.moving) return;
     if (before.home === 'here' && this.#home !== 'here') for (const member of this.members.current) member.cut();
@@ -159,14 +160,18 @@ export class LiveRoute implements MemberRoute, WebsiteRoute {
   settingsChanged(): void {
     const before = this.sleep;
     this.#readSleep();
-    if (before !== null && before !== this.sleep) this.line.letGo('released');
+    // Requests that have waited for a move must now ask for the wake, and get its time.
+    const hasArrived = before === null && this.members.current.length === 0 && !this.holding;
+    if ((before !== null || hasArrived) && before !== this.sleep) this.line.letGo('released');
   }
 
   #readSleep(): void {
     const { phase = null, activations } = this.settings?.sleep ?? {};
     const sleeps = ({ identity }: Member): boolean => activations?.includes(identity.activation) === true;
     this.members.sleepers = activations;
-    this.sleep = this.members.current.length > 0 && this.members.current.every(sleeps) ? phase : null;
+    // In a region, a service that has arrived asleep has no member until its wake.
+    const maySleep = this.#home === 'here' && (this.members.current.length > 0 || this.#edge !== null);
+    this.sleep = maySleep && this.members.current.every(sleeps) ? phase : null;
   }
 
   #applyContract(): void {

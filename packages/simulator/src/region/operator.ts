@@ -77,6 +77,9 @@ export class Operator {
         return void machine.disk.secrets.get(service)?.stored.add(SECRET);
       case 'remove-secret':
         return void machine.disk.secrets.get(service)?.stored.delete(SECRET);
+      case 'sleep':
+      case 'wake':
+        return machineDaemon()?.authority.order(service, command === 'sleep' ? 'asleep' : 'waking');
       case 'rebalance':
         return void this.#anywhere()?.region.rebalance({ dryRun: false });
     }
@@ -107,6 +110,7 @@ export class Operator {
       const isDrained = store.memberOf(machine.name)?.wanted === 'draining';
       if (isDrained && this.#machines.group === undefined) void daemon?.region.endDrain(machine.name);
       for (const [service, { isHeld }] of machine.disk.targets) if (isHeld) daemon?.authority.hold(service, false);
+      for (const service of services) daemon?.authority.order(service, 'waking');
     }
     for (const service of services) {
       const claim = store.claims.get(service);

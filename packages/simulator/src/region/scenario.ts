@@ -43,6 +43,8 @@ export type OperatorCommand =
   | 'command'
   | 'maintenance-on'
   | 'maintenance-off'
+  | 'sleep'
+  | 'wake'
   | 'set-secret'
   | 'remove-secret';
 

@@ -82,7 +82,9 @@ export function labelOf(action: Action): string {
  * commit. Returns `null` unless the service was taken down after it had served.
  */
 export const startOf = ({ target, down, data }: TargetStatus): Action | null =>
-  down?.revision && !down.left ? { kind: 'up', target, ref: data?.startWith ?? down.revision, isStart: true } : null;
+  down?.revision && !down.left && !down.asleep
+    ? { kind: 'up', target, ref: data?.startWith ?? down.revision, isStart: true }
+    : null;
 
 /**
  * The service whose developers may take the action, or `undefined` if only an operator may. Developers may not clear a

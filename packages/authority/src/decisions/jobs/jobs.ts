@@ -177,7 +177,10 @@ function decideIdleJob(
  * Up to when the previous home has handled a job. Unless it reported that the last run had ended, a run that began
  * within the job's time limit may have been interrupted. So every scheduled time from then on is still due.
  */
-function handledElsewhereMs({ dataUntilMs, jobsElsewhere }: JobHost, { id, timeoutMs }: PlannedJob): number | null {
+export function handledElsewhereMs(
+  { dataUntilMs, jobsElsewhere }: Pick<JobHost, 'dataUntilMs' | 'jobsElsewhere'>,
+  { id, timeoutMs }: PlannedJob,
+): number | null {
   if (dataUntilMs === undefined) return null;
   const { handledUntilMs = dataUntilMs, endedAtMs = null } = jobsElsewhere?.[id] ?? {};
   return endedAtMs === null ? Math.min(handledUntilMs, dataUntilMs) - timeoutMs : handledUntilMs;

@@ -1,5 +1,5 @@
 import { isMove } from '../../records/move.ts';
-import { lastServed, onDuty } from '../../records/target.ts';
+import { lastServed, onDuty, sleepingArrivalOf } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { incumbentsOf } from '../checks/lease-check.ts';
 import { swapOf } from '../handover/fence.ts';
@@ -91,7 +91,9 @@ function stayDown(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'stop
   const isRegionMove = isMove(tx.request);
   const earlierDown = onDuty(e.target) === null ? e.target.down : undefined;
   // An operator's `down` overwrites a recorded leave. A leave never overwrites an operator's `down`.
-  const wasDown = earlierDown !== undefined && (isRegionMove || earlierDown.left !== true);
+  const wasStopped = earlierDown !== undefined && (isRegionMove || earlierDown.left !== true);
+  // A service that has arrived asleep stays so until its wake has succeeded.
+  const wasDown = sleepingArrivalOf(e.target) === null ? wasStopped : tx.request.kind === 'arrive';
   const changes = wasDown ? {} : takenDown(tx, e);
   if (tx.request.kind === 'arrive') return startArrival(tx, e, tx.request, changes);
   if (tx.request.kind === 'remove') return enter({ phase: 'removing', cleared: false }, changes);

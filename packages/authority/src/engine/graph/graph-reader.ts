@@ -6,7 +6,7 @@ import { awaitMachine, unheard } from '../../decisions/machine/silence.ts';
 import { isRegional } from '../../decisions/region/home.ts';
 import type { GraphEvidence, NeighbourRelease } from '../../model/graph-evidence.ts';
 import type { ServiceRelations } from '../../ports/home-port.ts';
-import { onDuty } from '../../records/target.ts';
+import { isStopped, onDuty } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { TargetActor } from '../actor/actor.ts';
 import type { EngineCore } from '../core.ts';
@@ -60,7 +60,7 @@ export class GraphReader {
   async relationsOf(target: string): Promise<ServiceRelations> {
     const releases = await this.#releases(target);
     const record = this.#actors.get(target)?.record?.value;
-    const isDown = record?.down !== undefined && record.down.left === undefined && record.queue.length === 0;
+    const isDown = record !== undefined && isStopped(record) && !record.down?.left && record.queue.length === 0;
     return { releases, commit: record?.admitted?.revision ?? null, isDown, whyNotReady: this.#whyNotServing(target) };
   }
 
@@ -132,7 +132,7 @@ export class GraphReader {
   #whyNotServing(target: string): string | null {
     const record = this.#actors.get(target)?.record?.value;
     if (record === undefined || onDuty(record) === null) {
-      return record?.down !== undefined && record.queue.length === 0 ? 'is down' : 'is not live';
+      return record !== undefined && isStopped(record) && record.queue.length === 0 ? 'is down' : 'is not live';
     }
     const machine = unheard({ machine: this.#core.machines?.of(target)?.evidence });
     if (machine !== null) return `is on ${awaitMachine(machine).what}`;

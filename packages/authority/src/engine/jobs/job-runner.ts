@@ -146,7 +146,7 @@ export class JobRunner {
 }
 
 /** `null` while the jobs are unknown. None then starts, and none is forgotten (I10). */
-function jobsOf({ launch }: Plan, bound: readonly BoundJob[] | null | undefined): JobHost['jobs'] | null {
+export function jobsOf({ launch }: Plan, bound: readonly BoundJob[] | null | undefined): JobHost['jobs'] | null {
   if (launch.jobs !== undefined || bound === undefined) return launch.jobs ?? [];
   return bound?.map((job) => ({ ...job, program: launch.program })) ?? null;
 }

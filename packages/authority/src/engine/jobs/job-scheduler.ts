@@ -2,13 +2,15 @@ import { type BoundJob, nextTime } from '@idunn/config';
 import { moment, type Outcome } from '@idunn/kernel';
 import { askRun } from '../../decisions/jobs/ask-run.ts';
 import { newJobState } from '../../decisions/jobs/jobs.ts';
+import { jobsWhileAsleep } from '../../decisions/region/asleep.ts';
 import { isFurther } from '../../model/replica-name.ts';
 import type { JobState } from '../../records/jobs.ts';
 import { requesterIn } from '../../records/requester.ts';
+import { releaseUp, sleepingArrivalOf } from '../../records/target.ts';
 import type { TargetActor } from '../actor/actor.ts';
 import type { JobView, Requester } from '../api.ts';
 import type { EngineCore } from '../core.ts';
-import { JobRunner } from './job-runner.ts';
+import { JobRunner, jobsOf } from './job-runner.ts';
 
 /** The jobs of the fleet. A target that has none costs nothing here. */
 export class JobScheduler {
@@ -67,13 +69,19 @@ export class JobScheduler {
 
   async views(actor: TargetActor | undefined): Promise<readonly JobView[]> {
     if (actor === undefined) return [];
-    const { journal, ports } = this.#core;
+    const { journal, library, ports } = this.#core;
     const stored = this.#recorded.has(actor.target) ? await journal.read('jobs', actor.target) : null;
     const [recorded, bound, nowMs] = [
       stored?.value.jobs ?? [],
       ports.boundJobs?.of(actor.target),
       ports.clock.wallMs(),
     ];
+    const record = actor.record?.value;
+    const [asleep, release] = record ? [sleepingArrivalOf(record), releaseUp(record)] : [];
+    const plan = asleep && release && (await library.plan(release.plan));
+    if (asleep && plan) {
+      return jobsWhileAsleep(asleep, jobsOf(plan, bound) ?? [], nowMs).map((state) => viewOf(state, true, nowMs));
+    }
     const isUp = (actor.record?.value.admitted ?? null) !== null;
     return (bound?.map((job) => stateOf(job, recorded, nowMs)) ?? recorded).map((state) => viewOf(state, isUp, nowMs));
   }

@@ -3,11 +3,21 @@ import { absent, type Digest, type Evidence, type Outcome, ok, refusal, refused,
 import { whyNotPermitted } from '../../decisions/checks/permit.ts';
 import { progressOf } from '../../decisions/jobs/jobs.ts';
 import { arrivalLimitMs } from '../../decisions/region/arrive.ts';
+import type { SleepingArrivalRequest } from '../../decisions/region/asleep.ts';
 import { withReleaseBeforeMove } from '../../decisions/region/previous.ts';
 import { machineFor } from '../../ports/engine-ports.ts';
+import { sleepOf } from '../../ports/sleep-port.ts';
 import { type ArriveRequest, isMove, type MoveRequest } from '../../records/move.ts';
 import type { Deployable } from '../../records/replica.ts';
-import { flipsOf, lastServed, onDuty, servedSite, type TargetRecord } from '../../records/target.ts';
+import {
+  flipsOf,
+  isStopped,
+  lastServed,
+  onDuty,
+  servedSite,
+  sleepingArrivalOf,
+  type TargetRecord,
+} from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { TargetActor } from '../actor/actor.ts';
 import { spanMs } from '../actor/apply.ts';
@@ -15,6 +25,7 @@ import type { EngineCore } from '../core.ts';
 import { INTAKE_ATTEMPTS } from '../intake/intake.ts';
 import { put, type Versioned } from '../journal.ts';
 import { whyUnread } from '../state/state-check.ts';
+import { recordSleepingArrival } from './arrive-asleep.ts';
 import { REGION, takeInMove } from './move-intake.ts';
 import type { LocalStanding, MovesApi, SealedPlan } from './moves-api.ts';
 import { prepareArrival } from './prepare-arrival.ts';
@@ -38,6 +49,7 @@ export class MoveCoordinator implements MovesApi {
   constructor(core: EngineCore, actorOf: (target: string) => TargetActor) {
     this.#core = core;
     this.#actorOf = actorOf;
+    core.ports.sleep?.subscribe((target) => this.changed(target));
   }
 
   async read(target: string): Promise<Evidence<LocalStanding>> {
@@ -59,6 +71,7 @@ export class MoveCoordinator implements MovesApi {
     // An unreadable hold counts as engaged (I8).
     const isHeld = (await ports.freeze.readHold(target)).kind !== 'absent';
     const jobs = await journal.read('jobs', target);
+    const [asleep, sleep] = [sleepingArrivalOf(record), sleepOf(ports.sleep, record)];
 
     return seen({
       state: isAdmitted(record) ? 'admitted' : 'stopped',
@@ -66,10 +79,13 @@ export class MoveCoordinator implements MovesApi {
       admitted: last === null ? null : { plan: last.plan, release: last.release },
       busy: commands.length > 0,
       ...(jobs && { jobs: progressOf(jobs.value.jobs) }),
+      ...(sleep && { sleep }),
+      ...(asleep && { hasArrivedAsleep: true, jobs: asleep.jobs }),
       ...(record.cut !== undefined && { isMigrating: true }),
       ...(commands.some(({ state }) => !HARMLESS.has(state.phase)) && { isSwitching: true }),
       ...(last && plan?.region && { writer: { plan: last.plan, release: last.release } }),
-      ...(plan?.region && plan.launch && plan.state && (await this.#schemasOf(stored, plan.state))),
+      // Before its first start here, only the claim knows the schemas of the data.
+      ...(!asleep && plan?.region && plan.launch && plan.state && (await this.#schemasOf(stored, plan.state))),
     });
   }
 
@@ -139,14 +155,33 @@ export class MoveCoordinator implements MovesApi {
   }
 
   async arrive(target: string, request: Omit<ArriveRequest, 'kind'>): Promise<Outcome<{ readonly startMs: number }>> {
-    const withinMs = arrivalLimitMs(await this.#core.library.plan(request.subject.plan), request.withinMs);
-    const moved = await this.#move(target, { kind: 'arrive', ...request, withinMs });
+    const { journal, library } = this.#core;
+    const withinMs = arrivalLimitMs(await library.plan(request.subject.plan), request.withinMs);
+    const before = await journal.read('target', target);
+    // The claim may be of a later boot by now, and no longer say how far the jobs had come.
+    const { id: _id, stamp: _stamp, ...past } = (before && sleepingArrivalOf(before.value)) ?? {};
+    const moved = await this.#move(target, { kind: 'arrive', ...request, ...past, withinMs });
     if (!moved.ok) return moved;
     if (moved.value?.result?.outcome === 'admitted') return ok({ startMs: startMsOf(moved.value) });
-    const { journal } = this.#core;
     const earlier = (await journal.read('target', target))?.value.arrival?.transaction;
     const stored = earlier === undefined ? null : await journal.read('transaction', earlier);
     return ok({ startMs: stored === null ? 0 : startMsOf(stored.value) });
+  }
+
+  async arriveAsleep(target: string, request: SleepingArrivalRequest): Promise<Outcome<'recorded'>> {
+    const { reader, journal, library } = this.#core;
+    // A leave answers before it has cleaned up.
+    while (!this.#core.stopped) {
+      const turn = this.#nextTurn(target);
+      if ((await journal.read('target', target))?.value.move === undefined) break;
+      await turn;
+    }
+    const plan = await library.plan(request.subject.plan);
+    // A server that moves with the service sleeps too, and a look at its database would wake it.
+    const state = plan?.region?.storeIn === undefined ? plan?.state : null;
+    const delivered = state ? await this.delivered(target, request.stamp, state) : ok(null);
+    if (!delivered.ok) return delivered;
+    return recordSleepingArrival(reader, target, request).finally(() => this.#actorOf(target).invalidate());
   }
 
   async leave(target: string): Promise<Outcome<'left'>> {
@@ -189,6 +224,12 @@ export class MoveCoordinator implements MovesApi {
     for (const { resolve } of this.#turns.values()) resolve();
   }
 
+  #nextTurn(target: string): Promise<void> {
+    const turn = this.#turns.get(target) ?? Promise.withResolvers<void>();
+    this.#turns.set(target, turn);
+    return turn.promise;
+  }
+
   async #move(target: string, request: MoveRequest): Promise<Outcome<TransactionRecord | null>> {
     const { reader, journal } = this.#core;
     const actor = this.#actorOf(target);
@@ -197,12 +238,11 @@ export class MoveCoordinator implements MovesApi {
     if (!taken.ok) return taken;
     if (taken.value === null) return ok(null);
     while (!this.#core.stopped) {
-      const turn = this.#turns.get(target) ?? Promise.withResolvers<void>();
-      this.#turns.set(target, turn);
+      const turn = this.#nextTurn(target);
       const tx = actor.runs.get(taken.value)?.tx ?? (await journal.read('transaction', taken.value))?.value;
       if (tx === undefined) break;
       if (isAnswered(tx)) return tx.result?.refusal ? refused(tx.result.refusal) : ok(tx);
-      await turn.promise;
+      await turn;
     }
     return refused(refusal('move-interrupted', `The daemon ends before the ${request.kind} of ${target} has.`));
   }
@@ -225,10 +265,10 @@ const REMOVED: LocalStanding = { state: 'stopped', wanted: 'removed', admitted: 
  * A target counts as stopped from the moment the intent is recorded, so that no failover starts what an operator is
  * stopping.
  */
-function stoppedBy({ down }: TargetRecord, head: TransactionRecord | undefined): 'down' | 'removed' | null {
+function stoppedBy(record: TargetRecord, head: TransactionRecord | undefined): 'down' | 'removed' | null {
   const kind = head?.state.phase === 'stopping' || head?.state.phase === 'removing' ? head.request.kind : null;
   if (kind === 'remove') return 'removed';
-  return kind === 'down' || (down !== undefined && down.left !== true) ? 'down' : null;
+  return kind === 'down' || (isStopped(record) && record.down?.left !== true) ? 'down' : null;
 }
 
 /** Whether a move is far enough to reply to the region. The reply does not wait for the drain or the cleanup. */

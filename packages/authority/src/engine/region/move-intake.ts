@@ -4,8 +4,8 @@ import { askedEntry } from '../../records/requester.ts';
 import {
   type DesiredRecord,
   MOVE_ROOM,
-  onDuty,
   QUEUE_LIMIT,
+  releaseUp,
   servedSite,
   type TargetRecord,
 } from '../../records/target.ts';
@@ -51,7 +51,7 @@ export async function takeInMove(
 }
 
 const isAtRest = (target: TargetRecord): boolean =>
-  (onDuty(target) ?? servedSite(target)) === null &&
+  (releaseUp(target) ?? servedSite(target)) === null &&
   target.restart === null &&
   target.queue.length + target.draining.length === 0;
 

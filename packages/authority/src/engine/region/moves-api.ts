@@ -1,5 +1,6 @@
 import type { AnyPlan, SealedRelease, StateContract } from '@idunn/config';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
+import type { SleepingArrivalRequest } from '../../decisions/region/asleep.ts';
 import type { LocalData } from '../../ports/home-port.ts';
 import type { ArriveRequest } from '../../records/move.ts';
 import type { Deployable } from '../../records/replica.ts';
@@ -44,6 +45,8 @@ export interface MovesApi {
   delivered(target: string, stamp: number, state: StateContract): Promise<Outcome<'recorded'>>;
   /** Resolves once the program is admitted or every process is gone. `startMs` is the time from launch to Ready. */
   arrive(target: string, request: Omit<ArriveRequest, 'kind'>): Promise<Outcome<{ readonly startMs: number }>>;
+  /** Takes the target in without starting it. It then sleeps, and `arrive` wakes it. */
+  arriveAsleep(target: string, request: SleepingArrivalRequest): Promise<Outcome<'recorded'>>;
   /** Resolves once no process of the target can write. */
   leave(target: string): Promise<Outcome<'left'>>;
   /** How many requests on the target's route were held or failed since the target left. */

@@ -1,6 +1,7 @@
 import { HOPEFUL_RELAUNCHES } from '../../decisions/handover/route-hold.ts';
+import { hasFailedToWake } from '../../decisions/region/asleep.ts';
 import { isFurther, replicaIn, targetOf } from '../../model/replica-name.ts';
-import { servedSite } from '../../records/target.ts';
+import { releaseUp, servedSite, sleepingArrivalOf } from '../../records/target.ts';
 import type { TargetActor } from '../actor/actor.ts';
 import type { EngineCore } from '../core.ts';
 import type { ServingTarget } from '../target-api.ts';
@@ -10,7 +11,8 @@ export function servingTargets({ ports }: EngineCore, actors: Iterable<TargetAct
   const byTarget = new Map<string, ServingTarget>();
   for (const actor of actors) {
     const record = actor.record?.value;
-    const served = record && (record.admitted ?? servedSite(record));
+    const asleep = record && sleepingArrivalOf(record);
+    const served = record && (asleep ? releaseUp(record) : (record.admitted ?? servedSite(record)));
     if (!served) continue;
     const target = targetOf(actor.target);
     const earlier = byTarget.get(target);
@@ -24,6 +26,10 @@ export function servingTargets({ ports }: EngineCore, actors: Iterable<TargetAct
       const ends = actor.restarts.endsOf(activation);
       const gone = isStalled(actor) ? 'stalled' : actor.restarts.isGone && 'gone';
       replicas.push({ replica: replicaIn(actor.target), activation, isWell, ends, ...(gone && { gone }) });
+    }
+    if (asleep) {
+      const gone = hasFailedToWake(record) ? 'stalled' : 'gone';
+      replicas.push({ replica: 1, activation: asleep.id, isWell: null, ends: [], gone, hasArrivedAsleep: true });
     }
     byTarget.set(target, { target, plan: earlier && isFurther(actor.target) ? earlier.plan : served.plan, replicas });
   }

@@ -26,7 +26,7 @@ import type { RouteMember } from '../../ports/route-port.ts';
 import { sleepOf } from '../../ports/sleep-port.ts';
 import { migrationView } from '../../records/migration.ts';
 import { imagesMarkOf } from '../../records/replica.ts';
-import { type DesiredRecord, flipsOf, type TargetRecord } from '../../records/target.ts';
+import { type DesiredRecord, flipsOf, sleepingArrivalOf, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { TargetActor } from '../actor/actor.ts';
 import type { StopView, TargetView } from '../api.ts';
@@ -202,7 +202,7 @@ export async function targetView(
   const causes = new Map<Code, string>([...reported, ...actor.causes(), ...(site?.causes ?? [])]);
   const queued = await Promise.all(record.queue.slice(1).map((id) => core.journal.read('transaction', id)));
   const { waiting } = actor.restarts;
-  const routed = admitted === null ? (site?.route ?? null) : contract;
+  const routed = admitted === null && sleepingArrivalOf(record) === null ? (site?.route ?? null) : contract;
 
   return {
     target,
@@ -323,8 +323,9 @@ function awayView({ ports }: EngineCore, target: string, admitted: Plan | null):
 function downView(record: TargetRecord): Pick<TargetView, 'down'> {
   const { down } = record;
   if (down === undefined) return {};
-  const { last, at, tenant: _, ...by } = down;
-  return { down: { ...by, since: isoAt(at), revision: (last ?? flipsOf(record)[0])?.revision ?? null } };
+  const { last, at, tenant: _, asleep: _asleep, ...by } = down;
+  const asleep = sleepingArrivalOf(record) !== null && ({ asleep: true } as const);
+  return { down: { ...by, ...asleep, since: isoAt(at), revision: (last ?? flipsOf(record)[0])?.revision ?? null } };
 }
 
 /** The steward whose freeze also applies: from the running deployment's plan, or else from the admitted plan (I8). */

@@ -2,6 +2,7 @@ import type { AnyPlan } from '@idunn/config';
 import { ok } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from './deps.ts';
+import { fetchPrevious } from './region-routes.ts';
 import { type KnowsTarget, serving } from './serve.ts';
 
 export function planRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
@@ -40,7 +41,7 @@ export function planRoutes(server: FastifyInstance, parts: ApiParts, knows: Know
     return ok({ ...(await preview(planned.value)), ...more });
   });
   serve('planRollback', { knows }, async ({ body, signal }) => {
-    const fetched = await parts.region?.fetchPrevious(body.target, body.to);
+    const fetched = await fetchPrevious(parts, body);
     if (fetched?.ok === false) return fetched;
     const planned = await parts.rollbackPlan(body.target, body.to, signal);
     return planned.ok ? ok(await preview(planned.value)) : planned;

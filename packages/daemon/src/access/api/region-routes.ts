@@ -43,6 +43,19 @@ export async function atHome(
   return away?.code === 'service-elsewhere' ? refused(away) : known;
 }
 
+/** Fetches the release that a rollback needs. A service that has arrived asleep has no releases here until it wakes. */
+export async function fetchPrevious(
+  { region, engine, sleep }: Pick<ApiParts, 'region' | 'engine' | 'sleep'>,
+  { target, to }: { readonly target: string; readonly to: string | null },
+): Promise<Outcome<unknown> | undefined> {
+  if (sleep.isAsleep(target) && (await engine.target(target))?.down?.asleep) {
+    const woken = await sleep.keepAwake(target);
+    if (!woken.ok) return woken;
+    woken.value[Symbol.dispose]();
+  }
+  return region?.fetchPrevious(target, to);
+}
+
 /** If an unknown target runs elsewhere in the region, returns a refusal that names its home. */
 export function whereElse({ region }: ApiParts, target: string): Refusal | null {
   const home = region?.view()?.services.find(({ service }) => service === target)?.home;

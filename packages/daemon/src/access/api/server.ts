@@ -45,7 +45,7 @@ import { logsRoutes } from './logs-route.ts';
 import { machineRoutes } from './machine-routes.ts';
 import { planRoutes } from './plan-routes.ts';
 import { pushRoutes } from './push-routes.ts';
-import { atHome, forwardRequests, regionRoutes, whereElse } from './region-routes.ts';
+import { atHome, fetchPrevious, forwardRequests, regionRoutes, whereElse } from './region-routes.ts';
 import { releaseRoutes } from './release-routes.ts';
 import { isGuest, isSession, patternOf, visitors } from './requester.ts';
 import { submitRestart } from './restart.ts';
@@ -144,8 +144,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
       if (pageRefusal !== null) return refused(pageRefusal);
     }
 
-    const previousRelease =
-      command.kind === 'rollback' && (await parts.region?.fetchPrevious(command.target, command.to));
+    const previousRelease = command.kind === 'rollback' && (await fetchPrevious(parts, command));
     if (previousRelease && !previousRelease.ok) return previousRelease;
     const untried = command.kind === 'up' ? await parts.whyUntried?.(command, signal) : null;
     if (untried) return untried;

@@ -105,7 +105,7 @@ async function readOnce(parts: ApiParts, only: readonly string[] | undefined): P
     .toSorted((a, b) => a.target.localeCompare(b.target))
     .map((view) => {
       const adoption = adoptions?.get(view.target);
-      const asleep = view.admitted !== null && parts.sleep.isAsleep(view.target);
+      const asleep = view.down?.asleep === true || (view.admitted !== null && parts.sleep.isAsleep(view.target));
       // A sleeping service shows no dependencies, because its providers may be asleep too.
       const byRole = asleep ? undefined : needs?.get(view.target);
       const dependencies = byRole?.admitted ?? byRole?.candidate ?? [];

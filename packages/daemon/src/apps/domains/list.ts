@@ -1,4 +1,4 @@
-import { onDuty, servedSite, urlOf } from '@idunn/authority';
+import { releaseUp, servedSite, urlOf } from '@idunn/authority';
 import type { DomainList } from '@idunn/client';
 import {
   type AnyPlan,
@@ -35,7 +35,7 @@ export async function readLive(
   target: string,
 ): Promise<{ plan: AnyPlan | undefined; atWork: string | undefined }> {
   const record = await readRecord(store, 'target', target);
-  const serving = record && (onDuty(record) ?? servedSite(record));
+  const serving = record && (releaseUp(record) ?? servedSite(record));
   return { plan: (serving && (await readRecord(store, 'plan', serving.plan)))?.plan, atWork: record?.queue[0] };
 }
 

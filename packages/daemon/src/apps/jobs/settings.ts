@@ -154,9 +154,9 @@ async function needsDeployment(
 }
 
 /** What may keep a saved job from running at its times. */
-function outlook({ target, workload, route }: Binding, live: AnyPlan | undefined): readonly string[] {
+function outlook({ target, workload, route, region }: Binding, live: AnyPlan | undefined): readonly string[] {
   if (workload.workers === false) return [`No job of ${target} runs while its binding has workers = false.`];
   if (live === undefined) return [`${target} is not running. Its jobs run after idunn up ${target}.`];
   const sleeps = `A job does not wake ${target}. After a sleep, one run makes up for the missed times.`;
-  return route?.sleep_after === undefined ? [] : [sleeps];
+  return route?.sleep_after === undefined || region !== undefined ? [] : [sleeps];
 }

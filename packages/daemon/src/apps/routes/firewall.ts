@@ -1,5 +1,5 @@
 // Asks a service's machine whether its firewall closes the service's public ports.
-import { onDuty, servedSite } from '@idunn/authority';
+import { releaseUp, servedSite } from '@idunn/authority';
 import type { DoctorCheck } from '@idunn/client';
 import type { AnyPlan } from '@idunn/config';
 import { within } from '@idunn/kernel';
@@ -38,7 +38,7 @@ export async function liveFirewallNotes(
   target: string,
 ): Promise<readonly FirewallNote[]> {
   const record = await readRecord(context.store, 'target', target);
-  const serving = record && (onDuty(record) ?? servedSite(record));
+  const serving = record && (releaseUp(record) ?? servedSite(record));
   const stored = serving && (await readRecord(context.store, 'plan', serving.plan));
   return stored === null ? [] : firewallNotesOf(context, hosts, stored.plan);
 }

@@ -53,6 +53,7 @@ function worldOf(seed: number, crashChance: number, isPreview = false) {
           return { target, plan: digestJson(target), replicas: [isAlive ? replica : { ...replica, gone: 'gone' }] };
         }),
       isBusy: async () => false,
+      isJobDue: async () => false,
       traffic: async () =>
         TARGETS.map((target) => {
           const { open, held: heldNow, sent } = programs[target];

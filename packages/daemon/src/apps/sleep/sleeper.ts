@@ -18,6 +18,8 @@ export interface SleeperDeps {
   serving(): readonly ServingTarget[];
   /** Whether a command, a job or an operator's hold keeps the service from sleeping. */
   isBusy(target: string): Promise<boolean>;
+  /** Whether a job's time has come that wakes the service. */
+  isJobDue(target: string): Promise<boolean>;
   /** `null` while the router does not answer. */
   traffic(): Promise<readonly Traffic[] | null>;
   memory(): Promise<Headroom['memory']>;
@@ -120,6 +122,10 @@ export class Sleeper {
       if (!liveActivations.get(target)?.some((activation) => activations.includes(activation)))
         await deps.store(target, undefined);
     }
+    for (const { target, replicas } of serving) {
+      const isNew = replicas.some(({ hasArrivedAsleep }) => hasArrivedAsleep) && !deps.stored().has(target);
+      if (isNew) await this.#enter(target, 'asleep', liveActivations.get(target) ?? []);
+    }
     for (const target of this.#used.keys()) if (!liveActivations.has(target)) this.#used.delete(target);
 
     const services = await Promise.all(serving.map((service) => this.#read(service, traffic)));
@@ -147,7 +153,7 @@ export class Sleeper {
     const { family = [], sleepAfterMs = null, isPreview } = this.#relations.get(target) ?? {};
     const sleep = this.#deps.stored().get(target);
     const phase = sleep?.phase ?? null;
-    const routes = traffic?.filter((route) => route.target === target && route.members.length > 0) ?? [];
+    const routes = traffic?.filter((one) => one.target === target && (one.members.length > 0 || one.sleeps)) ?? [];
 
     const isRunning = phase === null || phase === 'drowsy';
     // If the router is silent or too old to count requests, assume that the service is in use (I10).
@@ -158,6 +164,7 @@ export class Sleeper {
     const isUnwell = replicas.some(({ isWell }) => (isPreview ? isWell === null : isWell !== true));
     const isInUse =
       routes.some(({ heldNow }) => heldNow > 0) ||
+      (phase === 'asleep' && (await this.#deps.isJobDue(target))) ||
       (isRunning && (isTrafficUnknown || isOpen || isUnwell)) ||
       (isRunning && sleepAfterMs !== null && (await this.#deps.isBusy(target)));
 

@@ -1,4 +1,4 @@
-import { type EngineApi, type FreezePort, type SleepPort } from '@idunn/authority';
+import { type EngineApi, type FreezePort, type ServingTarget, type SleepPort } from '@idunn/authority';
 import { ok } from '@idunn/kernel';
 import type { DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
@@ -30,8 +30,16 @@ export function wireSleep(
   const { local } = hosts;
   const { sleeping } = routeSettings;
   const listeners = new Set<(target: string) => void>();
+  const hasArrivedAsleep = ({ replicas }: ServingTarget): boolean => replicas.some((one) => one.hasArrivedAsleep);
+  const awaitsOrder = (): boolean =>
+    fleet.last.fleet.region !== undefined &&
+    engine()
+      .serving()
+      .some((one) => hasArrivedAsleep(one) && !sleeping.has(one.target));
   const isUsed = (): boolean =>
-    sleeping.size > 0 || [...fleet.last.fleet.bindings.values()].some(({ binding }) => ownLimitMs(binding));
+    sleeping.size > 0 ||
+    awaitsOrder() ||
+    [...fleet.last.fleet.bindings.values()].some(({ binding }) => ownLimitMs(binding));
   const relations = async () => relationsIn(fleet.last.fleet, await admittedNodes(store), machine.name);
   const sleeper = new Sleeper({
     ...machine,
@@ -42,6 +50,11 @@ export function wireSleep(
       const [record, hold] = await Promise.all([readRecord(store, 'target', target), stops.readHold(target)]);
       const isAtWork = record === null || record.queue.length + record.draining.length > 0 || record.restart !== null;
       return isAtWork || hold.kind !== 'absent' || (await engine().jobs(target)).some((job) => job.current !== null);
+    },
+    async isJobDue(target) {
+      if (fleet.last.fleet.bindings.get(target)?.binding.region === undefined) return false;
+      const nowMs = machine.clock.wallMs();
+      return (await engine().jobs(target)).some((job) => job.current !== null || Date.parse(job.nextAt ?? '') <= nowMs);
     },
     traffic: () => local.router.metrics().then((read) => (read.kind === 'seen' ? read.value.routes : null)),
     memory: async () => (await local.headroomOf([])).memory,
@@ -66,7 +79,12 @@ export function wireSleep(
     return work().finally(() => pin[Symbol.dispose]());
   }
   return {
-    start: () => sleeper.start(),
+    start() {
+      engine().moves.subscribe(() => {
+        if (awaitsOrder()) sleeper.look();
+      });
+      sleeper.start();
+    },
     stop: () => sleeper.stop(),
     look: () => sleeper.look(),
     port: {

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { askedEntry, keyOf, onDuty, type Requester } from '@idunn/authority';
+import { askedEntry, keyOf, type Requester, releaseUp } from '@idunn/authority';
 import type { VariableChanges } from '@idunn/client';
 import {
   type Binding,
@@ -54,7 +54,7 @@ export function variableParts(
 
   async function readServing(target: string): Promise<Plan | null> {
     const record = await readRecord(store, 'target', target);
-    const serving = record === null ? null : onDuty(record);
+    const serving = record === null ? null : releaseUp(record);
     return serving === null ? null : readServicePlan(store, serving.plan);
   }
 

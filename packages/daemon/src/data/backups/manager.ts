@@ -7,6 +7,7 @@ import {
   type MigrationGrant,
   onDuty,
   type Requester,
+  sleepingArrivalOf,
 } from '@idunn/authority';
 import { type Plan, type StateContract, traitsOf } from '@idunn/config';
 import type { CopyReader, HostBackupRequest, HostBackups, LocatedBackups } from '@idunn/host';
@@ -76,11 +77,14 @@ export class BackupKeeper {
     return backupSettings(target, this.#context.fleet.last.fleet.bindings.get(target)?.binding);
   }
 
-  /** The plan of the release that served last; `null` if none did, or the service has left with its data. */
+  /**
+   * The plan of the release that served last; `null` if none did, or the service has left with its data. A service
+   * that has arrived asleep has none either, or its first scheduled backup here would wake it.
+   */
   async servedPlan(target: string): Promise<Plan | null> {
     const { store } = this.#context;
     const record = await readRecord(store, 'target', target);
-    const last = record === null || record.down?.left === true ? null : lastServed(record);
+    const last = record === null || record.down?.left === true || sleepingArrivalOf(record) ? null : lastServed(record);
     return last === null ? null : readServicePlan(store, last.plan);
   }
 

@@ -1,6 +1,6 @@
 // Reads from the records which releases run now, as nodes of the dependency graph.
 
-import { type HomePort, inSlices, isFurther, type ServiceRelations } from '@idunn/authority';
+import { type HomePort, inSlices, isFurther, isStopped, releaseUp, type ServiceRelations } from '@idunn/authority';
 import { nodeOf } from '@idunn/config';
 import { admittedSecrets } from '../../apps/replicas.ts';
 import type { DaemonContext } from '../../core/context.ts';
@@ -22,7 +22,7 @@ export async function admittedNodes(store: RecordReader): Promise<ReadonlyMap<st
   const nodes = new Map<string, PlannedNode>();
   for (const record of await listRecords(store, 'target', null)) {
     if (isFurther(record.target)) continue;
-    const digest = (record.stranded ?? record.admitted)?.plan;
+    const digest = releaseUp(record)?.plan;
     const node = digest === undefined ? null : (cache?.get(digest) ?? (await nodeAt(store, digest)));
     if (digest !== undefined && node !== null) nodes.set(digest, node);
   }
@@ -81,7 +81,7 @@ export async function nodeAt(store: RecordReader, digest: string): Promise<Plann
 /** Whether an operator took the target down, and has not deployed it since. */
 export async function isDown(store: RecordReader, target: string): Promise<boolean> {
   const record = await readRecord(store, 'target', target);
-  return record?.down !== undefined && record.queue.length === 0;
+  return record !== null && isStopped(record) && record.queue.length === 0;
 }
 
 /**

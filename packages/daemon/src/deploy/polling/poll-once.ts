@@ -1,4 +1,14 @@
-import { admissionsOf, type Command, flipsOf, keyOf, onDuty, servedSite, type TargetRecord } from '@idunn/authority';
+import {
+  admissionsOf,
+  type Command,
+  flipsOf,
+  isStopped,
+  keyOf,
+  releaseUp,
+  servedSite,
+  sleepingArrivalOf,
+  type TargetRecord,
+} from '@idunn/authority';
 import type { Binding } from '@idunn/config';
 import { type Clock, type Ids, type Outcome, ok, type RecordStore, refusal, refused, risingId } from '@idunn/kernel';
 import { keyOfPoll, type PollRecord, pollSchema, SEEN_LIMIT } from './record.ts';
@@ -87,14 +97,16 @@ async function readPollState(
   const stored = await store.get(keyOf('target', target));
   if (stored === null) return 'paused';
   const record = stored.value as unknown as TargetRecord;
-  if (record.down !== undefined || (onDuty(record) ?? servedSite(record)) === null) return 'paused';
+  if (isStopped(record) || (releaseUp(record) ?? servedSite(record)) === null) return 'paused';
   // Do not queue commits behind a freeze or a rollout. Afterwards only the newest is deployed.
   if (record.queue.length > 0) return 'busy';
   return { generation: stored.generation, served: commitsServed(record) };
 }
 
 const commitsServed = (record: TargetRecord): string[] =>
-  [...admissionsOf(record), ...flipsOf(record)].map(({ revision }) => revision);
+  [sleepingArrivalOf(record) && releaseUp(record), ...admissionsOf(record), ...flipsOf(record)].flatMap(
+    (release) => release?.revision ?? [],
+  );
 
 /** Carries over what another fleet has tried, so that polling here does not deploy a commit that was rolled back. */
 export async function copySeenCommits(

@@ -1,4 +1,12 @@
-import { flipsOf, isFurther, keyOf, lastServed, type RecordOf, type TargetRecord } from '@idunn/authority';
+import {
+  flipsOf,
+  isFurther,
+  keyOf,
+  lastServed,
+  type RecordOf,
+  sleepingArrivalOf,
+  type TargetRecord,
+} from '@idunn/authority';
 import type { AnyPlan, Plan } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
 import { type RecordReader, readRecord, readServicePlan, readStaticPlan } from '../../core/records.ts';
@@ -34,9 +42,10 @@ export async function dossierOf(store: RecordReader, incarnation: string): Promi
 export const admittedOf = async (store: RecordReader, target: string): Promise<Admitted | null> =>
   (await readRecord(store, 'target', target))?.admitted ?? null;
 
-/** The records of a target's admitted release, or `null` if it has none. */
+/** The records of a target's admitted release, or `null` if it has none. One that has arrived asleep has no `body`. */
 export async function admittedDossier(store: RecordReader, target: string): Promise<Dossier | null> {
-  const admitted = await admittedOf(store, target);
+  const record = await readRecord(store, 'target', target);
+  const admitted = record && (sleepingArrivalOf(record) === null ? record.admitted : lastServed(record));
   return admitted === null ? null : dossierOf(store, admitted.incarnation);
 }
 

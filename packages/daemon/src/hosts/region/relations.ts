@@ -65,6 +65,11 @@ export async function otherRelations(
     const claimed = await fromClaim(context.directories.state, claim);
     if (claimed !== null) others.set(claim.service, claimed);
   }
+  // A provider that sleeps is as good as Ready: its route holds each connection until it has woken.
+  for (const { service, asleep } of region.view().services) {
+    const relations = others.get(service);
+    if (asleep && relations !== undefined) others.set(service, { ...relations, whyNotReady: null });
+  }
   // A local service outside the region may have the same name as one of the region. The local one wins.
   const isLocal = (name: string): boolean => Object.hasOwn(local, name) || !isShared(context, { service: name });
   return new Map([...others].filter(([service]) => !isLocal(service)));

@@ -23,6 +23,7 @@ function bench(changes: Partial<MovesApi> = {}, sealing: Promise<unknown> = Prom
     delivered: async () => ok('recorded'),
     stage: () => note('stage', 'staged'),
     arrive: () => note('arrive', { startMs: 7 }),
+    arriveAsleep: () => note('arriveAsleep', 'recorded'),
     leave: () => note('leave', 'left'),
     switchReport: () => Promise.reject(new Error('the disk is full')),
     subscribe: () => undefined,

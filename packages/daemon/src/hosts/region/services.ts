@@ -32,7 +32,7 @@ export function createServices({ engine: { moves }, sealPackage }: ServicesDeps)
         return ok('prepared');
       }),
 
-    arrive: (service, { stamp, release, withinMs, dataUntilMs, jobs }) =>
+    arrive: (service, { stamp, release, withinMs, dataUntilMs, jobs, asleep }) =>
       answered(async () => {
         const [ready, leavesBefore] = [prepared.get(service), leaves.get(service)];
         prepared.delete(service);
@@ -42,7 +42,10 @@ export function createServices({ engine: { moves }, sealPackage }: ServicesDeps)
           return refused(refusal('move-interrupted', `A later move ended the arrival of ${service}.`));
         }
         const data = dataUntilMs === undefined ? {} : { dataUntilMs };
-        return moves.arrive(service, { stamp, subject: subject.value, withinMs, ...data, ...(jobs && { jobs }) });
+        const arrival = { stamp, subject: subject.value, ...data, ...(jobs && { jobs }) };
+        if (asleep === undefined) return moves.arrive(service, { ...arrival, withinMs });
+        const recorded = await moves.arriveAsleep(service, arrival);
+        return recorded.ok ? ok({ startMs: 0 }) : recorded;
       }),
 
     leave(service) {

@@ -1,4 +1,4 @@
-import { type EngineEvent, keyOf, onDuty, recordsOf, type TargetRecord } from '@idunn/authority';
+import { type EngineEvent, isStopped, keyOf, recordsOf, releaseUp, type TargetRecord } from '@idunn/authority';
 import { projectOf } from '@idunn/config';
 import { ok, StoreFault } from '@idunn/kernel';
 import type { ApiParts } from '../../access/api/deps.ts';
@@ -82,8 +82,8 @@ async function idleProject(context: DaemonContext, api: ApiParts, target: string
   const stored = await store.get(keyOf('target', target));
   if (stored === null) return null;
   const record = stored.value as unknown as TargetRecord;
-  const live = onDuty(record);
-  if (live === null || record.down !== undefined || record.queue.length > 0) return null;
+  const live = releaseUp(record);
+  if (live === null || isStopped(record) || record.queue.length > 0) return null;
   if (!mayReplaceWaiting(context, record)) return null;
   const { incarnation, release, revision, imagesMark } = live;
   const withOtherImages = record.admissions?.find((admission) => admission.imagesMark !== imagesMark);

@@ -30,6 +30,7 @@ export type ServiceAction =
       readonly withinMs: number;
       readonly dataUntilMs: number | null;
       readonly jobs?: JobProgress;
+      readonly asleep?: true;
     }
   /** Uploads the data. With `after`, the bucket needs it only up to the end of the migration to that release. */
   | { readonly kind: 'flush'; readonly after?: Digest }

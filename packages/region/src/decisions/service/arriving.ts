@@ -8,6 +8,7 @@ import { changed, IDLE, record, type ServiceAction, type ServiceDecision } from 
 import { failuresOf, known, peerOf, type ServiceEvidence } from './evidence.ts';
 import { dataUntilMs } from './jobs.ts';
 import { isLive } from './may-run.ts';
+import { hasAwakeClient } from './sleep.ts';
 import { awaitedServers, followsTo, INSTALL_ATTEMPTS, isOverdue, isStranded, ledBy, prepare } from './together.ts';
 
 /** After this many takes without an admission, the service stays where it is and needs an operator. */
@@ -38,7 +39,7 @@ export function decideInstalling(e: ServiceEvidence, claim: Claim): ServiceDecis
     // `arriving` phase is then skipped.
     const isUnbroken = source.marker !== null && !installed.fetched && before?.claim.stamp === stamp - 1;
     const phase = isPinned(claim) || (isUnbroken && before.phase === 'serving') ? 'serving' : 'arriving';
-    return record(tenure, { phase, ran: before?.ran ?? false });
+    return record(tenure, { phase, ran: before?.ran ?? false, ...(source.asleep && { asleep: true }) });
   }
 
   // After repeated failures, the claim is released to another member, if one may take it.
@@ -63,13 +64,21 @@ export function decideInstalling(e: ServiceEvidence, claim: Claim): ServiceDecis
  * `serving` phase handles the failure.
  */
 export function decideArriving(e: ServiceEvidence, tenure: Tenure, claim: Claim): ServiceDecision {
-  if (e.memory.done.arrived === true) return record(tenure, { phase: 'serving', claim, ran: true });
-  const untried = releasesFor(e, claim).find((release) => !e.memory.tried.includes(release));
-  if (untried === undefined || claim.wanted !== 'running') return record(tenure, { phase: 'serving', claim });
+  const { asleep, ...awake } = tenure;
+  if (e.memory.done.arrived === true) return record(awake, { phase: 'serving', claim, ran: true });
+  const releases = releasesFor(e, claim);
+  const untried = releases.find((release) => !e.memory.tried.includes(release));
+  if (untried === undefined || claim.wanted !== 'running') return record(awake, { phase: 'serving', claim });
+  // Only a start shows which of two releases fits the data.
+  if (asleep && releases.length === 1 && !hasAwakeClient(e, claim)) {
+    // It is still admitted if a reboot has interrupted its leave.
+    if (known(e.local)?.state === 'admitted') return { kind: 'leave' };
+    return sendIfNeeded(e, claim) ?? { ...arrive(e, claim, untried), asleep };
+  }
   if (awaitedServers(e, claim).length === 0) return sendIfNeeded(e, claim) ?? arrive(e, claim, untried);
   // A long wait goes on in the `serving` phase, in which the service can go back, and an operator can act on it.
   const isLong = isOverdue(e) || isStranded(e, claim);
-  return sendIfNeeded(e, claim) ?? (isLong ? record(tenure, { phase: 'serving', claim }) : IDLE);
+  return sendIfNeeded(e, claim) ?? (isLong ? record(awake, { phase: 'serving', claim }) : IDLE);
 }
 
 /** The releases to try. The one that may have written the data last comes first, so that code and schema match. */
@@ -81,7 +90,7 @@ export function releasesFor(e: ServiceEvidence, claim: Claim): readonly Digest[]
  * The action that starts the program. Only the first start of a planned move gets a short deadline, because the service
  * can still go back. Any other start is its last resort, and gets the long deadline.
  */
-export function arrive(e: ServiceEvidence, claim: Claim, release: Digest): ServiceAction {
+export function arrive(e: ServiceEvidence, claim: Claim, release: Digest): ServiceAction & { kind: 'arrive' } {
   const plannedMs = claim.startMs === undefined ? UNKNOWN_START_MS : Math.max(LEAST_START_MS, 2 * claim.startMs);
   const isMove = claim.source?.how === 'released' && claim.source.from !== e.me.member && !claim.settled;
   const canGoBack = isMove && claim.attempts <= 1 && failuresOf(e, 'arrive') === 0;

@@ -54,6 +54,10 @@ export interface ServiceEvidence {
 
 export const known = <T>(evidence: Evidence<T>): T | null => (evidence.kind === 'seen' ? evidence.value : null);
 
+/** Whether the service is admitted, or sleeps where it has not run yet. Either way, the region has nothing to start. */
+export const isUp = (local: LocalService | null): boolean =>
+  local?.state === 'admitted' || (local?.hasArrivedAsleep === true && local.sleep === 'asleep');
+
 export const peerOf = (e: Pick<ServiceEvidence, 'peers'>, name: string | null): SeenMember | undefined =>
   e.peers.find(({ member }) => member.name === name);
 

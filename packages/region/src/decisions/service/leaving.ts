@@ -5,6 +5,7 @@ import { changed, IDLE, record, type ServiceDecision, troubled, writeClaim } fro
 import { avoiding, sendIfNeeded, successorOf } from './arriving.ts';
 import { known, type ServiceEvidence } from './evidence.ts';
 import { ownJobs } from './jobs.ts';
+import { asleepHere } from './sleep.ts';
 
 /** Gives up the service: stop the program, write the marker last, and flush everything to the bucket. */
 export function decideLeaving(e: ServiceEvidence, tenure: Tenure, claim: Claim): ServiceDecision {
@@ -19,8 +20,8 @@ export function decideLeaving(e: ServiceEvidence, tenure: Tenure, claim: Claim):
     return send ?? { kind: 'finish', mark: { stamp: claim.stamp, marker: e.freshId, release } };
   }
 
-  const jobs = ownJobs(e, claim);
-  const source = { how: 'released', from: e.me.member, ...finished, ...jobs, proof: null, atMs: e.wallMs } as const;
+  const past = { ...ownJobs(e, claim), ...asleepHere(e, claim) };
+  const source = { how: 'released', from: e.me.member, ...finished, ...past, proof: null, atMs: e.wallMs } as const;
   const failed = claim.settled ? {} : { next: successorOf(e, claim), avoid: avoiding(claim, e.me.member) };
   return record(tenure, { phase: 'releasing', claim: changed(e, unpinned(claim), { home: null, source, ...failed }) });
 }

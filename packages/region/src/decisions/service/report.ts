@@ -8,10 +8,11 @@ import type { OwnSending } from '../../ports/copies.ts';
 import type { SeenMember } from '../../ports/roster.ts';
 import type { Edge } from '../../ports/traffic.ts';
 import type { ActionKind, Idle } from './action.ts';
-import { known, peerOf, type ServiceEvidence } from './evidence.ts';
+import { isUp, known, peerOf, type ServiceEvidence } from './evidence.ts';
 import { paceOf } from './following.ts';
 import { ownJobs } from './jobs.ts';
 import { liveTenure } from './may-run.ts';
+import { asleepHere } from './sleep.ts';
 import { mayTakeFromSilent } from './taking.ts';
 
 type Trouble = NonNullable<Idle['trouble']>;
@@ -49,7 +50,8 @@ export function hostedOf(e: ServiceEvidence): Hosted | null {
   const { service, stamp, write } = claim;
   const sending = e.sending?.stamp === stamp ? sendingInBeat(e.sending, e.floor) : null;
   const { arrival } = e.memory;
-  return { service, stamp, claim: write, state: hostedState(e, claim), sending, arrival, ...ownJobs(e, claim) };
+  const past = { ...ownJobs(e, claim), ...asleepHere(e, claim) };
+  return { service, stamp, claim: write, state: hostedState(e, claim), sending, arrival, ...past };
 }
 
 function sendingInBeat(own: OwnSending, floor = 1): Sending {
@@ -61,7 +63,7 @@ function hostedState(e: ServiceEvidence, claim: Claim): Hosted['state'] {
   const phase = e.tenure?.claim.stamp === claim.stamp ? e.tenure.phase : 'arriving';
   if (phase === 'leaving' || phase === 'releasing') return 'leaving';
   if (phase === 'fenced' || phase === 'gone') return 'failing';
-  if (phase === 'serving' && known(e.local)?.state === 'admitted') return 'serving';
+  if (phase === 'serving' && isUp(known(e.local))) return 'serving';
   if (phase === 'serving' && claim.wanted !== 'running') return 'down';
   return reasonOf(e, ['arrive', 'install', 'prepare']) === null ? 'arriving' : 'failing';
 }

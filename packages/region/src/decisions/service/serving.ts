@@ -3,9 +3,10 @@ import { type Claim, isPinned } from '../../model/claim.ts';
 import type { Tenure } from '../../model/tenure.ts';
 import { IDLE, record, type ServiceAction, type ServiceDecision, troubled, writeClaim } from './action.ts';
 import { arrive, giveUp, releasesFor, sendIfNeeded, successorOf, withRelease } from './arriving.ts';
-import { failuresOf, known, type ServiceEvidence } from './evidence.ts';
+import { failuresOf, isUp, known, type ServiceEvidence } from './evidence.ts';
 import { mayLeave, mayRelease, nameNext } from './next.ts';
 import { decidePinned, withSchemas } from './pinned.ts';
+import { asleepHere } from './sleep.ts';
 import { awaitedServers, isStranded, ledBy, serverToFlush } from './together.ts';
 
 /**
@@ -22,7 +23,9 @@ export function decideServing(e: ServiceEvidence, tenure: Tenure, claim: Claim):
   if (isPinned(claim) || local?.isMigrating === true) return decidePinned(e, claim, wanted);
   if (e.local.kind === 'unknown' || local?.busy === true) return IDLE;
 
-  const isAdmitted = local?.state === 'admitted';
+  // Until the daemon has ordered the sleep, only the unfinished move makes the router hold requests.
+  if (local?.hasArrivedAsleep === true && local.sleep === undefined) return IDLE;
+  const isAdmitted = isUp(local);
   if (isAdmitted && !tenure.ran) return record(tenure, { claim, ran: true });
   if (!isAdmitted && wanted === 'running') return startAgain(e, tenure, claim);
   const correction = reconcile(e, claim, wanted);
@@ -31,7 +34,7 @@ export function decideServing(e: ServiceEvidence, tenure: Tenure, claim: Claim):
   if (e.isSetUnknown === true) return IDLE;
   const next = e.claim.kind === 'seen' ? nameNext(e, claim) : null;
   if (next !== null) return writeClaim(e, claim, next);
-  return mayLeave(e, claim) ? record(tenure, { phase: 'leaving', claim }) : IDLE;
+  return mayLeave(e, claim) ? record(tenure, { phase: 'leaving', claim, ...asleepHere(e, claim) }) : IDLE;
 }
 
 /** What the operator wants. This machine's records decide it once the service has run or been stopped here. */
@@ -56,6 +59,9 @@ export function wantedHere(e: ServiceEvidence, tenure: Tenure, claim: Claim): Cl
 /** The program did not become ready. Hand it to another member if one may take it, and otherwise retry forever. */
 function startAgain(e: ServiceEvidence, tenure: Tenure, claim: Claim): ServiceDecision {
   const failures = failuresOf(e, 'arrive');
+  // The first wake is the real test of this home. If it fails, the move is not over after all.
+  const isUntested = claim.settled && known(e.local)?.hasArrivedAsleep === true && e.claim.kind === 'seen';
+  if (isUntested && failures > 0 && e.isBucketQuick) return writeClaim(e, claim, { settled: false });
   const hasFailed = !claim.settled && (failures > 0 || isStranded(e, claim));
   const mayGiveWay = (hasFailed || ledBy(e, claim) !== null) && successorOf(e, claim) !== null;
   if (mayGiveWay && mayRelease(e) && e.isSetUnknown !== true) return record(tenure, { phase: 'leaving', claim });
@@ -101,7 +107,8 @@ function reconcile(e: ServiceEvidence, claim: Claim, wanted: Claim['wanted']): S
     return isKnown && mark === null && e.mark.kind !== 'unknown' ? null : IDLE;
   }
 
-  const start = claim.settled || arrival === null ? {} : { startMs: arrival.startMs };
+  const start =
+    claim.settled || arrival === null || local?.hasArrivedAsleep === true ? {} : { startMs: arrival.startMs };
   const duration = claim.settled || claim.source === null ? {} : { arrivalMs };
   return writeClaim(e, withRelease(described, release), {
     settled: true,

@@ -8,9 +8,10 @@ import { choose } from '../choose.ts';
 import { isHeld } from '../sets.ts';
 import { IDLE, type ServiceAction, type ServiceDecision, troubled, writeClaim } from './action.ts';
 import { copyOn, known, peerOf, type ServiceEvidence } from './evidence.ts';
-import { survivingJobs } from './jobs.ts';
+import { ownJobs, survivingJobs } from './jobs.ts';
 import { abandonPin, isAccountedFor } from './pinned.ts';
 import { wantedHere } from './serving.ts';
+import { asleepHere, asleepOnLastHome } from './sleep.ts';
 import { ledBy, prepare } from './together.ts';
 
 /**
@@ -124,7 +125,7 @@ function takeOver(e: ServiceEvidence, claim: Claim, home: Run, proof: EndProof |
   // The machine that released that copy may still have the data, and then needs to fetch nothing.
   const marker =
     survey.newest === null && !isPinned(claim) && claim.source?.how === 'released' ? claim.source.marker : null;
-  const source = { how: 'ended', from: home.member, copy, marker, proof: home } as const;
+  const source = { how: 'ended', from: home.member, copy, marker, proof: home, ...asleepOnLastHome(e, claim) } as const;
   const losses = withLoss(e, claim, copy, proof.seenMs);
   const jobs = survivingJobs(e, claim, losses.find(({ stamp }) => stamp === claim.stamp)?.fromMs ?? copy.untilMs);
   return take(e, abandonPin(claim), { source: { ...source, ...jobs, atMs: e.wallMs }, losses });
@@ -137,7 +138,8 @@ function takeOver(e: ServiceEvidence, claim: Claim, home: Run, proof: EndProof |
 function takeFromSilent(e: ServiceEvidence, claim: Claim, home: Run): ServiceAction {
   const copy: Copy = { stamp: claim.stamp, positions: {}, untilMs: e.wallMs };
   const source = { how: 'fenced', from: home.member, copy, marker: null, proof: null } as const;
-  return take(e, claim, { source: { ...source, ...survivingJobs(e, claim, e.wallMs), atMs: e.wallMs } });
+  const past = { ...survivingJobs(e, claim, e.wallMs), ...asleepOnLastHome(e, claim) };
+  return take(e, claim, { source: { ...source, ...past, atMs: e.wallMs } });
 }
 
 /**
@@ -161,7 +163,8 @@ function takeAfterReboot(e: ServiceEvidence, claim: Claim, home: Run): ServiceDe
   const look = { kind: 'survey', stamp: claim.stamp, own, isLast: e.claimKnownForMs >= LAST_UPLOAD_MS } as const;
   if (survey?.stamp !== claim.stamp) return look;
   const copy = copyToTake(claim, survey.newest);
-  const source = { ...bare, copy };
+  const asleep = asleepHere(e, claim);
+  const source = { ...bare, copy, ...asleep, ...(asleep.asleep && ownJobs(e, claim)) };
   if (isPinned(claim) && e.local.kind === 'unknown') return IDLE;
 
   if (own && (survey.reaches || claim.pinned === null) && isAccountedFor(e, claim)) {

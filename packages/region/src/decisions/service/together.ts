@@ -6,7 +6,7 @@ import { isSameRun, type Needs } from '../../model/field-schemas.ts';
 import { isAlive } from '../room.ts';
 import { clientsOf, leaderOf, serversOf } from '../sets.ts';
 import type { ServiceAction } from './action.ts';
-import { failuresOf, known, peerOf, type ServiceEvidence } from './evidence.ts';
+import { failuresOf, isUp, known, peerOf, type ServiceEvidence } from './evidence.ts';
 import { liveTenure } from './may-run.ts';
 
 /** How long a service that has moved waits for a server that its old home has not begun to stop. */
@@ -48,12 +48,12 @@ export function followsTo(e: ServiceEvidence, claim: Claim, leader: Claim): stri
 /** The servers that must run here before the service starts. Nothing waits for one that an operator has stopped. */
 export function awaitedServers(e: ServiceEvidence, claim: Claim): readonly string[] {
   if (e.isSetUnknown === true) return claim.needs.beside ?? [];
-  const isUp = ({ claim: server, e: its }: Mate): boolean =>
+  const isReady = ({ claim: server, e: its }: Mate): boolean =>
     liveTenure(its)?.phase === 'serving' &&
-    known(its.local)?.state === 'admitted' &&
+    isUp(known(its.local)) &&
     // A server that is still bound for another member may be about to stop.
     (server.next === null || server.next === claim.next);
-  const up = matesIn(e).flatMap((mate) => (isUp(mate) ? mate.claim.service : []));
+  const up = matesIn(e).flatMap((mate) => (isReady(mate) ? mate.claim.service : []));
   const wanted = serversOf(claim, e.claims).flatMap((server) => (server.wanted === 'down' ? [] : server.service));
   return wanted.filter((server) => !up.includes(server));
 }

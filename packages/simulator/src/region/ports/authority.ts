@@ -11,6 +11,7 @@ const RESTART_MS = 300;
 const MIGRATION_STEP_MS = 700;
 /** How long a deployment waits for a standing that is not known yet. */
 const PATIENCE_MS = 30_000;
+const AWAKE = { sleep: undefined, asleepUnder: undefined } as const;
 
 /**
  * One machine's authority, as the region sees it. It obeys `HomePort` like the real one: continuity starts an admitted
@@ -97,7 +98,17 @@ export class FakeAuthority {
     if (target?.asked !== 'running' || target.work !== null || this.#home?.standing(service).kind !== 'here') return;
     machine.stopProgram(service);
     machine.world.ledger.note({ kind: asked, run: machine.run, service });
-    this.#change(service, { state: 'stopped', asked });
+    this.#change(service, { state: 'stopped', asked, ...AWAKE });
+  }
+
+  /** The daemon finds the service idle, or a request or a job wants it. */
+  order(service: string, sleep: 'asleep' | 'waking'): void {
+    const { machine } = this.#life;
+    const target = machine.disk.targets.get(service);
+    const isIdle = target?.work === null && machine.programs.get(service)?.isReady === true;
+    if (sleep === 'asleep' ? !isIdle : target?.sleep === undefined) return;
+    machine.stopProgram(service);
+    this.#change(service, { sleep });
   }
 
   hold(service: string, isHeld: boolean): void {
@@ -112,12 +123,13 @@ export class FakeAuthority {
       if (target?.state !== 'admitted' || target.admitted === null || target.work !== null) return;
       const { release } = target.admitted;
       if (machine.disk.revoked.has(release)) return this.stop(service, 'down');
-      if (target.isHeld) return;
+      if (target.isHeld || target.sleep === 'asleep') return;
       if (machine.programs.get(service)?.isReady === true || this.#home?.standing(service).kind !== 'here') return;
       const isRefused = machine.faults['never-ready'] > 0 || machine.world.server?.grant(machine, service) === false;
       if (isRefused) return void this.#life.after(5_000, () => this.continuity(service));
       machine.world.ledger.note({ kind: 'launched', run: machine.run, service, release });
       this.#start(service, release).isReady = true;
+      if (target.sleep !== undefined) this.#change(service, AWAKE);
     });
   }
 
@@ -217,9 +229,21 @@ export class FakeAuthority {
     if (!this.#mayArrive(service, stamp)) return no('This run is not its home.');
     if (state === 'admitted' && machine.programs.get(service)?.isReady === true) return ok({ startMs: 0 });
     if (!this.#has(release)) return no('Its package is not installed.');
+    if (request.asleep) return this.#arriveAsleep(service, stamp, release);
     const untilMs = machine.world.time.nowMs + withinMs;
     machine.world.ledger.note({ kind: 'arriving', run: machine.run, service });
     return this.#begin(service, { kind: 'arrive', sealed: { plan: release, release }, stamp, untilMs });
+  }
+
+  async #arriveAsleep(service: string, stamp: number, release: Digest): Promise<Outcome<Arrived>> {
+    if (!(await this.#adopt(service))) return no('A later home has its database.');
+    const { state, work, asleepUnder } = this.#target(service);
+    if (state === 'admitted' || work !== null) return no('It is in use.');
+    const admitted = { plan: release, release };
+    if (asleepUnder !== stamp) {
+      this.#change(service, { asked: 'running', admitted, hasLeft: false, sleep: 'asleep', asleepUnder: stamp });
+    }
+    return ok({ startMs: 0 });
   }
 
   /** Starts a transaction. A leave replaces any transaction in progress, which notices that at its next step. */
@@ -242,7 +266,7 @@ export class FakeAuthority {
     await life.point(`amid ${work.kind} ${service}`);
     if (work.kind === 'leave') {
       machine.stopProgram(service);
-      this.#change(service, { state: 'stopped', cut: undefined, hasLeft: true });
+      this.#change(service, { state: 'stopped', cut: undefined, hasLeft: true, ...AWAKE });
       return ok({ startMs: 0 });
     }
     if (this.#target(service).cut !== undefined) return no('Its migration was interrupted.');
@@ -283,6 +307,7 @@ export class FakeAuthority {
       admitted: work.sealed,
       cut: undefined,
       hasLeft: false,
+      ...AWAKE,
     });
     return ok({ startMs });
   }
@@ -301,12 +326,14 @@ export class FakeAuthority {
   }
 }
 
-const localOf = ({ state, asked, isHeld, admitted, work, cut, hasLeft }: Target): LocalService => ({
+const localOf = ({ state, asked, isHeld, admitted, work, cut, hasLeft, sleep, asleepUnder }: Target): LocalService => ({
   state,
   wanted: asked === 'running' && isHeld ? 'held' : asked,
   admitted,
   busy: work?.kind === 'deploy',
   isSwitching: work?.kind === 'deploy',
   isMigrating: cut !== undefined,
+  ...(sleep && { sleep }),
+  ...(asleepUnder !== undefined && { hasArrivedAsleep: true }),
   ...(admitted !== null && hasLeft !== true && asked !== 'removed' && { writer: admitted }),
 });

@@ -22,6 +22,10 @@ export interface Target {
   /** The schema from before an unfinished migration. */
   cut?: number | undefined;
   hasLeft?: boolean;
+  /** The daemon's order. Any start ends it. */
+  sleep?: 'asleep' | 'waking' | undefined;
+  /** The stamp under which it has arrived asleep, until its first start. */
+  asleepUnder?: number | undefined;
 }
 
 export interface Disk {

@@ -57,11 +57,11 @@ const SERVICE_LOOKS: Readonly<Record<RegionServiceAnswer['state'], TargetHealth>
  * unknown while the bucket is unreachable.
  */
 export function serviceStanding(
-  { state, home }: RegionServiceAnswer,
+  { state, home, asleep }: RegionServiceAnswer,
   { bucket, machine }: RegionAnswer,
 ): RegionStanding {
   const word = bucket.problem !== null && home !== machine ? 'unknown' : state;
-  return { health: SERVICE_LOOKS[word], word };
+  return word === 'serving' && asleep ? { health: 'asleep', word: 'asleep' } : { health: SERVICE_LOOKS[word], word };
 }
 
 /** Describes a possible loss of writes. Returns `null` if the old data was examined later and no write is missing. */

@@ -90,7 +90,7 @@ export function Troubles({ status, showsFailure }: { readonly status: TargetStat
           {continuity.lastFailure && <Advice {...continuity.lastFailure} />}
         </div>
       )}
-      {down && (
+      {down && !down.asleep && (
         <div className="notice">
           <p>
             <strong>{down.left ? 'Stopped here by the region' : `Stopped by ${nameOfActor(down.actor)}`} </strong>
