@@ -5,12 +5,11 @@ export const LIMITS = {
   /** The websites of a route beside its first. */
   websitesPerRoute: 64,
   /** The most that a route contract may ask for. */
-  contractHoldMs: 60_000,
   contractHoldRequests: 100_000,
   contractHoldBytes: 1_073_741_824,
   /** The longest hold. After this time it expires. */
   holdTermMs: 120_000,
-  /** The longest wait in a long hold. */
+  /** The longest wait in a long hold, or in a move. */
   longHoldMs: 600_000,
   /** A route stops quiescing if `quiesce` is not called again within this time. */
   quiesceTermMs: 5_000,

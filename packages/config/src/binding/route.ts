@@ -4,7 +4,7 @@ import { DAY_MS, list, MEBIBYTE } from '../document/limits.ts';
 import { span } from '../document/span.ts';
 
 export const DEFAULT_HOLD_MS = 2_000;
-/** The longest hold that a router accepts in a contract. */
+/** The longest hold that routers of every version accept in a contract. */
 export const LONGEST_CONTRACT_HOLD_MS = 60_000;
 export const DEFAULT_HOLD_REQUESTS = 1_024;
 

@@ -114,6 +114,18 @@ export function checkLinks(fleet: Fleet, { recipe: asked, binding: bound }: Docu
       const remedy = `Add it to ports in the compose file of ${service}, and run idunn up ${service}.`;
       return not('published_port', 'invalid-value', `${service} does not publish port ${published}`, remedy);
     }
+    const isServedEverywhere = publishedPortsIn({ ...openedBy(theirs), grants: [] }).some(
+      (one) => one.port === published,
+    );
+    if (published !== undefined && theirs.region !== undefined && !isServedEverywhere && theirs !== binding) {
+      const why = `port ${published} of ${service} is open only on its own machine, and the region may move either`;
+      return not(
+        'published_port',
+        'invalid-value',
+        why,
+        `Link to a website of ${service}, or share a network with it.`,
+      );
+    }
     const [network] = port === undefined && theirs.node !== binding.node ? commonNetworks(binding, theirs) : [];
     if (network !== undefined) {
       const why = `${service} runs on another machine, and the network ${network} does not reach there`;

@@ -67,10 +67,15 @@ export interface MovableRoute extends RouteContract {
   readonly moveHold?: Pick<RouteContract, 'holdMs' | 'holdRequests'>;
 }
 
-export const withMoveHold = (route: RouteContract, explicit: readonly string[]): MovableRoute => ({
+/** `mayStartSlowly`: the service starts its own databases, so a move may take as long as a deployment. */
+export const withMoveHold = (
+  route: RouteContract,
+  explicit: readonly string[],
+  mayStartSlowly = false,
+): MovableRoute => ({
   ...route,
   moveHold: {
-    holdMs: Math.min(longestHoldMs(route, explicit), LONGEST_CONTRACT_HOLD_MS),
+    holdMs: Math.min(longestHoldMs(route, explicit), mayStartSlowly ? LONGEST_HOLD_MS : LONGEST_CONTRACT_HOLD_MS),
     holdRequests: holdRequestsFor(route, explicit),
   },
 });

@@ -26,6 +26,7 @@ import {
   type TransitionContract,
 } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { grantedAddresses, publishedPortsOf, whyPortTaken } from '../project/ports.ts';
 import { hostInterpreters } from '../service/interpreters.ts';
 
 /** Another machine's plan and binding, rebased to this fleet's paths, and the machine that will run them. */
@@ -69,7 +70,8 @@ export function relocationQuestions(relocation: Relocation): HostQuestions {
   const { launch } = relocation.plan;
   const interpreters = launch === undefined ? [] : hostInterpreters(launch).map(({ path }) => path);
   const questions = hostQuestions(withBinding(relocation.fleet, bound), bound);
-  return { ...questions, interpreters, programs: [], secrets: [], mounts: [], users: [], sandbox: false };
+  const listen = [...(questions.listen ?? []), ...publishedPortsOf(relocation.plan).map((port) => port.listen)];
+  return { ...questions, listen, interpreters, programs: [], secrets: [], mounts: [], users: [], sandbox: false };
 }
 
 /** Returns the plan that this machine would have made from the same commit and binding. */
@@ -90,6 +92,8 @@ export function relocatePlan(relocation: Relocation, host: HostFacts): Outcome<A
     ...(isStaticPlan(plan) ? checkSitePlaces(fleet, bound, host) : checkEnd(bound, plan, host)),
   ];
   if (faults.length > 0) return refusedFaults(faults);
+  const taken = whyPortTaken(plan.target, publishedPortsOf(plan), grantedAddresses(others), host.barred);
+  if (taken !== null) return refused(taken);
 
   if (host.signer.kind !== 'seen') throw new TypeError('an unchecked signer');
   const { source } = plan;

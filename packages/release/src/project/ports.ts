@@ -2,8 +2,12 @@
 // only after the old containers have stopped, which is too late to find a clash.
 
 import {
+  type AnyPlan,
   addressName,
+  type BindingDocument,
+  boundGrants,
   type Fleet,
+  grantedPorts,
   type HostFacts,
   type ListenAddress,
   listenAddresses,
@@ -38,6 +42,17 @@ export async function usedAddresses(
   }
   return used;
 }
+
+export const publishedPortsOf = ({ launch }: AnyPlan): readonly PublishedPort[] => projectOf(launch)?.ports ?? [];
+
+/** The addresses that these bindings have or may publish. A member of a region may have to run all of them at once. */
+export const grantedAddresses = (bindings: readonly BindingDocument[]): readonly UsedAddress[] =>
+  bindings.flatMap(({ binding }) =>
+    [...listenAddresses(binding), ...grantedPorts(boundGrants(binding))].map((listen) => ({
+      target: binding.target,
+      listen,
+    })),
+  );
 
 /**
  * Returns a refusal if a port that the project publishes is taken. `barred` lists the addresses that other programs

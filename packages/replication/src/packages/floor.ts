@@ -1,6 +1,7 @@
 import { type AnyPlan, type Binding, isStaticBinding, isStaticPlan, type Plan, traitsOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { FORMAT_3, FORMAT_4 } from '@idunn/region';
+import { carriesImages } from './encrypted.ts';
 
 /**
  * Refuses a plan that uses features which the oldest Idunn allowed in the region (the floor) lacks. An older member
@@ -11,6 +12,7 @@ export function checkPlanFitsFloor(plan: AnyPlan, floor: number | undefined): Ou
   const newerFeatures = [
     ...(floor === 1 && !isStaticPlan(plan) ? partsOfFormat2(plan) : []),
     ...(floor !== undefined && floor < FORMAT_3 ? partsOfFormat3(plan) : []),
+    ...(floor !== undefined && floor < FORMAT_4 && carriesImages(plan) ? ['Docker Compose'] : []),
   ];
   if (newerFeatures.length === 0) return ok(null);
   const featureList = newerFeatures.join(', ');

@@ -115,7 +115,10 @@ export function createPackages(options: PackagesOptions): PackageService {
         const route = rebased(manifest.value.plan.route, manifest.value.fleetRoot, context.fleet.last.fleet.root);
         const bound = parseBinding(manifest.value.binding, `${service}.toml`);
         const explicit = bound.ok ? explicitWaits(bound.value) : [];
-        return ok(route && withMoveHold(await packagedIn(context).route(service, route), explicit));
+        return ok(
+          route &&
+            withMoveHold(await packagedIn(context).route(service, route), explicit, carriesImages(manifest.value.plan)),
+        );
       }),
     start: () => keeper.start(),
     stop: () => keeper.stop(),

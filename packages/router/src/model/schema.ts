@@ -12,7 +12,7 @@ const address = z.strictObject({ host: name, port });
 const file = z.string().min(1).max(4_096).startsWith('/');
 
 const holds = {
-  holdMs: z.int().min(0).max(LIMITS.contractHoldMs),
+  holdMs: z.int().min(0).max(LIMITS.longHoldMs),
   holdRequests: z.int().min(0).max(LIMITS.contractHoldRequests),
   holdBytes: z.int().min(0).max(LIMITS.contractHoldBytes),
 };

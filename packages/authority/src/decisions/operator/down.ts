@@ -27,6 +27,8 @@ export function* decideStopping(tx: TransactionRecord, e: DeployEvidence, state:
       yield* stopEverything(tx, e);
       return persist({ ...state, gone: true });
     }
+    // The further replicas go while the first still serves, so that they add nothing to the pause.
+    yield* endReplicasAbove(tx, e, 1);
     yield* stopToLeave(tx, e, state);
     if (state.fenced !== true) yield* revokeLease(e);
     // Once this is recorded, the region continues the move while this transaction cleans up.

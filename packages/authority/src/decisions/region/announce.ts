@@ -12,7 +12,7 @@ import { isRegional, stampOfEpoch, whyNotClaimed } from './home.ts';
 export function* announce(at: CandidateContext): Fallible {
   const { tx, e, subject, plan, untilMs } = at;
   const { kind } = tx.request;
-  if (!isRegional(plan) || kind === 'arrive' || kind === 'continuity') return;
+  if (!isRegional(plan) || kind === 'arrive' || kind === 'continuity' || kind === 'replicate') return;
   if (kind !== 'restart' || e.home?.kind === 'unclaimed') {
     const migrates = tx.migration === undefined || tx.migration.skipped ? {} : ({ migrates: true } as const);
     const effect = {

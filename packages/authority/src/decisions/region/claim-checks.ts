@@ -3,6 +3,7 @@
 import type { Plan } from '@idunn/config';
 import { catalogue, type Refusal, refusal } from '@idunn/kernel';
 import { isPhase, phaseRow } from '../../model/phase-table.ts';
+import { isFurther } from '../../model/replica-name.ts';
 import { isMove } from '../../records/move.ts';
 import { onDuty } from '../../records/target.ts';
 import { isInStages, type TransactionRecord } from '../../records/transaction.ts';
@@ -51,7 +52,8 @@ function whyBlocked(tx: TransactionRecord, e: DeployEvidence, plan: Plan | null)
   const current = onDuty(e.target);
   const runsRegional = current !== null && isRegional(e.plans[current.plan]);
   const stops = tx.request.kind === 'down' || tx.request.kind === 'remove';
-  if (stops && whyRestoredElsewhere(e.home) !== null) return null;
+  // A further replica is removed by its target's transaction, which may be the move itself.
+  if (stops && (isFurther(tx.target) || whyRestoredElsewhere(e.home) !== null)) return null;
   // A service that is local to this machine may have the same name as one in the region.
   if (stops && current !== null && !runsRegional) return null;
   // If this machine is in no region, a running regional service can still be stopped or replaced.

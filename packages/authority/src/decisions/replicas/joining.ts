@@ -22,6 +22,7 @@ const ROLLING: ReadonlySet<string> = new Set(['up', 'rollback', 'restart']);
 /** Keeps a command running when the first replica's decision would end it, so that the other replicas can follow. */
 export function throughReplicas(tx: TransactionRecord, e: DeployEvidence, next: Decision): Decision {
   if (mayPauseReplicas(tx)) return resumeReplicas(tx, e, next);
+  if (next.kind === 'persist' && tx.request.kind === 'arrive') return afterArrival(tx, e, next);
   if (next.kind !== 'persist' || !ROLLING.has(tx.request.kind) || isFurther(tx.target)) return next;
   const { state } = tx;
   if (state.phase === 'draining' && state.outcome !== undefined && next.state.phase === 'complete') {
@@ -45,6 +46,20 @@ export function throughReplicas(tx: TransactionRecord, e: DeployEvidence, next: 
   const target = { ...next.target, ...(scale === scaleOf(e.target) ? {} : { scale }) };
   if (scale.highest === 1) return { ...next, target };
   return { ...unfinished, state: { ...next.state, outcome: result.outcome }, target };
+}
+
+/**
+ * Starts the further replicas of a service that has arrived. The arrival's result is recorded first, because the move
+ * ends once the first replica serves, and only then does the claim let the others start (R1).
+ */
+function afterArrival(tx: TransactionRecord, e: DeployEvidence, next: Persist): Persist {
+  if (next.state.phase !== 'draining' || next.result?.outcome !== 'admitted') return next;
+  const { plan } = next.state.admitted;
+  const scale = scaleUnder(tx, e, planOf(e, plan));
+  if (scale.highest === 1) return next;
+  const { leaves: _, ...unfinished } = next;
+  const state = { phase: 'scaling', plan, outcome: 'done', all: false } as const;
+  return { ...unfinished, state, target: { ...next.target, scale } };
 }
 
 /** Why a plan is incompatible with the replicas that the target has or will have. */

@@ -12,7 +12,7 @@ import { type DeployEvidence } from '../steps/evidence.ts';
 import { type Fallible, fail } from '../steps/steps.ts';
 import { awaited, endReplicasAbove } from './scaling.ts';
 
-const COMMANDS: ReadonlySet<string> = new Set(['up', 'rollback', 'restart', 'restore']);
+const COMMANDS: ReadonlySet<string> = new Set(['up', 'rollback', 'restart', 'restore', 'arrive']);
 const PHASES: ReadonlySet<string> = new Set(['activation-issued', 'aborting', 'returning', 'stopping']);
 
 /** Whether the command is in a phase in which its orders to further replicas only remove them temporarily. */

@@ -271,9 +271,12 @@ function stoppedBy(record: TargetRecord, head: TransactionRecord | undefined): '
   return kind === 'down' || (isStopped(record) && record.down?.left !== true) ? 'down' : null;
 }
 
-/** Whether a move is far enough to reply to the region. The reply does not wait for the drain or the cleanup. */
+/** Whether a move is far enough to reply to the region. The reply waits for no drain, cleanup or replica. */
 const isAnswered = ({ ended, state }: TransactionRecord): boolean =>
-  ended || state.phase === 'draining' || (state.phase === 'stopping' && state.fenced === true);
+  ended ||
+  state.phase === 'draining' ||
+  state.phase === 'scaling' ||
+  (state.phase === 'stopping' && state.fenced === true);
 
 function startMsOf({ log }: TransactionRecord): number {
   const entered = (name: string) => log.find(({ phase }) => phase === name);
