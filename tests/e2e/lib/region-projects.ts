@@ -1,6 +1,7 @@
 // A region of booted hosts with a real Docker each, for Compose projects.
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { installDocker } from '../../../proofs/lib/grow/docker.ts';
 import { COMMIT, isSafe, type RegionStage, serviceIn, stageRegion } from '../../../proofs/lib/region/stage.ts';
 import { serveMirror } from './compose-host/mirror.ts';
@@ -19,6 +20,8 @@ export interface ProjectRegionOptions {
 export interface ProjectRegion extends RegionStage {
   /** Takes Docker Hub's stand-in away from a host, or gives it back. */
   cutFromRegistry(host: Host, isCut: boolean): Promise<void>;
+  /** The bucket's objects beneath a prefix, by key. */
+  objects(prefix: string): Promise<ReadonlyMap<string, Buffer>>;
   /** Waits until the service serves on `home` with a whole copy in the bucket. */
   safeOn(home: Host, name: string): Promise<void>;
 }
@@ -36,8 +39,20 @@ export async function stageProjectRegion(
       if (name) await installDocker(host, mirror, name);
     }),
   );
+  const bucket = await stage.minio.bucket();
   return {
     ...stage,
+    async objects(prefix) {
+      const listed = await bucket.list(prefix);
+      if (listed.kind !== 'seen') throw new Error(`${prefix} was not listed`);
+      const objects = new Map<string, Buffer>();
+      for (const { key } of listed.value) {
+        // A member may delete an object meanwhile.
+        const body = await bucket.download(key);
+        if (body.kind === 'seen') objects.set(key, await buffer(body.value));
+      }
+      return objects;
+    },
     async cutFromRegistry(host, isCut) {
       const rule = `OUTPUT --protocol tcp --dport ${new URL(mirror).port} --jump REJECT`;
       await host.sh(`iptables ${isCut ? '--insert' : '--delete'} ${rule}`);

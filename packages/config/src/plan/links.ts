@@ -102,7 +102,8 @@ export function checkLinks(fleet: Fleet, { recipe: asked, binding: bound }: Docu
       const why = `only one of ${binding.target} and ${service} is in the region, and could move away from the other`;
       return not('service', 'invalid-value', why, 'Give both bindings [region], or call it by its domain.');
     }
-    if (theirs.region !== undefined && theirs.route === undefined && theirs !== binding) {
+    const isOverNetwork = port === undefined && commonNetworks(binding, theirs).length > 0;
+    if (theirs.region !== undefined && theirs.route === undefined && theirs !== binding && !isOverNetwork) {
       const why = `the other machines of the region reach ${service} only through a route`;
       return not('service', 'invalid-value', why, `Add a [route] to the binding of ${service}.`);
     }

@@ -24,7 +24,7 @@ import { snapshotStep } from '../traits.ts';
 import { projectBuild } from './build.ts';
 import { projectHealth, protocolOf } from './health.ts';
 import { projectLaunch, variablesOf } from './launch.ts';
-import { checkProjectInRegion } from './region.ts';
+import { checkProjectInRegion, tiedByNetworks } from './region.ts';
 
 /** The time that the container engine gets to remove the containers once they have stopped. */
 const REMOVAL_MS = 60_000;
@@ -54,7 +54,7 @@ export function checkProjectBinding({
 export function compileProjectPlan(inputs: BoundInputs, outline: ProjectOutline): Outcome<Plan> {
   const { binding: bound } = inputs;
   const { binding } = bound;
-  const faults = [...checkProjectBinding(inputs), ...checkProjectInRegion(bound, outline.contract)];
+  const faults = [...checkProjectBinding(inputs), ...checkProjectInRegion(inputs, outline.contract)];
   if (faults.length > 0) return refusedFaults(faults);
   const launch = projectLaunch(inputs, outline);
   const loginFaults = checkSourceSecrets(bound, launch.secrets);
@@ -66,6 +66,7 @@ export function compileProjectPlan(inputs: BoundInputs, outline: ProjectOutline)
   const plan: Plan = {
     schema: 'idunn.plan/v1',
     ...common,
+    ...tiedByNetworks(common, outline.contract),
     ...compileBoundService(binding),
     ...projectBuild(launch, binding),
     launch,

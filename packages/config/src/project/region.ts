@@ -1,9 +1,13 @@
-// What ties a Compose project to one machine, and so keeps it out of a region.
+// What ties a Compose project of a region to one machine, or to other projects.
 import type { BindingDocument } from '../binding/parse.ts';
 import { faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
 import { sharedNetworksIn } from '../model/openings.ts';
-import type { ProjectContract } from '../model/plan.ts';
+import type { Fleet } from '../fleet/fleet.ts';
+import type { Plan, ProjectContract } from '../model/plan.ts';
+import type { BoundInputs } from '../plan/bound.ts';
+import { isSameScope } from '../plan/declaration.ts';
+import { boundGrants } from './outline.ts';
 
 const OF_MACHINE =
   /^(?:gpus$|(?:host-path|device|container|external-volume|external-network|volume-driver|volume-mount):)/;
@@ -18,30 +22,43 @@ export const hostResourcesIn = (grants: readonly string[]): readonly string[] =>
 
 /** Judges the grants that the commit uses. An unused one in the binding ties the project to nothing. */
 export function checkProjectInRegion(
-  { binding, document }: BindingDocument,
+  { fleet, binding: bound }: Pick<BoundInputs, 'fleet' | 'binding'>,
   { grants }: Pick<ProjectContract, 'grants'>,
 ): readonly ConfigFault[] {
-  const { target, region } = binding;
-  if (region === undefined) return [];
-  const fault = (why: string, remedy: string): ConfigFault => ({
-    ...faultAt(document, ['region'], 'service-immovable', `region: ${why}`),
-    remedy,
-  });
-  const resources = region.same_host_resources === true ? [] : hostResourcesIn(grants);
-  const resourcesRemedy =
+  return [...checkHostResources(bound, grants), ...checkSharedNetworks(fleet, bound, grants)];
+}
+
+function checkHostResources({ binding, document }: BindingDocument, grants: readonly string[]): readonly ConfigFault[] {
+  const resources = hostResourcesIn(grants);
+  if (binding.region === undefined || binding.region.same_host_resources === true || resources.length === 0) return [];
+  const why = `region: ${binding.target} uses ${resources.join(', ')} of this machine, and that does not move`;
+  const remedy =
     'Keep such data in a named volume, which moves. Or, if every machine has the same, write ' +
     `same_host_resources = true under [region] in ${document.file}.`;
-  return [
-    ...(resources.length > 0
-      ? [fault(`${target} uses ${resources.join(', ')} of this machine, and that does not move`, resourcesRemedy)]
-      : []),
-    ...sharedNetworksIn(grants).map((network) =>
-      fault(
-        `${target} shares the network ${network}, which does not reach other machines`,
-        `Put the projects that share it into one compose file. Or grant private-network:${network}, and link them.`,
-      ),
-    ),
-  ];
+  return [{ ...faultAt(document, ['region'], 'service-immovable', why), remedy }];
+}
+
+/** A project of the region would move away from one outside it, and their network does not reach other machines. */
+function checkSharedNetworks(
+  { bindings }: Fleet,
+  { binding, document }: BindingDocument,
+  grants: readonly string[],
+): readonly ConfigFault[] {
+  return [...bindings.values()].flatMap(({ binding: other }) => {
+    const network = sharedNetworksIn(grants).find((name) => sharedNetworksIn(boundGrants(other)).includes(name));
+    const isApart = other.target !== binding.target && other.node === binding.node && !isSameScope(binding, other);
+    if (network === undefined || !isApart) return [];
+    const why = `${binding.target} shares the network ${network} with ${other.target}, and only one is in the region`;
+    const remedy = `Give both bindings [region], or neither. Or grant private-network:${network} in its place.`;
+    return { ...faultAt(document, ['compose', 'grants'], 'service-immovable', `compose.grants: ${why}`), remedy };
+  });
+}
+
+/** Projects that share a network move as one. */
+export function tiedByNetworks({ region }: Pick<Plan, 'region'>, { grants }: ProjectContract): Pick<Plan, 'region'> {
+  const networks = sharedNetworksIn(grants).map((name) => `network:${name}`);
+  if (region === undefined || networks.length === 0) return {};
+  return { region: { ...region, beside: [...(region.beside ?? []), ...networks] } };
 }
 
 /** Only websites are served by every member. */

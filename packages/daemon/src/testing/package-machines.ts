@@ -226,6 +226,7 @@ export class PackageMachines {
           describeImages: async () => ok({}),
           readBlob: () => ReadableStream.from([]),
           receiveImages: async () => ok(null),
+          removeUnusedImages: () => {},
           needs: async () => ok([]),
           lacks: async () => [],
         },

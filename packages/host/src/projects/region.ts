@@ -11,6 +11,8 @@ export interface RegionContainers extends Pick<ProjectData, 'readSnapshot' | 'as
   describeImages(target: string, release: Digest): Promise<Outcome<CarriedImages>>;
   readBlob(name: string): AsyncIterable<Uint8Array>;
   receiveImages(target: string, release: Digest, arriving: ArrivingImages): Promise<Outcome<unknown>>;
+  /** Works in the background. */
+  removeUnusedImages(): void;
   /** What another member must have to run the launch. Each need begins with `Docker`. */
   needs(launch: LaunchContract): Promise<Outcome<readonly string[]>>;
   lacks(needs: readonly string[]): Promise<readonly string[]>;
@@ -24,6 +26,7 @@ export const regionContainers = (projects: Projects, builds: ProjectBuilds, data
     yield* (await builds.open()).blob(name);
   },
   receiveImages: async (...request) => (await builds.open()).receive(...request),
+  removeUnusedImages: () => builds.tidy(),
   needs: (launch) => projects.load().then(({ driver, context }) => driver.projectNeeds(context, launch)),
   lacks: (needs) => projects.load().then(({ driver, context }) => driver.lackedNeeds(context, needs)),
   readSnapshot: data.readSnapshot,

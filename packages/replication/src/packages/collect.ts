@@ -7,7 +7,7 @@ import { isEdited } from './binding.ts';
 import { SECRETS_PREFIX } from './carried.ts';
 import { listPacks, packsOf } from './commits.ts';
 import { claimOf, isHome, type PackagesOptions, required } from './context.ts';
-import { buildBucketOf, keyName, parseKey } from './encrypted.ts';
+import { buildBucketOf, carriesImages, keyName, parseKey } from './encrypted.ts';
 import { fetchManifest } from './fetch.ts';
 import { filesOf, hexOf, readText } from './files.ts';
 import { blobsOf } from './images.ts';
@@ -103,6 +103,13 @@ export function unneededKeys(
   });
 }
 
+/** The records of a member that has prepared a release keep that release for good, and its images are large. */
+async function discardImages({ drivers }: PackagesOptions, held: readonly HeldPackage[]): Promise<void> {
+  const releases = held.flatMap((entry) => (carriesImages(entry.plan) ? entry.releases : []));
+  for (const release of releases) await (await drivers.mover()).discard(release);
+  if (releases.length > 0) drivers.containers.removeUnusedImages();
+}
+
 /** Deletes the stored data of a service that was removed or has left the region. Its directory is deleted last. */
 export async function forgetService(options: PackagesOptions, service: string): Promise<Outcome<unknown>> {
   const { context, bucket } = options;
@@ -114,6 +121,10 @@ export async function forgetService(options: PackagesOptions, service: string): 
   await collectPackages(options, service, 0);
 
   const bound = (await context.fleet.read()).fleet.bindings.get(service);
+  // A service that has only left the region has lost `[region]` on its home, and may still need its releases there.
+  if (bound?.binding.region !== undefined && (await options.records.admitted(service)) === null) {
+    await discardImages(options, (await readInventory(state, service)).held);
+  }
   const isStandby = !isHome(options, service) && !(await options.records.hasTarget(service));
   if (isStandby && bound !== undefined && !(await isEdited(context, service))) {
     await context.secrets.removeAll(service, { actor: 'region', tenant: 'local' });

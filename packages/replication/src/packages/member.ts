@@ -92,6 +92,8 @@ export interface MemberContainers {
     release: Digest,
     arriving: { readonly images: CarriedImages; readonly download: (blob: string) => AsyncIterable<Uint8Array> },
   ): Promise<Outcome<unknown>>;
+  /** Works in the background. */
+  removeUnusedImages(): void;
   needs(launch: LaunchContract): Promise<Outcome<readonly string[]>>;
   lacks(needs: readonly string[]): Promise<readonly string[]>;
 }

@@ -35,6 +35,7 @@ import { recordDelivery } from './record-delivery.ts';
 export class MoveCoordinator implements MovesApi {
   readonly #core: EngineCore;
   readonly #actorOf: (target: string) => TargetActor;
+  readonly #collect: (target: string) => void;
   readonly #listeners = new Set<(target: string) => void>();
   /** By target: resolved by the actor's next turn. */
   readonly #turns = new Map<string, PromiseWithResolvers<void>>();
@@ -46,7 +47,8 @@ export class MoveCoordinator implements MovesApi {
    */
   readonly #schemas = new Map<string, { readonly version: string; readonly current: string }>();
 
-  constructor(core: EngineCore, actorOf: (target: string) => TargetActor) {
+  constructor(core: EngineCore, actorOf: (target: string) => TargetActor, collect: (target: string) => void) {
+    this.#collect = collect;
     this.#core = core;
     this.#actorOf = actorOf;
     core.ports.sleep?.subscribe((target) => this.changed(target));
@@ -104,7 +106,7 @@ export class MoveCoordinator implements MovesApi {
   }
 
   prepare(target: string, seal: () => Promise<Outcome<SealedPlan>>): Promise<Outcome<Deployable>> {
-    return this.#core.building('seal', target, async () => {
+    const preparing = this.#core.building('seal', target, async () => {
       const sealed = await seal();
       if (!sealed.ok) return sealed;
       try {
@@ -115,6 +117,8 @@ export class MoveCoordinator implements MovesApi {
         this.#actorOf(target).invalidate();
       }
     });
+    // A member that only keeps copies ends no transaction, so nothing else would delete its old releases.
+    return preparing.finally(() => this.#collect(target));
   }
 
   async retainPrevious(target: string, live: Digest, subject: Deployable): Promise<void> {

@@ -1,7 +1,7 @@
 // Puts a running service into the region, together with the services that it is tied to.
 import { keyOf, type Requester } from '@idunn/authority';
 import type { RegionServiceAdded } from '@idunn/client';
-import { type BindingDocument, pinnedRef } from '@idunn/config';
+import { type BindingDocument, boundGrants, pinnedRef, sharedNetworksIn } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { rewriteBinding } from '@idunn/release';
 import { deploy, parseEdited } from '../../apps/domains/apply.ts';
@@ -37,8 +37,10 @@ export async function addToRegion(
   const notes: string[] = [];
   await using undo = new AsyncDisposableStack();
   undo.defer(async () => void (await deps.context.fleet.read()));
-  for (const { bound } of entrants.value.filter((one) => one.bound.binding.region === undefined)) {
+  // The operator may have written `[region]` for one of its settings. Such a binding still needs the other changes.
+  for (const { bound } of entrants.value.filter((one) => one.bound.binding.region === undefined || one.ref !== null)) {
     const edit = withRegion(bound);
+    if (edit.notes.length === 0) continue;
     const edited = parseEdited(deps, bound, edit.text);
     if (!edited.ok) return edited;
     const written = await rewriteBinding(bound, edit.text);
@@ -63,7 +65,8 @@ async function entrantsWith(deps: DomainDeps, service: string): Promise<Outcome<
   const { store, fleet } = deps.context;
   const bindings = [...(await fleet.read()).fleet.bindings.values()].map(({ binding }) => binding);
   const entrants: Entrant[] = [];
-  for (const target of tiedTo(service, bindings, await admittedNodes(store))) {
+  const networksOf = (target: string) => sharedNetworksIn(boundGrants(bindings.find((one) => one.target === target)));
+  for (const target of tiedTo(service, bindings, await admittedNodes(store), networksOf)) {
     const generation = (await store.get(keyOf('desired', target)))?.generation ?? 0;
     const { plan, atWork } = await readLive(deps, target);
     if (plan === undefined && target === service) {

@@ -13,6 +13,7 @@ export function tiedTo(
   service: string,
   bindings: readonly Pick<Binding, 'target' | 'link' | 'part_of'>[],
   running: ReadonlyMap<string, Relations>,
+  networksOf: (target: string) => readonly string[] = () => [],
 ): readonly string[] {
   const needs = new Map<string, readonly string[]>();
   for (const { target, link = {} } of bindings) {
@@ -34,17 +35,20 @@ export function tiedTo(
   visit(service);
   // This loop also reaches the services that it adds.
   for (const target of ordered) {
-    for (const [dependent, providers] of needs) if (providers.includes(target)) visit(dependent);
+    for (const [other, providers] of needs) {
+      const sharesNetwork = networksOf(other).some((name) => networksOf(target).includes(name));
+      if (providers.includes(target) || sharesNetwork) visit(other);
+    }
   }
   return [...ordered];
 }
 
 /** The binding's text for a region, and a sentence for each change. */
 export function withRegion({ binding, document }: BindingDocument): { text: string; notes: readonly string[] } {
+  const { target, source, state, region } = binding;
   // Copy files continuously. With the default interval, the database could name uploads that a failover has lost.
-  let text = withSetting(document.text, 'region', 'files', '"continuous"');
-  const notes = [`Added [region] to ${document.file}.`];
-  const { target, source, state } = binding;
+  let text = region === undefined ? withSetting(document.text, 'region', 'files', '"continuous"') : document.text;
+  const notes = region === undefined ? [`Added [region] to ${document.file}.`] : [];
   if (source.origin.startsWith('/') && source.push !== true && source.selection === 'ref-head') {
     text = withSetting(text, 'source', 'push', 'true');
     notes.push(

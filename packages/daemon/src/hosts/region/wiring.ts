@@ -35,6 +35,7 @@ import { answered, createServices } from './services.ts';
 import { bucketSettings, LAST_COPY_MS } from './settings.ts';
 import { snapshotsOf, storesOf } from './stores.ts';
 import { OwnTroubles } from './troubles.ts';
+import { unfitMemberTroubles } from './unfit-members.ts';
 import { until } from './until.ts';
 
 /** How long a command waits for the engines' background writes. */
@@ -156,7 +157,7 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
     ...view,
     name: view.name ?? settings.name,
     bucket: { url: settings.bucket, ...view.bucket },
-    troubles: [...view.troubles, ...packages.troubles(), ...own.all()],
+    troubles: [...view.troubles, ...packages.troubles(), ...own.all(), ...unfitMemberTroubles(settings.machine, region.claims(), region.peers())],
   });
   let isStopped = false;
   const sweepLeftCopies = leftCopiesSweep(deps, packages, settings.machine);

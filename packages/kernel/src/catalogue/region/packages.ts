@@ -21,6 +21,12 @@ export const packagesErrors = entries({
     reason: 'This machine lacks something that a service of the region needs.',
     remedy: 'Install or create what is named on this machine; Idunn tries again by itself.',
   }),
+  'members-unfit': userRetryable({
+    reason: 'Every other machine of the region lacks something that a Compose project needs, so it cannot fail over.',
+    remedy:
+      'Give another machine what is named. There, idunn setup offers to install Docker. It needs the same ' +
+      'architecture, and the same userns-remap in /etc/docker/daemon.json.',
+  }),
   'package-not-kept': systemRetryable({
     reason: "A package could not be read or written on this machine's disk.",
     remedy: 'Make room on the disks of the state and fleet directories, and check their permissions.',

@@ -1,0 +1,98 @@
+// Two Compose projects that share a network, one with PostgreSQL and one with replicas, lose their machine.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { copiedSince, declareEnded } from '../../proofs/lib/region/stage.ts';
+import { noImages } from './lib/compose-host.ts';
+import type { Host } from './lib/region.ts';
+import { commitOn, containersOn, NO_PROJECT_REGION, stageProjectRegion } from './lib/region-projects.ts';
+import { until } from './lib/until.ts';
+
+const STORE = {
+  'compose.yaml': `services:
+  db:
+    image: postgres:17
+    restart: always
+    environment: { POSTGRES_HOST_AUTH_METHOD: trust }
+    volumes: ["db:/var/lib/postgresql/data"]
+    healthcheck: { test: "pg_isready -h 127.0.0.1" }
+volumes: { db: {} }
+networks: { default: { name: backend } }
+`,
+};
+
+/** Its page says which version it is, and whether it reaches the database. It migrates its volume as it starts. */
+const shop = (version: string) => ({
+  'compose.yaml': `services:
+  migrate:
+    image: busybox
+    volumes: ["schema:/schema", "/etc/localtime:/etc/localtime:ro"]
+    command: [sh, -c, 'echo ${version} >> /schema/versions']
+  web:
+    image: busybox
+    init: true
+    restart: always
+    expose: [80]
+    deploy: { replicas: 2 }
+    depends_on: { migrate: { condition: service_completed_successfully } }
+    volumes: ["schema:/schema:ro"]
+    command:
+      - sh
+      - -c
+      - mkdir /tmp/www; echo ${version} > /tmp/www/index.html; ln -s /schema/versions /tmp/www;
+        exec httpd -f -h /tmp/www
+volumes: { schema: {} }
+networks: { default: { name: backend, external: true } }
+`,
+});
+
+const page = async (host: Host, path = ''): Promise<string> =>
+  (await host.sh(`curl -sSf -m 90 localhost:8080/${path}`)).trim().replaceAll('\n', ' ');
+const sql = async (host: Host, statement: string): Promise<string> =>
+  (await host.sh(`idunn exec store --in db -- psql -U postgres -Atqc "${statement}" 2> /dev/null`)).trim();
+const replicasOn = (host: Host): Promise<unknown> =>
+  until(
+    () => containersOn(host, 'shop'),
+    (services) => services.filter((name) => name.startsWith('web')).length === 2,
+    { againMs: 500 },
+  );
+
+const skip = NO_PROJECT_REGION || noImages('postgres:17');
+
+test('Compose projects move as one, and survive their machine', { skip }, async (t) => {
+  const stage = await stageProjectRegion(t, { dockers: ['debian', 'debian'] });
+  const [web1, web2] = [stage.host('web1'), stage.host('web2')];
+  await web1.sh('idunn up store --yes --allow-root --website none', { directory: await commitOn(web1, 'store', STORE) });
+  const directory = await commitOn(web1, 'shop', shop('one'));
+  const grants = '--grant shared-network:backend --grant host-path:/etc/localtime:ro';
+  await web1.sh(`idunn up shop --yes --allow-root --website web:80 ${grants}`, { directory });
+  await sql(web1, 'CREATE TABLE orders AS SELECT 1 AS id');
+  await stage.cutFromRegistry(web2, true);
+
+  await t.test('one command takes both into the region, and moves them', async () => {
+    console.log(await web1.sh('idunn move shop web2 --timeout 150 2>&1'));
+    await stage.safeOn(web2, 'store');
+    assert.deepEqual([await containersOn(web1, 'shop'), await containersOn(web1, 'store')], [[], []]);
+    assert.equal(await page(web1, 'versions'), 'one', 'no arrival migrates');
+    await web2.sh('idunn exec shop --in web -- nc -z db 5432');
+    await replicasOn(web2);
+  });
+
+  await t.test('after a power cut, the warm member starts them without a registry', async () => {
+    await sql(web2, 'INSERT INTO orders VALUES (2)');
+    await copiedSince(web2, 'store', Date.now());
+    await stage.cutFromRegistry(web1, true);
+    await web1.sh('docker image prune --all --force');
+    await web2.powerOff();
+    await declareEnded(stage, web2);
+    for (const name of ['store', 'shop']) await stage.safeOn(web1, name);
+    assert.deepEqual([await page(web1), await sql(web1, 'SELECT sum(id) FROM orders')], ['one', '3']);
+    await replicasOn(web1);
+  });
+
+  await t.test('the old home starts no container at its boot, and removes them', async () => {
+    await web2.reboot('power-cut');
+    const left = () => web2.sh('docker ps --all --quiet; docker volume ls --quiet');
+    await until(left, (ids) => ids === '', { againMs: 500 });
+    assert.equal(await web2.sh('docker events --since 1h --until 0s --filter event=start'), '');
+  });
+});
