@@ -61,7 +61,9 @@ const skip = NO_PROJECT_REGION || noImages('postgres:17');
 test('Compose projects move as one, and survive their machine', { skip }, async (t) => {
   const stage = await stageProjectRegion(t, { dockers: ['debian', 'debian'] });
   const [web1, web2] = [stage.host('web1'), stage.host('web2')];
-  await web1.sh('idunn up store --yes --allow-root --website none', { directory: await commitOn(web1, 'store', STORE) });
+  await web1.sh('idunn up store --yes --allow-root --website none', {
+    directory: await commitOn(web1, 'store', STORE),
+  });
   const directory = await commitOn(web1, 'shop', shop('one'));
   const grants = '--grant shared-network:backend --grant host-path:/etc/localtime:ro';
   await web1.sh(`idunn up shop --yes --allow-root --website web:80 ${grants}`, { directory });

@@ -71,7 +71,8 @@ test('a Compose project lives in a region', { skip: NO_PROJECT_REGION }, async (
     assert.deepEqual([await admin(web1), await admin(web2)], ['untracked', 'untracked']);
     assert.deepEqual(await containersOn(web1, 'guestbook'), []);
     await until(
-      () => web1.sh('ls -A /srv/guestbook; ls /var/lib/idunn/main/state/projects/guestbook/copies 2> /dev/null || true'),
+      () =>
+        web1.sh('ls -A /srv/guestbook; ls /var/lib/idunn/main/state/projects/guestbook/copies 2> /dev/null || true'),
       (left) => !/snapshot|data|trial/.test(left),
     );
   });
@@ -126,7 +127,7 @@ test('a Compose project lives in a region', { skip: NO_PROJECT_REGION }, async (
     await idunn('up guestbook');
     assert.equal(await shown(web1), 'two: first second job');
     await idunn('remove guestbook --confirm guestbook --no-backup --delete-state');
-      const images = () => web2.sh('docker ps --all --quiet; docker image ls --quiet "localhost/idunn-compose/*/*"');
-      await until(images, (listed) => listed === '', { againMs: 500 });
+    const images = () => web2.sh('docker ps --all --quiet; docker image ls --quiet "localhost/idunn-compose/*/*"');
+    await until(images, (listed) => listed === '', { againMs: 500 });
   });
 });

@@ -179,7 +179,8 @@ export function createEngine(
   const batches = new BatchRunner(core, (command) => api.submit(command), decideBatch);
   const graph = new GraphReader(core, actors, replicas);
   const moves = new MoveCoordinator(core, actorOf, (target) =>
- collections.collectOn(ports.on(options.machine), (fault) => core.fault(fault, target)));
+    collections.collectOn(ports.on(options.machine), (fault) => core.fault(fault, target)),
+  );
   const rollouts = new RolloutControl(core, actors);
   const routes = new RouteWatch(core, () => actors.values());
   const states: StateCheck = new StateCheck(core, actors);

@@ -2,8 +2,8 @@
 import type { BindingDocument } from '../binding/parse.ts';
 import { faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
-import { sharedNetworksIn } from '../model/openings.ts';
 import type { Fleet } from '../fleet/fleet.ts';
+import { sharedNetworksIn } from '../model/openings.ts';
 import type { Plan, ProjectContract } from '../model/plan.ts';
 import type { BoundInputs } from '../plan/bound.ts';
 import { isSameScope } from '../plan/declaration.ts';

@@ -157,7 +157,12 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
     ...view,
     name: view.name ?? settings.name,
     bucket: { url: settings.bucket, ...view.bucket },
-    troubles: [...view.troubles, ...packages.troubles(), ...own.all(), ...unfitMemberTroubles(settings.machine, region.claims(), region.peers())],
+    troubles: [
+      ...view.troubles,
+      ...packages.troubles(),
+      ...own.all(),
+      ...unfitMemberTroubles(settings.machine, region.claims(), region.peers()),
+    ],
   });
   let isStopped = false;
   const sweepLeftCopies = leftCopiesSweep(deps, packages, settings.machine);
