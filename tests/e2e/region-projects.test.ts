@@ -19,7 +19,7 @@ const ADMIN = `  admin:
 `;
 const FILES = {
   ...GUESTBOOK,
-  'compose.yaml': GUESTBOOK_COMPOSE.replace('  sidecar:\n', `${ADMIN}  sidecar:\n`),
+  'compose.yaml': GUESTBOOK_COMPOSE.replace('  sidecar:\n', () => `${ADMIN}  sidecar:\n`),
   '.gitignore': 'admin.env\n',
   'admin.env': 'TOKEN=untracked\n',
   'web/www/tracked.txt': TRACKED,

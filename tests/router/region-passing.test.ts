@@ -12,7 +12,7 @@ import { ask, contractOf, freePort, memberAt, textOf, wire } from '@idunn/router
 import { WebSocket, WebSocketServer } from 'ws';
 import { FOR_A, FOR_B, pairIn } from './lib/certificates.ts';
 import { askOn, sessionWith } from './lib/http2-client.ts';
-import { machine, refusalOf, service } from './lib/region.ts';
+import { type Machine, machine, refusalOf, service } from './lib/region.ts';
 import { eventually, value } from './lib/rig.ts';
 import { startStreamBackend } from './lib/tcp-backend.ts';
 
@@ -38,6 +38,26 @@ test('the service sees a request that was passed on as it sees one at home', asy
   assert.equal(passed?.url, '/cart?a');
   assert.equal(passed.headers['x-forwarded-for'], '127.0.0.1');
   assert.deepEqual(passed.headers, { ...atHome?.headers, 'x-forwarded-port': String(web.port(edge)) });
+});
+
+test('a further website is passed on to its own backend, and waits for a move', async () => {
+  const [shop, admin] = [await home.backend('shop'), await home.backend('admin')];
+  const member = { ...shop.member, websites: { admin: admin.member.backend } };
+  const web = await service([home, edge], member, async () => {
+    const listen = { host: '127.0.0.1', port: await freePort() };
+    const place = { listen, names: [], tls: null, redirect: null, prefixes: ['/admin'], stripPrefix: true } as const;
+    return { websites: [{ name: 'admin', ...place }] };
+  });
+  const askAdmin = (on: Machine) => ask(web.contract(on).websites?.[0]?.listen.port ?? 0, { path: '/admin/admin' });
+  assert.deepEqual([(await ask(web.port(edge))).body, (await askAdmin(edge)).body], ['shop', 'admin']);
+  assert.partialDeepStrictEqual(admin.seen[0], { url: '/admin', headers: { 'x-forwarded-prefix': '/admin' } });
+
+  await web.leave(home, 1);
+  const held = askAdmin(home);
+  await web.point(edge, 2, edge, true);
+  await web.point(home, 2, edge, true);
+  await web.serve(edge, [member]);
+  assert.equal((await held).body, 'admin');
 });
 
 test('TLS and HTTP/2 end at the machine that the client reached', async (t) => {

@@ -29,11 +29,10 @@ const titleOf = (website: string): string => (website === FIRST_WEBSITE ? 'the f
 
 /** Why the router cannot serve a route's websites together. `null` if it can. */
 export function whyWebsitesConflict(contract: RouteContract): Refusal | null {
-  const { name: route, websites = [], protocol, inRegion } = contract;
+  const { name: route, websites = [], protocol } = contract;
   if (websites.length === 0) return null;
   const invalid = (because: string): Refusal => refusal('router-request-invalid', `Route ${route} ${because}.`);
   if (protocol !== 'http') return invalid('carries TCP streams, so it cannot have further websites');
-  if (inRegion) return invalid('belongs to a region, so it cannot have further websites');
   if (new Set(websites.map(({ name }) => name)).size < websites.length) return invalid('has two websites of one name');
 
   const places = placesOf(contract);

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { RouteContract } from '@idunn/config';
+import { websitesOf } from '@idunn/config/model/websites';
 import type { Turns } from '@idunn/kernel';
 import { type Refusal, refusal } from '@idunn/kernel';
 import { LIMITS } from '../limits.ts';
@@ -116,7 +117,8 @@ export class RegionRoute {
     if (wanted !== null) {
       await places.certificates.resume(wanted);
       const hasAllCertificates = places.certificates.states(wanted).every(({ expiresAtMs }) => expiresAtMs !== null);
-      const usable = hasAllCertificates || wanted.tls?.acme === true ? null : await places.certificates.admit(wanted);
+      const hasFiles = websitesOf(wanted).some(({ tls }) => tls !== null && tls.acme !== true);
+      const usable = hasAllCertificates || !hasFiles ? null : await places.certificates.admit(wanted);
       const refused = usable?.ok === false ? usable.refusal : places.taken(wanted, route.target);
       if (refused !== null || !isCurrent()) return refused;
     }

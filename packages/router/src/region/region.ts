@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { websitesOf } from '@idunn/config/model/websites';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { LiveRoute } from '../proxy/route.ts';
 import type { RouteSurroundings } from '../proxy/route-surroundings.ts';
@@ -243,7 +244,9 @@ export class RouterRegion {
   /** Anyone can request a challenge, so concurrent requests share one query to the home. */
   #challengeFromHome(name: string): Promise<PendingChallenge | null> | null {
     const [home] = [...this.#entries.values()].flatMap((entry) =>
-      entry.contract?.tls?.acme === true && entry.contract.names.includes(name) ? (this.#homeOf(entry) ?? []) : [],
+      websitesOf(entry.contract).some(({ tls, names }) => tls?.acme === true && names.includes(name))
+        ? (this.#homeOf(entry) ?? [])
+        : [],
     );
     if (home === undefined) return null;
     const query =
