@@ -1,3 +1,4 @@
+import { isPinned } from '@idunn/region';
 import type { Copier, SimulatedMachine } from '../world/machine.ts';
 import { LATEST_MS, wayMs } from './bucket.ts';
 
@@ -8,9 +9,10 @@ const SETTLE_MS = 100;
  * Starts a copier, which runs as long as the machine lists it. An upload in flight lands even if the copier stops,
  * sometimes much later.
  */
-export function startCopier(machine: SimulatedMachine, service: string, stamp: number, onWhole: () => void): void {
+export function startCopier(machine: SimulatedMachine, service: string, stamp: number, tell: () => void): void {
   const { world, run } = machine;
-  const copier: Copier = { stamp, sent: null, isFlushing: false };
+  const copier: Copier = { stamp, sent: null, isFlushing: false, dueMs: 0, isAwaited: false };
+  const { roundMs } = world.weather;
   const isListed = (): boolean => machine.copiers.get(service) === copier;
   const scheduleNext = (): void => void machine.after(copier.isFlushing ? SETTLE_MS : COPY_EVERY_MS, uploadIfChanged);
 
@@ -19,8 +21,15 @@ export function startCopier(machine: SimulatedMachine, service: string, stamp: n
     const data = machine.dataOf(service);
     const untilMs = machine.wallMs();
     if (data === null || !world.reachesBucket(machine) || machine.faults['no-flush'] > 0) return scheduleNext();
+    if (roundMs !== undefined && !copier.isFlushing && !copier.isAwaited && copier.sent !== null) {
+      const claim = world.store.claims.get(service);
+      if (claim !== undefined && isPinned(claim)) copier.dueMs = untilMs + COPY_EVERY_MS;
+      if (untilMs < copier.dueMs) return scheduleNext();
+    }
+    Object.assign(copier, { dueMs: untilMs + (roundMs ?? 0), isAwaited: false });
     if (copier.sent?.data === data) {
       copier.sent = { ...copier.sent, untilMs };
+      if (roundMs !== undefined) tell();
       return scheduleNext();
     }
 
@@ -31,7 +40,7 @@ export function startCopier(machine: SimulatedMachine, service: string, stamp: n
       if (!isListed()) return;
       const isFirst = copier.sent === null;
       copier.sent = upload;
-      if (isFirst) onWhole();
+      if (isFirst || roundMs !== undefined) tell();
       scheduleNext();
     });
   }

@@ -8,6 +8,8 @@ import { readBucket } from './bucket.ts';
 import { startCopier } from './copier.ts';
 
 const STORE = 'db';
+/** The rest between two rounds before a move. */
+const HASTENED_MS = 2_000;
 
 const copyOf = (stamp: number, { position, untilMs }: StoredUpload): Copy => ({
   stamp,
@@ -21,6 +23,7 @@ export function fakeCopies(life: DaemonLife): Copies {
   const { world, run, disk } = machine;
   const followers = new Map<string, Following>();
   const sent = new Set<string>();
+  const { roundMs } = world.weather;
   const listeners: ((service: string) => void)[] = [];
   const tell = (service: string): void => void life.after(0, () => listeners.forEach((told) => told(service)));
   const write = (service: string, mark: Mark): void => machine.place(service, committed(machine.dataOf(service), mark));
@@ -68,6 +71,7 @@ export function fakeCopies(life: DaemonLife): Copies {
       const copier = machine.copiers.get(service);
       if (data && copier?.sent && holds(copier.sent.data, data))
         return ok(copyOf(copier.stamp, { ...copier.sent, untilMs }));
+      if (copier !== undefined) copier.isAwaited = true;
       await life.sleep(100);
     }
     return no('The writes could not be stored in time.');
@@ -89,7 +93,8 @@ export function fakeCopies(life: DaemonLife): Copies {
       setAside(service, true);
       await life.point(`amid install ${service}`);
     }
-    const mark = { stamp: request.stamp, marker: null, release: data?.mark?.release ?? request.release };
+    const marked = fetched && roundMs !== undefined ? undefined : data?.mark?.release;
+    const mark = { stamp: request.stamp, marker: null, release: marked ?? request.release };
     world.ledger.note({ kind: 'installed', run, service, data, fetched });
     machine.place(service, committed(data, mark));
     return ok({ mark, bytes: data?.length ?? 0, fetched });
@@ -127,7 +132,13 @@ export function fakeCopies(life: DaemonLife): Copies {
       if (copier === undefined || !sent.has(service)) return null;
       const { stamp, sent: last } = copier;
       const positions = last === null ? {} : copyOf(stamp, last).positions;
-      return { stamp, whole: last !== null, percent: null, positions, untilMs: last?.untilMs ?? null, problem: null };
+      const round = roundMs !== undefined && { dueMs: copier.dueMs, round: { everyMs: roundMs, frozenMs: 0 } };
+      const untilMs = last?.untilMs ?? null;
+      return { stamp, whole: last !== null, percent: null, positions, untilMs, ...round, problem: null };
+    },
+    hasten(service) {
+      const copier = machine.copiers.get(service);
+      if (copier?.sent) copier.dueMs = Math.min(copier.dueMs, copier.sent.untilMs + HASTENED_MS);
     },
     flush: (service, withinMs) => life.attempt(`flush ${service}`, () => flush(service, withinMs)),
     finish: (service, mark, withinMs) => life.attempt(`finish ${service}`, () => finish(service, mark, withinMs)),

@@ -167,6 +167,10 @@ export class SimulatedMachine {
 export interface Copier {
   readonly stamp: number;
   isFlushing: boolean;
+  /** For a copier that works in rounds: when the next one begins, by the wall clock. */
+  dueMs: number;
+  /** A flush waits for the next round. */
+  isAwaited: boolean;
   /** The last upload that the copier saw the bucket accept. */
   sent: { readonly data: Commit; readonly position: number; readonly untilMs: number } | null;
 }

@@ -12,6 +12,11 @@ export interface Weather {
   readonly copiersOutlive: boolean;
   /** How long the first full copy under a stamp takes. */
   readonly firstCopyMs: number;
+  /**
+   * The data is copied in rounds, as a Compose project's is: this often, and at once if somebody waits. No round runs
+   * by itself under a pin, and the copy carries no mark.
+   */
+  readonly roundMs?: number;
   /** The wall clocks of two machines differ by at most this. */
   readonly skewMs: number;
 }
