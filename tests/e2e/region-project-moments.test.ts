@@ -20,10 +20,9 @@ test('restore --at brings a project back to a round, with its owners', { skip: N
 
   await web1.sh(`curl -sSf -X POST '${ENTRIES}?first'`);
   await inVolume('cd /entries; echo private > key; chown 70:71 key; chmod 600 key');
-  const writtenMs = Date.now();
-  await stage.until('a round has the writes', (view) => copiedSince(view, 'guestbook', writtenMs));
+  await copiedSince(web1, 'guestbook', Date.now());
   const status: Status = JSON.parse(await web1.sh('idunn status guestbook --json'));
-  assert.equal(status.targets[0]?.possibleLoss?.kind, 'region');
+  assert.equal(status.targets[0]?.possibleLoss?.round?.everyMs, 60_000);
   const at = new Date().toISOString();
   await web1.sh(`curl -sSf -X POST '${ENTRIES}?mistake'`);
   await inVolume('rm /entries/key');
@@ -31,5 +30,5 @@ test('restore --at brings a project back to a round, with its owners', { skip: N
   await web1.sh(`idunn restore guestbook --at ${at} --yes`);
   assert.equal((await web1.sh(`curl -sSf ${ENTRIES}`)).trim(), 'first');
   assert.equal((await inVolume('stat -c "%u %g %a" /entries/key')).trim(), '70 71 600');
-  assert.equal(await web1.sh('ls -d /var/lib/idunn*/*/guestbook/.idunn-fetched* 2> /dev/null || true'), '');
+  assert.equal(await web1.sh("find /var/lib /srv -xdev -maxdepth 5 -name '.idunn-fetched*'"), '');
 });
