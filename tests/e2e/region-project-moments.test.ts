@@ -27,7 +27,7 @@ test('restore --at brings a project back to a round, with its owners', { skip: N
   await web1.sh(`curl -sSf -X POST '${ENTRIES}?mistake'`);
   await inVolume('rm /entries/key');
 
-  await web1.sh(`idunn restore guestbook --at ${at} --yes`);
+  await web1.sh(`idunn restore guestbook --at ${at}`);
   assert.equal((await web1.sh(`curl -sSf ${ENTRIES}`)).trim(), 'first');
   assert.equal((await inVolume('stat -c "%u %g %a" /entries/key')).trim(), '70 71 600');
   assert.equal(await web1.sh("find /var/lib /srv -xdev -maxdepth 5 -name '.idunn-fetched*'"), '');

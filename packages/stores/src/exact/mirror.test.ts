@@ -132,3 +132,17 @@ test('a directory that is distrusted is copied again, although the original has 
   await pass();
   assert.equal(readFileSync(join(to, 'volumes/db/table'), 'utf8'), 'rows');
 });
+
+test('a snapshot counts a small mapped file as changed only if its bytes differ', async (t) => {
+  const { from, to, pass } = bench(t);
+  writeFileSync(join(from, 'db-shm'), 'idle');
+  const how = { mapped: new Set([lstatSync(join(from, 'db-shm')).ino]), mayBeLinked: true };
+  await pass(how);
+  assert.equal((await pass(how)).changes, 0);
+  // To the mirror, this looks like a write through memory: the bytes differ, and no time does.
+  const { mtimeMs } = lstatSync(join(to, 'db-shm'));
+  writeFileSync(join(to, 'db-shm'), 'busy');
+  utimesSync(join(to, 'db-shm'), 0, mtimeMs / 1_000);
+  assert.ok((await pass(how)).changes > 0);
+  assert.equal(readFileSync(join(to, 'db-shm'), 'utf8'), 'idle');
+});

@@ -27,7 +27,7 @@ import { type ByteRange, contentStamp, noteWritten } from './written.ts';
 
 /** The most entries that a pass names as not copied exactly. */
 const FLAWS_LIMIT = 20;
-const NOTED_BYTES = 1_024 ** 2;
+const SMALL_BYTES = 1_024 ** 2;
 
 export interface PassOrders extends BlockWatch {
   readonly from: string;
@@ -261,9 +261,24 @@ class Pass {
       }
       return first.entry;
     }
-    const entry = this.#isCurrent(status, copy, last) ? last : await this.#copyLeaf(bytesOf(name), path, status);
+    const isCurrent = this.#isCurrent(status, copy, last) || this.#isIdleMapping(bytesOf(name), status, copy, last);
+    const entry = isCurrent && last !== undefined ? last : await this.#copyLeaf(bytesOf(name), path, status);
     if (entry !== null && hasLinks) this.#linked.set(key, { copy, entry });
     return entry;
+  }
+
+  /**
+   * Whether a small file that is mapped for writing still equals its snapshot. Every open SQLite database has one, so
+   * an idle service would otherwise be frozen for each copy.
+   */
+  #isIdleMapping(name: Buffer, status: Stats, copy: Buffer, last: MirrorEntry | undefined): boolean {
+    const { mapped, mayBeLinked, beganMs } = this.#orders;
+    if (mayBeLinked !== true || !status.isFile() || !mapped.has(status.ino) || status.size > SMALL_BYTES) return false;
+    if (last?.original !== stampOf(status) || status.ctimeMs + SETTLED_AFTER_MS >= beganMs) return false;
+    using source = pinSync(name);
+    const present = statusOf(copy);
+    if (source?.status.ino !== status.ino || present?.isFile() !== true || !looksAlike(present, status)) return false;
+    return areEqualFiles(source.path, copy);
   }
 
   async #copyLeaf(name: Buffer, path: RawPath, seen: Stats): Promise<MirrorEntry | null> {
@@ -279,7 +294,7 @@ class Pass {
     if (isReplaced) await this.#remove(copy);
     const { writtenIn } = this.#orders;
     // A small file is quicker to read whole.
-    const isNoted = writtenIn !== undefined && present?.isFile() === true && present.size >= NOTED_BYTES && !isReplaced;
+    const isNoted = writtenIn !== undefined && present?.isFile() === true && present.size >= SMALL_BYTES && !isReplaced;
     const written: ByteRange[] | undefined = isNoted && seen.isFile() ? [] : undefined;
     if (seen.isFile()) {
       using files = new DisposableStack();
@@ -312,9 +327,7 @@ class Pass {
     if (this.#stillLinked.has(present.ino)) return false;
     if (!looksAlike(present, source.status)) return false;
     if (!isDeepStrictEqual(metadataOf(name, source.status), metadataOf(copy, present))) return false;
-    using files = new DisposableStack();
-    const open = (file: string | Buffer): number => files.adopt(openSync(file, 'r'), closeSync);
-    if (!hasSameBytes(open(source.path), open(copy))) return false;
+    if (!areEqualFiles(source.path, copy)) return false;
     this.#stillLinked.add(present.ino);
     return true;
   }
@@ -345,6 +358,12 @@ class Pass {
   #note(path: RawPath, text: string): void {
     if (this.flaws.length < FLAWS_LIMIT) this.flaws.push(`${readable(path.slice(1, 500))} ${text}`);
   }
+}
+
+function areEqualFiles(one: string, other: Buffer): boolean {
+  using files = new DisposableStack();
+  const open = (file: string | Buffer): number => files.adopt(openSync(file, 'r'), closeSync);
+  return hasSameBytes(open(one), open(other));
 }
 
 function aimOf(link: Buffer): Buffer | null {
