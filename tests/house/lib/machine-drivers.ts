@@ -42,9 +42,11 @@ export function machineDriverUses(repository: Repository): readonly string[] {
     const source = (typeof entry === 'object' ? entry['source'] : entry)?.replace('./src/', '') ?? '';
     return !source.includes('/') || isOfMachine(`packages/${room}/src/${source}`);
   };
-  const usesIn = ({ imports }: SourceFile): readonly string[] =>
+  const usesIn = ({ path, imports }: SourceFile): readonly string[] =>
     imports.flatMap(({ specifier, clause }) => {
       if (!/^@idunn\/(?:drivers|stores|system)/.test(specifier) || /^\s*type\b/.test(clause)) return [];
+      // A region's copiers work on the daemon's own disk, and never on an agent's.
+      if (specifier === '@idunn/stores/changes' && path.startsWith('packages/replication/')) return [];
       // Without a list of names, the import takes all of the module.
       if (!clause.includes('{')) return isMachineEntry(specifier) ? [specifier] : [];
       return [...clause.matchAll(/[{,]\s*(\w+)/g)].flatMap(([, name = '']) => (names.has(name) ? [name] : []));

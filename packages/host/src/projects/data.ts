@@ -6,7 +6,7 @@ import type { ProjectAssembly } from '@idunn/drivers/compose';
 import { type Digest, messageOf, type Outcome, restoreSourceOf } from '@idunn/kernel';
 import { withCopyProgress } from '@idunn/kernel/helper';
 import type { BackupFile, SqliteLease, StorePort } from '@idunn/stores';
-import type { SnapshotRequest, StoreSnapshot } from '@idunn/stores/changes';
+import type { SnapshotRequest, TreeSnapshot } from '@idunn/stores/changes';
 import { directoryFinder, type OpenedBackups } from '../backups/backups.ts';
 import type { WithStateCopy } from '../backups/port.ts';
 import type { LinuxServiceDriver } from '../drivers/port.ts';
@@ -27,7 +27,7 @@ export interface ProjectData {
   readSnapshot<T>(
     request: SnapshotRequest & { readonly state: StateContract },
     signal: AbortSignal,
-    use: (snapshot: StoreSnapshot) => Promise<T>,
+    use: (snapshot: TreeSnapshot) => Promise<T>,
   ): Promise<Outcome<T>>;
   assembleBackup(request: ProjectAssembly, signal: AbortSignal): Promise<Outcome<BackupFile>>;
   close(): void;

@@ -8,13 +8,13 @@ import { catalogIn, inboxIn, treeIn } from '@idunn/stores/changes';
 import { evidenceOf, outcomeOf } from '../copies/attempt.ts';
 import type { StoreCopier, StorePlace, StorePosition } from '../copies/store-copier.ts';
 import { readSent } from '../file-copies/sent.ts';
+import { BucketSeries, type BucketSeriesPorts } from './bucket-series.ts';
 import { BlockFollower } from './follower.ts';
 import { BlockReceiver } from './receiver.ts';
 import { BlockSender, type BlockSenderPorts } from './sender.ts';
-import { BlockShelf, type ShelfPorts } from './shelf.ts';
 import { BlockUploader } from './uploader.ts';
 
-export type BlockCopiesPorts = ShelfPorts & Omit<BlockSenderPorts, 'tell'>;
+export type BlockCopiesPorts = BucketSeriesPorts & Omit<BlockSenderPorts, 'tell'>;
 
 /** The workers of one store. */
 interface Work {
@@ -52,8 +52,8 @@ export function createBlockCopies(ports: BlockCopiesPorts): StoreCopier {
   function uploaderOf(store: StorePlace, stamp: number, source: StorePosition | null): BlockUploader {
     const work = workOn(store);
     work.receiver = null;
-    if (work.uploader?.shelf.stamp !== stamp)
-      work.uploader = new BlockUploader(ports, new BlockShelf(ports, store, stamp), source);
+    if (work.uploader?.remote.stamp !== stamp)
+      work.uploader = new BlockUploader(ports, new BucketSeries(ports, store, stamp), source);
     return work.uploader;
   }
 
@@ -92,7 +92,7 @@ export function createBlockCopies(ports: BlockCopiesPorts): StoreCopier {
     try {
       await removeTree(work);
       const receiver = new BlockReceiver(timers, { work, owner: store.owner, comparesWith: path });
-      return (await receiver.reach(new BlockShelf(ports, store, at.stamp), at.position, closing.signal, true))
+      return (await receiver.reach(new BucketSeries(ports, store, at.stamp), at.position, closing.signal, true))
         .difference;
     } finally {
       await removeTree(work);
@@ -102,7 +102,7 @@ export function createBlockCopies(ports: BlockCopiesPorts): StoreCopier {
   return {
     async send(store, stamp, source) {
       const work = workOn(store);
-      if (work.sender?.uploader.shelf.stamp === stamp) work.sender.store = store;
+      if (work.sender?.uploader.remote.stamp === stamp) work.sender.store = store;
       else {
         await end(work);
         work.sender = new BlockSender(portsOf(store), store, uploaderOf(store, stamp, source));
@@ -146,9 +146,9 @@ export function createBlockCopies(ports: BlockCopiesPorts): StoreCopier {
 
     newest: (store, stamp) =>
       evidenceOf(async () => {
-        const shelf = new BlockShelf(ports, store, stamp);
-        const position = await shelf.newest();
-        return position === null ? null : { position, untilMs: (await shelf.header(position)).untilMs };
+        const remote = new BucketSeries(ports, store, stamp);
+        const position = await remote.newest();
+        return position === null ? null : { position, untilMs: (await remote.header(position)).untilMs };
       }),
 
     // A round copies what a power cut at that instant might have left. So the disk after a later power cut has all
@@ -161,11 +161,16 @@ export function createBlockCopies(ports: BlockCopiesPorts): StoreCopier {
 
     async follow(store, stamp, pace) {
       const work = workOn(store);
-      if (work.follower?.shelf.stamp === stamp && isDeepStrictEqual(work.receiver?.owner, store.owner))
+      if (work.follower?.remote.stamp === stamp && isDeepStrictEqual(work.receiver?.owner, store.owner))
         work.follower.setPace(pace);
       else {
         await end(work);
-        work.follower = new BlockFollower(portsOf(store), new BlockShelf(ports, store, stamp), receiverOf(store), pace);
+        work.follower = new BlockFollower(
+          portsOf(store),
+          new BucketSeries(ports, store, stamp),
+          receiverOf(store),
+          pace,
+        );
       }
       return ok('following');
     },
@@ -176,8 +181,12 @@ export function createBlockCopies(ports: BlockCopiesPorts): StoreCopier {
       const work = workOn(store);
       const fetching = async () => {
         // A follower of this stamp is fetching what is needed anyway.
-        await end(work, work.follower?.shelf.stamp === stamp ? closing.signal : undefined);
-        const { bytes } = await receiverOf(store).reach(new BlockShelf(ports, store, stamp), position, closing.signal);
+        await end(work, work.follower?.remote.stamp === stamp ? closing.signal : undefined);
+        const { bytes } = await receiverOf(store).reach(
+          new BucketSeries(ports, store, stamp),
+          position,
+          closing.signal,
+        );
         // The caller renames the tree.
         work.receiver = null;
         return { path: treeIn(store.work), bytes };

@@ -1,7 +1,7 @@
 import { type Clock, Loop, messageOf, type Timers } from '@idunn/kernel';
 import type { Following, FollowPace } from '@idunn/region';
+import type { BucketSeries } from './bucket-series.ts';
 import type { BlockReceiver } from './receiver.ts';
-import type { BlockShelf } from './shelf.ts';
 
 const LOOK_EVERY_MS: Readonly<Record<FollowPace, number>> = { warm: 5_000, close: 100 };
 const RETRY_MS = 5_000;
@@ -18,7 +18,7 @@ export interface BlockFollowerPorts {
 
 /** Keeps a private tree up to date with the newest list of a stamp. */
 export class BlockFollower {
-  readonly shelf: BlockShelf;
+  readonly remote: BucketSeries;
   readonly #ports: BlockFollowerPorts;
   readonly #receiver: BlockReceiver;
   readonly #loop: Loop;
@@ -28,8 +28,8 @@ export class BlockFollower {
   #problem: string | null = null;
   #told = '';
 
-  constructor(ports: BlockFollowerPorts, shelf: BlockShelf, receiver: BlockReceiver, pace: FollowPace) {
-    this.shelf = shelf;
+  constructor(ports: BlockFollowerPorts, remote: BucketSeries, receiver: BlockReceiver, pace: FollowPace) {
+    this.remote = remote;
     this.#ports = ports;
     this.#receiver = receiver;
     this.#pace = pace;
@@ -47,7 +47,7 @@ export class BlockFollower {
   following(): Following {
     const [pace, problem] = [this.#pace, this.#problem];
     const isCurrent = problem === null && this.#ports.clock.monotonicMs() - this.#currentMs <= BEHIND_MS[pace];
-    return { stamp: this.shelf.stamp, pace, state: isCurrent ? 'current' : 'fetching', problem };
+    return { stamp: this.remote.stamp, pace, state: isCurrent ? 'current' : 'fetching', problem };
   }
 
   /** A running step may go on until `signal` aborts. */
@@ -61,7 +61,7 @@ export class BlockFollower {
     try {
       const newest = await this.#newest(signal);
       if (newest !== null) {
-        await this.#receiver.reach(this.shelf, newest, signal, this.#pace === 'warm');
+        await this.#receiver.reach(this.remote, newest, signal, this.#pace === 'warm');
         this.#currentMs = beganMs;
       }
       this.#problem = null;
@@ -76,10 +76,10 @@ export class BlockFollower {
 
   /** Asks for the next list by its name, because a week has 10,000 of them. */
   async #newest(signal: AbortSignal): Promise<number | null> {
-    const held = this.#receiver.positionIn(this.shelf);
-    if (held === null) return this.shelf.newest();
+    const held = this.#receiver.positionIn(this.remote);
+    if (held === null) return this.remote.newest();
     for (let position = held; position <= held + PROBES; position++)
-      if ((await this.shelf.findHeader(position + 1, signal)) === null) return position;
-    return this.shelf.newest();
+      if ((await this.remote.findHeader(position + 1, signal)) === null) return position;
+    return this.remote.newest();
   }
 }

@@ -2,8 +2,8 @@ import { type Digest, isDigest, messageOf, type Outcome, ok, refusal, refused, t
 import { KEYS } from '@idunn/region';
 import { type ListHeader, treeIn } from '@idunn/stores/changes';
 import { found } from '../file-copies/lists.ts';
+import { BucketSeries, type BucketSeriesPorts } from './bucket-series.ts';
 import { BlockReceiver } from './receiver.ts';
-import { BlockShelf, type ShelfPorts } from './shelf.ts';
 
 export interface BlocksMoment {
   readonly service: string;
@@ -22,7 +22,7 @@ export interface FetchedBlocks {
 
 /** Restores a store from its last list before a given time, under the highest stamp that reaches back that far. */
 export async function fetchBlocksAt(
-  ports: ShelfPorts & { readonly timers: Timers },
+  ports: BucketSeriesPorts & { readonly timers: Timers },
   moment: BlocksMoment,
   signal: AbortSignal,
 ): Promise<Outcome<FetchedBlocks>> {
@@ -31,10 +31,10 @@ export async function fetchBlocksAt(
     const folders = found(await ports.bucket.folders(KEYS.stamps(service))) ?? [];
     const stamps = folders.map((name) => Number.parseInt(name, 10)).filter(Number.isInteger);
     for (const stamp of stamps.toSorted((a, b) => b - a)) {
-      const shelf = new BlockShelf(ports, moment, stamp);
-      const header = await lastBefore(shelf, atMs, signal);
+      const remote = new BucketSeries(ports, moment, stamp);
+      const header = await lastBefore(remote, atMs, signal);
       if (header === null) continue;
-      await new BlockReceiver(ports.timers, { work }).reach(shelf, header.position, signal);
+      await new BlockReceiver(ports.timers, { work }).reach(remote, header.position, signal);
       const { label = '', untilMs } = header;
       return ok({ path: treeIn(work), storedMs: untilMs, release: isDigest(label) ? label : null });
     }
@@ -45,11 +45,11 @@ export async function fetchBlocksAt(
   }
 }
 
-async function lastBefore(shelf: BlockShelf, atMs: number, signal: AbortSignal): Promise<ListHeader | null> {
+async function lastBefore(remote: BucketSeries, atMs: number, signal: AbortSignal): Promise<ListHeader | null> {
   let last: ListHeader | null = null;
-  for (let among = await shelf.lists(); among.length > 0; ) {
+  for (let among = await remote.lists(); among.length > 0; ) {
     const middle = Math.floor(among.length / 2);
-    const header = await shelf.header(among[middle]?.position ?? 0, signal);
+    const header = await remote.header(among[middle]?.position ?? 0, signal);
     if (header.untilMs <= atMs) last = header;
     among = header.untilMs <= atMs ? among.slice(middle + 1) : among.slice(0, middle);
   }

@@ -13,8 +13,8 @@ import {
   packFileName,
 } from '@idunn/stores/changes';
 import { makePrivate } from '../copies/notes.ts';
+import type { BucketSeries } from './bucket-series.ts';
 import { eachOf } from './each-of.ts';
-import type { BlockShelf } from './shelf.ts';
 
 /** What lies in the inbox at once: at most 256 MiB of packs, unless they are small. */
 const INBOX_BYTES = 256 * 1_024 ** 2;
@@ -34,38 +34,43 @@ export class BlockReceiver {
     this.#orders = orders;
   }
 
-  /** The list of `shelf` that the tree equals, if that is known. */
-  positionIn({ stamp }: BlockShelf): number | null {
+  /** The list of `remote` that the tree equals, if that is known. */
+  positionIn({ stamp }: BucketSeries): number | null {
     const at = this.applied?.missing.length === 0 ? this.applied.at : null;
     return at?.series === stamp ? at.position : null;
   }
 
-  async reach(shelf: BlockShelf, position: number, signal: AbortSignal, isBackground = false): Promise<AppliedChanges> {
+  async reach(
+    remote: BucketSeries,
+    position: number,
+    signal: AbortSignal,
+    isBackground = false,
+  ): Promise<AppliedChanges> {
     const known = this.applied;
-    if (known !== null && this.positionIn(shelf) === position) return known;
+    if (known !== null && this.positionIn(remote) === position) return known;
     this.applied = null;
     const inbox = inboxIn(this.#orders.work);
     await removeTree(inbox);
     await makePrivate(inbox);
-    const orders = { ...this.#orders, keys: await shelf.keys(), isBackground };
+    const orders = { ...this.#orders, keys: await remote.keys(), isBackground };
     const apply = (): Promise<AppliedChanges> => applyChanges(orders, { timers: this.#timers, signal });
     let inboxBytes = 0;
     const download = async (key: string, fileName: string): Promise<void> => {
       const draft = createWriteStream(join(inbox, `${fileName}.draft`), { mode: 0o600 });
-      await pipeline(await shelf.download(key, signal), draft, { signal });
+      await pipeline(await remote.download(key, signal), draft, { signal });
       await rename(draft.path, join(inbox, fileName));
       inboxBytes += draft.bytesWritten;
     };
-    const downloadPack = (name: string): Promise<void> => download(shelf.packKey(name), packFileName(name));
+    const downloadPack = (name: string): Promise<void> => download(remote.packKey(name), packFileName(name));
 
-    const [{ at }, { base }] = [known ?? (await apply()), await shelf.header(position, signal)];
-    const isOnTheWay = at?.series === shelf.stamp && at.position >= base && at.position <= position;
+    const [{ at }, { base }] = [known ?? (await apply()), await remote.header(position, signal)];
+    const isOnTheWay = at?.series === remote.stamp && at.position >= base && at.position <= position;
     const first = isOnTheWay ? at.position + 1 : base;
     const lists = Array.from({ length: position - first + 1 }, (_, index) => first + index);
-    await eachOf(lists, (one) => download(shelf.listKey(one), listFileName(one)));
+    await eachOf(lists, (one) => download(remote.listKey(one), listFileName(one)));
     // Requests wait for the last list of a move. Fetching its packs now saves them the start of a process.
     if (isOnTheWay && first === position)
-      await eachOf((await shelf.packs(position)).slice(0, PREFETCHED_PACKS), downloadPack);
+      await eachOf((await remote.packs(position)).slice(0, PREFETCHED_PACKS), downloadPack);
 
     let applied = await apply();
     while (applied.missing.length > 0) {
@@ -73,7 +78,7 @@ export class BlockReceiver {
       await eachOf(applied.missing, async (name) => (inboxBytes < INBOX_BYTES ? downloadPack(name) : undefined));
       applied = await apply();
     }
-    if (applied.at?.series !== shelf.stamp || applied.at.position !== position)
+    if (applied.at?.series !== remote.stamp || applied.at.position !== position)
       throw new Error(`something else has changed ${this.#orders.work}`);
     this.applied = applied;
     return applied;

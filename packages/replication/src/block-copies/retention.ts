@@ -1,6 +1,6 @@
 // Finds the lists and packs of one store under one stamp that a restore may still need.
 import type { Retention } from '@idunn/region';
-import type { BlockShelf } from './shelf.ts';
+import type { BucketSeries } from './bucket-series.ts';
 
 export interface KeptBlocks {
   /** The lists to delete, newest first. Each list that an interruption leaves then still has its full list. */
@@ -14,27 +14,27 @@ export interface KeptBlocks {
 
 /** A full list and the lists after it go together, once a later full list is older than `keepMs`. */
 export async function keptBlocks(
-  shelf: BlockShelf,
+  remote: BucketSeries,
   { nowMs, keepMs }: Retention,
   signal: AbortSignal,
 ): Promise<KeptBlocks> {
-  const lists = await shelf.lists();
+  const lists = await remote.lists();
   const packs = new Set<string>();
   let firstKept = Number.POSITIVE_INFINITY;
   for (let last = lists.at(-1); last !== undefined; last = lists.findLast(({ position }) => position < firstKept)) {
-    const { base } = await shelf.header(last.position, signal);
+    const { base } = await remote.header(last.position, signal);
     firstKept = base;
     const full = lists.find(({ position }) => position === base);
     // Without their full list, these lists restore nothing. They go with the next older ones.
     if (full === undefined) continue;
-    for (const pack of await shelf.packsOfFull(base, signal)) packs.add(pack);
+    for (const pack of await remote.packsOfFull(base, signal)) packs.add(pack);
     if (nowMs - full.modifiedMs > keepMs) break;
   }
   const { kept = [], old = [] } = Object.groupBy(lists, ({ position }) => (position >= firstKept ? 'kept' : 'old'));
   return {
     oldLists: old.map(({ key }) => key).toReversed(),
     packs: [...packs],
-    packFolders: kept.map(({ position }) => shelf.packKey(`${shelf.stamp}/${position}`)),
+    packFolders: kept.map(({ position }) => remote.packKey(`${remote.stamp}/${position}`)),
     newest: lists.at(-1)?.position ?? 0,
   };
 }

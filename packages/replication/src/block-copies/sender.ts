@@ -66,12 +66,12 @@ export class BlockSender {
   }
 
   sending(): StoreSending {
-    const { shelf, position, untilMs, percent } = this.uploader;
+    const { remote, position, untilMs, percent } = this.uploader;
     const last = this.#costs.at(-1);
     const assumedMs = Math.min(LONGEST_ASSUMED_SCAN_MS, (last?.bytes ?? Infinity) / COMPARED_BYTES_PER_MS);
     const isPlanned = this.#problem === null && untilMs !== null;
     return {
-      stamp: shelf.stamp,
+      stamp: remote.stamp,
       position,
       untilMs,
       // A running round is never overdue, because each of its steps has a deadline.

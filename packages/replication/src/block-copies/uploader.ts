@@ -2,12 +2,12 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock, Timers } from '@idunn/kernel';
 import { isThere, RESTORING } from '@idunn/kernel/state-files';
-import { type CutChanges, type CutOrders, cutChanges, type Snapshots, type StoreSnapshot } from '@idunn/stores/changes';
+import { type CutChanges, type CutOrders, cutChanges, type Snapshots, type TreeSnapshot } from '@idunn/stores/changes';
 import { must } from '../copies/attempt.ts';
 import type { StorePlace, StorePosition } from '../copies/store-copier.ts';
 import { writeSent } from '../file-copies/sent.ts';
+import type { BucketSeries } from './bucket-series.ts';
 import { eachOf } from './each-of.ts';
-import type { BlockShelf } from './shelf.ts';
 
 /** How often the home checks that the bucket still has every list and pack of the newest copy. */
 const CHECK_EVERY_MS = 86_400_000;
@@ -29,7 +29,7 @@ export interface RoundCost {
 
 /** Stores the rounds of one store under one stamp. */
 export class BlockUploader {
-  readonly shelf: BlockShelf;
+  readonly remote: BucketSeries;
   /** The newest list in the bucket, and the time up to which it has every write. */
   position: number | null = null;
   untilMs: number | null = null;
@@ -41,8 +41,8 @@ export class BlockUploader {
   #unsent: CutChanges | null = null;
   #checkedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(ports: BlockUploadPorts, shelf: BlockShelf, source: StorePosition | null) {
-    this.shelf = shelf;
+  constructor(ports: BlockUploadPorts, remote: BucketSeries, source: StorePosition | null) {
+    this.remote = remote;
     this.#ports = ports;
     this.#source = source;
   }
@@ -53,8 +53,8 @@ export class BlockUploader {
    */
   async resume(store: StorePlace, signal: AbortSignal): Promise<void> {
     if (!this.#isResumed) {
-      this.position = await this.shelf.newest();
-      if (this.position !== null) this.untilMs = (await this.shelf.header(this.position, signal)).untilMs;
+      this.position = await this.remote.newest();
+      if (this.position !== null) this.untilMs = (await this.remote.header(this.position, signal)).untilMs;
       this.#unsent = await this.#cut(store, { tree: null }, signal);
       this.#isResumed = true;
     }
@@ -68,7 +68,7 @@ export class BlockUploader {
     await this.resume(store, signal);
     let checks = isUrgent ? {} : await this.#checkBucket(signal);
     const cost = { cpuMs: 0, frozenMs: 0 };
-    let resumes: StoreSnapshot | undefined;
+    let resumes: TreeSnapshot | undefined;
     for (let step = 1; ; step++) {
       await requireData(store);
       const request = { service: store.service, root: store.root, path: store.path, isUrgent, resumes };
@@ -94,7 +94,12 @@ export class BlockUploader {
 
   async #cut(store: StorePlace, orders: Pick<CutOrders, 'tree'> & Partial<CutOrders>, signal: AbortSignal) {
     const source = this.#source && { series: this.#source.stamp, position: this.#source.position };
-    const common = { work: store.work, keys: await this.shelf.keys(), series: this.shelf.stamp, stored: this.position };
+    const common = {
+      work: store.work,
+      keys: await this.remote.keys(),
+      series: this.remote.stamp,
+      stored: this.position,
+    };
     return cutChanges({ ...common, source, ...orders }, { timers: this.#ports.timers, signal });
   }
 
@@ -103,11 +108,11 @@ export class BlockUploader {
     if (this.#unsent === null) return;
     const { files, position } = this.#unsent;
     const packs = files.filter(({ kind, path }) => kind === 'pack' && isThere(path));
-    await eachOf(packs, (pack) => this.shelf.upload(pack, signal).then(() => rm(pack.path)));
+    await eachOf(packs, (pack) => this.remote.upload(pack, signal).then(() => rm(pack.path)));
     const list = files.find(({ kind }) => kind === 'list');
     if (list !== undefined) {
-      await writeSent(store, { stamp: this.shelf.stamp, position: Number(list.name) });
-      await this.shelf.upload(list, signal);
+      await writeSent(store, { stamp: this.remote.stamp, position: Number(list.name) });
+      await this.remote.upload(list, signal);
       [this.position, this.untilMs] = [position, list.untilMs ?? this.untilMs];
     }
     this.#unsent = null;
@@ -118,8 +123,8 @@ export class BlockUploader {
   async #checkBucket(signal: AbortSignal): Promise<Pick<CutOrders, 'present' | 'isFullDue'>> {
     const [nowMs, { position }] = [this.#ports.clock.monotonicMs(), this];
     if (position === null || nowMs - this.#checkedMs < CHECK_EVERY_MS) return {};
-    const [lists, present] = [await this.shelf.lists(), await this.shelf.packs()];
-    const base = (await this.shelf.findHeader(position, signal))?.base ?? 0;
+    const [lists, present] = [await this.remote.lists(), await this.remote.packs()];
+    const base = (await this.remote.findHeader(position, signal))?.base ?? 0;
     const chain = lists.filter((list) => list.position >= base && list.position <= position);
     this.#checkedMs = nowMs;
     return { present, isFullDue: chain.length !== position - base + 1 };

@@ -10,8 +10,8 @@ import {
   type Retention,
   stampsToDelete,
 } from '@idunn/region';
+import { BLOCKS_FOLDER, BucketSeries, type BucketSeriesPorts } from '../block-copies/bucket-series.ts';
 import { keptBlocks } from '../block-copies/retention.ts';
-import { BLOCKS_FOLDER, BlockShelf, type ShelfPorts } from '../block-copies/shelf.ts';
 import { filesOf, found, readList, stored } from './lists.ts';
 
 const FIRST_AFTER_MS = 600_000;
@@ -25,7 +25,7 @@ export interface CleanUpOptions {
   readonly timers: Timers;
   readonly keepMs: number;
   /** Without them, a service that has lists of blocks is not cleaned up. */
-  readonly regionKeys?: ShelfPorts['regionKeys'];
+  readonly regionKeys?: BucketSeriesPorts['regionKeys'];
   /** The claims that name this machine. They may be out of date. */
   readonly claims: () => readonly Claim[];
   /** Called with the reason when a cleanup ends early. The next cleanup starts from scratch. */
@@ -64,7 +64,7 @@ export async function cleanUp(
   claim: Claim,
   retention: Retention,
   signal: AbortSignal,
-  regionKeys: ShelfPorts['regionKeys'] = async () => [],
+  regionKeys: BucketSeriesPorts['regionKeys'] = async () => [],
 ): Promise<void> {
   signal.throwIfAborted();
   if (claim.pinned) return;
@@ -84,8 +84,8 @@ export async function cleanUp(
   const folders = new Set<string>();
   const left = data.filter(({ key }) => !old.has(key));
   for (const { id, stamp } of seriesOfBlocks(claim, left)) {
-    const shelf = new BlockShelf({ bucket, regionKeys }, { service: claim.service, id }, stamp);
-    const { oldLists, packs, packFolders, newest } = await keptBlocks(shelf, retention, signal);
+    const remote = new BucketSeries({ bucket, regionKeys }, { service: claim.service, id }, stamp);
+    const { oldLists, packs, packFolders, newest } = await keptBlocks(remote, retention, signal);
     await remove(bucket, oldLists, signal);
     for (const pack of packs) naming.blobs.add(pack);
     for (const folder of packFolders) folders.add(folder);

@@ -74,6 +74,7 @@ export const DRIVERS: readonly Exception[] = [
   },
   { path: `${drivers}/compose/data/freeze-guard.ts`, rule: 'timers', because: 'is a program, and thaws at a deadline' },
   { path: `${drivers}/compose/data/freezer.ts`, rule: 'write', because: 'freezes control groups' },
+  { path: `${drivers}/compose/data/assemble.ts`, rule: 'write', because: 'puts fetched data in its place' },
   { path: `${drivers}/compose/data/packing.ts`, rule: 'write', because: 'lists a backup before it is packed' },
   {
     path: `${drivers}/runtime/rehearsal/migrate/scrub-backup.ts`,

@@ -28,7 +28,7 @@ export interface ProjectAssembly extends Pick<AssembleRequest, 'id' | 'fetch' | 
 
 const turns = new Turns();
 
-/** The data arrives in the state root, so that the backup can link the files of large folders instead of packing them. */
+/** The data arrives in the state root, so that the backup can link the files of large folders. */
 export function assembleProjectBackup(
   store: ProjectStore,
   request: ProjectAssembly,

@@ -3,17 +3,17 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { StateContract } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import type { SnapshotRequest, StoreSnapshot } from '@idunn/stores/changes';
+import type { SnapshotRequest, TreeSnapshot } from '@idunn/stores/changes';
 import { unlinkIfThere } from '@idunn/system/files';
 import { snapshotPaths, snapshotRoot } from './snapshot-place.ts';
 import type { ProjectStore } from './store.ts';
 
-/** Implements `Snapshots.read` for a project. `use` runs in the state's turn, so backups and deployments wait for it. */
+/** Implements `Snapshots.read` for a project. `use` runs in the state's turn, so backups and deployments wait. */
 export function readProjectSnapshot<T>(
   store: ProjectStore,
   request: SnapshotRequest & { readonly state: StateContract },
   signal: AbortSignal,
-  use: (snapshot: StoreSnapshot) => Promise<T>,
+  use: (snapshot: TreeSnapshot) => Promise<T>,
 ): Promise<Outcome<T>> {
   const { context, backup } = store.deps;
   const { service: target, state, isUrgent, resumes } = request;
@@ -27,7 +27,7 @@ export function readProjectSnapshot<T>(
       () => null,
     );
 
-  async function update(stop: AbortSignal): Promise<Outcome<StoreSnapshot>> {
+  async function update(stop: AbortSignal): Promise<Outcome<TreeSnapshot>> {
     await unlinkIfThere(writtenIn);
     const takenMs = context.clock.wallMs();
     // Staying durable spares the snapshot of a deployment, which may follow at once, a sync of the whole disk.

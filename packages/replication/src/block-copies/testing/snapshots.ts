@@ -3,13 +3,13 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import type { SnapshotRequest, Snapshots, StoreSnapshot } from '@idunn/stores/changes';
+import type { SnapshotRequest, Snapshots, TreeSnapshot } from '@idunn/stores/changes';
 import { createRegionKey } from '../../packages/region-key.ts';
 
 const KEY = createRegionKey();
 export const regionKeys = async () => [KEY];
 
-/** Copies a store whole for each snapshot. The copy is of one instant, because the test's writes cannot run meanwhile. */
+/** Copies a store whole for each snapshot. The test cannot write meanwhile, so the copy is of one instant. */
 export class PlainSnapshots implements Snapshots {
   taken = 0;
   readonly #path: string;
@@ -21,7 +21,7 @@ export class PlainSnapshots implements Snapshots {
   async read<T>(
     request: SnapshotRequest,
     _: AbortSignal,
-    use: (snapshot: StoreSnapshot) => Promise<T>,
+    use: (snapshot: TreeSnapshot) => Promise<T>,
   ): Promise<Outcome<T>> {
     if (request.resumes !== undefined) return ok(await use(request.resumes));
     const [from, path] = [join(request.root, request.path), this.#path];

@@ -3,7 +3,7 @@ import { lstatSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs
 import { join } from 'node:path';
 import { freeBytesAtSync, isErrno, removeTree, syncToDisk } from '@idunn/kernel/trees';
 import type { RawPath } from '../names.ts';
-import type { Catalog } from './catalog.ts';
+import type { BlockCatalog } from './catalog.ts';
 import { firstDifference } from './difference.ts';
 import { BLOCK_BYTES, SEGMENT_BLOCKS, unseal } from './format.ts';
 import { type AppliedChanges, type ApplyOrders, inboxIn, outboxIn, parseFileName, treeIn } from './orders.ts';
@@ -19,7 +19,7 @@ const SPARE_BYTES = 256 * 1_024 ** 2;
 
 type PlannedWrite = Readonly<{ path: RawPath; segment: number; first: number; count: number; at: number }>;
 
-export async function apply(catalog: Catalog, orders: ApplyOrders, onWork: () => void): Promise<AppliedChanges> {
+export async function apply(catalog: BlockCatalog, orders: ApplyOrders, onWork: () => void): Promise<AppliedChanges> {
   const { work, keys, comparesWith } = orders;
   const inbox = inboxIn(work);
   mkdirSync(inbox, { recursive: true, mode: 0o700 });
@@ -64,7 +64,7 @@ export async function apply(catalog: Catalog, orders: ApplyOrders, onWork: () =>
 }
 
 /** Begins an empty tree, unless the catalog describes the one that is there. */
-async function requireTree(catalog: Catalog, work: string): Promise<void> {
+async function requireTree(catalog: BlockCatalog, work: string): Promise<void> {
   const top = treeIn(work);
   const inode = lstatSync(top, { throwIfNoEntry: false })?.ino;
   if (inode !== undefined && inode === catalog.progress.tree) return;
@@ -76,7 +76,11 @@ async function requireTree(catalog: Catalog, work: string): Promise<void> {
   catalog.note({ tree: lstatSync(top).ino });
 }
 
-function conclude(catalog: Catalog, tree: ReceivedTree | null, { comparesWith, owner }: ApplyOrders): AppliedChanges {
+function conclude(
+  catalog: BlockCatalog,
+  tree: ReceivedTree | null,
+  { comparesWith, owner }: ApplyOrders,
+): AppliedChanges {
   const rows = catalog.all<{ pack: string }>('SELECT DISTINCT pack FROM writes LIMIT ?', MISSING_NAMED);
   const isWhole = rows.length === 0;
   if (isWhole) tree?.finish();
@@ -96,11 +100,11 @@ function conclude(catalog: Catalog, tree: ReceivedTree | null, { comparesWith, o
 
 /** Writes the planned blocks of one pack after another, and records their digests. */
 class BlockWriter {
-  readonly #catalog: Catalog;
+  readonly #catalog: BlockCatalog;
   readonly #tree: ReceivedTree | null;
   readonly #segments = new Map<string, Readonly<{ path: RawPath; number: number; segment: Segment }>>();
 
-  constructor(catalog: Catalog, tree: ReceivedTree | null) {
+  constructor(catalog: BlockCatalog, tree: ReceivedTree | null) {
     this.#catalog = catalog;
     this.#tree = tree;
   }

@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs';
 import { DatabaseSync, type SQLInputValue, type StatementSync } from 'node:sqlite';
 import type { RawPath } from '../names.ts';
-import { BLOCK_BYTES, type ListHeader, SEGMENT_BLOCKS, type TreeEntry } from './format.ts';
+import { BLOCK_BYTES, type ListedTreeEntry, type ListHeader, SEGMENT_BLOCKS } from './format.ts';
 import { catalogIn } from './orders.ts';
 import { Segment } from './segment.ts';
 
@@ -49,7 +49,7 @@ export interface CatalogProgress {
 
 export interface CatalogRow {
   readonly path: RawPath;
-  /** A `TreeEntry` as JSON. */
+  /** A `ListedTreeEntry` as JSON. */
   readonly entry: string;
   /** The file whose blocks the digests describe. Empty if they must be compared again. */
   readonly stamp: string;
@@ -60,7 +60,7 @@ export interface CatalogRow {
 
 export const parentOf = (path: RawPath): RawPath => path.slice(0, path.lastIndexOf('/'));
 
-export class Catalog implements Disposable {
+export class BlockCatalog implements Disposable {
   readonly #database: DatabaseSync;
   readonly #statements = new Map<string, StatementSync>();
 
@@ -124,7 +124,7 @@ export class Catalog implements Disposable {
     return this.one('SELECT path, entry, stamp, ctime, listing FROM entries WHERE path = ?', path);
   }
 
-  entry(path: RawPath): TreeEntry | undefined {
+  entry(path: RawPath): ListedTreeEntry | undefined {
     const row = this.row(path);
     return row && JSON.parse(row.entry);
   }
@@ -134,7 +134,7 @@ export class Catalog implements Disposable {
   }
 
   /** Stores an entry, and drops the blocks past its end. */
-  putEntry(path: RawPath, entry: TreeEntry): void {
+  putEntry(path: RawPath, entry: ListedTreeEntry): void {
     this.run(
       'INSERT INTO entries (path, parent, entry, kind, size, mtime) VALUES (?, ?, ?, ?, ?, ?) ON CONFLICT DO ' +
         'UPDATE SET entry = excluded.entry, kind = excluded.kind, size = excluded.size, mtime = excluded.mtime',

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { describeTree } from '../testing/trees.ts';
-import { Pair } from './testing/pair.ts';
+import { ChangesPair } from './testing/pair.ts';
 
 const SEED = Number(process.env['IDUNN_TEST_SEED'] ?? 99);
 const RUNS = Number(process.env['IDUNN_TEST_RUNS'] ?? 12);
@@ -61,7 +61,7 @@ const rounds = fc.array(
 
 test('every list restores its tree, whatever a follower had before', async () => {
   const property = fc.asyncProperty(rounds, async (all) => {
-    const pair = new Pair();
+    const pair = new ChangesPair();
     fs.mkdirSync(pair.live);
     const trees = new Map<number, unknown>();
     try {
@@ -88,7 +88,7 @@ test('every list restores its tree, whatever a follower had before', async () =>
 
 test('a direct receiver needs only the files of each call', async () => {
   const property = fc.asyncProperty(rounds, async (all) => {
-    const pair = new Pair();
+    const pair = new ChangesPair();
     fs.mkdirSync(pair.live);
     try {
       for (const { edits, limitBytes, follower } of all) {

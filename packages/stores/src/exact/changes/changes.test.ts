@@ -9,12 +9,12 @@ import { describeTree, plantOddTree } from '../testing/trees.ts';
 import { contentStamp, WrittenRanges } from '../written.ts';
 import { newKey, packsOfList, readHeader } from './format.ts';
 import { applyChanges, cutChanges, inboxIn, listFileName, packFileName, treeIn } from './index.ts';
-import { Pair } from './testing/pair.ts';
+import { ChangesPair } from './testing/pair.ts';
 
 const MIB = 1_024 ** 2;
 
 function bench(t: TestContext, tableBytes = 4 * MIB) {
-  const pair = new Pair();
+  const pair = new ChangesPair();
   t.after(pair.remove);
   fs.mkdirSync(pair.live);
   const table = join(pair.live, 'table');
@@ -30,7 +30,7 @@ function bench(t: TestContext, tableBytes = 4 * MIB) {
 }
 
 test('a tree arrives with its owners, modes, times, holes, links, attributes and odd names', async (t) => {
-  const pair = new Pair();
+  const pair = new ChangesPair();
   t.after(pair.remove);
   plantOddTree(pair.live);
   const context = { timers: systemTimers, signal: t.signal };

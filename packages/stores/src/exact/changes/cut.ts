@@ -1,6 +1,6 @@
 // The sender's side: one call brings the catalog closer to the tree, and fills the outbox.
 import { freeBytesAtSync } from '@idunn/kernel/trees';
-import type { Catalog } from './catalog.ts';
+import type { BlockCatalog } from './catalog.ts';
 import { BLOCK_BYTES, encodeList, nameOfKey, PACK_BLOCKS } from './format.ts';
 import type { CutChanges, CutOrders } from './orders.ts';
 import { Outbox, PackWriter } from './outbox.ts';
@@ -13,7 +13,7 @@ const LISTS_PER_FULL = 240;
 /** A full list is also due once the lists after it are larger than it, and than this. */
 const LEAST_LATER_BYTES = 1_024 ** 2;
 
-export function cut(catalog: Catalog, orders: CutOrders, onWork: () => void): Omit<CutChanges, 'cpuMs'> {
+export function cut(catalog: BlockCatalog, orders: CutOrders, onWork: () => void): Omit<CutChanges, 'cpuMs'> {
   const { series, stored, tree, isDirect = false, isBackground = false, keys } = orders;
   const outbox = new Outbox(orders.work);
   const answer = (isWhole: boolean, passedBytes = 0): Omit<CutChanges, 'cpuMs'> => {
@@ -56,7 +56,7 @@ export function cut(catalog: Catalog, orders: CutOrders, onWork: () => void): Om
 }
 
 /** Makes the catalog fit what the receiver has. A catalog that cannot be made to fit is emptied. */
-function resume(catalog: Catalog, outbox: Outbox, orders: CutOrders): void {
+function resume(catalog: BlockCatalog, outbox: Outbox, orders: CutOrders): void {
   const { series, stored, source } = orders;
   tidy(catalog, outbox, orders);
   const { last, series: own } = catalog.progress;
@@ -82,7 +82,7 @@ function resume(catalog: Catalog, outbox: Outbox, orders: CutOrders): void {
 }
 
 /** Leaves only what the catalog has committed for the next list of the series. */
-function tidy(catalog: Catalog, outbox: Outbox, { series, stored }: CutOrders): void {
+function tidy(catalog: BlockCatalog, outbox: Outbox, { series, stored }: CutOrders): void {
   const [{ last }, next] = [catalog.progress, (stored ?? 0) + 1];
   outbox.tidy(({ kind, name }) =>
     kind === 'list'
@@ -91,7 +91,7 @@ function tidy(catalog: Catalog, outbox: Outbox, { series, stored }: CutOrders): 
   );
 }
 
-function noteWhatIsDue(catalog: Catalog, { present, isFullDue = false }: CutOrders): void {
+function noteWhatIsDue(catalog: BlockCatalog, { present, isFullDue = false }: CutOrders): void {
   if (isFullDue) catalog.note({ isFullDue });
   if (present === undefined) return;
   const stored = new Set(present);
@@ -101,14 +101,14 @@ function noteWhatIsDue(catalog: Catalog, { present, isFullDue = false }: CutOrde
   if (resendPacks(catalog, (pack) => !stored.has(pack))) catalog.note({ isAhead: true });
 }
 
-function hasLongTail({ progress }: Catalog): boolean {
+function hasLongTail({ progress }: BlockCatalog): boolean {
   const { last, fullBytes = 0, laterBytes = 0 } = progress;
   const lists = last === undefined ? 0 : last.position - last.base;
   return lists >= LISTS_PER_FULL || laterBytes > Math.max(fullBytes, LEAST_LATER_BYTES);
 }
 
 function writeList(
-  catalog: Catalog,
+  catalog: BlockCatalog,
   outbox: Outbox,
   { series, stored, keys: [key = ''], isBackground, isDirect }: CutOrders,
   { untilMs, label }: Readonly<{ untilMs: number; label?: string | undefined }>,
@@ -128,12 +128,12 @@ function writeList(
   if (wasteful.size > 0) resendPacks(catalog, (pack) => wasteful.has(pack));
 }
 
-function* pending(catalog: Catalog): Generator<string> {
+function* pending(catalog: BlockCatalog): Generator<string> {
   for (const { record } of catalog.each<{ record: string }>('SELECT record FROM pending ORDER BY id')) yield record;
 }
 
 /** The packs, and then each entry with its blocks. A directory comes before its entries. */
-function* allRecords(catalog: Catalog): Generator<string> {
+function* allRecords(catalog: BlockCatalog): Generator<string> {
   for (const { name, key, blocks } of catalog.each<Record<string, unknown>>('SELECT name, key, blocks FROM packs'))
     yield JSON.stringify(['pack', name, key, blocks]);
   const rows = catalog.each<{ path: string; entry: string; number: number | null; runs: string }>(

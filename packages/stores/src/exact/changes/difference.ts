@@ -2,19 +2,19 @@
 import { closeSync, constants, openSync, readdirSync } from 'node:fs';
 import { nextData } from '../blocks.ts';
 import { type RawPath, rawPath, readable } from '../names.ts';
-import type { Catalog } from './catalog.ts';
-import { BLOCK_BYTES, SEGMENT_BLOCKS, type TreeEntry } from './format.ts';
+import type { BlockCatalog } from './catalog.ts';
+import { BLOCK_BYTES, type ListedTreeEntry, SEGMENT_BLOCKS } from './format.ts';
 import { entryOf, readBlocks, type SeenEntry, TreeReader } from './tree.ts';
 
 /** Describes the first difference, or returns `null`. Times do not count. */
-export function firstDifference(catalog: Catalog, top: string, comparesOwners: boolean): string | null {
+export function firstDifference(catalog: BlockCatalog, top: string, comparesOwners: boolean): string | null {
   const reader = new TreeReader(rawPath(top));
   const fields = ['kind', 'size', 'target', 'mode', ...(comparesOwners ? (['uid', 'gid'] as const) : [])] as const;
   const name = (path: RawPath): string => readable(path.slice(1));
 
   function inDirectory({ path, file }: SeenEntry): string | null {
     const stored = new Map(
-      catalog.children(path).map((row): [RawPath, TreeEntry] => [row.path, JSON.parse(row.entry)]),
+      catalog.children(path).map((row): [RawPath, ListedTreeEntry] => [row.path, JSON.parse(row.entry)]),
     );
     const names = readdirSync(file, 'latin1').toSorted();
     const inside = names.flatMap((one) => reader.look(`${path}/${one}`) ?? []);
@@ -38,7 +38,7 @@ export function firstDifference(catalog: Catalog, top: string, comparesOwners: b
   return seen?.status.isDirectory() === true ? inDirectory(seen) : 'it is not a directory';
 }
 
-function hasStoredBytes(catalog: Catalog, { path, file, status: { size } }: SeenEntry): boolean {
+function hasStoredBytes(catalog: BlockCatalog, { path, file, status: { size } }: SeenEntry): boolean {
   using files = new DisposableStack();
   const descriptor = files.adopt(openSync(file, constants.O_RDONLY | constants.O_NOFOLLOW), closeSync);
   const blocks = Math.ceil(size / BLOCK_BYTES);

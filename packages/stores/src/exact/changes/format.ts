@@ -17,7 +17,7 @@ const MAGIC = Buffer.from('idunn.changes/v1');
 const [NONCE_BYTES, TAG_BYTES, LENGTH_BYTES] = [12, 16, 4];
 const FRAME_CHARACTERS = 1_024 ** 2;
 
-export interface TreeEntry {
+export interface ListedTreeEntry {
   /** A `link` is a further name of the file at `target`. */
   readonly kind: 'directory' | 'file' | 'symlink' | 'fifo' | 'link';
   readonly size: number;
@@ -35,7 +35,7 @@ export type BlockRun = readonly [first: number, count: number, pack: string | nu
 /** A path is empty for the top, and otherwise begins with a slash. */
 export type ListRecord =
   | readonly ['pack', name: string, key: string, blocks: number]
-  | readonly ['entry', path: RawPath, entry: TreeEntry]
+  | readonly ['entry', path: RawPath, entry: ListedTreeEntry]
   /** In a full list, the segment's other blocks are zeros. Otherwise they stay. */
   | readonly ['blocks', path: RawPath, segment: number, runs: readonly BlockRun[]]
   | readonly ['remove', path: RawPath];

@@ -17,7 +17,7 @@ export {
   parseFileName,
   treeIn,
 } from './orders.ts';
-export type { SnapshotRequest, Snapshots, StoreSnapshot } from './snapshots.ts';
+export type { SnapshotRequest, Snapshots, TreeSnapshot } from './snapshots.ts';
 
 const WORKER = new URL(import.meta.url.endsWith('.ts') ? './worker.ts' : './worker.js', import.meta.url);
 /** The time limit of one call, as for a step of a backup. It may have to read all the data. */

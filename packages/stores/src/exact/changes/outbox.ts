@@ -12,7 +12,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import type { Catalog } from './catalog.ts';
+import type { BlockCatalog } from './catalog.ts';
 import { BLOCK_BYTES, newKey, PACK_BLOCKS, seal } from './format.ts';
 import { listFileName, type OutgoingFile, outboxIn, packFileName, parseFileName } from './orders.ts';
 
@@ -66,14 +66,14 @@ export class Outbox {
 export class PackWriter {
   blocks = 0;
   readonly #buffer = Buffer.allocUnsafe(PACK_BLOCKS * BLOCK_BYTES);
-  readonly #catalog: Catalog;
+  readonly #catalog: BlockCatalog;
   readonly #outbox: Outbox;
   readonly #prefix: string;
   #name: string | null = null;
   #count = 0;
 
   /** `prefix` is the series and the position of the list that will name the packs. */
-  constructor(catalog: Catalog, outbox: Outbox, prefix: string) {
+  constructor(catalog: BlockCatalog, outbox: Outbox, prefix: string) {
     this.#catalog = catalog;
     this.#outbox = outbox;
     this.#prefix = prefix;

@@ -1,13 +1,13 @@
 // Keeps the number and the size of the stored packs in proportion to the tree.
 import type { RawPath } from '../names.ts';
-import { type Catalog, parentOf } from './catalog.ts';
+import { type BlockCatalog, parentOf } from './catalog.ts';
 import { type BlockRun, PACK_BLOCKS } from './format.ts';
 import { UNKNOWN } from './segment.ts';
 
 /** With fewer wasteful packs than this, a restore is quick enough as it is. */
 const WASTEFUL_PACKS = 64;
 
-export interface PackUse {
+export interface StoredPack {
   readonly name: string;
   readonly blocks: number;
   /** How many of its blocks the tree still has. */
@@ -16,7 +16,8 @@ export interface PackUse {
 
 type SegmentRow = Readonly<{ path: RawPath; number: number; runs: string }>;
 
-const segmentsIn = (catalog: Catalog): Iterable<SegmentRow> => catalog.each('SELECT path, number, runs FROM segments');
+const segmentsIn = (catalog: BlockCatalog): Iterable<SegmentRow> =>
+  catalog.each('SELECT path, number, runs FROM segments');
 
 /** The series and the list that a pack was made for. */
 export function originOf(pack: string): { readonly series: number; readonly position: number } {
@@ -25,11 +26,11 @@ export function originOf(pack: string): { readonly series: number; readonly posi
 }
 
 /** Drops the packs that no file uses from the catalog, and returns the others. */
-export function dropUnusedPacks(catalog: Catalog): readonly PackUse[] {
+export function dropUnusedPacks(catalog: BlockCatalog): readonly StoredPack[] {
   const uses = new Map<string | null, number>();
   for (const { runs } of segmentsIn(catalog))
     for (const [, count, pack] of JSON.parse(runs) as BlockRun[]) uses.set(pack, (uses.get(pack) ?? 0) + count);
-  return catalog.all<Omit<PackUse, 'used'>>('SELECT name, blocks FROM packs').flatMap(({ name, blocks }) => {
+  return catalog.all<Omit<StoredPack, 'used'>>('SELECT name, blocks FROM packs').flatMap(({ name, blocks }) => {
     const used = uses.get(name);
     if (used === undefined) catalog.run('DELETE FROM packs WHERE name = ?', name);
     return used === undefined ? [] : { name, blocks, used };
@@ -40,7 +41,7 @@ export function dropUnusedPacks(catalog: Catalog): readonly PackUse[] {
  * Chooses the packs whose blocks are sent again: those that are mostly unused or small, the cheapest first. That costs
  * at most `budgetBlocks`.
  */
-export function wastefulPacks(packs: readonly PackUse[], budgetBlocks: number): ReadonlySet<string> {
+export function wastefulPacks(packs: readonly StoredPack[], budgetBlocks: number): ReadonlySet<string> {
   const wasteful = packs.filter(({ blocks, used }) => used < blocks / 2 || used < PACK_BLOCKS / 8);
   const chosen = new Set<string>();
   if (wasteful.length < WASTEFUL_PACKS) return chosen;
@@ -53,7 +54,7 @@ export function wastefulPacks(packs: readonly PackUse[], budgetBlocks: number): 
 }
 
 /** Makes the next scan send the blocks of these packs again. Returns whether the tree has any. */
-export function resendPacks(catalog: Catalog, isChosen: (pack: string) => boolean): boolean {
+export function resendPacks(catalog: BlockCatalog, isChosen: (pack: string) => boolean): boolean {
   const affected: Omit<SegmentRow, 'runs'>[] = [];
   for (const { path, number, runs } of segmentsIn(catalog))
     if ((JSON.parse(runs) as BlockRun[]).some(([, , pack]) => pack !== null && isChosen(pack)))

@@ -1,7 +1,7 @@
 // Brings the receiver's catalog to a list, and notes what its tree then lacks. It touches no file of the tree.
 import type { RawPath } from '../names.ts';
-import { type Catalog, parentOf } from './catalog.ts';
-import { type BlockRun, type ListRecord, readHeader, recordsOf, type TreeEntry } from './format.ts';
+import { type BlockCatalog, parentOf } from './catalog.ts';
+import { type BlockRun, type ListedTreeEntry, type ListRecord, readHeader, recordsOf } from './format.ts';
 import { UNKNOWN } from './segment.ts';
 
 /** As `kept` of a touched entry: whatever is at its path must go. */
@@ -9,7 +9,7 @@ export const REPLACED = -1;
 /** As the pack of a write: the blocks become zeros. */
 export const NO_PACK = '';
 
-export function readList(catalog: Catalog, list: Buffer, keys: readonly string[]): void {
+export function readList(catalog: BlockCatalog, list: Buffer, keys: readonly string[]): void {
   const [header, { last }] = [readHeader(list, keys), catalog.progress];
   const isFull = header.base === header.position;
   const position = last?.series === header.series ? last.position : null;
@@ -22,7 +22,7 @@ export function readList(catalog: Catalog, list: Buffer, keys: readonly string[]
 }
 
 /** Reads a full list as the difference from the catalog, whatever list that was at. */
-function readFull(catalog: Catalog, records: Iterable<ListRecord>): void {
+function readFull(catalog: BlockCatalog, records: Iterable<ListRecord>): void {
   catalog.run('DELETE FROM packs');
   catalog.run('CREATE TEMP TABLE IF NOT EXISTS listed (path TEXT, number INTEGER, PRIMARY KEY (path, number))');
   catalog.run('DELETE FROM listed');
@@ -38,20 +38,20 @@ function readFull(catalog: Catalog, records: Iterable<ListRecord>): void {
     moveBlocks(catalog, path, number, [], true);
 }
 
-function readRecord(catalog: Catalog, record: ListRecord, isFull: boolean): void {
+function readRecord(catalog: BlockCatalog, record: ListRecord, isFull: boolean): void {
   if (record[0] === 'pack') catalog.run('REPLACE INTO packs VALUES (?, ?, ?)', record[1], record[2], record[3]);
   else if (record[0] === 'entry') putEntry(catalog, record[1], record[2]);
   else if (record[0] === 'blocks') moveBlocks(catalog, record[1], record[2], record[3], isFull);
   else remove(catalog, record[1]);
 }
 
-function putEntry(catalog: Catalog, path: RawPath, entry: TreeEntry): void {
+function putEntry(catalog: BlockCatalog, path: RawPath, entry: ListedTreeEntry): void {
   const row = catalog.row(path);
   if (row?.entry === JSON.stringify(entry)) return;
   // Nothing may be written through a link, or outside the tree.
   const isInside = /\/(?!\.\.?$)[^/\0]+$/.test(path) && catalog.entry(parentOf(path))?.kind === 'directory';
   if (path === '' ? entry.kind !== 'directory' : !isInside) throw new Error('a list names a path outside its tree');
-  const old: TreeEntry | undefined = row && JSON.parse(row.entry);
+  const old: ListedTreeEntry | undefined = row && JSON.parse(row.entry);
   const isSame = old?.kind === entry.kind && old.target === entry.target;
   if (old !== undefined && !isSame) remove(catalog, path);
   catalog.putEntry(path, entry);
@@ -59,7 +59,7 @@ function putEntry(catalog: Catalog, path: RawPath, entry: TreeEntry): void {
 }
 
 function moveBlocks(
-  catalog: Catalog,
+  catalog: BlockCatalog,
   path: RawPath,
   number: number,
   runs: readonly BlockRun[],
@@ -74,7 +74,7 @@ function moveBlocks(
   touch(catalog, path, Number.MAX_SAFE_INTEGER);
 }
 
-function remove(catalog: Catalog, path: RawPath): void {
+function remove(catalog: BlockCatalog, path: RawPath): void {
   if (catalog.row(path) === undefined) return;
   for (const child of catalog.children(path)) remove(catalog, child.path);
   catalog.removeEntry(path);
@@ -82,14 +82,14 @@ function remove(catalog: Catalog, path: RawPath): void {
 }
 
 /** Its directory is touched too, because a change in a directory moves that directory's time. */
-export function touch(catalog: Catalog, path: RawPath, kept: number): void {
+export function touch(catalog: BlockCatalog, path: RawPath, kept: number): void {
   const sql = 'INSERT INTO touched VALUES (?, ?) ON CONFLICT DO UPDATE SET kept = min(kept, excluded.kept)';
   catalog.run(sql, path, kept);
   if (path !== '') catalog.run(sql, parentOf(path), Number.MAX_SAFE_INTEGER);
 }
 
 /** Lists, by pack, the blocks that have moved and are not written yet. */
-export function planWrites(catalog: Catalog): void {
+export function planWrites(catalog: BlockCatalog): void {
   catalog.run('DELETE FROM writes');
   const sql = 'SELECT path, number FROM touched JOIN segments USING (path)';
   for (const { path, number } of catalog.each<{ path: RawPath; number: number }>(sql)) {

@@ -19,8 +19,8 @@ import { applyMetadata, makeFifo } from '../metadata.ts';
 import { SYNCED_SINGLY, syncCopy } from '../mirror-index.ts';
 import { bytesOf, type RawPath, rawPath } from '../names.ts';
 import { contentStamp } from '../written.ts';
-import { type Catalog, parentOf } from './catalog.ts';
-import type { TreeEntry } from './format.ts';
+import { type BlockCatalog, parentOf } from './catalog.ts';
+import type { ListedTreeEntry } from './format.ts';
 import type { ApplyOrders } from './orders.ts';
 import { REPLACED, touch } from './read-list.ts';
 
@@ -31,13 +31,13 @@ const PLACED = 2 ** 53;
 const statusOf = (file: Buffer): Stats | undefined => lstatSync(file, { throwIfNoEntry: false });
 
 export class ReceivedTree implements Disposable {
-  readonly #catalog: Catalog;
+  readonly #catalog: BlockCatalog;
   readonly #top: string;
   readonly #owner: ApplyOrders['owner'];
   readonly #written = new Set<RawPath>();
   #open: { readonly path: RawPath; readonly descriptor: number; readonly size: number } | undefined;
 
-  constructor(catalog: Catalog, top: string, owner: ApplyOrders['owner']) {
+  constructor(catalog: BlockCatalog, top: string, owner: ApplyOrders['owner']) {
     this.#catalog = catalog;
     this.#top = top;
     const [uid = 0, gid = 0] = [process.geteuid?.(), process.getegid?.()];
@@ -60,7 +60,7 @@ export class ReceivedTree implements Disposable {
     this.#catalog.run('UPDATE touched SET kept = ? WHERE kept < ?', PLACED, PLACED);
   }
 
-  #create(file: Buffer, { kind, size, target = '' }: TreeEntry, kept: number): void {
+  #create(file: Buffer, { kind, size, target = '' }: ListedTreeEntry, kept: number): void {
     if (kind === 'file') {
       using files = new DisposableStack();
       const flags = constants.O_WRONLY | constants.O_NOFOLLOW | (kept === REPLACED ? constants.O_CREAT : 0);
@@ -96,7 +96,7 @@ export class ReceivedTree implements Disposable {
     const sql = 'SELECT path, entry FROM touched JOIN entries USING (path) ORDER BY path DESC';
     const stamps: (readonly [string, RawPath])[] = [];
     for (const row of this.#catalog.each<{ path: RawPath; entry: string }>(sql)) {
-      const { kind, attributes, ...metadata }: TreeEntry = JSON.parse(row.entry);
+      const { kind, attributes, ...metadata }: ListedTreeEntry = JSON.parse(row.entry);
       if (kind === 'link') continue;
       const file = this.#toChange(row.path);
       applyMetadata(file, { ...metadata, ...this.#owner, attributes: new Map(attributes) });

@@ -4,8 +4,8 @@ import { closeSync, constants, openSync, readdirSync } from 'node:fs';
 import { nextData } from '../blocks.ts';
 import { type RawPath, rawPath } from '../names.ts';
 import { type ByteRange, contentStamp, WrittenRanges } from '../written.ts';
-import type { Catalog, CatalogRow } from './catalog.ts';
-import { BLOCK_BYTES, type ListRecord, SEGMENT_BLOCKS, type TreeEntry } from './format.ts';
+import type { BlockCatalog, CatalogRow } from './catalog.ts';
+import { BLOCK_BYTES, type ListedTreeEntry, type ListRecord, SEGMENT_BLOCKS } from './format.ts';
 import type { StillTree } from './orders.ts';
 import type { PackWriter } from './outbox.ts';
 import { isZeros } from './segment.ts';
@@ -14,7 +14,7 @@ import { entryOf, readBlocks, type SeenEntry, TreeReader } from './tree.ts';
 const SEGMENT_BYTES = SEGMENT_BLOCKS * BLOCK_BYTES;
 
 export interface ScanSetting {
-  readonly catalog: Catalog;
+  readonly catalog: BlockCatalog;
   readonly packs: PackWriter;
   readonly limitBlocks: number;
   /** Whether a renamed file may keep the blocks that were sent under its old name. */
@@ -29,7 +29,7 @@ export class Scan {
   hasChanges = false;
   passedBytes = 0;
   readonly #setting: ScanSetting;
-  readonly #catalog: Catalog;
+  readonly #catalog: BlockCatalog;
   readonly #reader: TreeReader;
   readonly #written: WrittenRanges;
   /** These are removed last, so that a renamed file still finds its blocks. */
@@ -103,7 +103,7 @@ export class Scan {
   }
 
   /** Gives a new file the blocks of one with the same size and time. They are compared all the same. */
-  #adoptBlocks(path: RawPath, { size, mtimeMs }: TreeEntry): void {
+  #adoptBlocks(path: RawPath, { size, mtimeMs }: ListedTreeEntry): void {
     const sql = "SELECT path, stamp FROM entries WHERE size = ? AND mtime = ? AND stamp != '' AND path != ? LIMIT 1";
     const twin = this.#catalog.one<CatalogRow>(sql, size, mtimeMs, path);
     if (twin === undefined) return;

@@ -2,7 +2,7 @@ import type { Outcome } from '@idunn/kernel';
 import type { StillTree } from './orders.ts';
 
 /** A copy of a store that shows all of it at one instant. */
-export interface StoreSnapshot extends StillTree {
+export interface TreeSnapshot extends StillTree {
   /** Changes whenever the copy does. */
   readonly id: string;
   readonly bytes: number;
@@ -20,7 +20,7 @@ export interface SnapshotRequest {
   /** Somebody waits for it, so there is no time for more passes that would shorten the freeze. */
   readonly isUrgent: boolean;
   /** An earlier snapshot, which is used again if nothing has changed it since. */
-  readonly resumes?: StoreSnapshot | undefined;
+  readonly resumes?: TreeSnapshot | undefined;
 }
 
 /** Gives still copies of the stores of running services. */
@@ -29,6 +29,6 @@ export interface Snapshots {
   read<T>(
     request: SnapshotRequest,
     signal: AbortSignal,
-    use: (snapshot: StoreSnapshot) => Promise<T>,
+    use: (snapshot: TreeSnapshot) => Promise<T>,
   ): Promise<Outcome<T>>;
 }

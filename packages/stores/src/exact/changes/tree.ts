@@ -2,7 +2,7 @@
 import { lstatSync, readlinkSync, readSync, type Stats } from 'node:fs';
 import { metadataOf } from '../metadata.ts';
 import { bytesOf, type RawPath } from '../names.ts';
-import { BLOCK_BYTES, type TreeEntry } from './format.ts';
+import { BLOCK_BYTES, type ListedTreeEntry } from './format.ts';
 import { digestOf } from './segment.ts';
 
 const CHUNK_BLOCKS = 64;
@@ -37,7 +37,7 @@ export class TreeReader {
   }
 }
 
-export function entryOf({ file, status, firstName }: SeenEntry): TreeEntry {
+export function entryOf({ file, status, firstName }: SeenEntry): ListedTreeEntry {
   if (firstName !== undefined) return { kind: 'link', size: 0, uid: 0, gid: 0, mode: 0, mtimeMs: 0, target: firstName };
   const { attributes, ...metadata } = metadataOf(file, status);
   const common = { ...metadata, ...(attributes.size > 0 && { attributes: [...attributes] }) };
@@ -47,8 +47,8 @@ export function entryOf({ file, status, firstName }: SeenEntry): TreeEntry {
 }
 
 /**
- * Reads the blocks from `first` up to `end`, and fills what lies past `size` with zeros. The bytes are valid only during
- * the call of `onBlock`.
+ * Reads the blocks from `first` up to `end`, and fills what lies past `size` with zeros. The bytes are valid only
+ * during the call of `onBlock`.
  */
 export function readBlocks(
   descriptor: number,

@@ -4,7 +4,7 @@ import { getPriority, setPriority } from 'node:os';
 import { text } from 'node:stream/consumers';
 import { messageOf } from '@idunn/kernel/trees';
 import { apply } from './apply.ts';
-import { Catalog } from './catalog.ts';
+import { BlockCatalog } from './catalog.ts';
 import { cut } from './cut.ts';
 import type { AppliedChanges, CutChanges, WorkerOrders } from './orders.ts';
 
@@ -21,7 +21,7 @@ function onWork(): void {
 async function runOrders(): Promise<CutChanges | AppliedChanges> {
   if (orders.isBackground === true) setPriority(Math.max(getPriority(), BACKGROUND_NICE));
   mkdirSync(orders.work, { recursive: true, mode: 0o700 });
-  using catalog = new Catalog(orders.work);
+  using catalog = new BlockCatalog(orders.work);
   if (orders.kind === 'apply') return await apply(catalog, orders, onWork);
   const answer = cut(catalog, orders, onWork);
   const { user, system } = process.cpuUsage();
@@ -29,7 +29,7 @@ async function runOrders(): Promise<CutChanges | AppliedChanges> {
 }
 
 const answer = await runOrders().catch((error: unknown) => {
-  Catalog.dropIfDamaged(orders.work, error);
+  BlockCatalog.dropIfDamaged(orders.work, error);
   return { kind: 'failed', because: messageOf(error) };
 });
 process.stdout.write(`${JSON.stringify(answer)}\n`);

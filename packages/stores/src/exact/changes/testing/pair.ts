@@ -5,13 +5,13 @@ import { removeTree } from '@idunn/kernel/ownership';
 import { mirror } from '../../mirror.ts';
 import type { MirrorEntry } from '../../mirror-index.ts';
 import { apply } from '../apply.ts';
-import { Catalog } from '../catalog.ts';
+import { BlockCatalog } from '../catalog.ts';
 import { cut } from '../cut.ts';
 import { newKey, readHeader } from '../format.ts';
 import { type ApplyOrders, type CutOrders, inboxIn, listFileName, packFileName, treeIn } from '../orders.ts';
 
 /** A sender with live data and its snapshot, a store, and receivers. All work runs in this process. */
-export class Pair {
+export class ChangesPair {
   readonly home = fs.mkdtempSync(join(tmpdir(), 'changes-'));
   readonly live = join(this.home, 'live');
   readonly snapshot = join(this.home, 'snapshot');
@@ -39,7 +39,7 @@ export class Pair {
   }
 
   cut(orders: Partial<CutOrders> = {}) {
-    using catalog = new Catalog(this.work);
+    using catalog = new BlockCatalog(this.work);
     const { work, keys, series, stored } = this;
     return cut(catalog, { work, keys, series, stored, tree: { path: this.snapshot, takenMs: 1 }, ...orders }, () => {});
   }
@@ -71,7 +71,7 @@ export class Pair {
     const work = join(this.home, name);
     fs.mkdirSync(inboxIn(work), { recursive: true });
     for (const [fileName, bytes] of Object.entries(files)) fs.writeFileSync(join(inboxIn(work), fileName), bytes);
-    using catalog = new Catalog(work);
+    using catalog = new BlockCatalog(work);
     return await apply(catalog, { work, keys: this.keys, ...orders }, () => {});
   }
 

@@ -9,7 +9,7 @@ import { derivedKey, type RegionKey } from '../packages/region-key.ts';
 /** The folder of the lists beneath a stamp. */
 export const BLOCKS_FOLDER = 'blocks';
 
-export interface ShelfPorts {
+export interface BucketSeriesPorts {
   readonly bucket: BlobBucket;
   /** The region's keys, the current one first. */
   readonly regionKeys: () => Promise<readonly RegionKey[]>;
@@ -19,13 +19,13 @@ export interface StoredList extends Listed {
   readonly position: number;
 }
 
-export class BlockShelf {
+export class BucketSeries {
   readonly stamp: number;
-  readonly #ports: ShelfPorts;
+  readonly #ports: BucketSeriesPorts;
   readonly #store: Pick<StorePlace, 'service' | 'id'>;
   readonly #prefix: string;
 
-  constructor(ports: ShelfPorts, { service, id }: Pick<StorePlace, 'service' | 'id'>, stamp: number) {
+  constructor(ports: BucketSeriesPorts, { service, id }: Pick<StorePlace, 'service' | 'id'>, stamp: number) {
     this.stamp = stamp;
     this.#ports = ports;
     this.#store = { service, id };
