@@ -32,7 +32,7 @@ async function serving(t: TestContext, options: MachineOptions = {}, wrap?: (buc
     ...stage,
     objects,
     bytes: async () => (await objects()).reduce((sum, { bytes }) => sum + bytes, 0),
-    at(atMs: number) {
+    at: (atMs: number) => {
       const moment = { service: 'shop', id: 'data', atMs, work: join(work, `moment-${++moments}`) };
       return fetchBlocksAt({ bucket, regionKeys, timers: systemTimers }, moment, t.signal);
     },

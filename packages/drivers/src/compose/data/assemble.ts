@@ -47,7 +47,9 @@ export function assembleProjectBackup(
   return turns.take(state.root, async () => {
     try {
       await discard();
-      return await fetchAndPack(store, request, copy, signal).finally(discard);
+      await using cleanUp = new AsyncDisposableStack();
+      cleanUp.defer(discard);
+      return await fetchAndPack(store, request, copy, signal);
     } catch (error) {
       return refused(refusal('backup-failed', `No backup of ${target} could be made: ${messageOf(error)}.`));
     }

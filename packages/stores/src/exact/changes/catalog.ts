@@ -90,10 +90,12 @@ export class BlockCatalog implements Disposable {
     this.#prepared(sql).run(...values);
   }
 
+  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- only the query's text says what a row has
   one<Row>(sql: string, ...values: SQLInputValue[]): Row | undefined {
     return this.#prepared(sql).get(...values) as Row | undefined;
   }
 
+  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- only the query's text says what a row has
   all<Row>(sql: string, ...values: SQLInputValue[]): readonly Row[] {
     return this.#prepared(sql).all(...values) as Row[];
   }

@@ -42,14 +42,13 @@ function hasStoredBytes(catalog: BlockCatalog, { path, file, status: { size } }:
   using files = new DisposableStack();
   const descriptor = files.adopt(openSync(file, constants.O_RDONLY | constants.O_NOFOLLOW), closeSync);
   const blocks = Math.ceil(size / BLOCK_BYTES);
-  let isSame = true;
-  for (let first = 0; first < blocks && isSame; first += SEGMENT_BLOCKS) {
+  for (let first = 0; first < blocks; first += SEGMENT_BLOCKS) {
     const { segment } = catalog.segment(path, first / SEGMENT_BLOCKS);
     const end = Math.min(blocks, first + SEGMENT_BLOCKS);
     if (segment.length === 0 && nextData(descriptor, first * BLOCK_BYTES, size) >= end * BLOCK_BYTES) continue;
-    readBlocks(descriptor, { first, end, size }, (block, digest) => {
-      isSame &&= digest === segment.digestAt(block - first);
-    });
+    const digests: bigint[] = [];
+    readBlocks(descriptor, { first, end, size }, (_, digest) => digests.push(digest));
+    if (digests.some((digest, block) => digest !== segment.digestAt(block))) return false;
   }
-  return isSame;
+  return true;
 }

@@ -70,7 +70,7 @@ export class ReceivedTree implements Disposable {
     } else if (kept !== REPLACED) return;
     else if (kind === 'directory') mkdirSync(file, { mode: 0o700 });
     else if (kind === 'symlink') symlinkSync(bytesOf(target), file);
-    else if (kind === 'fifo' && !makeFifo(file)) throw new Error(`the named pipe ${file} cannot be made`);
+    else if (kind === 'fifo' && !makeFifo(file)) throw new Error(`the named pipe ${file.toString()} cannot be made`);
   }
 
   /** Writes blocks into a file, but nothing past its end. `isZeros` makes a hole where the file system can. */

@@ -73,10 +73,10 @@ export class Segment {
     };
     let next = 0;
     for (const [first, count, pack, index] of runs) {
-      for (; isWhole && next < first; next++) move(next, null, 0);
+      if (isWhole) for (; next < first; next++) move(next, null, 0);
       for (next = first; next < first + count; next++) move(next, pack, index + next - first);
     }
-    for (; isWhole && next < this.length; next++) move(next, null, 0);
+    if (isWhole) for (; next < this.length; next++) move(next, null, 0);
     return hasMoved;
   }
 
