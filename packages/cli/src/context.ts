@@ -54,17 +54,33 @@ export const serverOf = (environment: Environment): SshTunnel | undefined => ser
 
 export const leaveServer = (environment: Environment): void => servers.get(environment)?.close();
 
-const forwarded = new WeakSet<Environment>();
+/** The other machine of the region that last answered a call of the command. */
+const forwarded = new WeakMap<Environment, string>();
+const pinnedMembers = new WeakMap<Environment, string>();
 
 /** True if another machine of the region has answered a call of this command. */
 export const wasForwarded = (environment: Environment): boolean => forwarded.has(environment);
 
+/**
+ * Sends the calls of `later` to the member that has answered `earlier`, if that was another one. A service that was
+ * bound there has no claim yet, so no daemon would forward them.
+ */
+export function stayOnMember(earlier: Environment, later: Environment): void {
+  const member = forwarded.get(earlier);
+  if (member !== undefined) pinnedMembers.set(later, member);
+}
+
 /** Says which other machine of the region answers, because the paths and remedies that follow are that machine's. */
-function tellingMember(environment: Environment, json: boolean): { onForwarded: (member: string) => void } {
-  let told = '';
+function tellingMember(
+  environment: Environment,
+  json: boolean,
+): { onForwarded: (member: string) => void; member?: string } {
+  const pinned = pinnedMembers.get(environment);
+  let told = pinned ?? '';
   return {
+    ...(pinned !== undefined && { member: pinned }),
     onForwarded(member) {
-      forwarded.add(environment);
+      forwarded.set(environment, member);
       if (!json && member !== told) printLines(environment.err, [`On ${member}:`]);
       told = member;
     },

@@ -43,6 +43,7 @@ import { createProjects } from './projects/projects.ts';
 import { projectReading } from './projects/reading.ts';
 import { regionContainers } from './projects/region.ts';
 import { createRegionHost } from './region/region.ts';
+import { serverSnapshots } from './region/server-snapshots.ts';
 import { createReleases } from './release/release.ts';
 import { openRoutes } from './routes/open-routes.ts';
 import type { HostRouter } from './routes/router.ts';
@@ -230,6 +231,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
       mover,
       fetchImage,
       containers: regionContainers(projects, projectBuilds, projectData),
+      serverSnapshots: serverSnapshots(options, inBackground),
       assembleBackup: assemble,
     }),
     accepts: (plan) => runtime.accepts?.(plan) ?? ok(null),

@@ -19,15 +19,15 @@ export interface Internet {
 
 /**
  * All that the server can reach, at this machine's address in their private network: the registries of Debian,
- * Python and conda-forge, and Pebble under the name of Let's Encrypt. So Idunn runs with its defaults.
+ * Python and conda-forge, and any Pebble under the name of Let's Encrypt. So Idunn runs with its defaults.
  */
 export async function serveInternet(
   scope: Pick<Scope, 'after'>,
   address: string,
-  pebble: Pebble,
+  pebble: Pebble | null,
   work: string,
 ): Promise<Internet> {
-  const names = [AUTHORITY, ...REGISTRIES];
+  const names = [...(pebble === null ? [] : [AUTHORITY]), ...REGISTRIES];
   const [key, cert] = [join(work, 'internet.key'), join(work, 'internet.pem')];
   const subject = ['-subj', '/CN=Internet', '-addext', `subjectAltName=${names.map((name) => `DNS:${name}`).join()}`];
   const fresh = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', key];
@@ -36,16 +36,8 @@ export async function serveInternet(
     const { method, headers, url = '/' } = request;
     const host = headers.host ?? '';
     if (!names.includes(host)) return void response.writeHead(404).end();
-    const { hostname, port } = new URL(pebble.directory);
-    // Pebble builds its URLs from `Host`, so they lead here too.
-    const authority = {
-      hostname,
-      port,
-      servername: '',
-      ca: readFileSync(pebble.caFile),
-      path: url.replace(/^\/directory$/, '/dir'),
-    };
-    const onward = send({ host, path: url, method, headers, ...(host === AUTHORITY && authority) }, (answer) =>
+    const authority = pebble !== null && host === AUTHORITY && toPebble(pebble, url);
+    const onward = send({ host, path: url, method, headers, ...authority }, (answer) =>
       answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers)),
     );
     request.pipe(onward).on('error', () => response.destroy());
@@ -59,4 +51,10 @@ export async function serveInternet(
   scope.after(async () => servers.forEach((server) => server.close().closeAllConnections()));
   await Promise.all(servers.map((server) => once(server, 'listening')));
   return { hosts: `${address} ${names.join(' ')}`, certificate: readFileSync(cert, 'utf8') };
+}
+
+/** Pebble builds its URLs from `Host`, so they lead to this machine too. */
+function toPebble({ directory, caFile }: Pebble, url: string): https.RequestOptions {
+  const { hostname, port } = new URL(directory);
+  return { hostname, port, servername: '', ca: readFileSync(caFile), path: url.replace(/^\/directory$/, '/dir') };
 }

@@ -10,7 +10,7 @@ export const ORDERS = { name: 'orders', port: 8_080, path: 'entries' } as const;
 export const ORDERS_BINDING = '/etc/idunn/bindings/orders.toml';
 export const ORDERS_ROOT = '/srv/orders';
 
-const SOURCE = '/opt/orders';
+export const SOURCE = '/opt/orders';
 const SERVER_NUMBER = 5;
 const WITH_MACHINE = 'ALTER TABLE orders ADD machine text DEFAULT host(inet_client_addr())';
 const COMMIT = 'git add .; git -c user.name=test -c user.email=test@example.org commit -qm Orders --allow-empty';
@@ -55,6 +55,22 @@ export interface RegionOrders {
   commit(change: { readonly sql?: string; readonly recipe?: string }): Promise<string>;
 }
 
+/** Returns `commit` for a repository that is the same on every host. */
+export async function ordersRepository(site: RegionFixture): Promise<RegionOrders['commit']> {
+  const [files, migrations] = [await ordersFiles(), [WITH_MACHINE]];
+  const commitOn = async (host: Host, more: string): Promise<string> => {
+    const all = { ...files, 'migrations.json': migrationsFile(...migrations), '../recipe.toml': recipe(more) };
+    await host.sh(`git init -qb main ${SOURCE}; mkdir -p ${SOURCE}/app`);
+    for (const [name, text] of Object.entries(all)) await writeFile(host.path(`${SOURCE}/app/${name}`), text);
+    return (await host.sh(`${COMMIT}; git rev-parse HEAD`, { directory: SOURCE, environment: SAME_TIME })).trim();
+  };
+  return async ({ sql, recipe: more = '' }) => {
+    if (sql !== undefined) migrations.push(sql);
+    const [commit = ''] = await Promise.all(site.hosts.flatMap((host) => (host.isOn() ? commitOn(host, more) : [])));
+    return commit;
+  };
+}
+
 /**
  * Starts PostgreSQL as a machine of its own on the region's network, and binds the orders program to it on the first
  * host. Each row names the machine that wrote it. `region` has the lines of the binding's `[region]`.
@@ -64,21 +80,10 @@ export async function bindOrders(scope: Scope, site: RegionFixture, region: stri
   const place = { namespace: await socket.connect(), address: socket.address };
   const server = await startPostgres({ place, settings: { track_commit_timestamp: 'on' } });
   scope.after(() => server.stop());
-  const [files, migrations] = [await ordersFiles(), [WITH_MACHINE]];
-  const commitOn = async (host: Host, more: string): Promise<string> => {
-    const all = { ...files, 'migrations.json': migrationsFile(...migrations), '../recipe.toml': recipe(more) };
-    await host.sh(`git init -qb main ${SOURCE}; mkdir -p ${SOURCE}/app`);
-    for (const [name, text] of Object.entries(all)) await writeFile(host.path(`${SOURCE}/app/${name}`), text);
-    return (await host.sh(`${COMMIT}; git rev-parse HEAD`, { directory: SOURCE, environment: SAME_TIME })).trim();
-  };
   const orders: RegionOrders = {
     sql: (text, database = 'orders') =>
       inSession(server.superuserUrl.replace(/\w+$/, database), (session) => session.query(text)),
-    async commit({ sql, recipe: more = '' }) {
-      if (sql !== undefined) migrations.push(sql);
-      const [commit = ''] = await Promise.all(site.hosts.flatMap((host) => (host.isOn() ? commitOn(host, more) : [])));
-      return commit;
-    },
+    commit: await ordersRepository(site),
   };
   const first = site.host('web1');
   await writeFile(first.path(ORDERS_BINDING), binding(await orders.commit({}), region));

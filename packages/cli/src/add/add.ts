@@ -3,7 +3,7 @@ import { RECIPE, serverVariables, withReleaseCommand } from '@idunn/init';
 import { shellQuoted } from '@idunn/install/shell';
 import { sudoCaller } from '@idunn/install/system';
 import { messageOf, type NamedServer, SERVERS } from '@idunn/kernel';
-import { type Context, openContext, refuse } from '../context.ts';
+import { type Context, openContext, refuse, stayOnMember } from '../context.ts';
 import { up } from '../deploy/up.ts';
 import type { UpOptions } from '../deploy/up-options.ts';
 import { groupsOfDaemon } from '../doctor/programs.ts';
@@ -87,6 +87,7 @@ async function add(context: Context, app: string, named: NamedServer, options: A
 
   // With --json, the output is one document, and the progress goes to standard error.
   const output = json ? { ...environment, out: environment.err } : environment;
+  stayOnMember(environment, output);
   // The server's port must not reach `up`, which would take it for the port of a Compose project.
   const { port: _, ...forUp } = options;
   let exit = moved ? await takeDown(output, target, options) : EXIT.done;

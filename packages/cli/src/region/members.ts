@@ -63,8 +63,10 @@ export async function confirmEnd(
   return ended.ok ? facts : ended;
 }
 
-const lossText = ({ storesInServer }: RegionAnswer['services'][number]): string =>
-  storesInServer === 'all' ? '' : `; what it wrote ${storesInServer ? 'to the other stores ' : ''}after that is lost`;
+const lossText = ({ storesInServer, storeIn }: RegionAnswer['services'][number]): string => {
+  const kept = storeIn === undefined ? storesInServer : undefined;
+  return kept === 'all' ? '' : `; what it wrote ${kept ? 'to the other stores ' : ''}after that is lost`;
+};
 
 function copyFacts(service: RegionAnswer['services'][number], machine: string): string {
   if (service.copiedAgoMs === null) return `${machine} has named no copy of it`;

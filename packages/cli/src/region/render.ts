@@ -113,9 +113,10 @@ const COPIES = { fetching: 'fetching to', warm: 'warm copy on', ready: 'ready on
 
 /** Says how old the service's copy is. Returns `null` if its home has reported no copy. */
 export function copiedText(service: RegionServiceAnswer): string | null {
-  if (service.storesInServer === 'all') return 'its data stays in its database server';
+  const { storesInServer, storeIn } = service;
+  if (storesInServer === 'all') return storeIn ? `its data is in ${storeIn}` : 'its data stays in its database server';
   const age = copyAgeText(service);
-  return age !== null && service.storesInServer === 'some' ? `${age}, except what is in its database server` : age;
+  return age !== null && storesInServer ? `${age}, except what is in ${storeIn ?? 'its database server'}` : age;
 }
 
 function copyAgeText({ copiedAgoMs, copiedByKind: ages }: RegionServiceAnswer): string | null {

@@ -116,14 +116,11 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     region: 'Take [region] out of the binding: the cluster replaces lost pods.',
   },
   region: {
-    server:
-      'Its data stays on one machine, and so must its app: take [region] out of the binding. ' +
-      'Or back the app up, and restore it into a PostgreSQL server that every machine reaches.',
     firewall: 'Open the port on every machine of the region yourself.',
     rollout: NO_REGION,
     replicas: NO_REGION,
     'shared-writers': `${ONE_WRITER} Or take [region] out.`,
-    mysql: NO_REGION,
+    mysql: 'Use a server from idunn add mysql, which moves with the service. Or take [region] out of the binding.',
     previews: NO_REGION,
     signer: 'Take [signer] out of the binding.',
     roots: NO_ROOTS,

@@ -41,7 +41,7 @@ export function compileBound(inputs: BoundInputs, speaks: Parameters<typeof comp
     drainMs: binding.rollout.drain_ms,
     retainReleases: binding.retention.releases,
     signer: hostFacts.signer.value,
-    ...compileRegion(binding),
+    ...compileRegion(fleet, binding),
   };
 }
 

@@ -5,6 +5,7 @@ import { faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { Plan } from '../model/plan.ts';
+import { serverStoreOf } from '../traits.ts';
 
 /** Reports what prevents a binding from joining a region. These checks do not need the source (F1). */
 export function checkRegion(fleet: Fleet, { binding, document }: BindingDocument): readonly ConfigFault[] {
@@ -25,14 +26,44 @@ export function checkRegion(fleet: Fleet, { binding, document }: BindingDocument
     const message = 'region: [roots] names directories of this machine, and the service could move away from them';
     return cellFaults(refusedCell('roots', ['region']), document, ['roots'], 'service-immovable', message);
   }
+  const [server] = serversUsed(fleet, binding);
+  if (server !== undefined && binding.region.failover_without_confirmation === true) {
+    const message = `region.failover_without_confirmation: nothing would stop ${server} on a silent machine, so take it out`;
+    return [faultAt(document, ['region', 'failover_without_confirmation'], 'invalid-value', message)];
+  }
+  const local = serversUsed(fleet, binding).find((name) => fleet.bindings.get(name)?.binding.region === undefined);
+  if (local !== undefined) {
+    const message = `region: ${local} is not in the region, and ${binding.target} could move away from it`;
+    const remedy = `Add [region] to the binding of ${local} too, and run idunn up ${local}.`;
+    return [{ ...faultAt(document, ['region'], 'service-immovable', message), remedy }];
+  }
   if (fleet.region !== undefined) return [];
   return [faultAt(document, ['region'], 'region-not-joined', 'region: this machine is in no region')];
 }
 
+/** The servers of the fleet to which a service links, or logs in. */
+function serversUsed({ bindings }: Fleet, { target, link = {}, secret }: Binding): readonly string[] {
+  const named = [
+    ...Object.values(link).map(({ service }) => service),
+    ...Object.values(secret).flatMap(({ server }) => server ?? []),
+  ];
+  const isServer = (name: string): boolean => bindings.get(name)?.binding.source.server !== undefined;
+  return [...new Set(named)].filter((name) => name !== target && isServer(name)).sort();
+}
+
 /** Omitted without `[region]`, so the digest of such a plan is unaffected. */
-export function compileRegion({ region }: Binding): Pick<Plan, 'region'> {
+export function compileRegion(fleet: Fleet, binding: Binding): Pick<Plan, 'region'> {
+  const { region, source, secret, state } = binding;
   if (region === undefined) return {};
   const filesEveryMs = region.files === 'continuous' ? null : region.files;
   const failover = region.failover_without_confirmation === true && ({ failsOverOnSilence: true } as const);
-  return { region: { warmCopies: region.warm_copies, group: region.group ?? null, filesEveryMs, ...failover } };
+  const [beside, storeIn] = [serversUsed(fleet, binding), secret[serverStoreOf(state)?.secret ?? '']?.server];
+  const servers = {
+    ...(beside.length > 0 && { beside }),
+    ...(storeIn !== undefined && { storeIn }),
+    ...(source.server !== undefined && ({ isServer: true } as const)),
+  };
+  return {
+    region: { warmCopies: region.warm_copies, group: region.group ?? null, filesEveryMs, ...failover, ...servers },
+  };
 }

@@ -64,16 +64,15 @@ export function checkServerStore(
   }
 
   // A cluster refuses the field by itself.
-  const cell = refusedCell(kind, placesOfBinding(binding));
-  const placeText = cell?.place === 'region' ? 'in a region' : 'with replicas';
+  const isAdded = binding.secret[state[kind].secret]?.server !== undefined;
+  // An added server moves with the service, so a region needs no fence in it.
+  const cell = refusedCell(
+    kind,
+    placesOfBinding(binding).filter((place) => place !== 'region' || !isAdded),
+  );
+  const placeText = cell?.place === 'region' ? 'on a server outside its region' : 'with replicas';
   const unsupportedText = `${storeLabel} ${placeText}: not yet supported`;
   faults.push(...cellFaults(cell, document, ['state', kind], 'feature-not-yet-supported', unsupportedText));
-  const ownServer = binding.secret[state[kind].secret]?.server;
-  if (ownServer !== undefined) {
-    const message = `${ownServer} is a server that Idunn runs on this machine, and the service could move away from it`;
-    const refused = refusedCell('server', binding.region === undefined ? [] : ['region']);
-    faults.push(...cellFaults(refused, document, ['region'], 'service-immovable', message));
-  }
 
   if ((state.id ?? binding.target).length > STATE_ID_LIMIT) {
     const message = `state.id names the database, and has at most ${STATE_ID_LIMIT} characters: set a shorter one`;

@@ -5,6 +5,7 @@ import type { ReleaseMover } from '@idunn/release';
 import type { AssembleBackup } from '../backups/port.ts';
 import type { RegionContainers } from '../projects/region.ts';
 import type { TrafficDrivers } from '../routes/open-routes.ts';
+import type { HostServerSnapshots } from './server-snapshots.ts';
 import { releaseStrayRouter } from './stray-router.ts';
 import { createTraffic, type RegionTraffic, type TrafficOptions } from './traffic.ts';
 
@@ -17,12 +18,13 @@ export interface HostRegion {
   readonly mover: () => Promise<ReleaseMover>;
   readonly fetchImage: (plan: AnyPlan, release: Digest) => Promise<Outcome<unknown>>;
   readonly containers: RegionContainers;
+  readonly serverSnapshots: HostServerSnapshots;
   readonly assembleBackup: AssembleBackup;
 }
 
 export const createRegionHost = (
   { router, routes, acme }: TrafficDrivers,
-  files: Pick<HostRegion, 'mover' | 'fetchImage' | 'containers' | 'assembleBackup'>,
+  files: Pick<HostRegion, 'mover' | 'fetchImage' | 'containers' | 'serverSnapshots' | 'assembleBackup'>,
 ): HostRegion => ({
   ...files,
   openTraffic: (options) => createTraffic({ ...options, router: router.driver, front: routes.region }),

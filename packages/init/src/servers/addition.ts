@@ -66,13 +66,13 @@ export function chooseServer(order: AdditionOrder): Answer<ChosenServer> {
   const { app, kind, version, bindings, replace, running, port } = order;
   const binding = bindings.get(app);
   if (binding === undefined) return declined('target-unknown', `no binding has ${app}`, 'Run idunn init first.');
-  if (
-    at(binding, 'region') !== undefined ||
-    at(binding, 'source', 'server') ||
-    at(binding, 'workload', 'driver') === 'static-release'
-  ) {
-    const reason = `a server goes only beside an app outside a region, and ${app} is none`;
+  if (at(binding, 'source', 'server') || at(binding, 'workload', 'driver') === 'static-release') {
+    const reason = `a server goes only beside an app, and ${app} is none`;
     return declined('feature-not-yet-supported', reason, 'Name the app with --to, or use a hosted server.');
+  }
+  if (at(binding, 'region', 'failover_without_confirmation') === true) {
+    const reason = `${app} fails over without confirmation, and nothing would stop its server on a silent machine`;
+    return declined('feature-not-yet-supported', reason, 'Take failover_without_confirmation out of its binding.');
   }
 
   const serverOf = (target: string) => parseServer(String(at(bindings.get(target), 'source', 'server')));

@@ -31,6 +31,8 @@ export interface WantedServer extends NamedServer {
   readonly clients?: readonly string[];
   /** The app's machine, if that has an agent. */
   readonly node?: string | undefined;
+  /** The app is in a region, so its server must be too. */
+  readonly inRegion?: boolean;
   readonly stateRoot: string;
   /** A free port of the machine's loopback, for its route. */
   readonly port: number;
@@ -82,6 +84,7 @@ export function serverBinding(wanted: WantedServer): WrittenServer {
     user === undefined ? null : `[workload]\nuser = ${quoted(user)}`,
     '[endpoint]',
     `[route]\nprotocol = "tcp"\nlisten = { host = "127.0.0.1", port = ${wanted.port} }`,
+    wanted.inRegion === true ? '[region]' : null,
   ]);
   const linked = { [`link.${keyOf(link)}`]: { service: target, port } };
   if (store === null) return { target, text, variable: 'REDIS_URL', store, tables: linked };

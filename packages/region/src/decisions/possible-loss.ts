@@ -21,3 +21,10 @@ export function possibleLossOf({ pinned, source }: Claim, sending: Sending | nul
   if (sending?.whole === false) return everything('its first copy is not complete yet');
   return { kind: 'unknown', since: null, reason: 'its machine has not reported a copy' };
 }
+
+/** What a service would lose together with its servers: the largest of their losses. */
+export function worstLoss(losses: readonly (FailoverLoss | undefined)[]): FailoverLoss | undefined {
+  const known = losses.filter((loss) => loss !== undefined);
+  const [oldest] = known.toSorted((a, b) => (a.since ?? '').localeCompare(b.since ?? ''));
+  return known.find(({ kind }) => kind === 'everything') ?? oldest;
+}

@@ -1,14 +1,14 @@
 // Builds the operator's view of a region's machines and services from their beats and claims.
 
-import type { Sending } from '../model/beat.ts';
+import type { Beat, Hosted, Sending } from '../model/beat.ts';
 import type { Claim } from '../model/claim.ts';
 import type { RegionMachineView, RegionServiceView } from '../model/view.ts';
 import type { SeenMember } from '../ports/roster.ts';
 import { choose, whyNowhere } from './choose.ts';
 import { wishFor } from './planned-moves.ts';
-import { possibleLossOf } from './possible-loss.ts';
+import { possibleLossOf, worstLoss } from './possible-loss.ts';
 import { FRESH_BEAT_MS, freeBytes, isAlive } from './room.ts';
-import { isHeld, leaderOf, matesOf, setOf, whyHeld } from './sets.ts';
+import { isHeld, leaderOf, matesOf, serversOf, setOf, whyHeld } from './sets.ts';
 import { endOf, type KnownEnd } from './silence.ts';
 
 export interface ViewFacts {
@@ -56,12 +56,15 @@ export function machineView(peer: SeenMember, facts: ViewFacts): RegionMachineVi
   };
 }
 
+const hostedIn = (beat: Beat | null | undefined, { service, stamp }: Claim): Hosted | undefined =>
+  beat?.services.find((one) => one.service === service && one.stamp === stamp);
+
 export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
   const { service, stamp, source } = claim;
   const peerOf = (name?: string): SeenMember | undefined => facts.peers.find(({ member }) => member.name === name);
   const home = peerOf(claim.home?.member);
   const beat = home?.beat?.run === claim.home?.run ? home?.beat : undefined;
-  const hosted = beat?.services.find((one) => one.service === service && one.stamp === stamp);
+  const hosted = hostedIn(beat, claim);
   const sending = hosted?.sending ?? null;
   const state =
     home !== undefined && isAlive(home) && hosted !== undefined ? hosted.state : homelessState(claim, facts);
@@ -77,7 +80,8 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
   const agoMs = (atMs: number): number => Math.max(0, Math.round((beat?.atMs ?? 0) - atMs + (home?.silentMs ?? 0)));
   const untilMs = sending?.untilMs ?? null;
   const storesInServer = storesInServerOf(claim, sending);
-  const possibleLoss = possibleLossOf(claim, sending);
+  const data = [claim, ...serversOf(claim, facts.claims)];
+  const possibleLoss = worstLoss(data.map((one) => possibleLossOf(one, hostedIn(beat, one)?.sending ?? null)));
   return {
     service,
     stamp,

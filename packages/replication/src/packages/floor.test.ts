@@ -8,3 +8,10 @@ test('a service with a database server needs a region in which no member is olde
   const fits = [1, 2, 3].map((floor) => checkPlanFitsFloor(plan, floor).ok);
   assert.deepEqual([...fits, checkPlanFitsFloor({ ...plan, state: null }, 2).ok], [false, false, true, true]);
 });
+
+test('an added server and its app need format 4', () => {
+  for (const region of [{ isServer: true }, { beside: ['shop-redis'] }]) {
+    const plan = { target: 'shop', launch: {}, state: null, region } as unknown as Plan;
+    assert.deepEqual([checkPlanFitsFloor(plan, 3).ok, checkPlanFitsFloor(plan, 4).ok], [false, true]);
+  }
+});

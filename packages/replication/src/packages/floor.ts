@@ -12,7 +12,7 @@ export function checkPlanFitsFloor(plan: AnyPlan, floor: number | undefined): Ou
   const newerFeatures = [
     ...(floor === 1 && !isStaticPlan(plan) ? partsOfFormat2(plan) : []),
     ...(floor !== undefined && floor < FORMAT_3 ? partsOfFormat3(plan) : []),
-    ...(floor !== undefined && floor < FORMAT_4 && carriesImages(plan) ? ['Docker Compose'] : []),
+    ...(floor !== undefined && floor < FORMAT_4 ? partsOfFormat4(plan) : []),
   ];
   if (newerFeatures.length === 0) return ok(null);
   const featureList = newerFeatures.join(', ');
@@ -25,6 +25,11 @@ export function checkSleepFitsFloor(binding: Binding, floor = FORMAT_4): Outcome
   if (floor >= FORMAT_4 || binding.route?.sleep_after === undefined || isStaticBinding(binding)) return ok(null);
   const reason = `${binding.target} uses route.sleep_after, and its region still allows an older Idunn without that.`;
   return refused(refusal('versions-differ', reason, { remedy: 'Run idunn region upgrade, and deploy again.' }));
+}
+
+function partsOfFormat4(plan: AnyPlan): readonly string[] {
+  if (carriesImages(plan)) return ['Docker Compose'];
+  return plan.region?.isServer === true || plan.region?.beside !== undefined ? ['an added server'] : [];
 }
 
 function partsOfFormat3(plan: AnyPlan): readonly string[] {

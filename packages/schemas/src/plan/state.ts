@@ -102,4 +102,6 @@ export const region = z.object({
   beside: z.exactOptional(z.array(z.string())),
   /** The one of those services that is the server of its store. */
   storeIn: z.exactOptional(z.string()),
+  /** It is a server that Idunn runs. Its files are copied block by block, as they were at one instant. */
+  isServer: z.exactOptional(z.literal(true)),
 });

@@ -62,6 +62,9 @@ const serverLease = (files: SqliteLease, access: MysqlAccess): ServerLease => ({
   adopt: (state, epoch) =>
     access.inTurn(state, async (db) => {
       const rows = await files.adopt(state, epoch);
+      // In a region, a database that did not arrive must not be replaced by an empty one (I15).
+      if (state.mysql?.inRegion === true && (await readRow(db))?.database !== 'present')
+        return storeMissing(db, `the ${describeDatabase(db)} is not in the data that arrived`);
       const row = rows.ok ? await ensureRow(db) : rows;
       const accepted = row.ok ? await setRow(db, { claim: null }).then(() => acceptDatabase(db)) : row;
       return accepted.ok ? rows : accepted;
@@ -133,10 +136,11 @@ async function prepare(db: MysqlDatabase, files: LeasePort): Promise<Outcome<Lea
       ? await acceptDatabase(db).then((accepted) => (accepted.ok ? ok(null) : accepted))
       : await describeLoss(db);
   if (!lack.ok) return lack;
-  return lack.value === null
-    ? rows
-    : refused(refusal('store-missing', `The store ${db.storeId} is gone: ${lack.value}.`));
+  return lack.value === null ? rows : storeMissing(db, lack.value);
 }
+
+const storeMissing = ({ storeId }: MysqlDatabase, lack: string): Outcome<never> =>
+  refused(refusal('store-missing', `The store ${storeId} is gone: ${lack}.`));
 
 /**
  * Moves the lease. The server finishes a statement even after its program is gone, so the old sessions end before the

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import { isLoopback } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { isInAddedServer } from '../server/marker.ts';
 import type { StateDatabase } from './access.ts';
 import { identifier, inSession, SqlError } from './connection.ts';
 import { lockOut } from './fence.ts';
@@ -46,7 +47,7 @@ export async function checkServer(db: StateDatabase): Promise<Outcome<'fit'>> {
   const { version, role, database, lacks } = facts;
   const secret = `the secret ${db.store.secret.name}`;
   const rename = 'set another id in [state] of the binding, which names the new database';
-  if (db.store.inRegion && (await isOwnMachine(db))) {
+  if (db.store.inRegion && !isInAddedServer(db.store) && (await isOwnMachine(db))) {
     const remedy =
       `Put an address that every machine of the region reaches into ${secret}. ` +
       'Or take [region] out of the binding, so that the service stays with its server.';

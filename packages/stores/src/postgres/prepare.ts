@@ -1,6 +1,13 @@
 import { type LeasePort, type LeaseRows, stampOfEpoch } from '@idunn/authority';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
-import { type DatabaseMarker, isEarlierCopy, lackOf, readMarker, writeMarker } from '../server/marker.ts';
+import {
+  type DatabaseMarker,
+  isEarlierCopy,
+  isInAddedServer,
+  lackOf,
+  readMarker,
+  writeMarker,
+} from '../server/marker.ts';
 import type { StateDatabase } from './access.ts';
 import { disown } from './fence.ts';
 import { tryLogin } from './fitness.ts';
@@ -108,7 +115,8 @@ export async function adopt(
 
   const row = await readRow(db);
   // Only the old marker shows that the server has gone back in time, so it stays until an operator decides (I15).
-  const known = hasMovedOn(before.value, row) ? null : before.value;
+  // An added server goes back with each failover, and the region reports that loss (R8).
+  const known = isInAddedServer(db.store) || hasMovedOn(before.value, row) ? null : before.value;
   const rewound = known && row && isEarlierCopy(known, row) ? lackOf(db.state, describe(db), known, row) : null;
   if (rewound !== null) return storeMissing(db, rewound);
 

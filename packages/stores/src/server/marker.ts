@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { OwnerClaim } from '@idunn/authority';
-import { type StateContract, serverStoreOf } from '@idunn/config';
+import { type PostgresStore, type StateContract, serverStoreOf } from '@idunn/config';
 import {
   messageOf,
   type Outcome,
@@ -44,6 +44,10 @@ function storeOf(state: StateContract) {
   if (store === undefined) throw new TypeError(`the state ${state.stateId} has no server`);
   return store;
 }
+
+/** Whether the store lies in a server that Idunn runs. In a region, that server moves with the service. */
+export const isInAddedServer = ({ secret }: Pick<PostgresStore, 'secret'>): boolean =>
+  'within' in secret && secret.within !== undefined;
 
 const fileOf = (state: StateContract): string => join(state.root, `${OWN_FILES}${storeOf(state).kind}.json`);
 

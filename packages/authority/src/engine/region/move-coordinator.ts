@@ -143,7 +143,8 @@ export class MoveCoordinator implements MovesApi {
 
     // Start the lease driver's thread and the attendant now, so that they do not add to the downtime of the move.
     const { lease, channel, route } = machineFor(ports, target);
-    const owner = plan?.state && (await lease.readClaim(plan.state));
+    // A server that moves with the service is not asked, because it may have ended with the old home.
+    const owner = plan?.state && plan.region?.storeIn === undefined ? await lease.readClaim(plan.state) : null;
     if (plan?.state && owner?.kind === 'unknown' && traitsOf(plan.state).hasServer) {
       return refused(whyUnread(plan.state, owner.because));
     }

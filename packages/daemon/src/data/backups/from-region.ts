@@ -39,6 +39,12 @@ export async function backUpMoment(
     const remedy = `Restore it from a backup: idunn restore ${service} --from FILE`;
     return refused(refusal('copy-missing', `No state of ${service} is copied to the region’s bucket.`, { remedy }));
   }
+  const { storeIn, isServer } = plan.region;
+  if (storeIn !== undefined || isServer === true) {
+    const reason = `The bucket’s copy of ${storeIn ?? service} is for a failover, and gives no backup of a moment.`;
+    const remedy = `Restore a backup: idunn backup ${storeIn === undefined ? 'APP' : service} --list`;
+    return refused(refusal('copy-missing', reason, { remedy }));
+  }
   if (traitsOf(plan.state).hasServer) {
     const remedy = `Use the server’s own recovery, or a backup: idunn backup ${service} --list`;
     return refused(refusal('copy-missing', `The region’s bucket has no copy of ${service}’s database.`, { remedy }));

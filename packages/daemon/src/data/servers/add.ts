@@ -154,7 +154,8 @@ async function planServer({ context, drivers, parts }: Deps, request: ServerRequ
   const [stateRoot, appRoot] = [machine.value.rootOf(target), machine.value.rootOf(app)];
   const users = text === null && isRoot ? [uniqueUser(directory, target)] : [];
   const port = await machine.value.freePort(firstPortOf(request));
-  const usual = { ...chosen.value, kind, app, node, stateRoot, port, user: users[0] };
+  const inRegion = bound.binding.region !== undefined;
+  const usual = { ...chosen.value, kind, app, node, inRegion, stateRoot, port, user: users[0] };
   const files = addition(order, { ...usual, version, port: order.port ?? port }, appRoot);
   if (!files.ok) return declined(files.refusal);
   const { server, binding, variables, notes, recipe: edited, isNewDatabase } = files.value;
@@ -201,8 +202,10 @@ async function prepare(deps: Deps, { by, operator }: ServerRequest, plan: Plan):
   if (text === before) return ok('unchanged');
   if (before !== undefined)
     return makeStateDirectories(directories).then(() => rewrite(deps, by, target, before, text));
-  // `idunn add` creates the user itself, because it also records that for `idunn setup --remove`.
-  const [users, binding] = [operator ? [] : plan.users, { path: fileOf(deps, `${target}.toml`), text }];
+  // `idunn add` creates the user itself, because it also records that for `idunn setup --remove`. In a region, that
+  // command may run on another member.
+  const users = operator && plan.bound.binding.region === undefined ? [] : plan.users;
+  const binding = { path: fileOf(deps, `${target}.toml`), text };
   const grant = { target, binding, users, directories, replaces: false };
   return grantBinding(deps.context, grant, { digest: digestBytes(text) }, by);
 }

@@ -76,11 +76,6 @@ async function entrantsWith(deps: DomainDeps, service: string): Promise<Outcome<
     }
     const bound = await readBound(deps, target);
     if (!bound.ok) return bound;
-    if (bound.value.binding.source.server !== undefined) {
-      const reason = `A region cannot copy the data of ${target}, so ${service} cannot enter it.`;
-      const remedy = 'Move it to a machine from idunn machine add. Against a lost machine, run idunn offsite init.';
-      return refused(refusal('service-immovable', reason, { remedy }));
-    }
     const ref = plan === undefined || plan.region !== undefined ? null : pinnedRef(plan);
     if (ref !== null && atWork !== undefined) {
       return refused(refusal('deployment-under-way', `${atWork} of ${target} is still running; nothing was changed.`));

@@ -49,6 +49,8 @@ export function withRegion({ binding, document }: BindingDocument): { text: stri
   // Copy files continuously. With the default interval, the database could name uploads that a failover has lost.
   let text = region === undefined ? withSetting(document.text, 'region', 'files', '"continuous"') : document.text;
   const notes = region === undefined ? [`Added [region] to ${document.file}.`] : [];
+  if (source.server !== undefined && region === undefined)
+    return { text: `${document.text.trimEnd()}\n\n[region]\n`, notes };
   if (source.origin.startsWith('/') && source.push !== true && source.selection === 'ref-head') {
     text = withSetting(text, 'source', 'push', 'true');
     notes.push(

@@ -48,6 +48,8 @@ export class FirstHomes {
     const binding = fleet.last.fleet.bindings.get(service)?.binding;
     if (binding?.region === undefined || this.#region.home.standing(service).kind !== 'unclaimed') return false;
     const { source, state } = binding;
+    // A server stays where its app is about to be deployed.
+    if (source.server !== undefined) return false;
     // Another machine could not deploy again from a repository that only this one has.
     if (isFromGit(source) && (source.origin === PUSHED_ORIGIN || source.origin.startsWith('/'))) return false;
     return (state === undefined || (await isEmpty(state.root))) && (await builtLast(store, service)) === null;

@@ -16,7 +16,7 @@ export async function storesOf(packages: RegionPackages, service: string): Promi
   const { keepsFileOwners, hasPlainCopy } = traitsOf(state);
   return ok({
     ...(process.geteuid?.() === 0 && plan.launch && !keepsFileOwners && { owner: ownerOfCopy(plan) }),
-    isExact: hasPlainCopy,
+    isExact: hasPlainCopy || region.isServer === true,
     root: state?.root ?? null,
     stores: state?.stores ?? [],
     filesEvery: region.filesEveryMs ?? 'continuous',
@@ -32,9 +32,10 @@ function ownerOfCopy({ launch: { identity }, state }: Plan): NonNullable<Service
   return { uid: identity.users[0].uid, gid: (state?.group ?? identity.group).gid };
 }
 
-export const snapshotsOf = ({ containers }: HostRegion, packages: RegionPackages): Snapshots => ({
+export const snapshotsOf = ({ containers, serverSnapshots }: HostRegion, packages: RegionPackages): Snapshots => ({
   async read(request, signal, use) {
-    const state = (await packages.storesOf(request.service))?.state;
+    const { state, region } = (await packages.storesOf(request.service)) ?? {};
+    if (region?.isServer === true) return serverSnapshots.read(request, signal, use);
     return state ? containers.readSnapshot({ ...request, state }, signal, use) : noPackage(request.service);
   },
 });

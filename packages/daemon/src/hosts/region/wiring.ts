@@ -122,6 +122,11 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
     const recorded = await answered(() => engine.moves.delivered(service, request.stamp, kept));
     return recorded.ok ? installed : recorded;
   };
+  const halt: typeof copies.halt = async (service) => {
+    const halted = await copies.halt(service);
+    if (halted.ok) await host.region.serverSnapshots.drop(service);
+    return halted;
+  };
   const { store } = context;
   const machine = thisMachine(deps, claims, () => region.floor());
   const region: Region = createRegion(
@@ -131,7 +136,7 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
       ids,
       store,
       bucket: own.bucket,
-      copies: { ...copies, install },
+      copies: { ...copies, install, halt },
       services,
       packages,
       traffic,
@@ -219,6 +224,7 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
       return files;
     },
     async start() {
+      await host.region.serverSnapshots.thaw();
       await listenForRole(gate, memberSocket(runtime), timers);
       await traffic.join();
       await packages.start();

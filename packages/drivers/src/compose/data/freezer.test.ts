@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { removeTree } from '@idunn/kernel/ownership';
+import { readStat } from '@idunn/system/linux/proc';
 import { whileFrozen } from './freeze.ts';
 import { controlsIn, writableInodesIn } from './freezer.ts';
 
@@ -49,4 +52,28 @@ test('the deadline thaws while the work still blocks its process (C3)', async (t
     while (state() !== 'THAWED');
   });
   assert.equal(isWhole, false);
+});
+
+test('a program stands still with its descendants, and one that has lost its parent goes on too (C3)', async (t) => {
+  const parent = spawn('sh', ['-c', 'sleep 600 & echo $!; wait'], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const child = Number(String(await once(parent.stdout, 'data')));
+  t.after(() => void process.kill(child, 'SIGKILL'));
+  const isStopped = (pid = 0): boolean => {
+    const stat = readStat(pid);
+    return stat.kind === 'seen' && stat.value.state === 'T';
+  };
+  const program = {
+    id: 'db',
+    service: 'db',
+    pid: parent.pid ?? assert.fail(),
+    control: null,
+    isProgram: true,
+  } as const;
+  const { result } = await whileFrozen({ socket: '', containers: [program], limitMs: 600_000 }, async () => {
+    const states = [isStopped(parent.pid), isStopped(child)];
+    parent.kill('SIGKILL');
+    await once(parent, 'exit');
+    return states;
+  });
+  assert.deepEqual([result, isStopped(child)], [[true, true], false]);
 });

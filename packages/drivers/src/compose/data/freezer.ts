@@ -2,6 +2,7 @@
 // time, and leaves each "unhealthy" until its next health check.
 import { constants, existsSync, lstatSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { hasTreeStopped, setTreeFrozen, treeOf } from './process-tree.ts';
 
 const CGROUPS = '/sys/fs/cgroup';
 const [V1_SWITCH, V2_SWITCH] = ['freezer.state', 'cgroup.freeze'];
@@ -12,6 +13,8 @@ export interface Freezable {
   readonly pid: number;
   /** The file that freezes the container's control group; `null` if this process cannot see one. */
   readonly control: string | null;
+  /** It is no container, but the program of an added server. */
+  readonly isProgram?: true;
 }
 
 /**
@@ -35,7 +38,9 @@ export const controlOf = (pid: number, id: string): string | null =>
 /**
  * Freezes or thaws a container. Returns false if that may have failed. A container that has ended counts as a success.
  */
-export async function setFrozen(socket: string, { id, control }: Freezable, isFrozen: boolean): Promise<boolean> {
+export async function setFrozen(socket: string, one: Freezable, isFrozen: boolean): Promise<boolean> {
+  const { id, control } = one;
+  if (one.isProgram) return setTreeFrozen(one.pid, isFrozen);
   if (control === null) {
     const { call, textOf } = await import('../../runtime/containers/http.ts');
     const path = `/containers/${id}/${isFrozen ? 'pause' : 'unpause'}`;
@@ -51,7 +56,8 @@ export async function setFrozen(socket: string, { id, control }: Freezable, isFr
 }
 
 /** Whether a container's freeze is complete. A process in the middle of a system call may take a moment to stop. */
-export function hasStopped({ control }: Freezable): boolean {
+export function hasStopped({ control, pid, isProgram }: Freezable): boolean {
+  if (isProgram) return hasTreeStopped(pid);
   if (control === null || !existsSync(control)) return true;
   if (control.endsWith(V1_SWITCH)) return readOrEmpty(control).trim() === 'FROZEN';
   return readOrEmpty(join(dirname(control), 'cgroup.events')).includes('frozen 1');
@@ -61,7 +67,8 @@ export const thawAll = async (socket: string, containers: readonly Freezable[]):
   (await Promise.all(containers.map((one) => setFrozen(socket, one, false)))).every(Boolean);
 
 /** Every process of a container, or only its first if its control group cannot be seen. */
-export function processesOf({ pid, control }: Freezable): readonly number[] {
+export function processesOf({ pid, control, isProgram }: Freezable): readonly number[] {
+  if (isProgram) return treeOf(pid);
   if (control === null) return [pid];
   try {
     const files = readdirSync(dirname(control), { recursive: true, encoding: 'utf8' });

@@ -7,7 +7,7 @@ import { failuresOf, isUp, known, type ServiceEvidence } from './evidence.ts';
 import { mayLeave, mayRelease, nameNext } from './next.ts';
 import { decidePinned, withSchemas } from './pinned.ts';
 import { asleepHere } from './sleep.ts';
-import { awaitedServers, isStranded, ledBy, serverToFlush } from './together.ts';
+import { awaitedServers, isStranded, ledBy, mayFlush, serverToFlush } from './together.ts';
 
 /**
  * Decides the next step of a service's home. The home keeps the bucket's copy, the mark beside its data and the claim
@@ -83,10 +83,14 @@ function reconcile(e: ServiceEvidence, claim: Claim, wanted: Claim['wanted']): S
   const isStored = stored !== null && stored.sealed.plan === sealed?.plan && stored.sealed.release === sealed.release;
   if (sealed !== null && !isStored && !e.resting.includes('store-package')) return { kind: 'store-package', sealed };
 
-  const isNew = isStored && (stored.release !== claim.release || (claim.source === null && !claim.settled));
-  const server = isNew && e.memory.flushedFor !== stored.release ? serverToFlush(e, stored.needs) : null;
-  if (isNew && server !== null && !e.resting.includes('flush-server'))
+  const isFirst = claim.source === null && !claim.settled;
+  const isUnflushed =
+    isStored && (isFirst || stored.release !== claim.release) && e.memory.flushedFor !== stored.release;
+  const server = isUnflushed ? serverToFlush(e, stored.needs) : null;
+  if (isUnflushed && server !== null && mayFlush(e, server))
     return { kind: 'flush-server', release: stored.release, server };
+  // A first claim names the release already, so only `settled` shows that the flush is still due.
+  if (isFirst && server !== null) return IDLE;
 
   // A failover can start the admitted release only once the bucket has its package, and what it wrote to its server.
   const isCopied = isStored && server === null;

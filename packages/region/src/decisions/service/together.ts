@@ -101,6 +101,11 @@ export function prepare(e: ServiceEvidence, claim: Claim): ServiceAction {
 export const serverToFlush = (e: ServiceEvidence, { storeIn }: Needs): string | null =>
   e.claims.find(({ service, home }) => service === storeIn && isSameRun(home, e.me))?.service ?? null;
 
+/** A flush would only time out during the server's first copy. */
+export const mayFlush = (e: ServiceEvidence, server: string): boolean =>
+  !e.resting.includes('flush-server') &&
+  !matesIn(e).some((mate) => mate.claim.service === server && mate.e.sending?.whole === false);
+
 /**
  * Refuses a release that would tie its service to one on another member. It also refuses a migration while its server is
  * away, because only the server's home can flush it (R10).

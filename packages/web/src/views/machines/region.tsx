@@ -136,7 +136,8 @@ function Service({ one, region }: { readonly one: RegionServiceAnswer; readonly 
   const byKind = ages && `database ${durationText(ages.databasesAgoMs)}, files ${durationText(ages.filesAgoMs)}`;
   const hasCopy = copiedAgoMs !== null && one.storesInServer !== 'all';
   const age = hasCopy ? `${byKind ?? durationText(copiedAgoMs)} behind` : 'none';
-  const lag = one.storesInServer === undefined ? age : `${age}; its database server is not copied`;
+  const database = one.storeIn ? `its database is in ${one.storeIn}` : 'its database server is not copied';
+  const lag = one.storesInServer === undefined ? age : `${age}; ${database}`;
   const percent = typeof firstCopy?.percent === 'number' ? `${Math.floor(firstCopy.percent)} %` : 'under way';
   return (
     <tr>
