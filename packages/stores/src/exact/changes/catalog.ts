@@ -58,6 +58,9 @@ export interface CatalogRow {
   readonly listing: string | null;
 }
 
+/** A query whose rows have this type. Nothing checks that. */
+type QueryOf<Row> = string & { readonly row?: Row };
+
 export const parentOf = (path: RawPath): RawPath => path.slice(0, path.lastIndexOf('/'));
 
 export class BlockCatalog implements Disposable {
@@ -90,18 +93,16 @@ export class BlockCatalog implements Disposable {
     this.#prepared(sql).run(...values);
   }
 
-  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- only the query's text says what a row has
-  one<Row>(sql: string, ...values: SQLInputValue[]): Row | undefined {
+  one<Row>(sql: QueryOf<Row>, ...values: SQLInputValue[]): Row | undefined {
     return this.#prepared(sql).get(...values) as Row | undefined;
   }
 
-  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- only the query's text says what a row has
-  all<Row>(sql: string, ...values: SQLInputValue[]): readonly Row[] {
+  all<Row>(sql: QueryOf<Row>, ...values: SQLInputValue[]): readonly Row[] {
     return this.#prepared(sql).all(...values) as Row[];
   }
 
   /** For results of any size. The caller must not change the table meanwhile. */
-  each<Row>(sql: string, ...values: SQLInputValue[]): Iterable<Row> {
+  each<Row>(sql: QueryOf<Row>, ...values: SQLInputValue[]): Iterable<Row> {
     return this.#prepared(sql).iterate(...values) as Iterable<Row>;
   }
 
@@ -140,7 +141,12 @@ export class BlockCatalog implements Disposable {
     this.run(
       'INSERT INTO entries (path, parent, entry, kind, size, mtime) VALUES (?, ?, ?, ?, ?, ?) ON CONFLICT DO ' +
         'UPDATE SET entry = excluded.entry, kind = excluded.kind, size = excluded.size, mtime = excluded.mtime',
-      ...[path, path === '' ? null : parentOf(path), JSON.stringify(entry), entry.kind, entry.size, entry.mtimeMs],
+      path,
+      path === '' ? null : parentOf(path),
+      JSON.stringify(entry),
+      entry.kind,
+      entry.size,
+      entry.mtimeMs,
     );
     const blocks = Math.ceil(entry.size / BLOCK_BYTES);
     const [number, rest] = [Math.floor(blocks / SEGMENT_BLOCKS), blocks % SEGMENT_BLOCKS];

@@ -57,7 +57,7 @@ export function cut(catalog: BlockCatalog, orders: CutOrders, onWork: () => void
 
 /** Makes the catalog fit what the receiver has. A catalog that cannot be made to fit is emptied. */
 function resume(catalog: BlockCatalog, outbox: Outbox, orders: CutOrders): void {
-  const { series, stored, source } = orders;
+  const { series, stored, source = null } = orders;
   tidy(catalog, outbox, orders);
   const { last, series: own } = catalog.progress;
   const position = last?.series === series ? last.position : null;
@@ -65,7 +65,7 @@ function resume(catalog: BlockCatalog, outbox: Outbox, orders: CutOrders): void 
   if (own === series && (position === stored || isListUnsent)) return;
 
   const isReceived = catalog.one('SELECT 1 FROM touched') === undefined;
-  const hasSource = source != null && last?.series === source.series && last.position >= source.position;
+  const hasSource = source !== null && last?.series === source.series && last.position >= source.position;
   if (stored === null && hasSource && isReceived) {
     // Later packs may never have arrived, and must not be sent any more.
     const isLater = (pack: string): boolean =>
