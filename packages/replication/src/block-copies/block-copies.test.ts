@@ -6,11 +6,14 @@ import { type TestContext, test } from 'node:test';
 import { refusal, refused, systemTimers } from '@idunn/kernel';
 import { given, until } from '@idunn/kernel/testing';
 import type { BlobBucket, Claim } from '@idunn/region';
+import { treeIn } from '@idunn/stores/changes';
 import { type CopyingMachine, type MachineOptions, markOf, RELEASE } from '../copies/testing/machine.ts';
 import { finish, needs, region, take } from '../copies/testing/region.ts';
 import { cleanUp } from '../file-copies/clean-up.ts';
+import { BucketSeries } from './bucket-series.ts';
 import { fetchBlocksAt } from './moment.ts';
-import { hastenedRestMs, intervalMs } from './pace.ts';
+import { hastenedRestMs, intervalMs, retryMs } from './pace.ts';
+import { BlockReceiver } from './receiver.ts';
 import { regionKeys } from './testing/snapshots.ts';
 
 const DAY_MS = 86_400_000;
@@ -41,10 +44,21 @@ async function serving(t: TestContext, options: MachineOptions = {}, wrap?: (buc
 
 test('rounds take at most a twentieth of a core, and one costly round does not slow the next', () => {
   assert.deepEqual(
-    [[], [9_000], [9_000, 500], [9_000, 6_000]].map((costs) => intervalMs(costs)),
+    [[], [9_000], [9_000, 500], [9_000, 6_000]].map((costs) =>
+      intervalMs(costs.map((cpuMs) => ({ cpuMs, frozenMs: 0 }))),
+    ),
     [60_000, 60_000, 60_000, 120_000],
   );
   assert.deepEqual([hastenedRestMs(300, 0), hastenedRestMs(300, 600_000)], [2_000, 60_000]);
+});
+
+test('rounds freeze the service for at most a twentieth of the time, also those that fail', () => {
+  const onSlowDisk = { cpuMs: 1_000, frozenMs: 20_000 };
+  assert.equal(intervalMs([onSlowDisk, onSlowDisk]), 400_000);
+  assert.deepEqual(
+    [retryMs(1, 20_000), retryMs(2, 20_000), retryMs(2, 0), retryMs(9, 0)],
+    [1_000, 400_000, 2_000, 30_000],
+  );
 });
 
 test('quiet rounds upload nothing, and still make the copy current', needs, async (t) => {
@@ -111,6 +125,35 @@ test('a moment gets the last round before it, with the release that wrote it', n
   assert.deepEqual([readFileSync(join(fetched.path, 'table')), fetched.release], [table, RELEASE]);
   const tooEarly = await at(thenMs - DAY_MS);
   assert.equal(!tooEarly.ok && tooEarly.refusal.code, 'copy-missing');
+});
+
+test('a home whose newest list is unreadable writes a full one, and a restore passes the old', needs, async (t) => {
+  const { a, at, bucket, objects, work } = await serving(t);
+  appendFileSync(tableOf(a), 'a row');
+  await flush(a);
+  const file = join(work, 'damaged');
+  writeFileSync(file, randomBytes(3_000));
+  for (const { key } of await objects('data/shop/1/blocks/')) given(await bucket.upload(key, { file }));
+  await a.restart();
+  given(await a.copies.send('shop', 1, null));
+  await until('a list is stored', () => a.copies.sending('shop')?.positions['data'] === 3);
+  assert.ok(readFileSync(join(given(await at(Date.now())).path, 'table')).equals(readFileSync(tableOf(a))));
+  const tooEarly = await at(0);
+  assert.match(tooEarly.ok ? '' : tooEarly.refusal.reason, /a list is damaged/);
+});
+
+test('a receiver sees that a list has taken the number of a lost one', needs, async (t) => {
+  const { a, bucket, objects, work } = await serving(t);
+  const remote = new BucketSeries({ bucket, regionKeys }, { service: 'shop', id: 'data' }, 1);
+  const receiver = new BlockReceiver(systemTimers, { work: join(work, 'receiver') });
+  await receiver.reach(remote, 1, t.signal);
+  await a.restart();
+  given(await bucket.remove((await objects('data/')).map(({ key }) => key)));
+  writeFileSync(tableOf(a), 'other rows');
+  given(await a.copies.send('shop', 1, null));
+  assert.deepEqual((await flush(a)).positions, { data: 1 });
+  await receiver.reach(remote, 1, t.signal);
+  assert.ok(readFileSync(join(treeIn(join(work, 'receiver')), 'table')).equals(readFileSync(tableOf(a))));
 });
 
 test('a home uploads again what the bucket has lost, and a clean-up deletes only what is old', needs, async (t) => {

@@ -1,5 +1,6 @@
 // The lists and packs of one store in the bucket.
 import { buffer } from 'node:stream/consumers';
+import { messageOf } from '@idunn/kernel';
 import { type BlobBucket, KEYS, type Listed } from '@idunn/region';
 import { HEADER_BYTES, type ListHeader, type OutgoingFile, packsOfList, readHeader } from '@idunn/stores/changes';
 import type { StorePlace } from '../copies/store-copier.ts';
@@ -18,6 +19,9 @@ export interface BucketSeriesPorts {
 export interface StoredList extends Listed {
   readonly position: number;
 }
+
+/** A list that is damaged, or encrypted with a key that this machine does not have. Trying again does not help. */
+class UnreadableList extends Error {}
 
 export class BucketSeries {
   readonly stamp: number;
@@ -75,9 +79,22 @@ export class BucketSeries {
   async findHeader(position: number, signal?: AbortSignal): Promise<ListHeader | null> {
     const body = found(await this.#ports.bucket.download(this.listKey(position), [0, HEADER_BYTES - 1], signal));
     if (body === null) return null;
-    const header = readHeader(await buffer(body), await this.keys());
-    if (header.series === this.stamp && header.position === position) return header;
-    throw new BucketFault(`${this.listKey(position)} in the bucket is another list`);
+    const [bytes, keys] = [await buffer(body), await this.keys()];
+    try {
+      const header = readHeader(bytes, keys);
+      if (header.series === this.stamp && header.position === position) return header;
+    } catch (error) {
+      throw new UnreadableList(`${this.listKey(position)}: ${messageOf(error)}`);
+    }
+    throw new UnreadableList(`${this.listKey(position)} in the bucket is another list`);
+  }
+
+  /** Returns `null` for a list that is missing or unreadable. */
+  readableHeader(position: number, signal: AbortSignal): Promise<ListHeader | null> {
+    return this.findHeader(position, signal).catch((error: unknown) => {
+      if (error instanceof UnreadableList) return null;
+      throw error;
+    });
   }
 
   async header(position: number, signal?: AbortSignal): Promise<ListHeader> {

@@ -45,13 +45,15 @@ export async function fetchBlocksAt(
   }
 }
 
+/** A machine that joined after a rekey cannot read the oldest lists. That is an error only if one of them is needed. */
 async function lastBefore(remote: BucketSeries, atMs: number, signal: AbortSignal): Promise<ListHeader | null> {
-  let last: ListHeader | null = null;
+  let last: number | null = null;
   for (let among = await remote.lists(); among.length > 0; ) {
     const middle = Math.floor(among.length / 2);
-    const header = await remote.header(among[middle]?.position ?? 0, signal);
-    if (header.untilMs <= atMs) last = header;
-    among = header.untilMs <= atMs ? among.slice(middle + 1) : among.slice(0, middle);
+    const position = among[middle]?.position ?? 0;
+    const isBefore = ((await remote.readableHeader(position, signal))?.untilMs ?? atMs) <= atMs;
+    if (isBefore) last = position;
+    among = isBefore ? among.slice(middle + 1) : among.slice(0, middle);
   }
-  return last;
+  return last === null ? null : remote.header(last, signal);
 }

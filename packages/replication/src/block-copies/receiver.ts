@@ -2,7 +2,7 @@ import { createWriteStream } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import type { Timers } from '@idunn/kernel';
+import { freeBytesAt, type Timers } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import {
   type AppliedChanges,
@@ -11,12 +11,13 @@ import {
   inboxIn,
   listFileName,
   packFileName,
+  RECEIVER_SPARE_BYTES,
 } from '@idunn/stores/changes';
 import { makePrivate } from '../copies/notes.ts';
 import type { BucketSeries } from './bucket-series.ts';
 import { eachOf } from './each-of.ts';
 
-/** What lies in the inbox at once: at most 256 MiB of packs, unless they are small. */
+/** No more downloads begin once the inbox holds this much. */
 const INBOX_BYTES = 256 * 1_024 ** 2;
 const PREFETCHED_PACKS = 32;
 
@@ -46,8 +47,9 @@ export class BlockReceiver {
     signal: AbortSignal,
     isBackground = false,
   ): Promise<AppliedChanges> {
+    const { base, baseId } = await remote.header(position, signal);
     const known = this.applied;
-    if (known !== null && this.positionIn(remote) === position) return known;
+    if (known?.baseId === baseId && this.positionIn(remote) === position) return known;
     this.applied = null;
     const inbox = inboxIn(this.#orders.work);
     await removeTree(inbox);
@@ -61,26 +63,41 @@ export class BlockReceiver {
       await rename(draft.path, join(inbox, fileName));
       inboxBytes += draft.bytesWritten;
     };
-    const downloadPack = (name: string): Promise<void> => download(remote.packKey(name), packFileName(name));
+    const downloadPacks = async (names: readonly string[]): Promise<void> => {
+      if (names.length === 0) return;
+      const roomBytes = await this.#roomForPacks();
+      inboxBytes = 0;
+      await eachOf(names, async (name) => {
+        if (inboxBytes < roomBytes) await download(remote.packKey(name), packFileName(name));
+      });
+    };
 
-    const [{ at }, { base }] = [known ?? (await apply()), await remote.header(position, signal)];
-    const isOnTheWay = at?.series === remote.stamp && at.position >= base && at.position <= position;
+    const { at, baseId: heldId } = known ?? (await apply());
+    const isOnTheWay = at !== null && heldId === baseId && at.position <= position;
     const first = isOnTheWay ? at.position + 1 : base;
     const lists = Array.from({ length: position - first + 1 }, (_, index) => first + index);
     await eachOf(lists, (one) => download(remote.listKey(one), listFileName(one)));
     // Requests wait for the last list of a move. Fetching its packs now saves them the start of a process.
     if (isOnTheWay && first === position)
-      await eachOf((await remote.packs(position)).slice(0, PREFETCHED_PACKS), downloadPack);
+      await downloadPacks((await remote.packs(position)).slice(0, PREFETCHED_PACKS));
 
     let applied = await apply();
     while (applied.missing.length > 0) {
-      inboxBytes = 0;
-      await eachOf(applied.missing, async (name) => (inboxBytes < INBOX_BYTES ? downloadPack(name) : undefined));
+      await downloadPacks(applied.missing);
       applied = await apply();
     }
     if (applied.at?.series !== remote.stamp || applied.at.position !== position)
       throw new Error(`something else has changed ${this.#orders.work}`);
     this.applied = applied;
     return applied;
+  }
+
+  /** Half of the free room, because the blocks need the other half. Other services may run on the same disk. */
+  async #roomForPacks(): Promise<number> {
+    const { work, comparesWith } = this.#orders;
+    const roomBytes = ((await freeBytesAt(work)) - RECEIVER_SPARE_BYTES) / 2;
+    // A comparison writes no tree, and its result lets the old data go.
+    if (roomBytes <= 0 && comparesWith === undefined) throw new Error(`the disk of ${work} is nearly full`);
+    return Math.max(1, Math.min(INBOX_BYTES, roomBytes));
   }
 }

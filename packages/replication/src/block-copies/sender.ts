@@ -1,10 +1,9 @@
 import { Loop, messageOf } from '@idunn/kernel';
 import type { StorePlace, StoreSending } from '../copies/store-copier.ts';
-import { hastenedRestMs, intervalMs } from './pace.ts';
+import { BucketFault } from '../file-copies/lists.ts';
+import { hastenedRestMs, intervalMs, retryMs } from './pace.ts';
 import type { BlockUploader, BlockUploadPorts, RoundCost } from './uploader.ts';
 
-const FIRST_RETRY_MS = 1_000;
-const LONGEST_RETRY_MS = 30_000;
 /** After a move, the first list and the first round would slow the start down. They wait for it at most this long. */
 const FIRST_LIST_BY_MS = 3_000;
 const FIRST_ROUND_BY_MS = 60_000;
@@ -17,6 +16,7 @@ const [LEAST_SCAN_MS, LONGEST_ASSUMED_SCAN_MS] = [1_000, 5_000];
 
 export interface BlockSenderPorts extends BlockUploadPorts {
   readonly roundEveryMs?: number | undefined;
+  /** Reports that the result of `sending` has changed. */
   readonly tell: () => void;
 }
 
@@ -91,10 +91,7 @@ export class BlockSender {
   }
 
   #everyMs(): number {
-    return intervalMs(
-      this.#costs.map(({ cpuMs }) => cpuMs),
-      this.#ports.roundEveryMs,
-    );
+    return intervalMs(this.#costs, this.#ports.roundEveryMs);
   }
 
   async #step(signal: AbortSignal): Promise<number> {
@@ -118,7 +115,8 @@ export class BlockSender {
       [this.#problem, this.#failures] = [null, 0];
     } catch (error) {
       this.#problem = messageOf(error);
-      restMs = Math.min(FIRST_RETRY_MS * 2 ** this.#failures++, LONGEST_RETRY_MS);
+      // While the bucket is away, an attempt only waits for it.
+      restMs = retryMs(++this.#failures, error instanceof BucketFault ? 0 : clock.monotonicMs() - beganMs);
     }
     this.#dueMs = clock.wallMs() + restMs;
     for (const ended of flushes) ended();

@@ -54,7 +54,8 @@ export class BlockUploader {
   async resume(store: StorePlace, signal: AbortSignal): Promise<void> {
     if (!this.#isResumed) {
       this.position = await this.remote.newest();
-      if (this.position !== null) this.untilMs = (await this.remote.header(this.position, signal)).untilMs;
+      if (this.position !== null)
+        this.untilMs = (await this.remote.readableHeader(this.position, signal))?.untilMs ?? null;
       this.#unsent = await this.#cut(store, { tree: null }, signal);
       this.#isResumed = true;
     }
@@ -66,7 +67,7 @@ export class BlockUploader {
     const { clock, snapshots } = this.#ports;
     const beganMs = clock.monotonicMs();
     await this.resume(store, signal);
-    let checks = isUrgent ? {} : await this.#checkBucket(signal);
+    if (!isUrgent) await this.#checkBucket(store, signal);
     const cost = { cpuMs: 0, frozenMs: 0 };
     let resumes: TreeSnapshot | undefined;
     for (let step = 1; ; step++) {
@@ -75,7 +76,7 @@ export class BlockUploader {
       const read = snapshots.read(request, signal, async (tree) => {
         await requireData(store);
         const mustBeEmpty = !isThere(join(store.root, store.path));
-        const orders = { tree, mustBeEmpty, label: await store.release?.(), isBackground: !isUrgent, ...checks };
+        const orders = { tree, mustBeEmpty, label: await store.release?.(), isBackground: !isUrgent };
         this.#unsent = await this.#cut(store, orders, signal);
         return { snapshot: tree, cut: this.#unsent };
       });
@@ -83,7 +84,7 @@ export class BlockUploader {
       if (snapshot.id !== resumes?.id) cost.cpuMs += snapshot.cpuMs;
       cost.cpuMs += cut.cpuMs;
       cost.frozenMs = Math.max(cost.frozenMs, snapshot.frozenMs);
-      [resumes, checks] = [snapshot, {}];
+      resumes = snapshot;
       await this.#upload(store, signal);
       this.percent = cut.isWhole ? null : Math.min(99, Math.floor((100 * cut.passedBytes) / (snapshot.bytes || 1)));
       if (!cut.isWhole) continue;
@@ -119,15 +120,20 @@ export class BlockUploader {
     if (list !== undefined) await rm(list.path, { force: true });
   }
 
-  /** A rule of the bucket may delete objects. A region of one machine has no follower that would notice. */
-  async #checkBucket(signal: AbortSignal): Promise<Pick<CutOrders, 'present' | 'isFullDue'>> {
+  /**
+   * Notes in the catalog what the bucket lacks, so that the next list repairs it. A rule of the bucket may delete
+   * objects, and a region of one machine has no follower that would notice.
+   */
+  async #checkBucket(store: StorePlace, signal: AbortSignal): Promise<void> {
     const [nowMs, { position }] = [this.#ports.clock.monotonicMs(), this];
-    if (position === null || nowMs - this.#checkedMs < CHECK_EVERY_MS) return {};
+    if (position === null || nowMs - this.#checkedMs < CHECK_EVERY_MS) return;
     const [lists, present] = [await this.remote.lists(), await this.remote.packs()];
-    const base = (await this.remote.findHeader(position, signal))?.base ?? 0;
+    const base = (await this.remote.readableHeader(position, signal))?.base ?? 0;
     const chain = lists.filter((list) => list.position >= base && list.position <= position);
-    this.#checkedMs = nowMs;
-    return { present, isFullDue: chain.length !== position - base + 1 };
+    const isFullDue = chain.length !== position - base + 1;
+    const { files } = await this.#cut(store, { tree: null, present, isFullDue }, signal);
+    // While files of an interrupted cut are unsent, the catalog notes nothing. The next round then checks again.
+    if (files.length === 0) this.#checkedMs = nowMs;
   }
 }
 

@@ -1,4 +1,5 @@
 // Owners, modes, times and extended attributes. Nothing here follows a symbolic link.
+import { randomInt } from 'node:crypto';
 import { chmodSync, lchownSync, lstatSync, lutimesSync, type Stats } from 'node:fs';
 import { bytesOf } from './names.ts';
 import { systemCalls, withZero } from './system-calls.ts';
@@ -70,8 +71,20 @@ export function applyMetadata(path: Buffer, wanted: Metadata): boolean {
  */
 export function moveMicroseconds(copy: Buffer, before: Stats, original: Stats): void {
   const wholeMs = Math.floor(original.mtimeMs);
-  if (wholeMs < 0 || Math.floor(before.mtimeMs) !== wholeMs || lstatSync(copy).mtimeMs === before.mtimeMs) return;
-  const microseconds = 10 + (Math.round((before.mtimeMs - wholeMs) * 1_000) % 980);
+  if (Math.floor(before.mtimeMs) !== wholeMs || lstatSync(copy).mtimeMs === before.mtimeMs) return;
+  setTime(copy, wholeMs, 10 + (Math.round((before.mtimeMs - wholeMs) * 1_000) % 980));
+}
+
+/**
+ * Call this for a copy that no index knew. A power cut or a killed pass may have changed its bytes since a reader saw
+ * them, and the time that the reader saw is lost. The last digit differs from that of a new copy.
+ */
+export function shuffleMicroseconds(copy: Buffer, original: Stats): void {
+  setTime(copy, Math.floor(original.mtimeMs), 10 * randomInt(1, 98) + randomInt(1, 9));
+}
+
+function setTime(copy: Buffer, wholeMs: number, microseconds: number): void {
+  if (wholeMs < 0) return;
   const time = (wholeMs + (microseconds + 0.3) / 1_000) / 1_000;
   lutimesSync(copy, time, time);
 }

@@ -19,7 +19,7 @@ import { isErrno, pinSync, removeTree, type SyncPinned } from '@idunn/kernel/tre
 import { ENTRIES_LIMIT } from '../copy/walk.ts';
 import { type BlockWatch, copyBlocks, hasSameBytes } from './blocks.ts';
 import { Linker, type LinkOrders } from './links/linker.ts';
-import { applyMetadata, makeFifo, metadataOf, moveMicroseconds } from './metadata.ts';
+import { applyMetadata, makeFifo, metadataOf, moveMicroseconds, shuffleMicroseconds } from './metadata.ts';
 import { type MirrorEntry, SETTLED_AFTER_MS, stampOf } from './mirror-index.ts';
 import { bytesOf, PATH_LIMIT_BYTES, type RawPath, rawPath, readable } from './names.ts';
 import { sortedNames } from './walk.ts';
@@ -262,7 +262,8 @@ class Pass {
       return first.entry;
     }
     const isCurrent = this.#isCurrent(status, copy, last) || this.#isIdleMapping(bytesOf(name), status, copy, last);
-    const entry = isCurrent && last !== undefined ? last : await this.#copyLeaf(bytesOf(name), path, status);
+    const isKnown = last !== undefined;
+    const entry = isCurrent && isKnown ? last : await this.#copyLeaf(bytesOf(name), path, status, isKnown);
     if (entry !== null && hasLinks) this.#linked.set(key, { copy, entry });
     return entry;
   }
@@ -281,7 +282,8 @@ class Pass {
     return areEqualFiles(source.path, copy);
   }
 
-  async #copyLeaf(name: Buffer, path: RawPath, seen: Stats): Promise<MirrorEntry | null> {
+  /** `isKnown`: the index has the entry, so only finished passes have changed its copy. */
+  async #copyLeaf(name: Buffer, path: RawPath, seen: Stats, isKnown: boolean): Promise<MirrorEntry | null> {
     const copy = bytesOf(this.#to + path);
     using source = pinSync(name);
     if (source?.status.ino !== seen.ino || (source.status.mode ^ seen.mode) & constants.S_IFMT) return null;
@@ -292,10 +294,10 @@ class Pass {
     const isWritable = ({ nlink, ino }: Stats): boolean => this.#orders.mayOverwrite?.(ino) ?? nlink === 1;
     const isReplaced = present !== undefined && !(seen.isFile() && present.isFile() && isWritable(present));
     if (isReplaced) await this.#remove(copy);
-    const { writtenIn } = this.#orders;
+    const { writtenIn, mayBeLinked = false } = this.#orders;
     // A small file is quicker to read whole.
     const isNoted = writtenIn !== undefined && present?.isFile() === true && present.size >= SMALL_BYTES && !isReplaced;
-    const written: ByteRange[] | undefined = isNoted && seen.isFile() ? [] : undefined;
+    const written: ByteRange[] | undefined = isNoted && isKnown && seen.isFile() ? [] : undefined;
     if (seen.isFile()) {
       using files = new DisposableStack();
       const from = files.adopt(openSync(source.path, 'r'), closeSync);
@@ -304,7 +306,11 @@ class Pass {
         closeSync,
       );
       copyBlocks(from, to, this.#orders, written);
-      if (this.#orders.mayBeLinked === true && present !== undefined) moveMicroseconds(copy, present, source.status);
+      // The readers of a snapshot know a changed file by its time.
+      if (present !== undefined && (mayBeLinked || writtenIn !== undefined)) {
+        if (isKnown) moveMicroseconds(copy, present, source.status);
+        else shuffleMicroseconds(copy, source.status);
+      }
     } else if (seen.isSymbolicLink()) {
       const aim = aimOf(name);
       if (aim === null) return null;

@@ -9,9 +9,11 @@ type WrittenRecord = readonly [path: RawPath, before: string, after: string, ran
 
 /**
  * Shows whether the bytes of a copy's file have changed. It has no ctime, which each further link moves. The mirror
- * gives a file that it has written another mtime, if only in the microseconds.
+ * gives a file that it has written another mtime, if only in the microseconds. A file that it makes anew may get the
+ * inode number of the one before, so the time of birth counts too.
  */
-export const contentStamp = ({ ino, size, mtimeMs }: Stats): string => `${ino} ${size} ${mtimeMs}`;
+export const contentStamp = ({ ino, birthtimeMs, size, mtimeMs }: Stats): string =>
+  `${ino} ${birthtimeMs} ${size} ${mtimeMs}`;
 
 export function noteWritten(file: string, ...record: WrittenRecord): void {
   appendFileSync(file, `${JSON.stringify(record)}\n`, { mode: 0o600 });

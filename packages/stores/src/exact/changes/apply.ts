@@ -6,7 +6,15 @@ import type { RawPath } from '../names.ts';
 import type { BlockCatalog } from './catalog.ts';
 import { firstDifference } from './difference.ts';
 import { BLOCK_BYTES, SEGMENT_BLOCKS, unseal } from './format.ts';
-import { type AppliedChanges, type ApplyOrders, inboxIn, outboxIn, parseFileName, treeIn } from './orders.ts';
+import {
+  type AppliedChanges,
+  type ApplyOrders,
+  inboxIn,
+  outboxIn,
+  parseFileName,
+  RECEIVER_SPARE_BYTES,
+  treeIn,
+} from './orders.ts';
 import { NO_PACK, planWrites, readList } from './read-list.ts';
 import { ReceivedTree } from './received-tree.ts';
 import { digestOf, type Segment } from './segment.ts';
@@ -14,8 +22,6 @@ import { digestOf, type Segment } from './segment.ts';
 const MISSING_NAMED = 4_096;
 /** The most segments whose digests wait in memory. */
 const SEGMENTS_HELD = 256;
-/** The receiver leaves this much of the disk to the services that run there. */
-const SPARE_BYTES = 256 * 1_024 ** 2;
 
 type PlannedWrite = Readonly<{ path: RawPath; segment: number; first: number; count: number; at: number }>;
 
@@ -48,7 +54,8 @@ export async function apply(catalog: BlockCatalog, orders: ApplyOrders, onWork: 
     writer.write(NO_PACK, null);
     for (const { name, path } of files.filter(({ kind }) => kind === 'pack')) {
       onWork();
-      if (tree !== null && freeBytesAtSync(work) < SPARE_BYTES) throw new Error(`the disk of ${work} is nearly full`);
+      if (tree !== null && freeBytesAtSync(work) < RECEIVER_SPARE_BYTES)
+        throw new Error(`the disk of ${work} is nearly full`);
       const pack = catalog.one<{ key: string }>('SELECT key FROM packs WHERE name = ?', name);
       const blocks = pack && unseal(readFileSync(path), pack.key);
       if (blocks === null) throw new Error(`the pack ${name} is damaged`);
@@ -92,6 +99,7 @@ function conclude(
   return {
     kind: 'applied',
     at: last === undefined ? null : { series: last.series, position: last.position },
+    baseId: last?.baseId,
     missing: rows.map(({ pack }) => pack),
     bytes: isWhole ? (catalog.one<{ bytes: number }>('SELECT total(size) AS bytes FROM entries')?.bytes ?? 0) : 0,
     difference: mayCompare ? firstDifference(catalog, comparesWith, owner === undefined) : null,

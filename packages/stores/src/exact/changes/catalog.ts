@@ -36,6 +36,8 @@ export interface CatalogProgress {
   readonly tree?: number | undefined;
   /** The sender's series, which may have no list yet. */
   readonly series?: number;
+  /** The last list that had arrived when the sender began with an empty catalog. */
+  readonly emptiedAt?: number | null;
   /** The sender's catalog has changed since the last list. */
   readonly isAhead?: boolean;
   readonly isFullDue?: boolean;

@@ -1,4 +1,5 @@
 // The sender's side: one call brings the catalog closer to the tree, and fills the outbox.
+import { randomUUID } from 'node:crypto';
 import { freeBytesAtSync } from '@idunn/kernel/trees';
 import type { BlockCatalog } from './catalog.ts';
 import { BLOCK_BYTES, encodeList, nameOfKey, PACK_BLOCKS } from './format.ts';
@@ -26,8 +27,7 @@ export function cut(catalog: BlockCatalog, orders: CutOrders, onWork: () => void
   };
 
   resume(catalog, outbox, orders);
-  const unsent = outbox.files();
-  if (unsent.length > 0) return answer(false);
+  if (outbox.files().length > 0) return answer(false);
   noteWhatIsDue(catalog, orders);
   const { last, isAhead = false } = catalog.progress;
   if (tree === null) {
@@ -59,10 +59,11 @@ export function cut(catalog: BlockCatalog, orders: CutOrders, onWork: () => void
 function resume(catalog: BlockCatalog, outbox: Outbox, orders: CutOrders): void {
   const { series, stored, source = null } = orders;
   tidy(catalog, outbox, orders);
-  const { last, series: own } = catalog.progress;
-  const position = last?.series === series ? last.position : null;
+  const { last, series: ownSeries, emptiedAt = null } = catalog.progress;
+  // A full copy may take many calls, and has no list until the last one.
+  const position = last?.series === series ? last.position : emptiedAt;
   const isListUnsent = outbox.files().some(({ kind }) => kind === 'list');
-  if (own === series && (position === stored || isListUnsent)) return;
+  if (ownSeries === series && (position === stored || isListUnsent)) return;
 
   const isReceived = catalog.one('SELECT 1 FROM touched') === undefined;
   const hasSource = source !== null && last?.series === source.series && last.position >= source.position;
@@ -76,7 +77,7 @@ function resume(catalog: BlockCatalog, outbox: Outbox, orders: CutOrders): void 
       catalog.note({ isAhead: true });
     }
   } else catalog.clear();
-  catalog.note({ series, tree: undefined, isFullDue: true });
+  catalog.note({ series, emptiedAt: stored, tree: undefined, isFullDue: true });
   catalog.commit();
   tidy(catalog, outbox, orders);
 }
@@ -115,7 +116,8 @@ function writeList(
 ): void {
   const { last, isFullDue = false, laterBytes = 0, laterBlocks = 0 } = catalog.progress;
   const position = (stored ?? 0) + 1;
-  const header = { series, position, base: isFullDue ? position : (last?.base ?? position), untilMs, label };
+  const { base, baseId } = isFullDue || last === undefined ? { base: position, baseId: randomUUID() } : last;
+  const header = { series, position, base, baseId, untilMs, label };
   const packs = isFullDue ? dropUnusedPacks(catalog) : [];
   const bytes = outbox.draft(position, encodeList(header, isFullDue ? allRecords(catalog) : pending(catalog), key));
   catalog.run('DELETE FROM pending');

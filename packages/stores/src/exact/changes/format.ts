@@ -45,6 +45,8 @@ export interface ListHeader {
   readonly position: number;
   /** The position of the last full list, which may be this one. */
   readonly base: number;
+  /** Tells that full list from any other. If a store loses its newest lists, their positions are used again. */
+  readonly baseId: string;
   /** The list has all that was written before this time. */
   readonly untilMs: number;
   readonly label?: string | undefined;

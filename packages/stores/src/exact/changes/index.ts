@@ -15,6 +15,7 @@ export {
   outboxIn,
   packFileName,
   parseFileName,
+  RECEIVER_SPARE_BYTES,
   treeIn,
 } from './orders.ts';
 export type { SnapshotRequest, Snapshots, TreeSnapshot } from './snapshots.ts';

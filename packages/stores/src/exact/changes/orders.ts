@@ -82,6 +82,8 @@ export interface AppliedChanges {
   readonly kind: 'applied';
   /** The last list that was read. */
   readonly at: ListPosition | null;
+  /** See `ListHeader.baseId`. Only a full list, or one with this id, can follow. */
+  readonly baseId?: string | undefined;
   /** Packs that the tree still needs: the first 4,096. */
   readonly missing: readonly string[];
   /** The size of the tree's files, once nothing is missing. */
@@ -91,6 +93,9 @@ export interface AppliedChanges {
 }
 
 export type WorkerOrders = (CutOrders & { readonly kind: 'cut' }) | (ApplyOrders & { readonly kind: 'apply' });
+
+/** A receiver leaves this much of the disk to the services that run there. */
+export const RECEIVER_SPARE_BYTES = 256 * 1_024 ** 2;
 
 export const treeIn = (work: string): string => join(work, 'received');
 export const inboxIn = (work: string): string => join(work, 'inbox');

@@ -16,6 +16,8 @@ export function readList(catalog: BlockCatalog, list: Buffer, keys: readonly str
   // A list may arrive twice.
   if (!isFull && position !== null && header.position <= position) return;
   if (!isFull && position !== header.position - 1) throw new Error(`the list before ${header.position} is missing`);
+  if (!isFull && last?.baseId !== header.baseId)
+    throw new Error(`the list ${header.position} does not follow the last`);
   if (isFull) readFull(catalog, recordsOf(list, keys));
   else for (const record of recordsOf(list, keys)) readRecord(catalog, record, false);
   catalog.note({ last: header });
@@ -91,7 +93,8 @@ export function touch(catalog: BlockCatalog, path: RawPath, kept: number): void 
 /** Lists, by pack, the blocks that have moved and are not written yet. */
 export function planWrites(catalog: BlockCatalog): void {
   catalog.run('DELETE FROM writes');
-  const sql = 'SELECT path, number FROM touched JOIN segments USING (path)';
+  // `UNKNOWN` is eight zero bytes. The search spares parsing every segment of a huge file for each list.
+  const sql = 'SELECT path, number FROM touched JOIN segments USING (path) WHERE instr(digests, zeroblob(8))';
   for (const { path, number } of catalog.each<{ path: RawPath; number: number }>(sql)) {
     const { segment } = catalog.segment(path, number);
     for (const [first, count, pack, index] of segment.runs((block) => segment.digestAt(block) === UNKNOWN))

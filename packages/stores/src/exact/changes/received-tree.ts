@@ -77,7 +77,11 @@ export class ReceivedTree implements Disposable {
   write(path: RawPath, position: number, bytes: Buffer, isZeros: boolean): void {
     if (this.#open?.path !== path) {
       this[Symbol.dispose]();
-      const descriptor = openSync(this.#toChange(path), constants.O_WRONLY | constants.O_NOFOLLOW);
+      const file = this.#toChange(path);
+      // A call that was killed after `finish` may have left the file read-only.
+      const status = lstatSync(file);
+      if (status.isFile() && (status.mode & 0o200) === 0) chmodSync(file, status.mode | 0o200);
+      const descriptor = openSync(file, constants.O_WRONLY | constants.O_NOFOLLOW);
       this.#open = { path, descriptor, size: this.#catalog.entry(path)?.size ?? 0 };
     }
     const { descriptor, size } = this.#open;

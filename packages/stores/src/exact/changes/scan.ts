@@ -8,7 +8,7 @@ import type { BlockCatalog, CatalogRow } from './catalog.ts';
 import { BLOCK_BYTES, type ListedTreeEntry, type ListRecord, SEGMENT_BLOCKS } from './format.ts';
 import type { StillTree } from './orders.ts';
 import type { PackWriter } from './outbox.ts';
-import { isZeros } from './segment.ts';
+import { isZeros, UNKNOWN } from './segment.ts';
 import { entryOf, readBlocks, type SeenEntry, TreeReader } from './tree.ts';
 
 const SEGMENT_BYTES = SEGMENT_BLOCKS * BLOCK_BYTES;
@@ -91,6 +91,7 @@ export class Scan {
       this.#catalog.putEntry(path, entry);
       this.#record(['entry', path, entry]);
     }
+    if (row !== undefined && entry.size < JSON.parse(row.entry).size) this.#forgetLastBlock(path, entry.size);
     if (row === undefined && entry.size > 0 && this.#setting.reusesPacks) this.#adoptBlocks(path, entry);
     const isWhole = entry.size === 0 || this.#blocks(seen, row?.stamp ?? '');
     this.#catalog.run(
@@ -100,6 +101,15 @@ export class Scan {
       path,
     );
     return isWhole;
+  }
+
+  /** The receiver cuts the last block of a file that has shrunk. Its digest is wrong, also if the file grows again. */
+  #forgetLastBlock(path: RawPath, size: number): void {
+    const [number, block] = [Math.floor(size / SEGMENT_BYTES), Math.floor(size / BLOCK_BYTES) % SEGMENT_BLOCKS];
+    const { segment } = this.#catalog.segment(path, number);
+    if (segment.packAt(block) === null) return;
+    segment.setDigest(block, UNKNOWN);
+    this.#catalog.putSegment(path, number, segment);
   }
 
   /** Gives a new file the blocks of one with the same size and time. They are compared all the same. */
@@ -121,7 +131,12 @@ export class Scan {
     using files = new DisposableStack();
     const descriptor = files.adopt(openSync(file, constants.O_RDONLY | constants.O_NOFOLLOW), closeSync);
     for (const [number, blocks] of bySegment(ranges, status.size)) {
-      if (this.#setting.packs.blocks >= this.#setting.limitBlocks) return false;
+      if (this.#setting.packs.blocks >= this.#setting.limitBlocks) {
+        // The next scan skips the segments before this one, also those that had no change.
+        const sql = 'UPDATE segments SET stamp = ?1 WHERE path = ?2 AND number < ?3 AND stamp != ?1';
+        this.#catalog.run(sql, contentStamp(status), path, number);
+        return false;
+      }
       this.#segment(seen, descriptor, number, blocks);
     }
     return true;

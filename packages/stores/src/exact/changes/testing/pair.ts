@@ -30,12 +30,17 @@ export class ChangesPair {
   remove = (): Promise<void> => removeTree(this.home);
 
   /** Updates the snapshot, and returns the file with its notes. */
-  async mirror(): Promise<string> {
+  async mirror(mayBeLinked = true): Promise<string> {
     const writtenIn = join(this.home, 'written');
     fs.rmSync(writtenIn, { force: true });
-    const how = { beganMs: 0, mapped: new Set<number>(), checksCopy: false, mayBeLinked: true, onChunk() {} };
+    const how = { beganMs: 0, mapped: new Set<number>(), checksCopy: false, mayBeLinked, onChunk() {} };
     this.#index = (await mirror({ from: this.live, to: this.snapshot, writtenIn, ...how }, this.#index)).top;
     return writtenIn;
+  }
+
+  /** As after a reboot, or a pass that was interrupted. */
+  dropIndex(): void {
+    this.#index = undefined;
   }
 
   cut(orders: Partial<CutOrders> = {}) {
@@ -77,9 +82,9 @@ export class ChangesPair {
 
   /** Brings a receiver to a list, one pack for each call. With `packsLimit`, it stops early. */
   async receive(name: string, position = this.stored ?? 0, orders: Partial<ApplyOrders> = {}, packsLimit = Infinity) {
-    const { at } = await this.apply(name, {});
-    const { base } = readHeader(this.list(position), this.keys);
-    const isOnTheWay = at?.series === this.series && at.position >= base && at.position <= position;
+    const { at, baseId: heldId } = await this.apply(name, {});
+    const { base, baseId } = readHeader(this.list(position), this.keys);
+    const isOnTheWay = at !== null && heldId === baseId && at.position <= position;
     const lists: Record<string, Buffer> = {};
     for (let next = isOnTheWay ? at.position + 1 : base; next <= position; next++)
       lists[listFileName(next)] = this.list(next);
