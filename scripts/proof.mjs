@@ -1,8 +1,10 @@
 // `npm run proof -- NAME [--quick]` runs one proof, `--all` every one; without words it lists them.
 // Builds first what they need.
 import { spawnSync } from 'node:child_process';
+import { DISK_PACKAGES } from './lib/debian-packages.mjs';
 import { installDockerHost, installMongodb, installNewestDocker, installPython } from './lib/docker-tools.mjs';
 import { installGuestTools } from './lib/guest-tools.mjs';
+import { installDebianPackages } from './lib/install-debian.mjs';
 import { OWN_NODE } from './lib/own-node.mjs';
 import {
   installDependencies,
@@ -33,7 +35,8 @@ if (words.some((word) => word.endsWith('-wine'))) await installWineTools();
 if (words.includes('apparmor') || words.includes('--all')) installGuestTools();
 if (words.includes('nomad') || words.includes('--all')) installNomad();
 if (words.includes('large-data') || words.includes('--all')) installRestic();
-const ON_DOCKER = ['compose', 'compose-life', 'many-websites', 'grow', 'large-data', 'real-upgrades', '--all'];
+if (words.includes('project-failover') || words.includes('--all')) await installDebianPackages(DISK_PACKAGES);
+const ON_DOCKER = ['compose', 'compose-life', 'many-websites', 'grow', 'large-data', 'project-failover', 'real-upgrades', '--all'];
 if (['postgres-fence', 'undo', ...ON_DOCKER].some((word) => words.includes(word))) installPostgres();
 if (words.includes('real-upgrades') || words.includes('--all')) {
   installMysql();

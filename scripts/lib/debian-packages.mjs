@@ -124,7 +124,7 @@ export const WINE_PACKAGES = [
   { package: 'xz-utils', program: 'xz', because: 'the source of Git is unpacked' },
 ];
 
-/** @type {readonly DebianPackage[]} For the benchmark `large-data`. `verify` does not install XFS. */
+/** @type {readonly DebianPackage[]} For `large-data` and `project-failover`. `verify` does not install XFS. */
 export const DISK_PACKAGES = [
   ...DEBIAN_PACKAGES.filter((one) => ['e2fsprogs', 'mount'].includes(one.package)),
   { package: 'xfsprogs', program: 'mkfs.xfs', because: 'copies share their blocks on XFS' },

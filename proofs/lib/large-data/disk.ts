@@ -32,7 +32,7 @@ export function noDisk(fileSystem: FileSystem): string | false {
   return !existsSync('/dev/loop-control') && 'this machine has no loop devices';
 }
 
-/** Mount it only in a mount namespace of its own, such as the Docker host's, whose end then frees the device. */
+/** Only `discard`, or the end of the mount namespace, frees the device. */
 export class Disk {
   readonly directory: string;
   readonly #fileSystem: FileSystem;

@@ -132,7 +132,7 @@ export async function viewOf(host: Host): Promise<RegionAnswer | null> {
   return answer?.ok === true ? (answer.value.region ?? null) : null;
 }
 
-async function lastWords(host: Host): Promise<string> {
+export async function lastWords(host: Host): Promise<string> {
   if (!host.isOn()) return `${host.name} is off`;
   await host.freeze(false);
   const { out, err } = await host.run(['sh', '-c', LAST_WORDS]);

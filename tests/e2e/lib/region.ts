@@ -43,11 +43,17 @@ export interface RegionFixture {
   host(name: string): Host;
 }
 
+interface RegionFixtureOptions {
+  readonly containers?: boolean;
+  /** Makes the directory that holds a host's data and Idunn's files. What it adds to `scope` ends after that host. */
+  readonly diskOf?: (name: string, scope: Pick<Scope, 'after'>) => Promise<string>;
+}
+
 /** `powerOff` of a host pulls the cable first: a machine without power closes no connection. */
 export async function makeRegionFixture(
   owner: Pick<Scope, 'after'>,
   names: readonly string[],
-  { containers = false } = {},
+  { containers = false, diskOf }: RegionFixtureOptions = {},
 ): Promise<RegionFixture> {
   // A test runs its hooks in the order of their making, and the hosts must end before their disks.
   const ends = new AsyncDisposableStack();
@@ -60,7 +66,10 @@ export async function makeRegionFixture(
   const network = await makeNetwork(scope);
   const [minio, ...hosts] = await Promise.all([
     startMinio(scope, { address: network.hub, port: 9_000, within: network.inHub }),
-    ...names.map((name, index) => bootHost(scope, { work, network, name, number: 11 + index, containers })),
+    ...names.map(async (name, index) => {
+      const disk = (await diskOf?.(name, scope)) ?? join(work, name);
+      return bootHost(scope, { work, disk, network, name, number: 11 + index, containers });
+    }),
   ]);
   for (const one of hosts) await copyFile(minio.credentialsFile, one.path(CREDENTIALS));
   const host = (name: string): Host => {
@@ -95,6 +104,7 @@ print(switch.makefile().read(), end="")
 
 interface HostPlace {
   readonly work: string;
+  readonly disk: string;
   readonly network: Network;
   readonly name: string;
   readonly number: number;
@@ -104,15 +114,15 @@ interface HostPlace {
 
 async function bootHost(
   scope: Pick<Scope, 'after'>,
-  { work, network, name, number, containers }: HostPlace,
+  { work, disk, network, name, number, containers }: HostPlace,
 ): Promise<Host> {
   const socket = network.socket(number);
   // Databases and their copies may be larger than memory.
   const volumes = {
-    '/srv': join(work, name, 'srv'),
-    '/var/lib/idunn': join(work, name, 'lib'),
-    '/var/cache/idunn': join(work, name, 'cache'),
-    ...(containers && { '/var/lib/docker': join(work, name, 'docker') }),
+    '/srv': join(disk, 'srv'),
+    '/var/lib/idunn': join(disk, 'lib'),
+    '/var/cache/idunn': join(disk, 'cache'),
+    ...(containers && { '/var/lib/docker': join(work, name, 'docker'), '/var/lib/idunn-agent': join(disk, 'agent') }),
   };
   for (const directory of Object.values(volumes)) await mkdir(directory, { recursive: true, mode: 0o755 });
   const shared = [join(work, 'switch')];
