@@ -3,7 +3,7 @@ import type { Claim } from '../model/claim.ts';
 import type { FailoverLoss } from '../model/view.ts';
 
 const since = (atMs: number): FailoverLoss => ({ kind: 'since', since: new Date(atMs).toISOString(), reason: null });
-const everything = (reason: string): FailoverLoss => ({ kind: 'everything', since: null, reason });
+const NOT_COPIED: FailoverLoss = { kind: 'everything', since: null, reason: 'its first copy is not complete yet' };
 
 /**
  * What a failover would lose, by the copy that a taker would choose. It names a time and no span, so it stays true
@@ -11,14 +11,14 @@ const everything = (reason: string): FailoverLoss => ({ kind: 'everything', sinc
  */
 export function possibleLossOf({ pinned, source }: Claim, sending: Sending | null): FailoverLoss | undefined {
   if (sending?.whole === true && Object.keys(sending.positions).length === 0) return undefined;
-  if (pinned === null) return everything('its migration is not copied yet');
+  if (pinned === null) return NOT_COPIED;
   // Newer copies may exist, but a taker may not use them (R10).
   if (pinned !== undefined) return since(pinned.untilMs);
   if (sending?.whole === true && sending.untilMs !== null) {
     return { ...since(sending.untilMs), ...(sending.round && { round: sending.round }) };
   }
   if (source?.copy) return Object.keys(source.copy.positions).length === 0 ? undefined : since(source.copy.untilMs);
-  if (sending?.whole === false) return everything('its first copy is not complete yet');
+  if (sending?.whole === false) return NOT_COPIED;
   return { kind: 'unknown', since: null, reason: 'its machine has not reported a copy' };
 }
 

@@ -190,6 +190,9 @@ function whyItStays(
  */
 function copyProblemOf({ pinned }: Claim, problem: string | null): string | null {
   if (pinned === undefined) return problem;
-  const failover = pinned === null ? 'it cannot fail over' : 'a failover goes back to before it';
-  return `${problem === null ? '' : `${problem}; `}until its migration is over and copied, ${failover}`;
+  const effect =
+    pinned === null
+      ? 'until its first copy is complete, it cannot fail over'
+      : 'until its migration is over and copied, a failover goes back to before it';
+  return problem === null ? effect : `${problem}; ${effect}`;
 }

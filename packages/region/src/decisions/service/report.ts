@@ -128,11 +128,14 @@ function whyNotCopied(e: ServiceEvidence): string | null {
   const kinds: ActionKind[] = ['send', 'write-mark', 'store-package', 'flush-server'];
   // Report a failed flush only while the claim is pinned. Other flushes are not retried, so their incident would never
   // close.
-  if (claim !== null && isPinned(claim)) kinds.push('flush');
+  // A service that enters the region stays pinned for its whole first copy, which may rightly take hours.
+  const isFirstCopy = claim?.pinned === null && e.sending?.problem === null;
+  if (claim !== null && isPinned(claim) && !isFirstCopy) kinds.push('flush');
   const behindMs = e.wallMs - (e.sending?.dueMs ?? e.sending?.untilMs ?? e.wallMs);
   const stall = behindMs > STALLED_MS ? (e.sending?.problem ?? 'The copy has stood still for over a minute.') : null;
   const why = reasonOf(e, isStaying ? kinds : [...kinds, 'finish'], REPEATS) ?? stall;
-  if ((e.pinOutlivedMs ?? 0) <= PIN_OUTLIVED_MS) return why;
+  // Data that is copied in rounds needs a whole round after each deployment.
+  if (isFirstCopy || (e.pinOutlivedMs ?? 0) <= (e.sending?.round ? STALLED_MS : PIN_OUTLIVED_MS)) return why;
   const failover =
     claim?.pinned === null
       ? 'Until then the service cannot fail over.'
