@@ -31,6 +31,15 @@ test('a program that does not get ready and a copy that stands still are trouble
   assert.equal(troublesOf(atHome(claim, { wallMs: 200_000 }))[0]?.code, 'copy-stalled');
 });
 
+test('a long first copy is no trouble, unless it has a problem', () => {
+  const troublesWith = (problem: string | null) => {
+    const sending = { stamp: 1, whole: false, percent: 40, positions: {}, untilMs: null, problem };
+    const more = { sending, pinOutlivedMs: 600_000, memory: aMemory(failed('flush', 3)) };
+    return troublesOf(atHome({ ...claim, pinned: null }, more)).map(({ code }) => code);
+  };
+  assert.deepEqual([troublesWith(null), troublesWith('The disk is full.')], [[], ['copy-stalled']]);
+});
+
 test('a failure is no trouble once its action is not wanted any more', () => {
   const unflushed = { memory: aMemory(failed('finish', 3)) };
   assert.equal(troublesOf(atHome({ ...claim, next: 'b' }, unflushed))[0]?.code, 'copy-stalled');
