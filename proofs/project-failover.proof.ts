@@ -9,7 +9,7 @@ import { DOMAIN, IMAGES, NAME } from './lib/project-failover/files.ts';
 import { StoreWatch } from './lib/project-failover/kernel.ts';
 import { drain, moveOutside } from './lib/project-failover/moves.ts';
 import { bucketAway, daemonKilled } from './lib/project-failover/outages.ts';
-import { cutDuringMigration, powerCuts } from './lib/project-failover/power-cuts.ts';
+import { cutDuringMigration, powerCuts, replacement } from './lib/project-failover/power-cuts.ts';
 import { bootSite, CLONE, fill, oldData, plainRestartMs } from './lib/project-failover/site.ts';
 import { type RegionEvent, Stage } from './lib/project-failover/stage.ts';
 import type { Proof, ProofRun } from './lib/proof.ts';
@@ -25,9 +25,20 @@ const IN_REGION: Readonly<Record<string, RegionEvent>> = {
   daemon: daemonKilled,
   cuts: powerCuts,
   migration: cutDuringMigration,
+  replacement,
 };
 /** How often each event happens. For `light`, `quiet` and `bucket`, it is for how many seconds. */
-const COUNTS = { moves: 2, drains: 10, light: 120, quiet: 120, bucket: 300, daemon: 1, cuts: 4, migration: 1 };
+const COUNTS = {
+  moves: 2,
+  drains: 10,
+  light: 120,
+  quiet: 120,
+  bucket: 300,
+  daemon: 1,
+  cuts: 4,
+  migration: 1,
+  replacement: 1,
+};
 const QUICK_COUNTS = { drains: 1, cuts: 1 };
 const LEAST_WRITES = 50;
 
@@ -56,7 +67,12 @@ async function measure(scope: Scope, { quick, note }: ProofRun): ReturnType<Proo
   const hasRegion = [...counts.keys()].some((name) => name in IN_REGION);
   if (hasRegion && moves % 2 === 1) throw new Error('The region needs an even number of moves, which end on web1.');
   const dataBytes = Number(process.env['IDUNN_DATA_MB'] ?? 100) * 1e6;
-  const names = ['web1', ...(hasRegion ? ['web2'] : []), ...(moves > 0 ? ['web3'] : [])];
+  const names = [
+    'web1',
+    ...(hasRegion ? ['web2'] : []),
+    ...(moves > 0 ? ['web3'] : []),
+    ...(counts.has('replacement') ? ['spare'] : []),
+  ];
   const stage = new Stage(await bootSite(scope, { names, fileSystem: FILE_SYSTEM, dataBytes }), note);
   scope.after(async () => {
     stage.clients.hangUp();
@@ -104,7 +120,7 @@ async function goLive(stage: Stage, dataBytes: number): Promise<void> {
 
 async function inRegion(scope: Scope, stage: Stage, counts: ReadonlyMap<string, number>, before: string) {
   stage.report('entry', await stage.underWrites(() => stage.enterRegion()));
-  const [watch, first] = [new StoreWatch(stage.members), stage.clients.exchanges.length];
+  const [watch, first] = [new StoreWatch(stage.site.hosts), stage.clients.exchanges.length];
   scope.after(async () => watch.stop());
   for (const [name, event] of Object.entries(IN_REGION)) {
     const count = counts.get(name);
@@ -113,7 +129,8 @@ async function inRegion(scope: Scope, stage: Stage, counts: ReadonlyMap<string, 
   }
   const twoWriters = watch.twoWriters + staleAnswers(stage.clients.exchanges.slice(first));
   stage.report('region', { twoWriters, freezes: watch.freezes.length, longestFreezeMs: watch.longestFreezeSince(0) });
-  const homes = ['drains', 'cuts', 'migration'].some((name) => counts.has(name)) ? 2 : 1;
+  const hasMoved = ['drains', 'cuts', 'migration'].some((name) => counts.has(name));
+  const homes = 1 + Number(hasMoved) + Number(counts.has('replacement'));
   stage.claim('the project never ran on two machines', twoWriters === 0 && watch.hostsSeen.size === homes);
-  stage.claim('the old data kept its content, owners and modes', (await oldData(await stage.steadyHome())) === before);
+  stage.claim('the old data kept its content, owners and modes', (await oldData(stage.home)) === before);
 }

@@ -36,7 +36,16 @@ if (words.includes('apparmor') || words.includes('--all')) installGuestTools();
 if (words.includes('nomad') || words.includes('--all')) installNomad();
 if (words.includes('large-data') || words.includes('--all')) installRestic();
 if (words.includes('project-failover') || words.includes('--all')) await installDebianPackages(DISK_PACKAGES);
-const ON_DOCKER = ['compose', 'compose-life', 'many-websites', 'grow', 'large-data', 'project-failover', 'real-upgrades', '--all'];
+const ON_DOCKER = [
+  'compose',
+  'compose-life',
+  'many-websites',
+  'grow',
+  'large-data',
+  'project-failover',
+  'real-upgrades',
+  '--all',
+];
 if (['postgres-fence', 'undo', ...ON_DOCKER].some((word) => words.includes(word))) installPostgres();
 if (words.includes('real-upgrades') || words.includes('--all')) {
   installMysql();

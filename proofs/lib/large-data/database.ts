@@ -16,13 +16,13 @@ export async function sql(project: Project, ...statements: readonly string[]): P
 
 /** The log stays small meanwhile. Otherwise it would keep the size of this one load, which took an app years. */
 export const rowStatements = (bytes: number): readonly string[] => [
-    "ALTER SYSTEM SET max_wal_size = '32MB'",
-    'SELECT pg_reload_conf()',
-    `INSERT INTO notes (body) SELECT ${BODY} FROM generate_series(1, ${Math.round(bytes / ROW_BYTES)})`,
-    'VACUUM (FREEZE, ANALYZE) notes',
-    'CHECKPOINT',
-    'ALTER SYSTEM RESET max_wal_size',
-    'SELECT pg_reload_conf()',
+  "ALTER SYSTEM SET max_wal_size = '32MB'",
+  'SELECT pg_reload_conf()',
+  `INSERT INTO notes (body) SELECT ${BODY} FROM generate_series(1, ${Math.round(bytes / ROW_BYTES)})`,
+  'VACUUM (FREEZE, ANALYZE) notes',
+  'CHECKPOINT',
+  'ALTER SYSTEM RESET max_wal_size',
+  'SELECT pg_reload_conf()',
 ];
 
 export async function addRows(project: Project, bytes: number): Promise<void> {

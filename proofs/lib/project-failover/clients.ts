@@ -94,7 +94,8 @@ export class Clients {
 export function staleAnswers(exchanges: readonly Exchange[]): number {
   const firstAnswers = new Map<string | null, number>();
   const served = exchanges.filter(({ instance }) => instance !== null);
-  for (const { instance, answeredMs } of served) if (!firstAnswers.has(instance)) firstAnswers.set(instance, answeredMs);
+  for (const { instance, answeredMs } of served)
+    if (!firstAnswers.has(instance)) firstAnswers.set(instance, answeredMs);
   const starts = [...firstAnswers.values()];
   return served.filter(({ instance, sentMs }) =>
     starts.some((startMs) => startMs > (firstAnswers.get(instance) ?? 0) && startMs < sentMs),

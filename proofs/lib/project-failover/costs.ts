@@ -83,7 +83,10 @@ export const lightWrites: RegionEvent = async (stage, seconds, watch) => {
   const roundMs = (await stage.possibleLoss(home))?.round?.everyMs ?? 0;
   const longestFreezeMs = watch.longestFreezeSince(begunMs);
   stage.report('lightWrites', { writes, changedBytes, uploadedBytes, cpuPercent, roundMs, longestFreezeMs });
-  stage.claim('the light writes changed blocks, and were uploaded', writes > seconds && uploadedBytes > 0 && cpuPercent > 0);
+  stage.claim(
+    'the meters saw the light writes, their upload, its cost and its freeze',
+    Math.min(writes - seconds, uploadedBytes, cpuPercent, longestFreezeMs) > 0,
+  );
   stage.aim('light writes, uploaded for each changed byte', round(uploadedBytes / changedBytes), AIMS.timesChanged);
   stage.aim('light writes, percent of a core for all of Idunn but its router', cpuPercent, AIMS.cpuPercent);
 };

@@ -32,7 +32,9 @@ export function idunnCpuMs(host: Host, routerPid: number): number {
   );
   const usages = groups.map((group) => Number(/usage_usec (\d+)/.exec(read(host, `${group}/cpu.stat`))?.[1]));
   const [user, system] = read(host, `/proc/${routerPid}/stat`).replace(/.*\) /, '').split(' ').slice(11);
-  return usages.reduce((sum, microseconds) => sum + microseconds / 1_000, 0) - (Number(user) + Number(system)) * TICK_MS;
+  return (
+    usages.reduce((sum, microseconds) => sum + microseconds / 1_000, 0) - (Number(user) + Number(system)) * TICK_MS
+  );
 }
 
 /** Watches which hosts run the project's databases, and when those are frozen. */

@@ -10,7 +10,14 @@ function judge(stage: Stage, event: string, moves: readonly Met[]): void {
   const sum = (figure: keyof Met): number => moves.reduce((total, one) => total + one[figure], 0);
   const { p50, max } = spread(moves.map(({ longestWaitMs }) => longestWaitMs));
   const [lost, failed] = [sum('lost'), sum('failed')];
-  stage.report(event, { count: moves.length, requests: sum('requests'), lost, failed, pauseMs: p50, longestPauseMs: max });
+  stage.report(event, {
+    count: moves.length,
+    requests: sum('requests'),
+    lost,
+    failed,
+    pauseMs: p50,
+    longestPauseMs: max,
+  });
   stage.claim(`${event}: no write was lost, and no request failed`, lost === 0 && failed === 0);
   stage.aim(`${event}, the longest pause in ms`, max, stage.plainRestartMs + PAUSE_ALLOWANCE_MS);
 }

@@ -3,8 +3,8 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { serveMirror } from '../../../tests/e2e/lib/compose-host/mirror.ts';
 import type { Scope } from '../../../tests/e2e/lib/fleet.ts';
-import { type Host, makeRegionFixture, type RegionFixture } from '../../../tests/e2e/lib/region.ts';
 import { startPebble } from '../../../tests/e2e/lib/pebble.ts';
+import { type Host, makeRegionFixture, type RegionFixture } from '../../../tests/e2e/lib/region.ts';
 import { until } from '../../../tests/e2e/lib/until.ts';
 import { serveInternet } from '../bare-server/internet.ts';
 import { installDocker } from '../grow/docker.ts';
@@ -73,7 +73,15 @@ export async function plainRestartMs(host: Host): Promise<number> {
   let writes = 0;
   const write = () => fetch(`http://${host.address}:${PORT}/w${++writes}`, { method: 'POST' });
   const takesWrite = (): Promise<unknown> =>
-    until(() => write().then(({ ok }) => ok, () => false), Boolean, { againMs: 50 });
+    until(
+      () =>
+        write().then(
+          ({ ok }) => ok,
+          () => false,
+        ),
+      Boolean,
+      { againMs: 50 },
+    );
   await compose('up --detach --build');
   await takesWrite();
   const times: number[] = [];

@@ -33,11 +33,14 @@ export class Stage {
   readonly torn = new Set<string>();
   /** The project's own stop and start under plain Compose. */
   plainRestartMs = 0;
+  /** Where the project was last seen. */
+  home: Host;
   readonly #lost = new Set<string>();
 
   constructor(site: Site, note: (text: string) => void) {
     this.site = site;
     this.clients = new Clients(site.authority);
+    this.home = site.host('web1');
     this.note = note;
   }
 
@@ -82,7 +85,8 @@ export class Stage {
       return view === null ? undefined : serviceIn(view, NAME);
     };
     const steady = await until(read, (one) => isSafe(one) && one?.copies[0]?.state === 'warm', PATIENT);
-    return this.site.host(steady?.home ?? '');
+    this.home = this.site.host(steady?.home ?? '');
+    return this.home;
   }
 
   /** What `idunn status` on the project's home says could be lost. */

@@ -129,7 +129,8 @@ function whyNotCopied(e: ServiceEvidence): string | null {
   // Report a failed flush only while the claim is pinned. Other flushes are not retried, so their incident would never
   // close.
   // A service that enters the region stays pinned for its whole first copy, which may rightly take hours.
-  const isFirstCopy = claim?.pinned === null && e.sending?.problem === null && (!e.sending.whole || 'round' in e.sending);
+  const isFirstCopy =
+    claim?.pinned === null && e.sending?.problem === null && (!e.sending.whole || 'round' in e.sending);
   if (claim !== null && isPinned(claim) && !isFirstCopy) kinds.push('flush');
   const behindMs = e.wallMs - (e.sending?.dueMs ?? e.sending?.untilMs ?? e.wallMs);
   const stall = behindMs > STALLED_MS ? (e.sending?.problem ?? 'The copy has stood still for over a minute.') : null;
