@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type Outcome, ok, Turns } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere } from '@idunn/kernel/state-files';
-import type { SnapshotRequest, Snapshots, StoreSnapshot } from '@idunn/stores/changes';
+import type { SnapshotRequest, Snapshots, TreeSnapshot } from '@idunn/stores/changes';
 import { INDEX_FILE } from '@idunn/stores/exact';
 import { makeDirectory, namesIn, unlinkIfThere } from '@idunn/system/files';
 import { runningPids } from '../../runtime/process/running.ts';
@@ -33,10 +33,10 @@ export class ServerSnapshots implements Snapshots {
   read<T>(
     request: SnapshotRequest,
     signal: AbortSignal,
-    use: (snapshot: StoreSnapshot) => Promise<T>,
+    use: (snapshot: TreeSnapshot) => Promise<T>,
   ): Promise<Outcome<T>> {
     const { service, isUrgent, resumes } = request;
-    const update = (stop: AbortSignal): Promise<Outcome<StoreSnapshot>> => this.#update(request, stop);
+    const update = (stop: AbortSignal): Promise<Outcome<TreeSnapshot>> => this.#update(request, stop);
     return this.#turns.take(service, async () => {
       signal.throwIfAborted();
       if (resumes !== undefined && resumes.id === (await this.#idOf(service))) return ok(await use(resumes));
@@ -60,7 +60,7 @@ export class ServerSnapshots implements Snapshots {
       await this.#turns.take(service, async () => thawAll('', await this.#programsOf(service)));
   }
 
-  async #update(request: SnapshotRequest, signal: AbortSignal): Promise<Outcome<StoreSnapshot>> {
+  async #update(request: SnapshotRequest, signal: AbortSignal): Promise<Outcome<TreeSnapshot>> {
     const { service, root, path, isUrgent } = request;
     const { to, index, writtenIn } = this.#pathsOf(service);
     const refuse = (because: string): Outcome<never> => notCopied({ target: service, to }, { kind: 'failed', because });
