@@ -28,8 +28,9 @@ export function checkRegion(fleet: Fleet, { binding, document }: BindingDocument
   }
   const [server] = serversUsed(fleet, binding);
   if (server !== undefined && binding.region.failover_without_confirmation === true) {
-    const message = `region.failover_without_confirmation: nothing would stop ${server} on a silent machine, so take it out`;
-    return [faultAt(document, ['region', 'failover_without_confirmation'], 'invalid-value', message)];
+    const message = `region.failover_without_confirmation: nothing would stop ${server} on a silent machine`;
+    const remedy = 'Take it out of the binding. With [region.end] in fleet.toml, a failover needs no person either.';
+    return [{ ...faultAt(document, ['region', 'failover_without_confirmation'], 'invalid-value', message), remedy }];
   }
   const local = serversUsed(fleet, binding).find((name) => fleet.bindings.get(name)?.binding.region === undefined);
   if (local !== undefined) {

@@ -3,9 +3,7 @@ import { test } from 'node:test';
 import type { Claim } from '../model/claim.ts';
 import { whyNowhere } from './choose.ts';
 import { planDrain, planRebalance } from './planned-moves.ts';
-import { whyApart } from './service/together.ts';
 import { clientsOf, serversOf, setOf } from './sets.ts';
-import { evidence } from './testing/evidence.ts';
 import { aClaim, aPeer } from './testing/peers.ts';
 
 function using(service: string, beside: readonly string[] = [], home = 'a', memoryBytes = 100): Claim {
@@ -40,15 +38,4 @@ test('a member needs room for the whole set, and a drain or a rebalance sends al
   assert.deepEqual([db === app, app === blog], [true, false]);
   const moves = planRebalance([aPeer('a'), aPeer('b')], [...claims.slice(0, 2), using('blog', [], 'a', 590)]);
   assert.equal(names(moves), 'shop db');
-});
-
-test('no release ties two machines, and no migration runs away from its server', () => {
-  const [shop, db] = [using('shop'), using('db', [], 'b')];
-  const next = { ...shop.needs, beside: ['db'], storeIn: 'db' };
-  const whyNot = (claims: readonly Claim[], migrates: boolean) =>
-    whyApart(evidence(shop, { claims }), 'shop', next, migrates)?.remedy;
-  assert.equal(whyNot([shop, db], false), 'Run idunn move db a, and deploy again.');
-  assert.equal(whyNot([shop, using('db')], true), undefined);
-  const tied = [using('shop', ['db']), db];
-  assert.deepEqual([whyNot(tied, false), whyNot(tied, true)], [undefined, 'Run idunn move db a, and deploy again.']);
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ok, refusal, refused } from '@idunn/kernel';
+import { orderInSets } from './checkers/sets.ts';
 import type { Tampering } from './daemon.ts';
 import { type RegionRunOptions, type RegionRunReport, runRegion } from './run.ts';
 import { at, FOR_EVER_MS, type MachineFault, plain, type RegionScenario, scenarioOf } from './scenario.ts';
@@ -115,6 +116,14 @@ test('the app comes back to a server whose last copy fails', async () => {
   assert.deepEqual(homes, ['m1', 'm1 m2 m1', 'm1 m2 m1']);
 });
 
+test('the checker sees a client that stops too late, and a server that starts too late', async () => {
+  const { facts } = (await runRegion(MOVE)).world.ledger;
+  const without = (kind: string, service: string): string | undefined =>
+    [...orderInSets(facts.filter((fact) => fact.kind !== kind || !('service' in fact) || fact.service !== service))][0]
+      ?.of;
+  assert.deepEqual([without('stopped', 'shop'), without('started', 'db')], ['clients-first', 'servers-first']);
+});
+
 test('the checkers see a set that the region does not know of', async () => {
   const tampering: Tampering = (ports) => {
     const store: typeof ports.packages.store = async (...release) => {
@@ -155,6 +164,9 @@ test('R10: no release starts on a copy of its server that it does not fit, altho
   const happenings = [at(6_000, 'migrate')];
   const scenario = plain({ ...APP, storeIn: { shop: 'db' }, happenings, calmFromMs: 12_000 });
   await sweep(scenario, 'power-cut', FOR_EVER_MS, 'before pin shop', 'after flush shop');
+  const strikes = [{ point: 'migrated 0.5 of shop', what: 'power-cut', forMs: FOR_EVER_MS }] as const;
+  const { facts } = (await runRegion({ ...scenario, strikes })).world.ledger;
+  assert.ok(facts.some((fact) => fact.kind === 'claim' && fact.claim.halfMigrated && fact.claim.wanted === 'down'));
 
   // The server's copy stands still from before the migration, as it does between two rounds of the block copier.
   const lagging =

@@ -107,8 +107,8 @@ export const mayFlush = (e: ServiceEvidence, server: string): boolean =>
   !matesIn(e).some((mate) => mate.claim.service === server && mate.e.sending?.whole === false);
 
 /**
- * Refuses a release that would tie its service to one on another member. It also refuses a migration while its server is
- * away, because only the server's home can flush it (R10).
+ * Refuses a release that would tie its service to one on another member. It also refuses a migration while its server
+ * is away, because only the server's home can flush it (R10).
  */
 export function whyApart(e: ServiceEvidence, service: string, next: Needs, migrates: boolean): Refusal | null {
   const own = e.claims.find((claim) => claim.service === service && claim.wanted !== 'removed');

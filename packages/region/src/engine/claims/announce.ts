@@ -64,7 +64,7 @@ export async function announce(
 
 /**
  * Changes the claim's needs before the next release may write. The database alone does not fence a release that lacks
- * `failsOverOnSilence`, so no member may take it on silence (R2). And a server that it begins to use must not move away.
+ * `failsOverOnSilence`, so no member may take it on silence (R2). And a new server must not move away.
  */
 async function tightenNeeds(
   { ports }: ClaimsContext,
