@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { KEYS } from '@idunn/region';
+import { KEYS, REGION_FORMAT } from '@idunn/region';
 import { type RegionRunReport, runRegion } from './run.ts';
 import { at, plain } from './scenario.ts';
 
@@ -14,7 +14,7 @@ test('the floor rises during a move, also if a daemon dies at a write of its rec
   assert.ok(points.length >= 4);
   for (const point of points) {
     const report = await runRegion({ ...scenario, strikes: [{ point, what: 'kill-daemon', forMs: 500 }] });
-    assert.deepEqual([report.violations, floorOf(report)], [[], 3], `point ${point}`);
+    assert.deepEqual([report.violations, floorOf(report)], [[], REGION_FORMAT], `point ${point}`);
   }
 });
 
