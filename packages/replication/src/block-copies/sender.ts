@@ -7,6 +7,7 @@ import type { BlockUploader, BlockUploadPorts, RoundCost } from './uploader.ts';
 /** After a move, the first list and the first round would slow the start down. They wait for it at most this long. */
 const FIRST_LIST_BY_MS = 3_000;
 const FIRST_ROUND_BY_MS = 60_000;
+/** How soon the sender asks again, while a start or a pinned claim holds the rounds back. */
 const WAITING_LOOK_MS = 250;
 /** `hasten` is called again and again while a move is planned. After this long without a call, none is. */
 const HASTENED_FOR_MS = 30_000;
@@ -100,14 +101,15 @@ export class BlockSender {
     const arrivingMs = flushes.length === 0 && store.isArriving?.() === true ? beganMs - this.#startedMs : Infinity;
     if (arrivingMs < FIRST_LIST_BY_MS) return WAITING_LOOK_MS;
     // A failover would use the pinned copy, and a round would take the snapshot from the deployment's undo (R10).
-    const waits = arrivingMs < FIRST_ROUND_BY_MS || (flushes.length === 0 && store.isPinned?.() === true);
-    const before = `${uploader.position} ${this.#problem}`;
+    const skipsRound = arrivingMs < FIRST_ROUND_BY_MS || (flushes.length === 0 && store.isPinned?.() === true);
+    const [position, problem] = [uploader.position, this.#problem];
+    const hasNews = (): boolean => uploader.position !== position || this.#problem !== problem;
     let restMs = WAITING_LOOK_MS;
     this.#dueMs = null;
     try {
       await uploader.resume(store, signal);
-      if (`${uploader.position} ${this.#problem}` !== before) tell();
-      if (!waits) {
+      if (hasNews()) tell();
+      if (!skipsRound) {
         this.#costs = [...this.#costs.slice(-1), await uploader.round(store, flushes.length > 0, signal)];
         this.#restedFromMs = clock.monotonicMs();
         restMs = Math.max(0, beganMs + this.#everyMs() - this.#restedFromMs);
@@ -120,7 +122,7 @@ export class BlockSender {
     }
     this.#dueMs = clock.wallMs() + restMs;
     for (const ended of flushes) ended();
-    if (!signal.aborted && (!waits || `${uploader.position} ${this.#problem}` !== before)) tell();
+    if (!signal.aborted && (!skipsRound || hasNews())) tell();
     return restMs;
   }
 }

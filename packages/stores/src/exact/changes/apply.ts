@@ -83,6 +83,7 @@ async function requireTree(catalog: BlockCatalog, work: string): Promise<void> {
   catalog.note({ tree: lstatSync(top).ino });
 }
 
+/** Makes the writes durable before the catalog records them. Finishes the tree once no pack is missing. */
 function conclude(
   catalog: BlockCatalog,
   tree: ReceivedTree | null,

@@ -17,7 +17,7 @@ const TABLES = {
   pending: '(id INTEGER PRIMARY KEY, record TEXT)',
   /** The receiver's entries that differ from its tree. `kept` is how many of a file's bytes may stay; -1 if none. */
   touched: '(path TEXT PRIMARY KEY, kept INTEGER) WITHOUT ROWID',
-  /** The blocks that the receiver has yet to write. */
+  /** The runs of blocks that the receiver has yet to write. `at` is the index of the first in its pack. */
   writes: '(pack TEXT, path TEXT, segment INTEGER, first INTEGER, count INTEGER, at INTEGER)',
 } as const;
 const INDEXES = [
@@ -40,10 +40,13 @@ export interface CatalogProgress {
   readonly emptiedAt?: number | null;
   /** The sender's catalog has changed since the last list. */
   readonly isAhead?: boolean;
+  /** The next list must be a full one. */
   readonly isFullDue?: boolean;
-  /** The size of the last full list, that of the lists since, and how many blocks were sent since. */
+  /** The size of the last full list. */
   readonly fullBytes?: number;
+  /** The size of the lists after it. */
   readonly laterBytes?: number;
+  /** How many blocks were sent after it. */
   readonly laterBlocks?: number;
   /** Names the key of the last full list. */
   readonly key?: string;
@@ -134,8 +137,12 @@ export class BlockCatalog implements Disposable {
     return row && JSON.parse(row.entry);
   }
 
-  children(path: RawPath): readonly CatalogRow[] {
-    return this.all('SELECT path, entry, stamp, ctime, listing FROM entries WHERE parent = ?', path);
+  /** The paths of a directory's entries. With `isChosen`, only some of them. */
+  children(directory: RawPath, isChosen = (_: RawPath): boolean => true): readonly RawPath[] {
+    const paths: RawPath[] = [];
+    for (const { path } of this.each<{ path: RawPath }>('SELECT path FROM entries WHERE parent = ?', directory))
+      if (isChosen(path)) paths.push(path);
+    return paths;
   }
 
   /** Stores an entry, and drops the blocks past its end. */

@@ -9,7 +9,7 @@ import { dropUnusedPacks, originOf, resendPacks, wastefulPacks } from './packs.t
 import { Scan } from './scan.ts';
 
 const LIMIT_BYTES = 256 * 1_024 ** 2;
-/** A restore reads at most this many lists, unless somebody has waited for each. */
+/** A full list is due after this many others. Only a background call writes it. */
 const LISTS_PER_FULL = 240;
 /** A full list is also due once the lists after it are larger than it, and than this. */
 const LEAST_LATER_BYTES = 1_024 ** 2;
@@ -92,6 +92,7 @@ function tidy(catalog: BlockCatalog, outbox: Outbox, { series, stored }: CutOrde
   );
 }
 
+/** Notes what the caller has found missing in the store. */
 function noteWhatIsDue(catalog: BlockCatalog, { present, isFullDue = false }: CutOrders): void {
   if (isFullDue) catalog.note({ isFullDue });
   if (present === undefined) return;
@@ -102,6 +103,7 @@ function noteWhatIsDue(catalog: BlockCatalog, { present, isFullDue = false }: Cu
   if (resendPacks(catalog, (pack) => !stored.has(pack))) catalog.note({ isAhead: true });
 }
 
+/** Whether the lists after the last full one have become too many or too large. */
 function hasLongTail({ progress }: BlockCatalog): boolean {
   const { last, fullBytes = 0, laterBytes = 0 } = progress;
   const lists = last === undefined ? 0 : last.position - last.base;

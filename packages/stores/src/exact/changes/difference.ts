@@ -1,9 +1,9 @@
 // Compares a tree with a catalog whose digests were all computed from packs.
-import { closeSync, constants, openSync, readdirSync } from 'node:fs';
+import { closeSync, constants, openSync } from 'node:fs';
 import { nextData } from '../blocks.ts';
 import { type RawPath, rawPath, readable } from '../names.ts';
 import type { BlockCatalog } from './catalog.ts';
-import { BLOCK_BYTES, type ListedTreeEntry, SEGMENT_BLOCKS } from './format.ts';
+import { BLOCK_BYTES, SEGMENT_BLOCKS } from './format.ts';
 import { entryOf, readBlocks, type SeenEntry, TreeReader } from './tree.ts';
 
 /** Describes the first difference, or returns `null`. Times do not count. */
@@ -12,30 +12,27 @@ export function firstDifference(catalog: BlockCatalog, top: string, comparesOwne
   const fields = ['kind', 'size', 'target', 'mode', ...(comparesOwners ? (['uid', 'gid'] as const) : [])] as const;
   const name = (path: RawPath): string => readable(path.slice(1));
 
-  function inDirectory({ path, file }: SeenEntry): string | null {
-    const stored = new Map(
-      catalog.children(path).map((row): [RawPath, ListedTreeEntry] => [row.path, JSON.parse(row.entry)]),
-    );
-    const names = readdirSync(file, 'latin1').toSorted();
-    const inside = names.flatMap((one) => reader.look(`${path}/${one}`) ?? []);
-    for (const seen of inside) {
-      const [ours, theirs] = [entryOf(seen), stored.get(seen.path)];
+  function inDirectory(path: RawPath): string | null {
+    const [present, directories] = [new Set<RawPath>(), [] as RawPath[]];
+    for (const seen of reader.inside(path)) {
+      const [ours, theirs] = [entryOf(seen), catalog.entry(seen.path)];
       if (theirs === undefined) return `the copy lacks ${name(seen.path)}`;
       const field = fields.find((one) => ours[one] !== theirs[one]);
       if (field !== undefined) return `${name(seen.path)} has another ${field}`;
       if (ours.kind === 'file' && !hasStoredBytes(catalog, seen)) return `${name(seen.path)} has other bytes`;
-      stored.delete(seen.path);
+      if (ours.kind === 'directory') directories.push(seen.path);
+      present.add(seen.path);
     }
-    for (const surplus of stored.keys()) return `only the copy has ${name(surplus)}`;
-    for (const seen of inside) {
-      const difference = seen.status.isDirectory() ? inDirectory(seen) : null;
+    const [surplus] = catalog.children(path, (child) => !present.has(child));
+    if (surplus !== undefined) return `only the copy has ${name(surplus)}`;
+    for (const directory of directories) {
+      const difference = inDirectory(directory);
       if (difference !== null) return difference;
     }
     return null;
   }
 
-  const seen = reader.look('');
-  return seen?.status.isDirectory() === true ? inDirectory(seen) : 'it is not a directory';
+  return reader.look('')?.status.isDirectory() === true ? inDirectory('') : 'it is not a directory';
 }
 
 function hasStoredBytes(catalog: BlockCatalog, { path, file, status: { size } }: SeenEntry): boolean {

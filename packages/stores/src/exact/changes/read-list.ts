@@ -78,7 +78,7 @@ function moveBlocks(
 
 function remove(catalog: BlockCatalog, path: RawPath): void {
   if (catalog.row(path) === undefined) return;
-  for (const child of catalog.children(path)) remove(catalog, child.path);
+  for (const child of catalog.children(path)) remove(catalog, child);
   catalog.removeEntry(path);
   touch(catalog, path, REPLACED);
 }

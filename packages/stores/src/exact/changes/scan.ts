@@ -1,8 +1,8 @@
 // Compares a still tree with the catalog. What differs goes into the catalog, into packs, and into the next list.
-import { hash } from 'node:crypto';
-import { closeSync, constants, openSync, readdirSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { closeSync, constants, openSync } from 'node:fs';
 import { nextData } from '../blocks.ts';
-import { type RawPath, rawPath } from '../names.ts';
+import { type RawPath, rawPath, readable } from '../names.ts';
 import { type ByteRange, contentStamp, WrittenRanges } from '../written.ts';
 import type { BlockCatalog, CatalogRow } from './catalog.ts';
 import { BLOCK_BYTES, type ListedTreeEntry, type ListRecord, SEGMENT_BLOCKS } from './format.ts';
@@ -44,37 +44,35 @@ export class Scan {
 
   /** Returns false if the scan has stopped at its limit. */
   run(): boolean {
-    const top = this.#reader.look('');
-    if (top?.status.isDirectory() !== true) throw new Error('the snapshot is not a directory');
-    if (!this.#directory(top)) return false;
+    if (!this.#directory('')) return false;
     for (const path of this.#gone) this.#remove(path);
     return true;
   }
 
-  #directory(seen: SeenEntry): boolean {
+  #directory(path: RawPath): boolean {
     this.#setting.onWork();
-    const row = this.#catalog.row(seen.path);
+    const [seen, row] = [this.#reader.look(path), this.#catalog.row(path)];
+    if (seen?.status.isDirectory() !== true) throw new Error(`the snapshot${readable(path)} is not a directory`);
     this.#update(seen, row);
-    const names = readdirSync(seen.file, 'latin1').toSorted();
-    const inside = names.flatMap((name) => this.#reader.look(`${seen.path}/${name}`) ?? []);
-    const listing = listingOf(inside);
-    if (listing === row?.listing)
-      for (const { status } of inside) this.passedBytes += status.isFile() ? status.size : 0;
-    else if (!this.#leaves(seen.path, inside, listing)) return false;
-    return inside.every((entry) => !entry.status.isDirectory() || this.#directory(entry));
+    const { listing, fileBytes, directories } = summaryOf(this.#reader.inside(path));
+    if (listing === row?.listing) this.passedBytes += fileBytes;
+    else if (!this.#updateInside(path, listing)) return false;
+    return directories.every((inner) => this.#directory(inner));
   }
 
-  #leaves(path: RawPath, inside: readonly SeenEntry[], listing: string): boolean {
+  /** Updates all but the subdirectories of a directory. Returns false if the scan has reached its limit. */
+  #updateInside(path: RawPath, listing: string): boolean {
     this.#catalog.run('UPDATE entries SET listing = NULL WHERE path = ?', path);
-    const rows = new Map(this.#catalog.children(path).map((row) => [row.path, row]));
-    for (const seen of inside) {
-      if (!seen.status.isDirectory() && !this.#update(seen, rows.get(seen.path))) return false;
+    const present = new Set<RawPath>();
+    for (const seen of this.#reader.inside(path)) {
+      if (!seen.status.isDirectory() && !this.#update(seen, this.#catalog.row(seen.path))) return false;
       this.passedBytes += seen.status.isFile() ? seen.status.size : 0;
-      rows.delete(seen.path);
+      present.add(seen.path);
     }
-    for (const gone of rows.keys()) this.#gone.push(gone);
+    const gone = this.#catalog.children(path, (child) => !present.has(child));
+    for (const child of gone) this.#gone.push(child);
     // The scan may stop before it removes those, and the next one must then find them again.
-    if (rows.size === 0) this.#catalog.run('UPDATE entries SET listing = ? WHERE path = ?', listing, path);
+    if (gone.length === 0) this.#catalog.run('UPDATE entries SET listing = ? WHERE path = ?', listing, path);
     return true;
   }
 
@@ -166,7 +164,7 @@ export class Scan {
   }
 
   #remove(path: RawPath): void {
-    for (const child of this.#catalog.children(path)) this.#remove(child.path);
+    for (const child of this.#catalog.children(path)) this.#remove(child);
     this.#catalog.removeEntry(path);
     this.#record(['remove', path]);
   }
@@ -177,12 +175,23 @@ export class Scan {
   }
 }
 
-/** While this digest stays, the catalog need not be asked about any entry but the directories. */
-function listingOf(entries: readonly SeenEntry[]): string {
-  const lines = entries.map(({ path, status, firstName = '' }) =>
-    status.isDirectory() ? path : `${path}\0${contentStamp(status)} ${status.ctimeMs} ${firstName}`,
-  );
-  return hash('sha256', lines.join('\0'), 'base64');
+interface DirectorySummary {
+  /** A digest of the entries. While it stays, the catalog need not be asked about any but the subdirectories. */
+  readonly listing: string;
+  readonly fileBytes: number;
+  readonly directories: readonly RawPath[];
+}
+
+function summaryOf(entries: Iterable<SeenEntry>): DirectorySummary {
+  const [listing, directories] = [createHash('sha256'), [] as RawPath[]];
+  let fileBytes = 0;
+  for (const { path, status, firstName = '' } of entries) {
+    const facts = status.isDirectory() ? '' : `${contentStamp(status)} ${status.ctimeMs} ${firstName}`;
+    listing.update(`${path}\0${facts}\0`);
+    if (status.isDirectory()) directories.push(path);
+    if (status.isFile()) fileBytes += status.size;
+  }
+  return { listing: listing.digest('base64'), fileBytes, directories };
 }
 
 /** Turns ranges of bytes into sorted ranges of whole blocks within a file, for each segment. */

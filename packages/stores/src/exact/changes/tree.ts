@@ -1,5 +1,5 @@
 // Reads the entries and blocks of a still tree.
-import { lstatSync, readlinkSync, readSync, type Stats } from 'node:fs';
+import { lstatSync, readdirSync, readlinkSync, readSync, type Stats } from 'node:fs';
 import { metadataOf } from '../metadata.ts';
 import { bytesOf, type RawPath } from '../names.ts';
 import { BLOCK_BYTES, type ListedTreeEntry } from './format.ts';
@@ -16,7 +16,7 @@ export interface SeenEntry {
   readonly firstName: RawPath | undefined;
 }
 
-/** Looks at the entries of one tree. Each walk must ask for them in the same order. */
+/** Looks at the entries of one tree. Each walk must first ask for them in the same order. */
 export class TreeReader {
   readonly #top: RawPath;
   readonly #firstNames = new Map<number, RawPath>();
@@ -33,7 +33,15 @@ export class TreeReader {
     const hasNames = status.isFile() && status.nlink > 1;
     const firstName = hasNames ? this.#firstNames.get(status.ino) : undefined;
     if (hasNames && firstName === undefined) this.#firstNames.set(status.ino, path);
-    return { path, file, status, firstName };
+    return { path, file, status, firstName: firstName === path ? undefined : firstName };
+  }
+
+  /** Yields a directory's entries one by one. Holding all of a large directory would take 2 KB for each. */
+  *inside(directory: RawPath): Generator<SeenEntry> {
+    for (const name of readdirSync(bytesOf(this.#top + directory), 'latin1').toSorted()) {
+      const seen = this.look(`${directory}/${name}`);
+      if (seen !== null) yield seen;
+    }
   }
 }
 
