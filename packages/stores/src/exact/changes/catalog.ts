@@ -138,7 +138,7 @@ export class BlockCatalog implements Disposable {
   }
 
   /** The paths of a directory's entries. With `isChosen`, only some of them. */
-  children(directory: RawPath, isChosen = (_: RawPath): boolean => true): readonly RawPath[] {
+  children(directory: RawPath, isChosen: (path: RawPath) => boolean = () => true): readonly RawPath[] {
     const paths: RawPath[] = [];
     for (const { path } of this.each<{ path: RawPath }>('SELECT path FROM entries WHERE parent = ?', directory))
       if (isChosen(path)) paths.push(path);
