@@ -86,7 +86,7 @@ async function shopUnderWrites(t: TestContext, hasDatabase: boolean) {
     }
   })();
   t.after(() => (over.abort(), writer));
-  async function assertServesOn(machine: keyof typeof hosts): Promise<void> {
+  async function assertServesOn(machine: keyof typeof hosts, other: 'forwards' | 'is closed'): Promise<void> {
     const count = acknowledged.length;
     const written = await until(
       () => [...acknowledged],
@@ -97,7 +97,9 @@ async function shopUnderWrites(t: TestContext, hasDatabase: boolean) {
         written.filter((id) => !kept.includes(id)),
         [],
       );
-    await assert.rejects(ask(`http://${machine === 'local' ? hosts.raven : hosts.local}:8001`, '/'), /ECONNREFUSED/);
+    const atOther = ask(`http://${machine === 'local' ? hosts.raven : hosts.local}:8001`, '/');
+    if (other === 'forwards') assert.equal((await atOther).status, 200);
+    else await assert.rejects(atOther, /ECONNREFUSED/);
   }
   async function grant(): Promise<void> {
     await raven.grant(['shop', 'shop-mariadb', 'docs'], POWERS, [data, join(fleet.work, 'docs')]);
@@ -112,7 +114,7 @@ test('an app moves with its database server, there and back', withServer, async 
   assert.match(await raven.fails('move', 'shop-mariadb', 'raven'), /idunn move shop raven/);
   for (const machine of ['raven', 'local'] as const) {
     assert.match(await raven.succeeds('move', 'shop', machine, '--yes'), /with shop-mariadb/);
-    await assertServesOn(machine);
+    await assertServesOn(machine, 'forwards');
   }
 });
 
@@ -128,9 +130,9 @@ test('idunn move takes apps between the daemon’s machine and an agent', { skip
 
   await t.test('it says what is wrong before anything stops', async () => {
     assert.match(await fails('move', 'shop', 'crow'), /no machine crow[^]*raven/);
-    assert.match(await fails('move', 'shop', 'raven'), /does not forward[^]*--yes/);
+    assert.match(await fails('move', 'shop', 'raven'), /forwards them to raven[^]*--yes/);
     assert.match(await fails('move', 'shop', 'raven', '--yes'), /--allow.*offsite/);
-    await assertServesOn('local');
+    await assertServesOn('local', 'is closed');
   });
   await grant();
 
@@ -146,7 +148,7 @@ test('idunn move takes apps between the daemon’s machine and an agent', { skip
     await rm(broken);
     assert.equal(code, 5, out + err);
     assert.match(out + err, /Starting shop on raven[^]*Backing up shop on raven/);
-    await assertServesOn('local');
+    await assertServesOn('local', 'is closed');
   });
 
   await t.test('a move outlives its command, the daemon and the agent, and replaces the data left there', async () => {
@@ -160,7 +162,7 @@ test('idunn move takes apps between the daemon’s machine and an agent', { skip
     assert.match((await fleet.idunn('status', 'shop')).out, /moving from \S+ to raven/);
     await startAgent();
     assert.match(await succeeds('move', 'shop', 'raven'), /now runs on raven|on raven already/);
-    await assertServesOn('raven');
+    await assertServesOn('raven', 'forwards');
     assert.equal(JSON.parse(await succeeds('move', 'shop', 'raven', '--json')).state, 'unchanged');
   });
 
@@ -176,7 +178,9 @@ test('idunn move takes apps between the daemon’s machine and an agent', { skip
     await succeeds('up', 'docs');
     for (const machine of ['local', 'raven'] as const) {
       await succeeds('move', 'docs', machine, '--yes');
-      assert.equal((await ask(`http://${hosts[machine]}:8002`, '/')).body, 'docs');
+      for (const host of Object.values(hosts)) assert.equal((await ask(`http://${host}:8002`, '/')).body, 'docs');
     }
+    assert.match(await succeeds('move', 'docs', 'local', '--yes', '--no-forward'), /does not forward/);
+    await assert.rejects(ask(`http://${hosts.raven}:8002`, '/'), /ECONNREFUSED/);
   });
 });

@@ -6,7 +6,7 @@ import { connect } from 'node:http2';
 import { dirname } from 'node:path';
 import { test } from 'node:test';
 import type { RouteContract } from '@idunn/config';
-import { acmeFiles, type Entrance } from '@idunn/router';
+import { acmeFiles, type RouterEntrance } from '@idunn/router';
 import { ask, contractOf, freePort, textOf, wire } from '@idunn/router/testing';
 import { WebSocket, WebSocketServer } from 'ws';
 import { pairIn } from './lib/certificates.ts';
@@ -31,7 +31,7 @@ async function machine(scope: Scope, more: (on: Rig) => Promise<Partial<RouteCon
 }
 
 /** Stops the service on `from`, with its requests held. Returns the function that passes them on. */
-async function leave(from: Machine, to: Machine, entrance: Entrance = to.contract.listen) {
+async function leave(from: Machine, to: Machine, entrance: RouterEntrance = to.contract.listen) {
   const key = value(await to.driver.region.call('forward-accept', { target, contract: to.contract, forMs }));
   const reached = await from.driver.region.call('forward-reach', { target, key, entrances: [entrance] });
   assert.deepEqual(value(reached), { entrance });
@@ -123,7 +123,10 @@ test('it enters by HTTPS too, and only with the key; the new machine answers the
 
   const entrances = [entrance, await local(), backend.member.backend];
   const reached = value(await old.driver.region.call('forward-reach', { target, key: 'x'.repeat(32), entrances }));
-  assert.match('failures' in reached ? reached.failures.join() : '', /(?:EPROTO|ECONNRESET|SSL).*ECONNREFUSED.*another server answers/);
+  assert.match(
+    'failures' in reached ? reached.failures.join() : '',
+    /(?:EPROTO|ECONNRESET|SSL).*ECONNREFUSED.*another server answers/,
+  );
 });
 
 test('it outlives a crash and a succession of either router, and lapses by itself', async (t) => {

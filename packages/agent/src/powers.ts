@@ -53,6 +53,11 @@ const BY_CALL: Readonly<Record<string, AgentPower>> = {
   'backups.upload': 'restore',
   'backups.browse': 'restore',
   'backups.copyPath': 'restore',
+  changes: 'restore',
+  'changes.images': 'backups',
+  'changes.snapshot': 'backups',
+  'changes.cut': 'offsite',
+  'changes.read': 'offsite',
   'certificates.send': 'offsite',
   restore: 'restore',
   migration: 'migrations',
@@ -86,6 +91,7 @@ const FREE: Readonly<Record<string, readonly string[]>> = {
   keys: ['retire'],
   containers: ['status', 'usage', 'writes'],
   backups: ['discard'],
+  changes: ['end'],
   migration: ['revoke'],
 };
 

@@ -39,6 +39,8 @@ const LOGGED: ReadonlySet<string> = new Set([
   'backups.write',
   'backups.upload',
   'backups.copyPath',
+  'changes.cut',
+  'changes.apply',
   'certificates.send',
   'forwarding.accept',
   'forwarding.pass',

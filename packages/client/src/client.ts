@@ -197,6 +197,7 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     /** Resolves once the move is recorded. `latestMove` shows its progress and its result. */
     moveService: call('moveService'),
     latestMove: call('getMove'),
+    stopForwarding: call('stopForwarding'),
     /** Streams the change's progress. The last event is the result or a refusal, unless the daemon dies. */
     changeStaging: (target: string, body: CallRequest<'changeStaging'>, signal: AbortSignal) =>
       stream('changeStaging', { of: target, body, signal }),

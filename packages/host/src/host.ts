@@ -21,6 +21,7 @@ import type { ExecPort } from './exec/port.ts';
 import type { HostKeys } from './keys/keys.ts';
 import type { LookPort } from './looks/port.ts';
 import type { TryBuild } from './migration/try-build.ts';
+import type { ChangesPort } from './projects/changes.ts';
 import type { ProjectContainers } from './projects/containers.ts';
 import type { ProjectBuilds } from './projects/images.ts';
 import type { HostRegion } from './region/region.ts';
@@ -45,8 +46,9 @@ export interface Host extends MachinePorts {
   readonly certificates?: CertificatePort;
   readonly routeSettings?: RouteSettingsPort;
   readonly traffic?: TrafficPort;
-  /** Absent on Windows, in a cluster, and on an older agent. */
+  /** Absent on Windows, in a cluster, and on an older agent, as is `changes`. */
   readonly forwarding?: ForwardingPort;
+  readonly changes?: ChangesPort;
   /** Checks whether this machine can run Compose projects. Absent in a cluster. */
   readonly tryProjects?: () => Promise<DriverTrial>;
   /** Absent on Windows, in a cluster, and on an older agent. */

@@ -1,3 +1,4 @@
+export type { MovedData } from '@idunn/drivers/compose';
 export { discardFetched, fetchedIn, isOfExactCopy, SNAPSHOT_FACTS, SNAPSHOT_IMAGES } from '@idunn/stores';
 export { copyStores, newArchiveFile, packArchive, pathsOfCopy, unpackArchive } from './backups/archives.ts';
 export { backupDirectory, manifestAt, openBackups } from './backups/backups.ts';
@@ -12,6 +13,7 @@ export type { HostKeys } from './keys/keys.ts';
 export type * from './looks/port.ts';
 export { openHost } from './open-host.ts';
 export type * from './options.ts';
+export type { ChangesPort } from './projects/changes.ts';
 export { secretsOfProjects } from './projects/secrets.ts';
 export type { HostRegion } from './region/region.ts';
 export { createTraffic, type RegionTraffic } from './region/traffic.ts';

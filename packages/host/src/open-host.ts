@@ -180,6 +180,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
       restore: onLinux.restore,
       exec: onLinux.exec,
       looks: onLinux.looks,
+      changes: projectData.changes,
     }),
     ...(linux && {
       whyNotIsolated: linux.whyNotIsolated,

@@ -1,6 +1,6 @@
 export { type AccessRecord, accessDirectory, accessFiles, parseAccessLine } from './access/format.ts';
 export { type Answers, type Ask, type Hello, type Notice, type Operation, PROTOCOL } from './control/protocol.ts';
-export type { Entrance, Reached } from './forwarding/schema.ts';
+export type { Reached, RouterEntrance } from './forwarding/schema.ts';
 export { OBSERVE_HEADER } from './http/fields.ts';
 export { WAKE_MS } from './limits.ts';
 export type { SampledLogin } from './logins/model.ts';

@@ -90,7 +90,8 @@ export class Places {
       if (route.target === target) continue;
       const clash = route.contracts.flatMap(placesOf).find((place) => wanted.some((own) => clashes(own, place)));
       if (clash === undefined) continue;
-      const holder = `route ${route.name} (target ${route.target}${route.edge?.contract?.inRegion ? ', of the region' : ''})`;
+      const whose = route.edge?.contract?.inRegion === true ? ', of the region' : '';
+      const holder = `route ${route.name} (target ${route.target}${whose})`;
       return refusal('route-listener-unavailable', `${clash.text} of route ${contract.name} is that of ${holder}.`);
     }
     return null;

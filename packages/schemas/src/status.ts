@@ -12,7 +12,7 @@ import { projectStatus } from './project-status.ts';
 import { regionAnswer } from './region.ts';
 import { staged } from './rollout.ts';
 import { inMaintenance } from './route-settings.ts';
-import { serviceMove } from './service-move.ts';
+import { serviceForwarding, serviceMove } from './service-move.ts';
 import { staticStatus } from './site.ts';
 import { migrationAnswer } from './transaction.ts';
 import { usageFigures } from './usage.ts';
@@ -107,6 +107,8 @@ export const targetStatus = z.object({
   machine: z.exactOptional(targetMachine),
   /** Set while the target's app moves to another machine of the fleet. */
   move: z.exactOptional(serviceMove),
+  /** Set while a machine that the target has left forwards its requests. */
+  forwarding: z.exactOptional(serviceForwarding),
   /** Set while `idunn adopt` is neither finished nor undone. `next` is the command to run next. */
   adoption: z.exactOptional(z.object({ unit: z.string(), phase: z.string(), next: z.string() })),
   desired: z.enum(['up', 'down']),

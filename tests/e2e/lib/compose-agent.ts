@@ -12,7 +12,7 @@ import { until } from './until.ts';
 
 const run = promisify(execFile);
 const HIDING = 'mount --bind /dev/null /run/docker.sock && mount -t tmpfs -o ro none "$0" && exec "$@"';
-const ALLOWING = /on raven: node (\S+ --allow [^\n"]+)/;
+const ALLOWING = /on raven(?:, and repeat)?: node (\S+ --allow [^\n"]+)/;
 
 export interface ProjectAgent {
   readonly home: string;
@@ -33,11 +33,16 @@ export const engineNameOf = ({ id }: Pick<Fleet, 'id'>): string => (AGENTS.has(i
 /**
  * From now on, `fleet.daemon()` starts a daemon that sees neither the engine's socket nor the agent's files. The first
  * call also starts the agent, which grants nothing yet. With `keepsEngine`, the daemon can run projects too.
+ * `within` are words that run the agent in other namespaces, from where the daemon has the address `hub`.
  */
-export async function addAgent(scope: Scope, fleet: Fleet, { keepsEngine = false } = {}): Promise<ProjectAgent> {
+export async function addAgent(
+  scope: Scope,
+  fleet: Fleet,
+  { keepsEngine = false, within = [] as readonly string[], hub = '127.0.0.1' } = {},
+): Promise<ProjectAgent> {
   const [folder, home] = [join(fleet.work, 'agent'), join(fleet.work, 'raven')];
   const port = Number(new URL(fleet.url).port) + 19;
-  await appendFile(join(fleet.directory, 'fleet.toml'), `\n[machines]\nlisten = "127.0.0.1:${port}"\n`);
+  await appendFile(join(fleet.directory, 'fleet.toml'), `\n[machines]\nlisten = "${hub}:${port}"\n`);
   await mkdir(home);
   let child: ChildProcess | undefined;
   let log = '';
@@ -46,7 +51,7 @@ export async function addAgent(scope: Scope, fleet: Fleet, { keepsEngine = false
     home,
     file: join(folder, 'agent.toml'),
     async start() {
-      child = spawn(process.execPath, [folder, 'run']);
+      child = spawn('env', [...within, process.execPath, folder, 'run']);
       for (const stream of [child.stdout, child.stderr]) stream?.on('data', (text) => (log += text));
       await attachedAfter(log.length);
     },
@@ -55,7 +60,7 @@ export async function addAgent(scope: Scope, fleet: Fleet, { keepsEngine = false
     },
     async allow({ out, err }) {
       const words = ALLOWING.exec(err + out)?.[1];
-      if (words !== undefined) await run('sh', ['-c', `"$0" ${words}`, process.execPath]);
+      if (words !== undefined) await run('env', [...within, 'sh', '-c', `"$0" ${words}`, process.execPath]);
       return words !== undefined;
     },
   };
@@ -71,7 +76,7 @@ export async function addAgent(scope: Scope, fleet: Fleet, { keepsEngine = false
     assert.equal(written.code, 0, written.err);
     const { url, code } = JSON.parse((await fleet.idunn('machine', 'add', 'raven', '--json')).out);
     await writeFile(agent.file, `schema = "idunn.agent/v1"\ndirectory = "${home}"\n`);
-    await run(process.execPath, [folder, 'join', url, '--code', code]);
+    await run('env', [...within, process.execPath, folder, 'join', url, '--code', code]);
   }
 
   fleet.daemon = async () => {

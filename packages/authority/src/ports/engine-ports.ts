@@ -91,6 +91,11 @@ export interface FleetPorts {
   readonly boundJobs?: BoundJobsPort | undefined;
   /** If omitted, no target sleeps. */
   readonly sleep?: SleepPort | undefined;
+  /**
+   * Whether the target's deployment only resumes it after a move: with the code that ran on this data a moment ago,
+   * and while the old machine keeps that data.
+   */
+  readonly isResuming?: ((target: string) => boolean) | undefined;
   /** If omitted, only the newest releases are retained. */
   readonly watch?: WatchPort | undefined;
   /** If omitted, every launch gets the current values of its secrets. */

@@ -14,6 +14,10 @@ import { planLines, resultLines } from './render.ts';
 
 export interface FleetMoveOptions extends FollowOptions {
   readonly yes?: boolean;
+  /** False with `--no-forward`. */
+  readonly forward?: boolean;
+  readonly forwardTo?: string;
+  readonly stopForwarding?: boolean;
 }
 
 type Move = DeepReadonly<ServiceMove>;
@@ -56,10 +60,11 @@ function say({ environment, json }: Context, lines: readonly string[]): void {
 
 async function begin(
   context: Context,
-  { service, ...request }: Request,
+  { service, ...given }: Request,
   options: FleetMoveOptions,
 ): Promise<Answer<Move>> {
   const { client } = context;
+  const request = { ...given, ...forwardingIn(options) };
   const planned = await client.moveService(service, { ...request, dryRun: true });
   // Naming the app's current machine cancels a move that has not yet stopped the app.
   if (planned.ok && planned.value.state === 'unchanged') return client.moveService(service, request);
@@ -81,7 +86,14 @@ async function begin(
     const granted = await grantOnMachine(context, machine, services, options, isRecovery ? {} : { forMove: true });
     if (!granted.ok) return granted;
   }
-  return client.moveService(service, { ...request, ...reasonIn(options) });
+  // Whoever has agreed to a plan that forwards must not get an outage instead. A script goes on, as it always has.
+  const isPromised = planned.value.forwards === true && options.yes !== true;
+  return client.moveService(service, { ...request, ...(isPromised && { forward: 'required' }), ...reasonIn(options) });
+}
+
+function forwardingIn({ forward, forwardTo }: FleetMoveOptions): Pick<ServiceMoveRequest, 'forward' | 'forwardTo'> {
+  if (forward === false) return { forward: 'never' };
+  return forwardTo === undefined ? {} : { forward: 'required', forwardTo: forwardTo.replace(/^\[(.*)\]$/, '$1') };
 }
 
 /**
@@ -116,7 +128,11 @@ async function follow(context: Context, begun: Move, { timeout = Infinity }: Fle
         continue;
       }
 
-      const { state, steps, detail, from } = next.value;
+      const { state, steps, detail, from, unforwarded = [] } = next.value;
+      say(
+        context,
+        unforwarded.slice(move.unforwarded?.length ?? 0).map((line) => `  ${line}`),
+      );
       if (state === 'returning' && move.state === 'moving') say(context, [`The move failed. Going back to ${from}.`]);
       say(context, steps.slice(move.steps.length));
       if (steps.length > move.steps.length) lastShown = { detail: null, atMs: nowMs };

@@ -3,6 +3,7 @@ import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { move as moveInRegion, type RegionMoveOptions } from '../region/moves.ts';
 import { type FleetMoveOptions, moveInFleet } from './in-fleet.ts';
+import { stopForwarding } from './stop-forwarding.ts';
 
 /** `idunn move SERVICE [MACHINE]`. A region moves services between its members, and the daemon between its agents. */
 export async function move(
@@ -11,6 +12,7 @@ export async function move(
   machine: string | null,
   options: RegionMoveOptions & FleetMoveOptions,
 ): Promise<number> {
+  if (options.stopForwarding === true) return stopForwarding(environment, service, machine, options);
   if (machine === null) return moveInRegion(environment, service, machine, options);
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);

@@ -4,25 +4,43 @@ import type { Style } from '../render/style.ts';
 
 type Move = DeepReadonly<ServiceMove>;
 
-export function planLines({ service, services, from, to, visitors, notes }: Move): string[] {
+export function planLines(move: Move): string[] {
+  const { service, services, from, to, visitors, notes, unforwarded = [] } = move;
   const parts = services.filter((name) => name !== service);
-  const noForwarding = `${from} does not forward them, so they fail there afterwards.`;
-  const downtimeWarning = `Requests get 503 in that time. ${noForwarding}`;
+  const pause = move.sendsAhead
+    ? `It serves on while it is built on ${to} and its data is sent. Then it stops here, and starts there.`
+    : `It serves on while it is built on ${to}. Then it is down until its data is copied and it has started there.`;
+  const requests = move.forwards
+    ? `Requests wait in that time. ${from} then forwards them to ${to} for 48 hours.`
+    : `Requests get 503 in that time. ${from} does not forward them, so they fail there afterwards.`;
   const lines = [
-    `It serves on while it is built on ${to}. Then it is down until its data is copied and it has started there.`,
-    ...(visitors.length === 0 ? [] : [downtimeWarning, ...visitors]),
+    pause,
+    ...(visitors.length === 0 ? [] : [requests, ...unforwarded, ...visitors]),
     ...(notes.length === 0 ? [] : ['Only the data that a backup holds moves.', ...notes]),
   ];
   const withParts = parts.length === 0 ? '' : `, with ${parts.join(', ')}`;
   return [`${service} moves from ${from} to ${to}${withParts}.`, ...lines.map((line) => `  ${line}`)];
 }
 
-export function resultLines({ service, from, to, state, visitors, notes }: Move): string[] {
+const forwardingLines = ({ from, to }: NonNullable<Move['forwarding']>): string[] =>
+  from.map(
+    ({ machine, until }) =>
+      `${machine} forwards its requests to ${to} until ${until.slice(0, 16).replace('T', ' ')} UTC.`,
+  );
+
+function requestLines({ service, forwarding, unforwarded = [], visitors }: Move): string[] {
+  if (forwarding === undefined) return [...unforwarded, ...visitors];
+  const early = `To end the forwarding earlier: idunn move ${service} --stop-forwarding`;
+  return [...forwardingLines(forwarding), ...unforwarded, ...visitors, early];
+}
+
+export function resultLines(move: Move): string[] {
+  const { service, from, to, state, notes } = move;
   switch (state) {
     case 'unchanged':
       return [`${service} is on ${to} already.`];
     case 'moved':
-      return [`${service} now runs on ${to}.`, ...[...visitors, ...notes].map((line) => `  ${line}`)];
+      return [`${service} now runs on ${to}.`, ...[...requestLines(move), ...notes].map((line) => `  ${line}`)];
     case 'returned':
       return [`${service} did not move, and runs on ${from}.`, ...notes];
     case 'stuck':
@@ -38,3 +56,8 @@ export function moveStatusLines({ move, target }: TargetStatus, style: Style): s
   const what = state === 'moving' ? `moving from ${from} to ${to}` : `the move to ${to} failed; going back to ${from}`;
   return [`${style.note(what)}: ${steps.at(-1)}${detail === null ? '' : ` (${printable(detail)})`}`];
 }
+
+export const forwardingStatusLines = ({ forwarding }: TargetStatus, style: Style): string[] =>
+  forwarding === undefined
+    ? []
+    : [...forwardingLines(forwarding).map((line) => style.note(line)), ...forwarding.visitors.map(printable)];

@@ -204,6 +204,12 @@ function moveCommands(idunn: Command, environment: Environment, finish: Finish):
       .description('move a service, with its data and its servers, to another machine')
       .argument('<service>', 'the service', targetName)
       .argument('[machine]', 'a machine of the fleet or the region (default in a region: the best one)', machineName)
+      .option(
+        '--forward-to <address>',
+        'outside a region: where the old machine reaches the new one, to forward requests',
+      )
+      .option('--no-forward', 'outside a region: neither hold nor forward requests on the old machine')
+      .option('--stop-forwarding', 'move nothing; end the forwarding from the old machine before its 48 hours are over')
       .option('--yes', 'ask no questions'),
   ).action(async (service: string, machine: string | undefined, _options, command: Command) => {
     const { move } = await import('../move/move.ts');

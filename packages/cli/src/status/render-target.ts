@@ -10,7 +10,7 @@ import { dependencyLine } from '../graph/render.ts';
 import { hasFailed, jobLine } from '../jobs/render.ts';
 import { waitingLines } from '../look/render.ts';
 import { silenceLines } from '../machines/render.ts';
-import { moveStatusLines } from '../move/render.ts';
+import { forwardingStatusLines, moveStatusLines } from '../move/render.ts';
 import {
   ago,
   besideSilence,
@@ -98,6 +98,7 @@ export function branchLines(target: TargetStatus, nowMs: number, style: Style, s
       ? []
       : [`${style.note('adoption')} of ${adoption.unit} is at: ${adoption.phase}. ${adoption.next}`]),
     ...(target.move === undefined ? downLines(target, nowMs) : moveStatusLines(target, style)),
+    ...forwardingStatusLines(target, style),
     ...maintenanceLines(target, nowMs, style),
     ...detail(pollLines(target, nowMs, style), hasPollProblem(target)),
     ...tagLines(target, nowMs, style),

@@ -36,7 +36,8 @@ import { POLL_KIND } from '../deploy/polling/record.ts';
 import { FAILURE_KIND, FINDINGS_KIND, PROCESSES_KIND, WATCH_KIND } from '../deploy/watch/record.ts';
 import { MACHINE_KINDS } from '../hosts/machines/record.ts';
 import { MachineRecords } from '../hosts/machines/records.ts';
-import { MOVE_KIND } from '../hosts/move/record.ts';
+import { FORWARDING_KIND } from '../hosts/move/forwarding-record.ts';
+import { FIRST_MOVE_KIND, MOVE_KIND } from '../hosts/move/record.ts';
 import { TAGS_KIND } from '../projects/followed-tags/record.ts';
 import { withCachedRecords } from './cached-store.ts';
 import { type FleetSource, openFleet } from './fleet/fleet-source.ts';
@@ -63,7 +64,9 @@ export const DAEMON_KINDS = [
   REAL_IP_KIND,
   TAGS_KIND,
   PREVIEW_KIND,
+  FIRST_MOVE_KIND,
   MOVE_KIND,
+  FORWARDING_KIND,
   FOLLOWED_KIND,
   TRIAL_KIND,
   WATCH_KIND,

@@ -249,6 +249,8 @@ export async function createDrivers(
     return readable.ok ? planned : readable;
   };
   const planAny: typeof local.planAny = async (request, signal) => {
+    const ahead = moves.planAhead(request);
+    if (ahead !== undefined) return ok(ahead);
     const planned = await planWithTemplate(
       context,
       request.target,

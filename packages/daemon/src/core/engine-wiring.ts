@@ -102,6 +102,7 @@ export async function wireEngine(
       },
       ...ports,
       secrets: context.secrets.previous,
+      isResuming: (target) => drivers.moves.isResuming(target),
       boundJobs: boundJobsPort(fleet),
       async planWarning(plan, ...rest) {
         const ofJobs = homelessJobsWarning(fleet.last.fleet.bindings.get(plan.target)?.binding, plan);

@@ -11,6 +11,7 @@ import { directoryFinder, type OpenedBackups } from '../backups/backups.ts';
 import type { WithStateCopy } from '../backups/port.ts';
 import type { LinuxServiceDriver } from '../drivers/port.ts';
 import type { HostOptions } from '../options.ts';
+import { type ChangesPort, changesPort } from './changes.ts';
 import type { Projects } from './projects.ts';
 
 /** How long a new daemon waits before it packs snapshots. It first finishes its predecessor's deployments. */
@@ -21,6 +22,7 @@ type DataDriver = Omit<LinuxServiceDriver, 'exec'>;
 export interface ProjectData {
   /** `files` reads a packed backup and makes a fresh root. Neither needs a container. */
   driver(files: DataDriver): DataDriver;
+  readonly changes: ChangesPort;
   /** Packs the backups that wait, and deletes the plain copy of the data. Call it before a removal. */
   dropSnapshot(target: string, state: StateContract | undefined): Promise<void>;
   /** Implements `Snapshots.read` for a project with this state. */
@@ -40,11 +42,12 @@ const isFreshRoot = ({ migrations, upgrades }: MigrationGrant): boolean =>
 /** Opens the ports for projects' data. Containers that a dead daemon left frozen are thawed first (C3). */
 export function openProjectData(
   projects: Projects,
-  { directories, timers, warn }: Pick<HostOptions, 'directories' | 'timers' | 'warn'>,
+  host: Pick<HostOptions, 'directories' | 'timers' | 'warn' | 'key' | 'machine'>,
   { driver: backup, takeFrom, withCopyFrom }: OpenedBackups,
   lease: SqliteLease,
   keepImages: () => Promise<void>,
 ): ProjectData {
+  const { directories, timers, warn } = host;
   const report = (error: unknown): void => warn('compose', messageOf(error));
   async function open() {
     const { driver, context } = await projects.load();
@@ -145,6 +148,7 @@ export function openProjectData(
           load().then(({ driver, store }) => driver.replaceProjectData(store, request, signal)),
       },
     }),
+    changes: changesPort(host, load),
     async dropSnapshot(target, state) {
       if (state?.project !== undefined) await (await load()).store.dropSnapshot(target, state);
     },

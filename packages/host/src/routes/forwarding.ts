@@ -1,5 +1,5 @@
 import type { RouteContract } from '@idunn/config';
-import type { Entrance, Reached, RouterDriver } from '@idunn/drivers';
+import type { Reached, RouterDriver, RouterEntrance } from '@idunn/drivers';
 import { type Outcome, ok, openBox, pause, refusal, refused, type SealedBox, sealBox } from '@idunn/kernel';
 import type { HostOptions } from '../options.ts';
 import { ownAddresses } from './certificates.ts';
@@ -13,7 +13,7 @@ export interface AcceptOrder {
   readonly forMs: number;
 }
 
-export interface HoldOrder {
+export interface MoveHoldOrder {
   /** How long and how many requests may wait. */
   readonly hold: Pick<RouteContract, 'holdMs' | 'holdRequests'>;
   /** How long open requests may take to end. */
@@ -29,12 +29,15 @@ export interface ForwardingPort {
   /** On the new machine: lets the recipient's router in. Also returns this machine's addresses. */
   accept(target: string, order: AcceptOrder): Promise<Outcome<{ box: SealedBox; addresses: readonly string[] }>>;
   /** On the old machine: tries the entrances, and changes nothing. */
-  reach(target: string, order: Readonly<{ box: SealedBox; entrances: readonly Entrance[] }>): Promise<Outcome<Reached>>;
+  reach(
+    target: string,
+    order: Readonly<{ box: SealedBox; entrances: readonly RouterEntrance[] }>,
+  ): Promise<Outcome<Reached>>;
   /** Lets the open requests end, and holds new ones. They wait until the service serves here again, or until `pass`. */
-  hold(target: string, order: HoldOrder): Promise<Outcome<'done'>>;
+  hold(target: string, order: MoveHoldOrder): Promise<Outcome<'done'>>;
   pass(
     target: string,
-    order: Readonly<{ box: SealedBox; entrance: Entrance; forMs: number }>,
+    order: Readonly<{ box: SealedBox; entrance: RouterEntrance; forMs: number }>,
   ): Promise<Outcome<'done'>>;
   /** `outgoing` ends `hold` and `pass`. `incoming` ends `accept`, and `listening` only what its contract has opened. */
   end(target: string, part: 'listening' | 'incoming' | 'outgoing'): Promise<Outcome<'done'>>;
@@ -60,7 +63,7 @@ export function forwardingPort(
   }
 
   /** A failure here costs only time, because the stop waits for open requests too. */
-  async function drainAndHold(route: string, { hold, drainMs }: HoldOrder): Promise<void> {
+  async function drainAndHold(route: string, { hold, drainMs }: MoveHoldOrder): Promise<void> {
     const options = { waitMs: Math.max(hold.holdMs, 1), requests: Math.max(hold.holdRequests, 1) };
     for (const untilMs = clock.monotonicMs() + drainMs; clock.monotonicMs() < untilMs; await pause(timers, LOOK_MS)) {
       const open = await driver.quiesce(route, { drainMs, ...options });

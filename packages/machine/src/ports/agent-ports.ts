@@ -11,6 +11,7 @@ import type {
 import type { AnyPlan } from '@idunn/config';
 import type {
   CertificatePort,
+  ChangesPort,
   ExecPort,
   ForwardingPort,
   Host,
@@ -55,6 +56,7 @@ export interface AgentPorts {
   readonly forwarding?: ForwardingPort;
   readonly site?: SitePort;
   readonly backups?: HostBackups;
+  readonly changes?: ChangesPort;
   readonly migration?: MigrationPort;
   readonly restore?: RestorePort;
   readonly secrets?: SecretsPort;

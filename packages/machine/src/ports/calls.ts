@@ -2,6 +2,7 @@ import { refusalSchema } from '@idunn/authority';
 import { z } from 'zod';
 import type { AgentPorts } from './agent-ports.ts';
 import { certificates } from './certificate-calls.ts';
+import { type CarriedChanges, changesRows } from './changes-calls.ts';
 import { count, list, nothing, text } from './common-shapes.ts';
 import { contracts } from './contract-calls.ts';
 import { type CarriedExec, execRows } from './exec-calls.ts';
@@ -29,7 +30,7 @@ export interface CarriedPorts
   extends Required<
     Omit<
       AgentPorts,
-      'release' | 'workload' | 'channel' | 'route' | 'traffic' | 'exec' | 'looks' | 'transfers' | 'backups'
+      'release' | 'workload' | 'channel' | 'route' | 'traffic' | 'exec' | 'looks' | 'transfers' | 'backups' | 'changes'
     >
   > {
   readonly release: CarriedRelease;
@@ -41,6 +42,7 @@ export interface CarriedPorts
   readonly looks: CarriedLooks;
   readonly transfers: CarriedTransfers;
   readonly backups: CarriedBackups;
+  readonly changes: CarriedChanges;
   readonly agent: StreamCalls & {
     roundTrip(): Promise<void>;
     /** A part of a long answer in base64; `null` if the agent no longer has it. */
@@ -71,6 +73,7 @@ const TABLE: { readonly [Port in keyof CarriedPorts]: CallRows<CarriedPorts[Port
   forwarding,
   site,
   backups,
+  changes: changesRows,
   migration,
   restore,
   secrets,
@@ -125,6 +128,7 @@ export const OPTIONAL_PORTS = [
   'traffic',
   'forwarding',
   'backups',
+  'changes',
   'migration',
   'restore',
   'secrets',

@@ -14,6 +14,7 @@ import { type Clock, type Digest, seen, type Timers } from '@idunn/kernel';
 import type { Caller } from '../connection.ts';
 import type { AgentPorts, AgentReleasePort } from './agent-ports.ts';
 import { OPTIONAL_PORTS, TIMED_REHEARSAL } from './calls.ts';
+import { remoteChanges } from './changes-calls.ts';
 import { type AgentEvent, agentEventSchema } from './events.ts';
 import { remoteExec } from './exec-calls.ts';
 import { remoteLooks } from './look-calls.ts';
@@ -229,6 +230,7 @@ export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts
     looks: remoteLooks(stub('looks'), streams),
     transfers: remoteTransfers(stub('transfers'), streams),
     backups: remoteBackups(stub('backups'), streams),
+    changes: remoteChanges(stub('changes'), streams),
     traffic: over(stub('traffic'), remoteAccessLog(stub('traffic'), streams)),
   };
   for (const port of OPTIONAL_PORTS) {

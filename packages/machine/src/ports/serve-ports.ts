@@ -4,6 +4,7 @@ import { asAwaited, withCopyProgress } from '@idunn/kernel/helper';
 import type { CallDeps, Callee, PortCall, Welcome } from '../connection.ts';
 import type { AgentPorts } from './agent-ports.ts';
 import { AWAITED, CALLS, type CarriedPorts, PART_BYTES, readsOf } from './calls.ts';
+import { serveChanges } from './changes-calls.ts';
 import { readStrictly } from './common-shapes.ts';
 import type { AgentEvent } from './events.ts';
 import { serveExec } from './exec-calls.ts';
@@ -84,6 +85,7 @@ export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPort
       },
     },
     ...(ports.backups && { backups: serveBackups(ports.backups, streams) }),
+    ...(ports.changes && { changes: serveChanges(ports.changes, streams) }),
     ...(ports.exec && { exec: serveExec(ports.exec, streams) }),
     ...(ports.looks && { looks: serveLooks(ports.looks, streams) }),
     ...(ports.transfers && { transfers: serveTransfers(ports.transfers, streams) }),

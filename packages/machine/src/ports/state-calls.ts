@@ -218,14 +218,14 @@ const manifest = shownBackup.omit({ file: true, bytes: true, offsite: true }).ex
 const backupFile = typed<LocatedBackups['backups'][number]>(object({ file: text, bytes: count, manifest }));
 const location = { target: name, backupRoot };
 // `target` and `takenAt` are checked strictly, because they become part of the backup's file name.
-const about = shownBackup
+export const aboutBackup = shownBackup
   .pick({ fleet: true, kind: true, actor: true, reason: true, revision: true, migratedBy: true, afterFailure: true })
   .extend({ target: name, takenAt: z.iso.datetime() });
 const taking = {
   id: name,
   state,
   launch,
-  about,
+  about: aboutBackup,
   isLive: z.boolean().exactOptional(),
   to: text.exactOptional(),
   isInParts: z.literal([true, 'if-linked']).exactOptional(),

@@ -8,13 +8,13 @@ import { LIMITS } from '../limits.ts';
 import { addressText } from '../model/place.ts';
 import type { ClientSide } from '../proxy/sides.ts';
 import { connectFailure, ignore } from '../proxy/socket.ts';
-import { type Entrance, entrancePath, FORWARD_PROTOCOL } from './schema.ts';
+import { entrancePath, FORWARD_PROTOCOL, type RouterEntrance } from './schema.ts';
 
 const SWITCHING = 'HTTP/1.1 101 ';
 const HEAD_END = '\r\n\r\n';
 
 /** Connects to an entrance. Bytes may be written at once, which saves a round trip. */
-export function enter(entrance: Entrance, target: string): Duplex {
+export function enter(entrance: RouterEntrance, target: string): Duplex {
   const [near, far] = duplexPair();
   const socket = dial(entrance).setNoDelay(true);
   const upgrade = `Connection: Upgrade\r\nUpgrade: ${FORWARD_PROTOCOL}`;
@@ -40,7 +40,7 @@ export function enter(entrance: Entrance, target: string): Duplex {
   return near;
 }
 
-function dial({ host, port, tlsName }: Entrance): Socket {
+function dial({ host, port, tlsName }: RouterEntrance): Socket {
   const options = { host, port, allowHalfOpen: true };
   if (tlsName === undefined) return connect(options);
   // The website's certificate proves nothing here, and may be a placeholder. The key inside proves who answers.

@@ -13,7 +13,7 @@ import { type News, newsSchema, type TableEntry } from '../region/schema.ts';
 import { type PeerReply, PeerWire } from '../region/wire.ts';
 import { challengeSchema, type PendingChallenge } from '../tls/acme.ts';
 import { enter, letIn } from './entrance.ts';
-import type { Entrance, Forwarding, ForwardingAsk, Reached } from './schema.ts';
+import type { ForwardingAsk, Reached, RouterEntrance, StoredForwarding } from './schema.ts';
 
 export interface ForwardingContext extends RegionContext {
   /** Every route of the router, whoever has made it. */
@@ -24,7 +24,7 @@ export interface ForwardingContext extends RegionContext {
 const SELF = { member: 'here', run: 'always' } as const;
 const NO_NEWS: News = { ...SELF, services: [] };
 
-type Way = Readonly<{ key: string; entrance: Entrance }>;
+type Way = Readonly<{ key: string; entrance: RouterEntrance }>;
 
 const wireTo = ({ timers }: RegionContext, target: string, { key, entrance }: Way): PeerWire =>
   new PeerWire(key, timers, () => ({ socket: enter(entrance, target) }));
@@ -51,7 +51,7 @@ export class ForwardedTarget {
   readonly #context: ForwardingContext;
   readonly #routes = new Map<string, RegionRoute>();
   readonly #challenges = new Map<string, Promise<PendingChallenge | null>>();
-  #forwarding: Forwarding;
+  #forwarding: StoredForwarding;
   #incoming: { readonly key: string; readonly port: RegionPort } | null = null;
   #outgoing: { readonly way: Way; readonly wire: PeerWire; readonly peer: PeerRouter } | null = null;
   /** Rises with each new way, so that the routes give up their connections to the earlier one. */
@@ -62,7 +62,7 @@ export class ForwardedTarget {
     this.#forwarding = { target, incoming: null, outgoing: null };
   }
 
-  get forwarding(): Forwarding {
+  get forwarding(): StoredForwarding {
     return this.#forwarding;
   }
 
@@ -71,7 +71,7 @@ export class ForwardedTarget {
   }
 
   /** Requests follow at once. `listen` opens the addresses. */
-  follow(forwarding: Forwarding = this.#forwarding): void {
+  follow(forwarding: StoredForwarding = this.#forwarding): void {
     this.#forwarding = forwarding;
     this.#followIncoming();
     this.#followOutgoing();

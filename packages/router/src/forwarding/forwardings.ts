@@ -11,14 +11,14 @@ import type { ForwardedTarget, ForwardingContext } from './forwarded-target.ts';
 import {
   entrancePath,
   FORWARDING_SCHEMA,
-  type Forwarding,
   type ForwardingAsk,
   type ForwardingState,
   forwardingStateSchema,
   type Reached,
+  type StoredForwarding,
 } from './schema.ts';
 
-type Outgoing = NonNullable<Forwarding['outgoing']>;
+type Outgoing = NonNullable<StoredForwarding['outgoing']>;
 
 /**
  * What this router holds, forwards and lets in for services that move outside a region. A change takes effect at once,
@@ -130,7 +130,7 @@ export class Forwardings {
   }
 
   /** A stop removes a project's port routes, so the contracts of an earlier order are kept. */
-  #outgoing({ target, outgoing }: Forwarding, way: Outgoing['way'], forMs: number): Outgoing {
+  #outgoing({ target, outgoing }: StoredForwarding, way: Outgoing['way'], forMs: number): Outgoing {
     const own = [...this.#context.own.values()].flatMap((route) =>
       route.target === target ? (route.served?.contract ?? []) : [],
     );
@@ -143,7 +143,10 @@ export class Forwardings {
     return this.#targets.get(target) ?? new Target(this.#context, target);
   }
 
-  async #change(target: string, change: (now: Forwarding) => Partial<Forwarding>): Promise<Outcome<'done'>> {
+  async #change(
+    target: string,
+    change: (now: StoredForwarding) => Partial<StoredForwarding>,
+  ): Promise<Outcome<'done'>> {
     const one = await this.#open(target);
     this.#follow(one, { ...one.forwarding, ...change(one.forwarding) });
     void this.file.write();
@@ -156,7 +159,7 @@ export class Forwardings {
     return fault === null ? ok('done') : refused(fault);
   }
 
-  #follow(one: ForwardedTarget, forwarding: Forwarding): void {
+  #follow(one: ForwardedTarget, forwarding: StoredForwarding): void {
     if (forwarding.incoming === null && forwarding.outgoing === null) this.#targets.delete(forwarding.target);
     else this.#targets.set(forwarding.target, one);
     one.follow(forwarding);
@@ -180,7 +183,7 @@ export class Forwardings {
 /** The wall clock may be set meanwhile, so the router looks at it at least every hour. */
 const clamp = (delayMs: number): number => Math.min(Math.max(delayMs, 1), 3_600_000);
 
-const unexpired = ({ target, incoming, outgoing }: Forwarding, nowMs: number): Forwarding => ({
+const unexpired = ({ target, incoming, outgoing }: StoredForwarding, nowMs: number): StoredForwarding => ({
   target,
   incoming: incoming !== null && incoming.untilMs > nowMs ? incoming : null,
   outgoing: outgoing !== null && outgoing.untilMs > nowMs ? outgoing : null,

@@ -12,7 +12,7 @@ const entranceSchema = z.strictObject({
   port: z.int().min(1).max(65_535),
   tlsName: z.string().max(256).exactOptional(),
 });
-export type Entrance = z.infer<typeof entranceSchema>;
+export type RouterEntrance = z.infer<typeof entranceSchema>;
 
 const hold = z.strictObject({
   holdMs: z.int().min(0).max(LIMITS.longHoldMs),
@@ -30,7 +30,7 @@ export const forwardingAsks = {
 export type ForwardingAsk<O extends keyof typeof forwardingAsks> = z.infer<(typeof forwardingAsks)[O]>;
 
 /** The first entrance at which the other router answers, or what happened at each. */
-export type Reached = { readonly entrance: Entrance } | { readonly failures: readonly string[] };
+export type Reached = { readonly entrance: RouterEntrance } | { readonly failures: readonly string[] };
 
 const forwardingSchema = z.strictObject({
   target: name,
@@ -45,7 +45,7 @@ const forwardingSchema = z.strictObject({
     })
     .nullable(),
 });
-export type Forwarding = z.infer<typeof forwardingSchema>;
+export type StoredForwarding = z.infer<typeof forwardingSchema>;
 
 export const FORWARDING_SCHEMA = 'idunn.router-forwarding/v1';
 

@@ -123,6 +123,12 @@ const deployments = {
   ),
   getMove: get('/v1/targets/:target/move', 'The latest move to another machine of the fleet', 'serviceMove'),
   moveService: post('/v1/targets/:target/move', 'Move an app with its data', 'serviceMoveRequest', 'serviceMove'),
+  stopForwarding: post(
+    '/v1/targets/:target/move/stop-forwarding',
+    'End the forwarding after a move',
+    'stopForwardingRequest',
+    'forwardingEnded',
+  ),
   changeStaging: post(
     '/v1/targets/:target/staging',
     'Add, promote or fill a staging',

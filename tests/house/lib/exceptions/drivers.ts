@@ -76,6 +76,7 @@ export const DRIVERS: readonly Exception[] = [
   { path: `${drivers}/compose/data/freezer.ts`, rule: 'write', because: 'freezes control groups' },
   { path: `${drivers}/compose/data/assemble.ts`, rule: 'write', because: 'puts fetched data in its place' },
   { path: `${drivers}/compose/data/packing.ts`, rule: 'write', because: 'lists a backup before it is packed' },
+  { path: `${drivers}/compose/data/receiving.ts`, rule: 'write', because: 'takes in the data of a move' },
   {
     path: `${drivers}/runtime/rehearsal/migrate/scrub-backup.ts`,
     rule: 'write',

@@ -121,7 +121,7 @@ export const PROGRAMS: readonly Exception[] = [
     because: 'gives the control socket its mode, and removes a dead one',
   },
   { path: 'packages/router/src/main.ts', rule: 'write', because: 'says its last words before it ends' },
-  { path: 'packages/router/src/region/region-file.ts', rule: 'write', because: 'forgets a region that was left' },
+  { path: 'packages/router/src/state/side-file.ts', rule: 'write', because: 'deletes a file that is left empty' },
   { path: 'packages/router/src/state/persister.ts', rule: 'write', because: 'keeps the router’s lock' },
   { path: 'packages/web/src/clock.ts', rule: 'wall-clock', because: 'is the browser’s clock' },
   { path: 'packages/web/src/clock.ts', rule: 'timers', because: 'is the browser’s timers' },

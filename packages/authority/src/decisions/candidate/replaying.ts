@@ -50,7 +50,7 @@ function replayEffect(
   subject: Deployable,
 ): EffectOf<'replay'> | 'new-data' | null {
   const [{ request, migration }, old] = [tx, versionToCompare(tx, e, subject)];
-  if (request.kind !== 'up' || old === null || can(e).replays !== true) return null;
+  if (request.kind !== 'up' || old === null || can(e).replays !== true || e.isResuming) return null;
   const [livePlan, plan] = [planOf(e, old.plan), planOf(e, subject.plan)];
   // A change of settings arrives as an `up` of the live commit and images. It is replayed like a commit, because a
   // wrong password often breaks only the pages that use the database.

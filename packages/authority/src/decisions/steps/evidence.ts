@@ -133,6 +133,8 @@ export interface DeployEvidence extends CommonEvidence {
   readonly dataVersion?: DataVersionRecord | null;
   /** Set while a restore with its code is planned. */
   readonly restoreCode?: RestoreCode;
+  /** Set for a deployment that only resumes the target after a move. */
+  readonly isResuming?: true;
   /** Set if an app is restored with its parts. */
   readonly restoreGroup?: RestoreGroupEvidence;
   readonly site?: SiteEvidence;

@@ -90,6 +90,7 @@ export async function gather(
     ...(overdueStop ? { overdueStop } : null),
     ...(machine === undefined ? null : { machine }),
     ...(isPlanning ? { boundTo } : null),
+    ...(run.tx.request.kind === 'up' && core.ports.isResuming?.(target.target) ? { isResuming: true } : null),
     ...(boundTo !== undefined && isCluster(core.ports.on(boundTo)) ? { isBoundToCluster: true } : null),
     ...(run.effects.installsTools ? { installsTools: true } : null),
     ...(run.effects.waitedMs > 0 ? { waitedMs: run.effects.waitedMs } : null),

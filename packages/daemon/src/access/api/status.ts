@@ -122,10 +122,11 @@ async function readOnce(parts: ApiParts, only: readonly string[] | undefined): P
       const detail = project && view.admitted !== null ? troubleOf(project) : undefined;
       const symptom = parts.usage.symptomOf(view.target) ?? (detail && ({ health: 'degraded', detail } as const));
       const watch = parts.watching?.statusOf(view.target);
-      const move = parts.moves?.statusOf(view.target);
+      const [move, forwarding] = [parts.moves?.statusOf(view.target), parts.moves?.forwardingOf(view.target)];
 
       const more = {
         ...(move && { move }),
+        ...(forwarding && { forwarding }),
         ...(view.waiting && { waiting: withCopy(parts, view.target, view.waiting) }),
         ...(symptom && { symptom }),
         ...(watch && { watch }),

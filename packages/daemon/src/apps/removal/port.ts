@@ -20,6 +20,7 @@ interface RemovalDrivers extends StateDrivers {
   readonly deploymentLogs?: Pick<Drivers['deploymentLogs'], 'remove'>;
   readonly usage?: Pick<Drivers['usage'], 'remove'>;
   readonly subjects?: Pick<Drivers['subjects'], 'forget'>;
+  readonly moves?: Pick<Drivers['moves'], 'forwardings'>;
   readonly isRestoredElsewhere?: (target: string) => boolean;
   readonly people?: () => Pick<PeopleStore, 'forgetService'>;
 }
@@ -58,6 +59,7 @@ export function createRemoval(context: DaemonContext, drivers: RemovalDrivers): 
       drivers.subjects?.forget(target);
       await drivers.deploymentLogs?.remove(target);
       await drivers.usage?.remove(target);
+      await drivers.moves?.forwardings.update(target, () => undefined);
       await drivers.routeSettings?.forget(target);
       await drivers.people?.().forgetService(target, by);
       await context.secrets.removeAll(target, by, await secretsToKeep(context, target));
@@ -93,6 +95,8 @@ async function removeOnHosts(context: DaemonContext, drivers: RemovalDrivers, ta
     const withDynamicUsers = launches.find(hasDynamicUser);
     const state = name === lastMachine ? await stateToLock(context, host, target, isRestored) : null;
     const files = { activations, ...(state && { state }), ...builds, ...(withDynamicUsers && { withDynamicUsers }) };
+    // What a router keeps from a move lapses by itself, so a silent machine is no obstacle.
+    for (const part of ['outgoing', 'incoming'] as const) await host.forwarding?.end(target, part).catch(asRefused);
     const removing = removeCertificates(store, host.certificates, target, name).then(() =>
       host.upkeep.removeFiles(target, files),
     );

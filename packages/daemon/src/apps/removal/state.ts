@@ -8,7 +8,7 @@ import { CLAIM_FILE } from '@idunn/stores';
 import type { DaemonContext } from '../../core/context.ts';
 import { deletablePart, isRemoved, type RecordedState, recordedState } from './records.ts';
 
-type StateHost = Pick<Host, 'lease' | 'upkeep' | 'link' | 'certificates' | 'backups'>;
+type StateHost = Pick<Host, 'lease' | 'upkeep' | 'link' | 'certificates' | 'backups' | 'forwarding'>;
 
 export interface StateDrivers {
   readonly hosts: { on(machine: string): StateHost };

@@ -197,7 +197,7 @@ export class BackupKeeper {
   /** Lets `use` read a consistent copy of one service of this machine. It leaves no file and no history. */
   withCopy<T>(target: string, occasion: Occasion, signal: AbortSignal, use: CopyReader<T>): Promise<Outcome<T>> {
     const order = { target, kind: 'scheduled', by: IDUNN } as const;
-    return this.#request(order, signal, this.settingsOf(target), occasion, async (request, backups) => {
+    return this.request(order, signal, this.settingsOf(target), occasion, async (request, backups) => {
       const { withCopy, backups: own } = this.#drivers.hosts.local;
       if (withCopy === undefined || backups !== own)
         return refused(refusal('backup-failed', `The data of ${target} is not on this machine yet.`));
@@ -210,7 +210,7 @@ export class BackupKeeper {
 
   #take(order: BackupOrder, signal: AbortSignal, settings: BackupSettings, occasion: Occasion) {
     const { target, kind, by } = order;
-    return this.#request<BackupFile>(order, signal, settings, occasion, async (request, backups) => {
+    return this.request<BackupFile>(order, signal, settings, occasion, async (request, backups) => {
       const mayShare = traitsOf(request.state).hasPlainCopy && order.to === undefined;
       const isInParts = mayShare && inPartsFor(this.#context.fleet.last.fleet, target, kind === 'scheduled');
       const tried = await backups.take({ ...request, ...(isInParts && { isInParts }) }, signal);
@@ -229,7 +229,7 @@ export class BackupKeeper {
   }
 
   /** Checks that a state may be copied now, and gives `work` the request for its host. */
-  async #request<T>(
+  async request<T>(
     { target, kind, by, to }: BackupOrder,
     signal: AbortSignal,
     { location }: BackupSettings,

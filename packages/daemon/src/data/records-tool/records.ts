@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { flipsOf, lastServed, onDuty, recordsOf } from '@idunn/authority';
+import { flipsOf, lastServed, onDuty } from '@idunn/authority';
 import type { FleetCheck } from '@idunn/client';
 import { type AnyPlan, type Fleet, layersArtifact } from '@idunn/config';
 import { copyStores } from '@idunn/host';
@@ -21,7 +21,7 @@ import { OBSERVER_TARGET, RECORDS } from '../../core/context.ts';
 import { openFleet } from '../../core/fleet/fleet-source.ts';
 import { listRecords, readRecord } from '../../core/records.ts';
 import { MachineRecords } from '../../hosts/machines/records.ts';
-import { MOVE_KIND, moveSchema } from '../../hosts/move/record.ts';
+import { MoveRecords } from '../../hosts/move/move-records.ts';
 import { checkSecrets } from '../../monitoring/notify/notifiers.ts';
 import { canaryUses, projectUses, replicaUses } from '../../projects/newer-uses.ts';
 import { openLastSeen } from '../offsite/last-seen.ts';
@@ -63,7 +63,7 @@ export async function checkFleet(context: MaintenanceContext): Promise<Outcome<F
       records: await listRecords(store, 'target', null),
       plans: await livePlans(store),
       agents: (await MachineRecords.open(store, () => 0)).entries().map(({ name }) => name),
-      moves: (await recordsOf(store, MOVE_KIND, null)).map(({ value }) => moveSchema.parse(value)),
+      moves: (await MoveRecords.open(store)).all(),
     }),
     projectUses: [
       ...(await projectUses(

@@ -2,7 +2,7 @@
 import type { TargetRecord } from '@idunn/authority';
 import type { RefusalAnswer } from '@idunn/client';
 import { MACHINE } from '../machine.ts';
-import type { MoveMember, MoveStep, ServiceMoveRecord } from './record.ts';
+import { FIRST_SCHEMA, type MoveMember, type MoveStep, type ServiceMoveRecord } from './record.ts';
 
 type Members = readonly MoveMember[];
 
@@ -10,6 +10,9 @@ export interface MoveStepSuccess {
   /** The backup that now lies on the step's machine. */
   readonly file?: string;
   readonly notes?: readonly string[];
+  /** Where the old machine has reached the new one, or why it has not. */
+  readonly entrance?: MoveMember['entrance'];
+  readonly unforwarded?: string;
 }
 
 export interface MoveStepFailure {
@@ -30,20 +33,33 @@ const servers = (members: Members): Members => members.filter(({ isServer }) => 
 const clients = (members: Members): Members => members.filter(({ isServer }) => !isServer);
 const stop = (members: Members, machine: string): MoveStep[] => stepForEach('stop', members.toReversed(), machine);
 
-const send = (members: Members, source: string, machine: string): MoveStep[] =>
-  source === machine ? [] : members.map(({ target }) => ({ kind: 'send', target, machine, source }));
+const forwarded = (members: Members): Members => members.filter(({ isForwarded }) => isForwarded);
+const sentAhead = (members: Members): Members => members.filter(({ sendsAhead }) => sendsAhead);
+
+const send = (members: Members, source: string, machine: string, kind: MoveStep['kind'] = 'send'): MoveStep[] =>
+  source === machine ? [] : members.map(({ target }) => ({ kind, target, machine, source }));
+
+/** Ends the holds, and drops what was sent in vain. `machine` has the app by then. */
+const settle = ({ schema, service }: Pick<ServiceMoveRecord, 'schema' | 'service'>, machine: string): MoveStep[] =>
+  schema === FIRST_SCHEMA ? [] : [{ kind: 'settle', target: service, machine }];
 
 /**
  * The steps that leave a machine. Data is copied only once its writers have stopped. A client's backup includes a
- * database dump, so the servers stop after their clients.
+ * database dump, so the servers stop after their clients. The data of `ahead` is on the other machine already, except
+ * for its last changes.
  */
-const leave = (members: Members, from: string, to: string): MoveStep[] => [
-  ...[clients(members), servers(members)].flatMap((group) => [
-    ...stop(group, from),
-    ...stepForEach('back-up', withData(group), from),
-  ]),
-  ...send(withData(members), from, to),
-];
+function leave(members: Members, from: string, to: string, ahead: Members = []): MoveStep[] {
+  const packed = (group: Members): Members => withData(group).filter((member) => !ahead.includes(member));
+  return [
+    ...[clients(members), servers(members)].flatMap((group) => [
+      ...stop(group, from),
+      ...stepForEach('back-up', packed(group), from),
+    ]),
+    ...stepForEach('snapshot', ahead, from),
+    ...send(packed(members), from, to),
+    ...send(ahead, from, to, 'send-rest'),
+  ];
+}
 
 /** The steps that restore and start on a machine. All data is in place before the first client starts. */
 const arrive = (members: Members, restored: Members, machine: string): MoveStep[] =>
@@ -71,21 +87,33 @@ export function partsLeftDown(
 }
 
 export function stepsOf(
-  move: Pick<ServiceMoveRecord, 'service' | 'members' | 'from' | 'to' | 'isRecovery'>,
+  move: Pick<ServiceMoveRecord, 'schema' | 'service' | 'members' | 'from' | 'to' | 'isRecovery'>,
 ): MoveStep[] {
   const { service: target, members, from, to } = move;
-  const prepare: MoveStep[] = [...stepForEach('build', members, to), { kind: 'check', target, machine: to }];
+  const build = stepForEach('build', members, to);
+  const check: MoveStep = { kind: 'check', target, machine: to };
   const bind: MoveStep = { kind: 'bind', target, machine: to };
   if (!move.isRecovery) {
-    const tidy: MoveStep = { kind: 'tidy', target, machine: from };
-    return [...prepare, ...leave(members, from, to), bind, ...arrive(members, withData(members), to), tidy];
+    return [
+      ...stepForEach('reach', forwarded(members), from),
+      ...build,
+      ...send(sentAhead(members), from, to, 'send-ahead'),
+      check,
+      ...stepForEach('hold', forwarded(members), from),
+      ...leave(members, from, to, sentAhead(members)),
+      bind,
+      ...arrive(members, withData(members), to),
+      ...stepForEach('forward', forwarded(members), from),
+      { kind: 'tidy', target, machine: from },
+      ...settle(move, to),
+    ];
   }
   const restored = members.filter(({ backups }) => MACHINE in backups);
   // A database server has no backup of its own. Its clients' backups fill it.
   const empty = servers(members).filter((member) => !restored.includes(member));
   const others = members.filter((member) => !empty.includes(member) && !member.staysDown);
   const start = [...stepForEach('start-empty', empty, to), ...arrive(others, restored, to)];
-  return [...prepare, ...send(restored, MACHINE, to), ...stop(members, from), bind, ...start];
+  return [...build, check, ...send(restored, MACHINE, to), ...stop(members, from), bind, ...start, ...settle(move, to)];
 }
 
 function stepsBack(move: ServiceMoveRecord, failure: MoveStepFailure): MoveStep[] {
@@ -94,7 +122,9 @@ function stepsBack(move: ServiceMoveRecord, failure: MoveStepFailure): MoveStep[
   const membersWithStep = (kind: MoveStep['kind'], among: readonly MoveStep[]): Members =>
     members.filter((member) => among.some((step) => step.kind === kind && step.target === member.target));
   // Before `bind`, the app still belongs to the old machine, so it is enough to start what was stopped.
-  if (membersWithStep('bind', begun).length === 0) return arrive(membersWithStep('stop', begun), [], from);
+  // Its start releases the held requests.
+  if (membersWithStep('bind', begun).length === 0)
+    return [...arrive(membersWithStep('stop', begun), [], from), ...settle(move, from)];
 
   const started = clients(membersWithStep('start', failure.mayHaveWritten ? begun : begun.slice(0, -1)));
   const arrived = members.filter((member) => failure.arrived.includes(member.target));
@@ -104,34 +134,51 @@ function stepsBack(move: ServiceMoveRecord, failure: MoveStepFailure): MoveStep[
     ...(bringsData ? leave(arrived, to, from) : stop(arrived, to)),
     { kind: 'bind', target, machine: from },
     ...arrive(members, withData(arrived), from),
+    ...settle(move, from),
     { kind: 'tidy', target, machine: to },
   ];
 }
 
 /** The record to store before the current step runs. */
 export function withIntent(move: ServiceMoveRecord, operationId: string, now: string): ServiceMoveRecord {
-  const takenAt = move.takenAt ?? (move.steps[move.position]?.kind === 'back-up' ? now : null);
+  const kind = move.steps[move.position]?.kind;
+  const takenAt = move.takenAt ?? (kind === 'back-up' || kind === 'snapshot' ? now : null);
   return { ...move, operationId, operations: [...move.operations, operationId], takenAt };
 }
 
 /** The record to store after the current step. */
 export function withResult(move: ServiceMoveRecord, step: MoveStep, result: MoveStepResult): ServiceMoveRecord {
-  if (result.ok) {
-    const { file, notes = [] } = result;
-    const members = move.members.map((member) =>
-      file !== undefined && member.target === step.target
-        ? { ...member, backups: { ...member.backups, [step.machine]: file }, departure: member.departure ?? file }
-        : member,
-    );
-    return advanced({ ...move, members, notes: [...move.notes, ...notes] });
-  }
-  // The app already serves, so a failed cleanup is only a note.
-  if (step.kind === 'tidy')
+  if (result.ok) return advanced(withSuccess(move, step, result));
+  // The app already serves, so these failures are only notes.
+  if (step.kind === 'tidy' || step.kind === 'settle')
     return advanced({ ...move, notes: [...move.notes, `The clean-up failed: ${result.refusal.reason}`] });
+  if (step.kind === 'forward')
+    return advanced(
+      unforwarded(move, step, `The requests of ${step.target} are not forwarded: ${result.refusal.reason}`),
+    );
   const needsDestination = move.to === step.machine || move.to === step.source;
   if (move.state === 'returning' && needsDestination && result.isDestinationDestroyed && step.kind !== 'stop')
     return turnedBack(move, result);
   return move.state === 'returning' || move.isRecovery ? givenUp(move, result.refusal) : turnedBack(move, result);
+}
+
+function withSuccess(move: ServiceMoveRecord, step: MoveStep, success: MoveStepSuccess): ServiceMoveRecord {
+  const { file, entrance, notes = [] } = success;
+  if (success.unforwarded !== undefined) return unforwarded(move, step, success.unforwarded);
+  const changed = ({ backups, departure }: MoveMember): Partial<MoveMember> => ({
+    ...(file !== undefined && { backups: { ...backups, [step.machine]: file }, departure: departure ?? file }),
+    ...(entrance && { entrance }),
+  });
+  const members = move.members.map((one) => (one.target === step.target ? { ...one, ...changed(one) } : one));
+  return { ...move, members, notes: [...move.notes, ...notes] };
+}
+
+/** Without forwarding, a held request would only fail later. So the member's requests are not held either. */
+function unforwarded(move: ServiceMoveRecord, { target }: MoveStep, why: string): ServiceMoveRecord {
+  const steps = move.steps.filter(
+    (step, at) => at <= move.position || step.target !== target || (step.kind !== 'hold' && step.kind !== 'forward'),
+  );
+  return { ...move, steps, unforwarded: [...(move.unforwarded ?? []), why] };
 }
 
 function turnedBack(move: ServiceMoveRecord, result: MoveStepFailure): ServiceMoveRecord {

@@ -17,3 +17,7 @@ export interface MoveWork extends ServiceMoveDeps {
   readonly signal: AbortSignal;
   readonly progress: (text: string | null) => void;
 }
+
+/** The key to which another machine seals a secret for this one. */
+export const publicKeyOf = ({ context }: Pick<ServiceMoveDeps, 'context'>, machine: string): string =>
+  context.machines.entry(machine)?.publicKey ?? context.authority.record.publicKey;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type MoveStepResult, partsLeftDown, stepsOf, withResult } from './decide.ts';
 import { driveMove } from './drive.ts';
-import { type MoveMember, type MoveStep, memberOf, moveSchema, type ServiceMoveRecord } from './record.ts';
+import { MOVE_SCHEMA, type MoveMember, type MoveStep, memberOf, moveSchema, type ServiceMoveRecord } from './record.ts';
 import { moveView } from './view.ts';
 
 const CRASH = new Error('the daemon died');
@@ -25,7 +25,11 @@ function member(target: string, kind: 'server' | 'data' | 'plain'): MoveMember {
 }
 
 const SHOP = [member('db', 'server'), member('redis', 'server'), member('worker', 'plain'), member('app', 'data')];
+const PROJECT: MoveMember = { ...member('app', 'data'), isForwarded: true, sendsAhead: true };
 const APPS = [
+  [PROJECT],
+  [{ ...member('db', 'data'), sendsAhead: true as const }, PROJECT],
+  [member('redis', 'server'), { ...member('app', 'data'), isForwarded: true as const }],
   [member('app', 'plain')],
   [member('app', 'data')],
   [member('redis', 'server'), member('app', 'plain')],
@@ -33,11 +37,10 @@ const APPS = [
 ];
 
 function recordOf(members: readonly MoveMember[], isRecovery = false): ServiceMoveRecord {
-  const course = { service: 'app', from: 'old', to: 'new', members, isRecovery };
+  const course = { schema: MOVE_SCHEMA, service: 'app', from: 'old', to: 'new', members, isRecovery } as const;
   const start = { state: 'moving', position: 0, operationId: null, takenAt: null, since: '' } as const;
   const lists = { steps: stepsOf(course), operations: [], visitors: [], notes: [], failures: [] };
   return {
-    schema: 'idunn.service-move-record/v1',
     by: { actor: 'ada', tenant: 'local' },
     ...course,
     ...start,
@@ -53,6 +56,10 @@ class World {
   stored: ServiceMoveRecord;
   bound = 'old';
   points = 0;
+  /** What the old machine does with the app's requests while it has no member. */
+  requests: 'refused' | 'held' | 'forwarded' = 'refused';
+  /** The members of which the new machine has data that was not restored. */
+  readonly sent = new Set<string>();
   readonly running = new Map<string, string>();
   readonly #placed = new Map<string, string>();
   readonly #acknowledged = new Map<string, number>();
@@ -60,8 +67,8 @@ class World {
   readonly #receipts = new Map<string, MoveStepResult>();
   readonly #faults: Faults;
 
-  constructor(members: readonly MoveMember[], faults: Faults) {
-    this.stored = recordOf(members);
+  constructor(members: readonly MoveMember[], faults: Faults, stored = recordOf(members)) {
+    this.stored = stored;
     this.#faults = faults;
     for (const { target, hasData } of members) {
       this.running.set(target, 'old');
@@ -132,13 +139,29 @@ class World {
       assert.equal(this.running.get(target) ?? machine, machine, `${target} has two writers`);
       this.#placed.set(target, machine);
     }
+    if (kind === 'stop' && memberOf(move, target).isForwarded) assert.equal(this.requests, 'held');
+    if (kind === 'hold') this.requests = 'held';
+    if (kind === 'forward') {
+      assert.equal(this.running.get(target), 'new', 'requests go to a machine without the app');
+      this.requests = 'forwarded';
+    }
+    if (kind === 'settle') {
+      if (this.requests === 'held' || machine === 'old') this.requests = 'refused';
+      this.sent.clear();
+    }
+    if (kind === 'send-ahead') {
+      assert.equal(this.running.get(target), 'old', 'the app waits for all of its data');
+      this.sent.add(target);
+    }
+    if (kind === 'send-rest') assert.ok(this.sent.has(target));
     if (kind === 'stop') this.running.delete(target);
     if (kind === 'start') this.running.set(target, machine);
     if (kind === 'bind') this.bound = machine;
     if (kind === 'restore') this.#disks.set(data, read(backup));
-    if (kind === 'send') this.#disks.set(file, read(backup));
-    if (kind === 'back-up' && !this.#disks.has(file)) this.#disks.set(file, read(data));
-    return kind === 'send' || kind === 'back-up' ? file : null;
+    const [sends, copies] = [kind === 'send' || kind === 'send-rest', kind === 'back-up' || kind === 'snapshot'];
+    if (sends) this.#disks.set(file, read(backup));
+    if (copies && !this.#disks.has(file)) this.#disks.set(file, read(data));
+    return sends || copies ? file : null;
   }
 }
 
@@ -151,9 +174,13 @@ async function assertEnds(
   const { points } = await new World(members, faults).run();
   // The points before a failure are those of the move that succeeds.
   for (let crashAt = (faults.failing?.[0] ?? 0) * 6; crashAt <= points; crashAt++) {
-    const { stored, bound, running } = await new World(members, { ...faults, crashAt }).run();
+    const { stored, bound, running, requests, sent } = await new World(members, { ...faults, crashAt }).run();
     const places = members.map(() => machine);
     assert.deepEqual([stored.state, bound, [...running.values()]], [state, machine, places], JSON.stringify(faults));
+    const failed = faults.isLate ? undefined : stored.steps[faults.failing?.[0] ?? -1]?.kind;
+    const forwards = machine === 'new' && members.some(({ isForwarded }) => isForwarded) && failed !== 'forward';
+    assert.equal(requests, forwards ? 'forwarded' : 'refused', JSON.stringify(faults));
+    if (failed !== 'settle') assert.equal(sent.size, 0);
   }
 }
 
@@ -164,7 +191,7 @@ test('I6: a move ends on the new machine with every write, wherever the daemon d
 test('P6: a failed step brings the app back with every write, wherever the daemon dies', async () => {
   for (const members of APPS) {
     for (const [position, { kind }] of recordOf(members).steps.entries()) {
-      const [state, machine] = kind === 'tidy' ? ['moved', 'new'] : ['returned', 'old'];
+      const [state, machine] = ['forward', 'tidy', 'settle'].includes(kind) ? ['moved', 'new'] : ['returned', 'old'];
       for (const isLate of [false, true]) await assertEnds(members, { failing: [position], isLate }, state, machine);
     }
   }
@@ -174,8 +201,30 @@ test('I7: every build comes before the first stop, and its failure stops nothing
   const { stored } = await new World(SHOP, { failing: [SHOP.length - 1] }).run();
   assert.deepEqual(
     stored.steps.map(({ kind }) => kind),
-    ['build', 'build', 'build', 'build'],
+    ['build', 'build', 'build', 'build', 'settle'],
   );
+});
+
+test('without a way to the new machine, requests are neither held nor forwarded', () => {
+  const move = recordOf([PROJECT]);
+  const next = withResult(move, move.steps[0] ?? assert.fail(), { ok: true, unforwarded: 'It cannot.' });
+  assert.equal(
+    next.steps.map(({ kind }) => kind).join(' '),
+    'reach build send-ahead check stop snapshot send-rest bind restore start tidy settle',
+  );
+  assert.deepEqual([moveView(next).forwards, moveView(next).unforwarded], [undefined, ['It cannot.']]);
+});
+
+test('a move of `6cc5d56c` ends either way, with only the steps that that version knows', async () => {
+  const members = [member('app', 'data')];
+  const kinds = ['build', 'check', 'stop', 'back-up', 'send', 'bind', 'restore', 'start', 'tidy'] as const;
+  const steps = recordOf(members).steps.slice(0, kinds.length);
+  const stored = moveSchema.parse({ ...recordOf(members), schema: 'idunn.service-move-record/v1', steps });
+  for (const [failing, state] of [[[], 'moved'] as const, [[7], 'returned'] as const]) {
+    const ended = (await new World(members, { failing }, stored).run()).stored;
+    assert.equal(ended.state, state);
+    assert.deepEqual(new Set([...ended.steps.map(({ kind }) => kind), ...kinds]), new Set(kinds));
+  }
 });
 
 test('if the way back fails too, the remedy names no outdated backup', async () => {
@@ -195,7 +244,8 @@ test('a recovery takes nothing from the old machine, and starts the database ser
   const { steps } = recordOf([member('db', 'server'), { ...member('app', 'data'), backups: { local: '/b' } }], true);
   assert.equal(
     steps.map(({ kind, target }) => `${kind} ${target}`).join(', '),
-    'build db, build app, check app, send app, stop app, stop db, bind app, start-empty db, restore app, start app',
+    'build db, build app, check app, send app, stop app, stop db, bind app, start-empty db, ' +
+      'restore app, start app, settle app',
   );
 });
 
@@ -226,6 +276,9 @@ test('a recovery restores a part that an operator took down, and does not start 
 
   const worker: MoveMember = { ...member('worker', 'data'), backups: { local: '/b' }, staysDown: true };
   const first = recordOf([worker, member('app', 'plain')], true);
-  assert.match(first.steps.map(({ kind, target }) => `${kind} ${target}`).join(), /bind app,restore worker,start app$/);
+  assert.match(
+    first.steps.map(({ kind, target }) => `${kind} ${target}`).join(),
+    /bind app,restore worker,start app,settle app$/,
+  );
   assert.deepEqual(left({ app: 'ada', worker: 'ada' }, { ...first, state: 'stuck' }), ['worker']);
 });

@@ -1,21 +1,15 @@
 import { backupVersionOf, type EngineApi, targetOf } from '@idunn/authority';
-import { networkPeersOf } from '@idunn/config';
+import { type AnyPlan, networkPeersOf } from '@idunn/config';
 import { type Outcome, refusal, refused, Turns } from '@idunn/kernel';
-import type { PlanOrder } from '@idunn/release';
+import type { Planned, PlanOrder, ReleasePort } from '@idunn/release';
 import { RecordCache } from '../../apps/previews/record-cache.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import { readDataRecords, readRecord } from '../../core/records.ts';
 import { builtLast } from '../../deploy/verify/dossier.ts';
 import { calledOff } from './decide.ts';
-import {
-  isPreparing,
-  isUnderWay,
-  MOVE_KIND,
-  type MoveMember,
-  memberOf,
-  moveSchema,
-  type ServiceMoveRecord,
-} from './record.ts';
+import { FORWARDING_KIND, type ForwardingRecord, forwardingSchema } from './forwarding-record.ts';
+import { MoveRecords } from './move-records.ts';
+import { isPreparing, isUnderWay, type MoveMember, memberOf, type ServiceMoveRecord } from './record.ts';
 
 /** Commands that must not wait for a build. */
 const URGENT: ReadonlySet<string> = new Set(['down', 'restart', 'rollback']);
@@ -29,20 +23,26 @@ export const stillMoving = (service: string): Outcome<never> =>
 
 /** The records of moves, and what they mean for planning and for other commands. */
 export class MoveStore {
-  readonly records: RecordCache<ServiceMoveRecord>;
+  readonly records: MoveRecords;
+  /** By target. */
+  readonly forwardings: RecordCache<ForwardingRecord>;
   /** One queue for each app. Moves and commands are accepted in the same queue, so that each sees the other. */
   readonly #intake = new Turns();
   /** For each app, the controller that aborts its running move. */
   readonly runs = new Map<string, AbortController>();
+  /** By target: the plan that a project was built with on the new machine, and the binding that it was made from. */
+  readonly plansAhead = new Map<string, { readonly bindingText: string; readonly planned: Planned<AnyPlan> }>();
   readonly #context: DaemonContext;
 
-  private constructor(context: DaemonContext, records: RecordCache<ServiceMoveRecord>) {
+  private constructor(context: DaemonContext, records: MoveRecords, forwardings: MoveStore['forwardings']) {
     this.#context = context;
     this.records = records;
+    this.forwardings = forwardings;
   }
 
   static async open(context: DaemonContext): Promise<MoveStore> {
-    return new MoveStore(context, await RecordCache.open(context.store, MOVE_KIND, moveSchema));
+    const forwardings = await RecordCache.open(context.store, FORWARDING_KIND, forwardingSchema);
+    return new MoveStore(context, await MoveRecords.open(context.store), forwardings);
   }
 
   /** Runs `work` in the queue of the services that would move with this one. */
@@ -70,6 +70,16 @@ export class MoveStore {
   }
 
   /**
+   * The plan for a project's restore and start on the new machine. Visitors wait for those, and a new plan would run
+   * Compose and ask registries. After a restart of the daemon, or an edit of the binding, there is none.
+   */
+  planAhead({ target, ref, retained }: Parameters<Required<ReleasePort>['planAny']>[0]): Planned<AnyPlan> | undefined {
+    const [ahead, member] = [this.plansAhead.get(target), this.#member(target)];
+    const isSame = ahead?.bindingText === this.#context.fleet.last.fleet.bindings.get(target)?.document.text;
+    return isSame && retained === undefined && (ref ?? member?.ref) === member?.ref ? ahead?.planned : undefined;
+  }
+
+  /**
    * The service's last build. The engine forgets the old machine's releases, but the next plan must keep their versions
    * of tools and images.
    */
@@ -87,6 +97,13 @@ export class MoveStore {
   async dataVersion(target: string): Promise<ReturnType<typeof backupVersionOf>> {
     const records = this.of(target)?.isRecovery === false && (await readDataRecords(this.#context.store, target));
     return records ? backupVersionOf(records) : {};
+  }
+
+  /** Whether a move starts this service now, with the code that ran on the same data until the move stopped it. */
+  isResuming(target: string): boolean {
+    const move = this.of(target);
+    const step = move?.steps[move.position];
+    return move?.isRecovery === false && step?.kind === 'start' && step.target === target;
   }
 
   /** Ends this service's move if it has stopped nothing yet. */

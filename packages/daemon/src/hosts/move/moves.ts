@@ -1,12 +1,13 @@
 import { askedEntry, type Requester } from '@idunn/authority';
-import type { ServiceMove } from '@idunn/client';
-import { type Outcome, ok, pause, risingId } from '@idunn/kernel';
+import type { ForwardingEnded, ServiceForwarding, ServiceMove } from '@idunn/client';
+import { type Outcome, ok, pause, risingId, Turns } from '@idunn/kernel';
 import { readRecord } from '../../core/records.ts';
 import type { MoveParts } from './api.ts';
 import { fleetAfter } from './bindings.ts';
 import { givenUp } from './decide.ts';
 import type { ServiceMoveDeps } from './deps.ts';
 import { driveMove, type MovePorts } from './drive.ts';
+import { forwardersAt, forwardingView } from './forwarding-record.ts';
 import { machineNamed } from './machine-name.ts';
 import { stillMoving } from './move-store.ts';
 import { whyNotMovable } from './obstacles.ts';
@@ -27,6 +28,8 @@ const OVERTAKEN = {
 export class ServiceMoves implements MoveParts {
   readonly #deps: ServiceMoveDeps;
   readonly #stopped = new AbortController();
+  /** A move begins its steps only once the one that was called off before it has cleaned up. */
+  readonly #runs = new Turns();
   readonly #progress = new Map<string, string | null>();
 
   constructor(deps: ServiceMoveDeps) {
@@ -44,7 +47,32 @@ export class ServiceMoves implements MoveParts {
 
   latest(service: string): ServiceMove | null {
     const move = this.#deps.drivers.moves.records.get(service);
-    return move === undefined ? null : moveView(move, this.#progress.get(service));
+    if (move === undefined) return null;
+    const [forwarding] = move.members.toReversed().flatMap(({ target }) => this.forwardingOf(target) ?? []);
+    return { ...moveView(move, this.#progress.get(service)), ...(forwarding && { forwarding }) };
+  }
+
+  forwardingOf(target: string): ServiceForwarding | undefined {
+    const { context, drivers } = this.#deps;
+    return forwardingView(drivers.moves.forwardings.get(target), context.machine.clock.wallMs());
+  }
+
+  stopForwarding(service: string): Promise<Outcome<ForwardingEnded>> {
+    const { context, drivers } = this.#deps;
+    return drivers.moves.inTurn(service, async (): Promise<Outcome<ForwardingEnded>> => {
+      if (drivers.moves.of(service) !== undefined) return stillMoving(service);
+      const { endOn } = await import('./traffic.ts');
+      const members = drivers.moves.records.get(service)?.members.map(({ target }) => target) ?? [service];
+      const machines = new Set<string>();
+      for (const target of members) {
+        for (const { machine } of forwardersAt(drivers.moves.forwardings.get(target), context.machine.clock.wallMs())) {
+          const ended = await endOn(this.#deps, target, machine);
+          if (!ended.ok) return ended;
+          machines.add(shownName(machine));
+        }
+      }
+      return ok({ schema: 'idunn.forwarding-ended/v1', service, machines: [...machines] });
+    });
   }
 
   statusOf(target: string): ServiceMove | undefined {
@@ -74,17 +102,42 @@ export class ServiceMoves implements MoveParts {
       const fleet = await fleetAfter(deps.context.fleet.last.fleet, move.members, move.to);
       if (!fleet.ok) return fleet;
       if (request.dryRun) return ok({ ...view, state: 'planned' });
-      await deps.drivers.moves.records.update(service, () => move);
+      await deps.drivers.moves.records.begin(move);
       void this.#run(service);
       return ok(moveView(move));
     });
   }
 
-  async #run(service: string): Promise<void> {
+  #run(service: string): Promise<void> {
+    const { moves } = this.#deps.drivers;
+    const [run, begun] = [new AbortController(), moves.of(service)];
+    moves.runs.set(service, run);
+    return this.#runs.take(service, async () => {
+      await this.#runToEnd(service, AbortSignal.any([this.#stopped.signal, run.signal]));
+      for (const { target } of begun?.members ?? []) moves.plansAhead.delete(target);
+      if (begun === undefined || this.#stopped.signal.aborted) return;
+      if (run.signal.aborted) await this.#release(begun, false);
+      else if (moves.records.get(service)?.state === 'stuck') await this.#release(begun, true);
+    });
+  }
+
+  /** A move that was called off or is stuck runs no further step. This tries once to free what it has kept. */
+  async #release(move: ServiceMoveRecord, isStuck: boolean): Promise<void> {
+    const { context, engine } = this.#deps;
+    const step = { kind: 'settle', target: move.service, machine: engine.machineOf(move.service) } as const;
+    const work = { ...this.#deps, move, step, signal: this.#stopped.signal, progress: () => undefined };
+    const [{ settleRouters }, { dropSent }] = await Promise.all([import('./traffic.ts'), import('./ahead.ts')]);
+    try {
+      await settleRouters(work);
+      // The steps that are left for a stuck move may restore the data that was sent.
+      if (!isStuck) await dropSent(work);
+    } catch (err) {
+      context.log.warn({ part: 'move', target: move.service, err }, 'the clean-up failed');
+    }
+  }
+
+  async #runToEnd(service: string, signal: AbortSignal): Promise<void> {
     const { context, drivers, engine } = this.#deps;
-    const run = new AbortController();
-    drivers.moves.runs.set(service, run);
-    const signal = AbortSignal.any([this.#stopped.signal, run.signal]);
     while (!signal.aborted) {
       const move = drivers.moves.of(service);
       if (move === undefined) return;

@@ -3,16 +3,18 @@
 import type { Command } from '@idunn/authority';
 import type { RefusalAnswer } from '@idunn/client';
 import { stageAt } from '@idunn/client/steps';
-import { messageOf, type Outcome, pause, type Refusal, refusal, refused } from '@idunn/kernel';
+import { messageOf, type Outcome, ok, pause, type Refusal, refusal, refused } from '@idunn/kernel';
 import { resultOf } from '../../apps/new-service/add.ts';
 import { readRecord } from '../../core/records.ts';
 import { notAttached, refusalOfAgent } from '../machines/refusals.ts';
+import { dropSent, sendAhead, sendRest, snapshot } from './ahead.ts';
 import { bind } from './bindings.ts';
 import { backUp, backupOn, send, tidy } from './data.ts';
 import type { MoveStepResult, MoveStepSuccess } from './decide.ts';
 import type { MoveWork } from './deps.ts';
 import { build, check } from './prepare.ts';
 import { memberOf } from './record.ts';
+import { forward, hold, reach, settleRouters } from './traffic.ts';
 
 /** How long a move waits for a silent machine before it turns back. That is enough for a reboot. */
 const SILENCE_LIMIT_MS = 120_000;
@@ -21,7 +23,27 @@ const RETRY_MS = 1_000;
 const SUCCEEDED: ReadonlySet<string> = new Set(['admitted', 'unchanged', 'done']);
 const BEFORE_THE_LEASE: ReadonlySet<string> = new Set(['rejected', 'aborted', 'cancelled']);
 
-const EFFECTS = { build, check, 'back-up': backUp, send, bind, tidy };
+const EFFECTS = {
+  reach,
+  build,
+  'send-ahead': sendAhead,
+  check,
+  hold,
+  'back-up': backUp,
+  snapshot,
+  send,
+  'send-rest': sendRest,
+  bind,
+  forward,
+  tidy,
+  settle,
+};
+
+async function settle(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
+  const settled = await settleRouters(work);
+  await dropSent(work);
+  return settled.ok ? ok({}) : settled;
+}
 
 /** Runs one step. Whatever stops, restores or starts a service is an ordinary command of the engine. */
 export function performStep(work: MoveWork, operationId: string): Promise<MoveStepResult> {
@@ -79,7 +101,8 @@ async function runEffect(
   const { context, move, step, signal, progress } = work;
   const { clock, timers } = context.machine;
   // A move that is already returning has no fallback, so it waits for a silent machine without a limit.
-  const limitMs = move.state === 'returning' && step.kind !== 'tidy' ? Infinity : SILENCE_LIMIT_MS;
+  const isCleanUp = step.kind === 'tidy' || step.kind === 'settle';
+  const limitMs = move.state === 'returning' && !isCleanUp ? Infinity : SILENCE_LIMIT_MS;
   let silentSinceMs: number | undefined;
   for (;;) {
     signal.throwIfAborted();

@@ -19,7 +19,7 @@ import { asRefused, notAttached } from '../machines/refusals.ts';
 import { tooOldFor } from '../machines/too-old.ts';
 import { fleetAfter } from './bindings.ts';
 import type { MoveStepSuccess } from './decide.ts';
-import type { MoveWork } from './deps.ts';
+import { type MoveWork, publicKeyOf } from './deps.ts';
 import { whyFrozen } from './obstacles.ts';
 import { memberOf } from './record.ts';
 
@@ -50,6 +50,9 @@ export async function build(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
   const sealed = await drivers.hosts.on(machine).release.seal(plan, signal, () => {});
   const permitted = sealed.ok ? engine.releases.permit(sealed.value.build) : sealed;
   if (!permitted.ok) return permitted;
+  const bindingText = fleet.value.bindings.get(target)?.document.text;
+  if (memberOf(move, target).sendsAhead && bindingText !== undefined)
+    drivers.moves.plansAhead.set(target, { bindingText, planned: planned.value });
   const names = move.isRecovery ? [] : acmeNamesOf(plan.route);
   return copyCertificates(work, names).catch(asRefused);
 }
@@ -78,12 +81,18 @@ async function imagesOfProject({
     const { images } = pulledImages(manifest);
     return ok(images ? { restored: { version: manifest.revision, images } } : {});
   };
-  const given = memberOf(move, target).backups[MACHINE];
+  const member = memberOf(move, target);
+  const given = member.backups[MACHINE];
   if (given !== undefined) return choicesOf(await manifestAt(given));
 
   const keeper = new BackupKeeper(context, drivers, engine);
   const live = await keeper.servedPlan(target);
   if (!live?.state) return ok({});
+  const { changes } = drivers.hosts.on(move.from);
+  if (member.sendsAhead && member.live !== null && changes !== undefined) {
+    const images = await changes.images(target, member.live.release);
+    return images.ok ? ok({ restored: { version: codeVersionOfPlan(live), images: images.value } }) : images;
+  }
   const listed = await keeper.listTaken(target, keeper.settingsOf(target));
   if (!listed.ok) return listed;
   const matching = listed.value.backups.find(
@@ -99,7 +108,7 @@ async function copyCertificates(
   names: readonly string[],
 ): Promise<Outcome<object>> {
   const [source, destination] = [move.from, move.to].map((machine) => drivers.hosts.on(machine).certificates);
-  const recipient = context.machines.entry(move.to)?.publicKey ?? context.authority.record.publicKey;
+  const recipient = publicKeyOf({ context }, move.to);
   for (const name of names) {
     if (source === undefined || destination === undefined) return refused(notAttached(source ? move.to : move.from));
     if (source.send === undefined) return refused(tooOldFor(move.from, 'a move'));

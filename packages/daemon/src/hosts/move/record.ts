@@ -26,23 +26,35 @@ const member = z.strictObject({
   staysDown: z.exactOptional(z.literal(true)),
   /** The schedule of backups that the move writes into its binding. */
   schedule: z.exactOptional(z.strictObject({ cron: z.string(), timeZone: z.string(), keep: z.int() })),
+  /** Set if the old machine is to hold and forward its requests. `entrance` is where it has reached the new one. */
+  isForwarded: z.exactOptional(z.literal(true)),
+  entrance: z.exactOptional(z.strictObject({ host: z.string(), port: z.int(), tlsName: z.exactOptional(z.string()) })),
+  /** Set if its data goes ahead while it serves, and only the last changes go in the pause. */
+  sendsAhead: z.exactOptional(z.literal(true)),
 });
 export type MoveMember = z.infer<typeof member>;
 
 const step = z.strictObject({
-  kind: z.enum(['build', 'check', 'stop', 'back-up', 'send', 'bind', 'restore', 'start', 'start-empty', 'tidy']),
+  kind: z.enum([
+    ...(['build', 'check', 'stop', 'back-up', 'send', 'bind', 'restore', 'start', 'start-empty', 'tidy'] as const),
+    // A record of the first schema has none of these.
+    ...(['reach', 'hold', 'forward', 'send-ahead', 'snapshot', 'send-rest', 'settle'] as const),
+  ]),
   target: z.string(),
   machine: z.string(),
-  /** For `send`: the machine that has the backup. */
+  /** For a step that sends: the machine that has the data. */
   source: z.exactOptional(z.string()),
 });
 export type MoveStep = z.infer<typeof step>;
 
 const texts = z.array(z.string()).readonly();
 
+export const FIRST_SCHEMA = 'idunn.service-move-record/v1';
+export const MOVE_SCHEMA = 'idunn.service-move-record/v2';
+
 /** An app's latest move. */
 export const moveSchema = z.strictObject({
-  schema: z.literal('idunn.service-move-record/v1'),
+  schema: z.enum([FIRST_SCHEMA, MOVE_SCHEMA]),
   service: z.string(),
   from: z.string(),
   to: z.string(),
@@ -64,6 +76,12 @@ export const moveSchema = z.strictObject({
   operations: texts,
   /** The time of the current direction's backups. It names their files, so a repeated step finds its backup. */
   takenAt: z.string().nullable(),
+  /** The operator's address of the new machine, for the old one. */
+  forwardTo: z.exactOptional(z.string()),
+  /** Set if the move is to fail before the stop, unless the old machine reaches the new one. */
+  needsForwarding: z.exactOptional(z.literal(true)),
+  /** Why the requests of a member are not forwarded. */
+  unforwarded: z.exactOptional(texts),
   visitors: texts,
   notes: texts,
   /** Why the move failed, and then why the way back did. */
@@ -71,17 +89,18 @@ export const moveSchema = z.strictObject({
 });
 export type ServiceMoveRecord = z.infer<typeof moveSchema>;
 
-export const MOVE_KIND: RecordKind = {
+export const FIRST_MOVE_KIND: RecordKind = {
   space: 'journal',
   kind: 'service-move',
-  versions: { 'idunn.service-move-record/v1': moveSchema },
+  versions: { [FIRST_SCHEMA]: moveSchema },
 };
+export const MOVE_KIND: RecordKind = { space: 'journal', kind: 'app-move', versions: { [MOVE_SCHEMA]: moveSchema } };
 
 export const isUnderWay = ({ state }: ServiceMoveRecord): boolean => state === 'moving' || state === 'returning';
 
-/** True until the first service is asked to stop. */
+/** True until the first request is held, or the first service is asked to stop. */
 export const isPreparing = ({ state, steps, position, isRecovery }: ServiceMoveRecord): boolean =>
-  state === 'moving' && !isRecovery && position < steps.findIndex(({ kind }) => kind === 'stop');
+  state === 'moving' && !isRecovery && position < steps.findIndex(({ kind }) => kind === 'hold' || kind === 'stop');
 
 export function memberOf({ members }: ServiceMoveRecord, target: string): MoveMember {
   const found = members.find((one) => one.target === target);

@@ -4,6 +4,8 @@ import type { ApiParts } from '../../access/api/deps.ts';
 import { checkCommand } from '../../access/api/ending-routes.ts';
 import { type KnowsTarget, serving } from '../../access/api/serve.ts';
 
+const NO_MACHINES = refusal('request-invalid', 'This daemon takes no other machines.');
+
 export function moveRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
   const serve = serving(server, parts);
   serve('getMove', { knows }, async ({ params: { target } }) => {
@@ -15,6 +17,12 @@ export function moveRoutes(server: FastifyInstance, parts: ApiParts, knows: Know
     const mayStop = await checkCommand(parts, { kind: 'down', target, operationId: '', ...requester }, ok('known'));
     if (!mayStop.ok) return mayStop;
     const begun = await parts.moves?.begin({ ...body, service: target }, requester);
-    return begun ?? refused(refusal('request-invalid', 'This daemon takes no other machines.'));
+    return begun ?? refused(NO_MACHINES);
+  });
+  serve('stopForwarding', { knows }, async ({ params: { target }, by }) => {
+    // Visitors who still reach the old machine lose the service, so this needs the right to take it down.
+    const mayStop = await checkCommand(parts, { kind: 'down', target, operationId: '', ...(await by()) }, ok('known'));
+    if (!mayStop.ok) return mayStop;
+    return (await parts.moves?.stopForwarding(target)) ?? refused(NO_MACHINES);
   });
 }

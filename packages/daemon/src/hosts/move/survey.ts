@@ -17,16 +17,17 @@ import { scheduleToKeep } from './bindings.ts';
 import { findsItsDatabase } from './database.ts';
 import { partsLeftDown, stepsOf } from './decide.ts';
 import type { ServiceMoveDeps } from './deps.ts';
+import { howMembersMove } from './how.ts';
 import { leftBehind, peerNotes, scheduleNotes, visitorNotes } from './notes.ts';
 import { notMovable } from './obstacles.ts';
-import type { MoveMember, ServiceMoveRecord } from './record.ts';
+import { MOVE_SCHEMA, type MoveMember, type ServiceMoveRecord } from './record.ts';
 import { shownName } from './view.ts';
 
 type Surveyed = Readonly<{ member: MoveMember; plan: AnyPlan | null }>;
 
 export async function surveyMove(
   deps: ServiceMoveDeps,
-  { service, machine: to, backups }: ServiceMoveRequest & Readonly<{ service: string }>,
+  { service, machine: to, backups, forward, forwardTo }: ServiceMoveRequest & Readonly<{ service: string }>,
   by: Requester,
 ): Promise<Outcome<ServiceMoveRecord>> {
   const { context, engine, drivers } = deps;
@@ -56,24 +57,26 @@ export async function surveyMove(
 
   const ordered = providersFirst(surveyed);
   const down = backups ? partsLeftDown({ service, members: ordered }, records, drivers.moves.records.get(service)) : [];
+  const [from, plans] = [engine.machineOf(service), surveyed.flatMap(({ plan }) => plan ?? [])];
+  const hosts = new Map([from, to].map((machine) => [machine, drivers.hosts.on(machine)]));
+  const how = howMembersMove(backups ? [] : plans, hosts, { service, forwards: forward !== 'never' });
   const members = ordered.map(
     (member): MoveMember => ({
       ...member,
+      ...how.members.get(member.target),
       ...scheduleToKeep(reading.value.fleet, member.target),
       ...(down.includes(member.target) && { staysDown: true as const }),
     }),
   );
 
   const desired = await Promise.all(members.map(({ target }) => readRecord(context.store, 'desired', target)));
-  const course = { service, from: engine.machineOf(service), to, members, isRecovery: backups !== undefined };
-  const plans = surveyed.flatMap(({ plan }) => plan ?? []);
+  const course = { schema: MOVE_SCHEMA, service, from, to, members, isRecovery: backups !== undefined } as const;
   const addresses =
     (await drivers.hosts
       .on(to)
       .certificates?.addresses()
       .catch(() => [])) ?? [];
   return ok({
-    schema: 'idunn.service-move-record/v1',
     ...course,
     by: { reason: `the move to ${shownName(to)}`, ...by },
     since: new Date(context.machine.clock.wallMs()).toISOString(),
@@ -83,10 +86,13 @@ export async function surveyMove(
     operationId: null,
     operations: desired.flatMap((record) => record?.operation ?? []),
     takenAt: null,
+    ...(forwardTo !== undefined && { forwardTo }),
+    ...(forward === 'required' && { needsForwarding: true as const }),
+    ...(how.unforwarded.length > 0 && { unforwarded: how.unforwarded }),
     visitors: visitorNotes(course, plans, addresses),
     notes: course.isRecovery
       ? []
-      : [...peerNotes(service, peers), ...leftBehind(course.from, plans), ...scheduleNotes(members)],
+      : [...peerNotes(service, peers), ...how.notes, ...leftBehind(course.from, plans), ...scheduleNotes(members)],
     failures: [],
   });
 }

@@ -22,6 +22,13 @@ function stepText({ kind, target, machine }: MoveStep): string {
     start: `Starting ${target} on ${name}`,
     'start-empty': `Starting ${target} on ${name}`,
     tidy: `Cleaning up on ${name}`,
+    reach: `Checking that ${name} can forward the requests of ${target}`,
+    hold: `Holding the requests of ${target} on ${name}`,
+    forward: `Forwarding the requests of ${target} from ${name}`,
+    'send-ahead': `Sending the data of ${target} to ${name}, while it serves`,
+    snapshot: `Taking a snapshot of ${target} on ${name}`,
+    'send-rest': `Sending the last changes of ${target} to ${name}`,
+    settle: `Updating the routes of ${target}`,
   }[kind];
 }
 
@@ -67,6 +74,8 @@ function refusalOf(move: ServiceMoveRecord): RefusalAnswer | null {
   };
 }
 
+const forwards = ({ steps }: ServiceMoveRecord): boolean => steps.some(({ kind }) => kind === 'forward');
+
 export const moveView = (move: ServiceMoveRecord, detail: string | null = null): ServiceMove => ({
   schema: 'idunn.service-move/v1',
   service: move.service,
@@ -77,6 +86,9 @@ export const moveView = (move: ServiceMoveRecord, detail: string | null = null):
   since: move.since,
   steps: move.steps.slice(0, move.position + 1).map(stepText),
   detail,
+  ...(forwards(move) && { forwards: true }),
+  ...(move.members.some(({ sendsAhead }) => sendsAhead) && { sendsAhead: true }),
+  ...(move.unforwarded && { unforwarded: [...move.unforwarded] }),
   visitors: [...move.visitors],
   notes: [...move.notes],
   refusal: refusalOf(move),

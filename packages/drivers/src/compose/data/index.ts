@@ -1,5 +1,7 @@
 export { assembleProjectBackup, type ProjectAssembly } from './assemble.ts';
+export { type ApplyOrder, ProjectReceiver, type ReceivedData } from './receiving.ts';
 export { replaceProjectData } from './restore.ts';
+export * from './sending.ts';
 export { ServerSnapshots } from './server-snapshots.ts';
 export { ProjectSnapshots } from './snapshots.ts';
 export { readProjectSnapshot } from './still-copy.ts';

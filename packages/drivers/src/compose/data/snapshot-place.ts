@@ -20,6 +20,9 @@ export const snapshotPaths = (state: Rooted): MirrorPaths => ({
   mayBeLinked: true,
 });
 
+/** Where a copy notes the ranges that it writes into the snapshot, so that a sender reads only those. */
+export const writtenRangesIn = (state: Rooted): string => join(snapshotRoot(state), 'written');
+
 export const HELD_PREFIX = `${OWN_FILES}held-`;
 
 /** Where a backup's files lie until it is packed, if the next backup needs the snapshot before that. */

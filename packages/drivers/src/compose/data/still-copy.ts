@@ -1,11 +1,10 @@
 // Gives a project's snapshot to whoever sends its changes to another machine.
 import { stat } from 'node:fs/promises';
-import { join } from 'node:path';
 import type { StateContract } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { SnapshotRequest, TreeSnapshot } from '@idunn/stores/changes';
 import { unlinkIfThere } from '@idunn/system/files';
-import { snapshotPaths, snapshotRoot } from './snapshot-place.ts';
+import { snapshotPaths, writtenRangesIn } from './snapshot-place.ts';
 import type { ProjectStore } from './store.ts';
 
 /** Implements `Snapshots.read` for a project. `use` runs in the state's turn, so backups and deployments wait. */
@@ -18,7 +17,7 @@ export function readProjectSnapshot<T>(
   const { context, backup } = store.deps;
   const { service: target, state, isUrgent, resumes } = request;
   const { to: path, index } = snapshotPaths(state);
-  const writtenIn = join(snapshotRoot(state), 'written');
+  const writtenIn = writtenRangesIn(state);
 
   /** Each change of the snapshot deletes its index first, and writes a new one last. */
   const idOfSnapshot = (): Promise<string | null> =>

@@ -1,12 +1,12 @@
 export {
   type DaemonLink,
   dialDaemon,
-  type Entrance,
   loginDigest,
   loginHash,
   memberSocket,
   type Reached,
   type RouteMetrics,
+  type RouterEntrance,
   type RouterMetrics,
   routerBuild,
   routerProgram,

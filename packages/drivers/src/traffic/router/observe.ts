@@ -18,11 +18,11 @@ export type Glimpse =
   | { readonly kind: 'failed'; readonly because: string };
 
 /** Without `tls`, a website has TLS if it has certificates. */
-type Entrance = Pick<RouteState, 'listen' | 'names' | 'tls'> & { readonly certificates?: readonly unknown[] };
+type RouterEntrance = Pick<RouteState, 'listen' | 'names' | 'tls'> & { readonly certificates?: readonly unknown[] };
 
 /** One real request through the stable endpoint, on a connection of its own. */
 export function requestThroughRoute(
-  { listen, names, certificates = [], tls = certificates.length > 0 }: Entrance,
+  { listen, names, certificates = [], tls = certificates.length > 0 }: RouterEntrance,
   { path, host }: { readonly path: string; readonly host: string | undefined },
   nonce: string,
   withinMs: number,

@@ -1,0 +1,158 @@
+// The steps of a move that send a Compose project's data while it serves, and its last changes after the stop.
+import type { ChangesPort, MovedData } from '@idunn/host';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { readServicePlan } from '../../core/records.ts';
+import { BackupKeeper } from '../../data/backups/manager.ts';
+import { asRefused, notAttached } from '../machines/refusals.ts';
+import { backupOn } from './data.ts';
+import type { MoveStepSuccess } from './decide.ts';
+import { type MoveWork, publicKeyOf } from './deps.ts';
+import { memberOf } from './record.ts';
+
+/** The rounds end once one has sent less than this, or not clearly less than the one before it. */
+const LITTLE_BYTES = 4 * 1_024 ** 2;
+const ROUNDS_LIMIT = 5;
+/** A stream has one chunk under way at a time, so several streams make better use of a long line. */
+const STREAMS = 4;
+
+interface Line {
+  readonly work: MoveWork;
+  readonly data: MovedData;
+  readonly source: ChangesPort;
+  readonly destination: ChangesPort;
+  stored: number | null;
+  /** What is known to have arrived whole. */
+  file: string | null;
+  sentBytes: number;
+  dataBytes?: number;
+}
+
+async function dataOf({ context, move }: MoveWork, target: string): Promise<MovedData> {
+  const { live } = memberOf(move, target);
+  const state = live && (await readServicePlan(context.store, live.plan))?.state;
+  if (!state) throw new Error(`the plan that ${target} ran is gone`);
+  return { target, state, series: Date.parse(move.since) };
+}
+
+/** The new machine says how far the data has come, so a repeated step goes on from there. */
+async function openLine(work: MoveWork): Promise<Outcome<Line>> {
+  const { drivers, move, step, signal } = work;
+  const [source, destination] = [move.from, move.to].map((machine) => drivers.hosts.on(machine).changes);
+  if (source === undefined || destination === undefined) return refused(notAttached(source ? move.to : move.from));
+  const data = await dataOf(work, step.target);
+  const received = await destination.received(data, signal);
+  return received.ok ? ok({ work, data, source, destination, ...received.value, sentBytes: 0 }) : received;
+}
+
+const megabytes = (bytes: number): string => `${Math.ceil(bytes / 1e6)} MB`;
+
+async function sendFile(line: Line, fileName: string): Promise<Outcome<unknown>> {
+  const { work, data, source, destination } = line;
+  // Remember the sender's error, because the receiver would report it as its own.
+  const faults: unknown[] = [];
+  async function* counted(): AsyncGenerator<Uint8Array> {
+    try {
+      for await (const chunk of source.read(data, fileName)) {
+        work.signal.throwIfAborted();
+        yield chunk;
+        line.sentBytes += chunk.length;
+        const whole = line.dataBytes === undefined ? '' : `; the data has ${megabytes(line.dataBytes)}`;
+        work.progress(`${megabytes(line.sentBytes)} sent${whole}`);
+      }
+    } catch (fault) {
+      faults.push(fault);
+      throw fault;
+    }
+  }
+  const written = await destination.write(data, fileName, counted()).catch(asRefused);
+  return faults.length === 0 ? written : asRefused(faults[0]);
+}
+
+async function sendFiles(line: Line, fileNames: readonly string[]): Promise<Outcome<unknown>> {
+  const left = [...fileNames];
+  async function sendNext(): Promise<Outcome<unknown>> {
+    for (let fileName = left.shift(); fileName !== undefined; fileName = left.shift()) {
+      const sent = await sendFile(line, fileName);
+      if (sent.ok) continue;
+      left.length = 0;
+      return sent;
+    }
+    return ok(null);
+  }
+  return (await Promise.all(Array.from({ length: STREAMS }, sendNext))).find((sent) => !sent.ok) ?? ok(null);
+}
+
+/** Makes the new machine's data equal to one copy: a fresh one, or `backup`. */
+async function sendRound(line: Line, backup: string | null): Promise<Outcome<unknown>> {
+  const { work, data, source, destination } = line;
+  const recipient = publicKeyOf(work, work.move.to);
+  for (let isFirst = true; ; isFirst = false) {
+    const of = backup === null ? (isFirst ? 'new' : 'same') : { backup };
+    const cut = await source.cut({ ...data, stored: line.stored, of, recipient }, work.signal);
+    if (!cut.ok) return cut;
+    const { files, isWhole, facts, box, dataBytes, position } = cut.value;
+    if (dataBytes !== undefined) line.dataBytes = dataBytes;
+    const sent = await sendFiles(line, files);
+    if (!sent.ok) return sent;
+    const applied = await destination.apply({ ...data, box, ...(isWhole && facts && { facts }) }, work.signal);
+    if (!applied.ok) return applied;
+    if (applied.value.stored !== position)
+      return refused(refusal('backup-failed', `The data of ${data.target} on the new machine has changed meanwhile.`));
+    Object.assign(line, applied.value);
+    if (isWhole) return ok(null);
+  }
+}
+
+export async function sendAhead(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
+  const opened = await openLine(work);
+  if (!opened.ok) return opened;
+  const line = opened.value;
+  for (let [round, earlierBytes] = [1, Infinity]; round <= ROUNDS_LIMIT; round++) {
+    const before = line.sentBytes;
+    const sent = await sendRound(line, null);
+    if (!sent.ok) return sent;
+    const bytes = line.sentBytes - before;
+    // The first round may be long even if it sends little, because it makes the first copy.
+    if (round > 1 && (bytes < LITTLE_BYTES || bytes > earlierBytes * 0.75)) break;
+    earlierBytes = bytes;
+  }
+  return ok({});
+}
+
+export async function snapshot(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
+  const { context, drivers, engine, move, step, signal } = work;
+  const [{ target, machine }, { takenAt, by }] = [step, move];
+  const { changes } = drivers.hosts.on(machine);
+  if (takenAt === null) throw new TypeError('the intent of a snapshot has its time');
+  if (changes === undefined) return refused(notAttached(machine));
+  const data = await dataOf(work, target);
+  const keeper = new BackupKeeper(context, drivers, engine);
+  const order = { target, kind: 'manual', by } as const;
+  const taken = await keeper.request(order, signal, keeper.settingsOf(target), { takenAt }, (request) => {
+    const { about, backupRoot, release } = request;
+    return changes.snapshot({ ...data, about, ...(backupRoot && { backupRoot }), ...(release && { release }) }, signal);
+  });
+  return taken.ok ? ok({ file: taken.value }) : taken;
+}
+
+export async function sendRest(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
+  const opened = await openLine(work);
+  if (!opened.ok) return opened;
+  const line = opened.value;
+  const sent = line.file === null ? await sendRound(line, backupOn(work, work.move.from)) : ok(null);
+  if (!sent.ok) return sent;
+  if (line.file === null) throw new TypeError('the last round ends in a backup');
+  return ok({ file: line.file });
+}
+
+/** Deletes the work files on both machines. What stays on a silent one is used by the next move. */
+export async function dropSent(work: MoveWork): Promise<void> {
+  const { context, drivers, move } = work;
+  for (const { target } of move.members.filter(({ sendsAhead }) => sendsAhead)) {
+    for (const machine of [move.to, move.from]) {
+      const ending = dataOf(work, target).then((data) => drivers.hosts.on(machine).changes?.end(data));
+      const ended = await ending.catch(asRefused);
+      if (ended?.ok === false) context.log.warn({ part: 'move', refusal: ended.refusal }, `files stay on ${machine}`);
+    }
+  }
+}
