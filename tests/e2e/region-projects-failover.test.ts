@@ -1,6 +1,8 @@
 // Two Compose projects that share a network, one with PostgreSQL and one with replicas, lose their machine.
 import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
+import { KEYS } from '@idunn/region';
 import { copiedSince, declareEnded } from '../../proofs/lib/region/stage.ts';
 import { noImages } from './lib/compose-host.ts';
 import type { Host } from './lib/region.ts';
@@ -12,7 +14,7 @@ const STORE = {
   db:
     image: postgres:17
     restart: always
-    environment: { POSTGRES_HOST_AUTH_METHOD: trust }
+    environment: { POSTGRES_PASSWORD: password-of-the-store }
     volumes: ["db:/var/lib/postgresql/data"]
     healthcheck: { test: "pg_isready -h 127.0.0.1" }
 volumes: { db: {} }
@@ -20,13 +22,13 @@ networks: { default: { name: backend } }
 `,
 };
 
-/** Its page says which version it is, and whether it reaches the database. It migrates its volume as it starts. */
-const shop = (version: string) => ({
+/** Its page says which version it is. Each deployment migrates its volume, which takes `seconds` after the write. */
+const shop = (version: string, seconds = 0) => ({
   'compose.yaml': `services:
   migrate:
     image: busybox
     volumes: ["schema:/schema", "/etc/localtime:/etc/localtime:ro"]
-    command: [sh, -c, 'echo ${version} >> /schema/versions']
+    command: [sh, -c, 'echo ${version} >> /schema/versions; sleep ${seconds}']
   web:
     image: busybox
     init: true
@@ -71,7 +73,7 @@ test('Compose projects move as one, and survive their machine', { skip }, async 
   await stage.cutFromRegistry(web2, true);
 
   await t.test('one command takes both into the region, and moves them', async () => {
-    console.log(await web1.sh('idunn move shop web2 --timeout 150 2>&1'));
+    await web1.sh('idunn move shop web2 --timeout 150');
     await stage.safeOn(web2, 'store');
     assert.deepEqual([await containersOn(web1, 'shop'), await containersOn(web1, 'store')], [[], []]);
     assert.equal(await page(web1, 'versions'), 'one', 'no arrival migrates');
@@ -96,5 +98,38 @@ test('Compose projects move as one, and survive their machine', { skip }, async 
     const left = () => web2.sh('docker ps --all --quiet; docker volume ls --quiet');
     await until(left, (ids) => ids === '', { againMs: 500 });
     assert.equal(await web2.sh('docker events --since 1h --until 0s --filter event=start'), '');
+  });
+
+  await t.test('a failover in the middle of a deployment starts the old release on the pinned copy', async () => {
+    await stage.until('web2 has warm copies', ({ services }) =>
+      services.every(({ copies }) => copies.some(({ state }) => state === 'warm')),
+    );
+    await commitOn(web1, 'shop', shop('two', 6));
+    const deploying = web1.run(['idunn', 'up', 'shop'], { directory });
+    const versions = () => readFile(web1.path('/srv/shop/data/volumes/schema/versions'), 'utf8');
+    await until(versions, (text) => text.includes('two'), { limitMs: 180_000 });
+    const [claim] = (await stage.objects(KEYS.claim('shop'))).values();
+    await web1.powerOff();
+    await deploying;
+    assert.ok(JSON.parse(String(claim)).pinned, 'the claim pinned a copy');
+    await declareEnded(stage, web1);
+    await stage.safeOn(web2, 'shop');
+    assert.deepEqual([await page(web2), await page(web2, 'versions')], ['one', 'one']);
+  });
+
+  await t.test('a removal frees the other member’s disk, and a first up takes [region]', async () => {
+    await web1.reboot('power-cut');
+    const binding = await readFile(web2.path('/etc/idunn/bindings/shop.toml'), 'utf8');
+    await web2.sh('idunn remove shop --confirm shop --no-backup --delete-state');
+    const images = () => web1.sh('docker image ls --quiet localhost/idunn-compose/main/shop');
+    await until(images, (ids) => ids === '', { againMs: 500 });
+
+    const fresh = await commitOn(web2, 'shop', shop('three'));
+    const first = (await web2.sh('git rev-parse HEAD', { directory: fresh })).trim();
+    const text = binding.replace(/^minimum_revision = .*/m, `minimum_revision = "${first}"`);
+    await writeFile(web2.path('/etc/idunn/bindings/shop.toml'), text);
+    await web2.sh('idunn up shop', { directory: fresh });
+    await stage.safeOn(web2, 'shop');
+    assert.equal(await page(web1, 'versions'), 'three');
   });
 });

@@ -1,6 +1,6 @@
 // The everyday life of a Compose project on two members, whose Dockers give an image different ids.
 import assert from 'node:assert/strict';
-import { appendFile } from 'node:fs/promises';
+import { appendFile, copyFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { GUESTBOOK, GUESTBOOK_COMPOSE, guestbookPage } from './lib/guestbook.ts';
 import type { Host } from './lib/region.ts';
@@ -29,7 +29,7 @@ const curl = (path: string, options = ''): string => `curl -sSf -m 90 ${options}
 const sign = (host: Host, name: string): Promise<string> => host.sh(curl(`/cgi-bin/entries?${name}`, '-X POST'));
 const shown = async (host: Host): Promise<string> =>
   (await host.sh(`${curl('/')}; echo :; ${curl('/cgi-bin/entries')}`)).trim().replaceAll('\n', ' ');
-const admin = async (host: Host): Promise<string> => (await host.sh('curl -sSf -m 90 localhost:8081')).trim();
+const admin = async (host: Host): Promise<string> => (await host.sh('curl -sSf -m 90 --cacert /root/trusted.pem https://localhost:8081')).trim();
 
 async function refusalOf(host: Host, line: string): Promise<string> {
   const { code, out, err } = await host.run(['sh', '-c', line]);
@@ -41,6 +41,7 @@ test('a Compose project lives in a region', { skip: NO_PROJECT_REGION }, async (
   const stage = await stageProjectRegion(t, { dockers: ['debian', 'newest'] });
   const [web1, web2] = [stage.host('web1'), stage.host('web2')];
   const directory = await commitOn(web1, 'guestbook', FILES);
+  const binding = web1.path('/etc/idunn/bindings/guestbook.toml');
   const idunn = (words: string): Promise<string> => web1.sh(`idunn ${words} 2>&1`, { directory });
   const move = (to: Host): Promise<string> => idunn(`move guestbook ${to.name} --timeout 120`);
   const stored = async (): Promise<string[]> => [...(await stage.objects('builds/guestbook/')).keys()];
@@ -49,13 +50,16 @@ test('a Compose project lives in a region', { skip: NO_PROJECT_REGION }, async (
   await web1.sh('mkdir /opt/shared');
   await idunn('up guestbook --yes --allow-root --website web:80 --grant host-path:/opt/shared:ro');
   await idunn('domain add guestbook 127.0.0.1:8081 --to admin:9000');
-  await idunn(`job add guestbook stamp --schedule @yearly --in sidecar 'echo job >> /entries/all'`);
+  await web1.sh(`openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost \\
+    -keyout /etc/idunn/key.pem -out /etc/idunn/chain.pem 2> /dev/null`);
+  for (const host of stage.hosts) await copyFile(web1.path('/etc/idunn/chain.pem'), host.path('/root/trusted.pem'));
+  await appendFile(binding, `\n[compose.websites.admin.tls]\ncertificate = "/etc/idunn/chain.pem"\nkey = "/etc/idunn/key.pem"\n`);
   await sign(web1, 'first');
   await stage.cutFromRegistry(web2, true);
 
   await t.test('a host path needs the operator’s word, and a member that has it', async () => {
     assert.match(await refusalOf(web1, 'idunn move guestbook web2'), /host-path:\/opt\/shared[^]*same_host_resources/);
-    await appendFile(web1.path('/etc/idunn/bindings/guestbook.toml'), '\n[region]\nsame_host_resources = true\n');
+    await appendFile(binding, '\n[region]\nsame_host_resources = true\n');
     await idunn('up guestbook');
     await stage.until('the lack is reported', ({ troubles }) => troubles.some(({ code }) => code === 'members-unfit'));
     assert.match(await refusalOf(web1, 'idunn move guestbook web2'), /web2 lacks Docker host path \/opt\/shared/);
@@ -63,7 +67,9 @@ test('a Compose project lives in a region', { skip: NO_PROJECT_REGION }, async (
     await stage.until('web2 keeps a copy', ({ services }) => services[0]?.copies.length === 1);
   });
 
-  await t.test('it moves without a registry, with its websites, its env file and its job', async () => {
+  await t.test('it moves without a registry, with its websites, a certificate, its env file and its job', async () => {
+    // A job needs no deployment, so no package has it.
+    await idunn(`job add guestbook stamp --schedule @yearly --in sidecar 'echo job >> /entries/all'`);
     await move(web2);
     await sign(web1, 'second');
     await idunn('job run guestbook stamp');
@@ -114,7 +120,10 @@ test('a Compose project lives in a region', { skip: NO_PROJECT_REGION }, async (
   });
 
   await t.test('it moves back, and rolls back to a release of the other machine', async () => {
+    await idunn('job remove guestbook stamp');
     await move(web1);
+    assert.doesNotMatch(await idunn('job list guestbook'), /stamp/);
+    assert.doesNotMatch(await idunn('status'), /binding-differs/);
     assert.deepEqual([await shown(web2), await admin(web2)], ['two: first second job', 'untracked fine']);
     await idunn('rollback guestbook');
     assert.deepEqual([await shown(web2), await admin(web2)], ['two: first second job', 'untracked']);

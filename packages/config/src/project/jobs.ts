@@ -1,8 +1,10 @@
 // The scheduled jobs that a binding defines. No plan holds them, so a change needs no deployment, and a rollback keeps
 // them.
+import { canonicalJson } from '@idunn/kernel';
 import type { Binding } from '../binding/schema.ts';
 import type { LaunchContract, PlannedJob } from '../model/plan.ts';
 import { projectOf } from '../model/project.ts';
+import { isToml, sectionsOf, tableText, textOfSections, tomlOrEmpty, valueAt } from '../toml/index.ts';
 
 export interface BoundJob extends Omit<PlannedJob, 'program'> {
   /** What the job runs in. With empty `args`, it runs that process type's own command. */
@@ -29,4 +31,26 @@ export function boundJobsOf({ compose, workload }: Binding): readonly BoundJob[]
       timeoutMs: job.timeout_ms,
     };
   });
+}
+
+/** `[compose.jobs]` as a binding writes it: each job's keys, by its name. */
+export type WrittenJobs = Readonly<Record<string, object>>;
+
+export const writtenJobsOf = (text: string): WrittenJobs =>
+  JSON.parse(JSON.stringify(valueAt(tomlOrEmpty(text), ['compose', 'jobs']) ?? {}));
+
+/** Gives a binding's text exactly these jobs. A text that has them already stays as it is. */
+export function withWrittenJobs(text: string, jobs: WrittenJobs): string {
+  if (canonicalJson(writtenJobsOf(text)) === canonicalJson(jobs)) return text;
+  const isOfJobs = (name: string): boolean => `${name}.`.startsWith('compose.jobs.');
+  const others = sectionsOf(text)
+    .filter(({ name }) => !isOfJobs(name))
+    .map((section) => ({
+      ...section,
+      entries: section.entries.filter(({ key }) => !isOfJobs([section.name, key].filter(Boolean).join('.'))),
+    }));
+  const tables = Object.entries(jobs).map(([name, job]) => tableText(`compose.jobs.${name}`, job));
+  const edited = textOfSections(others) + tables.join('');
+  // No table can be added to an inline `compose = { … }`.
+  return isToml(edited) ? edited : text;
 }

@@ -1,7 +1,10 @@
 import { join } from 'node:path';
-import { type BindingDocument, bindTogether, isStaticPlan, parseBinding } from '@idunn/config';
+import { isDeepStrictEqual } from 'node:util';
+import { type BindingDocument, bindTogether, isStaticPlan, parseBinding, withWrittenJobs } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { rebasedText } from '@idunn/release';
+import { readCarried } from './carried.ts';
+import { carriesImages } from './encrypted.ts';
 import { claimOf, isHome, type PackagesOptions } from './context.ts';
 import { keptManifest } from './fetch.ts';
 import { keepText, readText } from './files.ts';
@@ -30,7 +33,28 @@ export async function arrivingBinding(
     return conflict(`${file} binds ${target} without [region].`);
   const other = [...fleet.bindings.values()].find((one) => one !== local && one.document.file === file);
   if (other !== undefined) return conflict(`${file} binds ${other.binding.target}, and is needed for ${target}.`);
-  return parseBinding(rebasedText(manifest.binding, manifest.fleetRoot, fleet.root), file);
+  const text = rebasedText(manifest.binding, manifest.fleetRoot, fleet.root);
+  const jobs = carriesImages(manifest.plan) && (await readCarried(context.directories.state, target))?.bundle.jobs;
+  return parseBinding(jobs ? withWrittenJobs(text, jobs) : text, file);
+}
+
+/** The manifest of the package that this machine stored or installed last. */
+export async function lastManifest({ context }: PackagesOptions, service: string): Promise<PackageManifest | null> {
+  const { state } = context.directories;
+  const last = (await readInventory(state, service)).held.find(({ isWhole }) => isWhole);
+  return last === undefined ? null : keptManifest(state, service, last.package);
+}
+
+/**
+ * Notes that the home's binding is no operator's edit, if only its jobs differ from the package's. Those have been
+ * sent, so a later package may replace the file once the service has left.
+ */
+export async function noteSentJobs(options: PackagesOptions, service: string): Promise<void> {
+  const local = options.context.fleet.last.fleet.bindings.get(service);
+  const manifest = await lastManifest(options, service);
+  const sent = manifest && carriesImages(manifest.plan) ? await arrivingBinding(options, manifest) : null;
+  if (local === undefined || sent?.ok !== true || !isDeepStrictEqual(sent.value.binding, local.binding)) return;
+  await changeInventory(options.context.directories.state, service, (one) => withBinding(one, local.digest));
 }
 
 /**

@@ -1,6 +1,6 @@
 // Defines, encrypts and stores the bundle in which a service's secrets and certificates reach the other members.
 
-import type { RouteTls, SecretGrant } from '@idunn/config';
+import type { RouteTls, SecretGrant, WrittenJobs } from '@idunn/config';
 import { type Digest, decryptFor, digestJson, encryptFor } from '@idunn/kernel';
 import type { SentSecrets } from '@idunn/region';
 import { rebased } from '@idunn/release';
@@ -26,6 +26,8 @@ export interface Bundle extends SentSecrets {
   readonly packages: readonly Digest[];
   /** The live version and the previous one. A home that runs an older Idunn omits this field. */
   readonly versions?: readonly LiveVersion[];
+  /** Format 4. The jobs of the home's binding, which change without a deployment and so without a package. */
+  readonly jobs?: WrittenJobs;
   /** `value` in base64. */
   readonly secrets: readonly { name: string; source: Digest; isStored: boolean; value: string }[];
   /** Certificates from files, each with its key. */

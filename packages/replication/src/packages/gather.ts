@@ -1,4 +1,4 @@
-import { type AnyPlan, boundSecrets, type SecretGrant, withCommandSecrets } from '@idunn/config';
+import { type AnyPlan, boundJobsOf, boundSecrets, type SecretGrant, withCommandSecrets, writtenJobsOf } from '@idunn/config';
 import { removedSecrets, storedNames } from '@idunn/region';
 import { type Bundle, type Carried, sourceId } from './carried.ts';
 import { gatherCertificates } from './certificates.ts';
@@ -26,7 +26,9 @@ export async function gatherBundle(
   const { held } = await readInventory(context.directories.state, service);
   const admitted = await options.records.admitted(service);
   const plans = [next?.plan, held[0]?.plan, admitted?.plan].filter((plan): plan is AnyPlan => plan !== undefined);
-  const binding = bindings.get(service)?.binding;
+  const { binding, document } = bindings.get(service) ?? {};
+  // A binding with a fault keeps its last jobs, as it does on the home.
+  const jobs = binding && document ? boundJobsOf(binding) && writtenJobsOf(document.text) : carried?.bundle.jobs;
 
   // A provider's credential is left out, because it is sent in the provider's own bundle.
   const belongsToProvider = (secret: SecretGrant): boolean =>
@@ -72,6 +74,7 @@ export async function gatherBundle(
   return {
     packages,
     ...(versions.length > 0 && { versions }),
+    ...(jobs && { jobs }),
     secrets: sorted,
     ...(removed.length > 0 && { removed }),
     ...certificates,

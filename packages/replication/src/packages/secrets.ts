@@ -13,6 +13,7 @@ import {
   SECRETS_PREFIX,
   sealBundle,
 } from './carried.ts';
+import { lastManifest, noteSentJobs, placeBinding } from './binding.ts';
 import { placeCertificates } from './certificates.ts';
 import { claimOf, isHome, ownName, type PackagesOptions, required, unreachable } from './context.ts';
 import { gatherBundle } from './gather.ts';
@@ -95,7 +96,8 @@ export async function receiveSecrets(options: PackagesOptions, service: string):
  * Imports the received stored secrets into this machine's store. Runs once per bundle, so values set here afterwards
  * are kept.
  */
-export async function importSecrets({ context }: PackagesOptions, service: string): Promise<Outcome<'imported'>> {
+export async function importSecrets(options: PackagesOptions, service: string): Promise<Outcome<'imported'>> {
+  const { context } = options;
   const carried = await readCarried(context.directories.state, service);
   if (carried === null || carried.isImported) return ok('imported');
   const values = carried.bundle.secrets.flatMap(({ name, value, isStored }) =>
@@ -105,6 +107,9 @@ export async function importSecrets({ context }: PackagesOptions, service: strin
   await dropRemoved(context, service, carried.bundle, copies);
   const set = values.length === 0 ? ok([]) : await context.secrets.set(service, values, requesterOf(carried.bundle));
   if (!set.ok) return set;
+  // The binding gets the bundle's jobs. A refusal must not stop a failover, and the keeper's next check reports it.
+  const manifest = carried.bundle.jobs && (await lastManifest(options, service));
+  if (manifest) await placeBinding(options, manifest, 'if-unedited');
   await keepCarried(context.directories.state, service, { ...carried, isImported: true });
   return ok('imported');
 }
@@ -147,8 +152,10 @@ export async function publishSecrets(
     by: ownName(options),
     ...(await gatherBundle(options, service, known, next, remote?.bundle)),
   };
-  const keep = (sealed: string, version: string): Promise<void> =>
-    keepCarried(state, service, { sealed, version, receivedMs: known?.receivedMs ?? null, isImported: true });
+  const keep = async (sealed: string, version: string): Promise<void> => {
+    await keepCarried(state, service, { sealed, version, receivedMs: known?.receivedMs ?? null, isImported: true });
+    if (bundle.jobs !== undefined) await noteSentJobs(options, service);
+  };
   if (remote !== null && isDeepStrictEqual(openBundle([key.value], service, remote.sealed), bundle)) {
     await keep(remote.sealed, remote.version);
     return ok('published');

@@ -1,14 +1,13 @@
 import { PUSHED_ORIGIN } from '@idunn/config';
 import { Loop, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Trouble } from '@idunn/region';
-import { isEdited, placeBinding, placeRelatedBinding } from './binding.ts';
+import { isEdited, lastManifest, placeBinding, placeRelatedBinding } from './binding.ts';
 import { readCarried, SECRETS_PREFIX } from './carried.ts';
 import { placeCertificates } from './certificates.ts';
 import { cleanBucket, collectPackages, forgetService } from './collect.ts';
 import { downloadCommit, uploadCommit } from './commits.ts';
 import { claimOf, isHome, type PackagesOptions } from './context.ts';
 import { carriesImages, keyName } from './encrypted.ts';
-import { keptManifest } from './fetch.ts';
 import { readInventory } from './inventory.ts';
 import { KeyWatch } from './key-watch.ts';
 import { readRegionKey } from './region-key.ts';
@@ -219,8 +218,7 @@ export class PackageKeeper {
    */
   async #checkBinding(service: string): Promise<Outcome<unknown>> {
     const { context } = this.#options;
-    const last = (await readInventory(context.directories.state, service)).held.find(({ isWhole }) => isWhole);
-    const manifest = last === undefined ? null : await keptManifest(context.directories.state, service, last.package);
+    const manifest = await lastManifest(this.#options, service);
     if (manifest === null || isHome(this.#options, service)) return ok(null);
     const placed = await placeBinding(this.#options, manifest, 'if-missing');
     const file = context.fleet.last.fleet.bindings.get(service)?.document.file ?? `The binding of ${service}`;
