@@ -32,7 +32,8 @@ export function combinationSections(): readonly string[] {
       'Each column is another choice in a binding. A service with several of them needs a yes in each. ' +
       '`idunn doctor` names the services that have no backups, no `idunn exec` or no maintenance mode.',
     'A **no** is refused, with the way out that is listed below. A yes means that planning accepts the pair; the ' +
-      'feature’s own page says what else it needs. An empty cell is a contradiction, or a pair that another column shows. ' +
+      'feature’s own page says what else it needs. An empty cell is a contradiction, ' +
+      'or a pair that another column shows. ' +
       'In a region, a Compose project may have replicas and shared_writers, unlike any other service.',
     `${total} cells are refused, ${refusedAt('windows').length} of them on Windows.`,
     table(

@@ -50,7 +50,7 @@ networks: { default: { name: backend, external: true } }
 const page = async (host: Host, path = ''): Promise<string> =>
   (await host.sh(`curl -sSf -m 90 localhost:8080/${path}`)).trim().replaceAll('\n', ' ');
 const sql = async (host: Host, statement: string): Promise<string> =>
-  (await host.sh(`idunn exec store --in db -- psql -U postgres -Atqc "${statement}" 2> /dev/null`)).trim();
+  (await host.sh(`docker exec $(docker ps -q --filter name=_store-db) psql -U postgres -Atqc "${statement}"`)).trim();
 const replicasOn = (host: Host): Promise<unknown> =>
   until(
     () => containersOn(host, 'shop'),
@@ -77,7 +77,7 @@ test('Compose projects move as one, and survive their machine', { skip }, async 
     await stage.safeOn(web2, 'store');
     assert.deepEqual([await containersOn(web1, 'shop'), await containersOn(web1, 'store')], [[], []]);
     assert.equal(await page(web1, 'versions'), 'one', 'no arrival migrates');
-    await web2.sh('idunn exec shop --in web -- nc -z db 5432');
+    await web2.sh('idunn exec shop -- nc -w 1 db 5432 < /dev/null');
     await replicasOn(web2);
   });
 

@@ -29,7 +29,8 @@ const curl = (path: string, options = ''): string => `curl -sSf -m 90 ${options}
 const sign = (host: Host, name: string): Promise<string> => host.sh(curl(`/cgi-bin/entries?${name}`, '-X POST'));
 const shown = async (host: Host): Promise<string> =>
   (await host.sh(`${curl('/')}; echo :; ${curl('/cgi-bin/entries')}`)).trim().replaceAll('\n', ' ');
-const admin = async (host: Host): Promise<string> => (await host.sh('curl -sSf -m 90 --cacert /root/trusted.pem https://localhost:8081')).trim();
+const admin = async (host: Host): Promise<string> =>
+  (await host.sh('curl -sSf -m 90 --cacert /root/trusted.pem https://localhost:8081')).trim();
 
 async function refusalOf(host: Host, line: string): Promise<string> {
   const { code, out, err } = await host.run(['sh', '-c', line]);
@@ -53,7 +54,10 @@ test('a Compose project lives in a region', { skip: NO_PROJECT_REGION }, async (
   await web1.sh(`openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost \\
     -keyout /etc/idunn/key.pem -out /etc/idunn/chain.pem 2> /dev/null`);
   for (const host of stage.hosts) await copyFile(web1.path('/etc/idunn/chain.pem'), host.path('/root/trusted.pem'));
-  await appendFile(binding, `\n[compose.websites.admin.tls]\ncertificate = "/etc/idunn/chain.pem"\nkey = "/etc/idunn/key.pem"\n`);
+  await appendFile(
+    binding,
+    `\n[compose.websites.admin.tls]\ncertificate = "/etc/idunn/chain.pem"\nkey = "/etc/idunn/key.pem"\n`,
+  );
   await sign(web1, 'first');
   await stage.cutFromRegistry(web2, true);
 

@@ -312,7 +312,14 @@ export {
 export { differsOnlyInCounts, withCurrentCounts } from './project/current-counts.ts';
 export { unservedWebsiteWarnings } from './project/current-websites.ts';
 export { hasWebsite } from './project/health.ts';
-export { type BoundJob, boundJobsOf, servicesForJobs, type WrittenJobs, withWrittenJobs, writtenJobsOf } from './project/jobs.ts';
+export {
+  type BoundJob,
+  boundJobsOf,
+  servicesForJobs,
+  type WrittenJobs,
+  withWrittenJobs,
+  writtenJobsOf,
+} from './project/jobs.ts';
 export { withCurrentNetworks } from './project/links.ts';
 export { boundGrants, idleLimitWarnings, outlineIn } from './project/outline.ts';
 export { codeVersionOfPlan, registryPinsOf, tagUpdatedSince, withPinsOf } from './project/pinned-images.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { BindingDocument } from '../binding/parse.ts';
-import { explicitWaits, withMoveHold } from '../plan/waits.ts';
 import { compileRoute } from '../plan/route.ts';
+import { explicitWaits, withMoveHold } from '../plan/waits.ts';
 import { binding, fleetOf } from '../testing/documents.ts';
 import { OUTLINE } from '../testing/project.ts';
 import { withWrittenJobs, writtenJobsOf } from './jobs.ts';
@@ -26,7 +26,13 @@ function faultsOf(bound: BindingDocument, ...others: readonly BindingDocument[])
 
 test('what belongs to one machine needs the operator’s word', () => {
   const moving = ['root', 'port:0.0.0.0:5432', 'port:127.0.0.1:53/udp', 'host-path:/etc/localtime:ro', 'cap:NET_ADMIN'];
-  const staying = ['host-path:/srv/Fotos 2027:ro', 'device:/dev/dri', 'external-volume:old', 'port:10.0.0.11:5432', 'gpus'];
+  const staying = [
+    'host-path:/srv/Fotos 2027:ro',
+    'device:/dev/dri',
+    'external-volume:old',
+    'port:10.0.0.11:5432',
+    'gpus',
+  ];
   assert.deepEqual(hostResourcesIn([...moving, ...staying]), staying);
   assert.match(faultsOf(project('shop', ['device:/dev/dri'], '[region]')), /uses device:.*same_host_resources = true/);
   assert.equal(faultsOf(project('shop', ['device:/dev/dri'], '[region]\nsame_host_resources = true')), '');
@@ -53,7 +59,8 @@ test('a published port gets a warning in a region', () => {
 test('a move holds a project’s requests as long as a deployment, unless the binding says how long', () => {
   const holdMs = (more: string, mayStartSlowly: boolean): number | undefined => {
     const bound = project('shop', [], `[region]\n[route]\nlisten = { host = "0.0.0.0", port = 80 }\n${more}`);
-    return withMoveHold(compileRoute(bound, 'http') ?? assert.fail(), explicitWaits(bound), mayStartSlowly).moveHold?.holdMs;
+    return withMoveHold(compileRoute(bound, 'http') ?? assert.fail(), explicitWaits(bound), mayStartSlowly).moveHold
+      ?.holdMs;
   };
   assert.deepEqual([holdMs('', true), holdMs('', false), holdMs('hold_ms = 5000', true)], [600_000, 60_000, 5_000]);
 });

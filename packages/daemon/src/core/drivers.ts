@@ -24,7 +24,7 @@ import {
   type Reading,
 } from '@idunn/drivers';
 import { type HostOptions, linuxSystem, openClusterHost, openHost, openLinuxRuntime, openSource } from '@idunn/host';
-import { type Outcome, ok, refusal, refused, SMALL_HEAP } from '@idunn/kernel';
+import { type Digest, type Outcome, ok, refusal, refused, SMALL_HEAP } from '@idunn/kernel';
 import { bindProvider, MAX_ANCHOR_KEYS } from '@idunn/readiness';
 import {
   type AuthorizationStore,
@@ -62,7 +62,6 @@ import type { Agents } from '../hosts/machines/agents.ts';
 import { createHosts, type Hosts } from '../hosts/machines/hosts.ts';
 import { machineForPlanning } from '../hosts/machines/projects.ts';
 import { MoveStore } from '../hosts/move/move-store.ts';
-import type { RegionSlot } from '../hosts/region/slot.ts';
 import { DeploymentLogs } from '../monitoring/logs/deployment-logs.ts';
 import { whoseLog } from '../monitoring/logs/whose-log.ts';
 import { assembleObserver } from '../monitoring/observer/installed-program.ts';
@@ -94,11 +93,17 @@ export interface Drivers {
   readonly bootstrap: BootstrapCorrelator;
 }
 
+/** What the drivers call in the region. It does nothing on a machine that is in none. */
+interface RegionHooks {
+  readonly home: HomePort;
+  sendImages(sealed: Digest, ...seal: Parameters<ReleaseService['seal']>): Promise<void>;
+}
+
 /** Opens this machine's host, and creates the drivers of the fleet. Starts the router if none runs. */
 export async function createDrivers(
   context: DaemonContext,
   agents: Agents,
-  region: Pick<RegionSlot, 'home' | 'sendImages'>,
+  region: RegionHooks,
 ): Promise<Outcome<Drivers>> {
   const { home } = region;
   const { machine, directories, fleet, keyring, authority } = context;
@@ -267,7 +272,7 @@ export async function createDrivers(
     plan: async (request, signal) => onlyService(await planAny(request, signal)),
     async seal(plan, signal, progress) {
       const sealed = await local.seal(plan, signal, progress);
-      if (sealed.ok) await region.sendImages(plan, sealed.value.release, signal, progress);
+      if (sealed.ok) await region.sendImages(sealed.value.release, plan, signal, progress);
       return sealed;
     },
     async collect(keep, before) {

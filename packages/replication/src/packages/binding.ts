@@ -4,9 +4,9 @@ import { type BindingDocument, bindTogether, isStaticPlan, parseBinding, withWri
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { rebasedText } from '@idunn/release';
 import { readCarried } from './carried.ts';
-import { carriesImages } from './encrypted.ts';
 import { claimOf, isHome, type PackagesOptions } from './context.ts';
-import { keptManifest } from './fetch.ts';
+import { carriesImages } from './encrypted.ts';
+import { keptManifest } from './manifest.ts';
 import { keepText, readText } from './files.ts';
 import { changeInventory, readInventory, withBinding } from './inventory.ts';
 import type { PackageManifest } from './manifest.ts';

@@ -67,7 +67,7 @@ export function encryptedBucket({ bucket, context }: PackagesOptions, service: s
   };
 }
 
-/** Yields the nonce, the ciphertext and the tag. `place` is authenticated, so one object cannot stand in for another. */
+/** Yields the nonce, the ciphertext and the tag. `place` is authenticated, so no object can stand in for another. */
 export async function* encrypt(secret: RegionKey, place: string, plain: Bytes): Bytes {
   const nonce = randomBytes(NONCE_BYTES);
   const cipher = createCipheriv(CIPHER, derivedKey(secret, 'packages'), nonce).setAAD(Buffer.from(place));

@@ -1,14 +1,9 @@
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { readCarried } from './carried.ts';
 import { type PackagesOptions, required } from './context.ts';
-import { filesOf, keepText, readText } from './files.ts';
-import { manifestIn, openManifest, PACKAGE_KEYS, type PackageManifest } from './manifest.ts';
+import { filesOf, keepText } from './files.ts';
+import { keptManifest, openManifest, PACKAGE_KEYS, type PackageManifest } from './manifest.ts';
 import { receiveSecrets } from './secrets.ts';
-
-export async function keptManifest(state: string, service: string, release: Digest): Promise<PackageManifest | null> {
-  const text = await readText(filesOf(state, service).manifest(release));
-  return text === null ? null : manifestIn(text);
-}
 
 /** Fetches a package's manifest, verifies it once, and stores it with its secrets and certificates. */
 export async function fetchManifest(

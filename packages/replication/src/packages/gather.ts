@@ -1,4 +1,11 @@
-import { type AnyPlan, boundJobsOf, boundSecrets, type SecretGrant, withCommandSecrets, writtenJobsOf } from '@idunn/config';
+import {
+  type AnyPlan,
+  boundJobsOf,
+  boundSecrets,
+  type SecretGrant,
+  withCommandSecrets,
+  writtenJobsOf,
+} from '@idunn/config';
 import { removedSecrets, storedNames } from '@idunn/region';
 import { type Bundle, type Carried, sourceId } from './carried.ts';
 import { gatherCertificates } from './certificates.ts';

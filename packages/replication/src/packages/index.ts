@@ -1,6 +1,6 @@
 export { isEdited } from './binding.ts';
 export { type PackagesOptions, required } from './context.ts';
-export { keptManifest } from './fetch.ts';
+export { keptManifest } from './manifest.ts';
 export { areKeysOutdated } from './key-check.ts';
 export { isEngineNeed, openManifest, PACKAGE_KEYS } from './manifest.ts';
 export type { CarriedAcme, MemberRecords } from './member.ts';

@@ -14,8 +14,8 @@ import {
 } from '@idunn/kernel';
 import type { Needs } from '@idunn/region';
 import { hostInterpreters } from '@idunn/release';
-import { hexOf } from './files.ts';
-import type { CarriedAcme, CarriedImages } from './member.ts';
+import { filesOf, hexOf, readText } from './files.ts';
+import type { CarriedAcme, PackagedImages } from './member.ts';
 
 /** A member's signed description of a release that it sealed. The digest of the signed bytes identifies the package. */
 export interface PackageManifest {
@@ -36,7 +36,7 @@ export interface PackageManifest {
   /** The ACME settings, if the route gets its certificates by ACME. A later home needs them for renewals. */
   readonly acme?: CarriedAcme;
   /** Format 4. The images that travel beside the build. */
-  readonly images?: CarriedImages;
+  readonly images?: PackagedImages;
   /** Format 4. What the container engine of another member must be like. */
   readonly engineNeeds?: readonly string[];
 }
@@ -64,6 +64,11 @@ export const signManifest = (manifest: PackageManifest, key: SigningKey): string
 /** Parses a manifest without verifying it. The text must have been verified or signed here. */
 export const manifestIn = (text: string): PackageManifest =>
   JSON.parse(Buffer.from(JSON.parse(text).payload, 'base64').toString());
+
+export async function keptManifest(state: string, service: string, release: Digest): Promise<PackageManifest | null> {
+  const text = await readText(filesOf(state, service).manifest(release));
+  return text === null ? null : manifestIn(text);
+}
 
 /** Proves that a text is the package `release` of `service`, signed by the key that it names. */
 export function openManifest(text: string, service: string, release: Digest): Outcome<PackageManifest> {

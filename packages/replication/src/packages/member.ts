@@ -81,16 +81,16 @@ interface MemberSource {
 type ImageFile = { readonly name: string; readonly blob: string } | { readonly name: string; readonly link: string };
 
 /** The files of each image's archive, by the image's id. A blob is a compressed file that is named by its content. */
-export type CarriedImages = Readonly<Record<Digest, ImageFile[]>>;
+export type PackagedImages = Readonly<Record<Digest, ImageFile[]>>;
 
 /** The container engine, for a runtime that keeps the images of its releases. */
 export interface MemberContainers {
-  describeImages(target: string, release: Digest): Promise<Outcome<CarriedImages>>;
+  describeImages(target: string, release: Digest): Promise<Outcome<PackagedImages>>;
   readBlob(name: string): AsyncIterable<Uint8Array>;
   receiveImages(
     target: string,
     release: Digest,
-    arriving: { readonly images: CarriedImages; readonly download: (blob: string) => AsyncIterable<Uint8Array> },
+    arriving: { readonly images: PackagedImages; readonly download: (blob: string) => AsyncIterable<Uint8Array> },
   ): Promise<Outcome<unknown>>;
   /** Works in the background. */
   removeUnusedImages(): void;

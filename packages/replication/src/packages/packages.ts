@@ -7,7 +7,8 @@ import { type LiveVersion, readCarried } from './carried.ts';
 import { followCommit } from './commits.ts';
 import { claimOf, isHome, orNotKept, type PackagesOptions } from './context.ts';
 import { carriesImages } from './encrypted.ts';
-import { fetchManifest, keptManifest } from './fetch.ts';
+import { fetchManifest } from './fetch.ts';
+import { keptManifest } from './manifest.ts';
 import { checkPlanFitsFloor } from './floor.ts';
 import { describeImages, downloadImages, uploadImages } from './images.ts';
 import { installEarlier, installPackage } from './install.ts';
@@ -144,7 +145,7 @@ export function createPackages(options: PackagesOptions): PackageService {
   };
 }
 
-/** The services' needs that this machine lacks, except those of the container engine. A root daemon creates missing users itself. */
+/** The needs that this machine lacks, but for the container engine's. A root daemon creates missing users itself. */
 export function lacking({ interpreters, users }: Pick<Needs, 'interpreters' | 'users'>): readonly string[] {
   const isAvailable = (need: string): boolean =>
     [architectureNeed(process.arch), NEWER_IDUNN].includes(need) || findProgram(basename(need), dirname(need)) !== null;

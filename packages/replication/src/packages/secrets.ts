@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { boundSecrets } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { FORMAT_2, secretsToDrop, storedNames } from '@idunn/region';
+import { lastManifest, noteSentJobs, placeBinding } from './binding.ts';
 import {
   type Bundle,
   type Carried,
@@ -13,7 +14,6 @@ import {
   SECRETS_PREFIX,
   sealBundle,
 } from './carried.ts';
-import { lastManifest, noteSentJobs, placeBinding } from './binding.ts';
 import { placeCertificates } from './certificates.ts';
 import { claimOf, isHome, ownName, type PackagesOptions, required, unreachable } from './context.ts';
 import { gatherBundle } from './gather.ts';

@@ -4,7 +4,7 @@ import { websitesIn } from './certificates.ts';
 import { uploadCommit } from './commits.ts';
 import { claimOf, type PackagesOptions, unreachable } from './context.ts';
 import { buildBucketOf } from './encrypted.ts';
-import { keptManifest } from './fetch.ts';
+import { keptManifest } from './manifest.ts';
 import { filesOf, keepText, readText } from './files.ts';
 import { checkPlanFitsFloor, checkSleepFitsFloor } from './floor.ts';
 import { describeImages, uploadImages } from './images.ts';
@@ -85,7 +85,7 @@ async function describe(options: PackagesOptions, service: string, ref: SealedRe
   return ok({ package: digestBytes(text), plan, releases: [ref.release], isWhole: true });
 }
 
-/** Uploads what the bucket lacks of a package. The manifest comes last, so that each one in the bucket has its build. */
+/** Uploads what the bucket lacks of a package. The manifest comes last, so that none in the bucket lacks its build. */
 export async function uploadPackage(
   options: PackagesOptions,
   service: string,

@@ -127,7 +127,7 @@ export class RegionSlot implements MembershipSlot {
    * Uploads a release's images while its deployment still has the time of a build. A failure is left to `announce`,
    * which tries again and reports it.
    */
-  async sendImages(plan: AnyPlan, sealed: Digest, signal: AbortSignal, progress: Progress): Promise<void> {
+  async sendImages(sealed: Digest, plan: AnyPlan, signal: AbortSignal, progress: Progress): Promise<void> {
     if (this.#membership === null || plan.region === undefined || !launchHas(plan.launch, 'keeps-images')) return;
     progress({ step: 'region', text: 'storing the images in the region’s bucket' });
     await unless(signal, this.#membership.packages.sendImages(plan, sealed)).catch(() => null);

@@ -4,7 +4,7 @@ import { imageName } from '@idunn/kernel/dockerfile';
 import { writeDurably } from '@idunn/release';
 import { makeDirectory } from '@idunn/system/files';
 import { BLOB, decompressed } from '../../runtime/containers/store/blobs.ts';
-import type { ArchiveFile, FileList, ImageStore } from '../../runtime/containers/store/store.ts';
+import type { ArchiveFile, ArchiveList, ImageStore } from '../../runtime/containers/store/store.ts';
 import type { ComposeContext } from '../context.ts';
 import { inspectImage, tagImage } from './engine.ts';
 import { loadCopy } from './in-backup.ts';
@@ -13,7 +13,7 @@ import { heldName, imagePlaces, repositoryOf } from './names.ts';
 import { pulledFile } from './pull.ts';
 
 /** The files of each image of a release, by the image's sealed id. */
-export type CarriedImages = Readonly<Record<Digest, FileList>>;
+export type CarriedImages = Readonly<Record<Digest, ArchiveList>>;
 
 export interface ArrivingImages {
   readonly images: CarriedImages;
@@ -50,7 +50,7 @@ async function keep(work: Receiving, sealedId: Digest, id: Digest): Promise<Outc
   });
   if (files === undefined) return refused(refusal('package-damaged', `The package lacks the image ${sealedId}.`));
   return store.keep(id, files, signal).then(ok, (error: unknown) => {
-    const reason = `An image of ${target} could not be fetched from the bucket: ${messageOf(error).replace(/\.$/, '')}.`;
+    const reason = `An image of ${target} did not come from the bucket: ${messageOf(error).replace(/\.$/, '')}.`;
     return refused(refusal('image-unavailable', reason, { remedy: 'Check the bucket, and the free disk space.' }));
   });
 }

@@ -7,7 +7,7 @@ import { releaseDirectory, writeDurably } from '@idunn/release';
 import { makeDirectory, namesIn, readOwnIfThere, unlinkIfThere } from '@idunn/system/files';
 import { hexOf } from '../../runtime/containers/store/blobs.ts';
 import { keepImage } from '../../runtime/containers/store/keep.ts';
-import { type FileList, ImageStore } from '../../runtime/containers/store/store.ts';
+import { type ArchiveList, ImageStore } from '../../runtime/containers/store/store.ts';
 import type { ComposeContext } from '../context.ts';
 import { projectDirectory } from '../names.ts';
 import { type ArrivingImages, type CarriedImages, receiveImage } from './carried.ts';
@@ -113,7 +113,7 @@ export class ProjectImages {
     const sealed = await readSealedImages(this.#context, release);
     if (sealed === null) return withoutList(target, release);
     await this.#mark(target, release, IN_REGION);
-    const images: Record<Digest, FileList> = {};
+    const images: Record<Digest, ArchiveList> = {};
     for (const { id: sealedId } of Object.values(sealed)) {
       const id = localId(this.#context, sealedId);
       const kept = this.#store.has(id) ? ok(null) : await this.#copy(id, this.#closing.signal);

@@ -11,13 +11,17 @@ const remapped = (id: number) => ({ SecurityOptions: ['name=userns'], DockerRoot
 
 /** A machine whose Docker has the volume `old`. */
 async function machine(t: TestContext, info: object, hasCompose = true) {
-  const { engine } = await fakeEngine(t, (path) => (['/info', '/volumes/old'].includes(path) ? [200, info] : [404, {}]));
+  const { engine } = await fakeEngine(t, (path) =>
+    ['/info', '/volumes/old'].includes(path) ? [200, info] : [404, {}],
+  );
   const find = async () => (hasCompose ? ok('/compose') : refused(refusal('compose-missing', 'It has none.')));
   return { engine, compose: { find } as Compose };
 }
 
 async function needsOn(t: TestContext, info: object, ...grants: string[]): Promise<readonly string[]> {
-  const needs = await projectNeeds(await machine(t, info), { manager: { driver: 'compose', grants } } as LaunchContract);
+  const needs = await projectNeeds(await machine(t, info), {
+    manager: { driver: 'compose', grants },
+  } as LaunchContract);
   return needs.ok ? needs.value : assert.fail(needs.refusal.reason);
 }
 
@@ -28,7 +32,9 @@ test('a member needs Compose, and a Docker that maps user ids alike', async (t) 
   for (const info of [remapped(100_000), { SecurityOptions: ['name=rootless'] }])
     assert.deepEqual(await lackedNeeds(await machine(t, info), plain), ['Docker as root without userns-remap']);
   assert.deepEqual(await lackedNeeds(await machine(t, remapped(100_000)), mapped), []);
-  assert.deepEqual(await lackedNeeds(await machine(t, remapped(165_536)), mapped), ['Docker with userns-remap to 100000:100000']);
+  assert.deepEqual(await lackedNeeds(await machine(t, remapped(165_536)), mapped), [
+    'Docker with userns-remap to 100000:100000',
+  ]);
 });
 
 test('a member needs the host’s paths, volumes and networks that the project uses', async (t) => {

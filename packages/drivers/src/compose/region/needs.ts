@@ -15,7 +15,7 @@ const [VOLUME, NETWORK] = ['Docker volume ', 'Docker network '];
 /** A claim holds 64 needs. */
 const RESOURCES_LIMIT = 48;
 
-/** The data's owners are stored as numbers, so they fit only a Docker that maps the containers' users in the same way. */
+/** The data's owners are stored as numbers, so they fit only a Docker that maps user ids in the same way. */
 function mappingNeed({ remap, isRootless }: Pick<EngineSecurity, 'remap' | 'isRootless'>): string {
   if (isRootless) return 'Docker in rootless mode';
   if (remap === null) return 'Docker as root without userns-remap';

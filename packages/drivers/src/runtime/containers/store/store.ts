@@ -21,7 +21,7 @@ const listSchema = z.array(
   ]),
 );
 /** The files of an image's archive, each with the name of its blob. */
-export type FileList = z.infer<typeof listSchema>;
+export type ArchiveList = z.infer<typeof listSchema>;
 
 /** Keeps the archives of images, and stores equal blobs once. Only one `keep` or `prune` may run at a time. */
 export class ImageStore {
@@ -47,7 +47,7 @@ export class ImageStore {
     const known = await blobsIn(this.#blobs);
     const blobOf = async (file: BlobSource) =>
       (file.digest && known.get(file.digest)) ?? writeBlob(this.#blobs, file, { signal, flush: true });
-    const list: FileList = [];
+    const list: ArchiveList = [];
     for await (const file of files) {
       if ('link' in file) list.push(file);
       else list.push({ name: file.name, blob: basename((await blobOf(file)).file) });
@@ -91,7 +91,7 @@ export class ImageStore {
   }
 
   /** `null` if the image is not kept. */
-  listOf(id: Digest): FileList | null {
+  listOf(id: Digest): ArchiveList | null {
     const file = join(this.#lists, hexOf(id));
     return existsSync(file) ? listSchema.parse(JSON.parse(readFileSync(file, 'utf8'))) : null;
   }
