@@ -89,6 +89,11 @@ export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
     because: 'tests/e2e/region-one-machine.test.ts does the same',
   })),
   { page: 'docs/guides/region-servers.md', begins: 'idunn move', because: 'it downloads its servers' },
+  {
+    page: 'docs/guides/region-projects.md',
+    begins: 'idunn move',
+    because: 'tests/e2e/region-projects.test.ts does the same',
+  },
   { page: 'docs/guides/aws.md', begins: 'idunn setup', because: 'it needs AWS' },
   { page: 'docs/guides/aws.md', begins: 'address=', because: 'it needs AWS' },
   { page: 'docs/guides/migrations.md', begins: 'idunn up', because: 'the first step of postgres.md types the same' },

@@ -6,10 +6,10 @@ import { rebasedText } from '@idunn/release';
 import { readCarried } from './carried.ts';
 import { claimOf, isHome, type PackagesOptions } from './context.ts';
 import { carriesImages } from './encrypted.ts';
-import { keptManifest } from './manifest.ts';
 import { keepText, readText } from './files.ts';
 import { changeInventory, readInventory, withBinding } from './inventory.ts';
 import type { PackageManifest } from './manifest.ts';
+import { keptManifest } from './manifest.ts';
 import type { MemberContext } from './member.ts';
 
 /**

@@ -1,8 +1,7 @@
 export { isEdited } from './binding.ts';
 export { type PackagesOptions, required } from './context.ts';
-export { keptManifest } from './manifest.ts';
 export { areKeysOutdated } from './key-check.ts';
-export { isEngineNeed, openManifest, PACKAGE_KEYS } from './manifest.ts';
+export { isEngineNeed, keptManifest, openManifest, PACKAGE_KEYS } from './manifest.ts';
 export type { CarriedAcme, MemberRecords } from './member.ts';
 export { packagedIn } from './packaged.ts';
 export { createPackages, lacking, type PackageService } from './packages.ts';

@@ -8,11 +8,10 @@ import { downloadCommit } from './commits.ts';
 import { isHome, type PackagesOptions, required, unreachable } from './context.ts';
 import { buildBucketOf } from './encrypted.ts';
 import { fetchManifest } from './fetch.ts';
-import { keptManifest } from './manifest.ts';
 import { makeStateRoot } from './files.ts';
 import { checkEngine } from './images.ts';
 import { changeInventory, type HeldPackage, readInventory, withFirst, withSecond } from './inventory.ts';
-import { PACKAGE_KEYS, type PackageManifest } from './manifest.ts';
+import { keptManifest, PACKAGE_KEYS, type PackageManifest } from './manifest.ts';
 import type { LocalPackage } from './port.ts';
 
 /** Makes a package runnable on this machine. Every step is repeatable, and `isWhole` is set in the inventory last. */

@@ -4,12 +4,11 @@ import { websitesIn } from './certificates.ts';
 import { uploadCommit } from './commits.ts';
 import { claimOf, type PackagesOptions, unreachable } from './context.ts';
 import { buildBucketOf } from './encrypted.ts';
-import { keptManifest } from './manifest.ts';
 import { filesOf, keepText, readText } from './files.ts';
 import { checkPlanFitsFloor, checkSleepFitsFloor } from './floor.ts';
 import { describeImages, uploadImages } from './images.ts';
 import { changeInventory, type HeldPackage, readInventory, withBinding, withFirst } from './inventory.ts';
-import { manifestIn, needsOf, PACKAGE_KEYS, signManifest } from './manifest.ts';
+import { keptManifest, manifestIn, needsOf, PACKAGE_KEYS, signManifest } from './manifest.ts';
 import { publishSecrets } from './secrets.ts';
 
 /** Uploads a package. The inventory lists it only after its build, manifest and secrets are in the bucket. */
