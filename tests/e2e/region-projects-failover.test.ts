@@ -50,7 +50,7 @@ networks: { default: { name: backend, external: true } }
 const page = async (host: Host, path = ''): Promise<string> =>
   (await host.sh(`curl -sSf -m 90 localhost:8080/${path}`)).trim().replaceAll('\n', ' ');
 const sql = async (host: Host, statement: string): Promise<string> =>
-  (await host.sh(`docker exec $(docker ps -q --filter name=_store-db) psql -U postgres -Atqc "${statement}"`)).trim();
+  (await host.sh(`idunn exec store db -- psql -U postgres -Atqc "${statement}"`)).trim();
 const replicasOn = (host: Host): Promise<unknown> =>
   until(
     () => containersOn(host, 'shop'),
