@@ -295,15 +295,15 @@ test('a rehearsal copies only from a granted place', async (t) => {
 /** Every call of the connection, by the power that it needs whatever its arguments are. */
 const CALLS_BY_POWER = {
   route: `route.stage,quiesce,hold,publish,observe,share routeSettings.apply traffic.accessLog,logins,tryProxy
-    migration.inspect migration.replay servers.redisWrites`,
+    migration.inspect migration.replay servers.redisWrites forwarding.accept,reach,hold,pass`,
   tools: 'tools.provide',
   firewall: 'traffic.tryFirewall',
   acme: 'certificates.order,noteFailure,receive,reload,addresses',
   static: 'site.install,check,flip,serve',
-  backups: 'backups.take,check,tryOut,list,remove servers.placeSnapshot',
-  offsite: 'certificates.send backups.read',
+  backups: 'backups.take,check,tryOut,list,remove servers.placeSnapshot changes.images,snapshot',
+  offsite: 'certificates.send backups.read changes.cut,read',
   migrations: 'migration.rehearse,backUp,run,isUnchanged,whyUnshared,discardUndo,moveIn',
-  restore: 'backups.write,upload,browse,copyPath restore.verify,replace',
+  restore: 'backups.write,upload,browse,copyPath restore.verify,replace changes.received,write,apply',
   secrets: 'secrets.give',
   contracts: 'contracts.check',
   keys: 'keys.create,newest,rotate',
@@ -315,7 +315,7 @@ const CALLS_BY_POWER = {
 };
 const WATCH_OR_END = `route.read,open,openOlderThan,switchReport,tally,release,shun,drain,remove
   certificates.names,read,remove site.link,served,isRouted,withdraw,prune keys.retire backups.discard migration.revoke
-  traffic.checks,portAccess containers.status,usage,writes`;
+  traffic.checks,portAccess containers.status,usage,writes forwarding.end changes.end`;
 /** Every deployment needs these ports. The grant of the target covers them, and the plan decides the powers. */
 const BASIC = /^(?:release|host|workload|channel|lease|jobs|upkeep|setup|agent)\./;
 
