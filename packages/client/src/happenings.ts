@@ -173,7 +173,7 @@ const TAKEOVER_CAUSES: Body = {
   released: 'that machine handed it over',
   ended: 'that machine is off',
   rebooted: 'that machine rebooted',
-  fenced: 'that machine is silent, so the database locks it out',
+  fenced: 'that machine is silent',
 };
 
 function summarizeRegion(step: string, body: Body): Summary {

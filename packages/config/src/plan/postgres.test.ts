@@ -57,7 +57,7 @@ test('a region takes a PostgreSQL store, and fails over without confirmation onl
   const silent = bindingText({}, { region: { failover_without_confirmation: true } });
   const { region, state } = valueOf(compiled(silent));
   assert.deepEqual([region?.failsOverOnSilence, state?.postgres?.inRegion], [true, true]);
-  assert.match(faults(silent, recipeText([DATABASE, FILES])), /needs a recipe whose only store is in PostgreSQL/);
+  assert.match(faults(silent, recipeText([DATABASE, FILES])), /needs a recipe without stores, or with only one in/);
   assert.ok(compiled(bindingText({}, { region: {} }), recipeText([DATABASE, FILES])).ok);
   const added = bindingText({}, { region: {}, secret: { postgres: { server: 'web-db' } } });
   assert.match(faults(added), /service-immovable .*web-db is a server that Idunn runs/);

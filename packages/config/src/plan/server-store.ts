@@ -111,10 +111,18 @@ export const checkUnusedServerSettings = (
 
 /** Only PostgreSQL can lock out a machine that may still run. Nothing would stop its writes to another store (R2). */
 function checkSilentFailover({ state }: Recipe, bound: Pick<BindingDocument, 'binding' | 'document'>): ConfigFault[] {
-  const isFenced = state?.store.length === 1 && state.store[0]?.kind === 'postgres';
-  if (isFenced || bound.binding.region?.failover_without_confirmation !== true) return [];
-  const message = 'region.failover_without_confirmation needs a recipe whose only store is in PostgreSQL: take it out';
-  return [faultAt(bound.document, ['region', 'failover_without_confirmation'], 'invalid-value', message)];
+  const isFenced = state === undefined || (state.store.length === 1 && state.store[0]?.kind === 'postgres');
+  return isFenced ? [] : refuseSilentFailover(bound, 'needs a recipe without stores, or with only one in PostgreSQL');
+}
+
+/** The fault of `failover_without_confirmation`, if the binding has it. `why` follows the setting's name. */
+export function refuseSilentFailover(
+  { binding, document }: Pick<BindingDocument, 'binding' | 'document'>,
+  why: string,
+): ConfigFault[] {
+  if (binding.region?.failover_without_confirmation !== true) return [];
+  const message = `region.failover_without_confirmation ${why}: take it out`;
+  return [faultAt(document, ['region', 'failover_without_confirmation'], 'invalid-value', message)];
 }
 
 /** Compiles the store in a database server. Without one it adds no field, so that other plans keep their digests. */

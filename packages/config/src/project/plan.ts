@@ -16,7 +16,7 @@ import { withGraph } from '../plan/graph.ts';
 import { checkIsolation, checkSourceSecrets } from '../plan/isolation.ts';
 import { withReplicas } from '../plan/replicas.ts';
 import { plannedSecrets, withCommandSecrets } from '../plan/secrets.ts';
-import { checkUnusedServerSettings } from '../plan/server-store.ts';
+import { checkUnusedServerSettings, refuseSilentFailover } from '../plan/server-store.ts';
 import { checkSharedWriters } from '../plan/shared-writers.ts';
 import { compileBoundState } from '../plan/state.ts';
 import { checkServerUse } from '../servers/plan.ts';
@@ -47,6 +47,7 @@ export function checkProjectBinding({
     ...checkServerUse(bound, hostFacts),
     ...checkUnusedServerSettings(bound),
     ...checkSharedWriters(bound),
+    ...refuseSilentFailover(bound, 'is not for a Compose project, because any of its images may bring a volume'),
   ];
 }
 

@@ -15,7 +15,7 @@ import {
 export const sourceSchema = z.strictObject({
   /**
    * How the last home lost the claim: it `released` it, was proven `ended`, or is this machine and `rebooted`.
-   * Format 3: it was silent, and is `fenced` in the service's database before the next start.
+   * Format 3: it was silent, and is `fenced` in the service's database, if there is one, before the next start.
    */
   how: z.enum(['released', 'ended', 'rebooted', 'fenced']),
   /** The machine that was home before. */

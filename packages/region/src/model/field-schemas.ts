@@ -34,7 +34,10 @@ export const needsSchema = z.strictObject({
   group: nameSchema.nullable(),
   /** Format 3. A store is in a database server, so no copy has it. */
   hasServer: z.literal(true).exactOptional(),
-  /** Format 3. The database server has the only store, and the operator lets its fence replace the end proof (R2). */
+  /**
+   * Format 3. The database server has the only store, and the operator lets its fence replace the end proof (R2).
+   * Format 4: without `hasServer`, there is no store, and nothing replaces it.
+   */
   failsOverOnSilence: z.literal(true).exactOptional(),
   /**
    * Format 4. What the service uses on its own machine: other services, or something that several share, such as

@@ -11,6 +11,7 @@ import { carriesImages } from './encrypted.ts';
 export function checkPlanFitsFloor(plan: AnyPlan, floor: number | undefined): Outcome<null> {
   const newerFeatures = [
     ...(floor === 1 && !isStaticPlan(plan) ? partsOfFormat2(plan) : []),
+    ...(floor !== undefined && floor < FORMAT_4 && failsOverUnfenced(plan) ? ['a failover without any fence'] : []),
     ...(floor !== undefined && floor < FORMAT_3 ? partsOfFormat3(plan) : []),
     ...(floor !== undefined && floor < FORMAT_4 ? partsOfFormat4(plan) : []),
   ];
@@ -19,6 +20,10 @@ export function checkPlanFitsFloor(plan: AnyPlan, floor: number | undefined): Ou
   const reason = `${plan.target} uses ${featureList}, and its region still allows an older Idunn without that.`;
   return refused(refusal('versions-differ', reason, { remedy: 'Run idunn region upgrade, and deploy again.' }));
 }
+
+/** An older home would keep that permission in the claim when a release adds a database. */
+const failsOverUnfenced = (plan: AnyPlan): boolean =>
+  plan.region?.failsOverOnSilence === true && (isStaticPlan(plan) || plan.state === null);
 
 /** No plan says that its service sleeps, and an older member would refuse the binding only at the failover. */
 export function checkSleepFitsFloor(binding: Binding, floor = FORMAT_4): Outcome<null> {

@@ -46,13 +46,16 @@ export async function startDaemon(
   const life = new DaemonLife(machine);
   const authority = new FakeAuthority(life);
   const store = machine.disk.store.open();
-  const needsOf = (service: string): Needs => ({
+  const { addedStores } = machine.world;
+  const needsOf = (service: string, release: string): Needs => ({
     memoryBytes: GIGABYTE,
     interpreters: [],
     users: [],
     warmCopies: scenario.warmCopies,
     group: null,
-    ...(scenario.server !== undefined && { hasServer: true }),
+    ...(scenario.server !== undefined && scenario.server !== 'foreign' && { hasServer: true }),
+    ...(scenario.server === 'foreign' && addedStores.get(release) !== 'files' && { failsOverOnSilence: true }),
+    ...(addedStores.get(release) === 'postgres' && { hasServer: true }),
     ...(scenario.server === 'silence' && { failsOverOnSilence: true }),
     ...(scenario.beside?.[service] && { beside: scenario.beside[service] }),
     ...(scenario.storeIn?.[service] && { hasServer: true, storeIn: scenario.storeIn[service] }),

@@ -77,6 +77,10 @@ export class Operator {
         return void machine.disk.secrets.get(service)?.stored.add(SECRET);
       case 'remove-secret':
         return void machine.disk.secrets.get(service)?.stored.delete(SECRET);
+      case 'add-store':
+      case 'add-database':
+        this.#world.addedStores.set(digestJson({ release: this.#releases + 1 }), command === 'add-store' ? 'files' : 'postgres');
+        return this.give('deploy', service, machine);
       case 'sleep':
       case 'wake':
         return machineDaemon()?.authority.order(service, command === 'sleep' ? 'asleep' : 'waking');

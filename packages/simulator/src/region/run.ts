@@ -63,7 +63,8 @@ class RegionRun {
     this.#scenario = scenario;
     this.#services = Object.keys(scenario.services);
     this.world = new RegionWorld(scenario.seed, scenario.members, this.#calm(), trace);
-    if (scenario.server !== undefined) this.world.server = new SimulatedServer(this.world.ledger);
+    const { server } = scenario;
+    if (server !== undefined) this.world.server = new SimulatedServer(this.world.ledger, server !== 'foreign');
     this.world.storeIn = new Map(Object.entries(scenario.storeIn ?? {}));
     this.#machines = new RegionMachines(this.world, scenario, tampering);
     this.#operator = new Operator(this.world, this.#machines, scenario.beside);

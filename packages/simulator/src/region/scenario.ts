@@ -43,6 +43,8 @@ export type OperatorCommand =
   | 'command'
   | 'maintenance-on'
   | 'maintenance-off'
+  | 'add-store'
+  | 'add-database'
   | 'sleep'
   | 'wake'
   | 'set-secret'
@@ -78,8 +80,11 @@ export interface RegionScenario {
   readonly hasDriver: boolean;
   /** The machines belong to an Auto Scaling group, which takes the place of the power switch. */
   readonly group?: GroupScenario;
-  /** Every service has its only store in PostgreSQL, and fails over after an end proof or on silence. */
-  readonly server?: 'proof' | 'silence';
+  /**
+   * Every service has its only store in PostgreSQL, and fails over after an end proof or on silence. With `foreign`, it
+   * has no store and fails over on silence: its database is none of Idunn's, so nothing fences it.
+   */
+  readonly server?: 'proof' | 'silence' | 'foreign';
   /** By service, what it uses on its own machine. */
   readonly beside?: Readonly<Record<string, readonly string[]>>;
   /** By service, the one of those whose data has the service's schema. */

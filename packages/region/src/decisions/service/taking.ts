@@ -5,7 +5,7 @@ import { type Copy, isSameRun, type Run } from '../../model/field-schemas.ts';
 import type { RestrictedStep } from '../../ports/restrictions.ts';
 import type { EndProof } from '../../ports/roster.ts';
 import { choose } from '../choose.ts';
-import { isHeld } from '../sets.ts';
+import { isHeld, matesOf } from '../sets.ts';
 import { IDLE, type ServiceAction, type ServiceDecision, troubled, writeClaim } from './action.ts';
 import { copyOn, known, peerOf, type ServiceEvidence } from './evidence.ts';
 import { ownJobs, survivingJobs } from './jobs.ts';
@@ -36,7 +36,7 @@ export const TAKE_SILENT_MS = 20_000;
 
 /**
  * Decides whether this member takes the claim, and returns `null` if taking is out of the question. A home loses its
- * claim only by its release, an end proof, its own reboot, or the fence of a database (R2, R4).
+ * claim only by its release, an end proof, its own reboot, or by silence where the operator allows that (R2, R4).
  */
 export function decideTaking(e: ServiceEvidence, claim: Claim): ServiceDecision | null {
   const { home } = claim;
@@ -51,10 +51,11 @@ export function decideTaking(e: ServiceEvidence, claim: Claim): ServiceDecision 
 
 /**
  * Whether the service may be taken from a silent home without an end proof. That home may still be running, so it keeps
- * a service that it is migrating, or that has never been admitted in the region.
+ * a service that it is migrating, that has never been admitted in the region, or whose set has to stay with it.
  */
-export const mayTakeFromSilent = ({ homeMissedForMs = 0 }: ServiceEvidence, claim: Claim): boolean =>
+export const mayTakeFromSilent = ({ homeMissedForMs = 0, claims }: ServiceEvidence, claim: Claim): boolean =>
   claim.needs.failsOverOnSilence === true &&
+  matesOf(claim, claims).length === 0 &&
   claim.wanted === 'running' &&
   !isPinned(claim) &&
   (claim.settled || claim.source !== null) &&
@@ -97,7 +98,7 @@ function takeOpen(e: ServiceEvidence, claim: Claim): ServiceDecision {
 
 /**
  * Takes the claim of a home that has ended or is silent. If `proof` is `null`, the home is only silent, and the arrival
- * fences it in the database instead.
+ * fences it in the database, if there is one.
  */
 function takeOver(e: ServiceEvidence, claim: Claim, home: Run, proof: EndProof | null): ServiceDecision {
   const me = e.me.member;

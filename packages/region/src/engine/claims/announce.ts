@@ -64,7 +64,8 @@ export async function announce(
 
 /**
  * Changes the claim's needs before the next release may write. The database alone does not fence a release that lacks
- * `failsOverOnSilence`, so no member may take it on silence (R2). And a new server must not move away.
+ * `failsOverOnSilence`, so no member may take it on silence (R2). Nor would a taker of a release without stores fence
+ * the database of the next one. And a new server must not move away.
  */
 async function tightenNeeds(
   { ports }: ClaimsContext,
@@ -74,7 +75,7 @@ async function tightenNeeds(
 ): Promise<Outcome<unknown>> {
   const tightened = ({ failsOverOnSilence, ...needs }: Needs): Needs => ({
     ...needs,
-    ...(failsOverOnSilence && next.failsOverOnSilence && { failsOverOnSilence }),
+    ...(failsOverOnSilence && next.failsOverOnSilence && next.hasServer === needs.hasServer && { failsOverOnSilence }),
     ...(next.beside && { beside: [...new Set([...(needs.beside ?? []), ...next.beside])] }),
   });
   const { claim: claimEvidence, tenure } = state.evidence();

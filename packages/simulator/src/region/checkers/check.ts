@@ -4,7 +4,7 @@ import type { RegionWorld } from '../world/world.ts';
 import { losses, sources } from './data.ts';
 import { revocations } from './revocations.ts';
 import { onePath, oneWriter, takes } from './rights.ts';
-import { lateWrites } from './server.ts';
+import { lateWrites, unfencedStores } from './server.ts';
 import { orderInSets } from './sets.ts';
 import type { RegionViolation } from './violation.ts';
 import { wishes } from './wishes.ts';
@@ -43,8 +43,8 @@ export function* check(world: RegionWorld, { services, server }: RegionScenario)
     const serviceFacts = facts.filter((fact) => !('service' in fact) || fact.service === service);
     const violationsByChecker = [
       // With failover on silence, the old home may still run its program. `lateWrites` checks that it commits nothing.
-      server === 'silence' ? [] : oneWriter(serviceFacts),
-      lateWrites(serviceFacts),
+      server === 'silence' || server === 'foreign' ? [] : oneWriter(serviceFacts),
+      server === 'foreign' ? unfencedStores(serviceFacts, world.addedStores) : lateWrites(serviceFacts),
       takes(serviceFacts),
       wishes(serviceFacts),
       revocations(serviceFacts),

@@ -23,7 +23,7 @@ export function* amiss(world: RegionWorld, service: string): Iterable<RegionViol
   }
 
   const copier = home.copiers.get(service);
-  if (world.server !== null && !isSameRun(world.server.databaseOf(service).holder, home.run)) {
+  if (world.server !== null && claim.needs.hasServer && !isSameRun(world.server.databaseOf(service).holder, home.run)) {
     yield { of: 'somewhere', atMs, detail: `${service} is locked out of its database` };
   }
   if (machinesOn.some((other) => other !== home && other.programs.has(service))) {

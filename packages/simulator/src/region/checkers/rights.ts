@@ -20,8 +20,8 @@ export function* oneWriter(facts: readonly Dated[]): Iterable<RegionViolation> {
 }
 
 /**
- * Checks that a home loses its claim only by releasing it, by an end proof for exactly its boot, or by a database fence
- * that the operator has allowed (R2).
+ * Checks that a home loses its claim only by releasing it, by an end proof for exactly its boot, or by silence where
+ * the operator has allowed that (R2).
  */
 export function* takes(facts: readonly Dated[]): Iterable<RegionViolation> {
   const ended = new Set<string>();

@@ -6,12 +6,12 @@ import { no } from '../world/no.ts';
 import { readBucket } from './bucket.ts';
 
 /** The simulated package store. A package is identified by the digest of its release. */
-export function fakePackages(life: DaemonLife, needsOf: (service: string) => Needs): Packages {
+export function fakePackages(life: DaemonLife, needsOf: (service: string, release: string) => Needs): Packages {
   const { world, disk } = life.machine;
   return {
     store: (service, { release }) =>
       life.attempt(`store package ${service}`, async () => {
-        const needs = needsOf(service);
+        const needs = needsOf(service, release);
         if (disk.packages.has(release)) return ok({ release, needs });
         const stored = await readBucket(life, () => seen(world.store.packages.add(release)));
         if (stored.kind !== 'seen') return no('The package could not be stored.');

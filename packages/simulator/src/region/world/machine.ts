@@ -14,6 +14,7 @@ import type { Weather } from './weather.ts';
 export interface MachineWorld {
   readonly time: VirtualTime;
   readonly dice: Dice;
+  readonly addedStores: ReadonlyMap<string, 'files' | 'postgres'>;
   readonly schemas: Map<string, number>;
   readonly storeIn: ReadonlyMap<string, string>;
   readonly ledger: RegionLedger;

@@ -20,9 +20,11 @@ export class SimulatedServer {
   /** A broken variant turns this off. */
   checksStamps = true;
   readonly #ledger: RegionLedger;
+  readonly #fences: boolean;
   readonly #databases = new Map<string, Database>();
 
-  constructor(ledger: RegionLedger) {
+  constructor(ledger: RegionLedger, fences = true) {
+    this.#fences = fences;
     this.#ledger = ledger;
   }
 
@@ -50,13 +52,13 @@ export class SimulatedServer {
   }
 
   write({ run }: Client, service: string): void {
-    const isOpen = isSameRun(this.databaseOf(service).holder, run);
+    const isOpen = !this.#fences || isSameRun(this.databaseOf(service).holder, run);
     this.#ledger.note({ kind: isOpen ? 'committed' : 'locked-out', run, service });
   }
 
   #change({ run, disk }: Client, service: string, change: Partial<Database>): boolean {
     const database = this.databaseOf(service);
-    const isSuperseded = this.checksStamps && database.stamp > (disk.adopted.get(service) ?? 0);
+    const isSuperseded = this.#fences && this.checksStamps && database.stamp > (disk.adopted.get(service) ?? 0);
     if (isSuperseded) this.#ledger.note({ kind: 'superseded', run, service });
     else Object.assign(database, change);
     return !isSuperseded;

@@ -13,6 +13,8 @@ export class RegionWorld implements MachineWorld {
   readonly dice: Dice;
   /** The one schema that each release opens. */
   readonly schemas = new Map<string, number>();
+  /** The releases that add a store to a service that had none. One in PostgreSQL may fail over on silence too. */
+  readonly addedStores = new Map<string, 'files' | 'postgres'>();
   readonly ledger: RegionLedger;
   readonly store: ObjectStore;
   readonly machines: readonly SimulatedMachine[];
