@@ -15,7 +15,7 @@ export const NARROW_SWEEPS = pathsOf({
   'src/data-version': 'data-version with-code',
   'src/overlap': 'uploads',
   'src/projects': 'projects',
-  'src/region': 'forgetting seeds server sleep storeless sweep',
+  'src/region': 'forgetting seeds server sites sleep storeless sweep',
   'src/sites': 'region sites',
   'src/trust': 'trust',
 });

@@ -199,3 +199,29 @@ test('an app with a store in an added MySQL moves and fails over', { skip: NO_RE
   await sql(web1, "INSERT INTO posts VALUES ('after')");
   assert.match(await sql(web1, 'SELECT title FROM posts'), /first\W+moved\W+after/);
 });
+
+test('an app and its PostgreSQL move asleep, and a request wakes both', { skip: NO_REGION }, async (t) => {
+  const stage = await stageWithRegistries(t);
+  const [web1, web2] = [stage.host('web1'), stage.host('web2')];
+  const commit = await ordersRepository(stage);
+  const text = binding('orders', SOURCE, await commit({}), ORDERS.port);
+  await writeFile(web1.path(ORDERS_BINDING), `${text}sleep_after = "5s"\n`);
+  const bothSleepOn = ({ name }: Host) =>
+    stage.until(
+      `both sleep on ${name}`,
+      ({ services }) =>
+        services.length === 2 && services.every((one) => one.home === name && one.asleep && isSafe(one)),
+    );
+  const order = (host: Host): Promise<string> => host.sh(`curl -fsm 120 -X POST http://127.0.0.1:${ORDERS.port}/`);
+  await web1.sh('idunn setup --yes; idunn add postgres --to orders; idunn up orders; idunn move orders web1');
+  await order(web1);
+  await bothSleepOn(web1);
+
+  await web1.sh('idunn move orders web2');
+  await bothSleepOn(web2);
+  for (const service of ['orders', 'orders-postgres'])
+    assert.match(await web2.sh(`idunn history ${service}`), /arrive .*asleep/);
+  await order(web1);
+  const count = `idunn exec orders-postgres -- psql -At -d orders -c "SELECT count(*) FROM orders WHERE part = 'web'"`;
+  assert.equal((await web1.sh(count)).trim(), '2');
+});

@@ -36,4 +36,5 @@ export type * from './ports/region.ts';
 export type * from './ports/restrictions.ts';
 export type * from './ports/roster.ts';
 export type * from './ports/services.ts';
+export type * from './ports/site-copies.ts';
 export type * from './ports/traffic.ts';

@@ -42,6 +42,10 @@ const service = z.object({
   state: z.enum(['arriving', 'serving', 'leaving', 'down', 'failing', 'open', 'unplaced', 'unknown']),
   /** It sleeps on its home, and a request wakes it. */
   asleep: z.exactOptional(z.literal(true)),
+  /** For a static site: the machines that serve its live release from their own disks, and those that should. */
+  site: z.exactOptional(
+    z.object({ servedBy: z.array(z.string()), behind: z.array(z.object({ machine: z.string(), problem: maybeText })) }),
+  ),
   settled: z.boolean(),
   /** The machine that a requested move names. */
   requested: z.exactOptional(z.string()),
@@ -135,6 +139,8 @@ export const regionRequest = z.discriminatedUnion('action', [
     service: name.nullable(),
     onlyHere: z.exactOptional(z.boolean()),
   }),
+  /** Waits until every member serves the live release of a static site. The answer names those that do not. */
+  z.strictObject({ action: z.literal('confirm-site'), service: name }),
   /** The answer's `subject` is the service for which this machine has taken a command with that id, or `null`. */
   z.strictObject({ action: z.literal('find-operation'), operationId }),
   /** The services of the region that this machine runs. `service` narrows them to one. */
@@ -277,6 +283,7 @@ export interface RegionResults {
   readonly ended: RegionDone;
   readonly leave: RegionDone;
   readonly 'confirm-freeze': RegionConfirmed;
+  readonly 'confirm-site': RegionConfirmed;
   readonly 'find-operation': RegionDone;
   readonly 'read-relations': RegionRelations;
   readonly dismiss: RegionDone;

@@ -15,7 +15,7 @@ function partsAmong(fleet: readonly ServiceStatus[], apps: readonly string[]): A
   const parts = fleet.flatMap(({ target, parts: own = [] }) => (apps.includes(target) ? own : []));
   return parts.flatMap((part) => {
     const view = fleet.find(({ target }) => target === part.target);
-    const isRunning = Boolean(view?.admitted ?? view?.static);
+    const isRunning = Boolean(view?.admitted ?? view?.static ?? view?.down?.asleep);
     return view === undefined ? [] : { ...part, isRunning, hasServed: isRunning || view.down !== undefined };
   });
 }

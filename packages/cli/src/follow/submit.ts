@@ -14,7 +14,7 @@ import { leftOut } from '../deploy/left-out.ts';
 import { printUrls } from '../deploy/urls.ts';
 import { EXIT, exitOfOutcome, exitOfRefusal } from '../exit.ts';
 import { expectOf } from '../program/preconditions.ts';
-import { tellMove } from '../region/homes.ts';
+import { tellRegion } from '../region/homes.ts';
 import { printable, printJson } from '../render/print.ts';
 import { type FollowOptions, followTransaction, reportKindOf } from './follow.ts';
 import { unmeasured } from './outcome-line.ts';
@@ -62,7 +62,7 @@ export async function run(
   // The full form has no address, because scripts read its last line. A new project's address is news even there.
   const showsAddress = reportKindOf(context, options, request.kind) === 'stages' || (isFirstOfProject && !context.json);
   if (showsAddress) await printUrls(context, [target], { hasWarned });
-  if (request.kind === 'up' && !context.json) await tellMove(context, target);
+  if ((request.kind === 'up' || request.kind === 'rollback') && !context.json) await tellRegion(context, target);
   if (request.kind !== 'up' || options.watch !== true || certified !== EXIT.done) return certified;
   return (await import('../deploy/await-watch.ts')).awaitWatch(context, target, transaction, untilMs);
 }

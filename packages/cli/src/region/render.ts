@@ -125,6 +125,7 @@ function copyAgeText({ copiedAgoMs, copiedByKind: ages }: RegionServiceAnswer): 
 }
 
 function copyText(service: RegionServiceAnswer, style: Style): string {
+  if (service.site !== undefined) return `served by ${service.site.servedBy.join(', ') || 'no machine'}`;
   const [{ firstCopy, copies }, copied] = [service, copiedText(service)];
   const percent = typeof firstCopy?.percent === 'number' ? ` ${Math.floor(firstCopy.percent)} %` : ' under way';
   return [
@@ -145,6 +146,9 @@ function pastLines(one: RegionServiceAnswer, nowMs: number, style: Style): strin
   return [
     ...(copyProblem === null ? [] : [`${style.bad('copy')}: ${printable(copyProblem)}`]),
     ...one.copies.flatMap(({ machine, problem }) => (problem === null ? [] : [`${machine}: ${printable(problem)}`])),
+    ...(one.site?.behind ?? []).flatMap(({ machine, problem }) =>
+      problem === null ? [] : [`${style.note(`not on ${machine}`)}: ${printable(problem)}`],
+    ),
     ...(stays === null ? [] : [`${style.note('stays')}: ${printable(stays)}`]),
     ...(came === null || one.home === null || nowMs - came.atMs > SHOWN_FOR_MS
       ? []

@@ -66,6 +66,7 @@ import { DeploymentLogs } from '../monitoring/logs/deployment-logs.ts';
 import { whoseLog } from '../monitoring/logs/whose-log.ts';
 import { assembleObserver } from '../monitoring/observer/installed-program.ts';
 import { UsageStore } from '../monitoring/usage/store.ts';
+import { withCarriedCertificates } from './carried-certificates.ts';
 import { type DaemonContext, OBSERVER_TARGET, observerSockets, observerStore, presenceSocket } from './context.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 import { retireSigners } from './keys/retirement.ts';
@@ -285,11 +286,7 @@ export async function createDrivers(
   };
   const routing = await host.router.start();
   if (!routing.ok) return routing;
-  const route: typeof host.route = {
-    ...host.route,
-    stage: async (target, contract, members) =>
-      host.route.stage(target, (await (await packaged())?.route(target, contract)) ?? contract, members),
-  };
+  const routed = withCarriedCertificates(host, async (target, route) => (await packaged())?.route(target, route));
   const clusters: Clusters = new Clusters(context, (name, settings, isInUse) =>
     openClusterHost({ host: options, name, settings, isInUse }, hosts.local),
   );
@@ -297,7 +294,7 @@ export async function createDrivers(
     context,
     agents,
     clusters,
-    { ...host, release, route },
+    { ...host, release, ...routed },
     { packages, source, builds },
   );
   await clusters.follow();

@@ -82,7 +82,8 @@ export function createTraffic({ router, member, address, key, routeOf, front }: 
       const desired = wanted.get(service) ?? null;
       if (desired === null) return call('region-remove', { service });
       const { edge, ...route } = desired;
-      return call('region-edge', { service, stamp: edge.stamp, home: edge.home, moving: edge.moving, ...route });
+      const { release: _, ...order } = edge;
+      return call('region-edge', { ...order, ...route });
     });
   }
 
@@ -159,7 +160,7 @@ export function createTraffic({ router, member, address, key, routeOf, front }: 
       const answer = await inRegion(() => call('region-ask', { address: other }));
       if (!answer.ok) return unknown(answer.refusal.reason);
       if ('because' in answer.value) return unknown(answer.value.because);
-      const { services, ...who } = answer.value;
+      const { services, sites: _, ...who } = answer.value;
       return seen({ ...who, stamps: Object.fromEntries(services.map(({ service, stamp }) => [service, stamp])) });
     },
     async problems() {

@@ -1,7 +1,7 @@
 // Builds the operator's view of a region's machines and services from their beats and claims.
 
 import type { Beat, Hosted, Sending } from '../model/beat.ts';
-import type { Claim } from '../model/claim.ts';
+import { type Claim, isServedEverywhere } from '../model/claim.ts';
 import type { RegionMachineView, RegionServiceView } from '../model/view.ts';
 import type { SeenMember } from '../ports/roster.ts';
 import { choose, whyNowhere } from './choose.ts';
@@ -111,6 +111,7 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
       const copy = peer.beat?.copies.find((one) => one.service === service && one.stamp === stamp);
       return copy === undefined ? [] : [{ machine: peer.member.name, state: copy.state, problem: copy.problem }];
     }),
+    ...(claim.needs.isSite && { site: siteView(claim, state, facts.peers) }),
     came: source && {
       how: source.how,
       from: source.from,
@@ -143,6 +144,27 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
 function storesInServerOf({ needs }: Claim, sending: Sending | null): 'all' | 'some' | null {
   if (needs.hasServer !== true || sending === null) return null;
   return sending.whole && Object.keys(sending.positions).length === 0 ? 'all' : 'some';
+}
+
+function siteView(
+  claim: Claim,
+  state: RegionServiceView['state'],
+  peers: readonly SeenMember[],
+): NonNullable<RegionServiceView['site']> {
+  const { service, release, home } = claim;
+  const members = (isServedEverywhere(claim) ? peers : [])
+    .filter(({ member, ended }) => member.wanted !== 'left' && ended !== true)
+    .map((peer) => {
+      const machine = peer.member.name;
+      if (!isAlive(peer)) return { machine, isServed: false, problem: 'It does not answer.' };
+      if (machine === home?.member) return { machine, isServed: state === 'serving', problem: null };
+      const copy = peer.beat?.sites?.find((one) => one.service === service && one.release === release);
+      return { machine, isServed: copy?.isServed === true, problem: copy?.problem ?? null };
+    });
+  return {
+    servedBy: members.flatMap(({ machine, isServed }) => (isServed ? machine : [])),
+    behind: members.flatMap(({ isServed, ...why }) => (isServed ? [] : why)),
+  };
 }
 
 function homelessState(claim: Claim, { peers, claims, ends, unread }: ViewFacts): RegionServiceView['state'] {

@@ -91,6 +91,7 @@ export function createRegion(given: RegionPorts, options: RegionOptions): Region
   return {
     ...regionCommands({ ports, members, claims }),
     home: claims.home,
+    askForSite: (service) => claims.askForSite(service),
     syncRestrictions: () => restrictions.sync(),
     noteOperation: (service, id) => operations.note(service, id),
     async start(): Promise<void> {

@@ -51,6 +51,15 @@ export const followedSchema = z.strictObject({
 });
 export type FollowedCopy = z.infer<typeof followedSchema>;
 
+/** How far the member has come with the release of another member's static site. */
+export const servedSiteSchema = z.strictObject({
+  service: nameSchema,
+  release: nameSchema,
+  isServed: z.boolean(),
+  problem: z.string().max(4_096).nullable(),
+});
+export type ServedSite = z.infer<typeof servedSiteSchema>;
+
 /** What a service's clients experienced when it last left this member. */
 export const cutSchema = z.strictObject({
   service: nameSchema,
@@ -79,6 +88,8 @@ export const reportShape = {
   copies: z.array(followedSchema).max(1_000).readonly(),
   cuts: z.array(cutSchema).max(1_000).readonly(),
   kept: z.array(keptSchema).max(1_000).readonly(),
+  /** Format 4. */
+  sites: z.array(servedSiteSchema).max(1_000).readonly().exactOptional(),
 };
 export type BeatReport = z.infer<z.ZodObject<typeof reportShape>>;
 

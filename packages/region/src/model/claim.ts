@@ -3,6 +3,7 @@ import { z } from 'zod';
 import {
   copySchema,
   digestSchema,
+  type Needs,
   nameSchema,
   needsSchema,
   runSchema,
@@ -10,6 +11,7 @@ import {
   wallSchema,
   writeShape,
 } from './field-schemas.ts';
+import { FORMAT_4 } from './member.ts';
 
 /** Where a home's data comes from (R5). */
 export const sourceSchema = z.strictObject({
@@ -96,6 +98,14 @@ export type ClaimDraft = Omit<Claim, 'write'>;
 
 /** A service that was removed leaves a claim without a home, so that its stamps never repeat. */
 export const isRemoved = (claim: ClaimDraft): boolean => claim.home === null && claim.wanted === 'removed';
+
+/** Whether the claim is that of a static site that is up, and has been admitted in the region. */
+export const isServedEverywhere = ({ needs, wanted, settled, source }: ClaimDraft): boolean =>
+  needs.isSite === true && (wanted === 'running' || wanted === 'held') && (settled || source !== null);
+
+/** The needs that a claim may carry. Below format 4, a site is served only by its home. */
+export const needsAt = (floor: number, { isSite, ...needs }: Needs): Needs =>
+  isSite && floor >= FORMAT_4 ? { ...needs, isSite } : needs;
 
 /** What was lost when the claim got its present stamp. */
 export const lossOfTake = ({ losses, stamp }: ClaimDraft): Loss | undefined =>

@@ -46,6 +46,8 @@ export const needsSchema = z.strictObject({
   beside: z.array(nameSchema).max(64).readonly().exactOptional(),
   /** Format 4. The one of those services that is the database server of `hasServer`. Its copy has that store. */
   storeIn: nameSchema.exactOptional(),
+  /** Format 4. It is a static site. Every member serves it, and may take it from a silent home (R2). */
+  isSite: z.literal(true).exactOptional(),
 });
 export type Needs = z.infer<typeof needsSchema>;
 

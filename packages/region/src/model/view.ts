@@ -101,6 +101,11 @@ export interface RegionServiceView {
   readonly copyProblem: string | null;
   /** The copies that live members keep of the service. */
   readonly copies: readonly ({ readonly machine: string } & Pick<FollowedCopy, 'state' | 'problem'>)[];
+  /** For a static site: the members that serve its live release from their own disks, and those that should. */
+  readonly site?: {
+    readonly servedBy: readonly string[];
+    readonly behind: readonly { readonly machine: string; readonly problem: string | null }[];
+  };
   /** How the service came to its home. */
   readonly came: (Pick<Source, 'how' | 'from' | 'atMs'> & { readonly copiedUntilMs: number | null }) | null;
   /** For the move to this stamp: what the old home's clients experienced, and what the new home did. */

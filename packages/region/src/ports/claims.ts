@@ -32,6 +32,7 @@ export interface Claims {
   all(): readonly Claim[];
   /** Reads all claims now. False when the bucket did not answer. */
   refresh(): Promise<boolean>;
+  askForSite(service: string): void;
   /** Services that are leaving, arriving or being prepared for on this machine. */
   moving(): readonly string[];
   /** Resolves when this machine takes part in no move that holds requests, or after `withinMs`. */

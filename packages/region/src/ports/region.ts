@@ -14,6 +14,7 @@ import type { MachineEnd, MachineGroup, Scale } from './machine-end.ts';
 import type { OwnRestrictions, RestrictionsRead } from './restrictions.ts';
 import type { SeenMember } from './roster.ts';
 import type { Packages, Services } from './services.ts';
+import type { SiteCopies } from './site-copies.ts';
 import type { Traffic } from './traffic.ts';
 
 /** This machine, as the region needs it. */
@@ -35,6 +36,8 @@ export interface RegionPorts {
   readonly services: Services;
   readonly packages: Packages;
   readonly traffic: Traffic;
+  /** Without this port, the member passes the requests of a site to its home. */
+  readonly sites?: SiteCopies;
   readonly machine: ThisMachine;
   readonly restrictions: OwnRestrictions;
 }
@@ -112,6 +115,9 @@ export interface Region {
 
   /** Call it before this machine takes a command. Refused if another member was given the same command (I12). */
   noteOperation(service: string, id: string): Promise<Outcome<'noted'>>;
+
+  /** For a minute, this machine takes a static site whose home is silent, because an operator wants to change it. */
+  askForSite(service: string): void;
 
   drain(machine: string): Promise<Outcome<readonly PlannedMove[]>>;
   endDrain(machine: string): Promise<Outcome<'active'>>;

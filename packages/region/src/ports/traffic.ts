@@ -12,6 +12,8 @@ export interface Edge {
    * A move is in progress, so a request that finds no server waits, within the route's limits. Otherwise it gets 503.
    */
   readonly moving: boolean;
+  /** This machine serves that package of a static site from its own disk. */
+  readonly site?: Digest;
 }
 
 /** What a member's router reports about itself, signed with the region key for this one query. */

@@ -133,5 +133,6 @@ export const needsOf = (
   ...(traitsOf(state).hasServer && { hasServer: true }),
   ...(region?.failsOverOnSilence && { failsOverOnSilence: true }),
   ...(region?.beside && { beside: region.beside }),
+  ...(launch === undefined && { isSite: true }),
   ...(region?.storeIn && { storeIn: region.storeIn }),
 });

@@ -17,6 +17,8 @@ export interface RouteEdge {
   readonly home: 'here' | 'nobody' | readonly Upstream[];
   /** The service is moving, so requests that find no server wait. */
   readonly moving: boolean;
+  /** This machine serves a static site. Its answers change nothing, so they may finish even when that ends. */
+  readonly isSite?: boolean;
 }
 
 /** During a move, the region's contract may let requests wait longer than this machine's own, and more of them. */

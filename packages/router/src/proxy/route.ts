@@ -114,14 +114,15 @@ export class LiveRoute implements MemberRoute, WebsiteRoute {
    * Waiting requests go to the new home. If this machine is no longer the home, its members get nothing further (R6).
    */
   set edge(edge: RouteEdge | null) {
-    const before = { home: this.#home, moving: this.#edge?.moving };
+    const before = { home: this.#home, moving: this.#edge?.moving, isSite: this.#edge?.isSite };
     this.#edge = edge;
     this.#home = edge?.home ?? 'here';
     if (edge !== null) this.share.end();
     this.#readSleep();
     this.#applyContract();
     if (this.#home === before.home && edge?.moving === before.moving) return;
-    if (before.home === 'here' && this.#home !== 'here') for (const member of this.members.current) member.cut();
+    if (before.home === 'here' && this.#home !== 'here' && !before.isSite)
+      for (const member of this.members.current) member.cut();
     if (this.#passesOn) this.#hold.endTerm();
     if (!this.holding) this.line.letGo('switched');
   }

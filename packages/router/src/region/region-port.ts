@@ -26,6 +26,7 @@ export interface PortSurroundings extends Pick<RouteSurroundings, 'clock' | 'tim
   readonly inheritance: Inheritance;
   readonly runtime?: string;
   readonly hear: (services: readonly Whereabouts[]) => void;
+  readonly hearSites?: (news: News) => void;
   readonly news: () => News;
   readonly routeOf: (service: string) => LiveRoute | undefined;
   readonly challengeOf: (name: string) => PendingChallenge | null;
@@ -94,7 +95,7 @@ export class RegionPort {
   }
 
   #open(socket: Socket, opening: PeerOpening): void {
-    const { hear, news, routeOf, challengeOf, runtime } = this.#surroundings;
+    const { hear, hearSites, news, routeOf, challengeOf, runtime } = this.#surroundings;
     if (opening.kind === 'daemon') {
       const isMeant = runtime !== undefined && opening.member === news().member;
       return isMeant ? passToDaemon(socket, runtime) : turnAway(socket, 'another machine has that address');
@@ -102,6 +103,7 @@ export class RegionPort {
     if (opening.kind === 'challenge') return answer(socket, challengeOf(opening.name));
     if (opening.kind === 'stamps') {
       hear(opening.news.services);
+      hearSites?.(opening.news);
       return answer(socket, news());
     }
     // The sender may know of a move before this router does.

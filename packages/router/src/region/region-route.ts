@@ -12,7 +12,7 @@ import type { RouteSurroundings } from '../proxy/route-surroundings.ts';
 import { Onward } from './onward.ts';
 import type { PeerRouter } from './peer-router.ts';
 import type { TableEntry } from './schema.ts';
-import { decideWay, type Self, whereaboutsOf } from './table.ts';
+import { decideWay, type Self, servesSite, whereaboutsOf } from './table.ts';
 
 export interface RouteContext extends Pick<RouteSurroundings, 'timers' | 'log'> {
   readonly places: Places;
@@ -62,7 +62,8 @@ export class RegionRoute {
     this.route = this.#choose();
     if (previousRoute !== this.route) this.#contract = null;
 
-    const way = decideWay(entry, self);
+    const isSite = servesSite(entry, self);
+    const way = isSite ? ({ kind: 'here' } as const) : decideWay(entry, self);
     const to = whereaboutsOf(entry, self);
     // Keep the forwarding to the home only while its stamp, its address and the local route are unchanged.
     const id = way.kind === 'onward' && previousRoute === this.route ? `${entry.stamp} ${way.address}` : null;
@@ -73,7 +74,7 @@ export class RegionRoute {
       this.#onward = { id: `${entry.stamp} ${way.address}`, ways };
     }
 
-    this.#way = { home: this.#onward?.ways ?? (way.kind === 'here' ? 'here' : 'nobody'), moving: to.moving };
+    this.#way = { home: this.#onward?.ways ?? (way.kind === 'here' ? 'here' : 'nobody'), moving: to.moving, isSite };
     this.#serve(this.#contract);
     if (previousRoute !== this.route) this.#releaseRoute(previousRoute);
   }

@@ -23,7 +23,15 @@ import {
   type TrafficProblem,
   type Whereabouts,
 } from './schema.ts';
-import { decideHeard, decideRemoved, decideSet, decideWay, type Self, whereaboutsOf } from './table.ts';
+import {
+  decideHeard,
+  decideRemoved,
+  decideSet,
+  decideSiteHeard,
+  decideWay,
+  type Self,
+  whereaboutsOf,
+} from './table.ts';
 import { type PeerReply, PeerWire } from './wire.ts';
 
 export interface RegionContext extends RouteContext, Pick<RouteSurroundings, 'clock'> {
@@ -85,6 +93,7 @@ export class RouterRegion {
     const port = (this.port ??= new RegionPort(address.value, this.#wire, {
       ...this.#context,
       hear: (services) => this.#hear(services),
+      hearSites: (news) => this.#hearSites(news),
       news: () => this.#news(),
       routeOf: (service) => this.#routes.get(service)?.route,
       challengeOf: (name) => this.#context.places.certificates.challenges.pending(name),
@@ -173,7 +182,13 @@ export class RouterRegion {
 
   #news(): News {
     const entries = [...this.#entries.values()].filter(({ state }) => state !== 'removed');
-    return { ...this.#self, services: entries.map((entry) => whereaboutsOf(entry, this.#self)) };
+    const self = this.#self;
+    const sites = entries.flatMap(({ service, site }) => (site?.run === self.run ? [[service, site.release]] : []));
+    return { ...self, services: entries.map((entry) => whereaboutsOf(entry, self)), sites: Object.fromEntries(sites) };
+  }
+
+  #hearSites(news: News): void {
+    for (const entry of this.#entries.values()) if (entry.site) this.#change(decideSiteHeard(entry, news));
   }
 
   #hear(services: readonly Whereabouts[]): void {
@@ -216,7 +231,9 @@ export class RouterRegion {
 
   async #exchange(address: string): Promise<PeerReply<News>> {
     const reply = await this.#wire.ask(address, { kind: 'stamps', news: this.#news() }, newsSchema);
-    if ('said' in reply && this.port !== null) this.#hear(reply.said.services);
+    if (!('said' in reply) || this.port === null) return reply;
+    this.#hear(reply.said.services);
+    this.#hearSites(reply.said);
     return reply;
   }
 

@@ -23,7 +23,12 @@ export type Whereabouts = z.infer<typeof whereaboutsSchema>;
  * The daemon's order for a service. An omitted `contract` stays unchanged, and `null` means that the service has no
  * route.
  */
-export const edgeSchema = z.strictObject({ ...whereabouts, contract: contractSchema.nullable().exactOptional() });
+export const edgeSchema = z.strictObject({
+  ...whereabouts,
+  contract: contractSchema.nullable().exactOptional(),
+  /** This machine has that release of a static site on its own disk. */
+  site: name.exactOptional(),
+});
 export type EdgeOrder = z.infer<typeof edgeSchema>;
 
 const entrySchema = z.strictObject({
@@ -36,6 +41,11 @@ const entrySchema = z.strictObject({
   state: z.enum(['set', 'heard', 'removed']),
   /** The boot in which this machine's daemon reported this stamp. `null` if only another router reported it. */
   run: name.nullable(),
+  /**
+   * The release of a static site that this machine has, and the boot in which its daemon said so. `isOutdated`: the
+   * home's router has since said that it serves another one, or none.
+   */
+  site: z.strictObject({ release: name, run: name, isOutdated: z.boolean() }).exactOptional(),
 });
 export type TableEntry = z.infer<typeof entrySchema>;
 
@@ -54,6 +64,8 @@ export const newsSchema = z.object({
   member: name,
   run: name,
   services: z.array(whereaboutsSchema).max(LIMITS.routes).readonly(),
+  /** The release of each static site that it serves. Absent for a router that knows no copies of sites. */
+  sites: z.record(name, name).exactOptional(),
 });
 export type News = z.infer<typeof newsSchema>;
 

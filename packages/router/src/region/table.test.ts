@@ -4,7 +4,15 @@ import { test } from 'node:test';
 import { contractOf } from '../testing/contract.ts';
 import { privateAddress } from './address.ts';
 import { regionStateSchema } from './schema.ts';
-import { decideHeard, decideRemoved, decideSet, decideWay, whereaboutsOf } from './table.ts';
+import {
+  decideHeard,
+  decideRemoved,
+  decideSet,
+  decideSiteHeard,
+  decideWay,
+  servesSite,
+  whereaboutsOf,
+} from './table.ts';
 
 const self = { member: 'a', run: 'boot-1' };
 const at = (member: string, stamp: number) =>
@@ -56,4 +64,18 @@ test('a file of the first version still says where its services are', () => {
     entries.map((entry) => decideWay(entry, self).kind),
     ['here', 'onward'],
   );
+});
+
+test('a copy of a site is served in the boot that set it, until the home’s router has another release or none', () => {
+  const copy = decideSet(undefined, { ...at('b', 2), site: 'one' }, self);
+  const servesAfter = (news: Partial<Parameters<typeof decideSiteHeard>[1]>): boolean =>
+    servesSite(decideSiteHeard(copy, { member: 'b', run: 'b-1', services: [at('b', 2)], ...news }), self);
+  assert.deepEqual([servesSite(copy, self), servesSite(copy, { ...self, run: 'boot-2' })], [true, false]);
+  assert.equal(servesSite(decideHeard(copy, at('c', 3)) ?? assert.fail(), self), true);
+  const ending = [{ sites: { web: 'two' } }, { sites: {} }, { sites: {}, services: [] }];
+  assert.deepEqual(ending.map(servesAfter), [false, false, false]);
+  // The same release, an older router, another member, and a home that has just booted.
+  const booted = { sites: {}, services: [{ ...at('b', 2), home: null }] };
+  const sparing = [{ sites: { web: 'one' } }, {}, { member: 'c', sites: {} }, booted];
+  assert.deepEqual(sparing.map(servesAfter), [true, true, true, true]);
 });

@@ -1,6 +1,6 @@
 // Pure decisions on the router's table of homes, which says on which machine each service of the region runs.
 
-import type { EdgeOrder, TableEntry, Whereabouts } from './schema.ts';
+import type { EdgeOrder, News, TableEntry, Whereabouts } from './schema.ts';
 
 /** This machine, in its present boot. */
 export interface Self {
@@ -14,12 +14,15 @@ export interface Self {
  */
 export function decideSet(
   current: TableEntry | undefined,
-  { contract, ...order }: EdgeOrder,
+  { contract, site: release, ...order }: EdgeOrder,
   { run }: Self,
 ): TableEntry {
   const route = contract === undefined ? (current?.contract ?? null) : contract;
-  if (current === undefined || order.stamp >= current.stamp) return { ...order, contract: route, state: 'set', run };
-  return { ...current, contract: route, state: 'set' };
+  const isOutdated = current?.site?.release === release && current?.site?.isOutdated === true;
+  const own = { contract: route, state: 'set', ...(release && { site: { release, run, isOutdated } }) } as const;
+  if (current === undefined || order.stamp >= current.stamp) return { ...order, ...own, run };
+  const { site: _, ...newer } = current;
+  return { ...newer, ...own };
 }
 
 /** The entry after another router's report, or `null` if the report has nothing new. */
@@ -30,10 +33,32 @@ export function decideHeard(current: TableEntry | undefined, heard: Whereabouts)
     contract: current?.contract ?? null,
     state: current?.state === 'set' ? 'set' : 'heard',
     run: null,
+    ...(current?.site && { site: current.site }),
   };
 }
 
-export const decideRemoved = (current: TableEntry): TableEntry => ({ ...current, contract: null, state: 'removed' });
+/**
+ * The entry of a static site after a router's report. Only the home's router counts, and only once its daemon has read
+ * the claim in this boot. If it does not list the site, that was removed.
+ */
+export function decideSiteHeard(entry: TableEntry, { member, services, sites }: News): TableEntry {
+  if (entry.site === undefined || sites === undefined || entry.home?.member !== member) return entry;
+  const listed = services.find(({ service }) => service === entry.service);
+  if (listed !== undefined && (listed.home?.member !== member || listed.stamp < entry.stamp)) return entry;
+  const release = sites[entry.service];
+  // The next home's router may know of its part before its daemon has said what it serves.
+  if (release === undefined && listed?.moving === true) return entry;
+  return { ...entry, site: { ...entry.site, isOutdated: release !== entry.site.release } };
+}
+
+/** Whether this machine answers a static site's requests from its own disk, wherever the site's home is. */
+export const servesSite = ({ site }: TableEntry, self: Self): boolean => site?.run === self.run && !site.isOutdated;
+
+export const decideRemoved = ({ site: _, ...current }: TableEntry): TableEntry => ({
+  ...current,
+  contract: null,
+  state: 'removed',
+});
 
 /**
  * The location of a service that this router uses and reports. An entry from an earlier boot of this machine neither

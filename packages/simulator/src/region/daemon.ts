@@ -4,7 +4,7 @@ import { fakeBucket } from './ports/bucket.ts';
 import { fakeCopies } from './ports/copies.ts';
 import { noCopies } from './ports/no-copies.ts';
 import { exchangeSecrets } from './ports/secrets.ts';
-import { fakeMachineEnd, fakePackages, fakeTraffic } from './ports/small.ts';
+import { fakeMachineEnd, fakePackages, fakeSiteCopies, fakeTraffic } from './ports/small.ts';
 import type { RegionScenario } from './scenario.ts';
 import type { SimulatedGroup } from './world/group.ts';
 import { DaemonLife } from './world/life.ts';
@@ -47,6 +47,7 @@ export async function startDaemon(
   const authority = new FakeAuthority(life);
   const store = machine.disk.store.open();
   const { addedStores } = machine.world;
+  const isUnfenced = scenario.server === 'foreign' && scenario.areSites !== true;
   const needsOf = (service: string, release: string): Needs => ({
     memoryBytes: GIGABYTE,
     interpreters: [],
@@ -54,7 +55,8 @@ export async function startDaemon(
     warmCopies: scenario.warmCopies,
     group: null,
     ...(scenario.server !== undefined && scenario.server !== 'foreign' && { hasServer: true }),
-    ...(scenario.server === 'foreign' && addedStores.get(release) !== 'files' && { failsOverOnSilence: true }),
+    ...(isUnfenced && addedStores.get(release) !== 'files' && { failsOverOnSilence: true }),
+    ...(scenario.areSites && !addedStores.has(release) && { isSite: true }),
     ...(addedStores.get(release) === 'postgres' && { hasServer: true }),
     ...(scenario.server === 'silence' && { failsOverOnSilence: true }),
     ...(scenario.beside?.[service] && { beside: scenario.beside[service] }),
@@ -71,6 +73,7 @@ export async function startDaemon(
     services: authority.services,
     packages: fakePackages(life, needsOf),
     traffic: fakeTraffic(life),
+    sites: fakeSiteCopies(life),
     machine: {
       offer: () => Promise.resolve({ memoryBytes: 8 * GIGABYTE, reservedBytes: 0, ownServices: 0, lacks: [] }),
       isFrozen: () => Promise.resolve(false),

@@ -79,8 +79,13 @@ export class Operator {
         return void machine.disk.secrets.get(service)?.stored.delete(SECRET);
       case 'add-store':
       case 'add-database':
-        this.#world.addedStores.set(digestJson({ release: this.#releases + 1 }), command === 'add-store' ? 'files' : 'postgres');
+        this.#world.addedStores.set(
+          digestJson({ release: this.#releases + 1 }),
+          command === 'add-store' ? 'files' : 'postgres',
+        );
         return this.give('deploy', service, machine);
+      case 'ask-for-site':
+        return machineDaemon()?.region.askForSite(service);
       case 'sleep':
       case 'wake':
         return machineDaemon()?.authority.order(service, command === 'sleep' ? 'asleep' : 'waking');

@@ -45,6 +45,7 @@ export type OperatorCommand =
   | 'maintenance-off'
   | 'add-store'
   | 'add-database'
+  | 'ask-for-site'
   | 'sleep'
   | 'wake'
   | 'set-secret'
@@ -89,6 +90,8 @@ export interface RegionScenario {
   readonly beside?: Readonly<Record<string, readonly string[]>>;
   /** By service, the one of those whose data has the service's schema. */
   readonly storeIn?: Readonly<Record<string, string>>;
+  /** With `foreign`: every service is a static site, so each member serves a copy of it. */
+  readonly areSites?: boolean;
   readonly weather: Weather;
   readonly happenings: readonly RegionHappening[];
   readonly strikes: readonly RegionStrike[];

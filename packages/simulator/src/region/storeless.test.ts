@@ -8,7 +8,7 @@ import { at, FOR_EVER_MS, plain, type RegionHappening, scenarioOf } from './scen
 const storeless = (...happenings: readonly RegionHappening[]) =>
   plain({ server: 'foreign', happenings, calmFromMs: 35_000 });
 
-test('R2: a service without stores is taken from a home that is cut off, which runs on until it hears of that', async () => {
+test('R2: a service without stores is taken from a home that is cut off, and runs on there until it is back', async () => {
   const scenario = storeless(at(6_000, 'isolated', 1));
   const { violations, failovers, world } = await runRegion(scenario);
   const stop = world.ledger.facts.findLast((fact) => fact.kind === 'stopped' && fact.atMs < 40_000);
@@ -23,7 +23,10 @@ test('R2: a release that adds a store is never left unfenced, wherever its home 
     const first = points.lastIndexOf('before announce shop');
     assert.ok(first > points.indexOf('before announce shop'));
     for (let point = first; point <= points.lastIndexOf('launched shop') + 2; point += 2) {
-      const { violations } = await runRegion({ ...scenario, strikes: [{ point, what: 'isolated', forMs: FOR_EVER_MS }] });
+      const { violations } = await runRegion({
+        ...scenario,
+        strikes: [{ point, what: 'isolated', forMs: FOR_EVER_MS }],
+      });
       assert.deepEqual(violations, [], `${command}, at ${points[point - 1]}`);
     }
   }

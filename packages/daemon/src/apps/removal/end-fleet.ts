@@ -1,6 +1,6 @@
 // The steps that shut a fleet down: check that no target runs, stop the observer, and stop the helper processes.
 
-import { type EngineApi, type Requester, targetOf } from '@idunn/authority';
+import { type EngineApi, type Requester, releaseUp, targetOf } from '@idunn/authority';
 import { type Outcome, ok, pause, refusal, refused, risingId } from '@idunn/kernel';
 import { type DaemonContext, OBSERVER_TARGET } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
@@ -13,9 +13,9 @@ const POLL_MS = 25;
 /** Refuses while a target runs or has work queued. To delete the fleet, every target must have been removed. */
 export async function checkAllDown({ store }: DaemonContext, remove: boolean): Promise<Outcome<'down'>> {
   const remaining = (await listRecords(store, 'target', null)).filter(
-    ({ target, admitted, stranded, restart, queue, draining }) =>
-      target !== OBSERVER_TARGET &&
-      (remove || (admitted ?? stranded ?? restart) !== null || queue.length + draining.length > 0),
+    (record) =>
+      record.target !== OBSERVER_TARGET &&
+      (remove || (releaseUp(record) ?? record.restart) !== null || record.queue.length + record.draining.length > 0),
   );
   if (remaining.length === 0) return ok('down');
   const names = [...new Set(remaining.map(({ target }) => targetOf(target)))].join(', ');

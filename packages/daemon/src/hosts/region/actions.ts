@@ -7,6 +7,7 @@ import { forgetRegionKeys, noteLeft, readLeft } from '@idunn/replication/package
 import { recordsPolicy } from '@idunn/replication/s3';
 import type { ApiReply } from '../../access/api/serve.ts';
 import { backUpMoment } from '../../data/backups/from-region.ts';
+import { confirmSite } from './confirm-site.ts';
 import { enter, invite } from './enter.ts';
 import { changeFleetFile } from './fleet-file.ts';
 import { serviceOfOperation } from './homes.ts';
@@ -103,6 +104,8 @@ export async function act(
     }
     case 'confirm-freeze':
       return ok(await confirmFreeze({ ...open.value, context: deps.context, by }, request));
+    case 'confirm-site':
+      return ok(await confirmSite(deps, open.value, request.service));
     case 'read-relations':
       return ok({
         schema: 'idunn.region-relations/v1' as const,
@@ -167,6 +170,7 @@ async function leave(
   const left = await membership.region.leave(membership.settings.machine);
   if (!left.ok) return left;
   await membership.region.stop();
+  await membership.dropSites();
   await membership.copies.end(LAST_COPY_MS);
   const unrouted = await membership.traffic.leave();
   await slot.close();

@@ -18,6 +18,8 @@ const NAMES = new Map<string, CallName>(Object.entries(CALLS).map(([name, { rout
 
 /** The calls that this machine answers from its own view if the service's home does not answer. */
 const VIEWS: ReadonlySet<CallName> = new Set(['getStatus', 'listIncidents', 'getHistory', 'getGraph', 'followEvents']);
+/** These calls are no reason to take a static site from its silent home. A plan changes nothing. */
+const NEED_NO_HOME: ReadonlySet<CallName> = new Set(['plan', 'planRollback', 'setMaintenance']);
 /** The path of these calls names a machine, which may be another member. */
 const MACHINE_CALLS: ReadonlySet<CallName> = new Set([
   'getMachineUsage',
@@ -147,6 +149,8 @@ export class Forwarder {
       if (firstRecipient !== null) return { member: firstRecipient, services: [] };
     }
 
+    if (request.method === 'POST' && isOperator(request) && !NEED_NO_HOME.has(name))
+      await Promise.all(subjects.map((subject) => this.#homes.takeSilentSite(subject, signal)));
     if (request.method === 'POST') await this.#homes.afterMove(subjects, signal);
     if (forwarded.get(request.raw)?.mayForward === false) return null;
     const [member = null, ...others] = new Set(

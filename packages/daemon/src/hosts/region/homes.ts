@@ -15,6 +15,8 @@ import { until } from './until.ts';
 const MOVE_WAIT_MS = 15_000;
 /** A member that is down delays a command by this much at most. */
 const REPEAT_SEARCH_MS = 3_000;
+/** How long a command waits for a static site whose home is silent: until it may be taken, and for its arrival. */
+const TAKE_WAIT_MS = 45_000;
 const IDS_KEPT = 4_096;
 
 /** For each call, the field of its answer that holds an id. Later calls with that id must go to the same member. */
@@ -75,6 +77,18 @@ export class Homes {
     const isMoving = (one: string): boolean =>
       this.#isShared(one) && this.#region.home.standing(one).kind !== 'here' && this.ofService(one) === null;
     return until(this.#deps.context.machine, MOVE_WAIT_MS, () => signal.aborted || !services.some(isMoving));
+  }
+
+  /** Brings a static site to this machine if its home is silent, so that an operator can change it without a proof. */
+  async takeSilentSite(service: string, signal: AbortSignal): Promise<void> {
+    const claim = this.#region.claims().find((one) => one.service === service);
+    const home = claim?.needs.isSite && claim.wanted !== 'held' ? this.ofService(service) : null;
+    const isSilent = (): boolean =>
+      this.ofService(service) === home &&
+      this.#region.view().machines.some(({ name, state }) => name === home && state === 'silent');
+    if (home === null || !isSilent() || this.#region.view().bucket.problem !== null) return;
+    this.#region.askForSite(service);
+    await until(this.#deps.context.machine, TAKE_WAIT_MS, () => signal.aborted || !isSilent());
   }
 
   /**

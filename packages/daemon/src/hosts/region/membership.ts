@@ -62,6 +62,8 @@ export interface RegionMembership {
   look(): Promise<DeepReadonly<RegionAnswer>>;
   /** Extends this machine's builds to the region's. `isForMember`: the caller asks the other members itself. */
   readonly lives: (here: Lives, by: Requester, isForMember: boolean) => Lives;
+  /** Removes this machine's copies of the other members' static sites. */
+  dropSites(): Promise<void>;
   /** Clears the alarms that the copiers raised for a service. */
   dismissAlarms(service: string): void;
   /** The SQLite write-ahead log files of each service whose home is this machine. */

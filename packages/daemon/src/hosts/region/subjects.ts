@@ -29,7 +29,8 @@ export function subjectsOf(
   const body = declaredFields(CALLS[name].body, request.body);
   // A freeze is not forwarded, because it reaches every member through the bucket.
   if (LOCAL.has(name) || (name === 'setStop' && body['kind'] === 'freeze')) return [];
-  if (name === 'askRegion') return toSubjects(body['action'] === 'back-up' ? [body['service']] : []);
+  if (name === 'askRegion')
+    return toSubjects(body['action'] === 'back-up' || body['action'] === 'confirm-site' ? [body['service']] : []);
   if (Array.isArray(body['targets'])) return toSubjects(body['targets'].map((entry) => fieldsOf(entry)['target']));
   const inPath = params['target'] ?? params['id'] ?? params['run'];
   const inBody = body['target'] ?? body['transaction'] ?? body['digest'];

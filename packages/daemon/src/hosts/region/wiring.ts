@@ -29,10 +29,11 @@ import { optionsOf } from './options.ts';
 import { Peers } from './peers.ts';
 import { otherRelations } from './relations.ts';
 import { setMaintenance } from './restrictions/confirm.ts';
-import { memberLives, RegionLives } from './restrictions/lives.ts';
+import { afterChanges, memberLives, RegionLives } from './restrictions/lives.ts';
 import { ownRestrictions } from './restrictions/own.ts';
 import { answered, createServices } from './services.ts';
 import { bucketSettings, LAST_COPY_MS } from './settings.ts';
+import { OwnSiteCopies } from './site-copies.ts';
 import { snapshotsOf, storesOf } from './stores.ts';
 import { OwnTroubles } from './troubles.ts';
 import { unfitMemberTroubles } from './unfit-members.ts';
@@ -129,6 +130,7 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
   };
   const { store } = context;
   const machine = thisMachine(deps, claims, () => region.floor());
+  const sites = new OwnSiteCopies(deps, packages);
   const region: Region = createRegion(
     {
       clock,
@@ -140,6 +142,7 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
       services,
       packages,
       traffic,
+      sites,
       machine,
       restrictions: ownRestrictions(deps, settings.machine, claims, () => region.view().floor),
     },
@@ -173,6 +176,7 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
   const sweepLeftCopies = leftCopiesSweep(deps, packages, settings.machine);
   region.watch(() => {
     if (isStopped) return;
+    void sites.dropRevoked();
     sweepLeftCopies(region.claims());
     const view = answerOf(region.view());
     // Status lists only incidents of targets and of the fleet, so report a machine's problems under the fleet.
@@ -206,8 +210,10 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
     copies,
     packages,
     traffic,
+    dropSites: () => sites.dropAll(),
     look: async () => answerOf(await region.look()),
-    lives(here, by, isForMember) {
+    lives(local, by, isForMember) {
+      const here = afterChanges(local, () => sites.dropRevoked());
       const asking = { ...member, context, by };
       return isForMember ? memberLives(asking, here) : new RegionLives(asking, here);
     },
@@ -228,6 +234,7 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
       await listenForRole(gate, memberSocket(runtime), timers);
       await traffic.join();
       await packages.start();
+      await sites.load();
       await region.start();
       own.start();
     },
@@ -239,6 +246,7 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
         context.log.warn({ part: 'region', services: untold() }, 'the bucket does not know that these are down');
       }
       await region.stop();
+      await sites.dropAll();
       await copies.end(LAST_COPY_MS);
     },
     async stop() {

@@ -39,6 +39,9 @@ export type ServiceAction =
   | { readonly kind: 'leave' }
   | { readonly kind: 'finish'; readonly mark: Mark }
   | { readonly kind: 'halt' }
+  /** Serves this package of another member's static site, or none any more. */
+  | { readonly kind: 'serve-site'; readonly release: Digest }
+  | { readonly kind: 'drop-site' }
   | { readonly kind: 'set-aside'; readonly released: Copy | null }
   | { readonly kind: 'follow'; readonly stamp: number; readonly pace: FollowPace };
 

@@ -6,6 +6,7 @@ import type { Tenure } from '../../model/tenure.ts';
 import type { Following, Mark, OwnSending } from '../../ports/copies.ts';
 import type { EndProof, SeenMember } from '../../ports/roster.ts';
 import type { LocalService } from '../../ports/services.ts';
+import type { SiteCopy } from '../../ports/site-copies.ts';
 import { setOf } from '../sets.ts';
 import type { ActionKind } from './action.ts';
 import type { ServiceMemory } from './memory.ts';
@@ -42,6 +43,9 @@ export interface ServiceEvidence {
   readonly mark: Evidence<Mark>;
   readonly sending: OwnSending | null;
   readonly following: Following | null;
+  readonly siteCopy?: SiteCopy;
+  /** An operator of this machine wants to change the service. */
+  readonly isAskedFor?: boolean;
 
   readonly memory: ServiceMemory;
   /** Actions that failed recently and are in backoff. */

@@ -108,6 +108,8 @@ export function afterSuccess(before: ServiceMemory, action: ServiceAction, resul
     case 'write-claim':
     case 'write-mark':
     case 'flush':
+    case 'serve-site':
+    case 'drop-site':
     case 'follow':
       return memory;
   }

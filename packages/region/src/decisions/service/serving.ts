@@ -1,5 +1,5 @@
 import { canonicalJson } from '@idunn/kernel';
-import { type Claim, isPinned } from '../../model/claim.ts';
+import { type Claim, isPinned, needsAt } from '../../model/claim.ts';
 import type { Tenure } from '../../model/tenure.ts';
 import { IDLE, record, type ServiceAction, type ServiceDecision, troubled, writeClaim } from './action.ts';
 import { arrive, giveUp, releasesFor, sendIfNeeded, successorOf, withRelease } from './arriving.ts';
@@ -95,7 +95,8 @@ function reconcile(e: ServiceEvidence, claim: Claim, wanted: Claim['wanted']): S
   // A failover can start the admitted release only once the bucket has its package, and what it wrote to its server.
   const isCopied = isStored && server === null;
   const isKnown = sealed === null || isCopied;
-  const { release, needs } = isCopied ? stored : claim;
+  const { release, needs: stated } = isCopied ? stored : claim;
+  const needs = isCopied ? needsAt(e.floor ?? 1, stated) : stated;
   const mark = isKnown ? correctMark(e, claim.stamp, release) : null;
   if (mark !== null && !e.resting.includes('write-mark')) return mark;
 
@@ -105,7 +106,9 @@ function reconcile(e: ServiceEvidence, claim: Claim, wanted: Claim['wanted']): S
   const described = isKnown && e.tenure?.ran === true ? withSchemas(e, base, release) : base;
   // `announce` changes these needs ahead of a release, which may then fail.
   const hasNeeds =
-    needs.failsOverOnSilence === claim.needs.failsOverOnSilence && needs.beside?.join() === claim.needs.beside?.join();
+    needs.failsOverOnSilence === claim.needs.failsOverOnSilence &&
+    needs.isSite === claim.needs.isSite &&
+    needs.beside?.join() === claim.needs.beside?.join();
   const isDescribed = canonicalJson(described) === canonicalJson(claim) && hasNeeds;
   if (claim.settled && claim.wanted === wanted && claim.release === release && isDescribed) {
     return isKnown && mark === null && e.mark.kind !== 'unknown' ? null : IDLE;

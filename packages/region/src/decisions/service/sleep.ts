@@ -1,5 +1,5 @@
-// Decides whether a service sleeps, so that its next home need not start it. A wrong answer only costs a start, or makes
-// one request wait for it.
+// Decides whether a service sleeps, so that its next home need not start it. A wrong answer only costs a start, or
+// makes one request wait for it.
 
 import type { Claim, Source } from '../../model/claim.ts';
 import { FORMAT_4 } from '../../model/member.ts';

@@ -33,6 +33,11 @@ export const ARRIVALS_AT_ONCE = 4;
  * when to try, and the database decides who writes (R9).
  */
 export const TAKE_SILENT_MS = 20_000;
+/**
+ * A static site needs its home only for deployments and certificates, and leaves its earlier releases there. So unless
+ * an operator asks for it, a home has this long to come back.
+ */
+export const TAKE_SITE_MS = 300_000;
 
 /**
  * Decides whether this member takes the claim, and returns `null` if taking is out of the question. A home loses its
@@ -53,19 +58,21 @@ export function decideTaking(e: ServiceEvidence, claim: Claim): ServiceDecision 
  * Whether the service may be taken from a silent home without an end proof. That home may still be running, so it keeps
  * a service that it is migrating, that has never been admitted in the region, or whose set has to stay with it.
  */
-export const mayTakeFromSilent = ({ homeMissedForMs = 0, claims }: ServiceEvidence, claim: Claim): boolean =>
-  claim.needs.failsOverOnSilence === true &&
-  matesOf(claim, claims).length === 0 &&
-  claim.wanted === 'running' &&
-  !isPinned(claim) &&
-  (claim.settled || claim.source !== null) &&
-  homeMissedForMs >= TAKE_SILENT_MS;
+export function mayTakeFromSilent(e: ServiceEvidence, claim: Claim): boolean {
+  const { homeMissedForMs = 0, isAskedFor = false } = e;
+  const { needs, wanted } = claim;
+  if (isPinned(claim) || (!claim.settled && claim.source === null) || matesOf(claim, e.claims).length > 0) return false;
+  if (needs.isSite && isAskedFor) return wanted !== 'removed' && homeMissedForMs >= TAKE_SILENT_MS;
+  const afterMs = needs.failsOverOnSilence ? TAKE_SILENT_MS : needs.isSite ? TAKE_SITE_MS : Number.POSITIVE_INFINITY;
+  return wanted === 'running' && homeMissedForMs >= afterMs;
+}
 
 /**
  * Which check of the region's restrictions an action needs (R11), or `null` for none. Following closely is checked like
  * a take. Otherwise a home would stop its program for a member that then may not take the service.
  */
 export function restrictedStepOf(action: ServiceAction, before: Claim | null): RestrictedStep | null {
+  if (action.kind === 'serve-site') return 'take';
   if (action.kind === 'follow') return action.pace === 'close' ? 'take' : null;
   if (action.kind !== 'write-claim' || action.claim.stamp === before?.stamp) return null;
   const { source, home } = action.claim;
@@ -77,7 +84,7 @@ export function restrictedStepOf(action: ServiceAction, before: Claim | null): R
  * Whether this machine has a service of the same name that is not the region's. That service may have been created
  * after the package was prepared. Its data must be kept, so this machine does not take the claim.
  */
-function hasNamesake(e: ServiceEvidence): boolean {
+export function hasNamesake(e: ServiceEvidence): boolean {
   const local = known(e.local);
   return local?.wanted === 'removed' && local.admitted !== null;
 }
@@ -110,7 +117,7 @@ function takeOver(e: ServiceEvidence, claim: Claim, home: Run, proof: EndProof |
   if (!takers.includes(me) || (leader === null && isFull(e))) return IDLE;
 
   const warm = takers.filter((name) => ['warm', 'ready'].includes(copyOn(e, name, claim)?.state ?? ''));
-  const isFirst = warm.length > 0 ? warm.includes(me) : takers[0] === me;
+  const isFirst = e.isAskedFor === true || (warm.length > 0 ? warm.includes(me) : takers[0] === me);
   const preparation = prepareIfNeeded(e, claim);
   if (preparation !== null) return preparation;
   const quietMs = proof === null ? (e.homeMissedForMs ?? 0) - TAKE_SILENT_MS : proof.knownForMs - LATE_UPLOAD_MS;

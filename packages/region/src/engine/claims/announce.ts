@@ -4,7 +4,7 @@ import { writeClaim } from '../../decisions/service/action.ts';
 import { known, peerOf } from '../../decisions/service/evidence.ts';
 import { standingOf } from '../../decisions/service/may-run.ts';
 import { whyApart } from '../../decisions/service/together.ts';
-import { type Claim, isRemoved } from '../../model/claim.ts';
+import { type Claim, isRemoved, needsAt } from '../../model/claim.ts';
 import { isSameRun, type Needs } from '../../model/field-schemas.ts';
 import type { SealedRef, StoredPackage } from '../../ports/services.ts';
 import type { ClaimsContext } from './context.ts';
@@ -73,8 +73,9 @@ async function tightenNeeds(
   service: string,
   { needs: next }: StoredPackage,
 ): Promise<Outcome<unknown>> {
-  const tightened = ({ failsOverOnSilence, ...needs }: Needs): Needs => ({
+  const tightened = ({ failsOverOnSilence, isSite, ...needs }: Needs): Needs => ({
     ...needs,
+    ...(isSite && next.isSite && { isSite }),
     ...(failsOverOnSilence && next.failsOverOnSilence && next.hasServer === needs.hasServer && { failsOverOnSilence }),
     ...(next.beside && { beside: [...new Set([...(needs.beside ?? []), ...next.beside])] }),
   });
@@ -122,7 +123,7 @@ async function claimFirst(
       stamp,
       home: me,
       release,
-      needs,
+      needs: needsAt(ports.roster.floor(), needs),
       wanted: 'running',
       ...fresh,
       ...(migrates && { pinned: null }),

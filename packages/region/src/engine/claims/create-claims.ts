@@ -3,6 +3,7 @@ import { known } from '../../decisions/service/evidence.ts';
 import { standingOf } from '../../decisions/service/may-run.ts';
 import { isInCut } from '../../decisions/service/reading.ts';
 import { followedOf, hostedOf, troublesOf } from '../../decisions/service/report.ts';
+import { servedSiteOf } from '../../decisions/service/site.ts';
 import { matesOf } from '../../decisions/sets.ts';
 import type { BeatReport } from '../../model/beat.ts';
 import type { Claim } from '../../model/claim.ts';
@@ -79,11 +80,13 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
     const all = [...actors.values()].map((actor) => ({ actor, e: actor.state.evidence() }));
     const isHolding = all.some(({ e }) => isInCut(e));
     if (!isHolding) for (const resume of cutWaiters) resume();
+    const sites = all.flatMap(({ e }) => servedSiteOf(e) ?? []);
     const next: BeatReport = {
       services: all.flatMap(({ e }) => hostedOf(e) ?? []),
       copies: all.flatMap(({ e }) => followedOf(e) ?? []),
       cuts: all.flatMap(({ actor }) => actor.cut ?? []),
       kept: copies.kept(),
+      ...(sites.length > 0 && { sites }),
     };
     const services = next.services.map((one) => ({ ...one, sending: one.sending?.whole ?? null, jobs: null }));
     const gist = canonicalJson({ ...next, services });
@@ -161,6 +164,7 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
       life = 'running';
       roster.subscribe(round);
       copies.subscribe((service) => actors.get(service)?.wake());
+      ports.sites?.subscribe((service) => actors.get(service)?.wake());
       ports.services.subscribe((service) => {
         actors.get(service)?.state.localChanged();
         actors.get(service)?.wake();
@@ -182,6 +186,10 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
     },
     all: () => claims,
     refresh,
+    askForSite(service) {
+      actors.get(service)?.state.askFor();
+      actors.get(service)?.wake();
+    },
     moving: () =>
       [...actors].flatMap(([service, actor]) => {
         const e = actor.state.evidence();

@@ -11,6 +11,8 @@ const FINISH_MS = 4_000;
 /** The limit of a flush around a migration. The upload goes on after it, and counts for the next attempt. */
 const FLUSH_MS = 10_000;
 
+const NO_SITES = refused(refusal('site-unsupported', 'This machine serves no copies of static sites.'));
+
 type Performed = Outcome<ActionResult>;
 
 const done = (outcome: Outcome<unknown>): Performed => (outcome.ok ? ok({}) : outcome);
@@ -67,6 +69,10 @@ export async function perform(
       return done(await copies.halt(service));
     case 'set-aside':
       return done(await copies.setAside(service, action.released));
+    case 'serve-site':
+      return done((await ports.sites?.serve(service, action.release)) ?? NO_SITES);
+    case 'drop-site':
+      return done((await ports.sites?.drop(service)) ?? NO_SITES);
     case 'follow':
       return done(await copies.follow(service, action.stamp, action.pace));
   }

@@ -6,6 +6,7 @@ import { known, type ServiceEvidence } from '../../decisions/service/evidence.ts
 import { isDeposed, liveTenure, standingOf } from '../../decisions/service/may-run.ts';
 import { readEveryMs } from '../../decisions/service/reading.ts';
 import { edgeOf, followedOf } from '../../decisions/service/report.ts';
+import { servedHere } from '../../decisions/service/site.ts';
 import type { Cut } from '../../model/beat.ts';
 import type { Claim } from '../../model/claim.ts';
 import type { Tenure } from '../../model/tenure.ts';
@@ -86,7 +87,7 @@ export class ServiceActor {
       this.trouble = decision.kind === 'idle' ? decision.trouble : undefined;
       if (decision.kind === 'idle') return;
       // The router must know of the move before it loses or gains a member.
-      if (decision.kind === 'leave' || decision.kind === 'arrive') await this.#edge.keep(undefined);
+      if (['leave', 'arrive', 'drop-site'].includes(decision.kind)) await this.#edge.keep(undefined);
       if (decision.kind === 'leave' && evidence.tenure?.phase === 'leaving') {
         await ports.packages.handOver?.(this.#service);
         this.#cutTimer = new CutTimer(evidence.tenure.claim.stamp, ports.clock.monotonicMs());
@@ -107,7 +108,8 @@ export class ServiceActor {
     this.#fenceAtOnce(evidence);
     if (evidence.sending !== null && claim !== null && claim.next !== null)
       this.#context.ports.copies.hasten?.(this.#service);
-    void this.#edge.keep(claim === null ? undefined : edgeOf(claim, evidence.peers));
+    const [edge, site] = claim === null ? [] : [edgeOf(claim, evidence.peers), servedHere(evidence, claim)];
+    void this.#edge.keep(edge && site ? { ...edge, site } : edge);
     if (claim !== null) void this.#timeCut(claim);
     this.#schedule(evidence);
     this.#context.reportChanged();

@@ -22,6 +22,8 @@ import { perform } from './perform.ts';
 import { Unpinning } from './unpinning.ts';
 
 const UNSEEN = unknown('it was not read yet');
+/** How long an operator's wish for a site counts. */
+const ASKED_FOR_MS = 60_000;
 
 /** What one daemon knows of one service, and how each action changes that. */
 export class ServiceState {
@@ -33,6 +35,7 @@ export class ServiceState {
   #mark: Evidence<Mark> = UNSEEN;
   #stale = { local: true, mark: true };
   #memory = NO_MEMORY;
+  #askedUntilMs = Number.NEGATIVE_INFINITY;
   /** When this daemon last tried to write a claim with a new stamp. An arrival's duration counts from then. */
   #lastTake: { readonly stamp: number; readonly atMs: number } | null = null;
   readonly #restUntilMs = new Map<ActionKind, number>();
@@ -61,6 +64,7 @@ export class ServiceState {
     const { roster, copies, clock } = ports;
     const home = known(this.view.claim)?.home ?? null;
     const nowMs = clock.monotonicMs();
+    const siteCopy = ports.sites?.of(this.#service);
     return {
       me,
       standing: roster.standing(),
@@ -80,11 +84,17 @@ export class ServiceState {
       mark: this.#mark,
       sending: copies.sending(this.#service),
       following: copies.following(this.#service),
+      ...(siteCopy && { siteCopy }),
+      ...(nowMs < this.#askedUntilMs && { isAskedFor: true }),
       memory: this.#memory,
       resting: [...this.#restUntilMs].filter(([, untilMs]) => nowMs < untilMs).map(([kind]) => kind),
       wallMs: clock.wallMs(),
       freshId: 'unused',
     };
+  }
+
+  askFor(): void {
+    this.#askedUntilMs = this.#context.ports.clock.monotonicMs() + ASKED_FOR_MS;
   }
 
   /** Call this after the engine acted. Only its actions on a serving home can change the mark. */

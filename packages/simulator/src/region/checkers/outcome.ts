@@ -33,8 +33,12 @@ export function* amiss(world: RegionWorld, service: string): Iterable<RegionViol
     yield { of: 'copied', atMs, detail: `${service} is not being copied` };
   }
 
-  for (const { name, router } of machinesOn) {
+  for (const { name, router, disk } of machinesOn) {
     const edge = router.edges.get(service);
+    const site = claim.needs.isSite ? claim.release : undefined;
+    if (edge?.site !== site || disk.siteCopies.get(service)?.release !== (name === home.name ? undefined : site)) {
+      yield { of: 'newest-served', atMs, detail: `${name} does not serve exactly the live release of ${service}` };
+    }
     if (edge?.stamp === claim.stamp && edge.home?.member === home.name && !edge.moving) continue;
     yield { of: 'newest-served', atMs, detail: `${name} has ${JSON.stringify(edge)} at stamp ${claim.stamp}` };
   }

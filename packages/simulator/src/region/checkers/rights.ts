@@ -56,7 +56,8 @@ export function whyNot(
   // From here on, the writer takes the claim from a home that has not released it.
   const home = nameOf(before.home);
   const isFenceEnough = before.needs.failsOverOnSilence && before.wanted === 'running' && before.pinned === undefined;
-  if (isFenceEnough && after.source?.how === 'fenced') return null;
+  const hasNoWriter = before.needs.isSite && before.wanted !== 'held';
+  if ((isFenceEnough || hasNoWriter) && after.source?.how === 'fenced') return null;
   if (!runs.ended.has(home)) return `takes from ${home}, which still runs`;
   if (before.home.member === by.member) return null;
   if (before.wanted === 'held') return 'takes a service that is held';

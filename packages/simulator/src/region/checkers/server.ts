@@ -24,7 +24,10 @@ export function* lateWrites(facts: readonly Dated[]): Iterable<RegionViolation> 
  * R2 without stores: the old home may run on, so no member takes such a claim on silence while a release with a store
  * runs there. Nor does a home that has lost such a claim begin to run a release with a store.
  */
-export function* unfencedStores(facts: readonly Dated[], stores: ReadonlyMap<string, unknown>): Iterable<RegionViolation> {
+export function* unfencedStores(
+  facts: readonly Dated[],
+  stores: ReadonlyMap<string, unknown>,
+): Iterable<RegionViolation> {
   const launched = new Map<string, string>();
   const writers = new Set<string>();
   const unfenced = new Set<string>();
@@ -41,7 +44,7 @@ export function* unfencedStores(facts: readonly Dated[], stores: ReadonlyMap<str
       before = fact.claim;
     }
     if (fact.kind !== 'claim' && fact.kind !== 'started') continue;
-    for (const writer of writers.intersection(unfenced)) {
+    for (const writer of [...writers].filter((run) => unfenced.has(run))) {
       yield { of: 'late-write', atMs: fact.atMs, detail: `${writer} writes to a store, and nothing fences it` };
     }
   }

@@ -143,6 +143,8 @@ export function perform(state: ExploredState, member: ExploredMember, action: Se
     case 'prepare':
     case 'flush':
     case 'flush-server':
+    case 'serve-site':
+    case 'drop-site':
     case 'follow':
       return {};
   }

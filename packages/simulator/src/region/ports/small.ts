@@ -1,6 +1,6 @@
-// A region's smaller fake ports: packages, traffic and the power switch.
+// A region's smaller fake ports: packages, traffic, copies of sites and the power switch.
 import { ok, seen, unknown } from '@idunn/kernel';
-import type { MachineEnd, Needs, Packages, Traffic } from '@idunn/region';
+import type { MachineEnd, Needs, Packages, SiteCopies, Traffic } from '@idunn/region';
 import type { DaemonLife } from '../world/life.ts';
 import { no } from '../world/no.ts';
 import { readBucket } from './bucket.ts';
@@ -57,6 +57,27 @@ export function fakeTraffic(life: DaemonLife): Traffic {
       return unknown('The router did not answer.');
     },
     subscribe: (listener) => void listeners.push(listener),
+  };
+}
+
+export function fakeSiteCopies(life: DaemonLife): SiteCopies {
+  const { siteCopies, packages, revoked } = life.machine.disk;
+  return {
+    of: (service) => siteCopies.get(service) ?? null,
+    serve: (service, release) =>
+      life.attempt(`serve site ${service}`, async () => {
+        if (!packages.has(release) || revoked.has(release)) return no('Its package is missing or revoked.');
+        siteCopies.set(service, { release, isServed: false });
+        await life.point(`amid serve site ${service}`);
+        siteCopies.set(service, { release, isServed: true });
+        return ok('served');
+      }),
+    drop: (service) =>
+      life.attempt(`drop site ${service}`, () => {
+        siteCopies.delete(service);
+        return ok('dropped');
+      }),
+    subscribe: () => {},
   };
 }
 

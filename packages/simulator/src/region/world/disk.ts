@@ -1,5 +1,5 @@
 import type { Digest } from '@idunn/kernel';
-import { type Kept, REGION_RECORD_KINDS, type SealedRef, type SentSecrets } from '@idunn/region';
+import { type Kept, REGION_RECORD_KINDS, type SealedRef, type SentSecrets, type SiteCopy } from '@idunn/region';
 import { type FakeStore, fakeStore } from '../../fake-store.ts';
 import type { Dice } from '../../seed.ts';
 import type { Commit } from './data.ts';
@@ -34,6 +34,7 @@ export interface Disk {
   readonly databases: Map<string, { readonly data: Commit; readonly synced: number }>;
   readonly targets: Map<string, Target>;
   readonly packages: Set<Digest>;
+  readonly siteCopies: Map<string, SiteCopy>;
   /** The releases that this machine knows to be revoked. */
   readonly revoked: Set<string>;
   /** The services that are in maintenance here. Each command has its own text. */
@@ -53,6 +54,7 @@ export const emptyDisk = (world: { readonly dice: Dice; readonly weather: Weathe
   databases: new Map(),
   targets: new Map(),
   packages: new Set(),
+  siteCopies: new Map(),
   revoked: new Set(),
   maintenance: new Map(),
   adopted: new Map(),

@@ -128,7 +128,7 @@ function Service({ one, region }: { readonly one: RegionServiceAnswer; readonly 
     ...one.losses.map(lossText),
     one.copyProblem && `Copying: ${one.copyProblem}`,
     one.stays && `It stays: ${one.stays}`,
-    ...copies.map(({ machine, problem }) => problem && `${machine}: ${problem}`),
+    ...[...copies, ...(one.site?.behind ?? [])].map(({ machine, problem }) => problem && `${machine}: ${problem}`),
   ].filter(Boolean);
   const machines = region.machines
     .filter((other) => other.name !== home && other.state === 'alive' && other.wanted === 'active')
@@ -138,6 +138,9 @@ function Service({ one, region }: { readonly one: RegionServiceAnswer; readonly 
   const age = hasCopy ? `${byKind ?? durationText(copiedAgoMs)} behind` : 'none';
   const database = one.storeIn ? `its database is in ${one.storeIn}` : 'its database server is not copied';
   const lag = one.storesInServer === undefined ? age : `${age}; ${database}`;
+  const places =
+    one.site?.servedBy.map((machine) => `served by ${machine}`) ??
+    copies.map((copy) => `${COPIES[copy.state]} ${copy.machine}`);
   const percent = typeof firstCopy?.percent === 'number' ? `${Math.floor(firstCopy.percent)} %` : 'under way';
   return (
     <tr>
@@ -149,7 +152,7 @@ function Service({ one, region }: { readonly one: RegionServiceAnswer; readonly 
       </td>
       <td data-label="home">{`${home ?? 'none'}${next === null ? '' : ` → ${next}`}`}</td>
       <td data-label="bucket’s copy">{firstCopy === null ? lag : `first copy ${percent}`}</td>
-      <td data-label="copies">{copies.map((copy) => `${COPIES[copy.state]} ${copy.machine}`).join(', ') || 'none'}</td>
+      <td data-label="copies">{places.join(', ') || 'none'}</td>
       <td className="wide">
         {troubles.map((text) => (
           <p key={text} className="is-degraded">

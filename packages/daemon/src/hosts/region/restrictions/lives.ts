@@ -26,6 +26,13 @@ export const memberLives = (asking: RegionAsker, here: Lives): Lives => ({
   },
 });
 
+/** Lets `follow` act on a change, or on one from the bucket, before this machine answers for it (I13). */
+export const afterChanges = (here: Lives, follow: () => Promise<void>): Lives => ({
+  list: () => here.list(),
+  show: (...request) => here.show(...request).finally(follow),
+  change: (...request) => here.change(...request).finally(follow),
+});
+
 /**
  * The coordinator recognizes a tenant's services by name. Another owner's service may have the same name here, so a
  * tenant's answer calls it `SERVICE@MEMBER`.
