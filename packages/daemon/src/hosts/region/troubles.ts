@@ -18,6 +18,8 @@ export interface TroubleDeps {
 export class OwnTroubles {
   readonly #deps: TroubleDeps;
   readonly #alarms = new Map<string, Trouble>();
+  /** By service, what its last snapshot lacked, and how many in a row have lacked something. */
+  readonly #unsaved = new Map<string, { readonly notes: readonly string[]; readonly times: number }>();
   #routing: readonly Trouble[] = [];
   #race: 'untested' | 'passed' | Refusal = 'untested';
   #racing: Promise<unknown> | null = null;
@@ -51,7 +53,11 @@ export class OwnTroubles {
 
   all(): readonly Trouble[] {
     const unfit = typeof this.#race === 'string' ? [] : [troubleOf(WHOLE_FLEET, this.#race)];
-    return [...unfit, ...this.#routing, ...this.#alarms.values()];
+    // A server that is just starting or stopping misses one save.
+    const unsaved = [...this.#unsaved].flatMap(([subject, { notes, times }]): Trouble[] =>
+      times > 1 ? [{ subject, code: 'copy-unsaved', detail: `${subject} is copied, but ${notes.join('; ')}.` }] : [],
+    );
+    return [...unfit, ...this.#routing, ...this.#alarms.values(), ...unsaved];
   }
 
   /** Raises an alarm that stays until an operator dismisses it. */
@@ -59,7 +65,14 @@ export class OwnTroubles {
     this.#alarms.set(service, troubleOf(service, problem));
   }
 
+  /** Call this for each snapshot of a service. */
+  noteUnsaved(service: string, notes: readonly string[]): void {
+    if (notes.length === 0) this.#unsaved.delete(service);
+    else this.#unsaved.set(service, { notes, times: (this.#unsaved.get(service)?.times ?? 0) + 1 });
+  }
+
   dismiss(service: string): void {
+    this.#unsaved.delete(service);
     this.#alarms.delete(service);
   }
 

@@ -84,6 +84,14 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
   const own = new OwnTroubles({ bucket, traffic, timers });
   const directory = join(state, 'region-copies');
   const regionKeys = () => readRegionKeys(state);
+  const ofStores = snapshotsOf(host.region, packages);
+  const snapshots: typeof ofStores = {
+    read: (request, signal, use) =>
+      ofStores.read(request, signal, (snapshot) => {
+        own.noteUnsaved(request.service, snapshot.unsaved ?? []);
+        return use(snapshot);
+      }),
+  };
   const copies = createCopies({
     clock,
     timers,
@@ -102,7 +110,7 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
     mayThin: (service) => region.claims().some((claim) => claim.service === service && !claim.pinned),
     isPinned: (service) => region.claims().some((claim) => claim.service === service && isPinned(claim)),
     files: createFileCopies({ clock, timers, bucket }),
-    blocks: createBlockCopies({ clock, timers, bucket, regionKeys, snapshots: snapshotsOf(host.region, packages) }),
+    blocks: createBlockCopies({ clock, timers, bucket, regionKeys, snapshots }),
     warn: (text) => context.log.warn({ part: 'region' }, text),
     alarm(service, problem) {
       own.alarm(service, problem);

@@ -48,6 +48,12 @@ export interface FinishedCopy extends DataCopy {
   readonly whyTorn?: string | null;
 }
 
+interface InstantCopy extends FinishedCopy {
+  readonly cpuMs: number;
+  /** The notes of `save`. */
+  readonly unsaved: readonly string[];
+}
+
 export class ProjectDataCopy {
   readonly #context: ComposeContext;
   readonly #request: ProjectCopyRequest;
@@ -106,15 +112,16 @@ export class ProjectDataCopy {
    * Makes a whole copy of one instant, however long its freeze, or refuses. With `isUrgent`, only one pass comes before
    * the freeze.
    */
-  async atOneInstant(isUrgent: boolean): Promise<Outcome<FinishedCopy & { readonly cpuMs: number }>> {
+  async atOneInstant(isUrgent: boolean): Promise<Outcome<InstantCopy>> {
+    const unsaved = await this.save();
     const copied = await (isThere(this.#request.from) ? this.#withoutServerCopies(isUrgent) : this.catchUp());
     if (!copied.ok) return copied;
     const because = copied.value.whyTorn ?? null;
-    return because === null ? ok({ ...copied.value, cpuMs: this.#cpuMs }) : this.#refusal({ kind: 'failed', because });
+    if (because !== null) return this.#refusal({ kind: 'failed', because });
+    return ok({ ...copied.value, cpuMs: this.#cpuMs, unsaved });
   }
 
   async #withoutServerCopies(isUrgent: boolean): Promise<Outcome<FinishedCopy>> {
-    this.#notes.push(...(await this.save()));
     if (isUrgent) return this.#finish(SNAPSHOT_EXPECTED_MS, { checksCopy: true, isNear: false });
     const containers = await this.#containers();
     const near = this.#copied(await this.#run({ kind: 'approach' }, containers));

@@ -33,8 +33,8 @@ export function readProjectSnapshot<T>(
     const how = { target, state, writtenIn, isDurable: isUrgent, isPaused: isUrgent };
     const copied = await store.updateSnapshot(how, stop, (copy) => copy.atOneInstant(isUrgent));
     if (!copied.ok) return copied;
-    const { bytes, frozenMs, cpuMs } = copied.value;
-    return ok({ id: (await idOfSnapshot()) ?? '', path, takenMs, writtenIn, bytes, frozenMs, cpuMs });
+    const { bytes, frozenMs, cpuMs, unsaved } = copied.value;
+    return ok({ id: (await idOfSnapshot()) ?? '', path, takenMs, writtenIn, bytes, frozenMs, cpuMs, unsaved });
   }
 
   return backup.inTurn(state.root, async () => {

@@ -18,6 +18,10 @@ export const copiesErrors = entries({
     reason: 'A released copy does not end with the last write on the old machine, so nothing starts on it.',
     remedy: 'The machine that released the service still has its data, and takes it back. Keep that machine running.',
   }),
+  'copy-unsaved': systemRetryable({
+    reason: 'A Redis or Valkey did not save before a copy, so a failover may lose more of its data than status says.',
+    remedy: 'Remove the cause that is named. The incident closes after the next copy for which it saves.',
+  }),
   'copy-differs': systemFinal({
     reason: 'A copy that was restored from the bucket differs from the data that it was made of.',
     remedy: 'Both are kept where the incident says. Compare them, take a backup, and check the disk and the bucket.',

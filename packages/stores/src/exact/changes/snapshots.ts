@@ -10,6 +10,8 @@ export interface TreeSnapshot extends StillTree {
   readonly frozenMs: number;
   /** The processor time that it took. */
   readonly cpuMs: number;
+  /** Sentences on data that a program had only in memory, and could not be made to save. */
+  readonly unsaved?: readonly string[];
 }
 
 export interface SnapshotRequest {
