@@ -133,6 +133,20 @@ test('a project moves without a failed request or a lost write', { skip }, async
     await assert.rejects(fetch(urlOf('raven')));
   });
 
+  await t.test('so does a project that cannot start on the new machine', async () => {
+    const listen = `require('node:net').createServer().listen(9090, '127.0.0.1')`;
+    let squatter = '';
+    const { code, out, err } = await underWrites('unstarted', 'local', 'local', async () => {
+      await project.idunn('move', 'guestbook', 'raven', '--yes', '--detach');
+      await reaches('Sending the data');
+      squatter = await raven.run('sh', '-c', '"$0" -e "$1" > /dev/null 2>&1 & echo $!', process.execPath, listen);
+      return project.idunn('move', 'guestbook', 'raven');
+    });
+    process.kill(Number(squatter));
+    assert.equal(code, 5, out + err);
+    assert.match(out, /Starting guestbook on raven[^]*Restoring guestbook/);
+  });
+
   await t.test('remove ends the forwarding', async () => {
     await project.must('move', 'guestbook', 'raven', '--yes');
     await project.must('remove', 'guestbook', '--confirm', 'guestbook', '--no-backup');
