@@ -47,8 +47,8 @@ networks: { default: { name: backend, external: true } }
 `,
 });
 
-const page = async (host: Host, path = ''): Promise<string> =>
-  (await host.sh(`curl -sSf -m 90 localhost:8080/${path}`)).trim().replaceAll('\n', ' ');
+const page = async (host: Host, path = '', port = 8_080): Promise<string> =>
+  (await host.sh(`curl -sSf -m 90 localhost:${port}/${path}`)).trim().replaceAll('\n', ' ');
 const sql = async (host: Host, statement: string): Promise<string> =>
   (await host.sh(`idunn exec store db -- psql -U postgres -Atqc "${statement}"`)).trim();
 const replicasOn = (host: Host): Promise<unknown> =>
@@ -76,7 +76,7 @@ test('Compose projects move as one, and survive their machine', { skip }, async 
     await web1.sh('idunn move shop web2 --timeout 150');
     await stage.safeOn(web2, 'store');
     assert.deepEqual([await containersOn(web1, 'shop'), await containersOn(web1, 'store')], [[], []]);
-    assert.equal(await page(web1, 'versions'), 'one', 'no arrival migrates');
+    assert.equal(await page(web1, 'versions'), 'one one', 'only the two deployments have migrated');
     await web2.sh('idunn exec shop -- nc -w 1 db 5432 < /dev/null');
     await replicasOn(web2);
   });
@@ -114,22 +114,27 @@ test('Compose projects move as one, and survive their machine', { skip }, async 
     assert.ok(JSON.parse(String(claim)).pinned, 'the claim pinned a copy');
     await declareEnded(stage, web1);
     await stage.safeOn(web2, 'shop');
-    assert.deepEqual([await page(web2), await page(web2, 'versions')], ['one', 'one']);
+    assert.deepEqual([await page(web2), await page(web2, 'versions')], ['one', 'one one']);
   });
 
-  await t.test('a removal frees the other member’s disk, and a first up takes [region]', async () => {
+  await t.test('a first up takes [region], and a removal frees the warm member’s disk', async () => {
     await web1.reboot('power-cut');
     const binding = await readFile(web2.path('/etc/idunn/bindings/shop.toml'), 'utf8');
     await web2.sh('idunn remove shop --confirm shop --no-backup --delete-state');
-    const images = () => web1.sh('docker image ls --quiet localhost/idunn-compose/main/shop');
-    await until(images, (ids) => ids === '', { againMs: 500 });
+    const clone = await commitOn(web2, 'stall', shop('three'));
+    const first = (await web2.sh('git rev-parse HEAD', { directory: clone })).trim();
+    const text = binding
+      .replaceAll('shop', 'stall')
+      .replace('port = 8080', 'port = 8090')
+      .replace(/^minimum_revision = .*/m, `minimum_revision = "${first}"`);
+    await writeFile(web2.path('/etc/idunn/bindings/stall.toml'), text);
+    await web2.sh('idunn up stall', { directory: clone });
+    await stage.safeOn(web2, 'stall');
+    assert.equal(await page(web2, 'versions', 8_090), 'three');
 
-    const fresh = await commitOn(web2, 'shop', shop('three'));
-    const first = (await web2.sh('git rev-parse HEAD', { directory: fresh })).trim();
-    const text = binding.replace(/^minimum_revision = .*/m, `minimum_revision = "${first}"`);
-    await writeFile(web2.path('/etc/idunn/bindings/shop.toml'), text);
-    await web2.sh('idunn up shop', { directory: fresh });
-    await stage.safeOn(web2, 'shop');
-    assert.equal(await page(web1, 'versions'), 'three');
+    const images = () => web1.sh('docker image ls --quiet localhost/idunn-compose/main/stall');
+    await until(images, (ids) => ids !== '', { againMs: 500 });
+    await web2.sh('idunn remove stall --confirm stall --no-backup --delete-state');
+    await until(images, (ids) => ids === '', { againMs: 500 });
   });
 });
