@@ -1,11 +1,12 @@
 // A region of booted hosts with a real Docker each, for Compose projects.
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { installDocker } from '../../../proofs/lib/grow/docker.ts';
 import { COMMIT, isSafe, type RegionStage, serviceIn, stageRegion } from '../../../proofs/lib/region/stage.ts';
 import { serveMirror } from './compose-host/mirror.ts';
 import { NO_COMPOSE_HOST } from './compose-host.ts';
+import type { Files } from './compose-project.ts';
 import type { Scope } from './fleet.ts';
 import { type Host, NO_REGION } from './region.ts';
 
@@ -67,12 +68,13 @@ export async function stageProjectRegion(
 }
 
 /** Commits files to the repository `/opt/NAME` of a host, which is made if it is missing. Returns its path. */
-export async function commitOn(host: Host, name: string, files: Readonly<Record<string, string>>): Promise<string> {
+export async function commitOn(host: Host, name: string, files: Files): Promise<string> {
   const directory = `/opt/${name}`;
   for (const [path, text] of Object.entries(files)) {
     const file = host.path(`${directory}/${path}`);
     await mkdir(dirname(file), { recursive: true });
-    await writeFile(file, text, { mode: text.startsWith('#!') ? 0o755 : 0o644 });
+    if (text === null) await rm(file);
+    else await writeFile(file, text, { mode: text.startsWith('#!') ? 0o755 : 0o644 });
   }
   await host.sh(`test -d .git || git init -qb main; ${COMMIT}`, { directory });
   return directory;

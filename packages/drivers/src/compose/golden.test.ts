@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import type { Directories } from '@idunn/config';
 import { systemClock } from '@idunn/kernel';
 import { GOLDEN_PROJECT_RELEASES, goldenDirectory } from '../testing/golden.ts';
-import { readImageList } from './images/list.ts';
+import { readSealedImages } from './images/list.ts';
 import { readLedger } from './run/stored.ts';
 import { syncFiles } from './run/sync-files.ts';
 import { steadyInTrial } from './trial/memo.ts';
@@ -32,7 +32,7 @@ for (const release of GOLDEN_PROJECT_RELEASES) {
     const directories = { state: goldenDirectory(t, goldenFile('project-state.tar.gz')) } as Directories;
     const machine = { directories, clock: systemClock() };
     const launch = readLaunch(machine, 'guestbook') ?? assert.fail('no launch');
-    const images = await readImageList({ artifactPath: (_, name) => goldenFile(name) }, launch.release);
+    const images = await readSealedImages({ artifactPath: (_, name) => goldenFile(name) }, launch.release);
     assert.match(images?.['web']?.pulledAs ?? '', /^busybox@sha256:/);
     assert.ok((await steadyInTrial(machine, 'guestbook', launch.release)).includes('web'));
     const [{ files } = assert.fail('nothing was saved')] = await keptFiles(machine, 'guestbook');

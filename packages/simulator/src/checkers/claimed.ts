@@ -10,7 +10,11 @@ const SLACK_MS = 5;
  * R1: nothing starts without the claim. A grant needs the claim, an announced package and an epoch of the stamp.
  * Nothing writes after a leave has returned, a failed arrival leaves no process, and every move returns.
  */
-export function claimed({ world, scenario, ended }: Judged): readonly Violation[] {
+export function claimed({
+  world,
+  scenario,
+  ended,
+}: Pick<Judged, 'world' | 'scenario' | 'ended'>): readonly Violation[] {
   if (scenario.home === undefined) return [];
   const { target } = scenario.home;
   const claim = new Claim(world, target);

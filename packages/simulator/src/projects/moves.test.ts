@@ -85,7 +85,7 @@ const DEPLOYMENTS: Readonly<Record<string, SimulatedProject>> = {
 };
 
 /** Whether the copy was pinned after the new release was announced, and before it got its grant. */
-function wasPinnedInTime({ world }: ProjectRun): boolean {
+function wasPinnedInTime({ world }: Pick<ProjectRun, 'world'>): boolean {
   const kinds = world.ledger.entries.map(({ kind }) => kind);
   const announcedAt = world.ledger.entries.findLastIndex(({ kind }) => kind === 'announced');
   const grantedAt = kinds.indexOf('granted', announcedAt);

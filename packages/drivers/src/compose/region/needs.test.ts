@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import type { LaunchContract } from '@idunn/config';
+import type { ProjectContract } from '@idunn/config';
 import { ok, refusal, refused } from '@idunn/kernel';
 import type { Compose } from '../program.ts';
 import { fakeEngine } from '../testing/fake-engine.ts';
@@ -20,8 +20,8 @@ async function machine(t: TestContext, info: object, hasCompose = true) {
 
 async function needsOn(t: TestContext, info: object, ...grants: string[]): Promise<readonly string[]> {
   const needs = await projectNeeds(await machine(t, info), {
-    manager: { driver: 'compose', grants },
-  } as LaunchContract);
+    manager: { driver: 'compose', grants } as ProjectContract,
+  });
   return needs.ok ? needs.value : assert.fail(needs.refusal.reason);
 }
 

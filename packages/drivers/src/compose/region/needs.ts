@@ -30,7 +30,10 @@ function resourceNeed(grant: string): readonly string[] {
 }
 
 /** What a project that runs on this machine needs of another. */
-export async function projectNeeds({ engine }: Machine, launch: LaunchContract): Promise<Outcome<readonly string[]>> {
+export async function projectNeeds(
+  { engine }: Machine,
+  launch: Pick<LaunchContract, 'manager'>,
+): Promise<Outcome<readonly string[]>> {
   const security = await engine.security();
   if (!security.ok) return security;
   const resources = new Set(hostResourcesIn(projectOf(launch)?.grants ?? []).flatMap(resourceNeed));
