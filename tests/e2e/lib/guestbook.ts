@@ -26,9 +26,9 @@ printf 'Content-Type: text/plain\\r\\n\\r\\n'
 cat /entries/all 2> /dev/null
 `;
 
-export const guestbookPage = (text: string): Files => ({ 'web/www/index.html': text });
+export const guestbookPage = (text: string): Record<string, string> => ({ 'web/www/index.html': text });
 
-export const GUESTBOOK: Files = {
+export const GUESTBOOK: Readonly<Record<string, string>> = {
   'compose.yaml': GUESTBOOK_COMPOSE,
   'web/Dockerfile': 'FROM busybox\nCOPY www /www\nCMD ["httpd", "-f", "-h", "/www"]\n',
   'web/www/cgi-bin/entries': ENTRIES,

@@ -1,5 +1,6 @@
 export { isEdited } from './binding.ts';
 export { type PackagesOptions, required } from './context.ts';
+export { keepText, readText } from './files.ts';
 export { areKeysOutdated } from './key-check.ts';
 export { isEngineNeed, keptManifest, openManifest, PACKAGE_KEYS } from './manifest.ts';
 export type { CarriedAcme, MemberRecords } from './member.ts';

@@ -8,7 +8,7 @@ import { at, FOR_EVER_MS, plain, type RegionHappening, scenarioOf } from './scen
 const storeless = (...happenings: readonly RegionHappening[]) =>
   plain({ server: 'foreign', happenings, calmFromMs: 35_000 });
 
-test('R2: a service without stores is taken from a home that is cut off, and runs on there until it is back', async () => {
+test('R2: a service without stores is taken from a home that is cut off, where it runs on meanwhile', async () => {
   const scenario = storeless(at(6_000, 'isolated', 1));
   const { violations, failovers, world } = await runRegion(scenario);
   const stop = world.ledger.facts.findLast((fact) => fact.kind === 'stopped' && fact.atMs < 40_000);

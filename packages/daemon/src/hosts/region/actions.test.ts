@@ -21,6 +21,7 @@ async function member(directory: string) {
     settings: { machine: 'web1' },
     region: { leave: async () => ok('left'), stop: nothing },
     copies: { end: nothing },
+    dropSites: nothing,
     traffic: { leave: async () => ok('left') },
   };
   async function leave(read: () => Promise<void> = nothing) {

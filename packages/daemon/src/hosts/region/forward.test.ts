@@ -17,7 +17,7 @@ function web1(receipts: Record<string, string>, silent = '') {
   };
   const region = {
     watch: () => undefined,
-    claims: () => [{ service: 'shop' }],
+    claims: () => [{ service: 'shop', needs: {} }],
     home: { standing: () => ({ kind: 'elsewhere', machine: 'web2' }) },
     view: () => ({ machine: 'web1', machines: ['web1', 'web2', 'web3'].map((name) => ({ name })) }),
   };

@@ -1,14 +1,13 @@
 // Serves the static sites of other members from this machine's disk, through the driver that serves its own.
 
-import { mkdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { flipsOf, type SitePort, servedSite } from '@idunn/authority';
 import { isStaticPlan, type StaticPlan } from '@idunn/config';
 import { type Digest, type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
 import type { SiteCopies, SiteCopy } from '@idunn/region';
-import { namesIfDirectory, writeDurably } from '@idunn/release';
-import type { RegionPackages } from '@idunn/replication/packages';
-import { readOwnIfThere } from '@idunn/system/files';
+import { namesIfDirectory } from '@idunn/release';
+import { keepText, type RegionPackages, readText } from '@idunn/replication/packages';
 import { readRecord } from '../../core/records.ts';
 import type { RegionDeps } from './membership.ts';
 
@@ -42,7 +41,7 @@ export class OwnSiteCopies implements SiteCopies {
   async load(): Promise<void> {
     for (const name of (await namesIfDirectory(this.#directory)).filter((one) => one.endsWith('.json'))) {
       try {
-        const record: CopyRecord = JSON.parse(readOwnIfThere(join(this.#directory, name)) ?? '');
+        const record: CopyRecord = JSON.parse((await readText(join(this.#directory, name))) ?? '');
         if (record.schema === SCHEMA) this.#records.set(basename(name, '.json'), record);
       } catch (err) {
         this.#deps.context.log.warn({ part: 'region', err, name }, 'the record of a site’s copy cannot be read');
@@ -97,7 +96,7 @@ export class OwnSiteCopies implements SiteCopies {
         if (!withdrawn.ok) return withdrawn;
         await driver.prune(record.plan, await this.#ownDirectories(service));
       }
-      await rm(this.#fileOf(service), { force: true });
+      await removeTree(this.#fileOf(service));
       this.#records.delete(service);
       return ok('dropped');
     });
@@ -115,7 +114,9 @@ export class OwnSiteCopies implements SiteCopies {
 
   async #dropWhere(test: (record: CopyRecord) => boolean): Promise<void> {
     for (const [service] of [...this.#records].filter(([, record]) => test(record))) {
-      const dropped = await this.drop(service).catch((fault: unknown) => refused(refusal('engine-fault', `${fault}`)));
+      const dropped = await this.drop(service).catch((fault: unknown) =>
+        refused(refusal('engine-fault', String(fault))),
+      );
       const because = dropped.ok ? null : dropped.refusal.reason;
       if (because) this.#deps.context.log.warn({ part: 'region', service, because }, 'a site’s copy was not removed');
       for (const listener of this.#listeners) listener(service);
@@ -133,8 +134,7 @@ export class OwnSiteCopies implements SiteCopies {
   }
 
   async #write(service: string, record: CopyRecord): Promise<void> {
-    await mkdir(this.#directory, { recursive: true, mode: 0o700 });
-    await writeDurably(this.#fileOf(service), `${JSON.stringify(record)}\n`, 0o600);
+    await keepText(this.#fileOf(service), `${JSON.stringify(record)}\n`);
     this.#records.set(service, record);
   }
 }

@@ -27,11 +27,14 @@ export const memberLives = (asking: RegionAsker, here: Lives): Lives => ({
 });
 
 /** Lets `follow` act on a change, or on one from the bucket, before this machine answers for it (I13). */
-export const afterChanges = (here: Lives, follow: () => Promise<void>): Lives => ({
-  list: () => here.list(),
-  show: (...request) => here.show(...request).finally(follow),
-  change: (...request) => here.change(...request).finally(follow),
-});
+export function afterChanges(here: Lives, follow: () => Promise<void>): Lives {
+  const followed = (answer: Outcome<ShownLife>): Promise<Outcome<ShownLife>> => follow().then(() => answer);
+  return {
+    list: () => here.list(),
+    show: (...request) => here.show(...request).then(followed),
+    change: (...request) => here.change(...request).then(followed),
+  };
+}
 
 /**
  * The coordinator recognizes a tenant's services by name. Another owner's service may have the same name here, so a
