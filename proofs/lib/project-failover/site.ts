@@ -94,10 +94,10 @@ export async function plainRestartMs(host: Host): Promise<number> {
   return Math.round(spread(times).p50);
 }
 
+/** It goes by `idunn exec`, which waits for the end of a freeze. */
 export function sql(host: Host, ...statements: readonly string[]): Promise<string> {
-  const database = '"$(docker ps --quiet --filter label=com.docker.compose.service=db | tail -n 1)"';
   const input = statements.map((one) => `${one};\n`).join('');
-  return host.sh(`docker exec -i ${database} psql --username=postgres --set=ON_ERROR_STOP=1 -Atq`, { input });
+  return host.sh(`idunn exec ${NAME} db -- psql --username=postgres --set=ON_ERROR_STOP=1 -Atq`, { input });
 }
 
 /** Grows the data to `bytes`, half in PostgreSQL and half in uploads. Returns its real size. */

@@ -7,5 +7,6 @@ export function lossLine({ kind, since, reason, round }: PossibleLoss, nowMs: nu
   if (since === null) return `could be lost: ${style.note(kind)} (${printable(reason ?? '')})`;
   const line = `could be lost: what was written since ${dateTimeOf(since)} (${ago(since, nowMs)})`;
   if (round === undefined) return line;
-  return `${line}; copied every ${Math.round(round.everyMs / 1_000)} s, with a freeze of ${duration(round.frozenMs)}`;
+  const freeze = round.frozenMs > 0 ? `, with a freeze of ${duration(round.frozenMs)}` : '';
+  return `${line}; copied every ${Math.round(round.everyMs / 1_000)} s${freeze}`;
 }

@@ -30,6 +30,8 @@ export class BlockSender {
   readonly #startedMs: number;
   /** The last two rounds. */
   #costs: readonly RoundCost[] = [];
+  /** The length of the last freeze. A round without a change has none. */
+  #frozenMs = 0;
   /** When the next round begins at the latest. `null` while one runs. */
   #dueMs: number | null = null;
   #restedFromMs = 0;
@@ -78,7 +80,7 @@ export class BlockSender {
       // A running round is never overdue, because each of its steps has a deadline.
       ...(isPlanned && { dueMs: this.#dueMs ?? this.#ports.clock.wallMs() }),
       scanMs: Math.round(Math.max(LEAST_SCAN_MS, assumedMs, last?.tookMs ?? 0)),
-      round: { everyMs: this.#everyMs(), frozenMs: Math.round(last?.frozenMs ?? 0) },
+      round: { everyMs: this.#everyMs(), frozenMs: Math.round(this.#frozenMs) },
       percent: position === null ? percent : null,
       problem: this.#problem,
     };
@@ -111,6 +113,7 @@ export class BlockSender {
       if (hasNews()) tell();
       if (!skipsRound) {
         this.#costs = [...this.#costs.slice(-1), await uploader.round(store, flushes.length > 0, signal)];
+        this.#frozenMs = this.#costs.at(-1)?.frozenMs || this.#frozenMs;
         this.#restedFromMs = clock.monotonicMs();
         restMs = Math.max(0, beganMs + this.#everyMs() - this.#restedFromMs);
       }

@@ -10,6 +10,7 @@ import { call, textOf } from '../../runtime/containers/http.ts';
 import type { ExecCause, ExecEnd, ExecOrders, RunningExec, WindowSize } from '../../runtime/supervisor/executing.ts';
 import { storedNote, websiteContainerOf } from '../activation/notes.ts';
 import type { ComposeContext } from '../context.ts';
+import { betweenFreezes } from '../data/thaw.ts';
 import { chooseContainer } from './choose.ts';
 import { inspect, liveContainers, readJson } from './engine.ts';
 import { killLeftovers, TERMINAL_VARIABLE } from './exec-leftovers.ts';
@@ -37,7 +38,11 @@ type ExecState = z.infer<typeof execState>;
 /** The file by which a later daemon finds a command. It is kept in memory, so it ends with the command at a reboot. */
 const execTicket = (runtime: string, run: string): string => join(runtime, 'project-execs', run);
 
-export async function startProjectExec(context: ComposeContext, orders: ExecOrders): Promise<Outcome<RunningExec>> {
+/** Docker starts no command in a frozen container, and a region freezes a project in each round. */
+export const startProjectExec = (context: ComposeContext, orders: ExecOrders): Promise<Outcome<RunningExec>> =>
+  betweenFreezes(context, orders.target, () => startExec(context, orders));
+
+async function startExec(context: ComposeContext, orders: ExecOrders): Promise<Outcome<RunningExec>> {
   const { target, command, terminal, run } = orders;
   const containers = await liveContainers(context, target);
   if (!containers.ok) return containers;

@@ -59,7 +59,8 @@ export const Loss = ({ kind, since, reason, round, advice }: PossibleLoss & { re
   ) : (
     <>
       what was written since <Ago at={since} />
-      {round && `; copied every ${durationText(round.everyMs)}, with a freeze of ${durationText(round.frozenMs)}`}
+      {round && `; copied every ${durationText(round.everyMs)}`}
+      {round?.frozenMs ? `, with a freeze of ${durationText(round.frozenMs)}` : null}
     </>
   );
 
