@@ -1,0 +1,47 @@
+// The start that ends a move between machines. It has no rehearsal and no snapshot.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Scenario } from '../scenario.ts';
+import { pointsTried } from '../sweep.ts';
+import { EVERY_POINT } from '../testing/stride.ts';
+import { projectRun } from './testing/project-run.ts';
+
+async function resume(ref: string, faults: Partial<Scenario> = {}, isMove = true) {
+  const move = { isStarting: false, rehearsals: 0 };
+  const at = projectRun({}, faults, {
+    ports: (ports) => ({
+      ...ports,
+      isResuming: () => isMove && move.isStarting,
+      migration: ports.migration && {
+        ...ports.migration,
+        rehearse(...request) {
+          if (move.isStarting) move.rehearsals += 1;
+          return ports.migration?.rehearse(...request) ?? assert.fail();
+        },
+      },
+    }),
+  });
+  await at.run({ kind: 'up', ref: 'good/1' });
+  await at.run({ kind: 'down' });
+  const from = at.sim.points;
+  move.isStarting = true;
+  await at.run({ kind: 'up', ref });
+  const to = at.sim.points;
+  await at.sim.pass(10_000);
+  return { from, to, seen: [at.violations(), at.running(), move.rehearsals, at.containers.restores] };
+}
+
+for (const [name, ref, running] of [
+  ['serves', 'good/1', 'good/1 database worker'],
+  ['fails, and leaves nothing running', 'exits-after-grant/2', ''],
+] as const)
+  test(`a project that a move resumes ${name}, wherever the engine dies`, async () => {
+    const calm = await resume(ref);
+    assert.deepEqual(calm.seen, [[], running, 0, 0]);
+    for (const crashAt of pointsTried(calm.from + 1, calm.to, EVERY_POINT ? 1 : 7))
+      assert.deepEqual([(await resume(ref, { crashAt })).seen, crashAt], [calm.seen, crashAt]);
+  });
+
+test('the same start outside a move is rehearsed', async () => {
+  assert.deepEqual((await resume('good/1', {}, false)).seen, [[], 'good/1 database worker', 1, 0]);
+});
