@@ -6,6 +6,7 @@ import type { Compose } from '../program.ts';
 import { fakeEngine } from '../testing/fake-engine.ts';
 import { lackedNeeds, projectNeeds } from './needs.ts';
 
+const PROJECT = { driver: 'compose' } as ProjectContract;
 const PLAIN = { SecurityOptions: [], DockerRootDir: '/var/lib/docker' };
 const remapped = (id: number) => ({ SecurityOptions: ['name=userns'], DockerRootDir: `/var/lib/docker/${id}.${id}` });
 
@@ -20,7 +21,7 @@ async function machine(t: TestContext, info: object, hasCompose = true) {
 
 async function needsOn(t: TestContext, info: object, ...grants: string[]): Promise<readonly string[]> {
   const needs = await projectNeeds(await machine(t, info), {
-    manager: { driver: 'compose', grants } as ProjectContract,
+    manager: { ...PROJECT, grants },
   });
   return needs.ok ? needs.value : assert.fail(needs.refusal.reason);
 }
