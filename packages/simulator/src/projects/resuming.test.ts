@@ -6,23 +6,20 @@ import { pointsTried } from '../sweep.ts';
 import { EVERY_POINT } from '../testing/stride.ts';
 import { projectRun } from './testing/project-run.ts';
 
-async function resume(ref: string, faults: Partial<Scenario> = {}, isMove = true) {
+async function resume(ref: string, faults: Partial<Scenario> = {}, { isMove = true, isDown = true } = {}) {
   const move = { isStarting: false, rehearsals: 0 };
   const at = projectRun({}, faults, {
-    ports: (ports) => ({
-      ...ports,
-      isResuming: () => isMove && move.isStarting,
-      migration: ports.migration && {
-        ...ports.migration,
-        rehearse(...request) {
-          if (move.isStarting) move.rehearsals += 1;
-          return ports.migration?.rehearse(...request) ?? assert.fail();
-        },
-      },
-    }),
+    ports(ports) {
+      const migration = ports.migration ?? assert.fail();
+      const rehearse: typeof migration.rehearse = (...request) => {
+        if (move.isStarting) move.rehearsals += 1;
+        return migration.rehearse(...request);
+      };
+      return { ...ports, isResuming: () => isMove && move.isStarting, migration: { ...migration, rehearse } };
+    },
   });
   await at.run({ kind: 'up', ref: 'good/1' });
-  await at.run({ kind: 'down' });
+  if (isDown) await at.run({ kind: 'down' });
   const from = at.sim.points;
   move.isStarting = true;
   await at.run({ kind: 'up', ref });
@@ -42,6 +39,7 @@ for (const [name, ref, running] of [
       assert.deepEqual([(await resume(ref, { crashAt })).seen, crashAt], [calm.seen, crashAt]);
   });
 
-test('the same start outside a move is rehearsed', async () => {
-  assert.deepEqual((await resume('good/1', {}, false)).seen, [[], 'good/1 database worker', 1, 0]);
+test('the same start is rehearsed outside a move, and while a version still runs', async () => {
+  for (const how of [{ isMove: false }, { isDown: false }])
+    assert.deepEqual((await resume('good/2', {}, how)).seen, [[], 'good/2 database worker', 1, 0]);
 });

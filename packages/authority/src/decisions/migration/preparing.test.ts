@@ -31,27 +31,6 @@ test('I10: the schema comes from the rows; unread rows wait, and an empty state 
   );
 });
 
-test('a project that a move resumes gets no snapshot step, unless something of it may still run', () => {
-  const base = withDatabase(NEW.plan);
-  const project = {
-    ...base,
-    state: OLD.plan.state && { ...OLD.plan.state, project: { volumes: [], unprotected: [] } },
-  };
-  const migrates = (plan: typeof base, more: Parameters<typeof evidence>[0]): boolean => {
-    const answers = answered([
-      { kind: 'read-state', plan: OLD.subject.plan },
-      { state: plan.state, rows: seen(rows(4, null)) },
-    ]);
-    const e = evidence({ answers, rows: seen(rows(4, null)), ...more });
-    return 'migration' in decideBy(planMigration(transaction({ phase: 'planned' }), e, plan, NEW.subject.plan));
-  };
-  const target = { ...TARGET, admitted: null };
-  assert.equal(migrates(project, { target, isResuming: true }), false);
-  assert.equal(migrates(project, { target }), true);
-  assert.equal(migrates(project, { isResuming: true }), true);
-  assert.equal(migrates(base, { target, isResuming: true }), true);
-});
-
 test('a migration may come with an added store of files, but with no other change of the stores', () => {
   const uploads = { id: 'uploads', kind: 'files', path: 'uploads' } as const;
   const before = NEW.plan.state && { ...NEW.plan.state, stores: [...NEW.plan.state.stores, uploads] };
