@@ -102,6 +102,7 @@ export const quiet: RegionEvent = async (stage, seconds, watch) => {
   const freezes = watch.freezes.filter(({ endedMs }) => endedMs >= begunMs).length;
   const figures = { bytesPerHour: perHour(uploadedBytes), beatBytesPerHour: perHour(beatBytes), freezes, cpuPercent };
   stage.report('quiet', { seconds, ...figures });
-  stage.claim('the meter saw the heartbeats', beatBytes > 0);
+  const roundMs = (await stage.possibleLoss(home))?.round?.everyMs ?? Number.NaN;
+  stage.claim('the quiet lasted a whole round, and the meter saw the heartbeats', lengthMs >= roundMs && beatBytes > 0);
   stage.aim('quiet, bytes an hour besides the heartbeats', figures.bytesPerHour, AIMS.quietBytes);
 };
