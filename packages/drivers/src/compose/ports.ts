@@ -35,6 +35,8 @@ export type LoadProject = (
 
 export interface ProjectImage {
   readonly id: Digest;
+  /** The id in the release, if that was built on a member of a region whose Docker gives the image another. */
+  readonly sealedId?: Digest;
   /** The image's name in the compose file, or `null` if it was built. */
   readonly name: string | null;
   /** `REPOSITORY@sha256:…` of an image that was pulled. */

@@ -6,6 +6,7 @@ import { makeDirectory } from '@idunn/system/files';
 import { BLOB, decompressed } from '../../runtime/containers/store/blobs.ts';
 import type { ArchiveFile, ArchiveList, ImageStore } from '../../runtime/containers/store/store.ts';
 import type { ComposeContext } from '../context.ts';
+import { noteArrival } from './arrived.ts';
 import { inspectImage, tagImage } from './engine.ts';
 import { loadCopy } from './in-backup.ts';
 import { type ImageEntry, localId, localIdFile } from './list.ts';
@@ -74,15 +75,17 @@ async function load(work: Receiving, service: string, entry: ImageEntry): Promis
 }
 
 /**
- * Gives a ready-made image its tag, unless Docker has that tag. Otherwise the next deployment on this machine would
- * pull the tag, and replace a database that the commit does not change.
+ * Gives a ready-made image its tag, as a pull would. A tag that Docker has stays as it is, because other projects may
+ * use it.
  */
 async function nameAsPulled(context: ComposeContext, id: Digest, name: string | null): Promise<Outcome<unknown>> {
   const parsed = name === null || name.includes('@') ? null : imageName(name);
   if (parsed === null) return ok(null);
   const tag = parsed.reference;
   const other = await inspectImage(context.engine, tag);
-  if (!other.ok || other.value !== null) return other;
+  if (!other.ok) return other;
+  await noteArrival(context, id, other.value?.Id ?? id);
+  if (other.value !== null) return other;
   const tagged = await tagImage(context.engine, id, tag);
   const image = tagged.ok ? await inspectImage(context.engine, id) : tagged;
   if (!image.ok) return image;

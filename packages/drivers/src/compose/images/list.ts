@@ -8,6 +8,7 @@ import { readOwnIfThere } from '@idunn/system/files';
 import { z } from 'zod';
 import { hexOf } from '../../runtime/containers/store/blobs.ts';
 import type { ComposeContext } from '../context.ts';
+import type { ProjectImage } from '../ports.ts';
 import type { EngineImage } from './engine.ts';
 import { imagePlaces } from './names.ts';
 
@@ -25,7 +26,7 @@ export const entrySchema = z.object({
   ports: z.array(z.int()),
 });
 
-export type ImageEntry = z.infer<typeof entrySchema>;
+export type ImageEntry = z.infer<typeof entrySchema> & Pick<ProjectImage, 'sealedId'>;
 export type ImageList = Readonly<Record<string, ImageEntry>>;
 
 /** The images under the ids that this machine's Docker has for them. `null` if the release has no readable list. */
@@ -34,7 +35,10 @@ export async function readImageList(
   release: Digest,
 ): Promise<ImageList | null> {
   const sealed = await readSealedImages(context, release);
-  const entries = Object.entries(sealed ?? {}).map(([key, one]) => [key, { ...one, id: localId(context, one.id) }]);
+  const entries = Object.entries(sealed ?? {}).map(([key, one]) => {
+    const id = localId(context, one.id);
+    return [key, id === one.id ? one : { ...one, id, sealedId: one.id }];
+  });
   return sealed && Object.fromEntries(entries);
 }
 

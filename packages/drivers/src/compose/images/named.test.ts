@@ -32,7 +32,7 @@ async function foundFor(t: TestContext, pin: Digest, policy: string): Promise<Di
   await writeFile(join(inBackup, `own=${hexOf(BACKED_UP)}.tar`), archive);
 
   const launch = { manager: { driver: 'compose', pinnedImages: { own: pin } } };
-  const context = { fleet: 'main', engine, clock: { wallMs: () => 0 } };
+  const context = { fleet: 'main', engine, clock: { wallMs: () => 0 }, directories: { releases: directory } };
   const work = { context, target: 'shop', signal: t.signal, project: { launch, stateRoot: directory } };
   const live = { id: LIVE, name: 'own', pulledAs: null, volumes: [], ports: [] };
   const found = await findImage(work as unknown as NamedImageWork, { name: 'own', policy }, live);

@@ -1,15 +1,16 @@
 // Finds the image for one name of the compose file: the live one, Docker's, a registry's, or a restored backup's.
 import { type Digest, isDigest, type Outcome, ok, refused } from '@idunn/kernel';
 import type { ProjectStep } from '@idunn/release';
+import { outranksTag } from './arrived.ts';
 import type { ImageWork } from './call.ts';
 import { type EngineImage, inspectImage } from './engine.ts';
 import { loadRestoredImage } from './in-backup.ts';
-import type { ImageEntry } from './list.ts';
+import { type ImageEntry, localId } from './list.ts';
 import { heldName, repositoryOf } from './names.ts';
 import { obtainImage, type WantedImage } from './pull.ts';
 import { originOf } from './registry.ts';
 import { bringBack } from './sealed.ts';
-import { imageSource, isLiveSource, pinnedId } from './source.ts';
+import { imageSource, isLiveSource, pinnedId, takesDockersTag } from './source.ts';
 
 export interface NamedImageWork extends ImageWork {
   readonly project: ProjectStep;
@@ -38,7 +39,10 @@ export async function findImage(
   // No registry knows an image by its id.
   const source = isDigest(chosen.name) ? wanted : chosen;
   const pin = pinnedId(project.launch, wanted);
-  const image = (pin && (await ownImage(work, name, pin))) ?? (await obtainImage(work, source, clearsCache));
+  const pinned = pin && (await ownImage(work, name, localId(context, pin)));
+  const arrived = earlier && pinned === null && source.name === name && (await arrivedImage(work, source, earlier));
+  if (arrived) return ok(arrived);
+  const image = pinned ?? (await obtainImage(work, source, clearsCache));
   if (image.ok) {
     const origin = wanted.policy === 'never' ? null : await originOf(context, source.name, image.value, signal);
     // A registry that is down today does not make the live image a local one.
@@ -69,6 +73,13 @@ async function ownImage(work: NamedImageWork, name: string, id: Digest): Promise
   if (!held.ok) return held;
   if (held.value !== null) return ok(held.value);
   return project.stateRoot === undefined ? null : loadRestoredImage(work, project.stateRoot, name, id);
+}
+
+/** The live image, if it has come from another member of a region and takes the place of Docker's tag. */
+async function arrivedImage(work: ImageWork, wanted: WantedImage, live: ImageEntry): Promise<FoundImage | null> {
+  if (!takesDockersTag(wanted)) return null;
+  const tagged = await inspectImage(work.context.engine, wanted.name);
+  return tagged.ok && outranksTag(work.context, live.id, tagged.value?.Id) ? liveImage(work, live) : null;
 }
 
 async function liveImage(work: ImageWork, live: ImageEntry): Promise<FoundImage | null> {

@@ -39,6 +39,8 @@ export function imagePlaces({ directories }: Pick<Machine, 'directories'>) {
     registry: join(root, 'registry'),
     /** Has a file for each image of another machine that got a new id in this Docker. It holds that id. */
     localIds: join(root, 'local-ids'),
+    /** Has a file for each ready-made image of another machine. It holds the id that its tag named at the arrival. */
+    arrived: join(root, 'arrived'),
     store: join(root, 'store'),
   };
 }

@@ -7,6 +7,8 @@ import type { WantedImage } from './pull.ts';
 /** The values of `pull_policy` that take whatever Docker has. */
 const PASSIVE: ReadonlySet<string> = new Set(['missing', 'if_not_present', 'never']);
 
+export const takesDockersTag = ({ policy = 'missing' }: WantedImage): boolean => PASSIVE.has(policy);
+
 function pinOf(launch: ProjectStep['launch'], name: string): string | undefined {
   const { pinnedImages = {} } = projectOf(launch) ?? {};
   return Object.hasOwn(pinnedImages, name) ? pinnedImages[name] : undefined;

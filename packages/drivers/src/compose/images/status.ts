@@ -3,6 +3,7 @@ import { projectOf } from '@idunn/config';
 import { isDigest } from '@idunn/kernel';
 import type { ProjectStatus } from '@idunn/release';
 import type { ComposeContext, ProjectRelease } from '../context.ts';
+import { outranksTag } from './arrived.ts';
 import { inspectImage } from './engine.ts';
 import { readImageList } from './list.ts';
 import { pulledNames } from './pull.ts';
@@ -27,6 +28,7 @@ export async function imageStatus(
     if (name.includes('@') || (pin !== undefined && !isDigest(pin))) continue;
     const tagged = await inspectImage(context.engine, name);
     const now = tagged.ok ? tagged.value?.Id : undefined;
+    if (outranksTag(context, id, now)) continue;
     // Idunn's own pulls do not count. They were for another project, or for a version that failed or was rolled back.
     if (now !== undefined && now !== (running.get(service) ?? id) && (await pulledNames(context, now)) === null) {
       moved.set(name, now);

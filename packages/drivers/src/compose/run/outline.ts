@@ -33,7 +33,7 @@ export interface ServiceOutline {
   readonly isLender: boolean;
   /** Whether the image exposes a port, and nothing suggests that the service runs another program than its server. */
   readonly isServer: boolean;
-  /** A digest of the service's name, image, command and entry point. */
+  /** A digest of the service's name, image, command and entry point. It is the same on every member of a region. */
   readonly program: string;
 }
 
@@ -62,7 +62,7 @@ export function outlineOf(project: RunnableProject): readonly ServiceOutline[] {
       isOneOff,
       isLender: services.some(([, other]) => lendersOf(other).includes(name)),
       isServer: exposesOwnPort && !isOneOff && (isNeeded || runsImageAsShipped),
-      program: digestOf([name, image, command, entrypoint]),
+      program: digestOf([name, images[name]?.sealedId ?? image, command, entrypoint]),
     };
   });
 }
