@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
-import { type Digest, digestBytes } from '@idunn/kernel';
+import { type Digest, digestBytes, ok } from '@idunn/kernel';
 import type { ImageStore } from '../../runtime/containers/store/store.ts';
 import type { ComposeContext, ProjectRelease } from '../context.ts';
 import type { RunnableProject } from '../ports.ts';
@@ -13,6 +13,7 @@ import { fakeEngine } from '../testing/fake-engine.ts';
 import { receiveImage } from './carried.ts';
 import { type ImageList, readImageList } from './list.ts';
 import { findImage, type NamedImageWork } from './named.ts';
+import { newerImages } from './newer.ts';
 import { imageStatus } from './status.ts';
 
 const [SEALED, LOADED] = [digestBytes('sealed'), digestBytes('loaded')];
@@ -28,18 +29,33 @@ async function member(t: TestContext, tagged: Digest) {
       images.set(LOADED, LOADED);
       return [200, { stream: `Loaded image ID: ${LOADED}` }];
     }
+    if (path === '/images/json') return [200, []];
     if (path.endsWith('/tag')) {
       const query = new URLSearchParams(request.url?.split('?')[1]);
       images.set(`${query.get('repo')}:${query.get('tag')}`, LOADED);
       return [201, {}];
     }
     const Id = images.get(decodeURIComponent(path.slice('/images/'.length, -'/json'.length)));
-    return Id === undefined ? [404, {}] : [200, { Id, RootFS: {} }];
+    const RepoDigests = Id === SEALED ? [ENTRY.pulledAs] : [];
+    return Id === undefined ? [404, {}] : [200, { Id, RootFS: {}, RepoDigests }];
   });
   const artifactPath = (): string => join(directory, 'images.json');
   await writeFile(artifactPath(), JSON.stringify({ db: ENTRY }));
-  const machine = { fleet: 'main', engine, clock: { wallMs: () => 0 }, directories: { releases: directory } };
-  const context = { ...machine, artifactPath } as unknown as ComposeContext;
+  /** The registry still serves the sealed image. */
+  async function pull() {
+    images.set(NAME, SEALED);
+    return ok({ code: 0 });
+  }
+  const context = {
+    fleet: 'main',
+    engine,
+    artifactPath,
+    clock: { wallMs: () => 0 },
+    directories: { releases: directory, runtime: directory },
+    ids: { fresh: () => 'pull-1' },
+    compose: { run: pull },
+    inBackground: (_: string, signal: AbortSignal, run: (signal: AbortSignal) => unknown) => run(signal),
+  } as unknown as ComposeContext;
   const store = { has: () => true, keep: async () => {}, archive: async () => Readable.from([Buffer.from('tar')]) };
   const work = { context, target: 'shop', signal: t.signal };
   const arriving = { images: { [SEALED]: [] }, download: () => assert.fail('the store has every layer') };
@@ -48,6 +64,7 @@ async function member(t: TestContext, tagged: Digest) {
   const list = (await readImageList(context, RELEASE)) ?? {};
   const launch = { manager: { driver: 'compose' } };
   return {
+    context,
     images,
     list,
     /** The image that a new commit gets. */
@@ -79,6 +96,11 @@ test('an id that the old home has pinned gives the same image', async (t) => {
   const { images, deployed } = await member(t, OLDER);
   images.set(NAME, NEWER);
   assert.equal((await deployed({ [NAME]: SEALED }))[0], LOADED);
+});
+
+test('a followed tag has no update if the registry’s image only gets another id', async (t) => {
+  const { context } = await member(t, OLDER);
+  assert.deepEqual(await newerImages(context, 'shop', RELEASE, t.signal), ok({}));
 });
 
 test('a container that has completed on the old home is known under its image’s new id', async (t) => {

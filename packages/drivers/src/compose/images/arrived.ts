@@ -20,6 +20,6 @@ export async function noteArrival(machine: Machine, id: Digest, tagged: Digest):
 
 /** Whether the image `id` has come from another member, and nobody has given its tag to a third image since. */
 export function outranksTag(machine: Machine, id: Digest, tagged: Digest | undefined): boolean {
-  const noted = readOwnIfThere(noteFile(machine, id)) ?? null;
+  const noted = readOwnIfThere(noteFile(machine, id));
   return noted !== null && [undefined, id, noted].includes(tagged);
 }

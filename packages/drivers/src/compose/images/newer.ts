@@ -31,7 +31,8 @@ export async function newerImages(
       if (!newest.ok && newest.refusal.code !== 'image-unavailable') return newest;
       if (!newest.ok) failures.push(newest.refusal);
       const digest = !newest.ok || newest.value.Id === id ? null : registryDigest(name, newest.value);
-      if (digest !== null) newer.set(name, digest);
+      // An image that has come from another member of a region may get another id than a pull gives it.
+      if (digest !== null && digest !== pulledAs) newer.set(name, digest);
     }
     const [first] = failures;
     if (first !== undefined && newer.size === 0) return refused(first);
