@@ -67,7 +67,7 @@ test('a project from a folder stays itself on another member', { skip: NO_PROJEC
   await t.test('no object of the bucket shows a secret', async () => {
     for (const [key, bytes] of await stage.objects('')) {
       const { payload = '' } = key.startsWith('packages/') ? JSON.parse(String(bytes)) : {};
-      const text = `${bytes}${Buffer.from(payload, 'base64')}`;
+      const text = Buffer.concat([bytes, Buffer.from(payload, 'base64')]);
       assert.ok(!text.includes(TOKEN) && !text.includes(PASSWORD), key);
     }
   });

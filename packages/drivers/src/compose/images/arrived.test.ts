@@ -68,7 +68,7 @@ async function member(t: TestContext, tagged: Digest) {
     images,
     list,
     /** The image that a new commit gets. */
-    async deployed(pinnedImages = {}) {
+    deployed: async (pinnedImages = {}) => {
       const project = { launch: { manager: { ...launch.manager, pinnedImages } } };
       const found = await findImage({ ...work, project } as unknown as NamedImageWork, { name: NAME }, list['db']);
       return found.ok ? [found.value.image.Id, found.value.pulledAs] : assert.fail(found.refusal.reason);
