@@ -300,10 +300,10 @@ const CALLS_BY_POWER = {
   firewall: 'traffic.tryFirewall',
   acme: 'certificates.order,noteFailure,receive,reload,addresses',
   static: 'site.install,check,flip,serve',
-  backups: 'backups.take,check,tryOut,list,remove servers.placeSnapshot changes.images,snapshot',
-  offsite: 'certificates.send backups.read changes.cut,read',
+  backups: 'backups.take,check,tryOut,list,remove servers.placeSnapshot',
+  offsite: 'certificates.send backups.read',
   migrations: 'migration.rehearse,backUp,run,isUnchanged,whyUnshared,discardUndo,moveIn',
-  restore: 'backups.write,upload,browse,copyPath restore.verify,replace changes.received,write,apply',
+  restore: 'backups.write,upload,browse,copyPath restore.verify,replace',
   secrets: 'secrets.give',
   contracts: 'contracts.check',
   keys: 'keys.create,newest,rotate',
@@ -312,6 +312,12 @@ const CALLS_BY_POWER = {
     containers.newerImages,probe,database`,
   uploads: 'transfers.prepare,upload',
   export: 'transfers.download,image',
+};
+/** These calls need `compose` too. */
+const PROJECT_CALLS_BY_POWER = {
+  backups: 'changes.images,snapshot',
+  offsite: 'changes.cut,read',
+  restore: 'changes.received,write,apply',
 };
 const WATCH_OR_END = `route.read,open,openOlderThan,switchReport,tally,release,shun,drain,remove
   certificates.names,read,remove site.link,served,isRouted,withdraw,prune keys.retire backups.discard migration.revoke
@@ -329,7 +335,8 @@ test('each call needs exactly its power, unless it is basic or only watches or e
   const { write, codeOf } = machine(t);
   const methods = [...CALLS.keys()];
   const free = [...methods.filter((one) => BASIC.test(one)), ...callsIn(WATCH_OR_END)];
-  assert.deepEqual(new Set([...free, ...Object.values(CALLS_BY_POWER).flatMap(callsIn)]), new Set(methods));
+  const listed = [...Object.values(CALLS_BY_POWER), ...Object.values(PROJECT_CALLS_BY_POWER)].flatMap(callsIn);
+  assert.deepEqual(new Set([...free, ...listed]), new Set(methods));
   const allowedWith = async (...powers: string[]): Promise<ReadonlySet<string>> => {
     write('targets = ["ghostlight"]', `powers = ${JSON.stringify(powers)}`);
     const codes = await Promise.all(methods.map((method) => codeOf({ method, target })));
@@ -338,6 +345,10 @@ test('each call needs exactly its power, unless it is basic or only watches or e
   assert.deepEqual(await allowedWith(), new Set(free));
   for (const [power, calls] of Object.entries(CALLS_BY_POWER)) {
     assert.deepEqual(await allowedWith(power), new Set([...free, ...callsIn(calls)]), power);
+  }
+  for (const [power, calls] of Object.entries(PROJECT_CALLS_BY_POWER)) {
+    const alone = [...(await allowedWith('compose')), ...(await allowedWith(power))];
+    assert.deepEqual(await allowedWith('compose', power), new Set([...alone, ...callsIn(calls)]), power);
   }
 });
 

@@ -100,5 +100,7 @@ export const powersOfFeature = (feature: Feature): readonly AgentPower[] => BY_F
 export function powersOfCall(method: string): AgentPower[] {
   const [port = '', name = ''] = method.split('.');
   const power = BY_CALL[method] ?? BY_CALL[port];
-  return power === undefined || FREE[port]?.includes(name) === true ? [] : [power];
+  if (power === undefined || FREE[port]?.includes(name) === true) return [];
+  // These calls read and write files as root, with any owner and mode. Only `compose` grants that much.
+  return port === 'changes' ? ['compose', power] : [power];
 }
