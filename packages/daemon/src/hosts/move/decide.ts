@@ -99,7 +99,8 @@ export function stepsOf(
       ...build,
       ...send(sentAhead(members), from, to, 'send-ahead'),
       check,
-      ...stepForEach('hold', forwarded(members), from),
+      // A client's open requests may need its providers, so those are held last.
+      ...stepForEach('hold', forwarded(members).toReversed(), from),
       ...leave(members, from, to, sentAhead(members)),
       bind,
       ...arrive(members, withData(members), to),

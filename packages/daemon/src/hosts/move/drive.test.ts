@@ -205,6 +205,14 @@ test('I7: every build comes before the first stop, and its failure stops nothing
   );
 });
 
+test('a provider still answers while the open requests of its client end', () => {
+  const { steps } = recordOf([{ ...PROJECT, target: 'api' }, PROJECT]);
+  assert.deepEqual(
+    steps.flatMap(({ kind, target }) => (kind === 'hold' ? target : [])),
+    ['app', 'api'],
+  );
+});
+
 test('without a way to the new machine, requests are neither held nor forwarded', () => {
   const move = recordOf([PROJECT]);
   const next = withResult(move, move.steps[0] ?? assert.fail(), { ok: true, unforwarded: 'It cannot.' });
