@@ -24,7 +24,17 @@ export async function whyNotMovable(deps: ServiceMoveDeps, move: ServiceMoveReco
     const linkState = deps.drivers.hosts.on(machine).link?.standing();
     if (linkState !== undefined && linkState.kind !== 'attached') return refused(notAttached(machine));
   }
-  return (await whyFrozen(deps, move.members)) ?? (move.isRecovery ? null : whyNeeded(deps, move));
+  const frozen = await whyFrozen(deps, move.members);
+  return frozen ?? (move.isRecovery ? null : (whyNoForwarding(move) ?? whyNeeded(deps, move)));
+}
+
+/** Whoever has asked for forwarding must not get an outage instead. */
+export function whyNoForwarding(
+  move: Pick<ServiceMoveRecord, 'needsForwarding' | 'unforwarded' | 'members'>,
+): Obstacle {
+  const { needsForwarding, unforwarded, members } = move;
+  if (!needsForwarding || unforwarded === undefined || members.some(({ isForwarded }) => isForwarded)) return null;
+  return notMovable(unforwarded.join(' '), 'To move anyway, leave out --forward-to.');
 }
 
 async function whyMemberStays(
