@@ -8,20 +8,22 @@ import { backupOn } from './data.ts';
 import type { MoveStepSuccess } from './decide.ts';
 import { type MoveWork, publicKeyOf } from './deps.ts';
 import { memberOf } from './record.ts';
+import { shownName } from './view.ts';
 
 /** The rounds end once one has sent less than this, or not clearly less than the one before it. */
 const LITTLE_BYTES = 4 * 1_024 ** 2;
 const ROUNDS_LIMIT = 5;
-/** A stream has one chunk under way at a time, so several streams make better use of a long line. */
+/** A stream has one chunk under way at a time, so one stream alone would be slow between distant machines. */
 const STREAMS = 4;
 
-interface Line {
+/** One project's data on its way between the two hosts. */
+interface Transfer {
   readonly work: MoveWork;
   readonly data: MovedData;
   readonly source: ChangesPort;
   readonly destination: ChangesPort;
   stored: number | null;
-  /** What is known to have arrived whole. */
+  /** Once all has arrived: the directory to restore. */
   file: string | null;
   sentBytes: number;
   dataBytes?: number;
@@ -35,7 +37,7 @@ async function dataOf({ context, move }: MoveWork, target: string): Promise<Move
 }
 
 /** The new machine says how far the data has come, so a repeated step goes on from there. */
-async function openLine(work: MoveWork): Promise<Outcome<Line>> {
+async function openTransfer(work: MoveWork): Promise<Outcome<Transfer>> {
   const { drivers, move, step, signal } = work;
   const [source, destination] = [move.from, move.to].map((machine) => drivers.hosts.on(machine).changes);
   if (source === undefined || destination === undefined) return refused(notAttached(source ? move.to : move.from));
@@ -46,8 +48,8 @@ async function openLine(work: MoveWork): Promise<Outcome<Line>> {
 
 const megabytes = (bytes: number): string => `${Math.ceil(bytes / 1e6)} MB`;
 
-async function sendFile(line: Line, fileName: string): Promise<Outcome<unknown>> {
-  const { work, data, source, destination } = line;
+async function sendFile(transfer: Transfer, fileName: string): Promise<Outcome<unknown>> {
+  const { work, data, source, destination } = transfer;
   // Remember the sender's error, because the receiver would report it as its own.
   const faults: unknown[] = [];
   async function* counted(): AsyncGenerator<Uint8Array> {
@@ -55,9 +57,9 @@ async function sendFile(line: Line, fileName: string): Promise<Outcome<unknown>>
       for await (const chunk of source.read(data, fileName)) {
         work.signal.throwIfAborted();
         yield chunk;
-        line.sentBytes += chunk.length;
-        const whole = line.dataBytes === undefined ? '' : `; the data has ${megabytes(line.dataBytes)}`;
-        work.progress(`${megabytes(line.sentBytes)} sent${whole}`);
+        transfer.sentBytes += chunk.length;
+        const whole = transfer.dataBytes === undefined ? '' : `; the data has ${megabytes(transfer.dataBytes)}`;
+        work.progress(`${megabytes(transfer.sentBytes)} sent${whole}`);
       }
     } catch (fault) {
       faults.push(fault);
@@ -68,11 +70,11 @@ async function sendFile(line: Line, fileName: string): Promise<Outcome<unknown>>
   return faults.length === 0 ? written : asRefused(faults[0]);
 }
 
-async function sendFiles(line: Line, fileNames: readonly string[]): Promise<Outcome<unknown>> {
+async function sendFiles(transfer: Transfer, fileNames: readonly string[]): Promise<Outcome<unknown>> {
   const left = [...fileNames];
   async function sendNext(): Promise<Outcome<unknown>> {
     for (let fileName = left.shift(); fileName !== undefined; fileName = left.shift()) {
-      const sent = await sendFile(line, fileName);
+      const sent = await sendFile(transfer, fileName);
       if (sent.ok) continue;
       left.length = 0;
       return sent;
@@ -83,35 +85,35 @@ async function sendFiles(line: Line, fileNames: readonly string[]): Promise<Outc
 }
 
 /** Makes the new machine's data equal to one copy: a fresh one, or `backup`. */
-async function sendRound(line: Line, backup: string | null): Promise<Outcome<unknown>> {
-  const { work, data, source, destination } = line;
+async function sendRound(transfer: Transfer, backup: string | null): Promise<Outcome<unknown>> {
+  const { work, data, source, destination } = transfer;
   const recipient = publicKeyOf(work, work.move.to);
   for (let isFirst = true; ; isFirst = false) {
     const of = backup === null ? (isFirst ? 'new' : 'same') : { backup };
-    const cut = await source.cut({ ...data, stored: line.stored, of, recipient }, work.signal);
+    const cut = await source.cut({ ...data, stored: transfer.stored, of, recipient }, work.signal);
     if (!cut.ok) return cut;
     const { files, isWhole, facts, box, dataBytes, position } = cut.value;
-    if (dataBytes !== undefined) line.dataBytes = dataBytes;
-    const sent = await sendFiles(line, files);
+    if (dataBytes !== undefined) transfer.dataBytes = dataBytes;
+    const sent = await sendFiles(transfer, files);
     if (!sent.ok) return sent;
     const applied = await destination.apply({ ...data, box, ...(isWhole && facts && { facts }) }, work.signal);
     if (!applied.ok) return applied;
     if (applied.value.stored !== position)
       return refused(refusal('backup-failed', `The data of ${data.target} on the new machine has changed meanwhile.`));
-    Object.assign(line, applied.value);
+    Object.assign(transfer, applied.value);
     if (isWhole) return ok(null);
   }
 }
 
 export async function sendAhead(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
-  const opened = await openLine(work);
+  const opened = await openTransfer(work);
   if (!opened.ok) return opened;
-  const line = opened.value;
+  const transfer = opened.value;
   for (let [round, earlierBytes] = [1, Infinity]; round <= ROUNDS_LIMIT; round++) {
-    const before = line.sentBytes;
-    const sent = await sendRound(line, null);
+    const before = transfer.sentBytes;
+    const sent = await sendRound(transfer, null);
     if (!sent.ok) return sent;
-    const bytes = line.sentBytes - before;
+    const bytes = transfer.sentBytes - before;
     // The first round may be long even if it sends little, because it makes the first copy.
     if (round > 1 && (bytes < LITTLE_BYTES || bytes > earlierBytes * 0.75)) break;
     earlierBytes = bytes;
@@ -136,23 +138,28 @@ export async function snapshot(work: MoveWork): Promise<Outcome<MoveStepSuccess>
 }
 
 export async function sendRest(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
-  const opened = await openLine(work);
+  const opened = await openTransfer(work);
   if (!opened.ok) return opened;
-  const line = opened.value;
-  const sent = line.file === null ? await sendRound(line, backupOn(work, work.move.from)) : ok(null);
+  const transfer = opened.value;
+  const sent = transfer.file === null ? await sendRound(transfer, backupOn(work, work.move.from)) : ok(null);
   if (!sent.ok) return sent;
-  if (line.file === null) throw new TypeError('the last round ends in a backup');
-  return ok({ file: line.file });
+  if (transfer.file === null) throw new TypeError('the last round ends in a backup');
+  return ok({ file: transfer.file });
 }
 
-/** Deletes the work files on both machines. What stays on a silent one is used by the next move. */
-export async function dropSent(work: MoveWork): Promise<void> {
+/** Deletes the work files on both machines. Returns a note for each machine that keeps them. */
+export async function dropSent(work: MoveWork): Promise<string[]> {
   const { context, drivers, move } = work;
+  const notes: string[] = [];
   for (const { target } of move.members.filter(({ sendsAhead }) => sendsAhead)) {
+    const data = await dataOf(work, target);
     for (const machine of [move.to, move.from]) {
-      const ending = dataOf(work, target).then((data) => drivers.hosts.on(machine).changes?.end(data));
-      const ended = await ending.catch(asRefused);
-      if (ended?.ok === false) context.log.warn({ part: 'move', refusal: ended.refusal }, `files stay on ${machine}`);
+      const ended = await drivers.hosts.on(machine).changes?.end(data).catch(asRefused);
+      if (ended?.ok === true) continue;
+      const why = ended?.refusal ?? notAttached(machine);
+      context.log.warn({ part: 'move', refusal: why }, `files stay on ${machine}`);
+      notes.push(`${shownName(machine)} keeps the move's work files in ${data.state.root}. ${why.reason}`);
     }
   }
+  return notes;
 }

@@ -3,7 +3,7 @@
 import type { Command } from '@idunn/authority';
 import type { RefusalAnswer } from '@idunn/client';
 import { stageAt } from '@idunn/client/steps';
-import { messageOf, type Outcome, ok, pause, type Refusal, refusal, refused } from '@idunn/kernel';
+import { messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { resultOf } from '../../apps/new-service/add.ts';
 import { readRecord } from '../../core/records.ts';
 import { notAttached, refusalOfAgent } from '../machines/refusals.ts';
@@ -13,12 +13,12 @@ import { backUp, backupOn, send, tidy } from './data.ts';
 import type { MoveStepResult, MoveStepSuccess } from './decide.ts';
 import type { MoveWork } from './deps.ts';
 import { build, check } from './prepare.ts';
-import { memberOf } from './record.ts';
+import { isPreparing, memberOf } from './record.ts';
+import { outlastSilence } from './silence.ts';
 import { forward, hold, reach, settleRouters } from './traffic.ts';
 
 /** How long a move waits for a silent machine before it turns back. That is enough for a reboot. */
 const SILENCE_LIMIT_MS = 120_000;
-const RETRY_MS = 1_000;
 
 const SUCCEEDED: ReadonlySet<string> = new Set(['admitted', 'unchanged', 'done']);
 const BEFORE_THE_LEASE: ReadonlySet<string> = new Set(['rejected', 'aborted', 'cancelled']);
@@ -41,8 +41,8 @@ const EFFECTS = {
 
 async function settle(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
   const settled = await settleRouters(work);
-  await dropSent(work);
-  return settled.ok ? ok({}) : settled;
+  const notes = await dropSent(work);
+  return settled.ok ? ok({ notes }) : settled;
 }
 
 /** Runs one step. Whatever stops, restores or starts a service is an ordinary command of the engine. */
@@ -98,25 +98,26 @@ async function runEffect(
   work: MoveWork,
   effect: (work: MoveWork) => Promise<Outcome<MoveStepSuccess>>,
 ): Promise<MoveStepResult> {
-  const { context, move, step, signal, progress } = work;
-  const { clock, timers } = context.machine;
-  // A move that is already returning has no fallback, so it waits for a silent machine without a limit.
+  const { context, drivers, move, step, signal, progress } = work;
   const isCleanUp = step.kind === 'tidy' || step.kind === 'settle';
-  const limitMs = move.state === 'returning' && !isCleanUp ? Infinity : SILENCE_LIMIT_MS;
-  let silentSinceMs: number | undefined;
-  for (;;) {
-    signal.throwIfAborted();
-    const outcome = await effect(work).catch((fault: unknown) =>
+  const isAttached = (machine: string): boolean => drivers.hosts.on(machine).link?.standing().kind !== 'silent';
+  const attempt = (): Promise<Outcome<MoveStepSuccess>> =>
+    effect(work).catch((fault: unknown) =>
       refused(refusalOfAgent(fault) ?? refusal('daemon-failed', messageOf(fault))),
     );
-    if (outcome.ok) return { ok: true, ...outcome.value };
-    silentSinceMs ??= clock.monotonicMs();
-    const isGone = isDestroyed(work, move.to) || (!move.isRecovery && isDestroyed(work, move.from));
-    const waits = outcome.refusal.code === 'agent-silent' && !isGone && clock.monotonicMs() - silentSinceMs < limitMs;
-    if (!waits) return failure(work, outcome.refusal, false);
-    progress(outcome.refusal.reason);
-    await pause(timers, RETRY_MS, signal);
-  }
+  const outcome = await outlastSilence(attempt, {
+    clock: context.machine.clock,
+    timers: context.machine.timers,
+    signal,
+    // A move that is already returning has no fallback, so it waits for a silent machine without a limit.
+    limitMs: move.state === 'returning' && !isCleanUp ? Infinity : SILENCE_LIMIT_MS,
+    // Data may go ahead for hours, and no visitor waits for that.
+    isForEachSilence: isPreparing(move),
+    areAttached: () => [move.from, move.to].every(isAttached),
+    isGone: () => isDestroyed(work, move.to) || (!move.isRecovery && isDestroyed(work, move.from)),
+    onSilence: progress,
+  });
+  return outcome.ok ? { ok: true, ...outcome.value } : failure(work, outcome.refusal, false);
 }
 
 const isDestroyed = ({ context }: MoveWork, machine: string): boolean =>

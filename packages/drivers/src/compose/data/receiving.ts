@@ -8,6 +8,7 @@ import { replaceFile, syncToDisk, type Timers, Turns } from '@idunn/kernel';
 import { isThere } from '@idunn/kernel/state-files';
 import { discardFetched, fetchedIn, SNAPSHOT_FACTS } from '@idunn/stores';
 import { applyChanges, inboxIn, treeIn } from '@idunn/stores/changes';
+import { namesIn } from '@idunn/system/files';
 import { dataDirectory } from '../names.ts';
 import type { MovedData } from './sending.ts';
 
@@ -26,6 +27,14 @@ export interface ApplyOrder extends MovedData {
 const workOf = ({ state }: MovedData): string => join(fetchedIn(state), 'moving');
 const backupOf = ({ state, series }: MovedData): string => join(fetchedIn(state), `moved-${series}`);
 
+/** A move that got stuck, or that ended while this machine was silent, may have left a whole copy of the data. */
+async function discardEarlierMoves(data: MovedData): Promise<void> {
+  for (const name of await namesIn(fetchedIn(data.state))) {
+    const series = Number(/^moved-(\d+)/.exec(name)?.[1] ?? data.series);
+    if (series !== data.series) await discardFetched(backupOf({ ...data, series }));
+  }
+}
+
 export class ProjectReceiver {
   readonly #timers: Timers;
   readonly #turns = new Turns();
@@ -39,6 +48,7 @@ export class ProjectReceiver {
 
   received(data: MovedData, signal: AbortSignal): Promise<ReceivedData> {
     return this.#turns.take(data.target, async () => {
+      await discardEarlierMoves(data);
       if (isThere(dataDirectory({ root: backupOf(data) }))) return { stored: null, file: backupOf(data) };
       if (!isThere(workOf(data))) return { stored: null, file: null };
       const known = this.#known.get(workOf(data));
