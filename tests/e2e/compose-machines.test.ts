@@ -116,6 +116,7 @@ test('a project moves without a failed request or a lost write', { skip }, async
     await underWrites('reverse', 'raven', 'local', async () => undefined);
     assert.match(await project.must('move', 'guestbook', '--stop-forwarding'), /raven no longer forwards/);
     await assert.rejects(fetch(urlOf('raven')));
+    assert.match(await (await fetch('http://127.0.0.1:9090/all')).text(), /reverse-0/);
     assert.doesNotMatch(await project.must('status', 'guestbook'), /forwards/);
   });
 
@@ -125,6 +126,8 @@ test('a project moves without a failed request or a lost write', { skip }, async
       // The new machine cannot finish its copy after the stop, because a directory is in the way of its last file.
       const series = Date.parse(JSON.parse(begun.out).since);
       await mkdir(join(roots.raven, `.idunn-fetched/moved-${series}/.idunn-backup.json`), { recursive: true });
+      await reaches('Sending the data');
+      await assert.rejects(fetch(urlOf('raven')), 'the new machine listens before the project has arrived');
       return project.idunn('move', 'guestbook', 'raven');
     });
     assert.equal(code, 5, out + err);

@@ -17,10 +17,12 @@ import {
 } from '@idunn/kernel';
 import { REGION_FORMAT } from '@idunn/region';
 import { createSecretStore } from '@idunn/system';
+import { RecordCache } from '../../apps/previews/record-cache.ts';
 import { OBSERVER_TARGET, RECORDS } from '../../core/context.ts';
 import { openFleet } from '../../core/fleet/fleet-source.ts';
 import { listRecords, readRecord } from '../../core/records.ts';
 import { MachineRecords } from '../../hosts/machines/records.ts';
+import { FORWARDING_KIND, forwardingSchema, forwardingUses } from '../../hosts/move/forwarding-record.ts';
 import { MoveRecords } from '../../hosts/move/move-records.ts';
 import { checkSecrets } from '../../monitoring/notify/notifiers.ts';
 import { canaryUses, projectUses, replicaUses } from '../../projects/newer-uses.ts';
@@ -72,6 +74,10 @@ export async function checkFleet(context: MaintenanceContext): Promise<Outcome<F
       )),
       ...replicaUses(fleet, await livePlans(store), await stoppedTargets(store)),
       ...(await canaryUses(fleet)),
+      ...forwardingUses(
+        (await RecordCache.open(store, FORWARDING_KIND, forwardingSchema)).all(),
+        context.clock.wallMs(),
+      ),
     ],
   }));
   return read.ok ? ok({ ...check, ...read.value }) : read;

@@ -1,5 +1,5 @@
 // Which machines still forward the requests of a service that has left them.
-import type { ServiceForwarding } from '@idunn/client';
+import type { FleetCheck, ServiceForwarding } from '@idunn/client';
 import type { RecordKind } from '@idunn/kernel';
 import { z } from 'zod';
 import { shownName } from './view.ts';
@@ -40,3 +40,15 @@ export function forwardingView(record: ForwardingRecord | undefined, nowMs: numb
   }));
   return record && from.length > 0 ? { from, to: shownName(record.to), visitors: [...record.visitors] } : undefined;
 }
+
+/** The router of `6cc5d56c` neither forwards nor lets another one in, so visitors of the old address would fail. */
+export const forwardingUses = (
+  records: readonly ForwardingRecord[],
+  nowMs: number,
+): NonNullable<FleetCheck['projectUses']> =>
+  records
+    .filter((record) => forwardersAt(record, nowMs).length > 0)
+    .map(({ target }) => ({
+      what: `${target} still gets requests through the machine that it has left`,
+      remedy: `Change its DNS records. Then run idunn move ${target} --stop-forwarding.`,
+    }));

@@ -7,7 +7,7 @@ import { fleetAfter } from './bindings.ts';
 import { givenUp } from './decide.ts';
 import type { ServiceMoveDeps } from './deps.ts';
 import { driveMove, type MovePorts } from './drive.ts';
-import { forwardersAt, forwardingView } from './forwarding-record.ts';
+import { forwardingView } from './forwarding-record.ts';
 import { machineNamed } from './machine-name.ts';
 import { stillMoving } from './move-store.ts';
 import { whyNotMovable } from './obstacles.ts';
@@ -58,18 +58,16 @@ export class ServiceMoves implements MoveParts {
   }
 
   stopForwarding(service: string): Promise<Outcome<ForwardingEnded>> {
-    const { context, drivers } = this.#deps;
+    const { drivers } = this.#deps;
     return drivers.moves.inTurn(service, async (): Promise<Outcome<ForwardingEnded>> => {
       if (drivers.moves.of(service) !== undefined) return stillMoving(service);
-      const { endOn } = await import('./traffic.ts');
-      const members = drivers.moves.records.get(service)?.members.map(({ target }) => target) ?? [service];
+      const { stopForwarding } = await import('./traffic.ts');
+      const last = drivers.moves.records.get(service);
       const machines = new Set<string>();
-      for (const target of members) {
-        for (const { machine } of forwardersAt(drivers.moves.forwardings.get(target), context.machine.clock.wallMs())) {
-          const ended = await endOn(this.#deps, target, machine);
-          if (!ended.ok) return ended;
-          machines.add(shownName(machine));
-        }
+      for (const target of last?.members.map((member) => member.target) ?? [service]) {
+        const ended = await stopForwarding(this.#deps, target, last === undefined ? [] : [last.from, last.to]);
+        if (!ended.ok) return ended;
+        for (const machine of ended.value) machines.add(shownName(machine));
       }
       return ok({ schema: 'idunn.forwarding-ended/v1', service, machines: [...machines] });
     });

@@ -58,6 +58,8 @@ async function tryEntrances(work: MoveWork, target: string, from: string, listen
 export async function reach(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
   const { move, step } = work;
   const reached = await tryEntrances(work, step.target, move.from, true);
+  // The next steps may take hours. A route that waits for its service would keep its ports, and block an upgrade.
+  await on(work, move.to, (port) => port.end(step.target, 'listening'));
   if (reached.ok && 'entrance' in reached.value) return ok(reached.value);
   if (!reached.ok && (move.needsForwarding || reached.refusal.code === 'agent-silent')) return reached;
 
@@ -145,10 +147,37 @@ async function redirect(work: MoveWork, target: string, machine: string, untilMs
   return (await on(work, machine, (port) => port.pass(target, order))).ok;
 }
 
-/** Ends one machine's forwarding. A machine that was removed needs no word. */
-export async function endOn(deps: ServiceMoveDeps, target: string, machine: string): Promise<Outcome<unknown>> {
-  const isRemoved = Boolean(deps.context.machines.entry(machine)?.removed);
-  const ended = isRemoved ? ok(null) : await on(deps, machine, (port) => port.end(target, 'outgoing'));
+/** Ends one machine's forwarding. The daemon cannot call a removed machine, so it only forgets that one. */
+async function endOn(deps: ServiceMoveDeps, target: string, machine: string): Promise<Outcome<unknown>> {
+  const ended = isRemoved(deps, machine) ? ok(null) : await on(deps, machine, (port) => port.end(target, 'outgoing'));
   if (ended.ok) await deps.drivers.moves.forwardings.update(target, (now) => withoutForwarder(now, machine));
   return ended;
+}
+
+const isRemoved = ({ context }: ServiceMoveDeps, machine: string): boolean =>
+  Boolean(context.machines.entry(machine)?.removed);
+
+/**
+ * Ends the forwarding of a service, and returns the machines that forwarded. `lastMachines` are those of its last move.
+ * One of them may still hold requests, if it was silent when that move ended.
+ */
+export async function stopForwarding(
+  deps: ServiceMoveDeps,
+  target: string,
+  lastMachines: readonly string[],
+): Promise<Outcome<readonly string[]>> {
+  const { forwardings } = deps.drivers.moves;
+  const record = forwardings.get(target);
+  const machines = forwardersAt(record, deps.context.machine.clock.wallMs()).map(({ machine }) => machine);
+  const failures: Outcome<never>[] = [];
+  for (const machine of new Set([...machines, ...lastMachines])) {
+    const ended = await endOn(deps, target, machine);
+    if (!ended.ok && machines.includes(machine)) failures.push(ended);
+  }
+  // The key lets a router name any client address. Without it, even a silent or removed machine no longer gets in.
+  const home = deps.engine.machineOf(target);
+  const revoked = isRemoved(deps, home) ? ok(null) : await on(deps, home, (port) => port.end(target, 'incoming'));
+  if (!revoked.ok && failures[0] !== undefined) return failures[0];
+  await forwardings.update(target, () => undefined);
+  return ok(machines);
 }
