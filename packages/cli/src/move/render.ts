@@ -4,22 +4,24 @@ import type { Style } from '../render/style.ts';
 
 type Move = DeepReadonly<ServiceMove>;
 
+const indented = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`);
+
 export function planLines(move: Move): string[] {
   const { service, services, from, to, visitors, notes, unforwarded = [] } = move;
   const parts = services.filter((name) => name !== service);
   const pause = move.sendsAhead
-    ? `It serves on while it is built on ${to} and its data is sent. Then it stops here, and starts there.`
+    ? `It serves on while it is built on ${to} and its data is sent. Then it pauses until it has started there.`
     : `It serves on while it is built on ${to}. Then it is down until its data is copied and it has started there.`;
   const requests = move.forwards
     ? `Requests wait in that time. ${from} then forwards them to ${to} for 48 hours.`
     : `Requests get 503 in that time. ${from} does not forward them, so they fail there afterwards.`;
   const lines = [
     pause,
-    ...(visitors.length === 0 ? [] : [requests, ...unforwarded, ...visitors]),
+    ...(visitors.length === 0 ? [] : [requests, ...unforwarded, 'Once the move has ended:', ...indented(visitors)]),
     ...(notes.length === 0 ? [] : ['Only the data that a backup holds moves.', ...notes]),
   ];
   const withParts = parts.length === 0 ? '' : `, with ${parts.join(', ')}`;
-  return [`${service} moves from ${from} to ${to}${withParts}.`, ...lines.map((line) => `  ${line}`)];
+  return [`${service} moves from ${from} to ${to}${withParts}.`, ...indented(lines)];
 }
 
 const forwardingLines = ({ from, to }: NonNullable<Move['forwarding']>): string[] =>
@@ -40,7 +42,7 @@ export function resultLines(move: Move): string[] {
     case 'unchanged':
       return [`${service} is on ${to} already.`];
     case 'moved':
-      return [`${service} now runs on ${to}.`, ...[...requestLines(move), ...notes].map((line) => `  ${line}`)];
+      return [`${service} now runs on ${to}.`, ...indented([...requestLines(move), ...notes])];
     case 'returned':
       return [`${service} did not move, and runs on ${from}.`, ...notes];
     case 'stuck':
