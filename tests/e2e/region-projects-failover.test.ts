@@ -128,7 +128,7 @@ test('Compose projects move as one, and survive their machine', { skip }, async 
       .replace('port = 8080', 'port = 8090')
       .replace(/^minimum_revision = .*/m, `minimum_revision = "${first}"`);
     await writeFile(web2.path('/etc/idunn/bindings/stall.toml'), text);
-    await web2.sh('idunn up stall --from .', { directory: clone });
+    await web2.sh('mkdir /srv/stall; idunn up stall --from .', { directory: clone });
     await stage.safeOn(web2, 'stall');
     assert.equal(await page(web2, 'versions', 8_090), 'three');
 
