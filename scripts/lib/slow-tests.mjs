@@ -14,8 +14,8 @@ export const NARROW_SWEEPS = pathsOf({
     restored-elsewhere arriving-asleep continuity-crashes continuity-holds`,
   'src/data-version': 'data-version with-code',
   'src/overlap': 'uploads',
-  'src/projects': 'projects',
-  'src/region': 'forgetting seeds server sites sleep storeless sweep',
+  'src/projects': 'moves projects',
+  'src/region': 'forgetting rounds seeds server sites sleep storeless sweep',
   'src/sites': 'region sites',
   'src/trust': 'trust',
 });
@@ -40,7 +40,9 @@ export const SLOW_UNITS = pathsOf({
   'observer/src': 'program',
   'release/src/audit': 'audit',
   'replication/src': 'copies/copies copies/database-log copies/deaths copies/upkeep file-copies/file-copies',
+  'replication/src/block-copies': 'block-copies',
+  'replication/src/copies': 'contract',
   'stores/src': 'adopt/return-stores copy/copy postgres/undo/undo copy/trial/trial',
   'stores/src/backups': 'findings round-trip parts/backup-in-parts paths/paths',
-  'stores/src/exact': 'deltas deltas-random',
+  'stores/src/exact': 'deltas deltas-random changes/changes changes/recovery',
 });
