@@ -4,7 +4,7 @@ import { ok, refusal, refused } from '@idunn/kernel';
 import { orderInSets } from './checkers/sets.ts';
 import type { Tampering } from './daemon.ts';
 import { type RegionRunOptions, type RegionRunReport, runRegion } from './run.ts';
-import { at, FOR_EVER_MS, type MachineFault, plain, type RegionScenario, scenarioOf } from './scenario.ts';
+import { at, FAIR, FOR_EVER_MS, type MachineFault, plain, type RegionScenario, scenarioOf } from './scenario.ts';
 
 const APP = { services: { db: [1], cache: [1], shop: [1] }, beside: { shop: ['cache', 'db'] } };
 const MOVE = plain({ ...APP, members: 3, happenings: [at(6_000, 'move')], calmFromMs: 12_000 });
@@ -93,6 +93,34 @@ test('a second app that fails on the new member brings the one that has started 
   const scenario = plain({ services, beside: { shop: ['db'], wiki: ['db'] }, happenings, calmFromMs: 30_000 });
   const homes = await homesAfter(scenario, { tampering: failing('arrive', 'wiki', scenario.calmFromMs) });
   assert.deepEqual(homes, ['m1 m2 m1', 'm1 m2 m1', 'm1 m2 m1']);
+});
+
+test('a server that only a second app uses, and that fails on the new member, brings all back', async () => {
+  const services = { cache: [1], db: [1], shop: [1], wiki: [1] };
+  const beside = { shop: ['db'], wiki: ['cache', 'db'] };
+  const scenario = plain({ services, beside, happenings: [at(6_000, 'drain')], calmFromMs: 40_000 });
+  const tampering: Tampering = (ports, life) => {
+    const broken = failing('arrive', 'cache', scenario.calmFromMs)(ports, life);
+    // The server fails only after the first app has started, as one does that never gets ready.
+    const arrive: typeof ports.services.arrive = async (service, request) => {
+      if (service === 'cache') await life.sleep(5_000);
+      return broken.services.arrive(service, request);
+    };
+    return { ...broken, services: { ...broken.services, arrive } };
+  };
+  assert.deepEqual(await homesAfter(scenario, { tampering }), ['m1 m2 m1', 'm1 m2 m1', 'm1 m2 m1', 'm1 m2 m1']);
+});
+
+test('a service that is entering the region does not keep the others of its set from failing over', async () => {
+  const scenario = plain({
+    services: { blog: [], db: [1], shop: [1] },
+    beside: { blog: ['db'], shop: ['db'] },
+    weather: { ...FAIR, firstCopyMs: 2_000 },
+    happenings: [{ ...at(10_000, 'deploy', 1), service: 'blog' }],
+    strikes: [{ point: 'launched blog', what: 'power-cut', forMs: FOR_EVER_MS }],
+    calmFromMs: 60_000,
+  });
+  assert.deepEqual(await homesAfter(scenario), ['m1', 'm1 m2', 'm1 m2']);
 });
 
 test('nothing stops for a member that cannot prepare a server, or while a server is on hold', async () => {
