@@ -11,7 +11,13 @@ const setsByClaims = new WeakMap<readonly Claim[], Sets>();
 
 const usedBy = (claim: Claim | undefined): readonly string[] => claim?.needs.beside ?? [];
 
-/** Every service before those that it uses. Names break ties and cycles, so all members find the same order. */
+/** Whether the service is still entering the region, so that the bucket may have no copy of it. */
+const isEntering = ({ source, settled, pinned }: Claim): boolean => source === null && (!settled || pinned === null);
+
+/**
+ * Every service before those that it uses. Names break ties and cycles, so all members find the same order. One that is
+ * entering comes late, because a leader without a copy would keep its whole set from failing over.
+ */
 function clientsFirst(claims: readonly Claim[]): readonly Claim[] {
   const unvisited = new Map(claims.map((claim) => [claim.service, claim]));
   const ordered: Claim[] = [];
@@ -22,7 +28,8 @@ function clientsFirst(claims: readonly Claim[]): readonly Claim[] {
     for (const used of usedBy(claim)) visit(used);
     ordered.push(claim);
   }
-  for (const service of [...unvisited.keys()].sort().toReversed()) visit(service);
+  const lastFirst = claims.toSorted((a, b) => (a.service < b.service ? 1 : -1));
+  for (const { service } of [...lastFirst.filter(isEntering), ...lastFirst]) visit(service);
   return ordered.toReversed();
 }
 

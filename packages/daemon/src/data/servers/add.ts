@@ -131,7 +131,7 @@ async function planServer({ context, drivers, parts }: Deps, request: ServerRequ
     tree: isCommitted ? { recipe: Buffer.from(commit.value.recipe, 'base64').toString() } : null,
     secrets: (await context.secrets.list(app)).map(({ name }) => name),
     replace: false,
-    running: targets.flatMap((one) => (one.admitted ? one.target : [])),
+    running: targets.flatMap((one) => (one.admitted || one.down?.asleep ? one.target : [])),
     isUnused: step === 'prepare' ? isUnusedServer(targets) : () => true,
     dataIn(path) {
       if (step === 'undo' || dataRoot === undefined) return null;

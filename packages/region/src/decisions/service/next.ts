@@ -6,7 +6,17 @@ import { choose, FRESH_BEAT_MS } from '../choose.ts';
 import { isHeld } from '../sets.ts';
 import { avoiding, mayReturn } from './arriving.ts';
 import { copyOn, isUnable, peerOf, type ServiceEvidence } from './evidence.ts';
-import { destinationOf, followsTo, isAtRest, isHere, isStuck, ledBy, type Mate, matesIn } from './together.ts';
+import {
+  destinationOf,
+  followsTo,
+  isAtRest,
+  isHere,
+  isStuck,
+  isUnstarted,
+  ledBy,
+  type Mate,
+  matesIn,
+} from './together.ts';
 
 /** How many services leave one machine at a time. */
 export const DEPARTURES_AT_ONCE = 2;
@@ -64,8 +74,12 @@ export function mayLeave(e: ServiceEvidence, claim: Claim): boolean {
     const isDue = claim.next !== null && claim.next === followsTo(e, claim, leader);
     return isDue && (isUrgent ? mayRelease(e) : isReadyToGo(e, claim));
   }
+  // If one service is stuck, those that wait for it never come to rest here.
+  const isFleeing = matesIn(e).some(isStuck);
   const canFollow = (mate: Mate): boolean =>
-    isStuck(mate) || (isAtRest(mate) && mate.claim.next === claim.next && isReadyToGo(mate.e, mate.claim));
+    isStuck(mate) ||
+    (isFleeing && isUnstarted(mate)) ||
+    (isAtRest(mate) && mate.claim.next === claim.next && isReadyToGo(mate.e, mate.claim));
   return isReadyToGo(e, claim) && matesIn(e).every((mate) => !isHere(e, mate.claim) || canFollow(mate));
 }
 

@@ -61,9 +61,10 @@ function startAgain(e: ServiceEvidence, tenure: Tenure, claim: Claim): ServiceDe
   const failures = failuresOf(e, 'arrive');
   // The first wake is the real test of this home. If it fails, the move is not over after all.
   const isUntested = claim.settled && known(e.local)?.hasArrivedAsleep === true && e.claim.kind === 'seen';
-  if (isUntested && failures > 0 && e.isBucketQuick) return writeClaim(e, claim, { settled: false });
-  const hasFailed = !claim.settled && (failures > 0 || isStranded(e, claim));
-  const mayGiveWay = (hasFailed || ledBy(e, claim) !== null) && successorOf(e, claim) !== null;
+  const isFollower = ledBy(e, claim) !== null;
+  const hasFailed = failures > 0 || (!isFollower && isStranded(e, claim));
+  if (isUntested && hasFailed && e.isBucketQuick) return writeClaim(e, claim, { settled: false });
+  const mayGiveWay = (isFollower || (hasFailed && !claim.settled)) && successorOf(e, claim) !== null;
   if (mayGiveWay && mayRelease(e) && e.isSetUnknown !== true) return record(tenure, { phase: 'leaving', claim });
   const awaited = awaitedServers(e, claim);
   if (awaited.length > 0)

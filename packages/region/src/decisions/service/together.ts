@@ -47,7 +47,11 @@ export function followsTo(e: ServiceEvidence, claim: Claim, leader: Claim): stri
 
 /** The servers that must run here before the service starts. Nothing waits for one that an operator has stopped. */
 export function awaitedServers(e: ServiceEvidence, claim: Claim): readonly string[] {
-  if (e.isSetUnknown === true) return claim.needs.beside ?? [];
+  if (e.isSetUnknown === true) {
+    // A wake needs no bucket. The daemon orders it only after it has woken the servers that sleep here.
+    const isWake = e.claim.kind === 'unknown' && known(e.local)?.hasArrivedAsleep === true;
+    return isWake ? [] : (claim.needs.beside ?? []);
+  }
   const isReady = ({ claim: server, e: its }: Mate): boolean =>
     liveTenure(its)?.phase === 'serving' &&
     isUp(known(its.local)) &&
@@ -79,12 +83,18 @@ export function isStranded(e: ServiceEvidence, claim: Claim): boolean {
 
 export const isOverdue = (e: ServiceEvidence): boolean => e.isSetUnknown !== true && e.claimKnownForMs >= STRAGGLER_MS;
 
-/** Whether no deployment, migration or arrival keeps a service of the set from leaving with its leader. */
-export function isAtRest({ claim, e }: Mate): boolean {
+/** Whether no deployment, migration or installation is under way for a service of the set. */
+function isIdle({ claim, e }: Mate): boolean {
   const local = known(e.local);
-  const isIdle = local?.busy !== true && local?.isMigrating !== true && !isPinned(claim);
-  return isIdle && claim.settled && liveTenure(e)?.phase === 'serving';
+  return local?.busy !== true && local?.isMigrating !== true && !isPinned(claim) && liveTenure(e)?.phase === 'serving';
 }
+
+/** Whether no deployment, migration or arrival keeps a service of the set from leaving with its leader. */
+export const isAtRest = (mate: Mate): boolean => isIdle(mate) && mate.claim.settled;
+
+/** Whether a service of the set should run here, and has not started yet. */
+export const isUnstarted = (mate: Mate): boolean =>
+  isIdle(mate) && mate.claim.wanted === 'running' && !isUp(known(mate.e.local));
 
 /** A service's plan may need the bindings and secrets of its servers, so their packages are installed first. */
 export function prepare(e: ServiceEvidence, claim: Claim): ServiceAction {
