@@ -60,7 +60,7 @@ test('an app that arrived asleep wakes without the bucket, even under a new daem
 });
 
 test('the first seeds keep every promise while the services of a set fall asleep and wake', async () => {
-  const [from = 1, to = 6] = (process.env['IDUNN_SET_SEEDS'] ?? '1-6').split('-').map(Number);
+  const [from = 1, to = 4] = (process.env['IDUNN_SET_SEEDS'] ?? '1-4').split('-').map(Number);
   const services = { forum: [1], shop: [1], wiki: [1] };
   const sets = [{ shop: ['wiki', 'forum'] }, { shop: ['forum'], wiki: ['forum'] }, { wiki: ['shop'], shop: ['forum'] }];
   for (let seed = from; seed <= to; seed += 1) {

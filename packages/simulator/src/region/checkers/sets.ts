@@ -30,7 +30,8 @@ export function* orderInSets(facts: readonly Dated[]): Iterable<RegionViolation>
       if (server.wanted === 'down' || server.wanted === 'removed') continue;
       // After a reboot the authority restarts a server by itself, and a link waits for that as outside a region.
       const isStarted = started.has(here(server.service)) || server.source?.how === 'rebooted';
-      if (isSameRun(server.home, run) && isStarted) continue;
+      // A server that has arrived asleep wakes at its client's first connection.
+      if (isSameRun(server.home, run) && (isStarted || server.source?.asleep === true)) continue;
       yield { of: 'servers-first', atMs, detail: `${here(service)} arrives before ${server.service}` };
     }
   }
