@@ -1,7 +1,7 @@
 // The old machine's side of a move outside a region: it cuts the changed blocks of the project's snapshot.
 import { join } from 'node:path';
 import type { StateContract } from '@idunn/config';
-import { type Digest, type Outcome, ok } from '@idunn/kernel';
+import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere, OWN_FILES } from '@idunn/kernel/state-files';
 import { type BackupFacts, backupAt, fileNameOf, inParts, positionOf } from '@idunn/stores';
@@ -9,7 +9,7 @@ import { type CutChanges, cutChanges, outboxIn } from '@idunn/stores/changes';
 import { unlinkIfThere } from '@idunn/system/files';
 import { factsOfCopy } from './facts.ts';
 import { holdsSnapshot, listUnpacked, packingJobs } from './packing.ts';
-import type { ProjectDataCopy } from './project-copy.ts';
+import type { FinishedCopy, ProjectDataCopy } from './project-copy.ts';
 import { snapshotPaths, snapshotRoot, writtenRangesIn } from './snapshot-place.ts';
 import type { ProjectStore } from './store.ts';
 
@@ -65,7 +65,7 @@ export function snapshotStopped(
     const directory = await directoryOf(target, order.backupRoot);
     const earlier = inParts(join(directory, fileNameOf(about)));
     if (isThere(earlier)) return ok(earlier);
-    const copied = await update(store, order, true, signal, (copy) => copy.catchUp());
+    const copied = await update(store, order, true, signal, copyStopped);
     if (!copied.ok) return copied;
     const job = { takenBy: takerOf(order), directory, stateRoot: state.root, copy: snapshotRoot(state) };
     const { file } = await listUnpacked(context, job, {
@@ -122,7 +122,15 @@ async function prepareSnapshot(
   const jobs = await packingJobs(store.deps.context, target);
   if (jobs.some((job) => job.file === of.backup && holdsSnapshot(job))) return ok(null);
   // Another backup has used the snapshot meanwhile. The project is stopped, so its data is still the same.
-  return update(store, order, true, signal, (copy) => copy.catchUp());
+  return update(store, order, true, signal, copyStopped);
+}
+
+/** Copies the stopped project's data. The new machine starts on this copy, so it must be of one instant. */
+export async function copyStopped(copy: Pick<ProjectDataCopy, 'catchUp'>): Promise<Outcome<FinishedCopy>> {
+  const copied = await copy.catchUp();
+  if (!copied.ok || !copied.value.whyTorn) return copied;
+  const remedy = 'End whatever starts containers on that data, and move it again.';
+  return refused(refusal('backup-failed', `The last copy is not of one instant: ${copied.value.whyTorn}.`, { remedy }));
 }
 
 /** Every copy is durable, so that the one in the pause has only its own changes to sync. */
