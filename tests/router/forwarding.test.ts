@@ -161,6 +161,8 @@ test('it outlives a crash and a succession of either router, and lapses by itsel
 
   await pass(50);
   await eventually('the port is free', () => isClosed(old.port));
+  // The rig's own drivers are closed, and cannot stop the successors.
+  for (const { driver } of [old, next]) value(await driver.stop());
 });
 
 test('held requests go to a service that comes back, and a new service gets the address', async (t) => {

@@ -29,7 +29,7 @@ export const regionContainers = (projects: Projects, builds: ProjectBuilds, data
   removeUnusedImages: () => builds.tidy(),
   needs: (launch) => projects.load().then(({ driver, context }) => driver.projectNeeds(context, launch)),
   lacks: (needs) => projects.load().then(({ driver, context }) => driver.lackedNeeds(context, needs)),
-  readSnapshot: data.readSnapshot,
-  assembleBackup: data.assembleBackup,
+  readSnapshot: (...request) => data.readSnapshot(...request),
+  assembleBackup: (...request) => data.assembleBackup(...request),
   dropCopies: (target, state) => data.dropSnapshot(target, state),
 });

@@ -54,11 +54,10 @@ export function decideSiteHeard(entry: TableEntry, { member, services, sites }: 
 /** Whether this machine answers a static site's requests from its own disk, wherever the site's home is. */
 export const servesSite = ({ site }: TableEntry, self: Self): boolean => site?.run === self.run && !site.isOutdated;
 
-export const decideRemoved = ({ site: _, ...current }: TableEntry): TableEntry => ({
-  ...current,
-  contract: null,
-  state: 'removed',
-});
+export function decideRemoved(current: TableEntry): TableEntry {
+  const { site: _, ...withoutSite } = current;
+  return { ...withoutSite, contract: null, state: 'removed' };
+}
 
 /**
  * The location of a service that this router uses and reports. An entry from an earlier boot of this machine neither
