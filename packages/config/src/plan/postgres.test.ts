@@ -60,7 +60,7 @@ test('a region takes a PostgreSQL store, and fails over without confirmation onl
   assert.match(faults(silent, recipeText([DATABASE, FILES])), /needs a recipe without stores, or with only one in/);
   assert.ok(compiled(bindingText({}, { region: {} }), recipeText([DATABASE, FILES])).ok);
   const added = bindingText({}, { region: {}, secret: { postgres: { server: 'web-db' } } });
-  assert.match(faults(added), /service-immovable .*web-db is a server that Idunn runs/);
+  assert.match(faults(added), /not-admitted .*web-db must be a database server on this machine/);
 });
 
 test('a MySQL store is fenced by the exit of its processes, and never has two writers', () => {
