@@ -174,3 +174,47 @@ test('a staging’s image is promoted by its digest, and production keeps its ta
   assert.equal(await get(), '2 hello a');
   assert.match((await done('up', 'wiki')).out, /nothing was done/);
 });
+
+test('a refused or rolled back image leaves production’s binding', { skip: NO_PODMAN }, async (t) => {
+  const { fleet, done, port } = await fleetWithEngine(t);
+  const config = { Env: ['GREETING=hello', 'TOKEN=a secret'], Volumes: {} };
+  const failsInProduction = program(1).replace('$| = 1;', '$| = 1; exit 1 if $ENV{LIVE};');
+  const withoutData = (text: string): ImageOptions => ({
+    ...wiki(1, config),
+    files: { '/usr/bin/wiki': text.replace(/^put\(.*/m, '') },
+  });
+  const images = { 'wiki:1': withoutData(program(1)), 'wiki:2': withoutData(program(2)) };
+  const registry = await serveImages(t, { ...images, 'wiki:picky': withoutData(failsInProduction) });
+  const image = `${registry.address}/wiki`;
+  const tagIs = (tag: string) =>
+    until(
+      () => readFile(join(fleet.directory, 'bindings/wiki.toml'), 'utf8'),
+      (text) => text.includes(`"${image}:${tag}"`),
+    );
+  const promote = () => promoteWithKeys((...words) => fleet.idunn(...words), 'staging', '--service', 'wiki');
+  const daemon = await fleet.daemon();
+  await done('up', 'wiki', '--image', `${image}:1`, '--port', port);
+  await done('ladder', 'add', 'staging', '--service', 'wiki');
+  await done('env', 'set', 'wiki', 'LIVE=1');
+
+  await done('up', 'wiki-staging', '--image', `${image}:picky`);
+  assert.notEqual((await promote()).code, 0);
+  await tagIs('1');
+  assert.match((await done('up', 'wiki')).out, /nothing was done/);
+
+  const interrupted = promote();
+  await tagIs('picky');
+  process.kill(daemon, 'SIGKILL');
+  await interrupted;
+  await fleet.daemon();
+  await tagIs('1');
+  assert.match((await done('up', 'wiki')).out, /nothing was done/);
+
+  await done('up', 'wiki-staging', '--image', `${image}:2`);
+  assert.equal((await promote()).code, 0);
+  await tagIs('2');
+  await done('rollback', 'wiki');
+  await tagIs('1');
+  await done('up', 'wiki', '--image', `${image}:2`);
+  assert.match(await (await fetch(fleet.url)).text(), /^2 hello/, 'the operator’s own choice stays');
+});

@@ -47,6 +47,7 @@ import { planWithTemplate } from '../apps/project-binding/template.ts';
 import { isRemoved } from '../apps/removal/records.ts';
 import { firewallNotesOf } from '../apps/routes/firewall.ts';
 import { RouteSettingsKeeper } from '../apps/routes/settings.ts';
+import { followImage } from '../apps/staging/image-name.ts';
 import { keepingPromotion } from '../apps/staging/keep-promotion.ts';
 import { withBuildSecrets } from '../deploy/build-secrets.ts';
 import { running } from '../deploy/graph/admitted.ts';
@@ -257,6 +258,9 @@ export async function createDrivers(
   const planAny: typeof local.planAny = async (request, signal) => {
     const ahead = moves.planAhead(request);
     if (ahead !== undefined) return ok(ahead);
+    // After a crash, or behind a refused promotion in the queue, the binding may still name that promotion's image.
+    const followed = request.retained === undefined ? await followImage(context, request.target) : ok(null);
+    if (!followed.ok) return followed;
     const planned = await planWithTemplate(
       context,
       request.target,
@@ -271,6 +275,13 @@ export async function createDrivers(
     ...local,
     planAny,
     plan: async (request, signal) => onlyService(await planAny(request, signal)),
+    async head(binding, signal) {
+      if (binding.source.image === undefined) return local.head(binding, signal);
+      // Polling must not take the tag of a promotion that has just been refused.
+      const followed = await followImage(context, binding.target);
+      const current = context.fleet.last.fleet.bindings.get(binding.target)?.binding ?? binding;
+      return followed.ok ? local.head(current, signal) : followed;
+    },
     async seal(plan, signal, progress) {
       const sealed = await local.seal(plan, signal, progress);
       if (sealed.ok) await region.sendImages(sealed.value.release, plan, signal, progress);

@@ -18,6 +18,7 @@ import { releaseIfDown } from '../apps/removal/release-state.ts';
 import { endingParts } from '../apps/removal/wiring.ts';
 import { firewallChecks, liveFirewallNotes } from '../apps/routes/firewall.ts';
 import { wireSleep } from '../apps/sleep/wiring.ts';
+import { tryToFollowImage } from '../apps/staging/image-name.ts';
 import { wireBackups } from '../data/backups/wiring.ts';
 import { openBucketKnowledge, withBootWait, withMarkers } from '../data/offsite/marker-ports.ts';
 import { writeChecks, writeNotes } from '../data/writes.ts';
@@ -159,11 +160,13 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
   const previews = previewSlot({ context, drivers }, () => served);
   const looks = new Looks({ context, hosts: drivers.hosts, api: () => served });
   const people = { ...notify, subjectOf: (target: string, commit: string) => drivers.subjects.of(target, commit) };
+  for (const target of context.fleet.last.targets) await tryToFollowImage(context, target);
   engine.subscribe((event) => {
     watching.hear(event);
     looks.hear(event);
     announceWaiting(context, people, event).catch((err: unknown) => context.log.warn({ err }, 'nothing was announced'));
     tags.hear(event);
+    if (event.event === 'outcome') void tryToFollowImage(context, event.target);
     if (event.event === 'outcome') polling.look(event.target);
     if (event.event === 'outcome') void release(event.target);
     if (event.event === 'outcome') backups.discard(event.target, event.transaction);

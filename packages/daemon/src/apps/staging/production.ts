@@ -2,7 +2,6 @@
 import type { Readable } from 'node:stream';
 import { lastServed } from '@idunn/authority';
 import type { Binding } from '@idunn/config';
-import { quoted, withSetting } from '@idunn/config/toml';
 import { openScrubbed, type ScrubOrder } from '@idunn/host';
 import { digestJson, type Outcome, ok, refused } from '@idunn/kernel';
 import { readRecord, readServicePlan } from '../../core/records.ts';
@@ -10,9 +9,11 @@ import { BackupKeeper } from '../../data/backups/manager.ts';
 import { restoredElsewhere } from '../../data/offsite/markers.ts';
 import { builtLast } from '../../deploy/verify/dossier.ts';
 import { storedText } from '../../projects/previews.ts';
+import { refuseBusy } from '../domains/apply.ts';
 import { resultOf } from '../new-service/add.ts';
 import { carryBuild, carryCommit, tooOldOrAway } from './carry.ts';
 import type { PromotionSide } from './differences.ts';
+import { beginNaming, followImage, withImage } from './image-name.ts';
 import { saveBindingText } from './order.ts';
 import { type CopyDownOrder, cannot, type ProductionPort, queue, type StagingCall } from './work.ts';
 
@@ -45,16 +46,19 @@ export const ownProduction = (call: StagingCall): ProductionPort => ({
     return carried.ok ? carryCommit(call, staged.plan, live.target) : carried;
   },
 
-  async nameImage(target, image) {
-    const bound = call.context.fleet.last.fleet.bindings.get(target);
-    if (bound === undefined) return notServing(target);
-    if (bound.binding.source.image === image) return ok(null);
-    return saveBindingText(
-      call,
-      bound,
-      withSetting(bound.document.text, 'source', 'image', quoted(image)),
-      'source.image',
-    );
+  async nameImage(target, named) {
+    const { context } = call;
+    const followed = await followImage(context, target);
+    if (!followed.ok) return followed;
+    const [live, bound] = [await builtLast(context.store, target), context.fleet.last.fleet.bindings.get(target)];
+    if (live === null || bound === undefined) return notServing(target);
+    const { image } = bound.binding.source;
+    if (image === undefined) return cannot(`${target} runs no ready-made image.`, 'Add its staging again.');
+    if (image === named.image) return ok(null);
+    // A command that is ahead in the queue would be planned with the new image.
+    if ((await readRecord(context.store, 'target', target))?.queue.length) return refuseBusy(target);
+    const begun = await beginNaming(context, bound, named, { image, commit: live.plan.source.commit });
+    return begun.ok ? saveBindingText(call, bound, withImage(bound, named.image), 'source.image') : begun;
   },
 
   async deploy(orders, reason) {

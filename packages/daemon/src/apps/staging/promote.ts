@@ -1,6 +1,6 @@
 // Deploys the build that serves in a staging to the environment above. The deployment itself is an ordinary one.
 
-import { type AnyPlan, type Binding, isFromGit, parseImageName } from '@idunn/config';
+import { type AnyPlan, type Binding, isFromGit } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
 import { sourceRequest } from '@idunn/release';
 import { readRecord } from '../../core/records.ts';
@@ -8,6 +8,7 @@ import { builtLast } from '../../deploy/verify/dossier.ts';
 import { sharesSource } from '../previews/bindings.ts';
 import { hasNoRepository } from '../project-binding/stage.ts';
 import { whyOtherBuild } from './differences.ts';
+import { endNaming, nameOfServed } from './image-name.ts';
 import { buildVariables } from './production.ts';
 import { cannot, membersOf, type StagingChange, type StagingCommand, type StagingWork } from './work.ts';
 
@@ -15,9 +16,12 @@ export async function promote(work: StagingWork): Promise<Outcome<StagingChange>
   const [staging, ...parts] = membersOf(work);
   if (staging === undefined) throw new TypeError('the order has this staging');
   const orders: StagingCommand[] = [];
+  await using namings = new AsyncDisposableStack();
   for (const member of [staging, ...parts.filter((part) => sharesSource(part, staging))]) {
     const target = counterpartOf(work, member);
-    const order = target.ok ? await prepare(work, member, target.value) : target;
+    if (!target.ok) return target;
+    namings.defer(() => endNaming(work.context, target.value));
+    const order = await prepare(work, member, target.value);
     if (!order.ok) return order;
     orders.push(order.value);
   }
@@ -71,7 +75,7 @@ async function prepare(work: StagingWork, staging: Binding, target: string): Pro
 
 /**
  * A ready-made image is promoted by its digest, even if its tag has moved since. The binding gets the image's name
- * too, so that a later `up` does not go back to the former tag.
+ * too, so that a later `up` does not go back to the former tag. It keeps that name only while the image serves.
  */
 async function prepareImage(
   work: StagingWork,
@@ -79,16 +83,15 @@ async function prepareImage(
   plan: AnyPlan,
   target: string,
 ): Promise<Outcome<StagingCommand>> {
-  const [{ ref, commit: digest }, bound] = [plan.source, staging.source.image];
+  const [{ commit }, bound] = [plan.source, staging.source.image];
   if (bound === undefined) return cannot(`${staging.target} is a server, and has no build.`, `Run idunn up ${target}.`);
-  // The binding may name a later tag whose deployment has failed, so the plan's tag counts if it has one.
-  const image = bound.endsWith(digest) || ref === parseImageName(ref)?.repository ? bound : ref;
-  const named = await work.production.nameImage?.(target, image);
+  const image = nameOfServed(plan.source, bound);
+  const named = await work.production.nameImage?.(target, { image, commit });
   if (named === undefined) {
     const reason = `The settings of ${target} are on another machine of the region.`;
     return cannot(reason, `Run this there: idunn up ${target} --image ${image}`);
   }
-  return named.ok ? ok({ kind: 'up', target, ref: digest }) : named;
+  return named.ok ? ok({ kind: 'up', target, ref: commit }) : named;
 }
 
 /**

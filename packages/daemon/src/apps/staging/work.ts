@@ -9,6 +9,7 @@ import { type Outcome, ok, refusal, refused, risingId } from '@idunn/kernel';
 import { checkCommand } from '../../access/api/ending-routes.ts';
 import type { PreviewDeps } from '../previews/deps.ts';
 import type { PromotionSide } from './differences.ts';
+import type { NamedImage } from './image-record.ts';
 
 /** The daemon's dependencies, and the caller of one request. */
 export interface StagingCall extends PreviewDeps {
@@ -44,7 +45,7 @@ export interface ProductionPort {
   /** Gives the service whose plan is `live` a build and its commit. */
   receive(staged: StagedBuild, live: AnyPlan): Promise<Outcome<unknown>>;
   /** Makes a service's binding name this image. It is missing if the binding is on another member. */
-  nameImage?(target: string, image: string): Promise<Outcome<unknown>>;
+  nameImage?(target: string, named: NamedImage): Promise<Outcome<unknown>>;
   /** Deploys to production. The app's command must come before those of its parts. */
   deploy(orders: readonly StagingCommand[], reason: string): Promise<Outcome<StagingChange['commands']>>;
   /** A new backup, scrubbed on the machine that has the data. */
