@@ -35,7 +35,7 @@ export async function restorableCopy(call: StagingCall, binding: Binding, copy: 
   const { machine } = running.value.plan;
   const { backups } = call.drivers.hosts.on(machine);
   if (backups?.write === undefined) return tooOldOrAway(machine);
-  const file = await backups.write(backupSettings(target, binding).location, copy);
+  const file = await backups.write({ ...backupSettings(target, binding).location, isTemporary: true }, copy);
   if (!file.ok) return file;
   const order = { ...running.value, file: file.value, neutralise: [], uploads: true };
   try {

@@ -16,6 +16,7 @@ import {
   otherDatabases,
   readAsOneFile,
   receiveBackup,
+  receiveTemporary,
   redisSnapshot,
   removeBackup,
   type ServerStores,
@@ -109,8 +110,11 @@ export function openBackups(
       const directory = await prepareBackupDirectory(directories, request);
       return keepUploadedBackup({ driver, inBackground }, { ...request, directory }, bytes, signal);
     },
-    write: async (location, bytes) =>
-      receiveBackup(await prepareBackupDirectory(directories, location), location.target, bytes),
+    async write({ isTemporary, ...location }, bytes) {
+      const [directory, { target }] = [await prepareBackupDirectory(directories, location), location];
+      if (!isTemporary) return receiveBackup(directory, target, bytes);
+      return receiveTemporary(driver.scratch, directory, target, bytes);
+    },
     async remove(target, file) {
       await assertBackupOf(target, file);
       await removeBackup(file);

@@ -21,6 +21,11 @@ export interface BackupLocation {
   readonly backupRoot?: string;
 }
 
+interface WriteLocation extends BackupLocation {
+  /** The file is only the input of another job. No list shows it, and the machine's next start deletes it. */
+  readonly isTemporary?: true;
+}
+
 export interface HostBackupRequest
   extends Omit<TakeRequest, 'file' | 'mayBeEmpty' | 'shared' | 'isRehearsed' | 'lacks' | 'root'>,
     BackupLocation {
@@ -63,7 +68,7 @@ export interface HostBackups {
   read(target: string, file: string): AsyncGenerator<Uint8Array>;
   /** Stores what another machine's `read` gave, and returns its path. Absent on an older agent. */
   readonly write?:
-    | ((location: BackupLocation, bytes: AsyncIterable<Uint8Array>) => Promise<Outcome<string>>)
+    | ((location: WriteLocation, bytes: AsyncIterable<Uint8Array>) => Promise<Outcome<string>>)
     | undefined;
   /** Verifies and stores a file that is not trusted. Absent on an older agent. */
   readonly upload?:

@@ -288,7 +288,7 @@ export const backups: CallRows<CarriedBackups> = {
   },
   read: { ...ofFile, answer: text, optional: true },
   write: {
-    args: z.tuple([object(location)]),
+    args: z.tuple([object({ ...location, isTemporary: z.literal(true).exactOptional() })]),
     answer: text,
     about: (request) => ({ target: request.target, backups: [request.backupRoot] }),
     optional: true,

@@ -2,8 +2,12 @@ import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf, type Outcome, ok, refusal, refused, syncToDisk, Turns } from '@idunn/kernel';
 import { backupAt, fileNameOf } from './directory.ts';
+import type { Scratch } from './scratch.ts';
 
 const turns = new Turns();
+
+const notStored = (directory: string, error: unknown): Outcome<never> =>
+  refused(refusal('backup-unwritable', `No backup could be stored in ${directory}: ${messageOf(error)}.`));
 
 /**
  * Stores a backup from another machine under its usual name, and returns its path. It keeps all of the bytes or none.
@@ -27,7 +31,29 @@ export function receiveBackup(
       return ok(file);
     } catch (error) {
       await rm(draft, { force: true }).catch(() => {});
-      return refused(refusal('backup-unwritable', `No backup could be stored in ${directory}: ${messageOf(error)}.`));
+      return notStored(directory, error);
     }
   });
+}
+
+/**
+ * Stores a file that must never be restored as it is, under a name that no backup has. A target has one such file. If
+ * a crash leaves it, the next sweep of `scratch` deletes it.
+ */
+export async function receiveTemporary(
+  scratch: Scratch,
+  directory: string,
+  target: string,
+  bytes: AsyncIterable<Uint8Array>,
+): Promise<Outcome<string>> {
+  const [id, file] = [`received-${target}`, join(directory, `.${target}.temporary`)];
+  try {
+    await scratch.begin(id, file);
+    await writeFile(file, bytes, { mode: 0o600 });
+    await backupAt(file);
+    return ok(file);
+  } catch (error) {
+    await scratch.end(id);
+    return notStored(directory, error);
+  }
 }
