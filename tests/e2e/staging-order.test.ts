@@ -88,7 +88,9 @@ test('a build climbs from qa through staging to a guarded production, and data c
     assert.match(await ladder('add qa'), /Production has no guard/);
     await ladder('add staging');
     assert.match(await ladder('promote qa production --allow-skip'), /skipping staging/);
-    await ladder('add qa --guard --promotes-to production');
+    await mail.must('down', qa.name);
+    assert.match(await ladder('add qa --guard --promotes-to production'), /Production is guarded/);
+    assert.match(await mail.must('status', qa.name, '--json'), /"down": ?\{/, 'a stopped staging stays stopped');
     for (const name of ['qa', 'staging'])
       assert.match(await refusal(`promote ${name} production`), /guard-key-missing/);
   });

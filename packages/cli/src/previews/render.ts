@@ -1,5 +1,6 @@
 import type { Preview, PreviewList } from '@idunn/client';
 import { describeMigration, describePreviewData, previewTitle } from '@idunn/client/database-words';
+import { changedRowsLines } from '@idunn/kernel';
 import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
 
@@ -32,12 +33,21 @@ export const renderPreview = (preview: Preview, list: PreviewList, style: Style)
   ...(preview.liveCommit === null && preview.failure ? [] : loginLines(list)),
 ];
 
+/** The notes on a preview's own scrub. A list shows its other notes once, because they are about the service. */
+const scrubNotes = ({ data }: Preview): readonly string[] => changedRowsLines(data?.changedRows ?? []);
+
+const serviceNotes = (preview: Preview): readonly string[] =>
+  preview.notes.filter((note) => !scrubNotes(preview).includes(note));
+
 export const renderPreviews = (list: PreviewList, style: Style): string[] => [
   ...(list.previews.length === 0 && list.max !== null
     ? [`${list.target} has no preview. Make one: idunn preview up BRANCH`]
     : []),
-  ...list.previews.flatMap((preview) => previewLines(preview, style)),
-  ...new Set(list.previews.flatMap(({ notes }) => notes.map(printable))),
+  ...list.previews.flatMap((preview) => [
+    ...previewLines(preview, style),
+    ...scrubNotes(preview).map((note) => `  ${printable(note)}`),
+  ]),
+  ...new Set(list.previews.flatMap(serviceNotes).map(printable)),
   ...loginLines(list),
   ...list.warnings.map(printable),
 ];

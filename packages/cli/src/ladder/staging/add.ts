@@ -36,6 +36,9 @@ export const addStaging = (
     const added = await prepare(context, service, name, options);
     if (!added.ok) return reject(context, target, added.refusal);
     const { domain, ...rest } = options;
+    const deploys = await needsDeployment(context, target, options);
+    if (!deploys.ok) return reject(context, target, deploys.refusal);
+    if (!deploys.value) return EXIT.done;
     const { exit } = await deploy(context, { target, ref: added.value.commit }, { kind: 'other' }, rest);
     if (exit !== EXIT.done || context.json) return exit;
     const ladder = await readLadder(context, service);
@@ -55,6 +58,20 @@ export const addStaging = (
     printLines(environment.out, ['', 'Next:', ...table(next)]);
     return exit;
   });
+
+/** The guard and the order hold without a deployment, which would start a staging that is stopped or asleep. */
+async function needsDeployment(
+  { client }: Context,
+  target: string,
+  { guard, promotesTo, domain }: AddStagingOptions,
+): Promise<Answer<boolean>> {
+  if (guard === undefined && promotesTo === undefined) return answered(true);
+  const status = await client.status(target);
+  if (!status.ok) return status;
+  const staging = status.value.targets.find((one) => one.target === target);
+  if (staging?.down) return answered(false);
+  return answered(domain !== undefined || !(staging?.admitted ?? staging?.static));
+}
 
 /** Makes all that the first deployment needs: the machine, the bindings, the domain and the machine's powers. */
 async function prepare(
