@@ -4,14 +4,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { type AnyPlan, PROJECT_ARTIFACTS } from '@idunn/config';
-import { refusedToPublish } from './outgoing-images.ts';
+import type { Hosts } from '../hosts/machines/hosts.ts';
+import { publishedImages } from './outgoing-images.ts';
+
+const IMAGE = { id: `sha256:${'a'.repeat(64)}`, pulledAs: null, volumes: [], ports: [] };
 
 async function verdictOn(web: object, secrets: readonly object[] = [{ name: 'TOKEN' }]): Promise<string> {
   await using root = await mkdtempDisposable(join(tmpdir(), 'idunn-outgoing-'));
-  await writeFile(join(root.path, PROJECT_ARTIFACTS.images), JSON.stringify({ db: { name: 'postgres' }, web }));
+  const images = { db: { ...IMAGE, name: 'postgres' }, web: { ...IMAGE, ...web } };
+  await writeFile(join(root.path, PROJECT_ARTIFACTS.images), JSON.stringify(images));
   const plan = { target: 'shop', launch: { manager: { driver: 'compose' }, secrets } } as unknown as AnyPlan;
-  const outcome = await refusedToPublish(plan, root.path);
-  return outcome?.ok === false ? outcome.refusal.reason : 'published';
+  const outcome = await publishedImages({} as Hosts, plan, root.path);
+  return outcome.ok ? 'published' : outcome.refusal.reason;
 }
 
 test('an image is published only if it holds no stored file and no secret argument', async () => {

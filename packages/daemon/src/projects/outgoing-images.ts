@@ -2,30 +2,37 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type AnyPlan, launchHas, PROJECT_ARTIFACTS } from '@idunn/config';
-import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { ImageList } from '@idunn/drivers/compose';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { OutgoingImage } from '@idunn/release';
 import type { Hosts } from '../hosts/machines/hosts.ts';
 import { tooOldFor } from '../hosts/machines/too-old.ts';
 
-interface SealedImage {
-  readonly id: Digest;
-  /** `null` if the image was built. */
-  readonly name: string | null;
-  readonly pulledAs: string | null;
-  readonly uploads?: Readonly<Record<string, string>>;
-  readonly secretArgs?: readonly string[];
+/** The images of the release whose files are in `root`, by service. There are none unless it is a project's. */
+async function sealedImages({ target, launch }: AnyPlan, root: string): Promise<ImageList> {
+  if (!launchHas(launch, 'keeps-images')) return {};
+  const { parseImageList } = await import('@idunn/drivers/compose');
+  const images = parseImageList(await readFile(join(root, PROJECT_ARTIFACTS.images), 'utf8'));
+  if (images === null) throw new Error(`the release of ${target} has no readable list of images`);
+  return images;
 }
 
-/** The images of the release whose files are in `root`, by service. There are none unless it is a project's. */
-async function sealedImages({ launch }: AnyPlan, root: string): Promise<Readonly<Record<string, SealedImage>>> {
-  if (!launchHas(launch, 'keeps-images')) return {};
-  return JSON.parse(await readFile(join(root, PROJECT_ARTIFACTS.images), 'utf8'));
+export const outgoingImages = async (hosts: Hosts, plan: AnyPlan, root: string): Promise<readonly OutgoingImage[]> =>
+  asOutgoing(hosts, plan, await sealedImages(plan, root));
+
+/** Like `outgoingImages`, for a registry that others may read. */
+export async function publishedImages(
+  hosts: Hosts,
+  plan: AnyPlan,
+  root: string,
+): Promise<Outcome<readonly OutgoingImage[]>> {
+  const images = await sealedImages(plan, root);
+  return refusedToPublish(plan, images) ?? ok(asOutgoing(hosts, plan, images));
 }
 
 /** Each image that no registry has comes as an archive. The receiver pulls any other by its digest. */
-export async function outgoingImages(hosts: Hosts, plan: AnyPlan, root: string): Promise<readonly OutgoingImage[]> {
-  const { target, machine } = plan;
-  const distinct = new Map(Object.values(await sealedImages(plan, root)).map((image) => [image.id, image]));
+function asOutgoing(hosts: Hosts, { target, machine }: AnyPlan, images: ImageList): readonly OutgoingImage[] {
+  const distinct = new Map(Object.values(images).map((image) => [image.id, image]));
   return [...distinct.values()].map(({ id, pulledAs }) => ({
     id,
     async open() {
@@ -40,11 +47,10 @@ export async function outgoingImages(hosts: Hosts, plan: AnyPlan, root: string):
 }
 
 /** Refuses to publish an image that may hold a secret of this fleet: a stored file, such as `.env`, or an argument. */
-export async function refusedToPublish(plan: AnyPlan, root: string): Promise<Outcome<never> | null> {
-  const { target, launch } = plan;
+function refusedToPublish({ target, launch }: AnyPlan, images: ImageList): Outcome<never> | null {
   const unfit = (reason: string, remedy: string): Outcome<never> =>
     refused(refusal('build-of-project', reason, { remedy }));
-  for (const [service, { name, uploads, secretArgs }] of Object.entries(await sealedImages(plan, root))) {
+  for (const [service, { name, uploads, secretArgs }] of Object.entries(images)) {
     if (uploads !== undefined) {
       return unfit(
         `The image of ${service} may hold ${Object.keys(uploads).join(', ')}, which ${target} keeps secret.`,

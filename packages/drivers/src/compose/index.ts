@@ -3,7 +3,7 @@ export type { ComposeContext, ProjectRelease } from './context.ts';
 export * from './data/index.ts';
 export type { ArrivingImages, CarriedImages } from './images/carried.ts';
 export { importImages } from './images/imported.ts';
-export { readImageList } from './images/list.ts';
+export { type ImageList, parseImageList, readImageList } from './images/list.ts';
 export { newerImages } from './images/newer.ts';
 export { hasBuiltImages, withBuiltImages } from './images/offsite.ts';
 export { ProjectImages } from './images/project-images.ts';

@@ -16,7 +16,7 @@ import type { DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import { admitBindings } from '../../core/fleet/admit-bindings.ts';
 import { asRefused, whyMachineRefuses } from '../../hosts/machines/refusals.ts';
-import { outgoingImages, refusedToPublish } from '../../projects/outgoing-images.ts';
+import { publishedImages } from '../../projects/outgoing-images.ts';
 import { refusedToLeave } from '../preview-builds.ts';
 import { builtLast } from '../verify/dossier.ts';
 
@@ -70,11 +70,10 @@ export function packageTransfers(context: DaemonContext, { packages, hosts, sour
     const hasPlainTypes = context.fleet.last.fleet.registry?.plain_media_types ?? /^[^/]*gitlab/.test(repository);
     const order = { plan, release: sealed.value, recipe: recipe.value, key, repository, tenant, hasPlainTypes };
     const packed = await hosts.withFiles(plan, sealed.value, async (root) => {
-      const secret = await refusedToPublish(plan, root);
-      if (secret !== null) return secret;
+      const images = await publishedImages(hosts, plan, root);
+      if (!images.ok) return images;
       const architectures = await architecturesOf(plan, sealed.value, root);
-      const images = await outgoingImages(hosts, plan, root);
-      return packRelease(packages.store, { ...order, root, architectures, images }, signal);
+      return packRelease(packages.store, { ...order, root, architectures, images: images.value }, signal);
     });
     return packed.ok ? packages.read(packed.value) : packed;
   }

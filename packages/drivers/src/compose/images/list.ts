@@ -59,8 +59,11 @@ export async function readSealedImages(
   release: Digest,
 ): Promise<ImageList | null> {
   const text = await readFile(artifactPath(release, PROJECT_ARTIFACTS.images), 'utf8').catch(() => '');
-  return z.record(z.string(), entrySchema).safeParse(parseJsonOrNull(text)).data ?? null;
+  return parseImageList(text);
 }
+
+export const parseImageList = (text: string): ImageList | null =>
+  z.record(z.string(), entrySchema).safeParse(parseJsonOrNull(text)).data ?? null;
 
 /** Describes an image. Without `pulledAs`, no registry is known to have it, so Idunn keeps its layers. */
 export function entryOf(
