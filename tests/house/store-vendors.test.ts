@@ -37,12 +37,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'daemon/apps/new-service/examine.ts',
     'daemon/apps/variables/own-database.ts',
   ],
-  'reads a format of a package that stands alone': [
-    'ladder/places/data.ts',
-    'ladder/places/parse.ts',
-    'ladder/places/shared.ts',
-    'workload/launch/document.ts',
-  ],
+  'reads a format of a package that stands alone': ['ladder/places/data.ts', 'workload/launch/document.ts'],
 };
 
 test('a trait or the store’s port decides, never the name of a database server', () => {

@@ -36,6 +36,7 @@ export {
   partLines,
   requireComplete,
 } from './data/report.ts';
+export type { ServerDatabase } from './data/server-data.ts';
 export { SQLITE_DUMP, type SqliteOptions, sqliteData } from './data/sqlite.ts';
 export type { SqliteWatermark } from './data/sqlite-database.ts';
 export { type Discard, marksByStore, requiresConfirmation, type Watermark, wouldDiscard } from './data/watermark.ts';
@@ -112,3 +113,4 @@ export type { AppControl as Standing } from './data/app-control.ts';
 export type { GuardKeys as Keys } from './guard/keys.ts';
 export type { LadderFault as Fault } from './ladder/fault.ts';
 export type { LadderLocation as Place } from './ladder/model.ts';
+export type { MysqlPlace } from './places/schema.ts';

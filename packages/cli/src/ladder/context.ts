@@ -17,6 +17,7 @@ import {
 import { type CommonOptions, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { operateFleet } from '../ladder-idunn/fleet.ts';
+import { mysqlDatabases } from '../ladder-idunn/mysql.ts';
 import { postgresInstallations } from '../ladder-idunn/programs.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { type Style, styleOf } from '../render/style.ts';
@@ -71,6 +72,7 @@ export async function withLadder(
     timers: systemTimers,
     fleets: (place) => operateFleet(environment, place),
     postgresInstallations: (fleets) => postgresInstallations(environment, options.fleet, fleets),
+    mysqlDatabases,
   });
   if (!open.ok && !usesLadderFile(environment, Object.keys(options))) {
     const remedy = `For a staging without such a file, run idunn ladder add staging. ${open.refusal.remedy}`;

@@ -2,6 +2,7 @@
 import type { Readable } from 'node:stream';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Discard, Slot } from '@idunn/ladder';
+import { clearCopy } from './clear-copy.ts';
 import { dryRun } from './code.ts';
 import type { CommandOutput, LadderContext } from './context.ts';
 import { confirmDiscard } from './discard.ts';
@@ -21,10 +22,9 @@ export async function copyService(
 ): Promise<Outcome<CommandOutput>> {
   const { guard, open, say } = context;
   const [from, to, { allowSkip = false }] = [above.name, below.name, options];
-  const move = [{ slot: from }, { slot: to }, { allowSkip }] as const;
-  const cleared = options.dryRun === true ? null : await guard.clearDataFlow(...move);
+  const cleared = options.dryRun === true ? null : await clearCopy(context, from, to, allowSkip);
   if (cleared?.ok === false) return cleared;
-  const allowed = cleared === null ? guard.previewMove('data', ...move) : null;
+  const allowed = cleared === null ? guard.previewMove('data', { slot: from }, { slot: to }, { allowSkip }) : null;
   if (allowed?.ok === false) return allowed;
   const [original, receiver] = [open.service?.(above), open.service?.(below)];
   if (original === undefined || receiver === undefined)
@@ -38,7 +38,6 @@ export async function copyService(
   const restore = `2. send the copy to ${to}, stop ${workload} there, replace its data, and deploy it again`;
   if (cleared === null) return dryRun(`${backUp}\n${restore}`, context, to);
 
-  if (cleared.value.skipped.length > 0) say(`left out: ${cleared.value.skipped.join(', ')}`);
   const [upper, lower] = [await context.operations(above), await context.operations(below)];
   if (!upper.ok) return upper;
   if (!lower.ok) return lower;
@@ -54,7 +53,7 @@ export async function copyService(
     return refused({ ...copy.refusal, remedy });
   };
   const order = { namespace: below.namespace, workload, source };
-  const notes = await ofFleet(lower.value.replaceData?.(cleared.value.clearance, order));
+  const notes = await ofFleet(lower.value.replaceData?.(cleared.value, order));
   if (!notes.ok) return notes;
   return ok({
     lines: [`copied: ${to} holds the ${isScrubbed ? 'scrubbed ' : ''}data of ${from}.`, ...notes.value],

@@ -3,6 +3,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import { type AppData, loadManifest, partLines, requireComplete, type Slot, seal, unseal, verify } from '@idunn/ladder';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import { clearCopy } from './clear-copy.ts';
 import { dryRun, printedPlan } from './code.ts';
 import { answer, type CommandOutput, type LadderContext, type LadderOptions, withLadder } from './context.ts';
 import { copyService } from './copy-service.ts';
@@ -35,9 +36,8 @@ export const copy = (environment: Environment, from: string, to: string, options
       );
       return allowed.ok ? dryRun(plan, context, to) : allowed;
     }
-    const cleared = await guard.clearDataFlow({ slot: from }, { slot: to }, { allowSkip });
-    if (!cleared.ok) return cleared;
-    if (cleared.value.skipped.length > 0) say(`left out: ${cleared.value.skipped.join(', ')}`);
+    const clearance = await clearCopy(context, from, to, allowSkip);
+    if (!clearance.ok) return clearance;
     const [source, target] = [await open.data(above.value), await open.data(below.value)];
     if (!source.ok) return source;
     if (!target.ok) return target;
@@ -50,7 +50,7 @@ export const copy = (environment: Environment, from: string, to: string, options
       if (!whole.ok) return whole;
       const leftOut = await open.leftOut(above.value);
       const dump = { from, staging: scratch, watermark: report.value.watermark, leftOut };
-      const into = { slot: below.value, data: target.value, clearance: cleared.value.clearance };
+      const into = { slot: below.value, data: target.value, clearance: clearance.value };
       return loadDump(context, { ...dump, ...into, confirm: options.confirm, uninterrupted });
     });
   });

@@ -14,6 +14,7 @@ import {
   wouldDiscard,
 } from '@idunn/ladder';
 import type { Environment } from '../edge/environment.ts';
+import { clearCopy } from './clear-copy.ts';
 import { dryRun } from './code.ts';
 import { type CommandOutput, type LadderContext, type LadderOptions, withLadder } from './context.ts';
 import { confirmDiscard, stillAgreed } from './discard.ts';
@@ -56,7 +57,9 @@ export async function loadDump(context: LadderContext, load: DumpLoad): Promise<
     leftOut.length === 0
       ? `copied: ${to} holds the data of ${from}.`
       : `copied in part: ${to} lacks some data of ${from}.`,
-    ...partLines(leftOut).map((line) => `  ${line}`),
+    ...partLines([...leftOut, ...loaded.value.parts.filter(({ state }) => state !== 'complete')]).map(
+      (line) => `  ${line}`,
+    ),
     ...neutralised.map((line) => `neutralised ${line}`),
     ...(neutralised.length === 0 ? ['There was nothing to neutralise.'] : []),
     ...changedRows.flatMap(({ what, rows }) => (rows === 0 ? noRowWarning(what) : [])),
@@ -99,7 +102,7 @@ export const loadBundle = (environment: Environment, file: string, to: string, o
       return allowed.ok ? dryRun(plan, context, to) : allowed;
     }
 
-    const clearance = await clearLoad(context, from, to, allowSkip);
+    const clearance = await (from === to ? context.guard.clear({ slot: to }) : clearCopy(context, from, to, allowSkip));
     if (!clearance.ok) return clearance;
     const { slot } = clearance.value;
     const data = await context.open.data(slot);
@@ -114,16 +117,3 @@ export const loadBundle = (environment: Environment, file: string, to: string, o
       return loadDump(context, { ...dump, slot, data: data.value, clearance: clearance.value, confirm, uninterrupted });
     });
   });
-
-async function clearLoad(
-  { guard, say }: LadderContext,
-  from: string,
-  to: string,
-  allowSkip: boolean,
-): Promise<Outcome<Clearance>> {
-  if (from === to) return guard.clear({ slot: to });
-  const cleared = await guard.clearDataFlow({ slot: from }, { slot: to }, { allowSkip });
-  if (!cleared.ok) return cleared;
-  if (cleared.value.skipped.length > 0) say(`left out: ${cleared.value.skipped.join(', ')}`);
-  return ok(cleared.value.clearance);
-}

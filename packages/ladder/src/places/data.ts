@@ -4,24 +4,36 @@ import type { AppData } from '../data/app-data.ts';
 import { directoryData } from '../data/directory.ts';
 import { postgresData } from '../data/postgres.ts';
 import { type PostgresInstallation, type PostgresPrograms, programsAmong } from '../data/postgres-programs.ts';
+import { type ServerDatabase, serverData } from '../data/server-data.ts';
 import { severalStores } from '../data/several-stores.ts';
 import { sqliteData } from '../data/sqlite.ts';
 import type { ReleaseOperations } from '../operations/port.ts';
-import { type DataPlace, type PlacedStore, storesOfPlace } from './schema.ts';
+import { type DataPlace, type MysqlPlace, type PlacedStore, storesOfPlace } from './schema.ts';
 
 /** How long a slot may take to stop before its data is loaded, or to start afterwards. */
 export const STANDSTILL_MS = 10 * 60_000;
+
+interface DataDrivers {
+  readonly installations: () => Promise<readonly PostgresInstallation[]>;
+  readonly mysqlDatabases: (place: MysqlPlace) => Promise<ServerDatabase>;
+}
+
+interface CommonToStores extends Pick<DataDrivers, 'mysqlDatabases'> {
+  readonly description: string;
+  readonly standing: AppControl;
+  readonly programs: PostgresPrograms;
+}
 
 /** The data of one slot, as its place describes it. `operations` puts the slot to sleep if the place requires that. */
 export async function dataAt(
   place: DataPlace,
   operations: ReleaseOperations | null,
-  installations: () => Promise<readonly PostgresInstallation[]>,
+  { installations, mysqlDatabases }: DataDrivers,
 ): Promise<AppData> {
   const [{ description }, standing] = [place, controlOf(place, operations)];
   const stores = [...storesOfPlace(place)];
   const programs = programsAmong(stores.some(([, { kind }]) => kind === 'postgres') ? await installations() : []);
-  const common = { description, standing, programs };
+  const common = { description, standing, programs, mysqlDatabases };
   if (stores.length === 1) return storeAt(place, common);
   const named = stores.map(([name, store]) => ({
     name,
@@ -31,10 +43,7 @@ export async function dataAt(
   return severalStores(description, standing, named);
 }
 
-function storeAt(
-  place: PlacedStore,
-  { description, standing, programs }: { description: string; standing: AppControl; programs: PostgresPrograms },
-): AppData {
+function storeAt(place: PlacedStore, { description, standing, programs, mysqlDatabases }: CommonToStores): AppData {
   switch (place.kind) {
     case 'sqlite':
       return sqliteData({
@@ -58,6 +67,15 @@ function storeAt(
         ...(place.watermark === undefined ? {} : { watermark: watermarkOptions(place.watermark) }),
       });
     }
+    case 'mysql':
+      return serverData({
+        description,
+        standing,
+        database: place.database,
+        open: () => mysqlDatabases(place),
+        neutralise: place.neutralise,
+        ...(place.watermark === undefined ? {} : { watermark: watermarkOptions(place.watermark) }),
+      });
   }
 }
 

@@ -5,11 +5,12 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { DIRECTORY_DUMP } from '../data/directory.ts';
 import { POSTGRES_DUMP } from '../data/postgres.ts';
 import { type Part, part } from '../data/report.ts';
+import { SERVER_DUMP } from '../data/server-data.ts';
 import { FURTHER_STORES, storeDirectory } from '../data/several-stores.ts';
 import { SQLITE_DUMP } from '../data/sqlite.ts';
 import { type DataPlace, type ServicePlace, storesOfPlace } from './schema.ts';
 
-const DUMPS = { sqlite: SQLITE_DUMP, directory: DIRECTORY_DUMP, postgres: POSTGRES_DUMP } as const;
+const DUMPS = { sqlite: SQLITE_DUMP, directory: DIRECTORY_DUMP, postgres: POSTGRES_DUMP, mysql: SERVER_DUMP } as const;
 
 /** Refuses a dump that lacks one of the slot's stores. Returns the dump's stores for which the slot has no place. */
 export function fitOfDump(slot: string, place: DataPlace, staging: string): Outcome<readonly Part[]> {

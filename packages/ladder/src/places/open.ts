@@ -4,6 +4,7 @@ import { type Clock, decodeText, type Outcome, ok, refusal, refused, systemTimer
 import type { AppData } from '../data/app-data.ts';
 import type { PostgresInstallation } from '../data/postgres-programs.ts';
 import { type Part, part } from '../data/report.ts';
+import type { ServerDatabase } from '../data/server-data.ts';
 import type { Ladder, Slot } from '../ladder/model.ts';
 import { parseLadder } from '../ladder/parse.ts';
 import type { ReleaseOperations, WorkloadStore } from '../operations/port.ts';
@@ -15,7 +16,7 @@ import { fitOfDump, scrubsOnlyService } from './fit.ts';
 import { type Floor, type Floors, floorOf, keptAt } from './floor.ts';
 import { storesLeftOut, whyNotHere } from './left-out.ts';
 import { parsePlaces } from './parse.ts';
-import type { FleetPlace, PlacesFile, RunsPlace, ServicePlace } from './schema.ts';
+import type { FleetPlace, MysqlPlace, PlacesFile, RunsPlace, ServicePlace } from './schema.ts';
 import { accountConfig } from './service-account.ts';
 
 export interface PlacesOptions {
@@ -45,6 +46,8 @@ export interface PlacesOptions {
    * first is used. Without any, the programs are those in `/usr/bin`.
    */
   readonly postgresInstallations?: (fleets: readonly string[]) => Promise<readonly PostgresInstallation[]>;
+  /** Opens a database of MySQL or MariaDB. This package has no driver for them. */
+  readonly mysqlDatabases?: (place: MysqlPlace) => Promise<ServerDatabase>;
 }
 
 /** A ladder with what runs its slots and where their data is. */
@@ -116,6 +119,7 @@ export async function openLadder(options: PlacesOptions): Promise<Outcome<OpenLa
     runs?.kind === 'idunn' ? runs.fleet : [],
   );
   const installations = async () => (await options.postgresInstallations?.(fleets)) ?? [];
+  const { mysqlDatabases = () => Promise.reject(new Error('this program has no driver for MySQL')) } = options;
 
   return ok({
     registry: registry.value,
@@ -132,7 +136,7 @@ export async function openLadder(options: PlacesOptions): Promise<Outcome<OpenLa
       const moved = stores.ok ? whyNotHere(dataPlace, stores.value) : null;
       if (moved !== null) return refused(moved);
       const driver = dataPlace.standstill === 'sleep' ? await operations(slot) : ok(null);
-      return driver.ok ? ok(await dataAt(dataPlace, driver.value, installations)) : driver;
+      return driver.ok ? ok(await dataAt(dataPlace, driver.value, { installations, mysqlDatabases })) : driver;
     },
     fit(slot, { from, staging }) {
       const { data, service } = place(slot) ?? {};

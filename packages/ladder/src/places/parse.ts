@@ -90,7 +90,7 @@ function resolveDataPaths(data: DataPlace, resolvePath: (path: string) => string
 }
 
 function resolveStorePaths<Store extends PlacedStore>(store: Store, resolvePath: (path: string) => string): Store {
-  if (store.kind !== 'postgres') return { ...store, path: resolvePath(store.path) };
+  if (store.kind === 'sqlite' || store.kind === 'directory') return { ...store, path: resolvePath(store.path) };
   return store.password_file === undefined ? store : { ...store, password_file: resolvePath(store.password_file) };
 }
 

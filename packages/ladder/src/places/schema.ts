@@ -45,7 +45,13 @@ const postgres = z.strictObject({
   watermark,
   neutralise: statements,
 });
-const store = z.discriminatedUnion('kind', [sqlite, directory, postgres]);
+const mysql = postgres.extend({
+  kind: z.literal('mysql'),
+  port: z.int().min(1).max(65_535).default(3_306),
+  /** MySQL's names have at most 64 characters, and a load adds `_incoming`. */
+  database: word.refine((name) => /^[\w$-]{1,55}$/.test(name), 'at most 55 letters, digits, _, $ or -'),
+});
+const store = z.discriminatedUnion('kind', [sqlite, directory, postgres, mysql]);
 
 /** A store's name becomes that of a directory in a bundle. */
 const storeName = z.string().regex(/^[a-z0-9][a-z0-9_-]{0,62}$/);
@@ -67,6 +73,7 @@ const data = z.discriminatedUnion('kind', [
   sqlite.extend(ofAnyData),
   directory.extend(ofAnyData),
   postgres.extend(ofAnyData),
+  mysql.extend(ofAnyData),
 ]);
 
 /** A service of a fleet, and how a copy for it is scrubbed. */
@@ -102,6 +109,7 @@ export type ServicePlace = z.infer<typeof service>;
 export type DataPlace = z.infer<typeof data>;
 /** A slot that is a fleet of Idunn. */
 export type FleetPlace = Extract<RunsPlace, { kind: 'idunn' }>;
+export type MysqlPlace = z.infer<typeof mysql>;
 export type PlacedStore = z.infer<typeof store>;
 
 /** A slot's stores by name. */

@@ -24,7 +24,7 @@ export function sharedData(slots: PlacesFile['slots']): readonly SharedData[] {
  */
 function claimsOf(data: PlacedStore): readonly (readonly string[])[] {
   const suffixes = data.kind === 'sqlite' ? ['', '.incoming'] : ['', '.incoming', '.previous'];
-  if (data.kind !== 'postgres') return suffixes.map((suffix) => withAncestors(`${data.path}${suffix}`));
+  if ('path' in data) return suffixes.map((suffix) => withAncestors(`${data.path}${suffix}`));
   const server = `${data.host.toLowerCase()}:${data.port}`;
   return ['', '_incoming', '_previous'].map((suffix) => [`${server}/${data.database}${suffix}`]);
 }

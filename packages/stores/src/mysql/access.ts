@@ -30,9 +30,12 @@ export interface MysqlDatabase extends Pick<MysqlOptions, 'fleet' | 'clock'> {
   passwordOf(use: string): string;
 }
 
+/** What a dump or a load needs of a database. It need not be a state's. */
+export type ReachedDatabase = Pick<MysqlDatabase, 'name' | 'admin' | 'session'>;
+
 type Work<T> = (db: MysqlDatabase) => Promise<Outcome<T>>;
 
-export const describeDatabase = ({ name, admin }: MysqlDatabase): string => `database ${name} at ${placeOf(admin)}`;
+export const describeDatabase = ({ name, admin }: ReachedDatabase): string => `database ${name} at ${placeOf(admin)}`;
 
 /** Finds a state's server, and turns the server's failures into refusals. */
 export class MysqlAccess {

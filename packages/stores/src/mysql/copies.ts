@@ -145,7 +145,7 @@ export async function withLoadedDump<T>(
   });
 }
 
-async function runCounting(session: MysqlSession, script: string): Promise<number | null> {
+export async function runCounting(session: MysqlSession, script: string): Promise<number | null> {
   const counts: number[] = [];
   for await (const text of statementsOf(Readable.from([Buffer.from(`${script}\n;`)]))) {
     const [result] = await session.query<{ affectedRows?: number }>(text);

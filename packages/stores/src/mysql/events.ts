@@ -18,9 +18,11 @@ const PAUSES = `CREATE TABLE IF NOT EXISTS idunn_states.event_pause (id varchar(
 const PAUSED = ['SLAVESIDE_DISABLED', 'REPLICA_SIDE_DISABLED'];
 const NO_SUCH_EVENT = 1539;
 const NEEDS_SUPER = 1227;
+/** A user who may not see Idunn's tables is not the administrator of a state, and has paused nothing. */
+const NOT_PERMITTED = [1044, 1142];
 
 function withoutTable(error: unknown): never[] {
-  if (!hasErrno(error, ...NO_TABLE)) throw error;
+  if (!hasErrno(error, ...NO_TABLE, ...NOT_PERMITTED)) throw error;
   return [];
 }
 

@@ -2,7 +2,7 @@ import { messageOf } from '@idunn/kernel';
 import { bounded } from '../copy/findings.ts';
 import { type DumpBytes, layersOf } from '../server/packings.ts';
 import type { Session } from '../server/session.ts';
-import type { MysqlDatabase } from './access.ts';
+import type { ReachedDatabase } from './access.ts';
 import { createProgram } from './broken-triggers.ts';
 import { hasErrno, quote, withSession } from './connection.ts';
 import { readToEnd } from './ending.ts';
@@ -49,7 +49,7 @@ interface Loaded {
  * and what `placeLoaded` needs. Returns warnings. Throws if the script fails.
  */
 export async function loadBeside(
-  db: MysqlDatabase,
+  db: ReachedDatabase,
   name: string,
   script: DumpBytes | null,
   signal: AbortSignal,

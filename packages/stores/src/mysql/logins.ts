@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { type Outcome, ok, pause, refusal, refused, shortDigest } from '@idunn/kernel';
-import { describeDatabase, type MysqlDatabase } from './access.ts';
+import { describeDatabase, type MysqlDatabase, type ReachedDatabase } from './access.ts';
 import { hasErrno, quote, withSession } from './connection.ts';
 import type { MysqlAddress } from './url.ts';
 
@@ -25,22 +25,22 @@ const NOT_KILLED = [1094, 1095];
 /**
  * The user name of a role, within MySQL's 32 characters. The digest keeps it apart from accounts that others have made.
  */
-export const userOf = ({ name }: MysqlDatabase, role: Role): string =>
+export const userOf = ({ name }: ReachedDatabase, role: Role): string =>
   `${name.slice(0, 18)}_${shortDigest(name)}_${role}`;
 
 /** The address, user and password of a role. The password's suffix satisfies the server's `validate_password`. */
-export function loginOf(db: MysqlDatabase, role: Role, secret = randomBytes(20).toString('hex')): MysqlAddress {
+export function loginOf(db: ReachedDatabase, role: Role, secret = randomBytes(20).toString('hex')): MysqlAddress {
   return { ...db.admin, user: userOf(db, role), password: `${secret.slice(0, 40)}-Aa1` };
 }
 
-async function setPassword({ session }: MysqlDatabase, { user, password }: MysqlAddress): Promise<void> {
+async function setPassword({ session }: ReachedDatabase, { user, password }: MysqlAddress): Promise<void> {
   const run = (verb: string) => session.query(`${verb} USER ?@'%' IDENTIFIED BY ?`, [user, password]);
   // MySQL refuses even `CREATE USER IF NOT EXISTS` for a user who is a definer.
   await run('ALTER').catch((error: unknown) => (hasErrno(error, NO_SUCH_USER) ? run('CREATE') : Promise.reject(error)));
 }
 
 /** Gives a login a password, by default a random one, and its privileges on one database. */
-export async function openLogin(db: MysqlDatabase, role: Role, secret?: string, database = db.name) {
+export async function openLogin(db: ReachedDatabase, role: Role, secret?: string, database = db.name) {
   const login = loginOf(db, role, secret);
   await setPassword(db, login);
   await db.session.query(`GRANT ${PRIVILEGES[role]} ON ${quote(database)}.* TO ?@'%'`, [login.user]);
@@ -49,7 +49,7 @@ export async function openLogin(db: MysqlDatabase, role: Role, secret?: string, 
   return { ...login, database };
 }
 
-export const dropLogin = (db: MysqlDatabase, role: Role): Promise<unknown> =>
+export const dropLogin = (db: ReachedDatabase, role: Role): Promise<unknown> =>
   db.session.query("DROP USER IF EXISTS ?@'%'", [userOf(db, role)]);
 
 /**

@@ -1,5 +1,5 @@
 import type { Session } from '../server/session.ts';
-import type { MysqlDatabase } from './access.ts';
+import type { ReachedDatabase } from './access.ts';
 import { createProgram, dropLentColumns } from './broken-triggers.ts';
 import { quote, withSession } from './connection.ts';
 import { forgetPause } from './events.ts';
@@ -66,7 +66,7 @@ export async function tablesIn(session: Session, database: string): Promise<read
  * Makes what `loadBeside` has loaded the content of the state's database, and moves the old tables to `replaced`. MySQL
  * cannot rename a database, so one statement renames all tables. A repeat finishes an interrupted call.
  */
-export async function placeLoaded(db: MysqlDatabase, incoming: string, replaced: string): Promise<void> {
+export async function placeLoaded(db: ReachedDatabase, incoming: string, replaced: string): Promise<void> {
   const { session, name } = db;
   for (const database of [name, replaced]) await createDatabase(db, database);
   await dropPrograms(session, name);
@@ -86,7 +86,7 @@ export async function placeLoaded(db: MysqlDatabase, incoming: string, replaced:
 }
 
 /** In MariaDB, a column's default keeps naming the database in which its sequence was made. */
-async function mendSequences(db: MysqlDatabase, incoming: string): Promise<void> {
+async function mendSequences(db: ReachedDatabase, incoming: string): Promise<void> {
   const { session, name } = db;
   const query = `SELECT TABLE_NAME AS \`table\`, COLUMN_NAME AS \`column\`, COLUMN_DEFAULT AS value
     FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = ? AND COLUMN_DEFAULT LIKE ?`;

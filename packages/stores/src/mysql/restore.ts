@@ -2,7 +2,7 @@ import type { StateContract } from '@idunn/config';
 import { messageOf, type Outcome, ok, type Refusal, refusal, refused, shortDigest } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import type { ServerRestore } from '../store/server-port.ts';
-import { describeDatabase, type MysqlAccess, type MysqlDatabase } from './access.ts';
+import { describeDatabase, type MysqlAccess, type MysqlDatabase, type ReachedDatabase } from './access.ts';
 import { quote } from './connection.ts';
 import { remedyForError } from './faults.ts';
 import { loadBeside, openMysqlDump } from './load.ts';
@@ -19,7 +19,7 @@ export const sidesOf = (name: string, id: string) =>
   ({ incoming: `${name}_incoming_${shortDigest(id)}`, replaced: `${name}_replaced_${shortDigest(id)}` }) as const;
 
 /** Refuses while somebody else's transaction would block a change of the tables. Without `PROCESS`, Idunn sees none. */
-export async function whyBusy(db: MysqlDatabase): Promise<Refusal | null> {
+export async function whyBusy(db: ReachedDatabase): Promise<Refusal | null> {
   const query = `SELECT ID AS id, USER AS user FROM information_schema.INNODB_TRX
     JOIN information_schema.PROCESSLIST ON ID = trx_mysql_thread_id WHERE DB = ? AND USER NOT IN (?) AND TIME >= ?`;
   const idunnUsers = [db.admin.user, ...ROLES.map((role) => userOf(db, role))];

@@ -4,7 +4,7 @@ import type { OwnerClaim } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { hasSameOwner } from '../server/claims.ts';
 import type { KnownState } from '../server/marker.ts';
-import { describeDatabase, type MysqlDatabase } from './access.ts';
+import { describeDatabase, type MysqlDatabase, type ReachedDatabase } from './access.ts';
 import { hasErrno, NO_TABLE, quote } from './connection.ts';
 import { forgetPause } from './events.ts';
 import { dropLogin, ROLES } from './logins.ts';
@@ -94,7 +94,7 @@ export async function collationOf({ session, name }: Pick<MysqlDatabase, 'sessio
   return collations?.own ?? (collations?.server.startsWith('utf8mb4') ? collations.server : 'utf8mb4_unicode_ci');
 }
 
-export async function createDatabase(db: MysqlDatabase, name = db.name, collation?: string): Promise<void> {
+export async function createDatabase(db: ReachedDatabase, name = db.name, collation?: string): Promise<void> {
   const quotedCollation = quote(collation ?? (await collationOf(db)));
   await db.session.query(`CREATE DATABASE IF NOT EXISTS ${quote(name)} COLLATE ${quotedCollation}`);
 }

@@ -2,7 +2,8 @@
 // server refuses. The result is still a plain script, which the server's client and older versions of Idunn load.
 
 import { writeFile } from 'node:fs/promises';
-import type { MysqlDatabase } from '../access.ts';
+import type { Session } from '../../server/session.ts';
+import type { ReachedDatabase } from '../access.ts';
 import { quote } from '../connection.ts';
 import { collationOf } from '../row.ts';
 import { ROWS_MODE } from '../script.ts';
@@ -30,6 +31,8 @@ export interface DumpOrder {
   /** These tables get no rows. */
   readonly leftOut?: readonly string[];
   readonly withoutHistory?: boolean;
+  /** Reads something else at the moment of the dump. */
+  readonly inSnapshot?: (session: Session) => Promise<void>;
 }
 
 export interface WrittenDump extends Pick<DumpSource, 'rows' | 'inexact'> {
@@ -37,7 +40,7 @@ export interface WrittenDump extends Pick<DumpSource, 'rows' | 'inexact'> {
 }
 
 /** Writes all of a database to a file, which it replaces. Throws if the server or the disk fails. */
-export function writeDump(db: MysqlDatabase, order: DumpOrder): Promise<WrittenDump> {
+export function writeDump(db: ReachedDatabase, order: DumpOrder): Promise<WrittenDump> {
   return withSource(db, order.signal, async (source) => {
     const broken = await brokenViews(source);
     async function* script(): AsyncGenerator<string> {
@@ -85,6 +88,7 @@ async function* tablesFor(source: DumpSource, order: DumpOrder): AsyncGenerator<
     await session.query('START TRANSACTION WITH CONSISTENT SNAPSHOT');
     await session.query('SAVEPOINT unlocked');
   }
+  await order.inSnapshot?.(session);
   for (const table of tables) {
     // From this read until the rollback, nobody can change the table's definition.
     await session.query(`SELECT 1 FROM ${quote(table.name)} LIMIT 0`);
