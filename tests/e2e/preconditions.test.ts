@@ -32,10 +32,25 @@ test('preconditions hold at the switch, and a receipt names the release and the 
   assert.equal(code, 3, out + err);
   assert.match(out + err, /Since the preconditions were read, web switched to another release/);
 
-  const { targets, stateVersion } = await status();
-  const { admitted, route } = targets[0] ?? assert.fail();
+  const { targets, stateVersion = 0 } = await status();
+  const { admitted, route, desired } = targets[0] ?? assert.fail();
+  assert.equal(desired, 'up');
   assert.ok((route?.generation ?? 0) > (seen.targets[0]?.route?.generation ?? Infinity));
-  const switched = { release: admitted?.release, revision: commit, routeGeneration: route?.generation, stateVersion };
+  // The return of the earlier desired state has raised the state version once more.
+  const switched = {
+    release: admitted?.release,
+    revision: commit,
+    routeGeneration: route?.generation,
+    stateVersion: stateVersion - 1,
+  };
   assert.deepEqual(valueOf(await fleet.client.command(earlier)), { ...accepted, repeated: true, switched });
   assert.deepEqual(JSON.parse(await must('inspect', accepted.transaction, '--json')).value.switched, switched);
+
+  const next = await fleet.commit({ 'web/version': '3' });
+  const line = JSON.parse((await must('up', 'web', '--json')).trim().split('\n').at(-1) ?? '');
+  const now = (await status()).targets[0];
+  assert.deepEqual(
+    [line.switched.release, line.switched.revision, line.switched.routeGeneration],
+    [now?.admitted?.release, next, now?.route?.generation],
+  );
 });

@@ -1,9 +1,11 @@
 import { z } from 'zod';
 import { instant, waitNote } from './common.ts';
-import { expectedPause, transactionResult } from './transaction.ts';
+import { expectedPause, switchAnswer, transactionResult } from './transaction.ts';
 
 /** `replica` is set for a transaction of an additional replica. */
 const where = { at: instant, target: z.string(), replica: z.exactOptional(z.int()), transaction: z.string() };
+
+const outcome = { event: z.literal('outcome'), ...transactionResult.shape, switched: z.exactOptional(switchAnswer) };
 
 /** A live event. `idunn up --json` prints one per line, with the outcome last. */
 export const engineEvent = z.discriminatedUnion('event', [
@@ -19,7 +21,7 @@ export const engineEvent = z.discriminatedUnion('event', [
   }),
   z.object({ ...where, event: z.literal('wait'), wait: waitNote.nullable() }),
   z.object({ ...where, event: z.literal('progress'), step: z.string(), text: z.string() }),
-  z.object({ ...where, event: z.literal('outcome'), ...transactionResult.shape }),
+  z.object({ ...where, ...outcome }),
   /** An incident, which an operator should look at, has opened or has closed by itself. */
   z.object({
     ...where,
@@ -42,8 +44,7 @@ export const outcomeLine = z.object({
   ...where,
   target: z.string().nullable(),
   transaction: z.string().nullable(),
-  event: z.literal('outcome'),
-  ...transactionResult.shape,
+  ...outcome,
   /** `skipped`: a target of a batch that got no command. */
   outcome: z.enum([...transactionResult.shape.outcome.options, 'skipped']),
   durationMs: z.number().nullable(),

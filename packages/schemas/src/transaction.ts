@@ -106,7 +106,7 @@ export const transactionResult = z.object({
 });
 
 /** What a command has made live. */
-const switched = z.object({
+export const switchAnswer = z.object({
   /** `null`, like `revision`, if the command took the service down. */
   release: digest.nullable(),
   revision: z.string().nullable(),
@@ -144,7 +144,7 @@ export const transactionAnswer = z.object({
    */
   freezes: z.array(z.object({ phase: z.string(), record: z.string().nullable(), admittedAt: instant.nullable() })),
   result: transactionResult.nullable(),
-  switched: z.exactOptional(switched),
+  switched: z.exactOptional(switchAnswer),
   /** What the rehearsal saw. Only the answer about one transaction has it, for as long as its output is kept. */
   report: z.exactOptional(rehearsalReport),
   /** For a restore with its code, once the data is in place: the transaction that deploys that code. */
@@ -166,7 +166,7 @@ export const operationReceipt = z.object({
   /** For a command with preconditions: the target's generation after the command was accepted. */
   generation: z.exactOptional(z.int()),
   /** In the receipt of a repeated command, once that command has switched. */
-  switched: z.exactOptional(switched),
+  switched: z.exactOptional(switchAnswer),
   /** Set if a restart uses the sealed settings although the binding has changed. Says why, and what to do. */
   asSealed: z.exactOptional(z.string()),
 });

@@ -170,3 +170,39 @@ test('I12: numbers that were read before a switch no longer hold after it', asyn
   await simulation.resultOf(back.value.transaction);
   assert.equal(await codeOf({ ...BY, kind: 'down', target: 'app', operationId: 'op-4', expect }), 'state-changed');
 });
+
+test('a command that comes to nothing leaves the desired state as it was', async () => {
+  const { simulation, look, submit, done } = fleet();
+  const desired = async () => {
+    const view = await simulation.ask((engine) => engine.target('app'));
+    return [view?.desired, view?.asked?.ref];
+  };
+  const queue = async (command: Command): Promise<string> => {
+    const taken = await submit(command);
+    return taken.ok ? taken.value.transaction : assert.fail(taken.refusal.reason);
+  };
+  const cancel = (transaction: string) =>
+    submit({ ...BY, kind: 'cancel', transaction, operationId: `x-${transaction}` });
+  const [down, second] = [{ ...BY, kind: 'down', target: 'app' } as const, refOf('good', 2)];
+  await done({ ...UP, operationId: 'op-1' });
+
+  await queue({ ...UP, ref: second, operationId: 'op-2' });
+  const overtaken = await done({ ...down, operationId: 'op-3', expect: await look() });
+  assert.equal((await simulation.resultOf(overtaken.transaction)).refusal?.code, 'state-changed');
+  assert.deepEqual(await desired(), ['up', second]);
+
+  // Each cancellation goes back to the newest command that still stands.
+  const running = await queue({ ...UP, ref: refOf('good', 3), operationId: 'op-4' });
+  const [earlier, later] = [await queue({ ...down, operationId: 'op-5' }), await queue({ ...UP, operationId: 'op-6' })];
+  await cancel(earlier);
+  assert.deepEqual(await desired(), ['up', UP.ref]);
+  await cancel(later);
+  assert.deepEqual(await desired(), ['up', refOf('good', 3)]);
+  await cancel(running);
+  assert.equal((await simulation.resultOf(running)).outcome, 'cancelled');
+  assert.deepEqual(await desired(), ['up', second]);
+
+  await queue({ ...down, operationId: 'op-7' });
+  await done({ ...UP, operationId: 'op-8', expect: await look() });
+  assert.deepEqual(await desired(), ['down', null]);
+});

@@ -126,7 +126,7 @@ export type TransactionEvent = {
     }
   | { readonly event: 'wait'; readonly wait: WaitNote | null }
   | { readonly event: 'progress'; readonly step: string; readonly text: string }
-  | ({ readonly event: 'outcome' } & TransactionResult)
+  | ({ readonly event: 'outcome' } & TransactionResult & Pick<TransactionView, 'switched'>)
 );
 
 export interface DiscardOrder extends Requester {

@@ -15,7 +15,7 @@ import { restoreCodeSchema, restoreGroupSchema } from './restore.ts';
 import { rolloutSchema } from './rollout.ts';
 import { stopSeenSchema } from './stop-seen.ts';
 import { switchSchema } from './switch.ts';
-import { desiredSchema, targetSchema } from './target.ts';
+import { desiredSchema, replacedDesiredSchema, targetSchema } from './target.ts';
 import { transactionSchema } from './transaction.ts';
 
 const kinds = {
@@ -35,6 +35,7 @@ const kinds = {
   continuity: { space: 'journal', schemas: { 'idunn.continuity/v1': continuitySchema } },
   'data-version': { space: 'journal', schemas: { 'idunn.data-version/v1': dataVersionRecordSchema } },
   'expected-live': { space: 'journal', schemas: { 'idunn.expected-live/v1': expectedLiveSchema } },
+  'replaced-desired': { space: 'journal', schemas: { 'idunn.replaced-desired/v1': replacedDesiredSchema } },
   'restore-code': { space: 'journal', schemas: { 'idunn.restore-code/v1': restoreCodeSchema } },
   'restore-group': { space: 'journal', schemas: { 'idunn.restore-group/v1': restoreGroupSchema } },
   incident: { space: 'journal', schemas: { 'idunn.incident/v1': incidentSchema } },

@@ -161,6 +161,13 @@ export const desiredSchema = z.strictObject({
 });
 export type DesiredRecord = z.infer<typeof desiredSchema>;
 
+/** The desired state that a command replaced, stored under the command's operation id. `null` if there was none. */
+export const replacedDesiredSchema = z.strictObject({
+  schema: z.literal('idunn.replaced-desired/v1'),
+  target: nameSchema,
+  replaced: desiredSchema.nullable(),
+});
+
 /** The current replica, which Idunn keeps running: a stranded lease holder, or else the admitted replica. */
 export const onDuty = ({ stranded, admitted }: TargetRecord): Replica | null => stranded ?? admitted;
 

@@ -95,9 +95,11 @@ function fromSnapshot(progress: TransactionProgress, transaction: TransactionAns
     tookMs,
     note,
   }));
-  const { id, target, since, result, waitingOn } = transaction;
+  const { id, target, since, result, switched, waitingOn } = transaction;
   const outcome: OutcomeEvent | null =
-    result === null ? null : { event: 'outcome', at: since, target, transaction: id, ...result };
+    result === null
+      ? null
+      : { event: 'outcome', at: since, target, transaction: id, ...result, ...(switched && { switched }) };
   return {
     ...progress,
     phases: closed(phases, outcome === null ? null : Date.parse(outcome.at)),

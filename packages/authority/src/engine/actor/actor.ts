@@ -16,8 +16,9 @@ import { launchIn } from '../evidence/read-evidence.ts';
 import { changesTheWorld, moveInReadings, wantsMore } from '../evidence/readings.ts';
 import { causesOf } from '../incidents/causes.ts';
 import type { Causes } from '../incidents/incident-tracker.ts';
-import { followUpRecords } from '../intake/follow-up.ts';
+import { consequencesOf } from '../intake/follow-up.ts';
 import type { Versioned } from '../journal.ts';
+import { readSwitch } from '../views/find-transaction.ts';
 import { standingOf } from './admitted-replica.ts';
 import { applyPersist, mutationsOf } from './apply.ts';
 import { EventPublisher } from './event-publisher.ts';
@@ -236,7 +237,7 @@ export class TargetActor {
       const run = this.runs.get(id);
       if (run === undefined) this.runs.set(id, new TransactionRun(held.value, held.generation));
       else if (run.generation !== held.generation) {
-        this.#publisher.missed(run, held.value);
+        await this.#publisher.missed(run, held.value);
         run.tx = held.value;
         run.generation = held.generation;
         run.dropReadings();
@@ -247,7 +248,7 @@ export class TargetActor {
   /** The transaction ended, but the commit's reply was lost. Send its events now. */
   async #missed(run: TransactionRun): Promise<void> {
     const held = await this.#core.journal.read('transaction', run.tx.id);
-    if (held !== null) this.#publisher.missed(run, held.value);
+    if (held !== null) await this.#publisher.missed(run, held.value);
     this.#drop(run.tx.id);
     this.#core.concluded(this.target);
   }
@@ -316,11 +317,10 @@ export class TargetActor {
     const applied = applyPersist(run.tx, record.value, decision, now);
     const registry = this.#core.releases?.registry;
     const { requires = [], first = [], creations = [] } = registry?.termsOf(run.tx, applied.tx, evidence) ?? {};
-    const { followedBy } = decision;
-    const next = followedBy && (await followUpRecords(this.#core.journal, applied, followedBy, now));
+    const next = await consequencesOf(this.#core.journal, decision, applied, now);
     const own = mutationsOf(decision, applied, run.generation, record.generation);
-    const mutations = [...own, ...(next?.mutations ?? []), ...creations];
-    const history = [...applied.history, ...(next?.history ?? [])];
+    const mutations = [...own, ...next.mutations, ...creations];
+    const history = [...applied.history, ...next.history];
     const result = await this.#core.journal.commit(mutations, history, { requires });
     if (result.kind === 'unknown') throw new StoreFault('store-write-failed', result.because);
     if (result.kind === 'conflict') {
@@ -329,6 +329,7 @@ export class TargetActor {
       return this.#again();
     }
     registry?.created(first, result.generations);
+    const switched = decision.result && (await readSwitch(this.#core.journal, run.tx.id));
     for (const write of decision.extra ?? []) if (write.kind === 'data-version') this.#dataVersion = write.value;
     const before = run.tx;
     if (wantsMore(before, applied.tx)) run.dropReadings();
@@ -339,7 +340,7 @@ export class TargetActor {
     this.record = { value: applied.target, generation: result.generations[1] ?? record.generation };
     this.#publisher.waits(run, null, now);
     if (before.state.phase !== applied.tx.state.phase) run.effects.abandonLong();
-    this.#publisher.persisted(run, before, decision, now);
+    this.#publisher.persisted(run, before, decision, now, switched);
     if (applied.tx.ended) this.#drop(run.tx.id);
     if (decision.forgets === true) this.record = null;
     if (decision.leaves !== undefined) {

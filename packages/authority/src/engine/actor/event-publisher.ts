@@ -3,9 +3,10 @@ import { changeNote } from '../../decisions/rollout/changes.ts';
 import type { Decision, Persist, Wait } from '../../decisions/steps/decision.ts';
 import type { Phase } from '../../model/phase.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import type { TransactionEvent } from '../api.ts';
+import type { TransactionEvent, TransactionView } from '../api.ts';
 import type { EngineCore } from '../core.ts';
 import { isoAt, noteOf, phaseEvents } from '../show.ts';
+import { readSwitch } from '../views/find-transaction.ts';
 import type { TransactionRun } from './transaction-run.ts';
 
 const HANDOVER: readonly Phase[] = [
@@ -51,21 +52,28 @@ export class EventPublisher {
   }
 
   /** Publishes the events of a commit. `before` is the record that it replaced. */
-  persisted(run: TransactionRun, before: TransactionRecord, decision: Persist, now: Moment): void {
+  persisted(
+    run: TransactionRun,
+    before: TransactionRecord,
+    decision: Persist,
+    now: Moment,
+    switched?: Pick<TransactionView, 'switched'>,
+  ): void {
     if (decision.rollout !== undefined)
       this.progress(run.tx.id, { step: 'rollout', text: changeNote(decision.rollout) });
     const shown = Object.keys(run.reached);
     for (const event of phaseEvents(before, run.tx, decision.entered, shown)) this.#emit(run.tx.id, now, event);
     if (decision.result !== undefined && run.tx.result !== null) {
-      this.#emit(run.tx.id, now, { event: 'outcome', ...run.tx.result });
+      this.#emit(run.tx.id, now, { event: 'outcome', ...run.tx.result, ...switched });
     }
     if (decision.followedBy) this.#emit(decision.followedBy.transaction, now, { event: 'queued', ahead: 0 });
   }
 
   /** Publishes an outcome that was committed although the commit's reply was lost. */
-  missed({ tx }: TransactionRun, { id, result }: TransactionRecord): void {
+  async missed({ tx }: TransactionRun, { id, result }: TransactionRecord): Promise<void> {
     if (tx.result !== null || result === null) return;
-    this.#emit(id, moment(this.#core.ports.clock), { event: 'outcome', ...result });
+    const switched = await readSwitch(this.#core.journal, id);
+    this.#emit(id, moment(this.#core.ports.clock), { event: 'outcome', ...result, ...switched });
   }
 
   progress(transaction: string, note: { readonly step: string; readonly text: string }): void {

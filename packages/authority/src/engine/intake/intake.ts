@@ -27,6 +27,7 @@ import type { Command, OperationReceipt, Requester } from '../api.ts';
 import { type Journal, put, type Versioned } from '../journal.ts';
 import { readSwitch } from '../views/find-transaction.ts';
 import { type CommandRecords, commandRecords, endsTarget, INSTANCE, partsOf, requestOf } from './command-records.ts';
+import { withReplacedDesired } from './desired.ts';
 import { conditionsOf, expectLive, whyChanged } from './preconditions.ts';
 import { keepReceipt, noReceipt, readReceipts } from './receipts.ts';
 
@@ -173,7 +174,7 @@ async function accept(
   const { operation, history, ...records } = commandRecords(command, intake);
   const queued = { ...target, queue: [...target.queue, transaction] };
   const mutations = [
-    ...records.mutations,
+    ...(await withReplacedDesired(journal, command, records.mutations)),
     put('target', command.target, queued, stored.target?.generation ?? 'absent'),
     ...stored.receipts,
     ...(command.expect === undefined ? [] : [expectLive(command.operationId, command.target, target)]),

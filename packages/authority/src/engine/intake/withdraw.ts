@@ -11,6 +11,7 @@ import { applyPersist } from '../actor/apply.ts';
 import type { OperationReceipt, TransactionResult, Withdrawal } from '../api.ts';
 import { put, type Versioned } from '../journal.ts';
 import { preconditionsOf } from './command-records.ts';
+import { restoreDesired } from './desired.ts';
 import { answerIfChanged, INTAKE_ATTEMPTS, type IntakeContext, receiptOf, repeated } from './intake.ts';
 import { conditionsOf } from './preconditions.ts';
 import { keepReceipt } from './receipts.ts';
@@ -53,27 +54,27 @@ export async function withdraw(context: IntakeContext, command: Withdrawal): Pro
     if (!receipts.ok) return receipts;
 
     const now = moment(ports.clock);
+    const withdrawal = { kind, operation: operationId, ...by, at: now };
+    const dequeued = cancelIfQueued({ ...stored.value, withdrawal }, record, now);
+    const restored = dequeued === null ? [] : await restoreDesired(journal, dequeued.tx);
     const operation: OperationRecord = {
       schema: 'idunn.operation/v1',
       operation: operationId,
       target,
       ...by,
       request,
-      ...preconditionsOf(command, false),
+      ...preconditionsOf(command, restored.length > 0),
       transaction,
       ahead: [],
       at: now,
     };
-    const dequeued = cancelIfQueued(stored.value, record, operation, now);
-    const withdrawn = dequeued?.tx ?? {
-      ...stored.value,
-      withdrawal: { kind, operation: operationId, ...by, at: now },
-    };
+    const withdrawn = dequeued?.tx ?? { ...stored.value, withdrawal };
 
     const mutations: Mutation[] = [
       put('operation', operationId, operation, 'absent'),
       put('transaction', transaction, withdrawn, stored.generation),
       ...receipts.value,
+      ...restored,
       ...(dequeued === null || record === null ? [] : [put('target', target, dequeued.target, record.generation)]),
     ];
     const body = { transaction, operation: operationId, request, ...expectIn(command) };
@@ -91,15 +92,12 @@ export async function withdraw(context: IntakeContext, command: Withdrawal): Pro
 
 /** Removes a transaction that has not started from the queue, in the same commit. Returns `null` if it is running. */
 function cancelIfQueued(
-  tx: TransactionRecord,
+  tx: TransactionRecord & { readonly withdrawal: object },
   record: Versioned<TargetRecord> | null,
-  cancellation: OperationRecord,
   now: OperationRecord['at'],
 ): ReturnType<typeof applyPersist> | null {
   if (record === null || tx.state.phase !== 'queued' || record.value.queue[0] === tx.id) return null;
-  const { operation, actor, at } = cancellation;
-  const why = refusal('cancelled-by-operator', `${actor} cancelled it in the queue.`);
-  const withdrawn = { ...tx, withdrawal: { kind: 'cancel' as const, operation, ...requesterIn(cancellation), at } };
+  const why = refusal('cancelled-by-operator', `${tx.withdrawal.actor} cancelled it in the queue.`);
   const decision = conclude({ phase: 'complete' }, 'cancelled', resultAbout(record.value.admitted, why));
-  return applyPersist(withdrawn, record.value, decision, now);
+  return applyPersist(tx, record.value, decision, now);
 }
