@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { digestBytes, PAYLOAD_TYPE, verificationKey, verifyEnvelope } from '@idunn/kernel';
 import { intentSchema, readyGraphSchema } from '@idunn/readiness';
@@ -78,6 +79,7 @@ test('a program finds a real Redis, run by the fleet or named by its binding', a
     assert.deepEqual([await visit(ports.counter), await pidOf('counter')], [':2', pid]);
     const removed = await fleet.idunn('remove', 'cache', '--confirm', 'cache');
     assert.match(removed.out + removed.err, /cache is needed by counter for a credential/);
+    assert.equal((await statusOf('cache'))?.desired, 'up');
   });
 
   await t.test('a new credential names the dependents that keep the old one', async () => {
@@ -153,5 +155,26 @@ test('a program finds a real Redis, run by the fleet or named by its binding', a
       () => statusOf('visitor'),
       (status) => status?.dependencies?.[0]?.ready === false,
     );
+  });
+
+  await t.test('I10: the observer does not call a static site not Ready', async () => {
+    await addPlain(fleet, 'docs', 12);
+    await addPlain(fleet, 'reader', 11, '[link.docs]\nservice = "docs"\nport = 4000');
+    done(await fleet.idunn('up', 'reader'));
+    done(await fleet.idunn('down', 'docs'));
+    const site = '[[artifact]]\nid = "site"\npath = "docs"\nkind = "directory"\n[static_release]\nartifact = "site"';
+    await fleet.commit({
+      'docs/index.html': 'docs',
+      'deployment/docs.toml': `schema = "idunn.recipe/v1"\ntarget = "docs"\n${site}`,
+    });
+    const file = join(fleet.directory, 'bindings/docs.toml');
+    const [source] = (await readFile(file, 'utf8')).split('[interpreter');
+    await writeFile(file, `${source}[workload]\ndriver = "static-release"\n[route]\nlisten.port = ${base + 12}\n`);
+    done(await fleet.idunn('up', 'docs'));
+    assert.equal((await signedOf('reader')).judged?.state, 'unobserved');
+    const shown = done(await fleet.idunn('graph', 'reader', '--signed'));
+    assert.match(shown, /docs is now a static site.*docs is not observed.*a static site has no process/s);
+    done(await fleet.idunn('down', 'docs'));
+    assert.match(done(await fleet.idunn('graph', 'reader', '--signed')), /docs is not Ready.*no version runs/s);
   });
 });

@@ -47,12 +47,13 @@ const stateLabels = ({ desired, expected, ready, phase }: Target): string[] => [
 const VOUCHED = { ready: 'Ready', 'not-ready': 'not Ready', unobserved: 'not observed' } as const;
 
 /** The observer's verdict on each version of a service. */
-function signedLines({ signed }: Target, style: Style): string[] {
+function signedLines({ signed, expected }: Target, style: Style): string[] {
   if (signed === undefined) return [];
   if (signed.refusal !== null) {
     return [`signed  ${style.bad('no verdict')}  ${printable(`${signed.refusal.reason} ${signed.refusal.remedy}`)}`];
   }
-  if (signed.incarnations.length === 0) return ['signed  no version runs'];
+  if (signed.incarnations.length === 0)
+    return [`signed  ${expected === null ? 'no version runs' : 'not observed, because a static site has no process'}`];
   return signed.incarnations.map(({ role, state, capacity, dependencies }) => {
     const facts = [
       state === 'unobserved' ? 'Ready as far as it is observed' : VOUCHED[state],

@@ -6,7 +6,7 @@ import { awaitMachine, unheard } from '../../decisions/machine/silence.ts';
 import { isRegional } from '../../decisions/region/home.ts';
 import type { GraphEvidence, NeighbourRelease } from '../../model/graph-evidence.ts';
 import type { ServiceRelations } from '../../ports/home-port.ts';
-import { isStopped, onDuty } from '../../records/target.ts';
+import { isStopped, onDuty, servedSite } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { TargetActor } from '../actor/actor.ts';
 import type { EngineCore } from '../core.ts';
@@ -131,6 +131,7 @@ export class GraphReader {
 
   #whyNotServing(target: string): string | null {
     const record = this.#actors.get(target)?.record?.value;
+    if (record !== undefined && servedSite(record) !== null) return 'is now a static site, which cannot be linked to';
     if (record === undefined || onDuty(record) === null) {
       return record !== undefined && isStopped(record) && record.queue.length === 0 ? 'is down' : 'is not live';
     }

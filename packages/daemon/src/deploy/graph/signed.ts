@@ -40,11 +40,12 @@ const providersOf = ({ expected }: ServiceIntent): readonly string[] =>
 
 /** Adds the signed documents to a graph. A service that runs on another member of the region gets none. */
 export async function withSignatures({ engine, link, dependencies }: SigningParts, graph: Graph): Promise<Graph> {
-  const intents = new Map<string, Promise<ServiceIntent | null>>();
-  async function readIntent(target: string): Promise<ServiceIntent | null> {
+  const intents = new Map<string, ReturnType<typeof readIntent>>();
+  async function readIntent(target: string) {
     const view = await engine.target(target);
     if (view === null || view.away !== undefined) return null;
-    return intentOf(view, (await dependencies([view])).get(target));
+    const isSite = view.static !== null && view.down === undefined;
+    return { intent: intentOf(view, (await dependencies([view])).get(target)), isSite };
   }
 
   /** The intents of a service and of all that it needs. */
@@ -54,8 +55,9 @@ export async function withSignatures({ engine, link, dependencies }: SigningPart
     // The loop also visits the providers that it adds to the set.
     for (const target of reached) {
       if (!intents.has(target)) intents.set(target, readIntent(target));
-      const intent = await intents.get(target);
-      if (!intent) continue;
+      const { intent, isSite } = (await intents.get(target)) ?? {};
+      // A site has no process, and so never a receipt. The observer calls an unlisted provider unobserved (I10).
+      if (intent === undefined || (isSite && target !== subject)) continue;
       found.push(intent);
       for (const provider of providersOf(intent)) reached.add(provider);
     }
