@@ -79,8 +79,9 @@ export function withCapabilities(
 }
 
 /**
- * Docker passes capabilities only to root, and Idunn does not start a service without those that were granted. A copy
- * may do without them.
+ * Docker sets no ambient capabilities, so any user but root loses them at the first exec. A file's capabilities need
+ * `no-new-privileges` to be off, and a setuid program could then become root. So both ways need the grant of root.
+ * A copy may do without its capabilities.
  */
 export function whyNoCapabilities(
   { capabilities = [], isolation, request: { target } }: ManagedStart<ContainerContract>,
@@ -88,8 +89,13 @@ export function whyNoCapabilities(
   hasRoot: boolean,
 ): Refusal | null {
   if (capabilities.length === 0 || isolation !== undefined || isPodman || hasRoot) return null;
-  const reason = `Docker gives no capability to a container without a root user, and ${target} is granted some.`;
-  const remedy = `Run idunn up ${target} --allow-root, or use Podman. Or take grants out of [workload] in the binding.`;
+  const names = capabilities.join(', ');
+  const reason = `Docker cannot give ${names} to ${target}, because its container has no root user.`;
+  const fileCapabilities = capabilities.map((name) => `cap_${name.toLowerCase()}`).join(',');
+  const remedy =
+    `Run idunn up ${target} --allow-root. If the image has a USER other than root, first add ` +
+    `RUN setcap ${fileCapabilities}+ep PROGRAM before that line of its Dockerfile. ` +
+    'Or use Podman, which needs neither. Or take grants out of [workload] in the binding.';
   return refusal('driver-cannot-confine', reason, { remedy });
 }
 
