@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { docker, enterComposeHost, rebootHost } from './lib/compose-host.ts';
 import { addProject, composeFleet, type Files, inEngine } from './lib/compose-project.ts';
@@ -118,4 +120,54 @@ test('a link leads to a website and to a published port on the loopback, and rep
 
   await app.must('up', 'app', '--unlink', 'api', '--unlink', 'stats');
   assert.doesNotMatch(await docker('ps', '--all'), /\.link/);
+});
+
+test('projects offer and need a typed capability, are ordered, and conflict', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const index = await addProject(fleet, 'index', site('"8080:80"'));
+  const app = await addProject(fleet, 'app', site('"8090:80"'));
+  await index.firstUp();
+  await app.firstUp();
+  async function edit(name: string, change: (text: string) => string): Promise<void> {
+    const file = join(fleet.directory, `bindings/${name}.toml`);
+    await writeFile(file, change(await readFile(file, 'utf8')));
+  }
+  async function refusalOf(...words: readonly string[]): Promise<string> {
+    const { code, out, err } = await app.idunn(...words);
+    assert.notEqual(code, 0, out + err);
+    return out + err;
+  }
+
+  await t.test('the containers get the provider’s address and credential, and reach it', async () => {
+    const offer = `[[compose.capability]]\nname = "search"\nschema = "search/2"
+[[credential]]\ncapability = "search"\nsecret = "key"\ntargets = ["app"]\n[secret.key]\nstored = true\ngenerate = true`;
+    const need = `[[compose.dependency]]\nkind = "bootstrap"\ncapability = "search"\nschema = "search/2"
+[environment]\nURL = "http://{dependency-host:search}:{dependency-port:search}"\nKEY = "key-{dependency-secret:search}"`;
+    await edit('index', (text) => `${text}\n${offer}\n`);
+    await edit('app', (text) => `${text.replace('[environment]', '')}\n${need}\n`);
+    await app.commit({
+      'compose.override.yaml': 'services: { web: { environment: ["URL=${URL:?}", "KEY=${KEY:?}"] } }',
+    });
+    assert.match(await refusalOf('up', 'app'), /index, which does not provide search/);
+    await app.must('up', 'app', 'index');
+    await app.drained();
+    const inApp = async (script: string) =>
+      docker('exec', (await app.containers())['web']?.id ?? '', 'sh', '-c', script);
+    assert.match(await inApp('busybox wget -qO- "$URL"; echo "$KEY"'), /^site\nkey-\S{16}/);
+    assert.match(await app.must('graph', 'app', '--signed'), /live version Ready; index is Ready/);
+  });
+
+  await t.test('the provider may not drop the schema', async () => {
+    await edit('index', (text) => text.replace('"search/2"', '"search/3"'));
+    assert.match(await refusalOf('up', 'index'), /is needed for search\/2 by app/);
+  });
+
+  await t.test('an order holds in a group, and a conflict keeps a project down', async () => {
+    await edit('index', (text) => text.replace('"search/3"', '"search/2"'));
+    await edit('index', (text) => text.replace('[compose]', '$&\nordering.after = ["app"]'));
+    assert.match(await refusalOf('up', 'app', 'index'), /dependency-cycle/);
+    await edit('index', (text) => text.replace('ordering.after', 'conflicts'));
+    assert.match(await refusalOf('up', 'index'), /index → conflicts with app/);
+  });
 });

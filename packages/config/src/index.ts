@@ -237,7 +237,7 @@ export { awaitsCarriedBuild, namedBuild, whyIncomplete, whyNotAdmitted, withChoi
 export { checkBindingForCluster } from './plan/cluster.ts';
 export { compileAnyPlan, compilePlan, type PlanInputs, planDigest, servicePlan } from './plan/compile.ts';
 export { filesWithoutHttp } from './plan/component.ts';
-export { checkRelations, declarationOf, externalOf, NO_RELATIONS } from './plan/declaration.ts';
+export { checkRelations, declarationOf, externalOf, relationsIn } from './plan/declaration.ts';
 export { type PlanChange, planChanges } from './plan/difference.ts';
 export { isBuiltImage, layersArtifact } from './plan/dockerfile.ts';
 export { differsOnlyInDomains, HOST_VARIABLES, withCurrentDomains } from './plan/domains.ts';
@@ -324,7 +324,7 @@ export {
   withWrittenJobs,
   writtenJobsOf,
 } from './project/jobs.ts';
-export { withCurrentNetworks } from './project/links.ts';
+export { unrelayedWarnings, withCurrentNetworks } from './project/links.ts';
 export { boundGrants, idleLimitWarnings, outlineIn } from './project/outline.ts';
 export {
   codeVersionOfPlan,

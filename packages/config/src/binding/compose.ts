@@ -2,6 +2,7 @@ import { SERVER_KINDS } from '@idunn/kernel';
 import { z } from 'zod';
 import { environmentName, id, relativePath, secretName } from '../document/fields.ts';
 import { list, MEBIBYTE, REPLICA_LIMIT } from '../document/limits.ts';
+import { recipeShape } from '../recipe/schema.ts';
 import { dailySchedule } from '../schedule/schedule.ts';
 import { cpuMillis } from './build-tables.ts';
 import { jobsTable } from './jobs.ts';
@@ -72,6 +73,10 @@ export const composeTable = z.strictObject({
   health: healthPath.optional(),
   websites: z.record(composeName, furtherWebsite).optional(),
   contract: contracts.optional(),
+  capability: recipeShape.capability,
+  dependency: recipeShape.dependency,
+  ordering: recipeShape.ordering,
+  conflicts: recipeShape.conflicts,
   jobs: jobsTable(composeName).optional(),
   limits: z.record(composeName, containerLimits).optional(),
   replicas: z.record(composeName, z.int().min(1).max(REPLICA_LIMIT, `at most ${REPLICA_LIMIT} containers`)).optional(),

@@ -35,7 +35,7 @@ export const externalCapability = z.strictObject({
 });
 
 const LINK_LIMIT = 64;
-const linkName = z
+export const linkName = z
   .string()
   .regex(/^[A-Za-z0-9][\w.-]{0,62}$/, 'a host name of up to 63 letters, digits, dots, dashes and underscores')
   .refine((name) => !/^(?:localhost|[\d.]+)$/i.test(name), 'a name, and neither "localhost" nor an address');

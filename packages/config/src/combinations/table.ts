@@ -44,8 +44,6 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
   nomad: { processes: 'Take limits.processes out of the binding, or use another driver.' },
   compose: {
     tenant: `Take tenant out of the binding: a project’s containers may be root. ${OWN_RECIPE}`,
-    dependencies: 'Take it out of the binding, and link to the other service: idunn up NAME --link SERVICE.',
-    'loopback-provider': 'Take [[external_capability]] out of the binding, and give the address in a variable.',
     server: AS_CONTAINER,
     postgres: AS_CONTAINER,
     mysql: AS_CONTAINER,

@@ -70,6 +70,16 @@ export interface OpenDependency extends Pick<PlannedDependency, 'kind' | 'capabi
   readonly candidates: readonly string[];
 }
 
+/** What a recipe, or a project's binding, declares about other services. */
+export interface DeclaredRelations {
+  readonly capability: Offering['capabilities'];
+  readonly dependency: readonly (Pick<PlannedDependency, 'kind' | 'capability' | 'schema'> & {
+    readonly provider?: string | undefined;
+  })[];
+  readonly ordering?: Pick<GraphContract, 'after' | 'before'> | undefined;
+  readonly conflicts: readonly string[];
+}
+
 /** What a recipe declares about its target's relations to other targets, given its binding. */
 export interface Declaration extends Omit<GraphContract, 'dependencies'>, Offering {
   readonly address: Address | null;

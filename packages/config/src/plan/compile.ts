@@ -90,7 +90,7 @@ export function compileAnyPlan(rawInputs: PlanInputs): Outcome<AnyPlan> {
     ...checkCarry(recipeDocument, bound),
     ...(inCluster ? [] : checkCapacity(recipeDocument, bound, hostFacts)),
     ...checkCompanions(recipeDocument, bound, hostFacts),
-    ...checkRelations(recipeDocument, bound),
+    ...checkRelations({ recipe: recipeDocument, binding: bound }),
     ...checkIsolation(fleet, { binding: bound, recipe: recipeDocument }),
     ...checkServerUse(bound, hostFacts),
     ...checkErrorPages(recipeDocument, bound),

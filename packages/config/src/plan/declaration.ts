@@ -1,32 +1,34 @@
 // Checks and collects what a service declares about others: dependencies, ordering and conflicts.
 
-import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
 import type { Path } from '../document/path.ts';
 import type { Fleet } from '../fleet/fleet.ts';
-import { type Declaration, fixedAt, reachedAt } from '../model/graph.ts';
+import { type Declaration, type DeclaredRelations, fixedAt, reachedAt } from '../model/graph.ts';
 import { openingsOf } from '../model/openings.ts';
-import type { RecipeDocument } from '../recipe/parse.ts';
-import type { Recipe } from '../recipe/schema.ts';
+import { boundRelations } from '../project/relations.ts';
+import type { Documents } from './dependency-slots.ts';
 import { linksOf, openedBy } from './links.ts';
 
-/** What a commit declares about other services. */
-export type DeclaredRelations = Pick<Recipe, 'capability' | 'dependency' | 'ordering' | 'conflicts'>;
-
-export const NO_RELATIONS: DeclaredRelations = { capability: [], dependency: [], ordering: undefined, conflicts: [] };
+/** A service's relations, and the file and the table in which they are written. */
+export const relationsIn = ({ recipe, binding: bound }: Documents) =>
+  recipe === undefined
+    ? { relations: boundRelations(bound.binding), document: bound.document, table: ['compose'] }
+    : { relations: recipe.recipe, document: recipe.document, table: [] };
 
 export const externalOf = (binding: Binding, capability: string): Binding['external_capability'][number] | undefined =>
   binding.external_capability.find(({ name }) => name === capability);
 
 /** A dependency ties its provider to a schema, and a conflict keeps a target down, so both need a grant (I11). */
-export function checkRelations({ recipe, document }: RecipeDocument, bound: BindingDocument): readonly ConfigFault[] {
+export function checkRelations(documents: Documents): readonly ConfigFault[] {
+  const [{ relations, document, table }, bound] = [relationsIn(documents), documents.binding];
   const { binding } = bound;
+  const { target } = documents.recipe?.recipe ?? binding;
   const faults: ConfigFault[] = [];
   const addFault = (path: Path, grant: Path, message: string, code: ConfigFault['code'] = 'not-admitted'): void =>
-    void faults.push(faultAt(document, path, code, message, bound.document.place(grant)));
-  recipe.dependency.forEach(({ kind, capability, schema, provider }, index) => {
+    void faults.push(faultAt(document, [...table, ...path], code, message, bound.document.place(grant)));
+  relations.dependency.forEach(({ kind, capability, schema, provider }, index) => {
     const at = ['dependency', index];
     const external = externalOf(binding, capability);
     if (external === undefined) {
@@ -42,21 +44,20 @@ export function checkRelations({ recipe, document }: RecipeDocument, bound: Bind
         `the binding takes "${capability}" from outside the fleet`,
       );
     } else if (external.schema !== schema && !external.compatible?.includes(schema)) {
-      const message = `${recipe.target} needs ${schema}, and ${external.endpoint} is bound as ${external.schema}`;
+      const message = `${target} needs ${schema}, and ${external.endpoint} is bound as ${external.schema}`;
       addFault([...at, 'schema'], ['external_capability'], message, 'provider-incompatible');
     }
   });
 
-  const { after = [], before = [] } = recipe.ordering ?? {};
+  const { after = [], before = [] } = relations.ordering ?? {};
   const lists = [
     [['ordering', 'after'], after],
     [['ordering', 'before'], before],
-    [['conflicts'], recipe.conflicts],
+    [['conflicts'], relations.conflicts],
   ] as const;
   for (const [at, names] of lists) {
     names.forEach((name, index) => {
-      if (name === recipe.target)
-        addFault([...at, index], ['target'], `"${name}" is this service itself`, 'invalid-value');
+      if (name === target) addFault([...at, index], ['target'], `"${name}" is this service itself`, 'invalid-value');
       else if (!binding.peers?.includes(name)) {
         addFault(
           [...at, index],
@@ -104,12 +105,14 @@ export const addressOfBinding = ({ route, node, endpoint }: Binding): Declaratio
   fixedAt(node, endpoint && { host: endpoint.host, fromPort: endpoint.from_port, toPort: endpoint.to_port });
 
 /** Omits dependencies that the binding satisfies from outside the fleet, because they do not affect ordering. */
-export function declarationOf(fleet: Fleet, recipe: DeclaredRelations, binding: Binding): Declaration {
+export function declarationOf(fleet: Fleet, relations: DeclaredRelations, binding: Binding): Declaration {
   const { target } = binding;
-  const fleetDependencies = recipe.dependency.filter(({ capability }) => externalOf(binding, capability) === undefined);
+  const fleetDependencies = relations.dependency.filter(
+    ({ capability }) => externalOf(binding, capability) === undefined,
+  );
   return {
     target,
-    capabilities: recipe.capability,
+    capabilities: relations.capability,
     address: addressOfBinding(binding),
     ...openingsOf(openedBy(binding)),
     dependencies: [
@@ -126,8 +129,8 @@ export function declarationOf(fleet: Fleet, recipe: DeclaredRelations, binding: 
       }),
       ...linksOf(binding),
     ],
-    after: recipe.ordering?.after ?? [],
-    before: recipe.ordering?.before ?? [],
-    conflicts: recipe.conflicts,
+    after: relations.ordering?.after ?? [],
+    before: relations.ordering?.before ?? [],
+    conflicts: relations.conflicts,
   };
 }

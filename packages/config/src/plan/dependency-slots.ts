@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
+import { launchHas } from '../combinations/runtimes.ts';
 import { faultAt } from '../document/document.ts';
 import { type ConfigFault, refusedFaults } from '../document/fault.ts';
 import { hasOwnNetwork, linkNameOf, type PlannedDependency } from '../model/graph.ts';
@@ -116,7 +117,8 @@ function fill(plan: Plan, value: LaunchValue, fault: Report, outOfReach: OutOfRe
     const [slot, what, name] = ('slot' in part ? SLOT.exec(part.slot) : null) ?? [];
     const { address: outside, provider } = (slot === undefined ? null : dependencyOf(plan, slot)) ?? {};
     const link = plan.launch.links?.find((one) => one.name === linkNameOf(name ?? ''));
-    const address = link && hasOwnNetwork(plan.launch) ? { host: link.name, port: link.port } : outside;
+    const callsByName = hasOwnNetwork(plan.launch) || launchHas(plan.launch, 'relays-links');
+    const address = link && callsByName ? { host: link.name, port: link.port } : outside;
     // `provider` is `undefined` if no such dependency is declared, and `null` if no service of the fleet provides it.
     if (slot === undefined) parts.push(part);
     else if (provider === undefined) fault(slot, `needs a [[dependency]] on "${name}" in the recipe, or a link`);

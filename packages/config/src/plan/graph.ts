@@ -9,8 +9,9 @@ import { refusedFaults } from '../document/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { isLoopback, NO_PORT, OWN_NODE, type PlannedDependency } from '../model/graph.ts';
 import type { Plan, SecretGrant } from '../model/plan.ts';
+import { whyUnreached } from '../project/links.ts';
 import { containerGrantsOf, containersOf } from '../traits.ts';
-import { addressOfBinding, declarationOf, externalOf, isRelated, isSameScope, NO_RELATIONS } from './declaration.ts';
+import { addressOfBinding, declarationOf, externalOf, isRelated, isSameScope, relationsIn } from './declaration.ts';
 import { type Documents, fillDependencies } from './dependency-slots.ts';
 import { admitsLink, checkLinks, linksOf, publishedAddress, withLinks, withOpenings } from './links.ts';
 import { compileSecrets } from './secrets.ts';
@@ -27,9 +28,9 @@ const REGION_REMEDY =
 /** The plan with its dependencies bound, and their addresses and credentials in its launch. */
 export function withGraph(plan: Plan, inputs: GraphInputs): Outcome<Plan> {
   const { fleet, providers = {} } = inputs;
-  const recipe = inputs.recipe?.recipe ?? NO_RELATIONS;
+  const { relations } = relationsIn(inputs);
   const { binding } = inputs.binding;
-  const { dependencies: open, after, before, conflicts } = declarationOf(fleet, recipe, binding);
+  const { dependencies: open, after, before, conflicts } = declarationOf(fleet, relations, binding);
 
   const site = conflicts.find((name) => isStaticBinding(fleet.bindings.get(name)?.binding ?? {}));
   if (site !== undefined) {
@@ -47,7 +48,7 @@ export function withGraph(plan: Plan, inputs: GraphInputs): Outcome<Plan> {
   if (faults.length > 0) return refusedFaults(faults);
 
   const dependencies: PlannedDependency[] = [];
-  for (const { kind, capability, schema, provider: named } of recipe.dependency) {
+  for (const { kind, capability, schema, provider: named } of relations.dependency) {
     const candidates = open.find((one) => one.capability === capability)?.candidates;
     const provider = Object.hasOwn(providers, capability) ? providers[capability] : candidates?.[0];
     if (candidates?.length === 0 && kind !== 'optional') {
@@ -55,7 +56,10 @@ export function withGraph(plan: Plan, inputs: GraphInputs): Outcome<Plan> {
       const reason = `${plan.target} → needs ${schema}, and ${who} "${capability}" under capabilities.`;
       return refused(refusal('provider-missing', reason, fleet.region && { remedy: REGION_REMEDY }));
     }
-    dependencies.push(bindDependency(fleet, binding, { kind, capability, schema, provider: provider ?? null }));
+    const bound = bindDependency(fleet, binding, { kind, capability, schema, provider: provider ?? null });
+    const unreached = whyUnreached(plan, bound, binding, fleet.bindings.get(provider ?? '')?.binding);
+    if (unreached !== null) return refused(unreached);
+    dependencies.push(bound);
   }
 
   for (const { candidates, ...need } of linksOf(binding)) {
@@ -80,7 +84,7 @@ export function withGraph(plan: Plan, inputs: GraphInputs): Outcome<Plan> {
   }
 
   const graph =
-    isRelated(recipe) || dependencies.length > 0 ? { graph: { dependencies, after, before, conflicts } } : {};
+    isRelated(relations) || dependencies.length > 0 ? { graph: { dependencies, after, before, conflicts } } : {};
   const credential = (dependency: PlannedDependency) => credentialOf(fleet, binding, dependency);
   return fillDependencies(withLinks({ ...plan, ...graph }, fleet, credential), inputs, credential, (provider, what) =>
     whyOutOfReach(binding, fleet.bindings.get(provider)?.binding, what),

@@ -8,7 +8,7 @@ import type { Fleet } from '../fleet/fleet.ts';
 import { containerOf } from '../model/drivers.ts';
 import { OWN_NODE, reachedAt } from '../model/graph.ts';
 import type { LaunchContract, SecretGrant } from '../model/plan.ts';
-import { declarationOf, isSamePreview } from './declaration.ts';
+import { declarationOf, isSamePreview, relationsIn } from './declaration.ts';
 import type { Documents } from './dependency-slots.ts';
 import { mayBeRoot } from './managers/container.ts';
 
@@ -16,10 +16,8 @@ import { mayBeRoot } from './managers/container.ts';
 type Rule = readonly [path: Path, isBroken: boolean, why: string];
 
 /** Refuses what a preview's binding or recipe could reach outside the preview. */
-export function checkIsolation(
-  fleet: Fleet,
-  { binding: bound, recipe: recipeDocument }: Documents,
-): readonly ConfigFault[] {
+export function checkIsolation(fleet: Fleet, documents: Documents): readonly ConfigFault[] {
+  const bound = documents.binding;
   const { binding } = bound;
   if (binding.preview_of === undefined) return [];
   const { workload, route } = binding;
@@ -54,19 +52,17 @@ export function checkIsolation(
     ),
   ];
 
-  if (recipeDocument === undefined) return faultsOf(bound, bindingRules);
-
-  const { recipe } = recipeDocument;
-  const { dependencies, after, before, conflicts } = declarationOf(fleet, recipe, binding);
-  const recipeRules: readonly Rule[] = [
-    ...recipe.dependency.flatMap(({ capability, provider }, index) => {
+  const { relations, document, table } = relationsIn(documents);
+  const { dependencies, after, before, conflicts } = declarationOf(fleet, relations, binding);
+  const relationRules: readonly Rule[] = [
+    ...relations.dependency.flatMap(({ capability, provider }, index) => {
       const { candidates = [] } = dependencies.find((dependency) => dependency.capability === capability) ?? {};
-      return (provider ? [provider] : candidates).flatMap((name) => calleeRules(['dependency', index], name));
+      return (provider ? [provider] : candidates).flatMap((name) => calleeRules([...table, 'dependency', index], name));
     }),
-    ...[...after, ...before].map((name) => samePreviewRule(['ordering'], name)),
-    ...conflicts.map((name) => samePreviewRule(['conflicts'], name)),
+    ...[...after, ...before].map((name) => samePreviewRule([...table, 'ordering'], name)),
+    ...conflicts.map((name) => samePreviewRule([...table, 'conflicts'], name)),
   ];
-  return [...faultsOf(bound, bindingRules), ...faultsOf(recipeDocument, recipeRules)];
+  return [...faultsOf(bound, bindingRules), ...faultsOf({ document }, relationRules)];
 }
 
 /** Whether a service shares its port. A caller could then reach another service there by its domain or path. */

@@ -22,7 +22,7 @@ import {
 } from '../model/graph.ts';
 import { networkOpening, type Opened, portOpening, publishedPortsIn, sharedNetworksIn } from '../model/openings.ts';
 import type { Plan, ProgramLink, SecretGrant } from '../model/plan.ts';
-import { withProviders } from '../project/links.ts';
+import { isRelayed, withProviders } from '../project/links.ts';
 import { boundGrants } from '../project/outline.ts';
 import { traitsOf } from '../traits.ts';
 import { type Documents, hasSlot } from './dependency-slots.ts';
@@ -153,8 +153,10 @@ export function checkLinks(fleet: Fleet, { recipe: asked, binding: bound }: Docu
  * cannot reach the machine's loopback, so a dependency there becomes a link if the launch uses its host slot. No link
  * is made if that address may already lead to the database server's relay (P5), or to the app itself.
  */
-function linkPort({ link, address, capability }: PlannedDependency, { launch, state }: Plan): number | undefined {
+function linkPort(dependency: PlannedDependency, { launch, state }: Plan): number | undefined {
+  const { link, address, capability } = dependency;
   if (link !== undefined) return link.port;
+  if (launchHas(launch, 'relays-links')) return isRelayed(dependency) ? address?.port : undefined;
   const { network = 'host', port } = containerOf(launch) ?? {};
   if (!address || !isLoopback(address.host)) return undefined;
   // Only a link leads out of a preview's network.

@@ -13,6 +13,7 @@ import type { SecretGrant } from '../model/plan.ts';
 import { type Plan, programsOf } from '../model/plan.ts';
 import { type AnyPlan, isStaticPlan, type StaticPlan } from '../model/site.ts';
 import { withdrawnFrom } from '../project/outline.ts';
+import { relationGrantPath } from '../project/relations.ts';
 import { containerGrantsOf, serverStoreOf, traitsOf } from '../traits.ts';
 import { checkComponent } from './component.ts';
 import { stillGrantsCredential, stillGrantsDependency } from './graph.ts';
@@ -101,7 +102,13 @@ function launchGrants(plan: Plan, fleet: Fleet, binding: Binding, host: HostFact
       ],
     ),
     [['rehearsal', 'network'], binding.rehearsal.network === true || !plan.rehearsal?.network, 'is rehearsed with it'],
-    ...capabilities.map(({ name }): Grant => [['capabilities'], binding.capabilities.includes(name), `offers ${name}`]),
+    ...capabilities.map(
+      ({ name }): Grant => [
+        relationGrantPath(binding, 'capabilities'),
+        binding.capabilities.includes(name),
+        `offers ${name}`,
+      ],
+    ),
     [
       ['workload', 'driver'],
       stillGrantsManager(launch.manager, binding),
@@ -128,13 +135,17 @@ function launchGrants(plan: Plan, fleet: Fleet, binding: Binding, host: HostFact
 const graphGrants = ({ graph }: Plan, fleet: Fleet, binding: Binding): readonly Grant[] => [
   ...(graph?.dependencies ?? []).map(
     (dependency): Grant => [
-      [dependency.link ? 'link' : 'uses'],
+      dependency.link ? ['link'] : relationGrantPath(binding, 'uses'),
       stillGrantsDependency(fleet, binding, dependency),
       `needs ${dependency.capability} where it was then`,
     ],
   ),
   ...(graph?.conflicts ?? []).map(
-    (name): Grant => [['peers'], binding.peers?.includes(name) === true, `conflicts with ${name}`],
+    (name): Grant => [
+      relationGrantPath(binding, 'peers'),
+      binding.peers?.includes(name) === true,
+      `conflicts with ${name}`,
+    ],
   ),
 ];
 

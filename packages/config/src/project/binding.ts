@@ -1,6 +1,5 @@
 // What `[compose]` rules out in a binding, and what it implies.
 import { SERVER_STORE_KINDS } from '@idunn/kernel';
-import { slotsOfVariable } from '../binding/environment.ts';
 import type { Binding, BindingShape } from '../binding/schema.ts';
 import { cellFaults, refusedCell } from '../combinations/cells.ts';
 import type { Feature } from '../combinations/features.ts';
@@ -11,6 +10,7 @@ import { unsupportedFaults } from '../document/features.ts';
 import type { Path } from '../document/path.ts';
 import type { Sections } from '../document/sections.ts';
 import { sharedNetworksIn } from '../model/openings.ts';
+import { checkBoundRelations, impliedGrants } from './relations.ts';
 import { passwordVariableOf } from './servers.ts';
 
 /**
@@ -27,10 +27,6 @@ const COPY_LIMIT_BYTES = 256 * 1_024 ** 3;
 /** For each feature in the table of combinations, the key by which a binding uses it. */
 const USES: readonly (readonly [Feature, Path])[] = [
   ['tenant', ['tenant']],
-  ['dependencies', ['uses', 0]],
-  ['dependencies', ['capabilities', 0]],
-  ['dependencies', ['peers', 0]],
-  ['loopback-provider', ['external_capability', 0]],
   ['server', ['source', 'server']],
   ['image-source', ['source', 'image']],
   ['prebuilt', ['prebuilt']],
@@ -79,9 +75,7 @@ export function checkCompose(document: Document, binding: Sections<BindingShape>
     ...IDLE.filter((path) => isJudged(path) && isWritten(document, path)).map((path) =>
       fault(path, 'with [compose], the compose file says how the project is built and run; take it out'),
     ),
-    ...Object.entries(environment)
-      .filter(([, value]) => slotsOfVariable(value).length > 0)
-      .map(([name]) => fault(['environment', name], 'a project has no slots; to keep the braces, use { text = "…" }')),
+    ...checkBoundRelations(document, binding),
   ];
   if (isWritten(document, ['health'])) faults.push(fault(['health'], 'a project has its path in compose.health'));
   if (isWritten(document, ['workload', 'grants']))
@@ -123,6 +117,7 @@ export function withProjectDefaults(binding: Binding, { value }: Document): Bind
   const uploaded = Object.values(compose.untracked).flatMap((file) => ('secret' in file ? file.secret : []));
   return {
     ...binding,
+    ...impliedGrants(binding),
     // `docker compose up` takes any checkout. Only a link that leads out of it must not reach a container (I11).
     source: {
       ...source,

@@ -13,7 +13,8 @@ import type { ProjectOutline } from '../model/project-outline.ts';
 import { type BoundInputs, compileBound, compileBoundService, compileRehearsal, unaskedIn } from '../plan/bound.ts';
 import { checkHost } from '../plan/check-host.ts';
 import { checkBindingForCluster } from '../plan/cluster.ts';
-import { withGraph } from '../plan/graph.ts';
+import { checkRelations } from '../plan/declaration.ts';
+import { type GraphInputs, withGraph } from '../plan/graph.ts';
 import { checkIsolation, checkSourceSecrets } from '../plan/isolation.ts';
 import { withReplicas } from '../plan/replicas.ts';
 import { plannedSecrets, withCommandSecrets } from '../plan/secrets.ts';
@@ -26,6 +27,7 @@ import { projectBuild } from './build.ts';
 import { projectHealth, protocolOf } from './health.ts';
 import { projectLaunch, variablesOf } from './launch.ts';
 import { checkProjectInRegion, tiedByNetworks } from './region.ts';
+import { boundRelations } from './relations.ts';
 
 /** The time that the container engine gets to remove the containers once they have stopped. */
 const REMOVAL_MS = 60_000;
@@ -45,6 +47,7 @@ export function checkProjectBinding({
     // Docker creates the control groups, even if the daemon could not.
     ...checkHost(fleet, bound, machine, { ...hostFacts, endsProvable: true }),
     ...checkIsolation(fleet, { binding: bound }),
+    ...checkRelations({ binding: bound }),
     ...checkServerUse(bound, hostFacts),
     ...checkUnusedServerSettings(bound),
     ...checkSharedWriters(bound),
@@ -54,7 +57,7 @@ export function checkProjectBinding({
 
 /** Compiles a frozen plan. A new field must be absent unless it is used, or an upgrade would change every digest. */
 export function compileProjectPlan(
-  inputs: BoundInputs & { readonly package?: PackageContract | undefined },
+  inputs: BoundInputs & Pick<GraphInputs, 'providers'> & { readonly package?: PackageContract | undefined },
   outline: ProjectOutline,
 ): Outcome<Plan> {
   const { binding: bound } = inputs;
@@ -81,7 +84,7 @@ export function compileProjectPlan(
     state,
     rehearsal: compileRehearsal(binding),
     transition: snapshotTransition(state.schema, binding),
-    capabilities: [],
+    capabilities: boundRelations(binding).capability,
     deadlines: withStopDeadlines(common.deadlines, bound, outline),
     ...unaskedIn({ variables: variablesOf(binding), processes: [], secrets }, binding),
   };

@@ -226,6 +226,13 @@ export const PAIR_EXAMPLES: Readonly<Partial<Record<`${Feature} ${TargetPlace}`,
   'companions container': { recipe: { process: [{ id: 'worker', ...COMMAND }] } },
   'jobs container': { recipe: { job: [{ id: 'report', schedule: '0 3 * * *', ...COMMAND }] } },
   'contracts compose': { binding: { compose: { contract: [{ kind: 'openapi', path: 'api.json' }] } } },
+  'dependencies compose': { binding: { compose: { ordering: { after: ['db'] } } } },
+  'loopback-provider compose': {
+    binding: {
+      ...FEATURE_EXAMPLES['loopback-provider']?.binding,
+      compose: { dependency: [{ kind: 'external', capability: 'db', schema: 'db/1' }] },
+    },
+  },
   'jobs compose': { binding: { compose: { jobs: { report: { service: 'web', schedule: '0 3 * * *' } } } } },
   'mounts container': { binding: { workload: { devices: ['/dev/fuse'] } } },
   'linux-capabilities compose': { binding: { compose: { grants: ['root', 'cap:NET_ADMIN'] } } },

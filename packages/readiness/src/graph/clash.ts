@@ -8,8 +8,8 @@ export function clashOf(coming: GraphNode, other: GraphNode, movesWith: readonly
     const [declarer, excluded] = coming.conflicts.includes(other.target)
       ? [target, other.target]
       : [other.target, target];
-    const recipeEdit = `remove "${excluded}" from conflicts in the recipe of ${declarer}`;
-    const remedy = `Run idunn down ${other.target} first, or ${recipeEdit}.`;
+    const edit = `remove "${excluded}" from conflicts in the recipe of ${declarer}, or in its [compose]`;
+    const remedy = `Run idunn down ${other.target} first, or ${edit}.`;
     return refusal('target-conflict', `${target} → conflicts with ${other.target}.`, { remedy });
   }
 

@@ -5,6 +5,7 @@ import {
   compileSecrets,
   isProtected,
   isSecretReference,
+  type LaunchPart,
   launchValue,
   listenAddresses,
   PULL_REF,
@@ -59,13 +60,19 @@ export function projectOrder(binding: Binding, compose: ComposeBinding): Project
         if (isSecretReference(value)) return [];
         const word =
           typeof value === 'object' && 'text' in value ? { literal: value.text } : launchValue(value, binding);
-        return 'literal' in word ? [[name, word.literal]] : [];
+        return [[name, ('parts' in word ? word.parts : [word]).map(textOf).join('')]];
       }),
     ),
     secrets: compileSecrets(binding, environment, [...uploaded]),
     generated: Object.keys(secret).filter((name) => secret[name]?.generate === true),
   };
 }
+
+/**
+ * Planning reads the files before it binds the providers, and `${NAME:?}` needs a value even then. So a slot gets a
+ * stand-in that is valid as a host, a port and a password. The build and the start get the plan's values.
+ */
+const textOf = (part: LaunchPart): string => ('literal' in part ? part.literal : '1');
 
 function furtherWebsites(websites: NonNullable<ComposeBinding['websites']>): NonNullable<ProjectOrder['websites']> {
   return Object.fromEntries(

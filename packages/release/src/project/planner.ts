@@ -3,17 +3,18 @@ import {
   checkLinks,
   checkPorts,
   checkProjectBinding,
+  checkRelations,
   compileProjectPlan,
-  declarationOf,
   homePortWarnings,
   idleLimitWarnings,
-  NO_RELATIONS,
   outlineIn,
   refusedFaults,
+  unrelayedWarnings,
   withPortsFreed,
 } from '@idunn/config';
 import { ok, refused } from '@idunn/kernel';
 import type { PlanCheck, Planner } from '../service/planner.ts';
+import { chooseProviders, declaredBy, providersIn } from '../service/relations.ts';
 import { commonNameWarnings, whyNoSharedNetwork } from './common-names.ts';
 import { openWayWarnings } from './open-ways.ts';
 import { notTried } from './reader.ts';
@@ -24,14 +25,14 @@ const check: PlanCheck = (inputs, live) => {
     const faults = [...checkProjectBinding(inputs), ...checkLinks(inputs.fleet, inputs)];
     return faults.length > 0 ? refusedFaults(faults) : ok('gated');
   }
-  const compiled = compileProjectPlan(inputs, outline);
+  const compiled = compileProjectPlan({ ...inputs, providers: providersIn(live) }, outline);
   return compiled.ok ? ok('gated') : compiled;
 };
 
 export const projectPlanner: Planner = {
   mayFreePorts: ({ compose }) => compose?.take_over !== undefined,
 
-  async compile({ projects, order, inputs, resolved, observedHost, hostFaults }, signal) {
+  async compile({ ports, projects, order, inputs, resolved, observedHost, hostFaults }, signal) {
     const { binding } = inputs.binding;
     if (order.trial) return refused(notTried(binding.target));
     const source = { ...resolved, facts: inputs.facts };
@@ -42,7 +43,9 @@ export const projectPlanner: Planner = {
     const portFaults = freedPorts ? checkPorts(inputs.binding, withPortsFreed(observedHost, freedPorts)) : [];
     if (portFaults.length > 0) return refusedFaults(portFaults);
 
-    const compiled = compileProjectPlan({ ...inputs, package: resolved.package }, outline);
+    const providers = await chooseProviders(ports, inputs.fleet, inputs);
+    if (!providers.ok) return providers;
+    const compiled = compileProjectPlan({ ...inputs, providers: providers.value, package: resolved.package }, outline);
     if (!compiled.ok) return compiled;
     const unshared = whyNoSharedNetwork(inputs.fleet, binding, outline);
     if (unshared !== null) return refused(unshared);
@@ -52,6 +55,7 @@ export const projectPlanner: Planner = {
       warnings: [
         ...outline.warnings,
         ...openWayWarnings(compiled.value.route, outline.contract),
+        ...unrelayedWarnings(compiled.value, outline.contract),
         ...idleLimitWarnings(binding, outline),
         ...homePortWarnings(inputs.binding, outline.contract),
         ...commonNameWarnings(inputs.fleet, binding, outline),
@@ -62,9 +66,8 @@ export const projectPlanner: Planner = {
 
   async declare(ports, bound) {
     const fleet = ports.fleet();
-    const faults = checkLinks(fleet, { binding: bound });
-    if (faults.length > 0) return refusedFaults(faults);
-    return ok({ ...declarationOf(fleet, NO_RELATIONS, bound.binding), external: [] });
+    const faults = [...checkRelations({ binding: bound }), ...checkLinks(fleet, { binding: bound })];
+    return faults.length > 0 ? refusedFaults(faults) : ok(declaredBy(fleet, { binding: bound }));
   },
 
   checkOf: () => ok(check),
