@@ -143,7 +143,9 @@ test('projects offer and need a typed capability, are ordered, and conflict', { 
     const offer = `[[compose.capability]]\nname = "search"\nschema = "search/2"
 [[credential]]\ncapability = "search"\nsecret = "key"\ntargets = ["app"]\n[secret.key]\nstored = true\ngenerate = true`;
     const need = `[[compose.dependency]]\nkind = "bootstrap"\ncapability = "search"\nschema = "search/2"
-[environment]\nURL = "http://{dependency-host:search}:{dependency-port:search}"\nKEY = "key-{dependency-secret:search}"`;
+[environment]
+URL = "http://{dependency-host:search}:{dependency-port:search}"
+KEY = "key-{dependency-secret:search}"`;
     await edit('index', (text) => `${text}\n${offer}\n`);
     await edit('app', (text) => `${text.replace('[environment]', '')}\n${need}\n`);
     await app.commit({
