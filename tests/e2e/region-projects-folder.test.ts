@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
+import { declareEnded, serviceIn } from '../../proofs/lib/region/stage.ts';
 import { NO_PROJECT_REGION, stageProjectRegion } from './lib/region-projects.ts';
 
 const [TOKEN, PASSWORD] = ['token-from-the-env-file', 'password-of-the-website'];
@@ -70,6 +71,42 @@ test('a project from a folder stays itself on another member', { skip: NO_PROJEC
     await idunn('move notes web1 --timeout 120');
     assert.match(await idunn('env set notes THEME=dark'), /Idunn did not run seed/);
     assert.equal(await page('log'), log);
+  });
+
+  await t.test('nor does it run after a move while the project is down', async () => {
+    const log = await page('log');
+    await idunn('down notes');
+    await idunn('move notes web2 --timeout 120');
+    assert.match(await web2.sh('idunn up notes --yes 2>&1'), /Idunn did not run seed/);
+    assert.deepEqual([await page(), await page('log')], [`one new-${TOKEN}`, log]);
+  });
+
+  await t.test('a move keeps what a restore has taken away, so the next deployment runs it again', async () => {
+    const { file } = JSON.parse(await web2.sh('idunn backup notes --json'));
+    await write('compose.yaml', compose('three'));
+    await idunn('up --yes');
+    await web2.sh(`idunn restore notes --from ${file}`);
+    const log = await page('log');
+    await idunn('move notes web1 --timeout 120');
+    await idunn('up --yes');
+    assert.equal(await page('log'), `${log}\nseeded`);
+  });
+
+  await t.test('nor does an older one run after the home has died right after a rollback', async () => {
+    await write('compose.yaml', compose('four'));
+    await idunn('up --yes');
+    await stage.safeOn(web1, 'notes');
+    await idunn('rollback notes');
+    await web1.powerOff();
+    await declareEnded(stage, web1);
+    await stage.until('notes runs on web2', (view) => {
+      const service = serviceIn(view, 'notes');
+      return service?.home === 'web2' && service.state === 'serving';
+    });
+    // The taker starts the release that wrote its copy, which may be from before the rollback.
+    if ((await page()).startsWith('four')) await web2.sh('idunn rollback notes');
+    assert.equal(await page(), `three new-${TOKEN}`);
+    assert.match(await web2.sh('idunn env set notes THEME=light 2>&1'), /Idunn did not run seed/);
   });
 
   await t.test('no object of the bucket shows a secret', async () => {

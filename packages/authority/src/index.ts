@@ -5,12 +5,12 @@ export { type JudgedVersion, lastGoodVersion } from './decisions/checks/last-goo
 export { shortBuild, whyNotPermitted, whySourceRevoked } from './decisions/checks/permit.ts';
 export { admissionsOf, admissionsSinceMove } from './decisions/checks/retention.ts';
 export { chooseRelease, whyStateMovedOn } from './decisions/checks/rollback-choice.ts';
+export { versionOnceLive, versionToPassOn } from './decisions/data-version/pass-on.ts';
 export {
   backupVersionOf,
   currentVersion,
   type DataRecords,
   isBeingRestored,
-  versionToPassOn,
 } from './decisions/data-version/version.ts';
 export { decide } from './decisions/decide.ts';
 export { shellWord } from './decisions/migration/cut.ts';

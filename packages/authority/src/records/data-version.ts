@@ -15,7 +15,11 @@ const versionShape = {
 };
 
 /** What a region passes on about the data of a service that moves. */
-export const movedVersionSchema = z.strictObject(versionShape);
+export const movedVersionSchema = z.strictObject({
+  ...versionShape,
+  lacks: commits.exactOptional(),
+  breaks: nameSchema.exactOptional(),
+});
 export type MovedVersion = z.infer<typeof movedVersionSchema>;
 
 const dataVersionSchema = z.strictObject({

@@ -18,6 +18,14 @@ export interface LiveVersion {
 export interface CarriedDataVersion {
   readonly revision: string | null;
   readonly migratedBy: readonly string[];
+  readonly lacks?: readonly string[];
+  readonly breaks?: string;
+}
+
+/** The version that the data has if the claim names this package. */
+export interface PackageDataVersion {
+  readonly package: Digest;
+  readonly version: CarriedDataVersion;
 }
 
 /**
@@ -32,8 +40,8 @@ export interface Bundle extends SentSecrets {
   readonly packages: readonly Digest[];
   /** The live version and the previous one. A home that runs an older Idunn omits this field. */
   readonly versions?: readonly LiveVersion[];
-  /** It keeps the next home from running an older commit's migrations after a rollback. */
-  readonly dataVersion?: CarriedDataVersion;
+  /** They keep the next home from running an older commit's migrations after a rollback. */
+  readonly dataVersions?: readonly PackageDataVersion[];
   /** Format 4. The jobs of the home's binding, which change without a deployment and so without a package. */
   readonly jobs?: WrittenJobs;
   /** `value` in base64. */

@@ -13,7 +13,7 @@ export interface PackagesOptions {
   readonly afterCuts?: Region['afterCuts'];
   /** The members as last read. */
   readonly members: () => readonly Pick<RegionMember, 'name' | 'key' | 'wanted'>[];
-  readonly claims: () => readonly Pick<Claim, 'service' | 'stamp' | 'home' | 'release' | 'wanted'>[];
+  readonly claims: () => readonly Pick<Claim, 'service' | 'stamp' | 'home' | 'release' | 'pinned' | 'wanted'>[];
 }
 
 export const claimOf = ({ claims }: PackagesOptions, service: string) =>

@@ -10,6 +10,7 @@ import { removedSecrets, storedNames } from '@idunn/region';
 import { type Bundle, type Carried, sourceId } from './carried.ts';
 import { gatherCertificates } from './certificates.ts';
 import type { PackagesOptions } from './context.ts';
+import { gatherDataVersions } from './data-versions.ts';
 import { type HeldPackage, readInventory } from './inventory.ts';
 import { liveVersions } from './versions.ts';
 
@@ -78,12 +79,11 @@ export async function gatherBundle(
   const removed = removedSecrets(earlier, [...stored.map(({ name }) => name), ...storedNames({ secrets })]);
   const certificates = await gatherCertificates(options, plans, carried);
   const versions = await liveVersions(options, service);
-  // A service that is arriving, or has arrived asleep, has no version on this machine yet.
-  const dataVersion = (await options.records.dataVersion(service)) ?? carried?.bundle.dataVersion;
+  const dataVersions = await gatherDataVersions(options, service, carried?.bundle.dataVersions ?? [], next);
   return {
     packages,
     ...(versions.length > 0 && { versions }),
-    ...(dataVersion && { dataVersion }),
+    ...(dataVersions.length > 0 && { dataVersions }),
     ...(jobs && { jobs }),
     secrets: sorted,
     ...(removed.length > 0 && { removed }),

@@ -32,8 +32,8 @@ export interface PackageService extends RegionPackages {
   takeOver(service: string): Promise<void>;
   /** The live version and the one before, on whichever machines they ran. */
   versions(service: string): Promise<readonly LiveVersion[]>;
-  /** The version of the service's data, as its last home sent it. An older Idunn could not read an arrival with it. */
-  dataVersion(service: string): Promise<CarriedDataVersion | undefined>;
+  /** The version of the data that comes with a package, as the last home sent it. */
+  dataVersion(service: string, release: Digest): Promise<CarriedDataVersion | undefined>;
   installEarlier(service: string, release: Digest): Promise<Outcome<LocalPackage>>;
   /** Uploads the images of a sealed release ahead of its package, which has only the time of a start. */
   sendImages(plan: AnyPlan, sealed: Digest): Promise<Outcome<unknown>>;
@@ -85,8 +85,11 @@ export function createPackages(options: PackagesOptions): PackageService {
   return {
     local,
     versions: (service) => liveVersions(options, service),
-    dataVersion: async (service) =>
-      (options.floor?.() ?? 1) < FORMAT_4 ? undefined : (await readCarried(state, service))?.bundle.dataVersion,
+    async dataVersion(service, release) {
+      // An older Idunn could not read an arrival with it.
+      if ((options.floor?.() ?? 1) < FORMAT_4) return undefined;
+      return (await readCarried(state, service))?.bundle.dataVersions?.find((one) => one.package === release)?.version;
+    },
     installEarlier: async (service, release) =>
       withImage(await inTurn(service, () => installEarlier(options, service, release)), release),
     async sendImages(plan, sealed) {

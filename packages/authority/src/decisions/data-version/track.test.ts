@@ -28,15 +28,12 @@ test('I10: a restore that an older Idunn began does not take the version of an e
   assert.deepEqual(restored({ restore }), [null, [live]]);
 });
 
-test('an arrival takes the last home’s version only if that is of the arriving commit', () => {
-  const recordedAfter = (revision: string): unknown => {
-    const version = { revision, migratedBy: ['later', live] };
-    const arrive = { kind: 'arrive', stamp: 3, subject: OLD.subject, withinMs: 900, version } as const;
-    const arrival = transaction({ phase: 'planned', plan }, { request: arrive });
-    const target = { ...TARGET, admitted: null, move: arrival.id };
-    const { extra = [] } = written(arrival, { plans: REGIONAL, home: HOMES.moving, target, others: seen([]) });
-    return extra.map(({ value }) => value).find((value) => value?.schema === 'idunn.data-version/v1')?.version;
-  };
-  assert.deepEqual(recordedAfter(live), { revision: live, migratedBy: ['later', live], lacks: [] });
-  assert.equal(recordedAfter('later'), undefined);
+test('an arrival records the version that the last home sent, with what a restore has taken away', () => {
+  const version = { revision: 'older', migratedBy: ['older'], lacks: [live] };
+  const arrive = { kind: 'arrive', stamp: 3, subject: OLD.subject, withinMs: 900, version } as const;
+  const arrival = transaction({ phase: 'planned', plan }, { request: arrive });
+  const target = { ...TARGET, admitted: null, move: arrival.id };
+  const { extra = [] } = written(arrival, { plans: REGIONAL, home: HOMES.moving, target, others: seen([]) });
+  const record = extra.map(({ value }) => value).find((value) => value?.schema === 'idunn.data-version/v1');
+  assert.deepEqual(record?.version, version);
 });

@@ -5,7 +5,7 @@ import { canonicalJson } from '@idunn/kernel';
 import { isFurther } from '../../model/replica-name.ts';
 import { COMMITS_LIMIT, type DataVersion, type DataVersionRecord } from '../../records/data-version.ts';
 import { breaksIncumbent, onlyReindexes } from '../../records/migration.ts';
-import { type ArriveRequest, isMove } from '../../records/move.ts';
+import { isMove } from '../../records/move.ts';
 import { lastServed, onDuty, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { restoresPath } from '../operator/restore-path.ts';
@@ -13,6 +13,7 @@ import type { Decision, Persist } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { adviceIfBehind, adviceOn, type DataAdvice } from './advice.ts';
 import {
+  arrivedVersion,
   asOf,
   currentVersion,
   migratesInDeployment,
@@ -64,7 +65,7 @@ function nextVersion(tx: TransactionRecord, e: DeployEvidence, decision: Persist
     // The restore of one path records a version with its intent only if it changes the data's version.
     return restoresPath(tx) && recorded.restore?.transaction !== tx.id ? recorded : afterRestore(tx, e);
   }
-  if (tx.request.kind === 'arrive') return afterArrival(tx.request);
+  if (tx.request.kind === 'arrive') return arrivedVersion(tx.request.version);
   if (bringsOtherData(tx, e, decision)) return UNKNOWN_VERSION;
 
   const started = onDuty(after);
@@ -86,10 +87,6 @@ function nextVersion(tx: TransactionRecord, e: DeployEvidence, decision: Persist
   // A failed deployment may leave its migration in the data, on which the old build then serves.
   return decision.result !== undefined && hasMigrationRun(tx) ? withMigrations(recorded, candidate) : recorded;
 }
-
-/** The last home's word counts only for the commit that arrives: a failover may go back to before a deployment. */
-const afterArrival = ({ version, subject }: ArriveRequest): DataVersion =>
-  version?.revision === codeVersionOf(subject) ? { ...version, lacks: [] } : UNKNOWN_VERSION;
 
 /** Whether the decision is a move, a takeover or `--new-state`. The records know nothing of the data's past then. */
 function bringsOtherData({ id, request }: TransactionRecord, e: DeployEvidence, { target, result }: Persist): boolean {
@@ -132,7 +129,8 @@ function afterRestore(tx: TransactionRecord, e: DeployEvidence): DataVersion {
  * The data's version after a deployment or a rollback. A rollback runs no migration, so it does not make restored data
  * belong to a commit whose migrations the data lacks.
  */
-function afterDeployment({ request, migration }: TransactionRecord, version: DataVersion, plan: Plan): DataVersion {
+export function afterDeployment(tx: TransactionRecord, version: DataVersion, plan: Plan): DataVersion {
+  const { request, migration } = tx;
   const commit = codeVersionOfPlan(plan);
   const hasSteps = migration !== undefined && (migration.migrations.length > 0 || migration.commandSkipped === true);
   const hasMigrated = request.kind === 'up' && (hasSteps || plan.transition?.everyRelease === undefined);

@@ -78,15 +78,8 @@ export function backupVersionOf(records: DataRecords): BackupVersion {
   };
 }
 
-/**
- * The version for the service's next home. It is unknown while a restore has taken migrations away, and `null` if this
- * machine has recorded nothing about the data.
- */
-export function versionToPassOn(records: DataRecords): MovedVersion | null {
-  const { revision, migratedBy, lacks, restore } = currentVersion(records);
-  if (revision === null && restore === undefined) return null;
-  return lacks.length === 0 ? { revision, migratedBy } : { revision: null, migratedBy: [] };
-}
+/** The version that a service's next home records. It is unknown if the last home has sent none. */
+export const arrivedVersion = (moved: MovedVersion | undefined): DataVersion => ({ ...UNKNOWN_VERSION, ...moved });
 
 /** True from a restore's intent to its end. A backup requested meanwhile may get the old or the restored data. */
 export const isBeingRestored = (records: DataRecords): boolean =>

@@ -9,6 +9,7 @@ import { withReleaseBeforeMove } from '../../decisions/region/previous.ts';
 import { targetOf } from '../../model/replica-name.ts';
 import { machineFor } from '../../ports/engine-ports.ts';
 import { sleepOf } from '../../ports/sleep-port.ts';
+import type { MovedVersion } from '../../records/data-version.ts';
 import { type ArriveRequest, isMove, type MoveRequest } from '../../records/move.ts';
 import type { Deployable } from '../../records/replica.ts';
 import {
@@ -33,7 +34,7 @@ import { frozenCommandOf } from './frozen-command.ts';
 import { REGION, takeInMove } from './move-intake.ts';
 import type { LocalStanding, MovesApi, SealedPlan } from './moves-api.ts';
 import { prepareArrival } from './prepare-arrival.ts';
-import { recordDelivery } from './record-delivery.ts';
+import { recordDeliveredVersion, recordDelivery } from './record-delivery.ts';
 
 /** The engine's side of moves in a region. Accepts each move, and replies once it has progressed far enough. */
 export class MoveCoordinator implements MovesApi {
@@ -167,8 +168,11 @@ export class MoveCoordinator implements MovesApi {
     return staged?.ok === false ? staged : ok('staged');
   }
 
-  delivered(target: string, stamp: number, state: StateContract): Promise<Outcome<'recorded'>> {
-    return recordDelivery(this.#core.reader, target, stamp, state).finally(() => this.#actorOf(target).invalidate());
+  delivered(target: string, stamp: number, state: StateContract, version?: MovedVersion): Promise<Outcome<'recorded'>> {
+    const { reader } = this.#core;
+    return recordDelivery(reader, target, stamp, state)
+      .then((recorded) => (recorded.ok ? recordDeliveredVersion(reader, target, version) : recorded))
+      .finally(() => this.#actorOf(target).invalidate());
   }
 
   async arrive(target: string, request: Omit<ArriveRequest, 'kind'>): Promise<Outcome<{ readonly startMs: number }>> {
@@ -196,7 +200,9 @@ export class MoveCoordinator implements MovesApi {
     const plan = await library.plan(request.subject.plan);
     // A server that moves with the service sleeps too, and a look at its database would wake it.
     const state = plan?.region?.storeIn === undefined ? plan?.state : null;
-    const delivered = state ? await this.delivered(target, request.stamp, state) : ok(null);
+    const delivered = state
+      ? await this.delivered(target, request.stamp, state, request.version)
+      : await recordDeliveredVersion(reader, target, request.version);
     if (!delivered.ok) return delivered;
     return recordSleepingArrival(reader, target, request).finally(() => this.#actorOf(target).invalidate());
   }

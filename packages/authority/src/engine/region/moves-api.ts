@@ -2,6 +2,7 @@ import type { AnyPlan, SealedRelease, StateContract } from '@idunn/config';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { SleepingArrivalRequest } from '../../decisions/region/asleep.ts';
 import type { LocalData } from '../../ports/home-port.ts';
+import type { MovedVersion } from '../../records/data-version.ts';
 import type { ArriveRequest } from '../../records/move.ts';
 import type { Deployable } from '../../records/replica.ts';
 
@@ -41,8 +42,8 @@ export interface MovesApi {
   retainPrevious(target: string, live: Digest, subject: Deployable): Promise<void>;
   /** Starts the helpers that an arrival needs, and has the proxy validate the route. No traffic is served yet. */
   stage(target: string, subject: Deployable): Promise<Outcome<'staged'>>;
-  /** Records the data installed under `stamp` as the known state. An arrival does this automatically. */
-  delivered(target: string, stamp: number, state: StateContract): Promise<Outcome<'recorded'>>;
+  /** Records the data installed under `stamp` as the known state, with its version. An arrival does this automatically. */
+  delivered(target: string, stamp: number, state: StateContract, version?: MovedVersion): Promise<Outcome<'recorded'>>;
   /** Resolves once the program is admitted or every process is gone. `startMs` is the time from launch to Ready. */
   arrive(target: string, request: Omit<ArriveRequest, 'kind'>): Promise<Outcome<{ readonly startMs: number }>>;
   /** Takes the target in without starting it. It then sleeps, and `arrive` wakes it. */

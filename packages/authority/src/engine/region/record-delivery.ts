@@ -1,8 +1,11 @@
 import { type StateContract, traitsOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { arrivedVersion, asOf } from '../../decisions/data-version/version.ts';
 import { firstEpochOf } from '../../decisions/region/home.ts';
 import { awaitsDelivery } from '../../decisions/state/judge.ts';
 import { machineFor } from '../../ports/engine-ports.ts';
+import type { MovedVersion } from '../../records/data-version.ts';
+import { onDuty } from '../../records/target.ts';
 import { INTAKE_ATTEMPTS, type IntakeContext } from '../intake/intake.ts';
 import { put } from '../journal.ts';
 import { whyUnread } from '../state/state-check.ts';
@@ -41,4 +44,18 @@ export async function recordDelivery(
     if (result.kind === 'committed') return ok('recorded');
   }
   return refused(refusal('intake-uncertain', `The state of ${target} met ${INTAKE_ATTEMPTS} conflicts.`));
+}
+
+/** Records the version of delivered data, so that the next deployment runs no older migration on it. */
+export async function recordDeliveredVersion(
+  { journal }: IntakeContext,
+  target: string,
+  moved: MovedVersion | undefined,
+): Promise<Outcome<'recorded'>> {
+  const stored = await journal.read('target', target);
+  if (stored === null || onDuty(stored.value) !== null) return ok('recorded');
+  const version = arrivedVersion(moved);
+  const record = { schema: 'idunn.data-version/v1', target, asOf: asOf(stored.value), version } as const;
+  const result = await journal.commit([put('data-version', target, record)], []);
+  return result.kind === 'unknown' ? refused(refusal('intake-uncertain', result.because)) : ok('recorded');
 }

@@ -1,6 +1,7 @@
 // Gives the region's code access to this daemon's records, bindings and ACME settings.
 
-import { admissionsSinceMove, flipsOf, servedSite, versionToPassOn } from '@idunn/authority';
+import { admissionsSinceMove, flipsOf, servedSite, versionOnceLive, versionToPassOn } from '@idunn/authority';
+import { isStaticPlan } from '@idunn/config';
 import type { MemberRecords } from '@idunn/replication/packages';
 import type { DaemonContext } from '../../core/context.ts';
 import { admitBindings } from '../../core/fleet/admit-bindings.ts';
@@ -27,9 +28,15 @@ export const memberRecords = (context: DaemonContext): MemberRecords => ({
       return plan === undefined ? [] : { plan, release };
     });
   },
-  async dataVersion(service) {
+  async dataVersion(service, stamp) {
     const records = await readDataRecords(context.store, service);
-    return records && versionToPassOn(records);
+    return records && versionToPassOn(records, stamp);
+  },
+  async dataVersionOnceLive(plan) {
+    const records = await readDataRecords(context.store, plan.target);
+    const running = records?.target.queue[0];
+    const tx = running === undefined ? null : await readRecord(context.store, 'transaction', running);
+    return records === null || tx === null || isStaticPlan(plan) ? null : versionOnceLive(records, tx, plan);
   },
   plan: async (digest) => (await readRecord(context.store, 'plan', digest))?.plan ?? null,
   async releasesRun(service) {

@@ -40,13 +40,13 @@ export function createServices({ engine: { moves }, sealPackage, dataVersion }: 
         prepared.delete(service);
         const subject = ready?.release === release ? ok(ready.subject) : await seal(service, release);
         if (!subject.ok) return subject;
-        const version = await dataVersion(service);
+        const version = await dataVersion(service, release);
         if (leaves.get(service) !== leavesBefore) {
           return refused(refusal('move-interrupted', `A later move ended the arrival of ${service}.`));
         }
         const data = dataUntilMs === undefined ? {} : { dataUntilMs };
-        const arrival = { stamp, subject: subject.value, ...data, ...(jobs && { jobs }) };
-        if (asleep === undefined) return moves.arrive(service, { ...arrival, ...(version && { version }), withinMs });
+        const arrival = { stamp, subject: subject.value, ...data, ...(jobs && { jobs }), ...(version && { version }) };
+        if (asleep === undefined) return moves.arrive(service, { ...arrival, withinMs });
         const recorded = await moves.arriveAsleep(service, arrival);
         return recorded.ok ? ok({ startMs: 0 }) : recorded;
       }),

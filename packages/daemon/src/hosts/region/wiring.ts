@@ -76,7 +76,7 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
   const services = createServices({
     engine,
     sealPackage: (service, release) => packages.local(service, release),
-    dataVersion: (service) => packages.dataVersion(service),
+    dataVersion: (service, release) => packages.dataVersion(service, release),
   });
   const traffic = host.region.openTraffic({
     member: settings.machine,
@@ -132,7 +132,8 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
     const runs = region.claims().some((claim) => claim.service === service && claim.wanted === 'running');
     const kept = installed.ok && !runs ? (await packages.storesOf(service))?.state : null;
     if (!kept) return installed;
-    const recorded = await answered(() => engine.moves.delivered(service, request.stamp, kept));
+    const version = await packages.dataVersion(service, request.release);
+    const recorded = await answered(() => engine.moves.delivered(service, request.stamp, kept, version));
     return recorded.ok ? installed : recorded;
   };
   const halt: typeof copies.halt = async (service) => {

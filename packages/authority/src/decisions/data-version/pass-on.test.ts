@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { DataVersion } from '../../records/data-version.ts';
+import type { TargetRecord } from '../../records/target.ts';
+import { OLD, TARGET, transaction } from '../../testing/samples.ts';
+import { firstEpochOf } from '../region/home.ts';
+import { REGIONAL } from '../testing/region.ts';
+import { versionOnceLive, versionToPassOn } from './pass-on.ts';
+import { asOf, type DataRecords } from './version.ts';
+
+const { plan: digest, revision: commit } = OLD.subject;
+
+const recordsOf = (version: DataVersion, target: TargetRecord = TARGET): DataRecords => ({
+  target,
+  dataVersion: { schema: 'idunn.data-version/v1', target: target.target, asOf: asOf(target), version },
+});
+
+test('a machine passes on the version under its own stamp, and none from an earlier stay', () => {
+  const version = { revision: 'a', migratedBy: ['a'], lacks: ['b'] };
+  const stopped = recordsOf(version, { ...TARGET, admitted: null, highestEpoch: firstEpochOf(2) });
+  assert.deepEqual(versionToPassOn(stopped, 2), version);
+  assert.equal(versionToPassOn(stopped, 4), null);
+});
+
+test('before a rollback goes live, its version already says that a later commit has migrated the data', () => {
+  const records = recordsOf({ revision: 'later', migratedBy: ['later'], lacks: [] });
+  const rollback = transaction({ phase: 'planned', plan: digest }, { request: { kind: 'rollback', to: null } });
+  assert.deepEqual(versionOnceLive(records, rollback, REGIONAL[digest]), {
+    revision: commit,
+    migratedBy: ['later'],
+  });
+});

@@ -1,0 +1,35 @@
+// Says what a region tells a service's next home about the data.
+
+import type { Plan } from '@idunn/config';
+import type { DataVersion, MovedVersion } from '../../records/data-version.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import { firstEpochOf } from '../region/home.ts';
+import { awaitsDelivery } from '../state/judge.ts';
+import { afterDeployment } from './track.ts';
+import { currentVersion, type DataRecords } from './version.ts';
+
+const moved = ({ revision, migratedBy, lacks, breaks }: DataVersion): MovedVersion => ({
+  revision,
+  migratedBy,
+  ...(lacks.length > 0 && { lacks }),
+  ...(breaks !== undefined && { breaks }),
+});
+
+/**
+ * The version of the data under `stamp`, or `null` if this machine has recorded nothing about it. A record from an
+ * earlier stay of the service is about other data.
+ */
+export function versionToPassOn(records: DataRecords, stamp: number): MovedVersion | null {
+  if (awaitsDelivery(records.target, firstEpochOf(stamp))) return null;
+  const version = currentVersion(records);
+  return version.revision === null && version.restore === undefined ? null : moved(version);
+}
+
+/**
+ * The version that the data will have once the transaction has made `plan` live. A region stores it with the package,
+ * because the home may die as soon as the claim names that package.
+ */
+export function versionOnceLive(records: DataRecords, tx: TransactionRecord, plan: Plan): MovedVersion | null {
+  const isDeployment = tx.request.kind === 'up' || tx.request.kind === 'rollback';
+  return isDeployment && plan.state !== null ? moved(afterDeployment(tx, currentVersion(records), plan)) : null;
+}
