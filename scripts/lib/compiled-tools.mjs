@@ -15,5 +15,12 @@ export const installersFor = (files) =>
 
 /** @param {readonly string[]} files */
 export async function installCompiledTools(files) {
-  for (const install of installersFor(files)) await install();
+  for (const install of installersFor(files)) {
+    try {
+      await install();
+    } catch (error) {
+      // The other tests of a long run do not need the tool. Its own proofs are counted as not run.
+      console.error(`${install.name} failed: ${error instanceof Error ? error.message : String(error)}`);
+    }
+  }
 }
