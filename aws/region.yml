@@ -23,7 +23,7 @@ Parameters:
     MinValue: 1
   MaxSize:
     Type: Number
-    Description: If this equals MinSize, the instances get no right to change the group
+    Description: If this equals MinSize, the group keeps its size, and the stack has no function that resizes it
     Default: 3
     MinValue: 1
   InstanceType:
@@ -158,12 +158,87 @@ Resources:
                   StringEquals: { "aws:RequestedRegion": !Ref "AWS::Region" }
               - !If
                 - Scales
-                - Sid: ScaleOwnGroup
+                - Sid: AskScaler
                   Effect: Allow
-                  Action: [autoscaling:SetDesiredCapacity, autoscaling:TerminateInstanceInAutoScalingGroup]
-                  Resource:
-                    - !Sub arn:${AWS::Partition}:autoscaling:${AWS::Region}:${AWS::AccountId}:autoScalingGroup:*:autoScalingGroupName/${AWS::StackName}
+                  Action: [lambda:InvokeFunction]
+                  Resource: [!GetAtt Scaler.Arn]
                 - !Ref AWS::NoValue
+
+  ScalerRole:
+    Type: AWS::IAM::Role
+    Condition: Scales
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Effect: Allow
+            Principal: { Service: lambda.amazonaws.com }
+            Action: sts:AssumeRole
+      Policies:
+        - PolicyName: idunn
+          PolicyDocument:
+            Version: "2012-10-17"
+            Statement:
+              - Sid: ReadGroup
+                Effect: Allow
+                Action: [autoscaling:DescribeAutoScalingGroups]
+                Resource: ["*"]
+                Condition:
+                  StringEquals: { "aws:RequestedRegion": !Ref "AWS::Region" }
+              - Sid: ScaleOwnGroup
+                Effect: Allow
+                Action: [autoscaling:SetDesiredCapacity, autoscaling:TerminateInstanceInAutoScalingGroup]
+                Resource:
+                  - !Sub arn:${AWS::Partition}:autoscaling:${AWS::Region}:${AWS::AccountId}:autoScalingGroup:*:autoScalingGroupName/${AWS::StackName}
+
+  # Only this function changes the group. It trusts no request: it takes one step at a time, within the group's limits.
+  Scaler:
+    Type: AWS::Lambda::Function
+    Condition: Scales
+    Properties:
+      Description: Adds an instance to a region of Idunn, or takes a spare one away
+      Role: !GetAtt ScalerRole.Arn
+      Runtime: python3.13
+      Handler: index.handler
+      MemorySize: 256
+      Timeout: 9
+      Environment:
+        Variables: { GROUP: !Ref "AWS::StackName" }
+      Code:
+        ZipFile: |
+          import os
+          import boto3
+
+          GROUP = os.environ["GROUP"]
+          autoscaling = boto3.client("autoscaling")
+
+
+          def handler(request, _context):
+              [group] = autoscaling.describe_auto_scaling_groups(AutoScalingGroupNames=[GROUP])["AutoScalingGroups"]
+              size = group["DesiredCapacity"]
+              states = {one["InstanceId"]: one["LifecycleState"] for one in group["Instances"]}
+              in_service = [name for name, state in states.items() if state == "InService"]
+              if request.get("size") != size:
+                  return {"refused": f"the group's size is now {size}"}
+              if len(in_service) != size:
+                  return {"refused": f"the group wants {size} instances, and has {len(in_service)} in service"}
+
+              if request.get("action") == "grow":
+                  if size >= group["MaxSize"]:
+                      return {"refused": "the group is at its maximum size"}
+                  autoscaling.set_desired_capacity(AutoScalingGroupName=GROUP, DesiredCapacity=size + 1)
+                  return {"size": size + 1}
+
+              if request.get("action") != "shrink" or request.get("instance") not in in_service:
+                  return {"refused": "the request names no instance in service"}
+              if size <= group["MinSize"]:
+                  return {"refused": "the group is at its minimum size"}
+              if any(state.startswith("Terminating") for state in states.values()):
+                  return {"refused": "another instance is still leaving"}
+              autoscaling.terminate_instance_in_auto_scaling_group(
+                  InstanceId=request["instance"], ShouldDecrementDesiredCapacity=True
+              )
+              return {"size": size - 1}
 
   Profile:
     Type: AWS::IAM::InstanceProfile
@@ -288,6 +363,8 @@ Resources:
           DefaultResult: CONTINUE
       Tags:
         - { Key: Name, Value: !Ref "AWS::StackName", PropagateAtLaunch: true }
+        # With this tag, Idunn asks the function, and does not resize the group itself.
+        - !If [Scales, { Key: "idunn:scaler", Value: !Ref Scaler, PropagateAtLaunch: false }, !Ref "AWS::NoValue"]
 
   # It passes TCP on, so Idunn's router ends TLS and gets the certificates.
   Balancer:

@@ -74,4 +74,32 @@ test('the drivers for EC2 and Auto Scaling', { skip: NO_MOTO }, async (t) => {
     const granted = roleOf(readStack()).flatMap(({ Action }) => Action);
     assert.deepEqual(new Set(granted.filter((action) => !/^s3:|^ssm:GetParameter$/.test(action))), aws.asked);
   });
+
+  await t.test('the function takes only one step at a time, within the group’s limits', async () => {
+    const before = await aws.instances();
+    const ask = (request: object): Promise<string> => aws.invokeScaler(JSON.stringify({ size: 3, ...request }));
+    const shrink = { action: 'shrink', instance: first.id };
+    assert.match(await ask({ action: 'grow', size: 2 }), /size is now 3/);
+    assert.match(await ask({ ...shrink, instance: second.id }), /names no instance in service/);
+    const leaving = '<member><InstanceId>i-0</InstanceId><LifecycleState>Terminating:Wait</LifecycleState></member>';
+    aws.rewrite = (xml) => xml.replace('<Instances>', `<Instances>${leaving}`);
+    assert.match(reasonOf(await group.shrink(memberOf(first))), /did not shrink the group: another instance is still/);
+    aws.rewrite = (xml) => xml.replace('InService', 'Pending');
+    assert.match(await ask({ action: 'grow' }), /has 2 in service/);
+    aws.rewrite = (xml) => xml.replace('<MinSize>2', '<MinSize>3').replace('<MaxSize>4', '<MaxSize>3');
+    assert.match(await ask(shrink), /minimum size/);
+    assert.match(await ask({ action: 'grow' }), /maximum size/);
+    aws.rewrite = (xml) => xml;
+    assert.deepEqual(await aws.instances(), before);
+  });
+
+  await t.test('a group without the function’s tag is resized by the instance, if its role allows that', async () => {
+    await aws.tag('DeleteTags', { Key: 'idunn:scaler', Value: 'Scaler' });
+    assert.match(reasonOf(await group.grow(3)), /AccessDenied to SetDesiredCapacity/);
+    aws.role = [...aws.role, ...roleOf(readStack(), 'ScalerRole')];
+    assert.deepEqual(await group.grow(3), ok('asked'));
+    assert.deepEqual(await group.shrink(memberOf(first)), ok('asked'));
+    const left = await aws.instances();
+    assert.deepEqual([left.length, left.some(({ id }) => id === first.id)], [3, false]);
+  });
 });

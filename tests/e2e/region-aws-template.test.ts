@@ -60,16 +60,26 @@ test('for S3, the role has exactly the permissions of the requests in the code, 
   assert.deepEqual(['s3:GetObject', 's3:PutObject', 's3:DeleteObject'].map(onInstaller), [true, false, false]);
 });
 
+test('the bundle, which is dist/ in a release’s archive, has the template', () => {
+  const shipped = join(ROOT, 'node_modules/.cache/command/aws-region.yml');
+  assert.equal(readFileSync(shipped, 'utf8'), readFileSync(TEMPLATE, 'utf8'));
+});
+
 test('the bucket has the policy that idunn region policy prints', () => {
   const [records] = stack.Resources.BucketPolicy.Properties.PolicyDocument.Statement;
   assert.deepEqual([records], JSON.parse(recordsPolicy(location.value)).Statement);
 });
 
-test('the role reaches no other group, AWS region or parameter, and a group of fixed size only reads', () => {
+test('no instance may resize the group or terminate an instance', () => {
+  const changing = role.flatMap(({ Action }) => Action).filter((action) => !/^s3:|:Describe/.test(action));
+  assert.deepEqual(changing, ['ssm:GetParameter', 'lambda:InvokeFunction']);
+});
+
+test('the roles reach no other group, AWS region or parameter, and a group of fixed size only reads', () => {
   const { region, accountId } = ACCOUNT;
   const terminate = 'autoscaling:TerminateInstanceInAutoScalingGroup';
   assert.deepEqual(
-    [GROUP, `${GROUP}-2`].map((name) => allows(role, terminate, groupArn(name), region)),
+    [GROUP, `${GROUP}-2`].map((name) => allows(roleOf(stack, 'ScalerRole'), terminate, groupArn(name), region)),
     [true, false],
   );
   assert.equal(allows(role, 'ec2:DescribeInstances', '*', 'us-test-2'), false);

@@ -18,9 +18,17 @@ export interface PolicyStatement {
   readonly Condition?: { readonly StringEquals?: Readonly<Record<string, string>> };
 }
 
+export interface GroupTag {
+  readonly Key: string;
+  readonly Value: string;
+}
+
 interface Stack {
   readonly Resources: {
     readonly Role: { Properties: { Policies: { PolicyDocument: { Statement: (PolicyStatement | null)[] } }[] } };
+    readonly ScalerRole: Stack['Resources']['Role'];
+    readonly Scaler: { Properties: { Code: { ZipFile: string }; Environment: { Variables: Record<string, string> } } };
+    readonly Group: { Properties: { Tags: (GroupTag | null)[] } };
     readonly BucketPolicy: { Properties: { PolicyDocument: { Statement: unknown[] } } };
     readonly HttpTargets: { Properties: { TargetGroupAttributes?: unknown } };
     readonly HttpsTargets: Stack['Resources']['HttpTargets'];
@@ -31,6 +39,9 @@ interface Stack {
   readonly Outputs: Readonly<Record<string, { readonly Value: string }>>;
 }
 
+export const functionArn = (name: string): string =>
+  `arn:aws:lambda:${ACCOUNT.region}:${ACCOUNT.accountId}:function:${name}`;
+
 const VALUES: Readonly<Record<string, string | null>> = {
   'AWS::AccountId': ACCOUNT.accountId,
   'AWS::NoValue': null,
@@ -38,6 +49,7 @@ const VALUES: Readonly<Record<string, string | null>> = {
   'AWS::Region': ACCOUNT.region,
   'AWS::StackName': GROUP,
   Bucket: BUCKET,
+  'Scaler.Arn': functionArn('Scaler'),
   'Bucket.Arn': `arn:aws:s3:::${BUCKET}`,
   'Bucket.RegionalDomainName': `${BUCKET}.s3.${ACCOUNT.region}.amazonaws.com`,
 };
@@ -59,8 +71,9 @@ export function readStack(conditions: readonly string[] = ['Scales']): Stack {
   return parse(readFileSync(TEMPLATE, 'utf8'), chooseBranch, { customTags, logLevel: 'error' });
 }
 
-export const roleOf = ({ Resources }: Stack): readonly PolicyStatement[] =>
-  Resources.Role.Properties.Policies.flatMap(({ PolicyDocument }) => PolicyDocument.Statement.filter((one) => !!one));
+/** The statements of the instances' role, or of the function's. */
+export const roleOf = ({ Resources }: Stack, name: 'Role' | 'ScalerRole' = 'Role'): readonly PolicyStatement[] =>
+  Resources[name].Properties.Policies.flatMap(({ PolicyDocument }) => PolicyDocument.Statement.filter((one) => !!one));
 
 /** Whether the role allows a request, by IAM's rules for wildcards and for `aws:RequestedRegion`. */
 export function allows(role: readonly PolicyStatement[], action: string, resource: string, region: string): boolean {

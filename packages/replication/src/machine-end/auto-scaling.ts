@@ -4,6 +4,7 @@ import type { GroupMember, GroupVerdict, MachineGroup } from '@idunn/region';
 import { describeInstance } from './aws-ec2.ts';
 import { type AwsOptions, askAws, xmlText, xmlTexts } from './aws-query.ts';
 import { type Ec2Instance, instanceOf } from './ec2-identity.ts';
+import { askScaler, SCALER_TAG, type ScalerRequest } from './scaler.ts';
 
 interface DescribedGroup {
   readonly least: number;
@@ -11,6 +12,8 @@ interface DescribedGroup {
   readonly most: number;
   /** The lifecycle state of each instance, by its id. */
   readonly states: ReadonlyMap<string, string>;
+  /** The function that resizes the group. Without one, this instance's own role must allow that. */
+  readonly scaler: string | null;
 }
 
 const stays = (state = ''): boolean => /^(?:Pending|InService)/.test(state);
@@ -50,12 +53,13 @@ export class AutoScalingGroup implements MachineGroup {
   async grow(members: number): Promise<Outcome<'asked'>> {
     const group = await this.#describe();
     if (!group.ok) return group;
-    const { desired, most } = group.value;
+    const { desired, most, scaler } = group.value;
     const need = `The region needs another machine, but the Auto Scaling group ${this.#name}`;
     // Grow only once all desired instances have joined. Otherwise a launch template whose instances cannot join would
     // grow the group to its maximum.
     if (desired > members) return failed(`${need} wants ${desired} instances already, and only ${members} took part`);
     if (desired >= most) return failed(`${need} is at its maximum size of ${most}`);
+    if (scaler !== null) return this.#askScaler(scaler, { action: 'grow', size: desired });
     const DesiredCapacity = String(desired + 1);
     const asked = await this.#ask('SetDesiredCapacity', { AutoScalingGroupName: this.#name, DesiredCapacity });
     return asked.ok ? ok('asked') : asked;
@@ -67,7 +71,9 @@ export class AutoScalingGroup implements MachineGroup {
     const InstanceId = instanceOf(identity)?.instanceId ?? '';
     // Ask only if the instance is in this group and not leaving. The request itself names no group, and a repeated
     // request must not lower the capacity again.
-    if (!stays(group.value.states.get(InstanceId))) return ok('asked');
+    const { states, scaler, desired } = group.value;
+    if (!stays(states.get(InstanceId))) return ok('asked');
+    if (scaler !== null) return this.#askScaler(scaler, { action: 'shrink', size: desired, instance: InstanceId });
     const parameters = { InstanceId, ShouldDecrementDesiredCapacity: 'true' };
     const asked = await this.#ask('TerminateInstanceInAutoScalingGroup', parameters);
     return asked.ok ? ok('asked') : asked;
@@ -105,12 +111,19 @@ export class AutoScalingGroup implements MachineGroup {
     const xml = answer.value.replace(/<WarmPoolConfiguration>.*<\/WarmPoolConfiguration>/s, '');
     if (xmlText(xml, 'MinSize') === '') return failed(`${this.#own.region} has no Auto Scaling group ${this.#name}`);
     const instances = xmlTexts(xmlText(xml, 'Instances'), 'member');
+    const tag = xmlTexts(xmlText(xml, 'Tags'), 'member').find((one) => xmlText(one, 'Key') === SCALER_TAG);
     return ok({
+      scaler: tag === undefined ? null : xmlText(tag, 'Value'),
       least: Number(xmlText(xml, 'MinSize')),
       desired: Number(xmlText(xml, 'DesiredCapacity')),
       most: Number(xmlText(xml, 'MaxSize')),
       states: new Map(instances.map((one) => [xmlText(one, 'InstanceId'), xmlText(one, 'LifecycleState')])),
     });
+  }
+
+  async #askScaler(name: string, request: ScalerRequest): Promise<Outcome<'asked'>> {
+    const failure = await askScaler(this.#options, this.#own.region, name, request);
+    return failure === null ? ok('asked') : failed(failure);
   }
 
   async #ask(Action: string, parameters: Readonly<Record<string, string>>): Promise<Outcome<string>> {

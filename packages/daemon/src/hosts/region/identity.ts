@@ -14,13 +14,14 @@ import {
 import type { DaemonContext } from '../../core/context.ts';
 import { metadataOf } from './settings.ts';
 
-/** AWS's standard variables for the two APIs. `AWS_ENDPOINT_URL` is left out: it often names another S3 store. */
+/** AWS's standard variables for the three APIs. `AWS_ENDPOINT_URL` is left out: it often names another S3 store. */
 export function awsOf(context: DaemonContext): AwsOptions & Ec2IdentityOptions {
   const { environment } = context.machine.account;
   return {
     ...metadataOf(context),
     endpoint: environment['AWS_ENDPOINT_URL_EC2'],
     autoScalingEndpoint: environment['AWS_ENDPOINT_URL_AUTO_SCALING'],
+    lambdaEndpoint: environment['AWS_ENDPOINT_URL_LAMBDA'],
     certificateFile: environment['IDUNN_EC2_CERTIFICATE'],
   };
 }
