@@ -14,6 +14,7 @@ import { FOR_A, FOR_B, pairIn } from './lib/certificates.ts';
 import { askOn, sessionWith } from './lib/http2-client.ts';
 import { type Machine, machine, refusalOf, service } from './lib/region.ts';
 import { eventually, value } from './lib/rig.ts';
+import { orderFor } from './lib/share.ts';
 import { startStreamBackend } from './lib/tcp-backend.ts';
 
 const [home, edge] = await Promise.all([machine({ after }, 'home'), machine({ after }, 'edge')]);
@@ -38,6 +39,21 @@ test('the service sees a request that was passed on as it sees one at home', asy
   assert.equal(passed?.url, '/cart?a');
   assert.equal(passed.headers['x-forwarded-for'], '127.0.0.1');
   assert.deepEqual(passed.headers, { ...atHome?.headers, 'x-forwarded-port': String(web.port(edge)) });
+});
+
+test('R6: the home’s share divides the requests that are passed on, and ends with another home', async () => {
+  const [old, canary, moved] = [await home.backend('old'), await home.backend('canary'), await edge.backend('moved')];
+  const web = await service([home, edge], old.member);
+  const share = () => home.driver.share(web.contract(home).name, orderFor(canary.member, { isKept: true }));
+  value(await share());
+  await web.point(home, 1, home, true);
+  assert.equal((await ask(web.port(edge))).body, 'canary');
+
+  await web.point(edge, 2, edge);
+  await web.point(home, 2, edge);
+  await web.serve(edge, [moved.member]);
+  assert.equal((await ask(web.port(home))).body, 'moved');
+  assert.equal((await share()).ok, false);
 });
 
 test('a further website is passed on to its own backend, and waits for a move', async () => {

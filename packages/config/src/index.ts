@@ -294,6 +294,7 @@ export {
 export { namesPath, wayToState } from './plan/way-to-state.ts';
 export { runsOnWindows } from './plan/windows.ts';
 export { withdrawnGrants } from './plan/withdrawn-grants.ts';
+export { canaryPolicyOf, withCanaries } from './policy/canary.ts';
 export {
   type NamedPolicy,
   type PassRules,

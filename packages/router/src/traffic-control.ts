@@ -57,8 +57,8 @@ export class TrafficControl {
     const route = this.#routes.get(name);
     if (order === null) route?.share.end();
     else if (route === undefined || route.served === null) return unknownRoute(name);
-    else if (route.edge === null) route.share.set(order);
-    else return refused(refusal('route-cannot-share', `Route ${name} belongs to a region.`));
+    else if (route.home === 'here') route.share.set(order);
+    else return refused(refusal('route-cannot-share', `This machine is not the home of route ${name}.`));
     return ok('shared');
   }
 

@@ -51,6 +51,8 @@ const service = z.object({
   settled: z.boolean(),
   /** The machine that a requested move names. */
   requested: z.exactOptional(z.string()),
+  /** What became of a rollout that a drain or a failover has ended. */
+  endedRollout: z.exactOptional(z.string()),
   stays: maybeText,
   copiedAgoMs: maybeNumber,
   copyOverdueMs: z.exactOptional(z.number()),

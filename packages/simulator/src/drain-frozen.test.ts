@@ -27,7 +27,7 @@ test('a frozen deployment is reported to the region, and its cancellation says w
   const { simulation, transaction, isFrozen } = await waiting('freeze', { kind: 'up', ref: refOf('good', 2) });
   assert.equal(await isFrozen(), true);
   for (let times = 0; times < 2; times++)
-    assert.ok((await simulation.ask(({ moves }) => moves.cancelFrozen('app'))).ok);
+    assert.ok((await simulation.ask(({ moves }) => moves.cancelForDrain('app'))).ok);
   const { outcome, refusal } = await simulation.resultOf(transaction);
   assert.deepEqual([outcome, await isFrozen()], ['cancelled', false]);
   assert.match(refusal?.reason ?? '', /the drain of its machine cancelled it/);
@@ -35,7 +35,7 @@ test('a frozen deployment is reported to the region, and its cancellation says w
 
 test('a restart that waits for a hold is not cancelled', async () => {
   const { simulation, transaction, isFrozen } = await waiting('hold', { kind: 'restart' });
-  await simulation.ask(({ moves }) => moves.cancelFrozen('app'));
+  await simulation.ask(({ moves }) => moves.cancelForDrain('app'));
   await simulation.pass(1_000);
   const view = await simulation.ask((engine) => engine.transaction(transaction));
   assert.deepEqual([await isFrozen(), view?.result], [false, null]);
@@ -54,7 +54,7 @@ test('a project that a freeze stops at its second replica is reported and cancel
   });
   await simulation.pass(20_000);
   assert.partialDeepStrictEqual(await simulation.ask(({ moves }) => moves.read('app')), { value: { isFrozen: true } });
-  await simulation.ask(({ moves }) => moves.cancelFrozen('app'));
+  await simulation.ask(({ moves }) => moves.cancelForDrain('app'));
   assert.equal((await simulation.resultOf(taken.value.transaction)).outcome, 'cancelled');
   assert.partialDeepStrictEqual(await simulation.ask(({ moves }) => moves.read('app')), { value: { busy: false } });
 });

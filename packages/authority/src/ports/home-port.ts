@@ -17,6 +17,8 @@ export interface LocalData {
   readonly isSwitching?: boolean;
   /** The running command waits for a freeze, and can be cancelled. */
   readonly isFrozen?: boolean;
+  /** The running command is in the stages of a rollout of this revision, and can be cancelled. */
+  readonly rollout?: { readonly revision: string; readonly isSplit: boolean };
   /** The release of the region that last served on the data. Absent once the service has left. */
   readonly writer?: { readonly plan: Digest; readonly release: Digest };
   readonly schemas?: StateSchemas;
@@ -61,13 +63,15 @@ export interface HomePort {
   /**
    * Called before the handover of a deployment or rollback whose plan has `region`. Stores the package, creates the
    * first claim, and records in the data which package may write next, unless it `migrates`. A first claim gets a
-   * stamp of at least `leastStamp`. Safe to repeat.
+   * stamp of at least `leastStamp`. A rollout also calls it `beforeStages`, which leaves the data's record as it is.
+   * Safe to repeat.
    */
   announce(
     target: string,
     sealed: { readonly plan: Digest; readonly release: Digest },
     migrates?: boolean,
     leastStamp?: number,
+    beforeStages?: boolean,
   ): Promise<Outcome<{ readonly stamp: number }>>;
   /**
    * Called between the fence and a migration. Until the migration is over, a failover starts the present release on the

@@ -155,6 +155,7 @@ function pastLines(one: RegionServiceAnswer, nowMs: number, style: Style): strin
       problem === null ? [] : [`${style.note(`not on ${machine}`)}: ${printable(problem)}`],
     ),
     ...(stays === null ? [] : [`${style.note('stays')}: ${printable(stays)}`]),
+    ...(one.endedRollout === undefined ? [] : [`${style.note('rollout')}: ${printable(one.endedRollout)}`]),
     ...(came === null || one.home === null || nowMs - came.atMs > SHOWN_FOR_MS
       ? []
       : [style.dim(`${how[came.how]} ${came.from} at ${when(came.atMs, nowMs)}`)]),

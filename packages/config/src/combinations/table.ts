@@ -110,7 +110,6 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
   },
   region: {
     firewall: 'Open the port on every machine of the region yourself.',
-    rollout: NO_REGION,
     replicas: NO_REGION,
     'shared-writers': `${ONE_WRITER} Or take [region] out.`,
     mysql: 'Use a server from idunn add mysql, which moves with the service. Or take [region] out of the binding.',

@@ -2,7 +2,7 @@
 import { type Code, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import { refusedCell } from '../combinations/cells.ts';
-import { PLACES, placesOfDrivers, placesOfPlan } from '../combinations/places.ts';
+import { placesOfDrivers } from '../combinations/places.ts';
 import { faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
 import type { Plan } from '../model/plan.ts';
@@ -48,9 +48,6 @@ export function shareOf(
   const proxyRefusal = refusedCell('rollout', placesOfDrivers(route.proxy?.driver));
   if (proxyRefusal !== null)
     return refuseStages('route-cannot-share', `${route.proxy?.driver} carries its route`, proxyRefusal.wayOut);
-  const cell = refusedCell('rollout', placesOfPlan(plan));
-  if (cell !== null)
-    return refuseStages('rollout-unsupported', `it is a service of a ${PLACES[cell.place]}`, cell.wayOut);
 
   if (lacksSharedWriters(plan)) {
     const remedy = 'If two versions may write them at once, set shared_writers = true in [state] of the binding.';

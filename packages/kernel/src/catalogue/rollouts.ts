@@ -23,6 +23,10 @@ export const rolloutsErrors = entries({
     reason: 'The state of the rollout does not allow this command.',
     remedy: 'Run idunn rollout status SERVICE to see its state, and the commands that apply.',
   }),
+  'rollout-interrupted': userFinal({
+    reason: 'A drain or a failover in the region has aborted a rollout or a split. The old version has all traffic.',
+    remedy: 'To begin again, repeat idunn up for SERVICE.',
+  }),
   'rollout-stalled': userRetryable({
     reason: 'A rollout cannot reach a verdict, and waits for an operator.',
     remedy: 'Read why in idunn rollout status SERVICE. Then run idunn rollout resume, advance --all or abort.',

@@ -5,7 +5,7 @@ import type { SeenMember } from '../ports/roster.ts';
 import { hasMeasuredRoomWithout, isMeasuredShort } from './measured-room.ts';
 import { planDrain } from './planned-moves.ts';
 import { freeBytes, headroomBytes, isActive, isAlive, placedOn } from './room.ts';
-import { needsOfSet } from './sets.ts';
+import { needsOfSet, whyInRollout } from './sets.ts';
 
 /**
  * A spare machine gets `drain` first, and `shrink` once it is empty. `keep` cancels the drain if it is needed again.
@@ -78,12 +78,13 @@ export function scaleStep(
 }
 
 /**
- * Whether a machine can go: it holds no service or data that exists only there, and the others suffice and have room
- * for each of its services.
+ * Whether a machine can go: it holds no service, data or rollout that exists only there, and the others suffice and
+ * have room for each of its services.
  */
 function canGo(spare: SeenMember, least: number, peers: readonly SeenMember[], claims: readonly Claim[]): boolean {
   const { member, beat } = spare;
   if (beat?.offer.ownServices !== 0 || beat.kept.length > 0) return false;
+  if (claims.some((one) => one.home?.member === member.name && whyInRollout(one, claims) !== null)) return false;
   const others = peers.filter((peer) => peer.member.name !== member.name && isActive(peer));
   if (others.length < least || (headroomBytes(others, claims, least) ?? -1) < 0) return false;
   if (!hasMeasuredRoomWithout(member.name, peers, claims, least)) return false;

@@ -79,6 +79,18 @@ export function whyHeld(claim: Claim, claims: readonly Claim[]): string | null {
 
 export const isHeld = (claim: Claim, claims: readonly Claim[]): boolean => whyHeld(claim, claims) !== null;
 
+/** A rollout lives in its home's records. So it keeps its whole set where it is, except in a drain. */
+export function whyInRollout(claim: Claim, claims: readonly Claim[]): string | null {
+  const busy = setOf(claim, claims).find(({ rollout }) => rollout !== undefined && rollout.endedBy === undefined);
+  if (busy === undefined) return null;
+  const { service, rollout } = busy;
+  return `${service} has a ${rollout?.isSplit ? 'split' : 'rollout'}, which idunn rollout advance or abort ends`;
+}
+
+/** Why a move or a rebalance must leave the service where it is. */
+export const whyKept = (claim: Claim, claims: readonly Claim[]): string | null =>
+  whyHeld(claim, claims) ?? whyInRollout(claim, claims);
+
 /** What the whole set asks of a machine. */
 export function needsOfSet(claim: Claim, claims: readonly Claim[]): Needs {
   return matesOf(claim, claims).reduce(

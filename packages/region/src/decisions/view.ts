@@ -8,6 +8,7 @@ import { choose, whyNowhere } from './choose.ts';
 import { wishFor } from './planned-moves.ts';
 import { possibleLossOf, worstLoss } from './possible-loss.ts';
 import { FRESH_BEAT_MS, freeBytes, isAlive } from './room.ts';
+import { whyRolloutEnded } from './service/rollout.ts';
 import { isHeld, leaderOf, matesOf, serversOf, setOf, whyHeld } from './sets.ts';
 import { endOf, type KnownEnd } from './silence.ts';
 
@@ -80,6 +81,7 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
   const agoMs = (atMs: number): number => Math.max(0, Math.round((beat?.atMs ?? 0) - atMs + (home?.silentMs ?? 0)));
   const untilMs = sending?.untilMs ?? null;
   const storesInServer = storesInServerOf(claim, sending);
+  const endedRollout = whyRolloutEnded(claim);
   const data = [claim, ...serversOf(claim, facts.claims)];
   const possibleLoss = worstLoss(data.map((one) => possibleLossOf(one, hostedIn(beat, one)?.sending ?? null)));
   return {
@@ -93,6 +95,7 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
     ...(state === hosted?.state && hosted.asleep && { asleep: true }),
     settled: claim.settled,
     ...(mates.length > 0 && { movesWith: mates.map((mate) => mate.service) }),
+    ...(endedRollout !== null && { endedRollout }),
     stays: whyItStays(leader, state, home, facts),
     copiedAgoMs: untilMs === null ? null : agoMs(untilMs),
     ...(untilMs !== null && storesInServer !== 'all' && { copyOverdueMs: agoMs(sending?.dueMs ?? untilMs) }),

@@ -48,6 +48,15 @@ export type Loss = z.infer<typeof lossSchema>;
 /** The newest losses stay in the claim; the history of the machine that took it keeps them all. */
 export const LOSSES_KEPT = 16;
 
+/** A canary rollout or a split of `revision`, which runs on `machine` until `endedBy` is set. */
+const claimedRolloutSchema = z.strictObject({
+  revision: nameSchema,
+  isSplit: z.boolean(),
+  machine: nameSchema,
+  endedBy: z.enum(['drain', 'failover']).exactOptional(),
+});
+export type ClaimedRollout = z.infer<typeof claimedRolloutSchema>;
+
 /** The one record that says which boot may run a service. It is changed only by conditional writes. */
 export const claimSchema = z.strictObject({
   schema: z.literal('idunn.claim/v1'),
@@ -74,6 +83,8 @@ export const claimSchema = z.strictObject({
   schemas: z.strictObject({ current: z.string(), left: z.array(z.string()).max(64).readonly() }).exactOptional(),
   /** Format 3. A home ended during a migration of a database server. Only an operator starts the service (R10). */
   halfMigrated: z.literal(true).exactOptional(),
+  /** Format 4. It only informs: `release` stays the old version until the promotion (I14). */
+  rollout: claimedRolloutSchema.exactOptional(),
   /** `null` while the service still has its first home. */
   source: sourceSchema.nullable(),
   /** Only a service that is wanted `running` is started. One that is `held` stays where it is. */
@@ -106,6 +117,14 @@ export const isServedEverywhere = ({ needs, wanted, settled, source }: ClaimDraf
 /** The needs that a claim may carry. Below format 4, a site is served only by its home. */
 export const needsAt = (floor: number, { isSite, ...needs }: Needs): Needs =>
   isSite && floor >= FORMAT_4 ? { ...needs, isSite } : needs;
+
+/** The needs of a release, made strict enough for the `next` one to write beside it. */
+export const tightenedNeeds = ({ failsOverOnSilence, isSite, ...needs }: Needs, next: Needs): Needs => ({
+  ...needs,
+  ...(isSite && next.isSite && { isSite }),
+  ...(failsOverOnSilence && next.failsOverOnSilence && next.hasServer === needs.hasServer && { failsOverOnSilence }),
+  ...(next.beside && { beside: [...new Set([...(needs.beside ?? []), ...next.beside])] }),
+});
 
 /** What was lost when the claim got its present stamp. */
 export const lossOfTake = ({ losses, stamp }: ClaimDraft): Loss | undefined =>

@@ -9,8 +9,8 @@ export const FORMAT_2 = 2;
  */
 export const FORMAT_3 = 3;
 /**
- * Adds Compose projects, added servers, copies of blocks, sleep, sites that every member serves, and the memory that
- * services use.
+ * Adds Compose projects, added servers, copies of blocks, sleep, sites that every member serves, rollouts, and the
+ * memory that services use.
  */
 export const FORMAT_4 = 4;
 /** The newest format of the bucket's records. A new region starts with it. */

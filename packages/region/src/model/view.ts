@@ -82,6 +82,8 @@ export interface RegionServiceView {
   readonly settled: boolean;
   /** The other services that share its machine, and move with it. */
   readonly movesWith?: readonly string[];
+  /** What became of a rollout that a drain or a failover has ended. The next release or rollout clears it. */
+  readonly endedRollout?: string;
   /** Why a requested move has no destination, or else `null`. */
   readonly stays: string | null;
   /** The age of the oldest store in the bucket's copy. `null` if the home has reported no copy. */

@@ -58,8 +58,8 @@ export interface Services {
    * service until `arrive`. It also cancels an arrival in progress.
    */
   leave(service: string): Promise<Outcome<'left'>>;
-  /** Cancels the command that waits for a freeze, if one still does. */
-  cancelFrozen(service: string): Promise<Outcome<unknown>>;
+  /** Cancels the command that waits for a freeze or in the stages of a rollout, if one still does. */
+  cancelForDrain(service: string): Promise<Outcome<unknown>>;
   /** Requests that were held and that failed since the last `leave`. */
   switchReport(service: string): Promise<Evidence<RequestCounts>>;
   /** Calls `listener` when the result of `read` may have changed. */

@@ -1,9 +1,16 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { type BindingDocument, bindTogether, isStaticPlan, parseBinding, withWrittenJobs } from '@idunn/config';
+import {
+  type BindingDocument,
+  bindTogether,
+  isStaticPlan,
+  parseBinding,
+  withCanaries,
+  withWrittenJobs,
+} from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { rebasedText } from '@idunn/release';
-import { readCarried } from './carried.ts';
+import { type Bundle, readCarried } from './carried.ts';
 import { claimOf, isHome, type PackagesOptions } from './context.ts';
 import { carriesImages } from './encrypted.ts';
 import { keepText, readText } from './files.ts';
@@ -34,9 +41,15 @@ export async function arrivingBinding(
   const other = [...fleet.bindings.values()].find((one) => one !== local && one.document.file === file);
   if (other !== undefined) return conflict(`${file} binds ${other.binding.target}, and is needed for ${target}.`);
   const text = rebasedText(manifest.binding, manifest.fleetRoot, fleet.root);
-  const jobs = carriesImages(manifest.plan) && (await readCarried(context.directories.state, target))?.bundle.jobs;
-  return parseBinding(jobs ? withWrittenJobs(text, jobs) : text, file);
+  const { jobs, hasCanaries } = (await readCarried(context.directories.state, target))?.bundle ?? {};
+  const bound = parseBinding(jobs && carriesImages(manifest.plan) ? withWrittenJobs(text, jobs) : text, file);
+  if (!bound.ok || hasCanaries === undefined) return bound;
+  return parseBinding(withCanaries(bound.value.document.text, bound.value.binding, hasCanaries), file);
 }
+
+/** Whether the bundle has settings of the binding that change without a deployment, and so without a package. */
+export const carriesSettings = ({ jobs, hasCanaries }: Bundle): boolean =>
+  jobs !== undefined || hasCanaries !== undefined;
 
 /** The manifest of the package that this machine stored or installed last. */
 export async function lastManifest({ context }: PackagesOptions, service: string): Promise<PackageManifest | null> {
@@ -46,13 +59,13 @@ export async function lastManifest({ context }: PackagesOptions, service: string
 }
 
 /**
- * Notes that the home's binding is no operator's edit, if only its jobs differ from the package's. Those have been
- * sent, so a later package may replace the file once the service has left.
+ * Notes that the home's binding is no operator's edit, if only the bundle's settings differ from the package's.
+ * Those have been sent, so a later package may replace the file once the service has left.
  */
-export async function noteSentJobs(options: PackagesOptions, service: string): Promise<void> {
+export async function noteSentSettings(options: PackagesOptions, service: string): Promise<void> {
   const local = options.context.fleet.last.fleet.bindings.get(service);
   const manifest = await lastManifest(options, service);
-  const sent = manifest && carriesImages(manifest.plan) ? await arrivingBinding(options, manifest) : null;
+  const sent = manifest && (await arrivingBinding(options, manifest));
   if (local === undefined || sent?.ok !== true || !isDeepStrictEqual(sent.value.binding, local.binding)) return;
   await changeInventory(options.context.directories.state, service, (one) => withBinding(one, local.digest));
 }

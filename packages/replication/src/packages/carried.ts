@@ -44,6 +44,8 @@ export interface Bundle extends SentSecrets {
   readonly dataVersions?: readonly PackageDataVersion[];
   /** Format 4. The jobs of the home's binding, which change without a deployment and so without a package. */
   readonly jobs?: WrittenJobs;
+  /** Whether `idunn rollout enable` holds, which needs no deployment either. Absent if it never did. */
+  readonly hasCanaries?: boolean;
   /** `value` in base64. */
   readonly secrets: readonly { name: string; source: Digest; isStored: boolean; value: string }[];
   /** Certificates from files, each with its key. */

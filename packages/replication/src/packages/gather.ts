@@ -2,6 +2,7 @@ import {
   type AnyPlan,
   boundJobsOf,
   boundSecrets,
+  canaryPolicyOf,
   type SecretGrant,
   withCommandSecrets,
   writtenJobsOf,
@@ -37,6 +38,7 @@ export async function gatherBundle(
   const { binding, document } = bindings.get(service) ?? {};
   // A binding with a fault keeps its last jobs, as it does on the home.
   const jobs = binding && document ? boundJobsOf(binding) && writtenJobsOf(document.text) : carried?.bundle.jobs;
+  const hasCanaries = binding ? binding.policy === canaryPolicyOf(service) : carried?.bundle.hasCanaries === true;
 
   // A provider's credential is left out, because it is sent in the provider's own bundle.
   const belongsToProvider = (secret: SecretGrant): boolean =>
@@ -85,6 +87,7 @@ export async function gatherBundle(
     ...(versions.length > 0 && { versions }),
     ...(dataVersions.length > 0 && { dataVersions }),
     ...(jobs && { jobs }),
+    ...((hasCanaries || carried?.bundle.hasCanaries !== undefined) && { hasCanaries }),
     secrets: sorted,
     ...(removed.length > 0 && { removed }),
     ...certificates,

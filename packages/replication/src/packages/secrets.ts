@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { boundSecrets } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { FORMAT_2, secretsToDrop, storedNames } from '@idunn/region';
-import { lastManifest, noteSentJobs, placeBinding } from './binding.ts';
+import { carriesSettings, lastManifest, noteSentSettings, placeBinding } from './binding.ts';
 import {
   type Bundle,
   type Carried,
@@ -107,8 +107,8 @@ export async function importSecrets(options: PackagesOptions, service: string): 
   await dropRemoved(context, service, carried.bundle, copies);
   const set = values.length === 0 ? ok([]) : await context.secrets.set(service, values, requesterOf(carried.bundle));
   if (!set.ok) return set;
-  // The binding gets the bundle's jobs. A refusal must not stop a failover, and the keeper's next check reports it.
-  const manifest = carried.bundle.jobs && (await lastManifest(options, service));
+  // The binding gets the bundle's settings. A refusal must not stop a failover, and the next check reports it.
+  const manifest = carriesSettings(carried.bundle) && (await lastManifest(options, service));
   if (manifest) await placeBinding(options, manifest, 'if-unedited');
   await keepCarried(context.directories.state, service, { ...carried, isImported: true });
   return ok('imported');
@@ -154,7 +154,7 @@ export async function publishSecrets(
   };
   const keep = async (sealed: string, version: string): Promise<void> => {
     await keepCarried(state, service, { sealed, version, receivedMs: known?.receivedMs ?? null, isImported: true });
-    if (bundle.jobs !== undefined) await noteSentJobs(options, service);
+    if (carriesSettings(bundle)) await noteSentSettings(options, service);
   };
   if (remote !== null && isDeepStrictEqual(openBundle([key.value], service, remote.sealed), bundle)) {
     await keep(remote.sealed, remote.version);

@@ -117,7 +117,8 @@ export class LiveRoute implements MemberRoute, WebsiteRoute {
     const before = { home: this.#home, moving: this.#edge?.moving, isSite: this.#edge?.isSite };
     this.#edge = edge;
     this.#home = edge?.home ?? 'here';
-    if (edge !== null) this.share.end();
+    // A candidate is of this machine, so it gets nothing once the service's home is another (R6).
+    if (this.#home !== 'here') this.share.end();
     this.#readSleep();
     this.#applyContract();
     if (this.#home === before.home && edge?.moving === before.moving) return;

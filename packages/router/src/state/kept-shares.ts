@@ -40,7 +40,8 @@ export class KeptShares {
     if (!read.ok) return log.write(read.refusal.code, { reason: read.refusal.reason });
     for (const { route: name, order, beside } of read.value?.bootId === clock.bootId ? read.value.shares : []) {
       const route = this.#routes.get(name);
-      if (route?.served?.members.some(({ incarnation }) => beside.includes(incarnation))) route.share.set(order);
+      if (route?.home !== 'here') continue;
+      if (route.served?.members.some(({ incarnation }) => beside.includes(incarnation))) route.share.set(order);
     }
     this.#saved = JSON.stringify(read.value);
     void this.save();

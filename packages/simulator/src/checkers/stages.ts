@@ -20,7 +20,7 @@ interface RolloutHistory {
   readonly endAt: number;
   /** An operator revokes a build of the target with `--replace`, which promotes a candidate at once. */
   readonly isHurried: boolean;
-  /** A project's share goes to its canary, which may write if its websites may overlap (C1). */
+  /** A canary may write before its grant if a project's websites may overlap (C1), or with PostgreSQL's overlap. */
   readonly mayShareAtGate: boolean;
 }
 
@@ -62,7 +62,8 @@ export function stages({
     );
     const isLost = lostAt >= 0 && (endAt < 0 || lostAt < endAt);
 
-    const mayShareAtGate = shapes[target]?.project?.isShareable === true;
+    const { project, postgres } = shapes[target] ?? {};
+    const mayShareAtGate = project?.isShareable === true || postgres?.overlap === true;
     const isHurried = scenario.lives?.some((life) => life.kind === 'replace' && life.target === target) === true;
     const rollout = {
       world,

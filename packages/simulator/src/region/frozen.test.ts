@@ -19,7 +19,7 @@ async function arrivals(more: Partial<RegionScenario>): Promise<readonly string[
 test('a drain does not wait behind a frozen deployment, also if the daemon dies around the cancellation', async () => {
   const happenings = [...FROZEN, at(8_000, 'drain', 1)];
   assert.deepEqual(await arrivals({ happenings }), ['m2']);
-  for (const point of ['before cancel frozen shop', 'after cancel frozen shop', 'before leave shop']) {
+  for (const point of ['before cancel for drain shop', 'after cancel for drain shop', 'before leave shop']) {
     assert.deepEqual(await arrivals({ happenings, strikes: [{ point, what: 'kill-daemon', forMs: 500 }] }), ['m2']);
   }
 });

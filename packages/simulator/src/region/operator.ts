@@ -58,6 +58,11 @@ export class Operator {
       case 'hold':
         machineDaemon()?.authority.hold(service, true);
         return this.#machines.lasting(forMs, () => machineDaemon()?.authority.hold(service, false));
+      case 'split':
+        this.#releases += 1;
+        return machineDaemon()?.authority.split(service, digestJson({ release: this.#releases }));
+      case 'promote':
+        return machineDaemon()?.authority.promote(service);
       case 'freeze':
         return machineDaemon()?.authority.freeze(service);
       case 'drain':

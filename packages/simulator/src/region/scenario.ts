@@ -40,6 +40,8 @@ export type OperatorCommand =
   | (typeof COMMANDS)[number]
   | 'declare-off'
   | 'freeze'
+  | 'split'
+  | 'promote'
   | 'raise-floor'
   | 'command'
   | 'maintenance-on'

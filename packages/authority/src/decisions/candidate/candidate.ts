@@ -12,7 +12,7 @@ import { oneOffsOf } from '../handover/kept.ts';
 import { migrateWithOverlap } from '../migration/overlap.ts';
 import { intendMigration } from '../migration/preparing.ts';
 import { late } from '../recovery/failing.ts';
-import { announce } from '../region/announce.ts';
+import { announceEarly } from '../region/announce.ts';
 import { adoptIfMoved, adoptState } from '../region/arrive.ts';
 import { inheritedMigrations } from '../region/home.ts';
 import { setSizeOf } from '../replicas/count.ts';
@@ -80,7 +80,7 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
   if (state.phase === 'activation-issued') {
     if (hasUnrehearsedBuild(at)) yield* pauseReplicas(at);
     // With overlap, the new build writes long before its handover, so it is announced before it starts.
-    if (mayOverlap(e, plan, incumbentsOf(e))) yield* announce(at);
+    if (mayOverlap(e, plan, incumbentsOf(e))) yield* announceEarly(at);
     yield* migrateWithOverlap(at);
     yield* passStartGate(at);
     if (!isPast(e, untilMs)) yield* chooseOverlap(at);

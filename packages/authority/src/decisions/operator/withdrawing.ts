@@ -5,7 +5,7 @@ import { isPhase, phaseRow } from '../../model/phase-table.ts';
 import { isFurther } from '../../model/replica-name.ts';
 import { movesFrom } from '../../records/migration.ts';
 import { lastServed, type TargetRecord } from '../../records/target.ts';
-import type { TransactionRecord } from '../../records/transaction.ts';
+import { isShared, type TransactionRecord } from '../../records/transaction.ts';
 import { abort } from '../recovery/failing.ts';
 import type { Decision } from '../steps/decision.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
@@ -86,7 +86,7 @@ export function whyWithdrawn(tx: TransactionRecord) {
   return { why, outcome: 'cancelled' } as const;
 }
 
-/** The actor that cancels a frozen command, so that its service can leave a drained machine. */
+/** The actor that cancels a frozen command or a rollout, so that its service can leave a drained machine. */
 export const DRAIN_ACTOR = 'drain';
 
 export function cancelledBy(actor: string): Refusal {
@@ -96,8 +96,14 @@ export function cancelledBy(actor: string): Refusal {
   });
 }
 
-export const whyCancelled = ({ withdrawal }: TransactionRecord): Refusal | null =>
-  withdrawal?.kind === 'cancel' ? cancelledBy(withdrawal.actor) : null;
+export function whyCancelled(tx: TransactionRecord): Refusal | null {
+  const { withdrawal } = tx;
+  if (withdrawal?.kind !== 'cancel') return null;
+  if (withdrawal.actor !== DRAIN_ACTOR || !isShared(tx)) return cancelledBy(withdrawal.actor);
+  const reason = `The drain of its machine aborted the ${tx.isSplit ? 'split' : 'rollout'}.`;
+  const remedy = 'The service moves with the old version. Then repeat the command.';
+  return refusal('cancelled-by-operator', reason, { remedy });
+}
 
 const isBeforeFence = (phase: string): boolean => phase === 'queued' || (isPhase(phase) && phaseRow(phase).cancellable);
 

@@ -1,15 +1,19 @@
 import { traitsOf } from '@idunn/config';
+import { overlapsAfterGrant } from '../../records/migration.ts';
+import { requestedSplit } from '../../records/transaction.ts';
 import { blockedBy, type CandidateContext } from '../candidate/intent.ts';
 import { agreedPosition } from '../checks/rows.ts';
 import { attempt, bestEffort, type Fallible } from '../steps/steps.ts';
 import { isRegional, stampOfEpoch, whyNotClaimed } from './home.ts';
+
+type BeforeStages = { readonly beforeStages?: true };
 
 /**
  * Stores the package in the region before its program may write, so that another machine can run the build that wrote
  * last. This follows the freeze check, because a failover would start the announced build. A restart under a claim
  * needs no bucket.
  */
-export function* announce(at: CandidateContext): Fallible {
+export function* announce(at: CandidateContext, when: BeforeStages = {}): Fallible {
   const { tx, e, subject, plan, untilMs } = at;
   const { kind } = tx.request;
   if (!isRegional(plan) || kind === 'arrive' || kind === 'continuity' || kind === 'replicate') return;
@@ -21,10 +25,34 @@ export function* announce(at: CandidateContext): Fallible {
       release: subject.release,
       ...migrates,
       ...leastStampFor(at),
+      ...when,
     } as const;
     yield* attempt(e, effect, { what: 'the region to store the release', untilMs });
   }
   yield* blockedBy(at, whyNotClaimed(tx.target, e.home, plan) === null ? null : 'the claim to name this machine');
+}
+
+/** Like `announce`, for a candidate that may get a share first. A failover must go on starting the old version. */
+export const announceEarly = (at: CandidateContext): Fallible => announce(at, mayHaveStages(at) ? BEFORE_STAGES : {});
+
+const BEFORE_STAGES = { beforeStages: true } as const;
+
+function mayHaveStages({ tx, e }: CandidateContext): boolean {
+  const policy = e.rollout?.policy;
+  const hasRules = policy?.kind === 'unknown' || (policy?.kind === 'seen' && policy.value.rollout !== undefined);
+  return hasRules || requestedSplit(tx) !== undefined;
+}
+
+/**
+ * Prepares the region for a canary. One that may migrate the data as it starts needs a pin (R10). The region takes that
+ * back once the canary serves, because a failover would otherwise lose every write of the stages.
+ */
+export function* announceCanary(at: CandidateContext): Fallible {
+  const { tx, e, plan, untilMs } = at;
+  yield* announce(at, BEFORE_STAGES);
+  if (!isRegional(plan) || !overlapsAfterGrant(tx)) return;
+  const what = 'the region to store the data from before the canary';
+  yield* attempt(e, { kind: 'pin-copy', ...BEFORE_STAGES }, { what, untilMs });
 }
 
 /**

@@ -4,7 +4,11 @@ import type { Plan } from '@idunn/config';
 import { absent } from '@idunn/kernel';
 import { alive, evidence, NEW, OLD, TARGET } from '../../testing/samples.ts';
 import { old, step, warming } from '../testing/before-fence.ts';
+import { abortOf } from '../testing/follow.ts';
+import { HOMES } from '../testing/region.ts';
 import { RECORD, recordIn, rolling } from '../testing/rollout.ts';
+
+const REGION = { warmCopies: 1, group: null, filesEveryMs: null };
 
 const phaseAfter = (...given: Parameters<typeof step>) => {
   const decision = step(...given);
@@ -53,4 +57,13 @@ test('a deployment that allows overlap skips the stages only if it runs the same
   assert.equal(isSkipped({}), true);
   assert.equal(isSkipped({ source: { ...OLD.plan.source, commit: 'f'.repeat(40) } }), false);
   assert.equal(isSkipped({ launch: { ...OLD.plan.launch, environment: { MODE: { literal: 'new' } } } }), false);
+});
+
+test('a deployment that enters a region has no stages, and is refused if it brings another commit', () => {
+  const e = rolling(null);
+  const plans = { ...e.plans, [NEW.subject.plan]: { ...e.plans?.[NEW.subject.plan], region: REGION } as Plan };
+  const entering = { ...e, plans, home: HOMES.unclaimed };
+  assert.equal(abortOf(warming, entering), 'aborted: rollout-unsupported');
+  const admitted = TARGET.admitted && { ...TARGET.admitted, revision: NEW.subject.revision };
+  assert.partialDeepStrictEqual(step({ ...entering, target: { ...TARGET, admitted } }), { staging: 'skipped' });
 });

@@ -7,6 +7,8 @@ import { requestedSplit } from '../../records/transaction.ts';
 import { isRevoked } from '../checks/permit.ts';
 import { runsBeforeGrant } from '../checks/strategy.ts';
 import { keepsUnchanged } from '../handover/kept.ts';
+import { announceCanary } from '../region/announce.ts';
+import { isRegional } from '../region/home.ts';
 import { isPast, overdueIn } from '../steps/deadline.ts';
 import { type Persist, persist } from '../steps/decision.ts';
 import { planOf, type RolloutEvidence } from '../steps/evidence.ts';
@@ -39,6 +41,7 @@ export function* beginRollout(at: RolloutContext, { policy, canShare }: RolloutE
     return yield fail(overdueIn(why, at.plan, at.phase));
   }
   if (terms === null) throw new Error('the checks need a policy');
+  if (kind.value !== 'none') yield* announceCanary(at);
   yield { ...recordFirstStage(at, incumbent, terms, kind.value), ...checked.value };
 }
 
@@ -66,8 +69,19 @@ function* incumbentOfStages(at: RolloutContext): Steps<Deployable | null> {
   if (keepsUnchanged(at.plan) && admitted.revision === subject.revision && admitted.build === subject.build)
     yield skip('the version is the same, and only its settings change');
   if (onlyAllowsOverlap(at, admitted)) yield skip('the version is the same, and may overlap from now on');
+  if (entersRegion(at, admitted) && admitted.revision === subject.revision)
+    yield skip('the version is the same, and enters the region');
   return admitted;
 }
+
+const entersRegion = ({ e, plan }: RolloutContext, incumbent: Deployable): boolean =>
+  isRegional(plan) && !isRegional(planOf(e, incumbent.plan));
+
+/** A failover during the stages starts the old version, so the region must have it. */
+const notInRegionYet = (target: string, { revision }: Deployable): Refusal =>
+  refusal('rollout-unsupported', `${target} cannot have stages or a split: its live version is not in the region.`, {
+    remedy: `First deploy [region] and no other change, with idunn up ${target} --ref ${revision}`,
+  });
 
 /** The version that keeps the rest of the traffic. A split is never skipped, as the candidate would then get all. */
 function* incumbentOfSplit(at: RolloutContext): Fallible<Deployable> {
@@ -92,6 +106,7 @@ function shareFor(at: RolloutContext, incumbent: Deployable, canShare: boolean):
   const wanted = requestedSplit(tx) === undefined ? 'stages' : 'a split';
   const kind = shareOf(plan, planOf(e, incumbent.plan), scaleOf(e.target).highest, wanted);
   if (!kind.ok) return kind;
+  if (entersRegion(at, incumbent)) return refused(notInRegionYet(tx.target, incumbent));
   const mustOverlap = runsBeforeGrant(plan) || keepsUnchanged(plan);
   if (mustOverlap && at.phase !== 'warming') return refused(cannotOverlap(at, incumbent));
   if (!canShare) return refused(refusal('route-cannot-share', `The proxy of ${tx.target} cannot share its traffic.`));

@@ -24,8 +24,6 @@ export function effectKey(effect: Effect): string {
     case 'adopt-lease':
     case 'mark-state':
     case 'close-state':
-    case 'announce':
-    case 'pin-copy':
     case 'release-route':
     case 'hold-route':
     case 'await-requests':
@@ -43,6 +41,9 @@ export function effectKey(effect: Effect): string {
     case 'withdraw-site':
     case 'prune-site':
       return effect.kind;
+    case 'announce':
+    case 'pin-copy':
+      return effect.beforeStages ? `${effect.kind} before the stages` : effect.kind;
     case 'compare-contracts':
       return `${effect.kind} ${effect.old}`;
     case 'check-release':

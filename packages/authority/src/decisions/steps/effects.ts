@@ -126,10 +126,10 @@ export interface EffectShapes extends SiteEffectShapes {
   /** Returns the id of the state that is stored in the root. */
   'mark-state': { asks: { state: StateContract; marking: Marking }; answers: string | null };
   announce: {
-    asks: { plan: Digest; release: Digest; migrates?: true; leastStamp?: number };
+    asks: { plan: Digest; release: Digest; migrates?: true; leastStamp?: number; beforeStages?: true };
     answers: { stamp: number };
   };
-  'pin-copy': { asks: object; answers: 'pinned' };
+  'pin-copy': { asks: { beforeStages?: true }; answers: 'pinned' };
   /** `ahead`: the activation is a spare. */
   mint: { asks: { subject: Deployable; activation: string; ahead?: true }; answers: Activation };
   start: {

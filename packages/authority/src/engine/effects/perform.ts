@@ -166,8 +166,8 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       return ok(await ports.freeze.read(target, plan?.steward ?? null));
     }
     case 'announce': {
-      const { plan, release, migrates, leastStamp } = effect;
-      return ports.home?.announce(target, { plan, release }, migrates, leastStamp) ?? unfit(effect);
+      const { plan, release, migrates, leastStamp, beforeStages } = effect;
+      return ports.home?.announce(target, { plan, release }, migrates, leastStamp, beforeStages) ?? unfit(effect);
     }
     case 'pin-copy': {
       const pinned = (await ports.home?.pin?.(target)) ?? unfit(effect);

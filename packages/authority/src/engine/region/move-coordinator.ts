@@ -6,6 +6,7 @@ import { DRAIN_ACTOR } from '../../decisions/operator/withdrawing.ts';
 import { arrivalLimitMs } from '../../decisions/region/arrive.ts';
 import type { SleepingArrivalRequest } from '../../decisions/region/asleep.ts';
 import { withReleaseBeforeMove } from '../../decisions/region/previous.ts';
+import { lastPoll } from '../../decisions/rollout/window.ts';
 import { targetOf } from '../../model/replica-name.ts';
 import { machineFor } from '../../ports/engine-ports.ts';
 import { sleepOf } from '../../ports/sleep-port.ts';
@@ -21,7 +22,7 @@ import {
   sleepingArrivalOf,
   type TargetRecord,
 } from '../../records/target.ts';
-import type { TransactionRecord } from '../../records/transaction.ts';
+import { isInStages, type TransactionRecord } from '../../records/transaction.ts';
 import type { TargetActor } from '../actor/actor.ts';
 import { spanMs } from '../actor/apply.ts';
 import type { Withdrawal } from '../api.ts';
@@ -78,6 +79,9 @@ export class MoveCoordinator implements MovesApi {
     const unqueued = record.restart === null ? null : await journal.read('transaction', record.restart);
     const atWork = unqueued?.value.request.kind === 'down' ? unqueued.value : commands[0];
 
+    const rollout = rolloutOf(queue[0]?.value);
+    const isAtRest = (tx: TransactionRecord): boolean => HARMLESS.has(tx.state.phase) || this.#hasCanaryStarted(tx);
+
     const last = lastRelease(record);
     const plan = last === null || record.down?.left === true ? null : await library.anyPlan(last.plan);
     // A release without `region` takes its service out of the region.
@@ -93,15 +97,22 @@ export class MoveCoordinator implements MovesApi {
       admitted: last === null ? null : { plan: last.plan, release: last.release },
       busy: commands.length > 0,
       ...((await frozenCommandOf(journal, record)) !== null && { isFrozen: true }),
+      ...(rollout && { rollout }),
       ...(jobs && { jobs: progressOf(jobs.value.jobs) }),
       ...(sleep && { sleep }),
       ...(asleep && { hasArrivedAsleep: true, jobs: asleep.jobs }),
       ...(record.cut !== undefined && { isMigrating: true }),
-      ...(commands.some(({ state }) => !HARMLESS.has(state.phase)) && { isSwitching: true }),
+      ...(!commands.every(isAtRest) && { isSwitching: true }),
       ...(last && plan?.region && { writer: { plan: last.plan, release: last.release } }),
       // Before its first start here, only the claim knows the schemas of the data.
       ...(!asleep && plan?.region && plan.launch && plan.state && (await this.#schemasOf(stored, plan.state))),
     });
+  }
+
+  /** Whether a rollout's candidate has served its share, and so is past any migration of its start. */
+  #hasCanaryStarted(tx: TransactionRecord): boolean {
+    const answers = isInStages(tx) ? this.#actorOf(tx.target).runs.get(tx.id)?.effects.answers : undefined;
+    return answers !== undefined && lastPoll(answers)?.refused === null;
   }
 
   /** The state's schemas, for the region. Only a lease file is read: a lease row in a store moves with that store. */
@@ -212,10 +223,12 @@ export class MoveCoordinator implements MovesApi {
     return moved.ok ? ok('left') : moved;
   }
 
-  async cancelFrozen(target: string): Promise<Outcome<unknown>> {
+  async cancelForDrain(target: string): Promise<Outcome<unknown>> {
     const { journal } = this.#core;
     const stored = await journal.read('target', target);
-    const transaction = stored && (await frozenCommandOf(journal, stored.value));
+    const id = stored?.value.queue[0];
+    const head = id === undefined ? undefined : (await journal.read('transaction', id))?.value;
+    const transaction = head && rolloutOf(head) ? head.id : stored && (await frozenCommandOf(journal, stored.value));
     if (transaction === null) return ok(null);
     const operationId = `${transaction}-${DRAIN_ACTOR}`;
     return this.#cancel({ ...REGION, actor: DRAIN_ACTOR, kind: 'cancel', operationId, transaction });
@@ -243,9 +256,10 @@ export class MoveCoordinator implements MovesApi {
     this.#turns.delete(actor.target);
     if (this.#listeners.size === 0) return;
     const record = actor.record?.value;
-    const frozenSince = actor.head?.clock.frozenSince;
+    const { head } = actor;
+    const command = head && [head.clock.frozenSince, rolloutOf(head), this.#hasCanaryStarted(head)];
     const fingerprint =
-      JSON.stringify(record && [onDuty(record)?.incarnation, record.down, record.queue, frozenSince]) ?? '';
+      JSON.stringify(record && [onDuty(record)?.incarnation, record.down, record.queue, command]) ?? '';
     if (fingerprint !== this.#lastReported.get(actor)) this.changed(targetOf(actor.target));
     this.#lastReported.set(actor, fingerprint);
   }
@@ -284,6 +298,13 @@ export class MoveCoordinator implements MovesApi {
 
 /** The phases in which a command changes neither the data nor the admitted release. */
 const HARMLESS: ReadonlySet<string> = new Set(['queued', 'planned', 'materialized', 'sealed', 'draining', 'complete']);
+
+/** The rollout that a command holds in its stages, unless it is being aborted. */
+function rolloutOf(tx: TransactionRecord | undefined): LocalStanding['rollout'] {
+  if (tx === undefined || !isInStages(tx) || tx.withdrawal !== null) return undefined;
+  const subject = 'subject' in tx.state ? tx.state.subject : null;
+  return subject === null ? undefined : { revision: subject.revision, isSplit: tx.isSplit === true };
+}
 
 const lastRelease = (record: TargetRecord) => lastServed(record) ?? flipsOf(record)[0] ?? null;
 

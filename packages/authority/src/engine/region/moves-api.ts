@@ -50,8 +50,8 @@ export interface MovesApi {
   arriveAsleep(target: string, request: SleepingArrivalRequest): Promise<Outcome<'recorded'>>;
   /** Resolves once no process of the target can write. */
   leave(target: string): Promise<Outcome<'left'>>;
-  /** Cancels the command that waits for a freeze, if one still does, so that a drain can go on. */
-  cancelFrozen(target: string): Promise<Outcome<unknown>>;
+  /** Cancels the command that waits for a freeze or in the stages of a rollout, if one still does. */
+  cancelForDrain(target: string): Promise<Outcome<unknown>>;
   /** How many requests on the target's route were held or failed since the target left. */
   switchReport(target: string): Promise<Evidence<{ readonly held: number; readonly failed: number }>>;
   /** Calls `listener` when the result of `read` may have changed. */

@@ -8,6 +8,13 @@ export function rolloutRoutes(server: FastifyInstance, parts: ApiParts, knows: K
   const serve = serving(server, parts);
   serve('getRollout', {}, async ({ params: { target } }) => {
     const view = await parts.engine.rollouts.view(target);
+    const isRunning = view !== null && view.state !== 'promoted' && view.state !== 'aborted';
+    // The records of that rollout are on another machine, and this one may have an older rollout.
+    const inRegion = parts.region?.view()?.services.find(({ service }) => service === target);
+    if (!isRunning && inRegion?.endedRollout !== undefined) {
+      const remedy = `To begin again, repeat idunn up for ${target}.`;
+      return refused(refusal('rollout-interrupted', inRegion.endedRollout, { remedy }));
+    }
     if (view !== null) return ok({ schema: 'idunn.rollout-view/v1', ...view });
     const known = await knows(target);
     return known.ok ? refused(refusal('no-rollout', `No deployment of ${target} has had stages.`)) : known;

@@ -2,14 +2,12 @@
 import { join } from 'node:path';
 import type { ChangeSettingsRequest, ServiceSettings } from '@idunn/client';
 import { duration } from '@idunn/client/words';
-import { type Binding, parsePolicy } from '@idunn/config';
+import { type Binding, canaryPolicyOf, parsePolicy } from '@idunn/config';
 import { quoted } from '@idunn/config/toml';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { readPolicyText, writePolicyText } from '@idunn/release';
 
 type Canary = NonNullable<ChangeSettingsRequest['canary']>;
-
-export const canaryPolicyOf = (target: string): string => `${target}-canary`;
 
 export const canarySettingOf = ({ target, policy }: Binding): ServiceSettings['canary'] =>
   policy === undefined ? 'off' : policy === canaryPolicyOf(target) ? 'on' : 'policy';

@@ -2,6 +2,7 @@ import type { Requester } from '@idunn/authority';
 import type { ChangeSettingsRequest, SettingsSection } from '@idunn/client';
 import { type Binding, type BindingDocument, faultsOf, pinnedRef } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { FORMAT_4, noRolloutsYet } from '@idunn/region';
 import { whyUnknown } from '../../projects/replicas.ts';
 import { parseEdited } from '../domains/apply.ts';
 import { readBound, readLive } from '../domains/list.ts';
@@ -57,6 +58,9 @@ export async function changeSettings(
   const bound = read.value;
   const barred = refusedIfStale(bound, request.digest) ?? refusedSection(bound.binding, request, machine.account.root);
   if (barred !== null) return barred;
+
+  const floor = bound.binding.region && deps.parts.region?.view()?.floor;
+  if (request.canary && (floor ?? FORMAT_4) < FORMAT_4) return refused(noRolloutsYet(target));
 
   const unknown = request.replicas && whyUnknown(target, request.replicas, (await readLive(deps, target)).plan);
   if (unknown) return refused(unknown);

@@ -1,10 +1,9 @@
 // Writes a form of the dashboard into the binding's text. A key whose value is unchanged is not rewritten. Pure.
 import type { ChangeSettingsRequest } from '@idunn/client';
-import { type Binding, type BindingDocument, parseBinding } from '@idunn/config';
-import { tomlOf, withoutTable, withoutTopLevel, withSetting, withTopLevel } from '@idunn/config/toml';
+import { type Binding, type BindingDocument, parseBinding, withCanaries } from '@idunn/config';
+import { withoutTable, withSetting } from '@idunn/config/toml';
 import { changedReplicas } from '../../projects/replicas.ts';
 import { settingOf } from '../variables/settings.ts';
-import { canaryPolicyOf } from './canary.ts';
 import { nonEmpty, type TableKeys, withKeys } from './keys.ts';
 import { runtimeSettingsOf } from './runtime.ts';
 
@@ -33,9 +32,7 @@ export function editedText(bound: BindingDocument, request: Request): string {
   if (previews) set('previews', previewKeys(bound, previews));
   if (limits) set(...runtime.limitKeys(limits));
   if (replicas) set('compose', { replicas: changedReplicas(binding, replicas) });
-  if (canary === null) text = withoutTopLevel(text, 'policy');
-  if (canary && binding.policy === undefined)
-    text = withTopLevel(text, 'policy', tomlOf(canaryPolicyOf(binding.target)));
+  if (canary !== undefined) text = withCanaries(text, binding, canary !== null);
 
   if (backups) {
     const zone = backups.cron === null || backups.timeZone === 'UTC' ? null : backups.timeZone;

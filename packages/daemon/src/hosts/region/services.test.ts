@@ -25,7 +25,7 @@ function bench(changes: Partial<MovesApi> = {}, sealing: Promise<unknown> = Prom
     arrive: () => note('arrive', { startMs: 7 }),
     arriveAsleep: () => note('arriveAsleep', 'recorded'),
     leave: () => note('leave', 'left'),
-    cancelFrozen: () => note('cancelFrozen', null),
+    cancelForDrain: () => note('cancelForDrain', null),
     switchReport: () => Promise.reject(new Error('the disk is full')),
     subscribe: () => undefined,
     ...changes,

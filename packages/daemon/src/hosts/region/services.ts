@@ -56,7 +56,7 @@ export function createServices({ engine: { moves }, sealPackage, dataVersion }: 
       return answered(() => moves.leave(service));
     },
 
-    cancelFrozen: (service) => answered(() => moves.cancelFrozen(service)),
+    cancelForDrain: (service) => answered(() => moves.cancelForDrain(service)),
 
     switchReport: (service) => moves.switchReport(service).catch((fault: unknown) => unknown(String(fault))),
 

@@ -36,8 +36,8 @@ export type ServiceAction =
   | { readonly kind: 'flush'; readonly after?: Digest }
   /** Uploads the data of the server to which `release` has written. */
   | { readonly kind: 'flush-server'; readonly release: Digest; readonly server: string }
-  /** Cancels the operator's command that waits for a freeze. */
-  | { readonly kind: 'cancel-frozen' }
+  /** Cancels the operator's command that waits for a freeze, or in the stages of a rollout. */
+  | { readonly kind: 'cancel-for-drain' }
   | { readonly kind: 'leave' }
   | { readonly kind: 'finish'; readonly mark: Mark }
   | { readonly kind: 'halt' }

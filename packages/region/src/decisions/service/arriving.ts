@@ -139,8 +139,8 @@ export function giveUp(e: ServiceEvidence, tenure: Tenure, claim: Claim): Servic
 export const avoiding = (claim: Claim, member: string): readonly string[] =>
   [...new Set([...claim.avoid, member])].slice(-64);
 
-/** Sets the claim's release. A new release drops `avoid` and `startMs`, which only describe the old one. */
+/** Sets the claim's release. A new release drops what only describes the old one, such as its aborted rollout. */
 export function withRelease(claim: Claim, release: Digest): Claim {
-  const { startMs: _, ...unmeasured } = claim;
-  return release === claim.release ? claim : { ...unmeasured, release, avoid: [] };
+  const { startMs: _startMs, rollout: _rollout, ...rest } = claim;
+  return release === claim.release ? claim : { ...rest, release, avoid: [] };
 }

@@ -62,6 +62,9 @@ export const known = <T>(evidence: Evidence<T>): T | null => (evidence.kind === 
 export const isUp = (local: LocalService | null): boolean =>
   local?.state === 'admitted' || (local?.hasArrivedAsleep === true && local.sleep === 'asleep');
 
+/** Whether a command may change what is admitted at any moment. A rollout does not, while it is in its stages. */
+export const isChanging = (local: LocalService | null): boolean => local?.busy === true && local.rollout === undefined;
+
 export const peerOf = (e: Pick<ServiceEvidence, 'peers'>, name: string | null): SeenMember | undefined =>
   e.peers.find(({ member }) => member.name === name);
 

@@ -108,7 +108,7 @@ export function afterSuccess(before: ServiceMemory, action: ServiceAction, resul
     case 'write-claim':
     case 'write-mark':
     case 'flush':
-    case 'cancel-frozen':
+    case 'cancel-for-drain':
     case 'serve-site':
     case 'drop-site':
     case 'follow':

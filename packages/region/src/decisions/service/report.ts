@@ -12,6 +12,7 @@ import { isUp, known, peerOf, type ServiceEvidence } from './evidence.ts';
 import { paceOf } from './following.ts';
 import { ownJobs } from './jobs.ts';
 import { liveTenure } from './may-run.ts';
+import { whyRolloutEnded } from './rollout.ts';
 import { asleepHere } from './sleep.ts';
 import { mayTakeFromSilent } from './taking.ts';
 
@@ -90,6 +91,7 @@ export function troublesOf(e: ServiceEvidence): readonly Trouble[] {
     toTrouble('arrival-failed', whyNotArrived(e)),
     toTrouble('copy-stalled', whyNotCopied(e)),
     toTrouble('writes-lost', recentLoss(e)),
+    toTrouble('rollout-interrupted', recentRolloutEnd(e)),
     whyStuck(e),
   ].filter((trouble) => trouble !== null);
 }
@@ -103,6 +105,13 @@ function recentLoss(e: ServiceEvidence): string | null {
   return loss
     ? `Writes on ${loss.machine} from ${time(loss.fromMs)} until ${time(loss.untilMs)} UTC may be lost.`
     : null;
+}
+
+/** Only the machine that took the service reports it, so that there is one notification. */
+function recentRolloutEnd(e: ServiceEvidence): string | null {
+  const claim = known(e.claim);
+  if (claim?.home?.member !== e.me.member || claim.source?.from !== claim.rollout?.machine) return null;
+  return e.wallMs - (claim.source?.atMs ?? 0) < LOSS_REPORTED_MS ? whyRolloutEnded(claim) : null;
 }
 
 function whyNotArrived(e: ServiceEvidence): string | null {

@@ -1,14 +1,15 @@
 import { canonicalJson } from '@idunn/kernel';
-import { type Claim, isPinned, needsAt } from '../../model/claim.ts';
+import { type Claim, isPinned, needsAt, tightenedNeeds } from '../../model/claim.ts';
 import type { Tenure } from '../../model/tenure.ts';
 import { IDLE, record, type ServiceAction, type ServiceDecision, troubled, writeClaim } from './action.ts';
 import { arrive, giveUp, releasesFor, sendIfNeeded, successorOf, withRelease } from './arriving.ts';
-import { failuresOf, isUp, known, type ServiceEvidence } from './evidence.ts';
-import { decideFrozen } from './frozen.ts';
+import { failuresOf, isChanging, isUp, known, type ServiceEvidence } from './evidence.ts';
 import { mayLeave, mayRelease, nameNext } from './next.ts';
 import { decidePinned, withSchemas } from './pinned.ts';
+import { decideRollout, withoutFinishedRollout } from './rollout.ts';
 import { asleepHere } from './sleep.ts';
 import { awaitedServers, isStranded, ledBy, mayFlush, serverToFlush } from './together.ts';
+import { decideWaiting } from './waiting.ts';
 
 /**
  * Decides the next step of a service's home. The home keeps the bucket's copy, the mark beside its data and the claim
@@ -18,11 +19,12 @@ export function decideServing(e: ServiceEvidence, tenure: Tenure, claim: Claim):
   const local = known(e.local);
   const wanted = wantedHere(e, tenure, claim);
   if (wanted === 'removed') return giveUp(e, tenure, claim);
-  const send = sendIfNeeded(e, claim);
-  if (send !== null) return send;
+  const first = sendIfNeeded(e, claim) ?? decideRollout(e, claim);
+  if (first !== null) return first;
   // The tenure's copy of the claim may be older than the pin in the bucket, so a local migration counts too.
   if (isPinned(claim) || local?.isMigrating === true) return decidePinned(e, claim, wanted);
-  if (local?.isFrozen === true) return decideFrozen(e, claim);
+  if (local?.rollout !== undefined) return reconcile(e, claim, wanted) ?? decideWaiting(e, claim);
+  if (local?.isFrozen === true) return decideWaiting(e, claim);
   if (e.local.kind === 'unknown' || local?.busy === true) return IDLE;
 
   // Until the daemon has ordered the sleep, only the unfinished move makes the router hold requests.
@@ -42,7 +44,7 @@ export function decideServing(e: ServiceEvidence, tenure: Tenure, claim: Claim):
 /** What the operator wants. This machine's records decide it once the service has run or been stopped here. */
 export function wantedHere(e: ServiceEvidence, tenure: Tenure, claim: Claim): Claim['wanted'] {
   const local = known(e.local);
-  if (e.local.kind === 'unknown' || local?.busy === true) return claim.wanted;
+  if (e.local.kind === 'unknown' || isChanging(local)) return claim.wanted;
   if (local?.state === 'admitted') return local.wanted;
   // Keep the service down here, because no other member may start a revoked build either (I13). Its data stays for the
   // next deployment.
@@ -99,13 +101,15 @@ function reconcile(e: ServiceEvidence, claim: Claim, wanted: Claim['wanted']): S
   const isCopied = isStored && server === null;
   const isKnown = sealed === null || isCopied;
   const { release, needs: stated } = isCopied ? stored : claim;
-  const needs = isCopied ? needsAt(e.floor ?? 1, stated) : stated;
+  const own = isCopied ? needsAt(e.floor ?? 1, stated) : stated;
+  // A canary writes too, so what `announce` has changed for it stays.
+  const needs = local?.rollout === undefined ? own : tightenedNeeds(own, claim.needs);
   const mark = isKnown ? correctMark(e, claim.stamp, release) : null;
   if (mark !== null && !e.resting.includes('write-mark')) return mark;
 
   if (e.claim.kind !== 'seen') return IDLE;
   const { halfMigrated: _, ...mended } = claim;
-  const base = isCopied ? mended : claim;
+  const base = withoutFinishedRollout(e, isCopied ? mended : claim);
   const described = isKnown && e.tenure?.ran === true ? withSchemas(e, base, release) : base;
   // `announce` changes these needs ahead of a release, which may then fail.
   const hasNeeds =

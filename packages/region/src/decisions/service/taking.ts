@@ -10,6 +10,7 @@ import { IDLE, type ServiceAction, type ServiceDecision, troubled, writeClaim } 
 import { copyOn, known, peerOf, type ServiceEvidence } from './evidence.ts';
 import { ownJobs, survivingJobs } from './jobs.ts';
 import { abandonPin, isAccountedFor } from './pinned.ts';
+import { abandonRollout } from './rollout.ts';
 import { wantedHere } from './serving.ts';
 import { asleepHere, asleepOnLastHome } from './sleep.ts';
 import { ledBy, prepare } from './together.ts';
@@ -136,7 +137,7 @@ function takeOver(e: ServiceEvidence, claim: Claim, home: Run, proof: EndProof |
   const source = { how: 'ended', from: home.member, copy, marker, proof: home, ...asleepOnLastHome(e, claim) } as const;
   const losses = withLoss(e, claim, copy, proof.seenMs);
   const jobs = survivingJobs(e, claim, losses.find(({ stamp }) => stamp === claim.stamp)?.fromMs ?? copy.untilMs);
-  return take(e, abandonPin(claim), { source: { ...source, ...jobs, atMs: e.wallMs }, losses });
+  return take(e, abandonRollout(abandonPin(claim)), { source: { ...source, ...jobs, atMs: e.wallMs }, losses });
 }
 
 /**
@@ -147,7 +148,7 @@ function takeFromSilent(e: ServiceEvidence, claim: Claim, home: Run): ServiceAct
   const copy: Copy = { stamp: claim.stamp, positions: {}, untilMs: e.wallMs };
   const source = { how: 'fenced', from: home.member, copy, marker: null, proof: null } as const;
   const past = { ...survivingJobs(e, claim, e.wallMs), ...asleepOnLastHome(e, claim) };
-  return take(e, claim, { source: { ...source, ...past, atMs: e.wallMs } });
+  return take(e, abandonRollout(claim), { source: { ...source, ...past, atMs: e.wallMs } });
 }
 
 /**

@@ -1,11 +1,12 @@
-import { canonicalJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { canonicalJson, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { hasLeft } from '../../decisions/membership.ts';
 import { writeClaim } from '../../decisions/service/action.ts';
 import { known, peerOf } from '../../decisions/service/evidence.ts';
 import { standingOf } from '../../decisions/service/may-run.ts';
 import { whyApart } from '../../decisions/service/together.ts';
-import { type Claim, isRemoved, needsAt } from '../../model/claim.ts';
+import { type Claim, isRemoved, needsAt, tightenedNeeds } from '../../model/claim.ts';
 import { isSameRun, type Needs } from '../../model/field-schemas.ts';
+import { FORMAT_4 } from '../../model/member.ts';
 import type { SealedRef, StoredPackage } from '../../ports/services.ts';
 import type { ClaimsContext } from './context.ts';
 import { flush, heldClaim, mayPin } from './pin.ts';
@@ -24,11 +25,15 @@ export async function announce(
   sealed: SealedRef,
   migrates = false,
   leastStamp = 1,
+  beforeStages = false,
 ): Promise<Announced> {
+  // The region corrects the mark and the needs during a rollout's stages, so it must see that they are over.
+  state.localChanged();
   const restricted = await context.ports.whyNot('deploy', service);
   if (restricted !== null) return refused(restricted);
   const pinAllowed = migrates ? mayPin(context, service) : ok(null);
   if (!pinAllowed.ok) return pinAllowed;
+  if (beforeStages && context.ports.roster.floor() < FORMAT_4) return refused(noRolloutsYet(service));
 
   const stored = await context.ports.packages.store(service, sealed);
   if (!stored.ok) return stored;
@@ -55,12 +60,20 @@ export async function announce(
     const flushed = held.ok && held.value.claim.pinned !== null ? await flush(state, held.value.claim) : held;
     return flushed.ok ? ok({ stamp }) : flushed;
   }
+  // The next start tries the mark's release first, and would give a canary all traffic (I14).
+  if (beforeStages) return ok({ stamp });
   const marked = await state.act(
     { kind: 'write-mark', mark: { stamp, marker: null, release: stored.value.release } },
     null,
   );
   return marked.ok ? ok({ stamp }) : marked;
 }
+
+/** An older member refuses to plan a service of a region under a policy with stages. */
+export const noRolloutsYet = (service: string): Refusal =>
+  refusal('versions-differ', `${service} cannot have a rollout or a split while its region allows an older Idunn.`, {
+    remedy: 'Run idunn region upgrade, and repeat the command.',
+  });
 
 /**
  * Changes the claim's needs before the next release may write. The database alone does not fence a release that lacks
@@ -73,12 +86,7 @@ async function tightenNeeds(
   service: string,
   { needs: next }: StoredPackage,
 ): Promise<Outcome<unknown>> {
-  const tightened = ({ failsOverOnSilence, isSite, ...needs }: Needs): Needs => ({
-    ...needs,
-    ...(isSite && next.isSite && { isSite }),
-    ...(failsOverOnSilence && next.failsOverOnSilence && next.hasServer === needs.hasServer && { failsOverOnSilence }),
-    ...(next.beside && { beside: [...new Set([...(needs.beside ?? []), ...next.beside])] }),
-  });
+  const tightened = (needs: Needs): Needs => tightenedNeeds(needs, next);
   const { claim: claimEvidence, tenure } = state.evidence();
   const present = (known(claimEvidence) ?? tenure?.claim)?.needs;
   if (present === undefined || canonicalJson(tightened(present)) === canonicalJson(present)) return ok(null);

@@ -61,8 +61,8 @@ export async function perform(
     }
     case 'flush-server':
       return done(await copies.flush(action.server, FLUSH_MS + filesMs(action.server)));
-    case 'cancel-frozen':
-      return done(await services.cancelFrozen(service));
+    case 'cancel-for-drain':
+      return done(await services.cancelForDrain(service));
     case 'leave':
       return done(await services.leave(service));
     case 'finish':

@@ -98,8 +98,9 @@ async function uploadDataAndRelease(
   const flushed = server === null ? ok(null) : await state.act({ kind: 'flush-server', release, server }, null);
   if (!flushed.ok) return flushed;
 
-  // Before a migration, the claim keeps the servers that `announce` has added for the next release.
-  const beside = when === undefined && claim.needs.beside && { beside: claim.needs.beside };
+  // Until the next release is admitted, the claim keeps the servers that `announce` has added for it.
+  const isAhead = when === undefined || known(evidence.local)?.rollout !== undefined;
+  const beside = isAhead && claim.needs.beside && { beside: claim.needs.beside };
   const matching = { ...withRelease(withSchemas(evidence, claim, release), release), needs: { ...needs, ...beside } };
   const copy = await flush(state, matching, when);
   return copy.ok ? ok({ claim: matching, copy: copy.value }) : copy;

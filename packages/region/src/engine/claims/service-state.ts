@@ -138,7 +138,7 @@ export class ServiceState {
     // An action's result under one stamp does not apply to the next.
     if (!isSameStamp) this.#memory = forNewStamp(this.#memory);
 
-    if (['arrive', 'leave', 'prepare', 'cancel-frozen'].includes(action.kind)) this.#stale.local = true;
+    if (['arrive', 'leave', 'prepare', 'cancel-for-drain'].includes(action.kind)) this.#stale.local = true;
     const mayChangeMark = ['write-mark', 'install', 'finish'].includes(action.kind) && !outcome.ok;
     if (mayChangeMark || action.kind === 'set-aside' || action.kind === 'prepare') this.#stale.mark = true;
     return outcome;

@@ -3,7 +3,7 @@ import { choose, whyNowhere } from '../../decisions/choose.ts';
 import { hasLeft, noSuchMember, withRaisedFloor, withWanted } from '../../decisions/membership.ts';
 import { type MoveWish, planDrain, planRebalance, wishFor } from '../../decisions/planned-moves.ts';
 import { isAlive } from '../../decisions/room.ts';
-import { leaderOf, whyHeld } from '../../decisions/sets.ts';
+import { leaderOf, whyKept } from '../../decisions/sets.ts';
 import { unprovenRuns } from '../../decisions/silence.ts';
 import { KEYS } from '../../model/keys.ts';
 import { memberSchema, type RegionMember, regionSchema } from '../../model/member.ts';
@@ -110,8 +110,8 @@ export function regionCommands(parts: CommandParts): Commands {
 
       const home = peers.value.find(({ member }) => member.name === claim.home?.member);
       const cannot = (why: string): Outcome<never> => refuse('move-impossible', `${service} cannot move: ${why}.`);
-      const held = whyHeld(claim, claims.all());
-      if (held !== null) return cannot(held);
+      const kept = whyKept(claim, claims.all());
+      if (kept !== null) return cannot(kept);
       if (home === undefined || named.home?.member !== home.member.name) return cannot('it is moving already');
       const from = home.member.name;
       // A move to the current home cancels the pending request to move.

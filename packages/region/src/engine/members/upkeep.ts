@@ -4,7 +4,7 @@ import { type ForgetStep, forgetStep } from '../../decisions/forget.ts';
 import { noSuchMember, withWanted } from '../../decisions/membership.ts';
 import { AUTO_REBALANCE_GAP, type MoveWish, planRebalance, wishFor } from '../../decisions/planned-moves.ts';
 import { outsidersToDrain, type ScaleStep, scaleStep, takesPart } from '../../decisions/scale.ts';
-import { isHeld, leaderOf } from '../../decisions/sets.ts';
+import { leaderOf, whyKept } from '../../decisions/sets.ts';
 import { KEYS } from '../../model/keys.ts';
 import type { RegionMember } from '../../model/member.ts';
 import { standbysSchema } from '../../model/standbys.ts';
@@ -84,7 +84,8 @@ export class Upkeep {
     const stale = wishes.filter((wish) => {
       const claim = claims.find(({ service }) => service === wish.service);
       if (claim === undefined) return false;
-      if (claim.stamp > wish.stamp || isHeld(claim, claims) || leaderOf(claim, claims) !== claim) return true;
+      if (claim.stamp > wish.stamp || leaderOf(claim, claims) !== claim) return true;
+      if (whyKept(claim, claims) !== null) return true;
       const isStuck = claim.next === null && whyNowhere(claim, wish.to, peers, claims) !== null;
       return isStuck && this.#heldMs(wishKey(wish)) >= HOPELESS_MS;
     });

@@ -142,7 +142,7 @@ export function perform(state: ExploredState, member: ExploredMember, action: Se
     case 'store-package':
     case 'prepare':
     case 'flush':
-    case 'cancel-frozen':
+    case 'cancel-for-drain':
     case 'flush-server':
     case 'serve-site':
     case 'drop-site':

@@ -57,9 +57,10 @@ export class FakeAuthority {
         await this.#begin(service, { kind: 'leave' });
         return ok('left');
       }),
-    cancelFrozen: (service) =>
-      this.#life.attempt(`cancel frozen ${service}`, () => {
-        if (waitsForFreeze(this.#target(service))) this.#change(service, { work: null });
+    cancelForDrain: (service) =>
+      this.#life.attempt(`cancel for drain ${service}`, () => {
+        const target = this.#target(service);
+        if (waitsForFreeze(target) || isSplit(target.work)) this.#change(service, { work: null });
         return ok(null);
       }),
     switchReport: () => this.#life.look(() => seen({ held: 0, failed: 0 })),
@@ -96,6 +97,20 @@ export class FakeAuthority {
     void this.#begin(service, { kind: 'deploy', sealed: { plan: release, release }, ...(migration && { migration }) });
   }
 
+  /** `idunn up --split`. */
+  split(service: string, release: Digest): void {
+    if (this.#home?.standing(service).kind !== 'here' || this.#target(service).work !== null) return;
+    const { machine } = this.#life;
+    machine.world.schemas.set(release, machine.schemaOf(service));
+    void this.#begin(service, { kind: 'deploy', sealed: { plan: release, release }, split: 'asked' });
+  }
+
+  /** `idunn rollout advance`. The region is not told, because the real engine's news may come late. */
+  promote(service: string): void {
+    const { work } = this.#target(service);
+    if (work?.kind === 'deploy' && work.split === 'standing') work.split = 'promoted';
+  }
+
   /** `idunn down` and `idunn remove`. */
   stop(service: string, asked: 'down' | 'removed'): void {
     const { machine } = this.#life;
@@ -129,7 +144,8 @@ export class FakeAuthority {
     const { machine } = this.#life;
     this.#life.after(RESTART_MS, () => {
       const target = machine.disk.targets.get(service);
-      if (target?.state !== 'admitted' || target.admitted === null || target.work !== null) return;
+      if (target?.state !== 'admitted' || target.admitted === null) return;
+      if (target.work !== null && !isSplit(target.work)) return;
       const { release } = target.admitted;
       if (machine.disk.revoked.has(release)) return this.stop(service, 'down');
       if (target.isHeld || target.sleep === 'asleep') return;
@@ -281,6 +297,13 @@ export class FakeAuthority {
     if (this.#target(service).cut !== undefined) return no('Its migration was interrupted.');
     while (isAtWork() && waitsForFreeze(this.#target(service))) await life.sleep(500);
     if (!isAtWork() && this.#target(service).isFrozen === true) return no('It was cancelled.');
+    if (work.kind === 'deploy' && work.split === 'asked') {
+      if (!(await this.#announce(service, work)) || !isAtWork()) return no('Its split did not begin.');
+      work.split = 'standing';
+      this.#change(service, {});
+    }
+    while (isAtWork() && isSplit(work)) await life.sleep(500);
+    if (isSplit(work)) return no('Its split was aborted.');
     const may = work.kind === 'arrive' ? this.#mayArrive(service, work.stamp) : await this.#announce(service, work);
     if (!isAtWork()) return no('It was ended by a leave.');
     if (!may) {
@@ -325,19 +348,21 @@ export class FakeAuthority {
 
   async #announce(
     service: string,
-    { sealed, migration }: Extract<Work, { readonly kind: 'deploy' }>,
+    { sealed, migration, split }: Extract<Work, { readonly kind: 'deploy' }>,
   ): Promise<boolean> {
     for (let ms = 0; ms < PATIENCE_MS && this.#home?.standing(service).kind === 'unknown'; ms += 500) {
       await this.#life.sleep(500);
     }
     const announced = await this.#life.call(`announce ${service}`, () =>
-      this.#home?.announce(service, sealed, migration !== undefined),
+      this.#home?.announce(service, sealed, migration !== undefined, 1, split === 'asked'),
     );
     return announced?.ok === true && this.#home?.standing(service).kind === 'here';
   }
 }
 
 const waitsForFreeze = ({ isFrozen, work }: Target): boolean => isFrozen === true && work?.kind === 'deploy';
+
+const isSplit = (work: Work | null): boolean => work?.kind === 'deploy' && work.split === 'standing';
 
 const localOf = ({ state, asked, isHeld, admitted, work, cut, hasLeft, sleep, asleepUnder }: Target): LocalService => ({
   state,
@@ -346,6 +371,7 @@ const localOf = ({ state, asked, isHeld, admitted, work, cut, hasLeft, sleep, as
   busy: work?.kind === 'deploy',
   isSwitching: work?.kind === 'deploy',
   isMigrating: cut !== undefined,
+  ...(work?.kind === 'deploy' && isSplit(work) && { rollout: { revision: work.sealed.release, isSplit: true } }),
   ...(sleep && { sleep }),
   ...(asleepUnder !== undefined && { hasArrivedAsleep: true }),
   ...(admitted !== null && hasLeft !== true && asked !== 'removed' && { writer: admitted }),

@@ -7,7 +7,13 @@ import type { Weather } from './weather.ts';
 
 /** A transaction of the authority. It is durable, so the next daemon resumes it. */
 export type Work =
-  | { readonly kind: 'deploy'; readonly sealed: SealedRef; readonly migration?: 'succeeds' | 'fails' }
+  | {
+      readonly kind: 'deploy';
+      readonly sealed: SealedRef;
+      readonly migration?: 'succeeds' | 'fails';
+      /** How far its split has come. */
+      split?: 'asked' | 'standing' | 'promoted';
+    }
   | { readonly kind: 'arrive'; readonly sealed: SealedRef; readonly stamp: number; readonly untilMs: number }
   | { readonly kind: 'leave' };
 

@@ -126,6 +126,7 @@ function Service({ one, region }: { readonly one: RegionServiceAnswer; readonly 
   const { health, word } = serviceStanding(one, region);
   const troubles = [
     ...one.losses.map(lossText),
+    one.endedRollout,
     one.copyProblem && `Copying: ${one.copyProblem}`,
     one.stays && `It stays: ${one.stays}`,
     ...[...copies, ...(one.site?.behind ?? [])].map(({ machine, problem }) => problem && `${machine}: ${problem}`),

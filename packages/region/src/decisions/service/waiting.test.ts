@@ -22,7 +22,7 @@ test('a drain cancels a frozen deployment, but only once the next home is ready'
   assert.equal(claimOf(decide([DRAINED, aPeer('b')], CLAIM))?.next, 'b');
   assert.equal(gist(decide([DRAINED, aPeer('b')])), 'idle');
   assert.equal(gist(decide([DRAINED], CLAIM)), 'idle');
-  assert.equal(gist(decide([DRAINED, READY])), 'cancel-frozen');
+  assert.equal(gist(decide([DRAINED, READY])), 'cancel-for-drain');
   assert.equal(claimOf(decide([aPeer('a'), READY]))?.next, null);
 });
 
@@ -30,5 +30,8 @@ test('a move and the drain of a spare machine wait, unless the provider takes th
   const moving = aPeer('a', { member: { moves: [{ service: 'shop', stamp: 1, to: 'b' }] } });
   const spare = aPeer('a', { member: { wanted: 'draining', isSpare: true } });
   for (const home of [moving, spare]) assert.equal(gist(decide([home, READY])), 'idle');
-  assert.equal(gist(decide([{ ...spare, doubt: { kind: 'leaving', because: 'is leaving' } }, READY])), 'cancel-frozen');
+  assert.equal(
+    gist(decide([{ ...spare, doubt: { kind: 'leaving', because: 'is leaving' } }, READY])),
+    'cancel-for-drain',
+  );
 });
