@@ -25,7 +25,7 @@ test('a machine passes on the version under its own stamp, and none from an earl
 test('before a rollback goes live, its version already says that a later commit has migrated the data', () => {
   const records = recordsOf({ revision: 'later', migratedBy: ['later'], lacks: [] });
   const rollback = transaction({ phase: 'planned', plan: digest }, { request: { kind: 'rollback', to: null } });
-  assert.deepEqual(versionOnceLive(records, rollback, REGIONAL[digest]), {
+  assert.deepEqual(versionOnceLive(records, rollback, REGIONAL[digest] ?? OLD.plan), {
     revision: commit,
     migratedBy: ['later'],
   });

@@ -42,7 +42,7 @@ export interface MovesApi {
   retainPrevious(target: string, live: Digest, subject: Deployable): Promise<void>;
   /** Starts the helpers that an arrival needs, and has the proxy validate the route. No traffic is served yet. */
   stage(target: string, subject: Deployable): Promise<Outcome<'staged'>>;
-  /** Records the data installed under `stamp` as the known state, with its version. An arrival does this automatically. */
+  /** Records the data installed under `stamp` as the known state, with its version. An arrival does so by itself. */
   delivered(target: string, stamp: number, state: StateContract, version?: MovedVersion): Promise<Outcome<'recorded'>>;
   /** Resolves once the program is admitted or every process is gone. `startMs` is the time from launch to Ready. */
   arrive(target: string, request: Omit<ArriveRequest, 'kind'>): Promise<Outcome<{ readonly startMs: number }>>;
