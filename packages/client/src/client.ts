@@ -223,6 +223,14 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     changeProject: call('changeProject'),
     firstDeployment: call('getFirstDeployment'),
     pasteProject: call('pasteProject'),
+    /** The first call fetches the catalogues, which may be slow. */
+    listApps: (query: { search?: string; category?: string } = {}) => ask('listApps', { query }),
+    refreshApps: () => ask('refreshApps', { body: {} }),
+    getAppLogo: (app: string) => ask('getAppLogo', { query: { app } }),
+    getTemplate: call('getTemplate'),
+    /** Stores the merged file, and deploys nothing. */
+    updateTemplate: call('updateTemplate'),
+    revealLogin: call('revealLogin'),
     readProject: call('readProject'),
     editProject: call('editProject'),
     discardProject: call('discardProject'),

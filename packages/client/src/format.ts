@@ -8,6 +8,10 @@ import { bytes } from './sizes.ts';
 
 export { bytes };
 
+/** What a user must know before choosing an app of a catalogue. */
+export const NO_SANDBOX =
+  'This is no sandbox: an app’s containers may run as root, and reach the network. Deploy only apps that you trust.';
+
 /** A human-readable duration: `4.6 ms`, `312 ms`, `1.42 s`, `3 min 05 s`. */
 export function duration(ms: number): string {
   if (ms < 10) return `${ms.toFixed(1)} ms`;

@@ -58,6 +58,7 @@ export { HOUR_MS, isHostName, PULL_REF } from './document/fields.ts';
 export { REPLICA_LIMIT } from './document/limits.ts';
 export { type AgentFile, type AgentPower, parseAgentFile } from './fleet/agent-file.ts';
 export type { BucketAccess } from './fleet/bucket.ts';
+export { type CatalogueSettings, cataloguesOf, DEFAULT_CATALOGUE } from './fleet/catalogues.ts';
 export type { Checkers } from './fleet/checkers.ts';
 export { type ClusterSettings, hasCertificateIssuer } from './fleet/clusters.ts';
 export { type Directories, type DirectoryOwner, resolveDirectories } from './fleet/directories.ts';

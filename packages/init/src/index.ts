@@ -77,6 +77,7 @@ export {
 export { judgeChoices } from './project/purpose.ts';
 export { type FolderBuild, fingerprintOf, type ProjectReading, readProjectIn } from './project/reading.ts';
 export { blobIdOf, packSnapshot } from './project/snapshot.ts';
+export { templateHeadOf, visibleText, whyReadsOtherFiles } from './project/template.ts';
 export {
   isPlainValue,
   isStorable,

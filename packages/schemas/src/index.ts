@@ -1,4 +1,5 @@
 export * from './adoption.ts';
+export * from './app-catalogue.ts';
 export * from './authorization.ts';
 export * from './backup.ts';
 export * from './backup-paths.ts';

@@ -1,5 +1,6 @@
 // The calls about a Compose project that has no repository. Idunn keeps each version of its files as a commit.
 import { z } from 'zod';
+import { appId } from './app-catalogue.ts';
 import { reasonShape } from './command.ts';
 import { repositoryWishes } from './new-service.ts';
 import { proposedWebsite } from './project-declarations.ts';
@@ -46,6 +47,14 @@ export const pasteProjectRequest = z
      * A repository to use instead of `text`. Its `files` must be one of the `choices` that `lookAtRepository` returned.
      */
     repository: repositoryWishes.extend({ files: z.array(z.string().max(1_024)).max(16) }).optional(),
+    /** An app of a catalogue, whose template is used instead of `text`. */
+    app: appId.optional(),
+    /** The machine that runs it. By default, the daemon's. */
+    machine: z.string().max(128).optional(),
+    /** The domain of the first website. */
+    domain: z.string().min(1).max(253).optional(),
+    /** The time of day at which newer images of the same tags are deployed, such as `04:00`. */
+    followTags: z.string().max(128).optional(),
     variables: z.array(literalVariable).max(256).optional(),
     health: z.string().max(1_024).optional(),
     /** The text of a .env file. */
@@ -67,7 +76,10 @@ export const pasteProjectRequest = z
     /** If true, the service is added, with `root` as its only grant. Otherwise the project is only checked. */
     adds: z.boolean().optional(),
   })
-  .refine((one) => (one.text === undefined) !== (one.repository === undefined), 'either text or repository');
+  .refine(
+    (one) => [one.text, one.repository, one.app].filter((source) => source !== undefined).length === 1,
+    'either text, repository or app',
+  );
 export type PasteProjectRequest = z.infer<typeof pasteProjectRequest>;
 
 export const pastedProject = z.object({

@@ -2,6 +2,7 @@
 
 import { type Command, Option } from 'commander';
 import { isBatchId, isSeveral, more, onlyForOne, parallel } from '../batches/program.ts';
+import { appOption } from '../catalogue/program.ts';
 import type { Environment } from '../edge/environment.ts';
 import { firstUpOptions, imageOptions } from '../init/image-options.ts';
 import { linkOptions } from '../links/options.ts';
@@ -23,6 +24,7 @@ export function upCommand(idunn: Command, environment: Environment, finish: Fini
       .argument('<service-or-profile>', 'a service, or profile:NAME; missing dependencies come first', subjectName)
       .addArgument(more)
       .option('--ref <ref>', 'a commit that the binding’s ref contains, or that ref itself')
+      .addOption(appOption())
       .addOption(artifactOption())
       .option('--no-cache', 'build anew, without earlier builds or caches')
       .addOption(new Option('--update-tools', 'take the newest patch of each language and tool').conflicts('at'))
@@ -89,6 +91,7 @@ export function upCommand(idunn: Command, environment: Environment, finish: Fini
         'watch',
         'updateTools',
         'image',
+        'app',
         'allowRoot',
         'link',
         'unlink',

@@ -7,6 +7,7 @@ import type { ArtifactWord } from './artifact-option.ts';
 
 export interface UpOptions extends CommonOptions, FollowOptions, UpLinkOptions, ProjectOptions {
   readonly operationId?: string;
+  readonly app?: string;
   /** `false` with `--no-cache`. */
   readonly cache?: boolean;
   readonly updateTools?: true;

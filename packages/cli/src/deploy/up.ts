@@ -45,6 +45,12 @@ async function openFleet(environment: Environment, options: UpOptions): Promise<
   return made.value ? openContext(environment, options) : opened;
 }
 
+/** Writes or changes the binding of a project, whose files come from a catalogue or from here. */
+async function enter(context: Context, target: string, { app, ...options }: UpOptions) {
+  if (app === undefined) return enterProject(context, target, options);
+  return (await import('../catalogue/add.ts')).enterApp(context, target, { ...options, app });
+}
+
 /** Returns the ref to deploy. If that is a project's own folder as it is now, this also compares it with the server. */
 async function refFromHere(context: Context, target: string, options: UpOptions, { meaning, commit }: EnteredProject) {
   const isCompared = meaning.kind === 'own' && options.ref === undefined;
@@ -80,7 +86,7 @@ export async function up(environment: Environment, target: string, options: UpOp
   if (given?.ok === false) return reject(context, target, given.refusal);
 
   const { artifact } = options;
-  const entered = image === null ? await enterProject(context, target, options) : null;
+  const entered = image === null ? await enter(context, target, options) : null;
   if (entered?.ok === false) return reject(context, target, entered.refusal);
   const { meaning = { kind: 'other' } as const, commit } = entered?.value ?? {};
   const granted = await grantForDeployment(context, [target], options);
@@ -121,6 +127,11 @@ export async function up(environment: Environment, target: string, options: UpOp
   }
 
   const { exit, failure = '' } = await deploy(context, deployment, meaning, options);
+  if (options.app !== undefined) {
+    if (exit === EXIT.done && commit !== undefined)
+      await (await import('../catalogue/add.ts')).tellLogin(context, target);
+    return exit;
+  }
   if (exit === EXIT.done && meaning.kind === 'new' && !options.plainPorts && options.operationId === undefined)
     return (await import('../project/websites/ports.ts')).adoptHttpPorts(context, target, options);
   // With --json, a trial needs --yes, because an older script expects neither a trial nor a second transaction.

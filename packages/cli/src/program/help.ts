@@ -14,6 +14,7 @@ const HELP_GROUPS: Readonly<Record<string, readonly string[]>> = {
   ...EVERYDAY,
   'Deployments:': ['try', 'preview', 'plan', 'cancel', 'expire', 'rollout', 'release', 'freeze', 'hold', 'webhook'],
   'Services and their data:': [
+    'catalogue',
     'edit',
     'secret',
     'maintenance',

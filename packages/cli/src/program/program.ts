@@ -4,6 +4,7 @@ import { addCommand } from '../add/program.ts';
 import { adoptCommand } from '../adopt/program.ts';
 import { backupCommands } from '../backups/program.ts';
 import { isBatchId } from '../batches/program.ts';
+import { catalogueCommands } from '../catalogue/program.ts';
 import { certificateCommands } from '../certificates/program.ts';
 import { completionCommands } from '../completion/program.ts';
 import { planCommand, restartCommand, takeoverCommand, upCommand, withdrawCommands } from '../deploy/program.ts';
@@ -197,6 +198,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
   webhookCommand(idunn, environment, finish);
   secretCommands(idunn, environment, finish);
   addCommand(idunn, environment, finish);
+  catalogueCommands(idunn, environment, finish);
   postgresCommands(idunn, environment, finish);
   mysqlCommands(idunn, environment, finish);
   accessCommands(idunn, environment, finish);

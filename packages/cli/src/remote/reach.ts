@@ -14,6 +14,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['env set', 'env unset', 'env list', 'maintenance on', 'maintenance off', 'webhook', 'edit'],
     ['domain add', 'domain list', 'domain remove', 'domain allow', 'password set', 'password remove'],
     ['job add', 'job remove'],
+    ['search', 'login', 'diff', 'update'].map((verb) => `catalogue ${verb}`),
     ['preview up', 'preview list', 'preview reset', 'preview down'],
     ['ladder add', 'ladder promote', 'ladder copy', 'ladder show', 'ladder graph', 'ladder check'],
     ['scale', 'open', 'session list', 'session end', 'graph', 'prune'],

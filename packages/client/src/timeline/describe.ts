@@ -39,6 +39,8 @@ const TITLES: Readonly<Record<string, string>> = {
   'binding.granted': 'Added the service',
   'project.added': 'Added the Compose project',
   'project.edited': 'Edited the compose file',
+  'template.updated': 'Took the new template of {app}',
+  'template.revealed': 'Looked at the generated login',
   'project.granted': 'Allowed {grant}',
   'binding.deleted': 'Deleted the service',
   'binding.failed': 'Could not add the service',

@@ -85,6 +85,7 @@ export const composeTable = z.strictObject({
     .max(GRANT_LIMIT)
     .default([]),
   other_ports: z.enum(['refuse', 'closed']).optional(),
+  public_images: z.boolean().optional(),
   untracked: z.record(relativePath, untrackedFile).default({}),
   take_over: composeName.optional(),
 });

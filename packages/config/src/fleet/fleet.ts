@@ -9,6 +9,7 @@ import { faultAt } from '../document/document.ts';
 import type { ConfigFault, ConfigLocation } from '../document/fault.ts';
 import { OWN_NODE } from '../model/graph.ts';
 import { withServerLogins } from '../servers/logins.ts';
+import type { CatalogueTables } from './catalogues.ts';
 import type { Checkers } from './checkers.ts';
 import { checkSharedNames, routeClaims } from './claims.ts';
 import { type ClusterSettings, clustersOf } from './clusters.ts';
@@ -58,6 +59,8 @@ export interface Fleet {
   readonly lego?: readonly string[];
   /** The ladder that the page shows. The paths are absolute. */
   readonly ladder?: { readonly file: string; readonly places: string | null };
+  /** If omitted, there is only the default catalogue. */
+  readonly catalogues?: CatalogueTables;
   readonly checkers?: Checkers;
   readonly haproxy?: HaproxySettings;
   readonly registry?: RegistrySettings;
@@ -145,6 +148,7 @@ export function assembleFleet(
         : { acme: { directory: acme.directory, contact: acme.contact ?? null, caFile: acme.ca_file ?? null } }),
       ...(acme?.lego === undefined ? {} : { lego: acme.lego }),
       ...(ladder === undefined ? {} : { ladder: { file: resolve(root, ladder.file), places } }),
+      ...(fleet.catalogue === undefined ? {} : { catalogues: fleet.catalogue }),
       ...(fleet.checker === undefined ? {} : { checkers: fleet.checker }),
       ...(fleet.haproxy === undefined ? {} : { haproxy: fleet.haproxy }),
       ...(region === undefined ? {} : { region: regionSettings(region) }),

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { id, port, positive, target, word } from '../document/fields.ts';
+import { catalogueTables } from './catalogues.ts';
 import { checkersTable } from './checkers.ts';
 import { clusterTables } from './clusters.ts';
 import { containersTable } from './containers.ts';
@@ -98,6 +99,7 @@ export const fleetShape = {
     .optional(),
   /** The ladder that the page shows. */
   ladder: z.strictObject({ file: directory, places: directory.optional() }).optional(),
+  catalogue: catalogueTables.optional(),
   checker: checkersTable.optional(),
   cluster: clusterTables.optional(),
   haproxy: haproxyTable.optional(),

@@ -14,7 +14,7 @@ export function projectLaunch(inputs: BoundInputs, outline: ProjectOutline): Lau
     program: { kind: 'image', image: { artifact: PROJECT_ARTIFACTS.images } },
     args: [],
     ...compileBoundLaunch(inputs.fleet, request, binding, inputs.hostFacts),
-    manager: withBoundLimits(outline.contract, binding),
+    manager: withBoundLimits(withPublicImages(outline.contract, binding), binding),
     // The router reaches a preview at its container's address, over a one-way link.
     ...(binding.preview_of !== undefined && { isolated: { relaysPort: false } }),
   };
@@ -28,6 +28,12 @@ export const variablesOf = ({ environment, workload }: Binding): readonly string
 const fileSecrets = ({ compose }: Binding): readonly string[] => [
   ...new Set(Object.values(compose?.untracked ?? {}).flatMap((entry) => ('secret' in entry ? entry.secret : []))),
 ];
+
+/** Today's binding decides, also if the outline is from an earlier plan. */
+function withPublicImages(outline: ProjectContract, { compose }: Binding): ProjectContract {
+  const { publicImages: _earlier, ...contract } = outline;
+  return compose?.public_images === true ? { ...contract, publicImages: true } : contract;
+}
 
 /** Applies the binding's limits. They replace any that the outline has brought from an earlier plan. */
 function withBoundLimits(outline: ProjectContract, { compose }: Binding): ProjectContract {

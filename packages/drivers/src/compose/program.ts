@@ -25,6 +25,8 @@ export interface ComposeCall {
   readonly args: readonly string[];
   /** The project's variables. Besides these, Compose gets only `PATH`, `DOCKER_HOST` and `DOCKER_CONFIG`. */
   readonly variables?: Readonly<Record<string, string>>;
+  /** A directory that Compose takes for Docker's configuration, in place of the machine's. */
+  readonly configDirectory?: string;
   readonly signal: AbortSignal;
   /** Gets the output of both streams as it comes. It may hold secrets. */
   readonly onOutput?: (text: string) => void;
@@ -79,11 +81,15 @@ export class Compose {
   }
 
   /** Runs Compose against Docker. A refusal means that Compose did not start; the caller judges the exit code. */
-  async run({ args, variables, ...rest }: ComposeCall): Promise<Outcome<ProgramEnd>> {
+  async run({ args, variables, configDirectory, ...rest }: ComposeCall): Promise<Outcome<ProgramEnd>> {
     const program = await this.find();
     if (!program.ok) return program;
     const { socket, configFile, path } = this.#settings;
-    const own = { PATH: path, DOCKER_HOST: `unix://${socket()}`, DOCKER_CONFIG: dirname(configFile) };
+    const own = {
+      PATH: path,
+      DOCKER_HOST: `unix://${socket()}`,
+      DOCKER_CONFIG: configDirectory ?? dirname(configFile),
+    };
     return ok(await runInGroup([program.value, '--ansi', 'never', ...args], { ...variables, ...own }, rest));
   }
 

@@ -55,6 +55,7 @@ const order = typed<ProjectOrder>(
     boundLimits: compose.shape.unenforcedLimits,
     isStaging: z.literal(true).exactOptional(),
     closesOtherPorts: z.literal(true).exactOptional(),
+    publicImages: z.literal(true).exactOptional(),
     generated: list(text),
     websites: compose.shape.websites,
     scale: object({ counts: byName(count), main: count, sharedWriters: z.boolean() }).exactOptional(),

@@ -60,6 +60,8 @@ export interface ProjectOrder extends ProjectFiles {
   readonly isStaging?: true;
   /** If set, a published port without a grant stays closed instead of causing a refusal. */
   readonly closesOtherPorts?: true;
+  /** If set, the project may build nothing. */
+  readonly publicImages?: true;
   /** The services in which the binding's jobs run. */
   readonly jobServices?: readonly string[];
   /** The variables that are not secret. */

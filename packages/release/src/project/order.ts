@@ -50,6 +50,7 @@ export function projectOrder(binding: Binding, compose: ComposeBinding): Project
     routeAddresses: listenAddresses(binding),
     grants,
     ...(compose.other_ports === 'closed' && { closesOtherPorts: true }),
+    ...(compose.public_images === true && { publicImages: true }),
     ...(compose.take_over !== undefined && binding.preview_of === undefined && { takeOver: compose.take_over }),
     ...(binding.preview_of !== undefined && { isPreview: true }),
     ...(binding.preview_of !== undefined && PULL_REF.test(binding.source.ref) && { mayBeFork: true }),

@@ -1,5 +1,6 @@
 import { backupCopies } from './backup-copy-calls.ts';
 import { type ApiCall, get, post } from './call.ts';
+import { catalogue } from './catalogue-calls.ts';
 import { looks } from './look-calls.ts';
 import { usage } from './usage-calls.ts';
 
@@ -374,6 +375,7 @@ export const CALLS = {
   ...secrets,
   ...machines,
   ...notify,
+  ...catalogue,
   ...page,
   ...fleet,
 };
@@ -388,6 +390,7 @@ export const CALL_GROUPS: Readonly<Record<string, Readonly<Record<string, ApiCal
   'Secrets and keys': secrets,
   Machines: machines,
   Notifications: notify,
+  'Catalogues of apps': catalogue,
   'The page': page,
   'Fleet and region': fleet,
 };

@@ -96,6 +96,8 @@ export const compose = z.object({
   imagesMark: z.exactOptional(z.string()),
   /** The build comes from another fleet, which has chosen its images. */
   importedImages: z.exactOptional(z.literal(true)),
+  /** The project runs only images that a registry serves without a login. */
+  publicImages: z.exactOptional(z.literal(true)),
   /** The published TCP ports, without the website's. */
   ports: z.array(publishedPort),
   /** One sentence for each way in which Idunn departs from the compose file. */

@@ -202,9 +202,18 @@ export const ROUTES: Readonly<Record<string, PageRole | ((request: Routed) => Re
     'POST /v1/services': 'operate',
     // Reading needs an operator too, because a compose file may contain passwords. None of these three calls gives or
     // uses a grant that reaches the machine.
-    'POST /v1/projects': only('target text repository envText variables website addresses health adds reason'),
+    'POST /v1/projects': only(
+      'target text repository app domain followTags envText variables website addresses health adds reason',
+    ),
     'GET /v1/targets/:target/project/files': 'operate',
     'POST /v1/targets/:target/project/files': only('commit texts reason'),
+    'GET /v1/catalogue': 'operate',
+    'POST /v1/catalogue/refresh': 'operate',
+    'GET /v1/catalogue/logo': 'operate',
+    // `apps/catalogue/routes.ts` refuses the update and the login of a service that reaches the machine.
+    'GET /v1/targets/:target/template': 'operate',
+    'POST /v1/targets/:target/template': only('offer text reason'),
+    'POST /v1/targets/:target/template/login': only('reason'),
     'POST /v1/services/delete': only('target reason'),
     'GET /v1/targets/:target/servers': 'view',
     'POST /v1/targets/:target/servers': only('kind version variables reason'),

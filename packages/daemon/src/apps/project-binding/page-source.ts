@@ -1,8 +1,8 @@
-// Where the files of a project from the page come from: a pasted text, or a repository.
+// Where the files of a project from the page come from: a pasted text, an app's template, or a repository.
 import { isDeepStrictEqual } from 'node:util';
 import type { Requester } from '@idunn/authority';
 import { settingLines } from '@idunn/config/toml';
-import { pathsOf, projectChoices, settingOfFiles } from '@idunn/init';
+import { pathsOf, projectChoices, settingOfFiles, visibleText } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { SNAPSHOT_ROOT } from '@idunn/kernel/text';
 import type { PasteProjectRequest } from '@idunn/schemas';
@@ -18,14 +18,27 @@ export interface PageSource {
   send(): Promise<Outcome<string>>;
 }
 
+export type PageSourceDeps = ProjectDeps &
+  Pick<DraftDeps, 'isInvited'> & {
+    /** The files for the request's `app`. The first is the compose file. */
+    readonly appFiles: { path: string; text: string }[] | null;
+  };
+
 export async function openPageSource(
-  deps: ProjectDeps & Pick<DraftDeps, 'isInvited'>,
-  { target, text, repository }: PasteProjectRequest,
+  deps: PageSourceDeps,
+  { target, text, repository, app }: PasteProjectRequest,
   by: Requester,
   signal: AbortSignal,
 ): Promise<Outcome<PageSource>> {
+  const { appFiles } = deps;
+  const empty = { target, commit: SNAPSHOT_ROOT, files: [] };
+  if (appFiles !== null) {
+    // Name the compose file, so that a mount's `content` cannot add an override to it.
+    const files = appFiles.slice(0, 1).map(({ path }) => path);
+    const send = () => storeTexts(deps, empty, appFiles, signal, `Add ${visibleText(app ?? '')}`);
+    return ok({ draft: { commit: SNAPSHOT_ROOT, files, publicImages: true }, send });
+  }
   if (repository === undefined) {
-    const empty = { target, commit: SNAPSHOT_ROOT, files: [] };
     const send = () => storeTexts(deps, empty, [{ path: 'compose.yaml', text: text ?? '' }], signal);
     return ok({ draft: { commit: SNAPSHOT_ROOT }, send });
   }

@@ -10,6 +10,7 @@ import {
 } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { PasteProjectRequest, ProjectSurvey, ProposedWebsite } from '@idunn/schemas';
+import { domainOf } from '../domains/name.ts';
 
 /** `wanted` is what the user has typed as the website. The websites have the domains that the file declares. */
 export function pageWebsites(survey: ProjectSurvey, wanted: string | undefined): Outcome<readonly ProposedWebsite[]> {
@@ -26,6 +27,18 @@ export function pageWebsites(survey: ProjectSurvey, wanted: string | undefined):
   if (isShown) return named(names[0]);
   const more = { remedy: `In “Website”, name one of ${names.join(', ')}, or none.`, detail: { websites: names } };
   return refused(refusal('compose-invalid', 'The file does not show which container is the website.', more));
+}
+
+/** The request's `addresses`, with its `domain` for the site of the first website. */
+export function withMainDomain(
+  { target, domain, addresses }: PasteProjectRequest,
+  [first]: readonly ProposedWebsite[],
+): Outcome<PasteProjectRequest['addresses']> {
+  if (domain === undefined) return ok(addresses);
+  if (first === undefined)
+    return refused(refusal('request-invalid', `${target} has no website.`, { remedy: 'Leave out the domain.' }));
+  const name = domainOf(domain);
+  return name.ok ? ok({ ...addresses, domains: { ...addresses?.domains, [first.site]: name.value } }) : name;
 }
 
 /** Gives the websites the addresses that the user has confirmed. A declared domain is taken only if asked for (I11). */

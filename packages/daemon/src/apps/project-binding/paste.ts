@@ -20,8 +20,8 @@ import { recordGrant } from '../new-service/add.ts';
 import { isUnused } from '../new-service/unused.ts';
 import { changeProject, type ProjectDeps } from './change.ts';
 import { discardProject, draftProject } from './draft.ts';
-import { openPageSource, type PageSource } from './page-source.ts';
-import { pageWebsites, withAddresses } from './page-websites.ts';
+import { openPageSource, type PageSource, type PageSourceDeps } from './page-source.ts';
+import { pageWebsites, withAddresses, withMainDomain } from './page-websites.ts';
 
 const DISCARD_MS = 60_000;
 const ONLY_HELPERS = 'This file has only databases and helpers. To run the app itself, change “Run with”.';
@@ -29,7 +29,7 @@ const ONLY_HELPERS = 'This file has only databases and helpers. To run the app i
 const leftOutNote = ([proxy]: readonly string[]): string =>
   `${proxy} only does what Idunn’s router does, so it is left out. To run it behind the router, name it in “Website”.`;
 
-type PasteDeps = ProjectDeps & Pick<ApiParts, 'variables'> & { readonly isInvited: boolean };
+type PasteDeps = PageSourceDeps & Pick<ApiParts, 'variables'>;
 type Pasted = Outcome<ApiReply<'pasteProject'>>;
 
 const refuseTakenName = (reason: string): Outcome<never> =>
@@ -41,14 +41,15 @@ export async function pasteProject(
   by: Requester,
   signal: AbortSignal,
 ): Promise<Pasted> {
-  const { target } = request;
+  const { target, machine } = request;
   await deps.context.fleet.read();
   // A draft also takes the name, because somebody's `idunn up` may be waiting for an answer.
   if (deps.context.fleet.last.targets.includes(target)) return refuseTakenName(`There is a service ${target}.`);
   const source = await openPageSource(deps, request, by, signal);
   if (!source.ok) return source;
   // Close the other ports: the page cannot grant them, and most files publish a database only for development.
-  const drafted = await draftProject(deps, target, { ...source.value.draft, closesOtherPorts: true }, by, signal);
+  const draft = { ...source.value.draft, machine, closesOtherPorts: true } as const;
+  const drafted = await draftProject(deps, target, draft, by, signal);
   if (!drafted.ok) return drafted;
   let pasted: Pasted | undefined;
   try {
@@ -78,7 +79,7 @@ async function fillDraft(
   by: Requester,
   signal: AbortSignal,
 ): Promise<Pasted> {
-  const { target, website: wanted, health, adds = false } = request;
+  const { target, website: wanted, health, followTags, adds = false } = request;
   const commit = await source.send();
   if (!commit.ok) return commit;
   const stored = await storeVariables(deps, request, by);
@@ -105,11 +106,18 @@ async function fillDraft(
   if (!proposed.ok) return proposed;
 
   const avoid = portsOf(read.value.services).flatMap(({ published }) => published?.port ?? []);
+  const wantedAddresses = withMainDomain(request, proposed.value);
+  if (!wantedAddresses.ok) return wantedAddresses;
   // A check must not claim a domain, or agree to a certificate authority's terms.
-  const addresses = adds ? request.addresses : undefined;
+  const addresses = adds ? wantedAddresses.value : undefined;
   const websites = [...withProtections(withAddresses(proposed.value, addresses), read.value)];
   const settings = { health, route: { avoid }, websites, agreeToTerms: addresses?.agreeToTerms };
-  const routed = await changeProject(deps, target, website === null ? {} : { website, ...settings }, by);
+  const routed = await changeProject(
+    deps,
+    target,
+    { followTags, ...(website !== null && { website, ...settings }) },
+    by,
+  );
   // Survey again, because the route replaces the website's published port, which then needs no grant.
   const routedSurvey = routed.ok ? await survey() : routed;
   if (!routedSurvey.ok) return routedSurvey;

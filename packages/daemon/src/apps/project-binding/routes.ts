@@ -4,6 +4,7 @@ import type { ApiParts } from '../../access/api/deps.ts';
 import { whereElse } from '../../access/api/region-routes.ts';
 import { isInvited } from '../../access/api/requester.ts';
 import { type KnowsTarget, serving } from '../../access/api/serve.ts';
+import { catalogueRoutes } from '../catalogue/routes.ts';
 import type { ProjectDeps } from './change.ts';
 import { projectStage } from './stage.ts';
 
@@ -22,6 +23,7 @@ export function projectBindingRoutes(server: FastifyInstance, parts: ApiParts, k
   /** One edit at a time, because each must see the port that the last one took. */
   const inTurn: typeof withDeps = (work) => turns.take('bindings', () => withDeps(work));
 
+  const filesOfApp = catalogueRoutes(server, parts, knows, turns);
   const serve = serving(server, parts);
   serve('draftProject', {}, async ({ params: { target }, body, by, signal }) => {
     const elsewhere = whereElse(parts, target);
@@ -56,7 +58,10 @@ export function projectBindingRoutes(server: FastifyInstance, parts: ApiParts, k
     const elsewhere = whereElse(parts, body.target);
     if (elsewhere !== null) return refused(elsewhere);
     const { pasteProject } = await import('./paste.ts');
-    const more = { variables: parts.variables, isInvited: isInvited(request) };
+    // A catalogue's first fetch may be slow, so it must not hold the turn.
+    const appFiles = body.app === undefined ? ok(null) : await filesOfApp(body.app);
+    if (!appFiles.ok) return appFiles;
+    const more = { variables: parts.variables, isInvited: isInvited(request), appFiles: appFiles.value };
     return inTurn(async (deps) => pasteProject({ ...deps, ...more }, body, await by(), signal));
   });
   const stored = () => import('./stored-files.ts');

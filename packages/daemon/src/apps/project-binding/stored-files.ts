@@ -82,6 +82,7 @@ export async function storeTexts(
   { target, commit: parent, files }: Pick<Stored, 'target' | 'commit' | 'files'>,
   texts: Stored['texts'],
   signal: AbortSignal,
+  subject = `${files.length === 0 ? 'Add' : 'Change'} ${texts.map(({ path }) => path).join(', ')} in the page`,
 ): Promise<Outcome<string>> {
   const contents = new Map(texts.map(({ path, text }) => [path, Buffer.from(text)]));
   const written = Array.from(contents, ([path, bytes]): StoredFile => ({ path, mode: '100644', id: blobIdOf(bytes) }));
@@ -90,7 +91,7 @@ export async function storeTexts(
     files: [...files.filter(({ path }) => !contents.has(path)), ...written],
     contents: [...contents.values()],
     author: 'page',
-    subject: `${files.length === 0 ? 'Add' : 'Change'} ${[...contents.keys()].join(', ')} in the page`,
+    subject,
     atMs: context.machine.clock.wallMs(),
   });
   const pushed = await pushParts(context, drivers.source).take({ target, commit, preview: false }, pack, signal);

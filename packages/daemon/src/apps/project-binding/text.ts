@@ -11,12 +11,18 @@ import { DRAFT_LINE } from './stage.ts';
 export type ProjectDraft = DraftProjectRequest & {
   readonly originLines?: readonly string[];
   readonly closesOtherPorts?: true;
+  readonly publicImages?: true;
 };
 
 const PUSHED_SOURCE = [
   '# idunn up in a clone pushes its commit. To follow a Git server too, add origin, ref and deploy_on_push.',
   '[source]',
   'push = true',
+];
+
+const PUBLIC_IMAGES = [
+  '# A template gets no registry login, no image that only this machine has, and no build.',
+  'public_images = true',
 ];
 
 /** The text of a draft binding. A draft grants nothing, so it cannot be deployed. */
@@ -46,6 +52,7 @@ export function draftText(target: string, request: ProjectDraft, stateRoot: stri
     '',
     '[compose]',
     ...(request.closesOtherPorts ? ['other_ports = "closed"'] : []),
+    ...(request.publicImages ? PUBLIC_IMAGES : []),
     ...(files.length === 0 ? [] : [`files = ${listOf(files)}`]),
     ...(dockerfile === undefined ? [] : [`dockerfile = ${quoted(dockerfile)}`]),
     ...(profiles.length === 0 ? [] : [`profiles = ${listOf(profiles)}`]),

@@ -101,7 +101,7 @@ export async function defaultBranch(
 }
 
 /** The commit that the ref points to at the origin. Checked before anything is fetched (F1). */
-async function remoteHead(
+export async function remoteHead(
   git: Git,
   { origin, ref, url }: Origin & { readonly url: string },
   way: Way,

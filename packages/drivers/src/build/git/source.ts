@@ -23,11 +23,13 @@ import { transportOf } from './command.ts';
 import { copyParts, listParts, type TreePart } from './copy-tree.ts';
 import { Descent } from './descent.ts';
 import { fetchOrigin, type PrivateOrigins } from './fetch.ts';
+import { type FoldersRequest, type FoldersUse, readFolders } from './folders.ts';
 import { type HeadsRequest, listHeads } from './heads.ts';
 import { addHistories } from './history.ts';
 import { ENTRIES_LIMIT, type KnownDirectories, type Listing, listTree } from './listing.ts';
 import { type CommitView, type LookRequest, lookAt } from './look.ts';
-import { formatOf, inspectCommit, isAncestor, RECIPE_LIMIT_BYTES } from './objects.ts';
+import { type MergedTexts, mergeTexts, type ThreeTexts } from './merge.ts';
+import { formatOf, inspectCommit, isAncestor, RECIPE_LIMIT_BYTES, type Repository } from './objects.ts';
 import { HEAD, type Origin, readable, withdrawn } from './origin.ts';
 import { type Git, GitOutputTooLarge } from './process.ts';
 import { createPushes, notPushed, type PushPort } from './push-port.ts';
@@ -74,6 +76,9 @@ export interface GitSource extends SourcePort, PushPort {
   reader(signal: AbortSignal): Promise<Outcome<Reader>>;
   /** Shows the head of an origin without a binding. The calls take turns, because all share one object cache. */
   look<T>(asked: LookRequest, use: (view: CommitView) => Promise<T>, signal: AbortSignal): Promise<Outcome<T>>;
+  /** Shows some folders of an origin's head, and keeps nothing. The calls for one origin take turns. */
+  readFolders(request: FoldersRequest, use: FoldersUse, signal: AbortSignal): Promise<Outcome<unknown>>;
+  merge(texts: ThreeTexts, signal: AbortSignal): Promise<Outcome<MergedTexts>>;
   heads(request: HeadsRequest, signal: AbortSignal): Promise<Outcome<ReadonlyMap<string, string>>>;
   /** Writes the commits that were last fetched for a target into a Git bundle. `absent`: there is no cache of them. */
   bundle(target: string, file: string, signal: AbortSignal): Promise<Outcome<'written' | 'absent'>>;
@@ -285,7 +290,16 @@ export function createGitSource(options: GitSourceOptions): GitSource {
       if (signal.aborted) return withdrawn(origin);
       return now.ok ? work(now.value) : now;
     });
+  /** Gives `work` a place among the object caches that no target has, and that no other call uses meanwhile. */
+  const inScratch = <T>(origin: string, signal: AbortSignal, work: (scratch: Repository) => Promise<Outcome<T>>) => {
+    const name = `_${digestBytes(origin).slice('sha256:'.length)}`;
+    return looks.take(name, () =>
+      opened({ origin }, signal, ({ git, directoryOf }) => work({ git, directory: directoryOf(name), signal })),
+    );
+  };
   return {
+    readFolders: (request, use, signal) => inScratch(request.origin, signal, (at) => readFolders(at, request, use)),
+    merge: (texts, signal) => inScratch('the merge', signal, (at) => mergeTexts(at, texts)),
     async reader(signal) {
       const now = await open(signal);
       return now.ok ? ok(now.value.git.reader) : now;

@@ -96,6 +96,7 @@ async function pullAll(
       const held = await hold(work, image);
       if (!held.ok) return held;
       entry = entryOf(image, { name, pulledAs, ...(platform !== undefined && { platform }) });
+      if (work.isPublic) entry = { ...entry, isPublic: true };
       if (hasNoRegistry(context, entry)) work.line(`No registry is known to have ${name}, so Idunn keeps a copy.`);
     }
     obtained.set(key, entry);

@@ -23,6 +23,9 @@ const VARIABLES = {
   BUILDX_GIT_INFO: '0',
 } as const;
 
+/** With no entry at all, Docker's client would look for a credential helper on the `PATH`. */
+const NO_LOGINS = JSON.stringify({ auths: { 'none.invalid': {} } });
+
 /** Where one target's images are built or pulled. */
 export interface ImageWork {
   readonly context: ComposeContext;
@@ -31,6 +34,8 @@ export interface ImageWork {
   /** Gets each line of Compose's output, without secrets. */
   readonly line: (text: string) => void;
   readonly redact: (text: string) => string;
+  /** No registry gets a login of the machine, and only an image that a registry serves without one is used. */
+  readonly isPublic?: boolean | undefined;
 }
 
 /** Gives `use` an empty directory in memory that only root can enter. */
@@ -54,13 +59,14 @@ export async function inPrivate<T>(
 
 /** Lets Compose build or pull every service of a model. A refusal's reason is the line with the error. */
 export async function callCompose(
-  { context, target, signal, line, redact }: ImageWork,
+  { context, target, signal, line, redact, isPublic }: ImageWork,
   directory: string,
   model: object,
   command: 'build' | 'pull',
 ): Promise<Outcome<'done'>> {
   const file = join(directory, 'compose.json');
   await placePrivate(file, JSON.stringify(model));
+  if (isPublic) await placePrivate(join(directory, 'config.json'), NO_LOGINS);
 
   let buffered = '';
   const emitLines = (text: string): void => {
@@ -75,7 +81,8 @@ export async function callCompose(
   };
 
   const args = ['--progress', 'plain', '--project-name', projectName(context, target), '--file', file, command];
-  const ended = await context.compose.run({ args, variables: VARIABLES, signal, onOutput });
+  const logins = isPublic && { configDirectory: directory };
+  const ended = await context.compose.run({ args, variables: VARIABLES, signal, onOutput, ...logins });
   emitLines(buffered);
   if (!ended.ok) return ended;
   if (ended.value.code === 0) return ok('done');

@@ -42,14 +42,14 @@ export async function importImages(work: ImageImport): Promise<Outcome<unknown>>
 }
 
 async function obtain(work: ImageImport, service: string, entry: ImageEntry): Promise<Outcome<EngineImage>> {
-  const { id, pulledAs, platform } = entry;
+  const { id, pulledAs, platform, isPublic } = entry;
   const archive = await work.open(id);
   if (!archive.ok) return archive;
   if (archive.value !== null) {
     work.line(`Loading the image of ${service}`);
     return loadCopy(work, `the image of ${service}`, untagged(archive.value), 'other fleet');
   }
-  if (pulledAs !== null) return pullImage({ ...work, redact: (text) => text }, { name: pulledAs, platform });
+  if (pulledAs !== null) return pullImage({ ...work, isPublic, redact: (text) => text }, { name: pulledAs, platform });
   const reason = `The image of ${service} did not come with the build, and Docker does not have it.`;
   return refused(refusal('image-unavailable', reason, { remedy: 'Promote the build, or pull its package, again.' }));
 }

@@ -24,6 +24,8 @@ export const entrySchema = z.object({
   uploads: z.exactOptional(z.record(z.string(), z.string())),
   /** The build arguments that hold a secret. Each built image has this list, unless an earlier version built it. */
   secretArgs: z.exactOptional(z.array(z.string())),
+  /** The project gets no registry login, so neither does a later pull of this image or its tag. */
+  isPublic: z.exactOptional(z.literal(true)),
   volumes: z.array(z.string()),
   ports: z.array(z.int()),
 });

@@ -25,9 +25,9 @@ export async function newerImages(
     const byName = new Map(Object.values(images).map((image) => [image.name, image]));
     const newer = new Map<string, string>();
     const failures: Refusal[] = [];
-    for (const { id, name, pulledAs, platform } of byName.values()) {
+    for (const { id, name, pulledAs, platform, isPublic } of byName.values()) {
       if (name === null || pulledAs === null || name.includes('@')) continue;
-      const newest = await pullWithoutMovingTag(work, { name, platform }, id);
+      const newest = await pullWithoutMovingTag({ ...work, isPublic }, { name, platform }, id);
       if (!newest.ok && newest.refusal.code !== 'image-unavailable') return newest;
       if (!newest.ok) failures.push(newest.refusal);
       const digest = !newest.ok || newest.value.Id === id ? null : registryDigest(name, newest.value);

@@ -255,10 +255,10 @@ export class ProjectImages {
   }
 
   async #needsCopy(image: ImageEntry, target: string): Promise<boolean> {
-    const { id, name, pulledAs } = image;
+    const { id, name, pulledAs, isPublic } = image;
     if (pulledAs === null) return true;
     const wasGone = hasNoRegistry(this.#context, image);
-    const isGone = (await askRegistry(this.#context, { id, pulledAs }, this.#closing.signal)) === 'gone';
+    const isGone = (await askRegistry(this.#context, { id, pulledAs, isPublic }, this.#closing.signal)) === 'gone';
     const news = `The registry no longer serves the image of ${name}. Idunn keeps a copy, and adds it to each backup.`;
     if (isGone && !wasGone) this.#context.warn(news, target);
     return isGone;

@@ -12,7 +12,7 @@ import { escaped } from '../model.ts';
 import { callCompose, type ImageWork, inPrivate } from './call.ts';
 import { type EngineImage, inspectImage, listImages } from './engine.ts';
 import { imagePlaces } from './names.ts';
-import { noteAnswer } from './registry.ts';
+import { isServedToAnybody, noteAnswer } from './registry.ts';
 
 const HOUR_MS = 3_600_000;
 const UNIT_MS: Readonly<Record<string, number>> = {
@@ -25,6 +25,8 @@ const UNIT_MS: Readonly<Record<string, number>> = {
 const PERIODS: Readonly<Record<string, string>> = { daily: 'every_1d', weekly: 'every_1w' };
 const ARCHITECTURES: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64', i386: '386' };
 const PULL_REMEDY = 'Check the name of the image. For a private registry, run docker login as root on the server.';
+const publicRemedy = (target: string): string =>
+  `${target} gets no registry login. If you trust it with those, delete public_images with idunn edit ${target}`;
 
 export interface WantedImage {
   readonly name: string;
@@ -68,6 +70,9 @@ export async function obtainImage(
   const localImage = await inspectImage(engine, wanted.name);
   if (!localImage.ok) return localImage;
   if (needsPull(wanted, localImage.value, clock.wallMs())) return pullImage(work, wanted);
+  // Docker's own image may be a private one of another project (I11).
+  if (work.isPublic && !(await isServedToAnybody(work.context, wanted.name, localImage.value, work.signal)))
+    return pullImage(work, wanted);
   if (localImage.value === null) {
     const reason = `The engine does not have the image ${wanted.name}, and its pull_policy is never.`;
     return refused(refusal('image-unavailable', reason, { remedy: 'Load the image, or remove pull_policy.' }));
@@ -97,9 +102,8 @@ export async function pullImage(work: ImageWork, { name, platform }: WantedImage
   if (!inspected.ok) return inspected;
   if (inspected.value === null) {
     const why = pulled.ok ? 'the engine did not get it' : pulled.refusal.reason.replace(/\.$/, '');
-    return refused(
-      refusal('image-unavailable', `The image ${name} cannot be pulled: ${why}.`, { remedy: PULL_REMEDY }),
-    );
+    const remedy = work.isPublic ? `Check the name of the image. ${publicRemedy(work.target)}` : PULL_REMEDY;
+    return refused(refusal('image-unavailable', `The image ${name} cannot be pulled: ${why}.`, { remedy }));
   }
 
   const { Id, RepoTags } = inspected.value;

@@ -38,24 +38,50 @@ export async function noteAnswer(context: ComposeContext, id: Digest, answer: Re
 export const hasNoRegistry = (context: ComposeContext, { id, pulledAs }: ImageEntry): boolean =>
   pulledAs === null || readNote(context, id)?.answer === 'gone';
 
-/** Asks for `pulledAs` with root's login, unless there is a recent answer. An image stays `gone` until it is served. */
+/**
+ * Asks for `pulledAs`, unless there is a recent answer. Only a public image is asked for without root's login. An image
+ * stays `gone` until it is served.
+ */
 export async function askRegistry(
   context: ComposeContext,
-  { id, pulledAs }: { readonly id: Digest; readonly pulledAs: string },
+  {
+    id,
+    pulledAs,
+    isPublic,
+  }: { readonly id: Digest; readonly pulledAs: string; readonly isPublic?: boolean | undefined },
   signal: AbortSignal,
 ): Promise<RegistryAnswer> {
   const last = readNote(context, id);
   if (last !== undefined && Math.abs(context.clock.wallMs() - last.atMs) < ANSWER_KEPT_MS) return last.answer;
-  const now = await ask(context, pulledAs, AbortSignal.any([signal, AbortSignal.timeout(QUESTION_LIMIT_MS)]));
+  const now = await ask(context, pulledAs, isPublic === true, signal);
   const answer = now === 'unknown' && last?.answer === 'gone' ? 'gone' : now;
   if (!signal.aborted) await noteAnswer(context, id, answer);
   return answer;
 }
 
-async function ask({ engine, compose }: ComposeContext, name: string, signal: AbortSignal): Promise<RegistryAnswer> {
+/** Whether the registry of `name` serves this image of Docker's without a login, now. */
+export async function isServedToAnybody(
+  context: ComposeContext,
+  name: string,
+  image: EngineImage | null,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const pulledAs = image && registryDigest(name, image);
+  if (image === null || pulledAs === null || (await ask(context, pulledAs, true, signal)) !== 'served') return false;
+  await noteAnswer(context, image.Id, 'served');
+  return true;
+}
+
+async function ask(
+  { engine, compose }: ComposeContext,
+  name: string,
+  isAnonymous: boolean,
+  outer: AbortSignal,
+): Promise<RegistryAnswer> {
+  const signal = AbortSignal.any([outer, AbortSignal.timeout(QUESTION_LIMIT_MS)]);
   const { registry = '', repository = '' } = imageName(name) ?? {};
   const atHost = apiHost(registry) + repository.slice(registry.length);
-  const login = await loginFor(atHost, compose.configFile, false).catch(() => null);
+  const login = isAnonymous ? { basic: null } : await loginFor(atHost, compose.configFile, false).catch(() => null);
   if (login === null) return 'unknown';
   const pair = login.basic && Buffer.from(login.basic.slice('Basic '.length), 'base64').toString();
   const headers = pair ? { 'x-registry-auth': authHeader(pair) } : {};

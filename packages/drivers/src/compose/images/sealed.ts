@@ -42,8 +42,8 @@ export async function bringBack(work: ImageWork, service: string, image: ImageEn
 }
 
 /** Pulls a lost image. Returns the explanation to show if Docker still lacks it afterwards. */
-async function pull(work: ImageWork, { platform }: ImageEntry, name: string): Promise<string> {
-  const pulled = await pullImage(work, { name, platform });
+async function pull(work: ImageWork, { platform, isPublic }: ImageEntry, name: string): Promise<string> {
+  const pulled = await pullImage({ ...work, isPublic }, { name, platform });
   return pulled.ok
     ? `${name} now has another id, as after a change of the engine’s image store.`
     : pulled.refusal.reason;

@@ -84,7 +84,8 @@ async function writeImages(context: ComposeContext, site: StepContext<ComposeGra
   const earlierClears = (await readIfThere(places.cacheClearedOf(target)))?.split('\n') ?? [];
   const clearsCache = clearedBy !== '' && !earlierClears.includes(clearedBy);
   const { redact } = loaded.value;
-  const work = { context, target, project, tree, loaded: loaded.value, clearsCache, signal, line, redact };
+  const isPublic = projectOf(launch)?.publicImages;
+  const work = { context, target, project, tree, loaded: loaded.value, clearsCache, signal, line, redact, isPublic };
   const images = await (launch.isolated ? makePreviewImages(work, site) : makeImages(work));
   if (!images.ok) return refused({ ...images.refusal, reason: redact(images.refusal.reason) });
   await writeFile(join(paths.inputs, PROJECT_ARTIFACTS.images), `${JSON.stringify(images.value, null, 2)}\n`);

@@ -136,8 +136,15 @@ export function judgeFor(
   const isReplaced = (port: Publication): boolean => isRouted(port) || (closesOtherPorts && !openedBy(port, grants));
   const judged = judgeModel(model, { grants, trackedAt, isReplaced });
   const outside = isStaging ? outsideServerNeeds(model).filter(({ grant }) => !grants.includes(grant)) : [];
-  return { ...judged, missing: [...judged.missing, ...outside] };
+  const faults = [...judged.faults, ...(order.publicImages ? buildFaults(order.target, model) : [])];
+  return { ...judged, faults, missing: [...judged.missing, ...outside] };
 }
+
+/** A build gets the machine's registry logins, and can read every image and cache of Docker (I11). */
+const buildFaults = (target: string, { services }: ComposeModel): readonly string[] =>
+  Object.keys(services)
+    .filter((name) => services[name]?.build !== undefined)
+    .map((name) => `${name} builds its image, and with compose.public_images ${target} may only pull public ones.`);
 
 /** The grants that would publish the ports which the binding leaves closed. */
 export function closedPorts(

@@ -1,0 +1,36 @@
+// The files of a service that is made from a template. One of them says where the other came from. Pure.
+import { whyReadsOtherFiles } from '@idunn/init';
+import { type Outcome, ok, parseJsonOrNull, refusal, refused } from '@idunn/kernel';
+import { z } from 'zod';
+
+export const TEMPLATE_FILE = 'compose.yaml';
+export const ORIGIN_FILE = '.idunn-template.json';
+
+const templateOrigin = z.object({
+  app: z.string(),
+  origin: z.string(),
+  commit: z.string(),
+  /** The template without the user's edits. It is the base of the next merge. */
+  text: z.string(),
+});
+export type TemplateOrigin = z.infer<typeof templateOrigin>;
+
+export const parseOriginFile = (text: string): TemplateOrigin | null =>
+  templateOrigin.safeParse(parseJsonOrNull(text)).data ?? null;
+
+/** The files to commit. `composeText` is the template with the user's edits. */
+export function filesOfTemplate(
+  { app, origin, commit, text }: TemplateOrigin,
+  composeText = text,
+): Outcome<{ path: string; text: string }[]> {
+  const why = whyReadsOtherFiles(composeText);
+  if (why !== null) {
+    const remedy = 'A template must be one file that names no file of the server. Tell the catalogue’s authors.';
+    return refused(refusal('compose-invalid', `The compose file of ${app} ${why}.`, { remedy }));
+  }
+  const remembered = { schema: 'idunn.template-origin/v1', app, origin, commit, text };
+  return ok([
+    { path: TEMPLATE_FILE, text: composeText },
+    { path: ORIGIN_FILE, text: `${JSON.stringify(remembered, null, 2)}\n` },
+  ]);
+}
