@@ -1,8 +1,9 @@
 // Counts the compose templates that planning accepts: of all Coolify's, and of those of Dokploy's that Compose accepts.
 // It needs Compose and bubblewrap, and no engine. Usage: npm run compose-templates -- [--shard I/N] CHECKOUT…
+// With --catalogue, each argument is a Git repository, whose templates get the files and settings of `idunn up --app`.
 
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -13,6 +14,8 @@ import * as kernel from '@idunn/kernel';
 import { createLocalReleaseService, loadFleet, type SourcePort, stagePaths, stagesDirectory } from '@idunn/release';
 import type { ProposedWebsite } from '@idunn/schemas';
 import { findBubblewrap } from '@idunn/system';
+import { pageWebsites } from '../packages/daemon/src/apps/project-binding/page-websites.ts';
+import { templatesOfCatalogue } from './lib/catalogue-templates.ts';
 import { madeUp, type Template, templatesIn } from './lib/compose-templates.ts';
 
 const TARGET = 'template';
@@ -26,6 +29,8 @@ function valueOf<T>(outcome: kernel.Outcome<T>): T {
 }
 
 const root = mkdtempSync(join(tmpdir(), 'idunn-templates-'));
+// Git's account must reach its cache.
+chmodSync(root, 0o711);
 const directories = ['state', 'runtime', 'releases', 'logs', 'cache'].map((name) => `${name} = "var/${name}"`);
 mkdirSync(join(root, 'bindings'));
 writeFileSync(
@@ -37,6 +42,8 @@ let fleet = valueOf(await readFleet());
 let current: Template | undefined;
 /** How many templates have planned with several websites, each site with its own variables. */
 let withSeveral = 0;
+/** The grants beyond `root` that the current template needs. */
+let furtherGrants: readonly string[] = [];
 
 const treeOf = (stage: string): string => stagePaths(stagesDirectory(fleet.directories.cache), stage).tree;
 
@@ -104,6 +111,7 @@ async function bind(
     `[source]\norigin = "/template"\nref = "refs/heads/main"\nminimum_revision = "${COMMIT}"`,
     `[state]\nroot = "${join(root, 'data')}"`,
     `[compose]\ngrants = ${JSON.stringify(grants)}`,
+    ...(current?.isFromCatalogue ? ['other_ports = "closed"\npublic_images = true\nfiles = ["compose.yaml"]'] : []),
     '[environment]',
     ...Object.entries(variables).map(([name, text]) => `${name} = { text = ${JSON.stringify(text)} }`),
   ];
@@ -128,9 +136,10 @@ async function bind(
 /** Answers as the first `up` would: a value for each required variable, each grant, and the declared websites. */
 async function plan(template: Template, variables: Record<string, string>): Promise<kernel.Outcome<unknown>> {
   current = template;
+  if (template.refusal !== undefined) return kernel.refused(template.refusal);
   try {
     // In a plain folder, the command reads the file before the server does.
-    folderUse({ files: Object.keys(template.files) }, (path) => template.files[path]);
+    if (!template.isFromCatalogue) folderUse({ files: Object.keys(template.files) }, (path) => template.files[path]);
   } catch (error) {
     return kernel.refused(kernel.refusal('compose-invalid', `in a folder: ${kernel.messageOf(error)}`));
   }
@@ -142,7 +151,11 @@ async function plan(template: Template, variables: Record<string, string>): Prom
   if (required.length > 0) console.log(`  ${template.name} asks for ${required.map(({ name }) => name).join(', ')}`);
   if (required.length > 0) return plan(template, variables);
   const grants = survey.value.neededGrants.map(({ grant }) => grant);
-  const { websites, notes } = proposeWebsites(survey.value);
+  furtherGrants = grants.filter((grant) => grant !== 'root');
+  const { websites: declared, notes } = proposeWebsites(survey.value);
+  const proposed = template.isFromCatalogue ? pageWebsites(survey.value, undefined) : kernel.ok(declared);
+  if (!proposed.ok) return proposed;
+  const websites = proposed.value;
   if (websites.length > 1) {
     const addresses = websites.map(({ to, prefixes }) => to + prefixes.join());
     console.log(`  ${template.name} has the websites ${addresses.join(', ')}.`, ...notes);
@@ -172,15 +185,17 @@ function isAcceptedByCompose(program: string, { files }: Template, env: Record<s
   return spawnSync(program, ['--project-name', TARGET, 'config'], { cwd, env: { HOME: root, ...env } }).status === 0;
 }
 
-const { values, positionals } = parseArgs({ options: { shard: { type: 'string' } }, allowPositionals: true });
+const options = { shard: { type: 'string' }, catalogue: { type: 'boolean' } } as const;
+const { values, positionals } = parseArgs({ options, allowPositionals: true });
 const [shard = 1, shards = 1] = values.shard?.split('/').map(Number) ?? [];
 
 try {
   const program = valueOf(await compose.find());
   console.log(spawnSync(program, ['version'], { encoding: 'utf8' }).stdout.trim());
   for (const checkout of positionals) {
-    const templates = templatesIn(checkout).filter((_, at) => at % shards === shard - 1);
-    const counts = { valid: 0, planned: 0 };
+    const all = values.catalogue ? await templatesOfCatalogue(checkout, root) : templatesIn(checkout);
+    const templates = all.filter((_, at) => at % shards === shard - 1);
+    const counts = { valid: 0, planned: 0, withGrants: 0 };
     for (const template of templates) {
       const variables = { ...template.variables };
       const planned = await plan(template, variables);
@@ -188,10 +203,13 @@ try {
       counts.valid += 1;
       if (planned.ok) counts.planned += 1;
       else console.log(`  ${template.name}: ${planned.refusal.reason}`);
+      if (!planned.ok || furtherGrants.length === 0) continue;
+      counts.withGrants += 1;
+      console.log(`  ${template.name} needs ${furtherGrants.join(', ')}`);
     }
     console.log(
       `${checkout}: ${templates.length} templates, ${counts.valid} count, planning accepts ${counts.planned}, ` +
-        `${withSeveral} of them with several websites`,
+        `${withSeveral} of them with several websites, ${counts.withGrants} only with a grant beyond root`,
     );
     withSeveral = 0;
   }

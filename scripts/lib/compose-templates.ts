@@ -1,6 +1,7 @@
 // Reads the compose templates of coollabsio/coolify and Dokploy/templates. Only Dokploy's get variables here.
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import type { Refusal } from '@idunn/kernel';
 
 export interface Template {
   readonly name: string;
@@ -9,6 +10,9 @@ export interface Template {
   readonly variables: Readonly<Record<string, string>>;
   /** Idunn must plan it as it is, even if Compose alone refuses it. */
   readonly isForCoolify?: true;
+  readonly isFromCatalogue?: true;
+  /** Why the catalogue gives it no files. */
+  readonly refusal?: Refusal;
 }
 
 /** Any value of the right form will do. */

@@ -227,7 +227,7 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     listApps: (query: { search?: string; category?: string } = {}) => ask('listApps', { query }),
     refreshApps: () => ask('refreshApps', { body: {} }),
     getAppLogo: (app: string) => ask('getAppLogo', { query: { app } }),
-    getTemplate: call('getTemplate'),
+    getTemplate: (target: string, signal?: AbortSignal) => ask('getTemplate', { of: target, signal }),
     /** Stores the merged file, and deploys nothing. */
     updateTemplate: call('updateTemplate'),
     revealLogin: call('revealLogin'),

@@ -47,6 +47,11 @@ export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
     begins: 'idunn preview up',
     because: 'tests/e2e/compose-preview.test.ts does the same',
   },
+  ...['idunn catalogue', 'idunn up'].map((begins) => ({
+    page: 'docs/guides/catalogue.md',
+    begins,
+    because: 'tests/e2e/compose-catalogue.test.ts does the same',
+  })),
   { page: 'docs/guides/compose-questions.md', begins: 'idunn up', because: 'the proof grow does the same' },
   { page: 'docs/guides/compose-updates.md', begins: 'idunn status', because: 'the proof compose-life does the same' },
   ...['idunn domain add', 'idunn password set'].map((begins) => ({

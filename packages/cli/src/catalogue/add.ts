@@ -22,7 +22,12 @@ type Variable = NonNullable<PasteProjectRequest['variables']>[number];
 
 /** Adds the service, unless an earlier command has. `commit` is set only if it is new. */
 export async function enterApp(context: Context, target: string, options: AppOptions): Promise<Answer<EnteredProject>> {
-  const existing = await context.client.getTemplate(target);
+  const { client } = context;
+  // A daemon that died while it added the service has left a draft.
+  const pushes = await client.pushes(target);
+  const discarded = pushes.ok && pushes.value.project === 'draft' ? await client.discardProject(target, {}) : null;
+  if (discarded?.ok === false) return discarded;
+  const existing = await client.getTemplate(target);
   if (!existing.ok && !/^target-(?:unknown|not-bound)$/.test(existing.refusal.code)) return existing;
   if (!existing.ok) return addApp(context, target, options);
 

@@ -12,7 +12,9 @@ const OF_OTHER_SOURCES = 'image compose from ref artifact at takeOver store goLi
 
 /** The option of `up` that adds a service from a catalogue. */
 export const appOption = (): Option =>
-  new Option('--app <app>', 'add this app of a catalogue; idunn catalogue search lists them').conflicts(OF_OTHER_SOURCES);
+  new Option('--app <app>', 'add this app of a catalogue; idunn catalogue search lists them').conflicts(
+    OF_OTHER_SOURCES,
+  );
 
 export function catalogueCommands(idunn: Command, environment: Environment, finish: Finish): void {
   const catalogue = idunn

@@ -98,7 +98,11 @@ export async function updateFromTemplate(environment: Environment, target: strin
     return refuse(environment, context.json, { code: 'template-conflict', reason, remedy: howToResolve(target) });
   }
   const agreed = await agree(environment, target, options);
-  const request = { offer: update.offer, text: text.value, ...(options.reason !== undefined && { reason: options.reason }) };
+  const request = {
+    offer: update.offer,
+    text: text.value,
+    ...(options.reason !== undefined && { reason: options.reason }),
+  };
   const stored = agreed.ok ? await context.client.updateTemplate(target, request) : agreed;
   if (!stored.ok) return refuse(environment, context.json, stored.refusal);
   return (await deploy(context, { target, ref: stored.value.ref }, { kind: 'other' }, options)).exit;

@@ -10,6 +10,8 @@ import { differenceNote } from '../upgrade/difference.ts';
 import { renderStatus } from './render.ts';
 import { renderBriefStatus } from './render-brief.ts';
 
+const OFFER_LIMIT_MS = 3_000;
+
 export interface StatusOptions extends CommonOptions {
   readonly watch?: boolean;
 }
@@ -24,7 +26,19 @@ export async function status(
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
   const lines = (value: Status): string[] => render(context, value, target);
-  return options.watch === true ? watch(context, target, lines) : show(context, narrowed(context, target), lines);
+  if (options.watch === true) return watch(context, target, lines);
+  const answer = await narrowed(context, target);
+  const offer = answer.ok && target !== undefined ? await templateOffer(context, answer.value) : [];
+  return show(context, Promise.resolve(answer), (value) => [...lines(value), ...offer]);
+}
+
+/** Says that the named service's template has changed. The status does not wait for a catalogue's fetch. */
+async function templateOffer({ client, json }: Context, { targets: [service] }: Status): Promise<string[]> {
+  if (json || service?.hasNoRepository !== true) return [];
+  const { target } = service;
+  const read = await client.getTemplate(target, AbortSignal.timeout(OFFER_LIMIT_MS));
+  const hasUpdate = read.ok && Boolean(read.value.template?.update);
+  return hasUpdate ? [`The template of ${target} has changed: idunn catalogue diff ${target}`] : [];
 }
 
 async function narrowed(

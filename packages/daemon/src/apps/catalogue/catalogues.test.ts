@@ -86,7 +86,10 @@ test('a catalogue is listed and searched, follows its repository, and works with
 
   await rename(join(root, 'team'), join(root, 'away'));
   const offline = open('team');
-  const { catalogues: [state], apps: kept } = await offline.refresh();
+  const {
+    catalogues: [state],
+    apps: kept,
+  } = await offline.refresh();
   assert.match(state?.failure ?? '', /could not be read/);
   assert.equal(kept.length, 3);
   assert.equal(valueOf(await offline.logo('uptime-kuma')), `data:image/svg+xml;base64,${btoa('<svg/>')}`);
@@ -109,7 +112,9 @@ test('a catalogue’s links, control characters and addresses stay inert', async
     await symlink(join(root, 'private'), join(root, 'team', path));
   }
   await publish('team', {
-    'templates/compose/a.yaml': template('# slogan: \u001b[2J\u202Ex\n# logo: svgs/link.svg\n# documentation: javascript:1'),
+    'templates/compose/a.yaml': template(
+      '# slogan: \u001b[2J\u202Ex\n# logo: svgs/link.svg\n# documentation: javascript:1',
+    ),
     'templates/compose/b.yaml': template('# logo: svgs/page.html'),
     'templates/compose/c\u001b[2J.yaml': template(''),
     'public/svgs/page.html': '<script></script>',
