@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -26,7 +26,8 @@ services:
       - OWNER=\${OWNER:?}
       - VERSION=${version}
     init: true
-    command: sh -c 'test $$VERSION != broken && echo $$TITLE $$VERSION > /www/index.html && exec httpd -f -p 8000 -h /www'
+    command: >-
+      sh -c 'test $$VERSION != broken && echo $$TITLE $$VERSION > /www/index.html && exec httpd -f -p 8000 -h /www'
     restart: "no"
     volumes:
       - pages:/www
@@ -45,6 +46,11 @@ async function fleetWithCatalogue(t: TestContext, templates: Readonly<Record<str
 
 const served = async (project: Project): Promise<string> => (await (await fetch(await project.url())).text()).trim();
 
+async function variableOf(project: Project, name: string): Promise<string> {
+  const { web } = await project.containers();
+  return (await docker('exec', web?.id ?? '', 'sh', '-c', `echo "$${name}"`)).trim();
+}
+
 async function failure(project: Project, ...words: readonly string[]): Promise<string> {
   const { code, out, err } = await project.idunn(...words);
   assert.notEqual(code, 0, out + err);
@@ -62,12 +68,11 @@ test('an app goes live from the list, and its template’s changes are offered',
   assert.match(await failure(app, 'up', 'memo', '--app', 'notes'), /--env OWNER=VALUE/);
 
   const first = await atTerminal(app, ['up', 'memo', '--app', 'notes'], 'ada');
-  t.diagnostic(first.output);
   assert.equal(first.code, 0, first.output);
   assert.equal(await served(app), 'Notes one');
-  const password = await docker('exec', (await app.containers())['web']?.id ?? '', 'printenv', 'ADMIN_PASSWORD');
+  const password = await variableOf(app, 'ADMIN_PASSWORD');
   for (const output of [first.output, await app.must('catalogue', 'login', 'memo')])
-    assert.match(output, new RegExp(`Login:\\s+ADMIN_PASSWORD +${password.trim()}`));
+    assert.match(output, new RegExp(`Login:\\s+ADMIN_PASSWORD +${password}`));
   const binding = await readFile(join(fleet.directory, 'bindings/memo.toml'), 'utf8');
   for (const line of [/^backup_schedule/m, /^follow_tags = "04:00 UTC"/m, /^grants = \["root"\]/m])
     assert.match(binding, line);
@@ -91,7 +96,6 @@ test('an app goes live from the list, and its template’s changes are offered',
 
   await publish({ notes: notes('three', 'Theirs', '      - /etc:/host\n') });
   const conflict = await failure(app, 'catalogue', 'update', 'memo', '--yes');
-  t.diagnostic(conflict);
   assert.match(conflict, /Conflict at line 7\. You have:\s+- TITLE=Mine\s+The template now has:\s+- TITLE=Theirs/);
   const { out: merged } = await app.idunn('catalogue', 'diff', 'memo', '--merged');
   const resolve = ['catalogue', 'update', 'memo', '--yes', '--resolved', 'resolved.yaml'];
@@ -107,11 +111,9 @@ test('a script gives an app its domain, and its log gets no password', { skip: s
   const { fleet } = await fleetWithCatalogue(t, { notes: notes('one') }, pebble.fleetTable);
   const app = projectAt(fleet, 'memo', fleet.work);
   const output = await app.must('up', 'memo', '--app=team/notes', '--domain=memo.example.org', '--env=OWNER=ada');
-  const read = async (name: string) =>
-    (await docker('exec', (await app.containers())['web']?.id ?? '', 'printenv', name)).trim();
-  assert.equal(await read('SERVICE_URL_WEB'), 'https://memo.example.org');
+  assert.equal(await variableOf(app, 'SERVICE_URL_WEB'), 'https://memo.example.org');
   assert.match(output, /--follow-tags 04:00[^]*https:\/\/memo\.example\.org[^]*idunn catalogue login memo/);
-  assert.equal(output.includes(await read('ADMIN_PASSWORD')), false);
+  assert.equal(output.includes(await variableOf(app, 'ADMIN_PASSWORD')), false);
 });
 
 /** A registry that has the mirror's images, but only for root's login. Returns its address, and who has logged in. */
@@ -128,8 +130,8 @@ async function privateRegistry(t: TestContext): Promise<{ readonly host: string;
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => server.close().closeAllConnections());
   const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-  await mkdir(hostFile('client'), { recursive: true });
-  await writeFile(hostFile('client/config.json'), JSON.stringify({ auths: { [host]: { auth } } }));
+  const file = hostFile('client/config.json');
+  await writeFile(file, JSON.stringify({ ...JSON.parse(await readFile(file, 'utf8')), auths: { [host]: { auth } } }));
   return { host, logins };
 }
 

@@ -2,9 +2,6 @@
 import { z } from 'zod';
 import { reasonShape } from './command.ts';
 
-/** `CATALOGUE/NAME`, or only `NAME` for the first catalogue that has it. */
-export const appId = z.string().min(1).max(256);
-
 const listedApp = z.object({
   /** `CATALOGUE/NAME`. */
   id: z.string(),
@@ -17,7 +14,7 @@ const listedApp = z.object({
   documentation: z.string().nullable(),
   hasLogo: z.boolean(),
 });
-export type ListedApp = z.infer<typeof listedApp>;
+export type CatalogueApp = z.infer<typeof listedApp>;
 
 export const appsQuery = z.object({ search: z.string().max(256).optional(), category: z.string().max(256).optional() });
 export const refreshAppsRequest = z.strictObject({});
@@ -44,7 +41,7 @@ export const appList = z.object({
 });
 export type AppList = z.infer<typeof appList>;
 
-export const appLogoQuery = z.object({ app: appId });
+export const appLogoQuery = z.object({ app: z.string().min(1).max(256) });
 
 /** A logo travels in JSON, so that no browser opens it as a document of the dashboard. An `<img>` runs no script. */
 export const appLogo = z.object({ schema: z.literal('idunn.app-logo/v1'), dataUrl: z.string() });

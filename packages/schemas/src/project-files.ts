@@ -1,6 +1,5 @@
 // The calls about a Compose project that has no repository. Idunn keeps each version of its files as a commit.
 import { z } from 'zod';
-import { appId } from './app-catalogue.ts';
 import { reasonShape } from './command.ts';
 import { repositoryWishes } from './new-service.ts';
 import { proposedWebsite } from './project-declarations.ts';
@@ -47,8 +46,8 @@ export const pasteProjectRequest = z
      * A repository to use instead of `text`. Its `files` must be one of the `choices` that `lookAtRepository` returned.
      */
     repository: repositoryWishes.extend({ files: z.array(z.string().max(1_024)).max(16) }).optional(),
-    /** An app of a catalogue, whose template is used instead of `text`. */
-    app: appId.optional(),
+    /** An app whose template is used instead of `text`: `CATALOGUE/NAME`, or `NAME` in the first catalogue with it. */
+    app: z.string().min(1).max(256).optional(),
     /** The machine that runs it. By default, the daemon's. */
     machine: z.string().max(128).optional(),
     /** The domain of the first website. */

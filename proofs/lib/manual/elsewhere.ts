@@ -47,7 +47,7 @@ export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
     begins: 'idunn preview up',
     because: 'tests/e2e/compose-preview.test.ts does the same',
   },
-  ...['idunn catalogue', 'idunn up'].map((begins) => ({
+  ...['idunn catalogue search', 'idunn catalogue diff'].map((begins) => ({
     page: 'docs/guides/catalogue.md',
     begins,
     because: 'tests/e2e/compose-catalogue.test.ts does the same',

@@ -5,7 +5,7 @@ import { type CatalogueSettings, DEFAULT_CATALOGUE } from '@idunn/config';
 import type { GitSource } from '@idunn/drivers';
 import { visibleText } from '@idunn/init';
 import { type Clock, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { AppList, ListedApp } from '@idunn/schemas';
+import type { AppList, CatalogueApp } from '@idunn/schemas';
 import {
   type FetchedList,
   type FetchedTemplate,
@@ -149,7 +149,7 @@ export class Catalogues {
   }
 }
 
-function appOf(catalogue: string, template: FetchedTemplate): ListedApp {
+function appOf(catalogue: string, template: FetchedTemplate): CatalogueApp {
   const { logo, text: _text, ...head } = template;
   return { id: `${catalogue}/${head.name}`, catalogue, ...head, hasLogo: logo !== null };
 }

@@ -1,12 +1,11 @@
 // Fetches one catalogue, and keeps its list and its logos in a folder.
-import { readFile } from 'node:fs/promises';
+import { mkdir, readFile, unlink } from 'node:fs/promises';
 import { extname, join } from 'node:path';
 import type { CatalogueSettings } from '@idunn/config';
 import type { FoldersRequest, FoldersView, GitSource } from '@idunn/drivers';
 import { templateHeadOf, visibleText } from '@idunn/init';
-import { messageOf, type Outcome, ok, parseJsonOrNull, refusal, refused } from '@idunn/kernel';
-import { TOKEN_USER } from '@idunn/release';
-import { makeDirectory, namesIn, placePrivate, readIfThere, unlinkIfThere } from '@idunn/system/files';
+import { messageOf, namesIn, type Outcome, ok, parseJsonOrNull, refusal, refused } from '@idunn/kernel';
+import { TOKEN_USER, writeDurably } from '@idunn/release';
 import { z } from 'zod';
 
 const FOLDERS = ['templates/compose', 'public/svgs'];
@@ -54,7 +53,8 @@ export const isListOf = (list: FetchedList, { origin, ref }: CatalogueSettings):
 
 /** `null` if the folder has no readable list. */
 export async function readFetchedList(directory: string): Promise<FetchedList | null> {
-  return fetchedList.safeParse(parseJsonOrNull((await readIfThere(join(directory, 'list.json'))) ?? '')).data ?? null;
+  const text = await readFile(join(directory, 'list.json'), 'utf8').catch(() => '');
+  return fetchedList.safeParse(parseJsonOrNull(text)).data ?? null;
 }
 
 interface CatalogueFetch {
@@ -71,7 +71,7 @@ export async function fetchCatalogue(
   signal: AbortSignal,
 ): Promise<Outcome<FetchedList>> {
   const { origin, ref = null } = settings;
-  await makeDirectory(join(directory, 'logos'));
+  await mkdir(join(directory, 'logos'), { recursive: true, mode: 0o700 });
   let found = last;
   const request = { origin, ref, folders: FOLDERS, knownCommit: last?.commit ?? null, login: loginOf(settings) };
   const use = async (view: FoldersView): Promise<Outcome<unknown>> => {
@@ -86,10 +86,10 @@ export async function fetchCatalogue(
   if (found === null) throw new TypeError('a first fetch that has read no commit');
 
   const list = { ...found, atMs };
-  await placePrivate(join(directory, 'list.json'), JSON.stringify(list));
+  await writeDurably(join(directory, 'list.json'), JSON.stringify(list), 0o600);
   const used = new Set(list.templates.map(({ logo }) => logo?.id));
   for (const id of await namesIn(join(directory, 'logos')))
-    if (!used.has(id)) await unlinkIfThere(logoFile(directory, id));
+    if (!used.has(id)) await unlink(logoFile(directory, id));
   return ok(list);
 }
 
@@ -145,7 +145,7 @@ async function withKeptLogos(
   const kept = new Set(await namesIn(join(directory, 'logos')));
   const lacking = new Set(templates.flatMap(({ logo }) => (logo === null || kept.has(logo.id) ? [] : logo.id)));
   const read = await view.read([...lacking], LOGO_LIMIT_BYTES, async (id, content) => {
-    await placePrivate(logoFile(directory, id), content);
+    await writeDurably(logoFile(directory, id), content, 0o600);
     kept.add(id);
   });
   if (!read.ok) return read;

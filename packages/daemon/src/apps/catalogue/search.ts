@@ -1,17 +1,17 @@
 // Finds the apps for a query. Pure.
-import type { ListedApp } from '@idunn/schemas';
+import type { CatalogueApp } from '@idunn/schemas';
 
 /** "Uptime Kuma" must find `uptime-kuma`, and "uptimekuma" too. */
 const lettersOf = (text: string): string => text.toLowerCase().replaceAll(/[^\p{L}\p{N}]/gu, '');
 
 /** The apps that have every word. A match in the name comes before one in a tag, and that before the description. */
 export function searchApps(
-  apps: readonly ListedApp[],
+  apps: readonly CatalogueApp[],
   { search = '', category }: { readonly search?: string | undefined; readonly category?: string | undefined },
-): ListedApp[] {
+): CatalogueApp[] {
   const words = search.split(/[\s/]+/).flatMap((word) => lettersOf(word) || []);
   const whole = words.join('');
-  const rankOf = ({ name, catalogue, tags, category: own, description }: ListedApp): number => {
+  const rankOf = ({ name, catalogue, tags, category: own, description }: CatalogueApp): number => {
     const letters = lettersOf(name);
     const labels = [name, catalogue, own ?? '', ...tags].map(lettersOf).join(' ');
     const hasWords = (text: string): boolean => words.every((word) => text.includes(word));
