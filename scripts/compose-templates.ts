@@ -8,13 +8,13 @@ import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { dockerConfigOf, freeWebsiteName, templateRequestIn, withWebsite } from '@idunn/config';
+import { pageWebsites } from '@idunn/daemon/testing';
 import { Compose, outlineProject, surveyProject } from '@idunn/drivers/compose';
 import { folderUse, proposeWebsites } from '@idunn/init';
 import * as kernel from '@idunn/kernel';
 import { createLocalReleaseService, loadFleet, type SourcePort, stagePaths, stagesDirectory } from '@idunn/release';
 import type { ProposedWebsite } from '@idunn/schemas';
 import { findBubblewrap } from '@idunn/system';
-import { pageWebsites } from '../packages/daemon/src/apps/project-binding/page-websites.ts';
 import { templatesOfCatalogue } from './lib/catalogue-templates.ts';
 import { madeUp, type Template, templatesIn } from './lib/compose-templates.ts';
 

@@ -1,9 +1,8 @@
 // Reads a repository's templates with the daemon's own code for catalogues.
 import { join, resolve } from 'node:path';
+import { Catalogues, filesOfTemplate } from '@idunn/daemon/testing';
 import { createGitSource } from '@idunn/drivers';
 import { systemClock } from '@idunn/kernel';
-import { Catalogues } from '../../packages/daemon/src/apps/catalogue/catalogues.ts';
-import { filesOfTemplate } from '../../packages/daemon/src/apps/catalogue/origin-file.ts';
 import type { Template } from './compose-templates.ts';
 
 /** `work` is a directory for the fetched list. */

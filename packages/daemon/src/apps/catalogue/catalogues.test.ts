@@ -82,7 +82,8 @@ test('a catalogue is listed and searched, follows its repository, and works with
   await publish('team', { 'templates/compose/wiki.yaml': template('') });
   assert.equal(codeOf(await catalogues.find('wiki')), 'app-unknown');
   await catalogues.refresh();
-  assert.equal(valueOf(await catalogues.find('Team/Wiki')).app, 'team/wiki');
+  const { app, text } = valueOf(await catalogues.find('Team/Wiki'));
+  assert.deepEqual([app, text], ['team/wiki', `# slogan: none\n${template('')}`]);
 
   await rename(join(root, 'team'), join(root, 'away'));
   const offline = open('team');

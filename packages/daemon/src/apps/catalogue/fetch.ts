@@ -88,8 +88,7 @@ export async function fetchCatalogue(
   const list = { ...found, atMs };
   await writeDurably(join(directory, 'list.json'), JSON.stringify(list), 0o600);
   const used = new Set(list.templates.map(({ logo }) => logo?.id));
-  for (const id of await namesIn(join(directory, 'logos')))
-    if (!used.has(id)) await unlink(logoFile(directory, id));
+  for (const id of await namesIn(join(directory, 'logos'))) if (!used.has(id)) await unlink(logoFile(directory, id));
   return ok(list);
 }
 
@@ -131,10 +130,13 @@ async function readTemplates(view: FoldersView, origin: string): Promise<Outcome
       const { isIgnored, logo: path, tags, ...head } = templateHeadOf(text);
       const [logoId, type] = [view.files.get(`public/${path}`), LOGO_TYPES[extname(path ?? '').toLowerCase()]];
       const logo = logoId === undefined || type === undefined ? null : { id: logoId, type };
-      return isIgnored || text === '' ? [] : { name, ...head, tags: [...tags], logo, text };
+      return isIgnored || text === '' ? [] : { name, ...head, tags: [...tags], logo, text: asCoolifys(text) };
     }),
   );
 }
+
+/** This comment makes planning read a file as Coolify does. */
+const asCoolifys = (text: string): string => (/^# slogan: /m.test(text) ? text : `# slogan: none\n${text}`);
 
 /** Fetches the logos that the folder lacks. A template whose logo is too large has none. */
 async function withKeptLogos(
