@@ -30,7 +30,8 @@ export const SLOW_UNITS = pathsOf({
   'daemon/src/data/offsite/restic': 'repository',
   'daemon/src/hosts/region': 'package-secrets packages rekey standby',
   'drivers/src/build/bubblewrap': 'runner egress/egress',
-  'drivers/src/build/git': 'hostile-origins hostile-trees large private-origins pushes reader source submodules way',
+  'drivers/src/build/git': `folders hostile-origins hostile-trees large private-origins pushes reader source
+    submodules way`,
   'drivers/src/build/runner': 'authorized collecting kept-stage planning sealing second-build sharing step-cache tools',
   'drivers/src/runtime': 'attendant/attendant observer-link/observer-link',
   'drivers/src/runtime/process': 'started',

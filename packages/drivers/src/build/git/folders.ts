@@ -8,13 +8,16 @@ import { type PrivateOrigins, visitOrigin } from './fetch.ts';
 import { answerOf, formatOf, type Repository } from './objects.ts';
 import type { Way } from './opening.ts';
 import { defaultBranch, HEAD, remoteHead, unreachable, unread, withdrawn } from './origin.ts';
-import type { Visit } from './remote.ts';
+import { complaintOf, type Visit } from './remote.ts';
 import { wayTo } from './way.ts';
 
 const LISTING_LIMIT_BYTES = 4 * 1_024 ** 2;
 /** A line of `git ls-tree` for a regular file. Links and submodules have other modes. */
 const REGULAR_FILE = /^100(?:644|755) blob (\w+)\t(.+)$/s;
 const FETCH = 'fetch --quiet --no-tags --no-write-fetch-head --no-recurse-submodules --no-auto-maintenance'.split(' ');
+const SHALLOW = '--depth=1';
+/** A file then comes only if its id is asked for. A server without filters sends all files anyway. */
+const NO_FILES = '--filter=blob:none';
 /** A local repository allows no filter unless it is told to. */
 const FILTERING_UPLOAD = '--upload-pack=git -c uploadpack.allowFilter=true upload-pack';
 
@@ -62,13 +65,15 @@ export async function readFolders(
     const repository = { git: connected, directory, signal };
     const remote = { origin, url, way: way.value };
     const made = await makeEmpty(repository, origin, head.value);
-    const fetched = made.ok ? await fetchWithoutFiles(repository, remote, [`+${ref.value}:${HEAD}`], 1) : made;
+    const fetched = made.ok
+      ? await fetchFrom(repository, remote, [`+${ref.value}:${HEAD}`], [SHALLOW, NO_FILES])
+      : made;
     const listed = fetched.ok ? await listFolders(repository, origin, folders) : fetched;
     if (!listed.ok) return listed;
     const used = await use({
       ...listed.value,
       async read(ids, limitBytes, take) {
-        const filled = ids.length === 0 ? ok(null) : await fetchWithoutFiles(repository, remote, ids);
+        const filled = ids.length === 0 ? ok(null) : await fetchFiles(repository, remote, listed.value.commit, ids);
         if (!filled.ok) return filled;
         await readObjects(repository, ids, limitBytes, take);
         // An aborted stream ends quietly, and the caller must not take the files so far for all.
@@ -94,23 +99,30 @@ async function makeEmpty({ git, directory, signal }: Repository, origin: string,
   return exit === 0 ? ok(null) : unreachable(origin, stderr, signal);
 }
 
-/**
- * Fetches refs or objects as a partial clone does. A file comes only if `wanted` names its id. A server without filters
- * sends all files of the commit instead.
- */
-async function fetchWithoutFiles(
+interface Remote {
+  readonly origin: string;
+  readonly url: string;
+  readonly way: Way;
+}
+
+/** Fetches files by their ids, as a partial clone does. If an old server refuses that, takes the whole commit. */
+async function fetchFiles(repository: Repository, remote: Remote, commit: string, ids: readonly string[]) {
+  const fetched = await fetchFrom(repository, remote, ids, [NO_FILES]);
+  if (!complaintOf(fetched).includes('unadvertised object')) return fetched;
+  const made = await makeEmpty(repository, remote.origin, commit);
+  return made.ok ? fetchFrom(repository, remote, [commit], [SHALLOW]) : made;
+}
+
+async function fetchFrom(
   { git, directory, signal }: Repository,
-  { origin, url, way }: { readonly origin: string; readonly url: string; readonly way: Way },
+  { origin, url, way }: Remote,
   wanted: readonly string[],
-  depth?: number,
+  options: readonly string[],
 ): Promise<Outcome<unknown>> {
   const transport = transportOf(origin);
   const settings = [`remote.origin.url=${url}`, 'fetch.negotiationAlgorithm=noop'].flatMap((one) => ['-c', one]);
-  const options = [
-    ...(transport === 'file' ? [FILTERING_UPLOAD] : []),
-    ...(depth === undefined ? [] : [`--depth=${depth}`]),
-  ];
-  const words = [...settings, ...FETCH, ...options, '--filter=blob:none', '--stdin', 'origin'];
+  const upload = transport === 'file' ? [FILTERING_UPLOAD] : [];
+  const words = [...settings, ...FETCH, ...upload, ...options, '--stdin', 'origin'];
   const input = wanted.map((line) => `${line}\n`);
   const { exit, stderr } = await git.run({ directory, transport, way, words, input, signal }, LISTING_LIMIT_BYTES);
   return exit === 0 ? ok(null) : unread(git, origin, way, stderr, signal);

@@ -60,10 +60,11 @@ export async function smartServer(
   scope: Scope,
   root: string,
   gate: (request: IncomingMessage, response: ServerResponse) => boolean,
+  version: 0 | 2 = 0,
 ): Promise<string> {
   const tls = { cert: readFileSync(certificates), key: readFileSync(certificates.replace('.cert.', '.key.')) };
   const server = createHttpsServer(tls, (request, response) => {
-    if (!gate(request, response)) void backend(root, request, response);
+    if (!gate(request, response)) void backend(root, request, response, version);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   scope.after(async () => {
@@ -73,11 +74,17 @@ export async function smartServer(
   return `https://localhost:${(server.address() as AddressInfo).port}`;
 }
 
-async function backend(root: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function backend(
+  root: string,
+  request: IncomingMessage,
+  response: ServerResponse,
+  version: number,
+): Promise<void> {
   const [path, query = ''] = (request.url ?? '').split('?');
   const env = {
     GIT_PROJECT_ROOT: root,
     GIT_HTTP_EXPORT_ALL: '1',
+    ...(version === 2 && { GIT_PROTOCOL: 'version=2' }),
     PATH_INFO: path,
     QUERY_STRING: query,
     REQUEST_METHOD: request.method,
