@@ -314,6 +314,10 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     changePerson: call('changePerson'),
     linkPerson: call('linkPerson'),
     removePerson: call('removePerson'),
+    allowPerson: call('allowPerson'),
+    sso: call('getSso'),
+    setSso: call('setSso'),
+    removeSso: call('removeSso'),
     sessions: call('listSessions'),
     /** Returns the sessions that were ended. */
     endSessions: call('endSessions'),

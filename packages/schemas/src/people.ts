@@ -21,6 +21,8 @@ export const person = z.object({
   /** When the person's unused link expires. */
   invitedUntil: instant.nullable(),
   lastLoginAt: instant.nullable(),
+  /** Set if the person logs in by single sign-on. It says what decides their role. */
+  sso: z.exactOptional(z.enum(['groups', 'invitation'])),
 });
 
 export const people = z.object({
@@ -28,11 +30,13 @@ export const people = z.object({
   /** Where people log in. `null` until the dashboard has a domain with a certificate. */
   origin: z.string().nullable(),
   people: z.array(person),
+  /** The removed people whose accounts at the provider cannot log in, if there are any. */
+  blocked: z.exactOptional(z.array(z.string())),
 });
 
 export const personRequest = z.strictObject({ ...reasonShape, name: personName });
 export const personRoleRequest = personRequest.extend({ role, services });
-/** `lost` also deletes the person's passkeys, and ends their sessions. */
+/** `lost` also deletes the person's passkeys, unlinks their account at the provider, and ends their sessions. */
 export const personLinkRequest = personRequest.extend({ lost: z.exactOptional(z.boolean()) });
 
 export const personLink = z.object({

@@ -12,8 +12,10 @@ export const session = z.object({
   actor: z.string(),
   tenant: z.string(),
   roles: z.array(role),
-  /** Set after a login by passkey. */
+  /** Set after a login by passkey or single sign-on. */
   person: z.exactOptional(person.pick({ name: true, role: true, services: true })),
+  /** Set after a login by single sign-on. */
+  sso: z.exactOptional(z.literal(true)),
   expiresAt: instant,
 });
 

@@ -87,7 +87,7 @@ export async function makeFleet(t: Scope, name?: string, base = BASE): Promise<F
     url: `http://127.0.0.1:${ports.from}`,
     client,
     command: IDUNN,
-    idunn: (...words) => run(fleet, words),
+    idunn: (...words) => runIdunn(fleet, words),
     async up(...words) {
       const { code, out, err } = await run(fleet, ['up', ...words, '--json']);
       const last = out.trimEnd().split('\n').at(-1) ?? '';
@@ -148,13 +148,15 @@ async function lastLog(file: string): Promise<string> {
   return (await readFile(file, 'utf8')).split('\n').slice(-25).join('\n');
 }
 
-function run({ command, directory }: Fleet, words: readonly string[]): Promise<Ran> {
+/** Runs the command. `input` is all of its standard input. */
+export function runIdunn({ command, directory }: Fleet, words: readonly string[], input?: string): Promise<Ran> {
   return new Promise((resolve) => {
     const options = { maxBuffer: 64 * 1024 * 1024, encoding: 'utf8' } as const;
-    execFile(NODE, [command, '--fleet', directory, ...words], options, (error, out, err) => {
+    const child = execFile(NODE, [command, '--fleet', directory, ...words], options, (error, out, err) => {
       const code = error === null ? 0 : typeof error.code === 'number' ? error.code : 255;
       resolve({ code, out, err });
     });
+    if (input !== undefined) child.stdin?.end(input);
   });
 }
 

@@ -39,9 +39,13 @@ export async function dashboardDomain(
   if (problem === null && certificate?.valid) {
     say(issuedLine(certificate, style), `The dashboard is at ${url}`);
     const people = await client.people();
-    const lockedOut = people.ok ? people.value.people.filter((one) => !one.passkeys && !one.invitedUntil) : [];
+    const lockedOut = people.ok
+      ? people.value.people.filter((one) => !one.passkeys && !one.invitedUntil && !one.sso)
+      : [];
     say(...lockedOut.map(({ name }) => `${name} has no passkey for it. Run: idunn people link "${name}"`));
-    if (people.ok && people.value.people.length === 0) say('Next: idunn people invite YOUR-NAME --role admin');
+    const sso = await client.sso();
+    if (sso.ok && sso.value.provider) say(`Single sign-on needs this redirect URI: ${sso.value.redirectUri}`);
+    else if (people.ok && people.value.people.length === 0) say('Next: idunn people invite YOUR-NAME --role admin');
     return EXIT.done;
   }
   const why = problem ?? certificate?.failure;

@@ -1,18 +1,52 @@
+import type { GroupRole } from '@idunn/client';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { targetName } from '../program/arguments.ts';
 import { type Finish, reason } from '../program/options.ts';
 import type { PeopleVerb } from './people.ts';
 
-function roleName(text: string): string {
-  const role = text.trim().toLowerCase();
-  if (['viewer', 'developer', 'admin'].includes(role)) return role;
+function roleName(text: string): GroupRole['role'] {
+  const role = (['viewer', 'developer', 'admin'] as const).find((one) => one === text.trim().toLowerCase());
+  if (role !== undefined) return role;
   throw new InvalidArgumentError('Give viewer, developer or admin.');
 }
 
-const serviceNames = (text: string, before: readonly string[] = []): readonly string[] => [
+const serviceNames = (text: string, before: readonly string[] = []): string[] => [
   ...new Set([...before, ...text.split(',').map((one) => targetName(one.trim()))]),
 ];
+
+/** A group's name may contain `=` and `:`, as one from LDAP does. */
+function groupRoles(text: string, before: readonly GroupRole[] = []): readonly GroupRole[] {
+  const [, group, role = '', services] = /^(.+)=([^:=]*)(?::([^=]*))?$/.exec(text) ?? [];
+  if (group === undefined) throw new InvalidArgumentError('Give GROUP=ROLE, or GROUP=ROLE:SERVICE,SERVICE.');
+  return [...before, { group, role: roleName(role), services: services === undefined ? null : serviceNames(services) }];
+}
+
+export function ssoCommand(dashboard: Command, environment: Environment, finish: Finish): void {
+  const changes = ['clientId', 'group', 'groups', 'groupsClaim', 'scopes', 'contact', 'resume'];
+  dashboard
+    .command('sso')
+    .description('let people log in through an OpenID Connect provider; without arguments, show the settings')
+    .argument('[issuer]', 'the provider’s issuer URL, such as https://id.example.org/realms/main')
+    .option('--client-id <id>', 'Idunn’s client ID at the provider; asks for its secret, or reads it from stdin')
+    .option(
+      '--group <group=role>',
+      'such as ops=admin or web=developer:shop,blog; repeat it for all groups',
+      groupRoles,
+    )
+    .addOption(new Option('--no-groups', 'let only invited people in').conflicts('group'))
+    .option('--groups-claim <name>', 'the claim that lists a person’s groups (default: groups)')
+    .option('--scopes <list>', 'the scopes to ask for (default: openid profile email, and groups if offered)')
+    .option('--contact <text>', 'whom a person without a role is told to ask')
+    .option('--resume', 'let people in again after a restore of the fleet')
+    .addOption(new Option('--remove', 'turn single sign-on off, and end its sessions').conflicts(changes))
+    .addOption(reason)
+    .action(async (issuer: string | undefined, { remove }: { remove?: true }, command: Command) => {
+      if (remove && issuer !== undefined) command.error('error: give either an issuer or --remove');
+      const { manageSso } = await import('./sso.ts');
+      finish(await manageSso(environment, issuer, command.optsWithGlobals()));
+    });
+}
 
 export function peopleCommands(idunn: Command, environment: Environment, finish: Finish): void {
   const people = idunn.command('people').description('invite people to the dashboard, and remove them');
@@ -39,4 +73,5 @@ export function peopleCommands(idunn: Command, environment: Environment, finish:
     'also delete the person’s passkeys, and log them out everywhere',
   );
   verb('remove', 'remove a person, and log them out at once');
+  verb('allow', 'let a removed person use single sign-on again');
 }

@@ -5,7 +5,7 @@ import { printable, printLines } from '../render/print.ts';
 import { table } from '../render/table.ts';
 import { minuteOf } from './open.ts';
 
-export type PeopleVerb = 'invite' | 'list' | 'change' | 'link' | 'remove';
+export type PeopleVerb = 'invite' | 'list' | 'change' | 'link' | 'remove' | 'allow';
 
 interface PeopleOptions extends CommonOptions {
   readonly role?: Person['role'];
@@ -15,17 +15,24 @@ interface PeopleOptions extends CommonOptions {
   readonly reason?: string;
 }
 
-function renderPeople({ people }: People): string[] {
-  if (people.length === 0) return ['Nobody is invited. To invite somebody: idunn people invite NAME'];
-  const rows = people.map(({ name, role, services, passkeys, invitedUntil, lastLoginAt }) => [
-    printable(name),
-    role,
-    services ? services.join(',') || 'none' : 'all',
-    String(passkeys),
-    lastLoginAt === null ? 'never' : minuteOf(lastLoginAt),
-    invitedUntil === null ? (passkeys === 0 ? 'needs a new one' : '') : `until ${minuteOf(invitedUntil)}`,
+function linkState({ invitedUntil, passkeys, sso }: Person): string {
+  if (invitedUntil !== null) return `until ${minuteOf(invitedUntil)}`;
+  if (sso !== undefined) return `single sign-on, by ${sso}`;
+  return passkeys === 0 ? 'needs a new one' : '';
+}
+
+function renderPeople({ people, blocked = [] }: People): string[] {
+  const notes = blocked.map((name) => printable(`${name} is blocked. To undo that: idunn people allow "${name}"`));
+  if (people.length === 0) return ['Nobody is invited. To invite somebody: idunn people invite NAME', ...notes];
+  const rows = people.map((person) => [
+    printable(person.name),
+    person.role,
+    person.services ? person.services.join(',') || 'none' : 'all',
+    String(person.passkeys),
+    person.lastLoginAt === null ? 'never' : minuteOf(person.lastLoginAt),
+    linkState(person),
   ]);
-  return table([['name', 'role', 'services', 'passkeys', 'last login (UTC)', 'link'], ...rows]);
+  return [...table([['name', 'role', 'services', 'passkeys', 'last login (UTC)', 'link'], ...rows]), ...notes];
 }
 
 /** `idunn people VERB [NAME]`. */
@@ -50,6 +57,9 @@ export async function managePeople(
   if (verb === 'list') return show(context, client.people(), renderPeople);
   if (verb === 'link') return showLink(client.linkPerson({ ...who, lost }));
   if (verb === 'remove') return show(context, client.removePerson(who), () => [`${name} is removed and logged out.`]);
+  if (verb === 'allow') {
+    return show(context, client.allowPerson(who), () => [`A group or an invitation can let ${name} in again.`]);
+  }
   if (verb === 'invite') {
     return showLink(client.invitePerson({ ...who, role: role ?? 'viewer', services: service ?? null }));
   }

@@ -5,7 +5,7 @@ import type { Environment } from '../edge/environment.ts';
 import { momentName, portNumber, targetName } from '../program/arguments.ts';
 import { type Finish, reason } from '../program/options.ts';
 import { instantMs } from '../program/when.ts';
-import { peopleCommands } from './people-program.ts';
+import { peopleCommands, ssoCommand } from './people-program.ts';
 
 function roles(text: string, before: readonly string[] = []): readonly string[] {
   const named = text.split(',');
@@ -49,9 +49,8 @@ export function pageCommands(idunn: Command, environment: Environment, finish: F
       const { open } = await import('./open.ts');
       finish(await open(environment, target, command.optsWithGlobals()));
     });
-  idunn
-    .command('dashboard')
-    .description('put the dashboard on a domain')
+  const dashboard = idunn.command('dashboard').description('give the dashboard a domain and single sign-on');
+  dashboard
     .command('domain')
     .description('serve the dashboard at a domain, with a certificate; without a name, show it')
     .argument('[name]', 'a host name that no service has, such as idunn.example.org')
@@ -66,6 +65,7 @@ export function pageCommands(idunn: Command, environment: Environment, finish: F
       const { dashboardDomain } = await import('./domain.ts');
       finish(await dashboardDomain(environment, request, command.optsWithGlobals()));
     });
+  ssoCommand(dashboard, environment, finish);
   peopleCommands(idunn, environment, finish);
   const session = idunn.command('session').description('list and end the logins to the dashboard');
   session

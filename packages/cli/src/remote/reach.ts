@@ -26,6 +26,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['region init', 'region join', 'region code', 'region policy', 'region ended', 'region leave', 'region dismiss'],
     ['offsite init', 'offsite list', 'offsite backup', 'notify add', 'notify list', 'notify test', 'notify remove'],
     ['dashboard domain', 'people invite', 'people list', 'people change', 'people link', 'people remove'],
+    ['dashboard sso', 'people allow'],
     ['region add', 'region replace', 'drain', 'move', 'rebalance', 'update begin', 'region upgrade'],
     ['authorize', 'key list', 'key show', 'key create', 'key rotate', 'key authorizer', 'key publisher', 'completion'],
   ].flat(),

@@ -4,6 +4,7 @@ import { isWildcardName } from '@idunn/drivers';
 import { ok, type Refusal, refusal, refused, SERVERS } from '@idunn/kernel';
 import type { SecretChange, SecretValue } from '@idunn/system';
 import type { SecretParts } from '../access/api/deps.ts';
+import { DASHBOARD } from '../access/page/domain-record.ts';
 import type { DaemonContext } from '../core/context.ts';
 import { WEBHOOK_SECRET } from '../deploy/forge/forge.ts';
 import { credentialUsers } from '../deploy/graph/admitted.ts';
@@ -68,9 +69,9 @@ export function secretParts(context: DaemonContext): SecretParts {
           .filter((secret) => !('storedAs' in secret))
           .map((secret): Listed => ({ target, name: secret.name, source: sourceOf(secret), bound: true, ...NO_VALUE })),
       );
-      const all = [...stored, ...others].toSorted(
-        (a, b) => a.target.localeCompare(b.target) || a.name.localeCompare(b.name),
-      );
+      const all = [...stored, ...others]
+        .filter(({ target }) => target !== DASHBOARD)
+        .toSorted((a, b) => a.target.localeCompare(b.target) || a.name.localeCompare(b.name));
       return { schema: 'idunn.secrets/v1', secrets: all };
     },
     async set(target, request, by) {

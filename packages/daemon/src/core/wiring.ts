@@ -248,6 +248,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
   maintenanceRoute(server, parts, context.store, context.machine.clock);
   const page: ReturnType<typeof pageRoutes> = pageRoutes(server, parts, {
     store: context.store,
+    secrets: context.secrets,
     ids: context.machine.ids,
     fleet: () => context.fleet.last.fleet,
     domain: { context, host: drivers.hosts.local, certificates },

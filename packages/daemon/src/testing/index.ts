@@ -5,5 +5,6 @@ export { filesOfTemplate } from '../apps/catalogue/origin-file.ts';
 export { pageWebsites } from '../apps/project-binding/page-websites.ts';
 export { ALL_KINDS, RECORDS } from '../core/context.ts';
 export { createVerifier, type VerifierParts } from '../deploy/verify/verify.ts';
+export { type ProviderOptions, startTestProvider } from './oidc-provider.ts';
 export { signWithPasskey } from './passkey.ts';
 export { type WatchingDaemon, watchingDaemon } from './watching-daemon.ts';

@@ -14,6 +14,18 @@ export const pageErrors = entries({
     reason: 'The passkey belongs to no invited person, or its answer is not valid.',
     remedy: 'Try again. If that fails too, ask an admin for a new link.',
   }),
+  'login-sso-failed': userFinal({
+    reason: 'The provider of single sign-on did not answer, or its answer is not valid.',
+    remedy: 'Try again. If the provider is down, a passkey and idunn open still work.',
+  }),
+  'login-no-access': userFinal({
+    reason: 'The provider knows the person, but no group or invitation gives them a role, or an admin removed them.',
+    remedy: 'Ask an admin for access.',
+  }),
+  'sso-provider-unusable': userFinal({
+    reason: 'The issuer is no OpenID Connect provider that Idunn can reach, or it refuses the client.',
+    remedy: 'Check the issuer URL, the client ID and the client secret.',
+  }),
   'person-exists': userFinal({
     reason: 'A person of this name is invited already.',
     remedy: 'Choose another name. For the same person, make a new link: idunn people link NAME.',
@@ -23,7 +35,7 @@ export const pageErrors = entries({
     remedy: 'Run idunn people list.',
   }),
   'dashboard-domain-needed': userFinal({
-    reason: 'Passkeys need the dashboard on a domain with a certificate.',
+    reason: 'Passkeys and single sign-on need the dashboard on a domain with a certificate.',
     remedy: 'Run idunn dashboard domain NAME.',
   }),
   'login-throttled': userFinal({

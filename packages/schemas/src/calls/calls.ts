@@ -2,6 +2,7 @@ import { backupCopies } from './backup-copy-calls.ts';
 import { type ApiCall, get, post } from './call.ts';
 import { catalogue } from './catalogue-calls.ts';
 import { looks } from './look-calls.ts';
+import { page } from './page.ts';
 import { usage } from './usage-calls.ts';
 
 const status = {
@@ -334,20 +335,6 @@ const notify = {
   addChannel: post('/v1/notify', 'Test a channel, and add it', 'addChannelRequest', 'notifyChannels'),
   testChannels: post('/v1/notify/test', 'Send a test message', 'testChannelsRequest', 'notifyChannels'),
   removeChannel: post('/v1/notify/remove', 'Remove a channel', 'removeChannelRequest', 'notifyChannels'),
-};
-
-const page = {
-  getPage: get('/v1/page', 'Where the daemon listens for browsers', 'pageAddress'),
-  makeLink: post('/v1/page/links', 'Make a link that logs in once', 'linkRequest', 'pageLink'),
-  getDashboardDomain: get('/v1/page/domain', 'The dashboard’s domain, with DNS and certificate', 'dashboardDomain'),
-  setDashboardDomain: post('/v1/page/domain', 'Set or remove that domain', 'dashboardDomainRequest', 'dashboardDomain'),
-  listPeople: get('/v1/people', 'The invited people', 'people'),
-  invitePerson: post('/v1/people', 'Invite a person by a link', 'personRoleRequest', 'personLink'),
-  changePerson: post('/v1/people/role', 'Replace a person’s role and services', 'personRoleRequest', 'people'),
-  linkPerson: post('/v1/people/link', 'Make a link for another passkey', 'personLinkRequest', 'personLink'),
-  removePerson: post('/v1/people/remove', 'Remove a person, and end their sessions', 'personRequest', 'people'),
-  listSessions: get('/v1/page/sessions', 'Sessions and unused links', 'sessions'),
-  endSessions: post('/v1/page/sessions/end', 'End one session, or all', 'endSessionsRequest', 'sessions'),
 };
 
 const fleet = {

@@ -6,6 +6,9 @@ export const LOGIN: Readonly<Record<string, ApiCall>> = {
   getChallenge: post('/v1/session/challenge', 'Begin to use a passkey', 'challengeRequest', 'passkeyChallenge'),
   logInByPasskey: post('/v1/session/passkey', 'Log in with a new or known passkey', 'passkeyRequest', 'login'),
   linkDevice: post('/v1/session/device', 'Make a link for one’s own next device', 'passkeyProof', 'personLink'),
+  getSsoOffer: get('/v1/session/sso', 'Whether there is single sign-on', 'ssoOffer'),
+  startSso: post('/v1/session/sso/start', 'Begin a login at the provider', null, 'ssoStart'),
+  logInBySso: post('/v1/session/sso', 'Log in with the provider’s answer', 'ssoLoginRequest', 'login'),
   getSession: get('/v1/session', 'Who is logged in', 'session'),
   logOut: post('/v1/session/end', 'End this session', null, 'sessionEnded'),
 };

@@ -47,7 +47,7 @@ export function Account() {
           <p className="muted sentence">{person ? accessText(person) : `Logged in by a link (${roles.join(', ')})`}</p>
           {refusal && <Refusal refusal={refusal} />}
           {link && <InvitationLink link={link} advice="Open this link on your other device." />}
-          {person && (
+          {person && !session.sso && (
             <button type="button" onClick={() => void addDevice()}>
               Add another device
             </button>

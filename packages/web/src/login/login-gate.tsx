@@ -5,6 +5,7 @@ import { get, post } from '../api.ts';
 import { after } from '../clock.ts';
 import { SessionContext } from '../session.ts';
 import { isLoggedOut, keepKey, onDoubt, sessionKey } from './key.ts';
+import { takeProviderAnswer } from './sso.ts';
 
 const RETRY_MS = 2_000;
 const LoginScreen = lazy(() => import('./login-screen.tsx'));
@@ -16,22 +17,31 @@ const dropFragment = (): void => history.replaceState(history.state, '', locatio
  */
 const invitationInAddress = (): string | null => /^#(invite-\w*)/.exec(location.hash)?.[1] ?? null;
 
+/** A request that logs in, with what the browser's address has brought. */
+type LoginRequest = readonly [path: string, body: object];
+
 /** Takes the secret out of the address, so that no bookmark or copied address has it. */
-function takeSecret(): string | null {
+function takeLink(): LoginRequest | null {
   if (!location.hash.startsWith('#link-')) return null;
   const secret = location.hash.slice(1);
   dropFragment();
-  return secret;
+  return ['/v1/session', { secret }];
 }
 
-async function enter(secret: string | null): Promise<Answer<SessionAnswer>> {
-  if (secret === null) return get<SessionAnswer>('/v1/session');
-  const login = await post<Login>('/v1/session', { secret });
+function takeLogin(): LoginRequest | null {
+  const answer = takeProviderAnswer();
+  return answer === null ? takeLink() : ['/v1/session/sso', answer];
+}
+
+async function enter(request: LoginRequest | null): Promise<Answer<SessionAnswer>> {
+  if (request === null) return get<SessionAnswer>('/v1/session');
+  const login = await post<Login>(...request);
+  if (login.ok && invitationInAddress() !== null) dropFragment();
   if (login.ok) keepKey(login.value.key);
   return login.ok ? { ok: true, value: login.value.session } : login;
 }
 
-/** Redeems the login link in the URL, and shows its children while there is a session. */
+/** Redeems the login link or the provider's answer in the URL, and shows its children while there is a session. */
 export function LoginGate({ children }: { readonly children: ReactNode }) {
   const [state, setState] = useState<{ answer: Answer<SessionAnswer>; key: string | null } | null>(null);
   const [invitation, setInvitation] = useState(invitationInAddress);
@@ -40,23 +50,24 @@ export function LoginGate({ children }: { readonly children: ReactNode }) {
     const { signal } = mounted;
     let turn = Promise.resolve();
     let withdraw: (() => void) | undefined;
-    const attempt = async (secret: string | null): Promise<void> => {
+    const attempt = async (request: LoginRequest | null): Promise<void> => {
       withdraw?.();
-      const answer = await enter(secret);
+      const answer = await enter(request);
+      setInvitation(invitationInAddress());
       const isFinal = answer.ok || isLoggedOut(answer.refusal);
       // After a temporary failure, keep showing a page that was logged in. The page marks itself as stale.
       setState((before) => (!isFinal && before?.answer.ok ? before : { answer, key: sessionKey() }));
-      if (!isFinal && !signal.aborted) withdraw = after(RETRY_MS, () => check(secret));
+      if (!isFinal && !signal.aborted) withdraw = after(RETRY_MS, () => check(request));
     };
-    const check = (secret: string | null): void => {
-      turn = turn.then(() => attempt(secret));
+    const check = (request: LoginRequest | null): void => {
+      turn = turn.then(() => attempt(request));
     };
     const follow = (): void => {
       setInvitation(invitationInAddress());
-      const secret = takeSecret();
-      if (secret !== null) check(secret);
+      const request = takeLink();
+      if (request !== null) check(request);
     };
-    check(takeSecret());
+    check(takeLogin());
     onDoubt(() => check(null), signal);
     addEventListener('hashchange', follow, { signal });
     return () => {

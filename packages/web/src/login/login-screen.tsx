@@ -1,12 +1,13 @@
-import type { Login, PasskeyChallenge, Person, RefusalAnswer } from '@idunn/client';
+import type { Login, PasskeyChallenge, Person, RefusalAnswer, SsoOffer } from '@idunn/client';
 import { useEffect, useState } from 'react';
-import { post } from '../api.ts';
+import { post, useAnswer } from '../api.ts';
 import { Command, useSubmit } from '../components/form.tsx';
 import { Refusal } from '../components/index.ts';
 import { Mark } from '../components/mark.tsx';
 import { accessText } from '../session.ts';
 import { sessionKey } from './key.ts';
 import { postPasskey } from './passkey.ts';
+import { goToProvider } from './sso.ts';
 
 interface LoginProps {
   readonly invitation: string | null;
@@ -17,6 +18,8 @@ interface LoginProps {
 export default function LoginScreen({ invitation, why, onLogin }: LoginProps) {
   const { isPending, refusal, submit } = useSubmit();
   const [invited, setInvited] = useState<Person | null>(null);
+  const offer = useAnswer<SsoOffer>('/v1/session/sso');
+  const hasSso = offer?.ok === true && offer.value.offered;
   useEffect(() => {
     if (invitation === null) return;
     const read = submit(() => post<PasskeyChallenge>('/v1/session/challenge', { invitation }));
@@ -33,19 +36,28 @@ export default function LoginScreen({ invitation, why, onLogin }: LoginProps) {
   };
   const shown = refusal ?? (why?.code === 'login-needed' ? null : why);
   const hasPasskeys = location.protocol === 'https:' && /[a-z]$/.test(location.hostname);
+  const title = shown?.code === 'login-no-access' ? 'You have no access yet' : 'Log in to Idunn';
+  const toProvider = (): void => void submit(() => goToProvider(invited ? invitation : null));
+  // Wait for the offer, so that no button moves under the pointer.
+  if (offer === null) return null;
   return (
     <main className="login">
       <div className="card stack">
         <Mark size={56} />
-        <h1>{invited ? `Welcome, ${invited.name}` : 'Log in to Idunn'}</h1>
+        <h1>{invited ? `Welcome, ${invited.name}` : title}</h1>
         {invited && <p>You are invited to Idunn as {accessText(invited)}.</p>}
         {!invited && why?.code === 'login-needed' && sessionKey() !== null && <p>{why.reason}</p>}
-        {hasPasskeys && (
+        {hasPasskeys && !hasSso && (
           <p className="muted">Your fingerprint, face or device PIN logs you in. There is no password.</p>
         )}
         {shown && <Refusal refusal={shown} />}
-        {invited && button('Create a passkey', 'primary', invitation ?? '')}
-        {hasPasskeys && invited?.passkeys !== 0 && button('Log in with a passkey', invited ? '' : 'primary')}
+        {hasSso && (
+          <button type="button" className="primary" disabled={isPending} onClick={toProvider}>
+            {invited ? 'Accept' : 'Log in'} with single sign-on
+          </button>
+        )}
+        {invited && button('Create a passkey', hasSso ? '' : 'primary', invitation ?? '')}
+        {hasPasskeys && invited?.passkeys !== 0 && button('Log in with a passkey', invited || hasSso ? '' : 'primary')}
         {!invited && (
           <details open={!hasPasskeys} className="muted">
             <summary>{hasPasskeys ? 'No passkey?' : 'Get a link'}</summary>
@@ -53,7 +65,7 @@ export default function LoginScreen({ invitation, why, onLogin }: LoginProps) {
             <Command text="idunn open" />
           </details>
         )}
-        {shown?.code === 'login-link-invalid' && sessionKey() !== null && (
+        {/^login-(?:link-invalid|sso-failed)$/.test(shown?.code ?? '') && sessionKey() !== null && (
           <a href={location.pathname + location.search}>Go on with this browser’s earlier login</a>
         )}
       </div>

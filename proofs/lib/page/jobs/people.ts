@@ -25,6 +25,10 @@ const REQUESTS = [
   { path: '/v1/page/domain', body: { name: DOMAIN, listen: { host: '127.0.0.1', port: 1 } }, allowed: 'nobody' },
   { path: '/v1/page/domain', body: { name: DOMAIN } },
   { path: '/v1/page/domain' },
+  { path: '/v1/people/allow', body: { name: 'late' } },
+  { path: '/v1/page/sso' },
+  { path: '/v1/page/sso', body: {} },
+  { path: '/v1/page/sso/remove', body: {} },
 ] as const;
 
 const press = ({ page }: Tab, name: string) => page.getByRole('button', { name, exact: true }).last().click();

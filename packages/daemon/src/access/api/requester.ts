@@ -46,7 +46,7 @@ export const isGuest = ({ raw }: FastifyRequest): boolean => forwarded.has(raw) 
 export const isSession = ({ raw }: FastifyRequest): boolean =>
   visitors.has(raw) && visitors.get(raw)?.rights !== 'tenant';
 
-/** A session that logged in by passkey, and not by a link of `idunn open`. */
+/** A session that logged in by passkey or single sign-on, and not by a link of `idunn open`. */
 export const isInvited = ({ raw }: FastifyRequest): boolean => visitors.get(raw)?.actor.startsWith('person:') === true;
 
 export const fieldsOf = (value: unknown): Record<string, unknown> => (typeof value === 'object' ? { ...value } : {});

@@ -3,7 +3,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Login, SessionAnswer } from '@idunn/client';
 import { type Clock, type Outcome, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
-import { challengeRequest, loginRequest, passkeyProof, passkeyRequest } from '@idunn/schemas';
+import { challengeRequest, loginRequest, passkeyProof, passkeyRequest, ssoLoginRequest } from '@idunn/schemas';
 import type {
   FastifyBaseLogger,
   FastifyInstance,
@@ -20,7 +20,8 @@ import { pageFiles } from './page-files.ts';
 import type { Passkeys } from './passkeys.ts';
 import type { Routed } from './permit.ts';
 import type { SessionRecord } from './record.ts';
-import { type Entrance, letsIn, type OpenedSession, type SessionStore } from './sessions.ts';
+import { type Entrance, isByProvider, letsIn, type OpenedSession, type SessionStore } from './sessions.ts';
+import type { SsoLogin } from './sso/login.ts';
 import { type AppLookup, sessionVisitor } from './visitor.ts';
 
 export const FAILURES_LIMIT = 20;
@@ -39,6 +40,7 @@ export interface GateOptions extends Pick<Routed, 'targetOf'>, AppLookup {
   /** Handles the requests of logged-in sessions. */
   readonly api: Pick<FastifyInstance, 'routing'>;
   readonly sessionStore: SessionStore;
+  readonly sso: SsoLogin;
   readonly site: string;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -49,19 +51,11 @@ export interface GateOptions extends Pick<Routed, 'targetOf'>, AppLookup {
   readonly webhook?: (request: FastifyRequest, reply: FastifyReply) => Promise<FastifyReply>;
 }
 
-export const sessionOf = ({
-  actor,
-  tenant,
-  roles,
-  person,
-  expiresAtMs,
-}: SessionRecord): Omit<SessionAnswer, 'schema'> => ({
-  actor,
-  tenant,
-  roles,
-  ...(person && { person }),
-  expiresAt: new Date(expiresAtMs).toISOString(),
-});
+export function sessionOf(record: SessionRecord): Omit<SessionAnswer, 'schema'> {
+  const { actor, tenant, roles, person, expiresAtMs } = record;
+  const login = { ...(person && { person }), ...(isByProvider(record) && { sso: true as const }) };
+  return { actor, tenant, roles, ...login, expiresAt: new Date(expiresAtMs).toISOString() };
+}
 
 const answerOf = (record: SessionRecord): SessionAnswer => ({ schema: 'idunn.session/v1', ...sessionOf(record) });
 
@@ -187,9 +181,20 @@ export function pageGate(options: GateOptions): FastifyInstance {
     const session = await sessionOfBrowser(request);
     return session === null ? refused(ENDED) : (await options.passkeys()).linkDevice(session, credential);
   });
+  const byProvider = loginRoute(ssoLoginRequest, async (body, { origin }, reply) => {
+    const opened = await options.sso.logIn(origin, body);
+    return opened.ok ? welcome(opened.value, reply) : opened;
+  });
+  const originOf = ({ raw }: FastifyRequest): string => options.entranceOf(raw).origin;
   gate.post('/v1/session', byLink);
   gate.post('/v1/session/challenge', challenge);
   gate.post('/v1/session/passkey', byPasskey);
   gate.post('/v1/session/device', device);
+  gate.get('/v1/session/sso', async (request, reply) => send(reply, ok(await options.sso.offer(originOf(request)))));
+  gate.post('/v1/session/sso/start', { bodyLimit: LOGIN_LIMIT_BYTES }, async (request, reply) => {
+    const started = await options.sso.start(originOf(request));
+    return started.ok ? send(reply, started) : fail(reply, started.refusal);
+  });
+  gate.post('/v1/session/sso', byProvider);
   return gate;
 }

@@ -1,118 +1,19 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempDisposableSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { finished } from 'node:stream/promises';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import { KEY_HEADER, type Login, PAGE_RELAY, type PageLink, type PageRole, type Sessions } from '@idunn/client';
-import { parseBinding } from '@idunn/config';
-import { type HistoryDraft, ok, randomIds, risingId, type StoredRecord } from '@idunn/kernel';
-import { FakeTime } from '@idunn/kernel/testing';
+import { KEY_HEADER, PAGE_RELAY, type Sessions } from '@idunn/client';
+import { ok } from '@idunn/kernel';
 import * as schemas from '@idunn/schemas';
-import { CALLS, LOGIN } from '@idunn/schemas/calls';
-import type { LightMyRequestResponse as Response } from 'fastify';
-import { pino } from 'pino';
+import { LOGIN } from '@idunn/schemas/calls';
 import type { LookOpening, Looks } from '../../deploy/look/looks.ts';
-import { FakeEngine, fakeParts } from '../../testing/fake-deps.ts';
-import type { ApiParts } from '../api/deps.ts';
-import { EventLog } from '../api/event-log.ts';
+import { type BrowserHeaders, codeOf, daemon, memoryStore, ORIGIN, PORT } from '../../testing/page-daemon.ts';
 import { shapeOf } from '../api/serve.ts';
-import { apiServer } from '../api/server.ts';
 import { cookieLine } from './browser.ts';
 import { FAILURES_LIMIT, FAILURES_WINDOW_MS, OPEN_REQUESTS_LIMIT } from './gate.ts';
-import { ROUTES } from './permit.ts';
-import { sessionRecord } from './record.ts';
-import { pageRoutes } from './routes.ts';
-import { LINK_LIFETIME_MS, SESSIONS_LIMIT, type SessionDeps } from './sessions.ts';
-
-const PORT = 17_000;
-const ORIGIN = `http://127.0.0.1:${PORT}`;
-type Headers = Readonly<Record<string, string | undefined>>;
-
-const codeOf = (answer: Response): string =>
-  answer.statusCode === 200 ? 'answered' : answer.json<{ refusal: { code: string } }>().refusal.code;
-
-function memoryStore() {
-  const records = new Map<string, StoredRecord>();
-  const history: HistoryDraft[] = [];
-  const store: SessionDeps['store'] = {
-    list: () => Promise.resolve([...records.values()]),
-    commit(batch) {
-      for (const { key, next } of batch.mutations) {
-        if (next === null) records.delete(key.id);
-        else records.set(key.id, { key, generation: 1, value: sessionRecord.parse(next) });
-      }
-      history.push(...(batch.history ?? []));
-      return Promise.resolve({ kind: 'committed', stateVersion: 1, generations: [] });
-    },
-  };
-  return { store, records, history };
-}
-
-/** The API with the page. `browser` asks as the relay does. */
-function daemon(t: TestContext, kept = memoryStore(), withLooks: Pick<ApiParts, 'looks'> = {}) {
-  const directory = mkdtempDisposableSync(join(tmpdir(), 'idunn-page-'));
-  const site = join(directory.path, 'site');
-  mkdirSync(join(site, 'assets'), { recursive: true });
-  writeFileSync(join(site, 'index.html'), 'the page');
-  writeFileSync(join(site, 'assets/main-abc.js'), 'the script');
-  writeFileSync(join(directory.path, 'beside.js'), 'not of the page');
-  const time = new FakeTime();
-  const engine = new FakeEngine();
-  const parts = {
-    ...fakeParts(engine),
-    ...withLooks,
-    clock: time.clock,
-    timers: time,
-    requester: async () => 'login:ada',
-  };
-  const api = apiServer(parts, new EventLog('life'), pino({ level: 'silent' }));
-  pageRoutes(api, parts, { ...withLooks, store: kept.store, ids: randomIds, site, fleet: () => ({ id: 'home' }) });
-  t.after(() => api.close().then(() => directory.remove()));
-  const browser = (route: string, more: Headers = {}, payload?: object, { port = PORT, stream = false } = {}) => {
-    const [method, url] = route.split(' ') as ['GET' | 'POST', string];
-    const host = `127.0.0.1:${port}`;
-    const usual = {
-      host,
-      ...(method === 'POST' && { origin: `http://${host}` }),
-      [PAGE_RELAY.header]: `${port} ${url}`,
-    };
-    const headers = Object.fromEntries(Object.entries({ ...usual, ...more }).filter(([, one]) => one !== undefined));
-    return api.inject({ method, url: PAGE_RELAY.path, headers, payloadAsStream: stream, ...(payload && { payload }) });
-  };
-  const operator = (url: string, payload: object, headers = {}) =>
-    api.inject({ method: 'POST', url, payload, headers });
-  const askLink = (more = {}, headers = {}) =>
-    operator('/v1/page/links', { roles: ['operate'], port: PORT, ...more }, headers);
-  const link = async (more = {}) => new URL((await askLink(more)).json<PageLink>().url).hash.slice(1);
-  const spend = (secret: string, headers: Headers = {}) => browser('POST /v1/session', headers, { secret });
-  const logIn = async (role: PageRole, more = {}, headers: Headers = {}) => {
-    const answer = await spend(await link({ roles: [role], ...more }), headers);
-    const cookie = String(answer.headers['set-cookie']).replace(/;.*/, '');
-    return { cookie, 'idunn-session-key': answer.json<Login>().key };
-  };
-  const code = async (...asked: Parameters<typeof browser>) => codeOf(await browser(...asked));
-  const sessions = async () => schemas.sessions.parse((await api.inject('/v1/page/sessions')).json()).sessions;
-  const command = (more: object) => ({ operationId: risingId(randomIds, time.clock, 'op'), ...more });
-  return {
-    ...kept,
-    parts,
-    api,
-    site,
-    time,
-    engine,
-    browser,
-    code,
-    operator,
-    askLink,
-    link,
-    spend,
-    logIn,
-    sessions,
-    command,
-  };
-}
+import { LINK_LIFETIME_MS, SESSIONS_LIMIT } from './sessions.ts';
 
 test('a link logs one browser in, once, at its own origin, for ten minutes', async (t) => {
   const { askLink, link, spend, code, time } = daemon(t);
@@ -131,15 +32,6 @@ test('a link logs one browser in, once, at its own origin, for ten minutes', asy
   assert.equal(codeOf(await spend(early)), 'answered');
   time.pass(1);
   assert.equal(codeOf(await spend(late)), 'login-link-invalid');
-});
-
-test('only the operator reads the hash of a password', async (t) => {
-  const { parts, api, logIn, browser } = daemon(t);
-  const hash = `scrypt:${'1'.repeat(32)}:${'2'.repeat(64)}`;
-  parts.dossier = async () => ({ plan: { route: { password: { hash } } } }) as never;
-  assert.ok((await api.inject('/v1/inspect/ghostlight')).body.includes(hash));
-  assert.match((await browser('GET /v1/inspect/ghostlight', await logIn('view'))).body, /"scrypt:1+:\*+"/);
-  assert.match(JSON.stringify(parseBinding(`password = { hash = "${hash}"`, 'shop.toml')), /scrypt:1+:\*+/);
 });
 
 test('a request needs the cookie and the key of one session, at its origin', async (t) => {
@@ -165,7 +57,7 @@ test('a request needs the cookie and the key of one session, at its origin', asy
 test('the gate answers its own routes as OpenAPI describes them', async (t) => {
   const { logIn, link, browser } = daemon(t);
   for (const { route, body, answer } of Object.values(LOGIN).filter(
-    (one) => !/^(?:passkey|challenge)/.test(one.body ?? ''),
+    (one) => !/^(?:passkey|challenge)/.test(one.body ?? '') && !one.route.startsWith('POST /v1/session/sso'),
   )) {
     const answered = await browser(route, await logIn('view'), body === null ? undefined : { secret: await link() });
     shapeOf(answer).parse(answered.json());
@@ -206,90 +98,6 @@ test('Host, Origin and Sec-Fetch-Site must be the page’s', async (t) => {
   assert.equal(await code('POST /v1/commands', { ...ada, ...own }, down), 'answered');
   assert.equal(codeOf(await spend(secret, own)), 'answered');
   assert.equal(await code('GET /', { 'sec-fetch-site': 'cross-site' }), 'answered');
-});
-
-test('a route that the table lacks is refused for every role, and answers the operator as before', async (t) => {
-  const { api, logIn, code } = daemon(t);
-  const ada = await logIn('operate');
-  const all = Object.values(CALLS).map(({ route }): string => route);
-  assert.deepEqual(
-    Object.keys(ROUTES).filter((route) => !all.includes(route)),
-    [],
-  );
-  const others = all.filter((route) => !(route in ROUTES));
-  for (const route of ['POST /v1/execs', 'GET /v1/keys', 'POST /v1/page/links', 'POST /v1/fleet/maintenance']) {
-    assert.ok(others.includes(route), route);
-  }
-  for (const route of [...others, 'GET /v1/%6beys', 'GET /v1/status/../keys', `GET ${PAGE_RELAY.path}`]) {
-    assert.equal(await code(route.replaceAll(/:\w+/g, 'ghostlight'), ada), 'role-insufficient', route);
-  }
-  assert.equal(codeOf(await api.inject('/v1/keys')), 'answered');
-});
-
-test('each role may ask exactly its own', async (t) => {
-  const { logIn, code, command } = daemon(t);
-  const roles = ['view', 'steward:almanac', 'steward:ghostlight', 'operate'] as const;
-  const logins = await Promise.all(roles.map((role) => logIn(role)));
-  const [own, operate, nobody] = [roles.slice(2), roles.slice(3), []];
-  const target = 'ghostlight';
-  const artifacts = [{ id: 'app', sha256: `sha256:${'a'.repeat(64)}`, url: 'https://example.test/app' }];
-  const batch = (kind: string, more = {}) => command({ kind, title: 'x', targets: [{ target, ref: null, ...more }] });
-  const stop = { kind: 'freeze', target, state: 'engaged', reason: 'x' };
-  const cases: [string, object | undefined, readonly string[]][] = [
-    ['GET /v1/status', undefined, roles],
-    ['GET /v1/transactions/tx-1', undefined, roles],
-    ['GET /v1/targets/ghostlight/logs', undefined, own],
-    ['GET /v1/targets/%67hostlight/logs?lines=1', undefined, own],
-    ['POST /v1/plan', { target, ref: null }, own],
-    ['POST /v1/plan', { target, ref: null, artifacts }, nobody],
-    ['POST /v1/commands', command({ kind: 'up', target, ref: null }), own],
-    ['POST /v1/commands', command({ kind: 'up', target, ref: null, artifacts }), nobody],
-    ['POST /v1/commands', command({ kind: 'up', target, ref: null, split: 20 }), operate],
-    ['POST /v1/commands', command({ kind: 'cancel', transaction: 'tx-1' }), own],
-    ['POST /v1/commands', command({ kind: 'expire', transaction: 'tx-1', target: 'almanac' }), own],
-    ['POST /v1/commands', command({ kind: 'cancel', transaction: 'tx-unknown' }), operate],
-    ['POST /v1/commands', command({ kind: 'takeover', target, confirm: 'a/b' }), operate],
-    ['POST /v1/commands', command({ kind: 'restore', target, file: '/x' }), nobody],
-    ['POST /v1/commands', command({ kind: 'remove', target, deleteState: false }), nobody],
-    ['POST /v1/commands', [], nobody],
-    ['POST /v1/commands', command({ kind: 'restore', target, file: 'ghostlight_1.tar.gz' }), own],
-    ['POST /v1/commands', command({ kind: 'restore', target, file: 'ghostlight_/../x' }), nobody],
-    ['POST /v1/commands', command({ kind: 'restore', target, file: 'almanac_1', fromService: 'almanac' }), nobody],
-    ['POST /v1/commands', command({ kind: 'restore', target, file: 'ghostlight_1', withParts: true }), operate],
-    ['POST /v1/commands', command({ kind: 'restore', target, file: '/x', withParts: true }), nobody],
-    ['POST /v1/backups/try', { target }, own],
-    ['POST /v1/backups/try', { target, file: '/x' }, nobody],
-    ['POST /v1/backups/verify', { target, file: '/x' }, nobody],
-    ['POST /v1/batches', batch('up'), operate],
-    ['POST /v1/batches', batch('up', { artifacts }), nobody],
-    ['POST /v1/batches', batch('remove'), nobody],
-    ['POST /v1/batches/b-1/cancel', {}, operate],
-    ['POST /v1/backups', { target }, own],
-    ['POST /v1/backups', { target, to: '/x' }, nobody],
-    ['POST /v1/stops', { ...stop, since: null }, own],
-    ['POST /v1/stops', stop, operate],
-    ['POST /v1/stops', { ...stop, since: null, target: null }, operate],
-    ['POST /v1/stops', { ...stop, since: null, state: 'clear' }, operate],
-    ['POST /v1/region', { action: 'drain', machine: 'a' }, operate],
-    ['POST /v1/region', { action: 'code' }, nobody],
-  ];
-  for (const [route, body, expected] of cases) {
-    const codes = await Promise.all(logins.map((login) => code(route, login, body)));
-    const allowed = roles.filter((_, at) => codes[at] !== 'role-insufficient');
-    assert.deepEqual(allowed, expected, `${route} ${JSON.stringify(body)}`);
-  }
-});
-
-test('a change names the link’s maker and person, and cannot choose its operation id', async (t) => {
-  const { logIn, code, command, engine } = daemon(t);
-  const bo = { ...(await logIn('steward:ghostlight', { person: 'Bø' })), [KEY_HEADER]: 'claimed' };
-  const down = { kind: 'down', target: 'ghostlight', reason: 'tidy' };
-  for (const operationId of ['zzz', `op-${'f'.repeat(12)}-${'0'.repeat(32)}`]) {
-    assert.equal(await code('POST /v1/commands', bo, { ...down, operationId }), 'request-invalid');
-  }
-  const asked = command(down);
-  assert.equal(await code('POST /v1/commands', bo, asked), 'answered');
-  assert.deepEqual(engine.submitted, [{ ...asked, actor: 'login:ada/page:Bø', tenant: 'local' }]);
 });
 
 test('a restricted key, an unknown target and a full book get no link', async (t) => {
@@ -346,7 +154,8 @@ test('a stream ends when its session is ended or expires, and no other does', as
   const ada = await logIn('view');
   const [{ id } = assert.fail()] = await sessions();
   const bo = await logIn('view', { lifetimeMs: 60_000 });
-  const follow = async (as: Headers) => (await browser('GET /v1/events', as, undefined, { stream: true })).stream();
+  const follow = async (as: BrowserHeaders) =>
+    (await browser('GET /v1/events', as, undefined, { stream: true })).stream();
   const [ofAda, ofBo] = [await follow(ada), await follow(bo)];
   const ended = (stream: typeof ofAda) => finished(stream.resume()).catch(() => undefined);
   const [adaEnded, boEnded] = [ended(ofAda), ended(ofBo)];

@@ -13,12 +13,16 @@ import type { Passkeys } from './passkeys.ts';
 import { PeopleStore } from './people.ts';
 import type { SessionRecord } from './record.ts';
 import { type Entrance, type SessionDeps, SessionStore } from './sessions.ts';
+import type { ClientSecrets } from './sso/client-secret.ts';
+import { ssoLogin } from './sso/login.ts';
+import { providerSettings } from './sso/settings.ts';
 
 const DEFAULT_LIFETIME_MS = 12 * 3_600_000;
 
 export interface PageOptions
   extends SessionDeps,
     Pick<GateOptions, 'api' | 'timers' | 'log' | 'targetOf' | 'apps' | 'webhook'> {
+  readonly secrets: ClientSecrets;
   /** The directory of the built page, if it is not the one of this installation. */
   readonly site?: string;
   readonly domain?: DashboardDeps;
@@ -50,6 +54,7 @@ export async function openPage(options: PageOptions) {
     sessionStore,
     site,
     passkeys: () => (passkeys ??= import('./passkeys.ts').then((module) => module.passkeys(options, people))),
+    sso: ssoLogin(options, people),
     entranceOf: (request) => entrances.get(request) ?? { origin: '' },
   });
   await gate.ready();
@@ -86,6 +91,7 @@ export async function openPage(options: PageOptions) {
 
   return {
     people,
+    sso: providerSettings(options.secrets, people, sessionStore),
     domain,
     /** Handles a request that the relay of `idunn open` received on `port`. */
     relayed: (port: number, only: string | undefined, request: IncomingMessage, response: ServerResponse): void =>

@@ -3,7 +3,7 @@ import type { PasskeyChallenge, PasskeyRequest, PersonLink } from '@idunn/client
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import * as webauthn from '@simplewebauthn/server';
 import { decodeAttestationObject, isoBase64URL } from '@simplewebauthn/server/helpers';
-import { actorOf, type PeopleStore } from './people.ts';
+import { actorOf, NOT_INVITED, type PeopleStore } from './people.ts';
 import type { Passkey, PersonRecord, SessionRecord } from './record.ts';
 import { digestOf, type OpenedSession, type SessionDeps } from './sessions.ts';
 
@@ -14,11 +14,6 @@ type Credential = PasskeyRequest['credential'];
 
 const notAccepted = (why: unknown): Outcome<never> =>
   refused(refusal('login-passkey-refused', `The passkey was not accepted: ${messageOf(why).slice(0, 200)}.`));
-const NOT_INVITED = refused(
-  refusal('login-link-invalid', 'This invitation was used already, has expired, or was withdrawn.', {
-    remedy: 'If you have made your passkey, log in with it. Otherwise ask an admin for a new link.',
-  }),
-);
 
 export type Passkeys = ReturnType<typeof passkeys>;
 
@@ -40,19 +35,13 @@ export function passkeys({ clock, ids }: SessionDeps, store: PeopleStore) {
     return true;
   }
 
-  const invited = (people: readonly PersonRecord[], origin: string, secret: string): PersonRecord | undefined =>
-    people.find(
-      ({ invitation: one }) =>
-        one?.origin === origin && one.secret === digestOf(secret) && one.expiresAtMs > clock.wallMs(),
-    );
-
   async function verify(people: readonly PersonRecord[], origin: string, request: PasskeyRequest): Promise<Verified> {
     const { invitation, credential } = request;
     const host = new URL(origin).hostname;
     const isPresented = (one: Passkey): boolean => one.id === credential.id && one.host === host;
     const owner = people.find((one) => one.passkeys.some(isPresented));
     const known = owner?.passkeys.find(isPresented);
-    const person = invitation === undefined ? owner : invited(people, origin, invitation);
+    const person = invitation === undefined ? owner : store.invited(people, origin, invitation);
     if (person === undefined) return invitation === undefined ? notAccepted('nobody here has it') : NOT_INVITED;
     if (invitation !== undefined && owner !== undefined) return notAccepted('it is registered already');
     let challenge = '';
@@ -78,7 +67,7 @@ export function passkeys({ clock, ids }: SessionDeps, store: PeopleStore) {
         const options = await webauthn.generateAuthenticationOptions({ ...common, userVerification: 'required' });
         return ok({ options, person: null });
       }
-      const person = await store.inTurn((people) => invited(people, origin, invitation));
+      const person = await store.inTurn((people) => store.invited(people, origin, invitation));
       if (person === undefined) return NOT_INVITED;
       const options = await webauthn.generateRegistrationOptions({
         ...common,

@@ -1,13 +1,16 @@
 import { isIP } from 'node:net';
-import { KEY_HEADER, OBSERVER, type PageAddress, type People, type PersonRoleRequest } from '@idunn/client';
+import { KEY_HEADER, OBSERVER, type PageAddress, type People, type Person, type SsoSettings } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { RouteShorthandOptions } from 'fastify';
 import { send } from '../api/answer.ts';
 import type { Serve } from '../api/serve.ts';
 import type { PeopleStore } from './people.ts';
+import { accountOf, blockedAccounts } from './roster.ts';
+import type { ProviderSettings } from './sso/settings.ts';
 
 interface PeopleDeps {
   readonly store: () => Promise<PeopleStore>;
+  readonly sso: () => Promise<ProviderSettings>;
   readonly address: () => Promise<PageAddress>;
   readonly whyUnknown: (services: readonly string[]) => Promise<Outcome<never> | null>;
 }
@@ -26,7 +29,7 @@ export const NO_KEY: RouteShorthandOptions = {
   },
 };
 
-export function peopleRoutes(serve: Serve, { store, address, whyUnknown }: PeopleDeps): void {
+export function peopleRoutes(serve: Serve, { store, sso, address, whyUnknown }: PeopleDeps): void {
   /** The page's origin, or `null` if passkeys cannot work there. They need https and a host name, not an IP address. */
   async function passkeyOrigin(): Promise<string | null> {
     const url = URL.parse((await address()).origin ?? '');
@@ -36,12 +39,30 @@ export function peopleRoutes(serve: Serve, { store, address, whyUnknown }: Peopl
   async function list(change?: Outcome<unknown>): Promise<Outcome<People>> {
     if (change?.ok === false) return change;
     const [origin, peopleStore] = [await passkeyOrigin(), await store()];
-    const people = await peopleStore.inTurn((records) => records.map((person) => peopleStore.describe(person, origin)));
-    return ok({ schema: 'idunn.people/v1', origin, people: people.toSorted((a, b) => a.name.localeCompare(b.name)) });
+    return peopleStore.inTurn((records, roster) => {
+      const people = records.map((person): Person => {
+        const account = accountOf(roster, person);
+        const described = peopleStore.describe(person, origin);
+        return account ? { ...described, sso: account.groups === null ? 'invitation' : 'groups' } : described;
+      });
+      const blocked = blockedAccounts(roster).map(({ name }) => name);
+      return ok({
+        schema: 'idunn.people/v1',
+        origin,
+        people: people.toSorted((a, b) => a.name.localeCompare(b.name)),
+        ...(blocked.length > 0 && { blocked: blocked.toSorted() }),
+      });
+    });
   }
-  async function whyInvalid({ role, services }: PersonRoleRequest): Promise<Outcome<never> | null> {
+  async function showSso(change?: Outcome<unknown>): Promise<Outcome<SsoSettings>> {
+    return change?.ok === false ? change : ok(await (await sso()).describe(await passkeyOrigin()));
+  }
+  async function whyInvalid(
+    { role, services }: Pick<Person, 'role' | 'services'>,
+    how = 'Add --service NAME.',
+  ): Promise<Outcome<never> | null> {
     if (role === 'admin' && services) return invalid('An admin has all services.', 'Name none, or choose developer.');
-    if (role === 'developer' && !services) return invalid('A developer needs services.', 'Add --service NAME.');
+    if (role === 'developer' && !services) return invalid('A developer needs services.', how);
     if (services?.includes(OBSERVER)) return invalid('The observer is a part of Idunn.', 'Name your own services.');
     return whyUnknown(services ?? []);
   }
@@ -59,4 +80,16 @@ export function peopleRoutes(serve: Serve, { store, address, whyUnknown }: Peopl
     list((await whyInvalid(body)) ?? (await (await store()).change(body, await by()))),
   );
   serve('removePerson', NO_KEY, async ({ body, by }) => list(await (await store()).remove(body.name, await by())));
+  serve('allowPerson', NO_KEY, async ({ body, by }) => list(await (await store()).allow(body.name, await by())));
+
+  serve('getSso', NO_KEY, () => showSso());
+  serve('setSso', NO_KEY, async ({ body, by }) => {
+    for (const one of body.groups ?? []) {
+      const invalidRole = await whyInvalid(one, `Name them: --group ${one.group}=developer:SERVICE.`);
+      if (invalidRole !== null) return invalidRole;
+    }
+    const origin = await passkeyOrigin();
+    return origin === null ? NO_DOMAIN : showSso(await (await sso()).set(body, origin, await by()));
+  });
+  serve('removeSso', NO_KEY, async ({ by }) => showSso(await (await sso()).remove(await passkeyOrigin(), await by())));
 }

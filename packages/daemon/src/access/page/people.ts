@@ -1,13 +1,48 @@
 import { askedEntry, type Requester } from '@idunn/authority';
 import type { PageRole, Person, PersonLink, PersonRoleRequest } from '@idunn/client';
-import { type Outcome, ok, refusal, refused, StoreFault, Turns } from '@idunn/kernel';
-import { type Passkey, PERSON_KIND, type PersonRecord } from './record.ts';
+import {
+  type Json,
+  type Mutation,
+  type Outcome,
+  ok,
+  type RecordKind,
+  refusal,
+  refused,
+  StoreFault,
+  Turns,
+} from '@idunn/kernel';
+import {
+  ACCOUNT_KIND,
+  type AccountRecord,
+  type Passkey,
+  PERSON_KIND,
+  type PersonRecord,
+  PROVIDER_KEY,
+  PROVIDER_KIND,
+  type ProviderRecord,
+} from './record.ts';
+import { blockedAccounts, followsGroups, hasSameAccess, isSameName, type Roster, releaseAccount } from './roster.ts';
 import { digestOf, type OpenedSession, type SessionDeps, type SessionStore, SUBJECT } from './sessions.ts';
 
 export const INVITATION_LIFETIME_MS = 3 * 86_400_000;
 const PEOPLE_LIMIT = 100;
 /** The most passkeys that one person may have. A further one replaces the least recently used. */
 const PASSKEYS_LIMIT = 10;
+
+export const NOT_INVITED = refused(
+  refusal('login-link-invalid', 'This invitation was used already, has expired, or was withdrawn.', {
+    remedy: 'If you have accepted it, log in. Otherwise ask an admin for a new link.',
+  }),
+);
+
+type EntryBody = Readonly<Record<string, Json>>;
+
+/** What a change of a person's record also writes. */
+interface Extras {
+  readonly mutations?: readonly Mutation[];
+  /** Further fields of the history's entry. */
+  readonly body?: EntryBody;
+}
 
 export const actorOf = ({ name }: PersonRecord): string => `person:${name}`;
 const isoOf = (ms: number | null): string | null => (ms === null ? null : new Date(ms).toISOString());
@@ -17,12 +52,12 @@ function rolesOf({ role, services }: PersonRecord): PageRole[] {
   return [role === 'admin' ? 'operate' : 'view'];
 }
 
-/** The invited people. A change that takes rights away first ends the person's sessions, which hold a copy of them. */
+/** The dashboard's people. A change that takes rights away first ends the person's sessions, which hold a copy of them. */
 export class PeopleStore {
   readonly #deps: SessionDeps;
   readonly #sessions: SessionStore;
   readonly #turns = new Turns();
-  #cached: readonly PersonRecord[] | null = null;
+  #cached: Roster | null = null;
 
   constructor(deps: SessionDeps, sessions: SessionStore) {
     this.#deps = deps;
@@ -30,12 +65,36 @@ export class PeopleStore {
   }
 
   /** Runs one change at a time, so that an invitation works once, and no login overtakes a removal. */
-  inTurn<T>(work: (people: readonly PersonRecord[]) => Promise<T> | T): Promise<T> {
+  inTurn<T>(work: (people: readonly PersonRecord[], roster: Roster) => Promise<T> | T): Promise<T> {
+    const read = async ({ space, kind }: RecordKind): Promise<unknown[]> =>
+      (await this.#deps.store.list(space, kind)).map(({ value }) => value);
     return this.#turns.take('people', async () => {
-      const { space, kind } = PERSON_KIND;
-      this.#cached ??= (await this.#deps.store.list(space, kind)).map(({ value }) => value as PersonRecord);
-      return work(this.#cached);
+      this.#cached ??= {
+        people: (await read(PERSON_KIND)) as PersonRecord[],
+        accounts: (await read(ACCOUNT_KIND)) as AccountRecord[],
+        provider: ((await read(PROVIDER_KIND)) as ProviderRecord[])[0] ?? null,
+      };
+      return work(this.#cached.people, this.#cached);
     });
+  }
+
+  /** Takes a turn for a change that only an admin may make. */
+  asAdmin<T>(by: Requester, work: (roster: Roster) => Promise<Outcome<T>>): Promise<Outcome<T>> {
+    return this.inTurn((people, roster) => {
+      // The caller may have been removed while the request waited for its turn.
+      if (by.actor.startsWith('person:') && people.find((one) => actorOf(one) === by.actor)?.role !== 'admin') {
+        return refused(refusal('role-insufficient', 'Only an admin may manage people.'));
+      }
+      return work(roster);
+    });
+  }
+
+  /** The person whose unused invitation has this secret. */
+  invited(people: readonly PersonRecord[], origin: string, secret: string): PersonRecord | undefined {
+    const nowMs = this.#deps.clock.wallMs();
+    return people.find(
+      ({ invitation: one }) => one?.origin === origin && one.secret === digestOf(secret) && one.expiresAtMs > nowMs,
+    );
   }
 
   describe({ name, role, services, passkeys, invitation, lastLoginMs }: PersonRecord, origin: string | null): Person {
@@ -51,9 +110,10 @@ export class PeopleStore {
   }
 
   invite({ name, role, services }: PersonRoleRequest, origin: string, by: Requester): Promise<Outcome<PersonLink>> {
-    return this.#asAdmin(name, by, async (known, people) => {
+    return this.asAdmin(by, async (roster) => {
+      const known = roster.people.find((one) => isSameName(one.name, name));
       if (known !== undefined) return refused(refusal('person-exists', `${known.name} is invited already.`));
-      if (people.length >= PEOPLE_LIMIT) {
+      if (roster.people.filter((one) => !followsGroups(roster, one)).length >= PEOPLE_LIMIT) {
         const remedy = 'Remove somebody with idunn people remove.';
         return refused(refusal('session-limit', `At most ${PEOPLE_LIMIT} people can be invited.`, { remedy }));
       }
@@ -64,46 +124,69 @@ export class PeopleStore {
   }
 
   link(name: string, isLost: boolean, origin: string, by: Requester): Promise<Outcome<PersonLink>> {
-    return this.#about(name, by, async (person, people) => {
-      if (!isLost) return this.makeLink('person.link-made', person, origin, by);
-      await this.#revoke(person, people, by);
-      return this.makeLink('person.reset', { ...person, passkeys: [] }, origin, by);
+    return this.#aboutInvited(name, by, async (person, { people, accounts }) => {
+      if (!isLost) return ok(await this.makeLink('person.link-made', person, origin, by));
+      await this.revoke(person, people, by);
+      const mutations = accounts.filter((one) => one.person === person.id).map(releaseAccount);
+      return ok(await this.makeLink('person.reset', { ...person, passkeys: [] }, origin, by, { mutations }));
     });
   }
 
   change({ name, role, services }: PersonRoleRequest, by: Requester): Promise<Outcome<void>> {
-    return this.#about(name, by, async (person, people) => {
-      if (role === person.role && String(services) === String(person.services)) return;
-      await this.#revoke(person, people, by);
-      await this.#write('person.changed', { ...person, role, services }, by);
+    return this.#aboutInvited(name, by, async (person, { people }) => {
+      if (hasSameAccess(person, { role, services })) return ok(undefined);
+      await this.revoke(person, people, by);
+      return ok(await this.write('person.changed', { ...person, role, services }, by));
     });
   }
 
+  /** This also blocks the person's account at the provider, so that no group lets them in again. */
   remove(name: string, by: Requester): Promise<Outcome<void>> {
-    return this.#about(name, by, async (person, people) => {
-      await this.#revoke(person, people, by);
-      await this.#write('person.removed', person, by);
+    return this.#about(name, by, async (person, { people }) => {
+      await this.revoke(person, people, by);
+      return ok(await this.write('person.removed', person, by));
     });
   }
 
-  /** Takes a removed service from its people, so that they get no later service of the same name. */
+  /** Lets a removed person's account in again, if it has a group or an invitation. */
+  allow(name: string, by: Requester): Promise<Outcome<void>> {
+    return this.asAdmin(by, async (roster) => {
+      const account = blockedAccounts(roster).find((one) => isSameName(one.name, name));
+      if (account === undefined) return refused(refusal('person-unknown', `No account called ${name} is blocked.`));
+      return ok(await this.#commit([releaseAccount(account)], 'person.allowed', { name: account.name }, by));
+    });
+  }
+
+  /** Takes a removed service from its people and groups, so that they get no later service of the same name. */
   forgetService(target: string, by: Requester): Promise<void> {
-    return this.inTurn(async (people) => {
+    const without = (services: readonly string[] | null) => services?.filter((one) => one !== target) ?? null;
+    return this.inTurn(async (people, { provider }) => {
+      if (provider?.groups.some(({ services }) => services?.includes(target))) {
+        const groups = provider.groups
+          .map((one) => ({ ...one, services: without(one.services) }))
+          .filter(({ services }) => services?.length !== 0);
+        await this.writeProvider({ ...provider, groups }, provider, by);
+      }
       for (const person of people) {
         if (!person.services?.includes(target)) continue;
-        await this.#revoke(person, [], by);
-        const services = person.services.filter((one) => one !== target);
-        await this.#write('person.changed', { ...person, services }, by);
+        await this.revoke(person, [], by);
+        await this.write('person.changed', { ...person, services: without(person.services) }, by);
       }
     });
   }
 
   /** Replaces the person's unused link. Call it in a turn. */
-  async makeLink(kind: string, person: PersonRecord, origin: string, by: Requester): Promise<PersonLink> {
+  async makeLink(
+    kind: string,
+    person: PersonRecord,
+    origin: string,
+    by: Requester,
+    extras?: Extras,
+  ): Promise<PersonLink> {
     const secret = this.#deps.ids.fresh('invite');
     const expiresAtMs = this.#deps.clock.wallMs() + INVITATION_LIFETIME_MS;
     const invitation = { secret: digestOf(secret), origin, expiresAtMs, by: by.actor };
-    await this.#write(kind, { ...person, invitation }, by);
+    await this.write(kind, { ...person, invitation }, by, extras);
     const expiresAt = new Date(expiresAtMs).toISOString();
     return { schema: 'idunn.person-link/v1', name: person.name, url: `${origin}/#${secret}`, expiresAt };
   }
@@ -113,52 +196,87 @@ export class PeopleStore {
     const others = person.passkeys.filter(({ id }) => id !== passkey.id);
     const isNew = others.length === person.passkeys.length;
     const passkeys = [...others, passkey].slice(-PASSKEYS_LIMIT);
-    const next = { ...person, passkeys, lastLoginMs: this.#deps.clock.wallMs(), ...(isNew && { invitation: null }) };
-    const by = { actor: actorOf(person), tenant: 'local' };
-    await this.#write(isNew ? 'person.passkey-added' : null, next, by);
+    const next = { ...this.withLogin(person), passkeys, ...(isNew && { invitation: null }) };
+    await this.write(isNew ? 'person.passkey-added' : null, next, { actor: actorOf(person), tenant: 'local' });
+    return this.openSession(person, origin);
+  }
+
+  withLogin(person: PersonRecord): PersonRecord {
+    return { ...person, lastLoginMs: this.#deps.clock.wallMs() };
+  }
+
+  /** `issuer` is set for a login by single sign-on. Call it in a turn. */
+  openSession(person: PersonRecord, origin: string, issuer?: string): Promise<OpenedSession> {
     const { name, role, services } = person;
-    return this.#sessions.open({ ...by, origin, roles: rolesOf(person), person: { name, role, services } });
+    const grant = { actor: actorOf(person), tenant: 'local', origin, roles: rolesOf(person) };
+    return this.#sessions.open({ ...grant, person: { name, role, services } }, issuer);
+  }
+
+  /** Deletes a person whose groups give no role any more. Unlike a removed one, they may return. Call it in a turn. */
+  async dismiss(person: PersonRecord, account: AccountRecord, people: Roster['people'], by: Requester): Promise<void> {
+    await this.revoke(person, people, by);
+    await this.write('person.left', person, by, { mutations: [releaseAccount(account)] });
   }
 
   /**
    * Ends a person's sessions, and the invitations that they made for others, because they may have kept those links.
+   * Call it in a turn.
    */
-  async #revoke(person: PersonRecord, people: readonly PersonRecord[], by: Requester): Promise<void> {
+  async revoke(person: PersonRecord, people: readonly PersonRecord[], by: Requester): Promise<void> {
     await this.#sessions.endAll(({ actor }) => actor === actorOf(person), by);
-    for (const other of people.filter((one) => one !== person && one.invitation?.by === actorOf(person))) {
-      await this.#write('person.link-ended', { ...other, invitation: null }, by);
+    for (const other of people.filter((one) => one.id !== person.id && one.invitation?.by === actorOf(person))) {
+      await this.write('person.link-ended', { ...other, invitation: null }, by);
     }
   }
 
-  #about<T>(name: string, by: Requester, work: Work<PersonRecord, T>): Promise<Outcome<T>> {
-    return this.#asAdmin(name, by, async (person, people) =>
-      person ? ok(await work(person, people)) : refused(refusal('person-unknown', `Nobody called ${name} is invited.`)),
-    );
-  }
-
-  #asAdmin<T>(name: string, by: Requester, work: Work<PersonRecord | undefined, Outcome<T>>): Promise<Outcome<T>> {
-    return this.inTurn((people) => {
-      // The caller may have been removed while the request waited for its turn.
-      if (by.actor.startsWith('person:') && people.find((one) => actorOf(one) === by.actor)?.role !== 'admin') {
-        return refused(refusal('role-insufficient', 'Only an admin may manage people.'));
-      }
-      const named = people.find((one) => one.name.toLowerCase() === name.toLowerCase());
-      return work(named, people);
-    });
-  }
-
-  async #write(kind: string | null, person: PersonRecord, by: Requester): Promise<void> {
+  /** Writes the person's record, with an entry of this kind in the history. Call it in a turn. */
+  write(
+    kind: string | null,
+    person: PersonRecord,
+    by: Requester,
+    { mutations = [], body }: Extras = {},
+  ): Promise<void> {
     const { id, name, role, services } = person;
     const key = { space: PERSON_KIND.space, kind: PERSON_KIND.kind, id };
-    const entry = { subject: SUBJECT, atMs: this.#deps.clock.wallMs(), body: { name, role, services } };
+    const next = kind === 'person.removed' || kind === 'person.left' ? null : person;
+    return this.#commit([{ key, expect: 'any', next }, ...mutations], kind, { name, role, services, ...body }, by);
+  }
+
+  /** Call it in a turn. */
+  async writeProvider(next: ProviderRecord | null, before: ProviderRecord | null, by: Requester): Promise<void> {
+    const named = next ?? before;
+    if (named === null) return;
+    const { issuer, clientId, groupsClaim, groups } = named;
+    const kind = next === null ? 'dashboard.sso-removed' : 'dashboard.sso-set';
+    const body = { name: issuer, clientId, groupsClaim, groups };
+    await this.#commit([{ key: PROVIDER_KEY, expect: 'any', next }], kind, body, by);
+  }
+
+  #about<T>(name: string, by: Requester, work: Work<T>): Promise<Outcome<T>> {
+    return this.asAdmin(by, async (roster) => {
+      const person = roster.people.find((one) => isSameName(one.name, name));
+      return person ? work(person, roster) : refused(refusal('person-unknown', `Nobody called ${name} is invited.`));
+    });
+  }
+
+  /** Refuses a person whom groups let in. A passkey or a role of their own would outlast their membership. */
+  #aboutInvited<T>(name: string, by: Requester, work: Work<T>): Promise<Outcome<T>> {
+    return this.#about(name, by, async (person, roster) => {
+      if (!followsGroups(roster, person)) return work(person, roster);
+      const remedy = 'Change their groups at the provider. For a passkey, invite them under another name.';
+      return refused(refusal('request-invalid', `Groups decide the access of ${person.name}.`, { remedy }));
+    });
+  }
+
+  async #commit(mutations: readonly Mutation[], kind: string | null, body: EntryBody, by: Requester): Promise<void> {
+    const entry = { subject: SUBJECT, atMs: this.#deps.clock.wallMs(), body };
     this.#cached = null;
     const result = await this.#deps.store.commit({
-      mutations: [{ key, expect: 'any', next: kind === 'person.removed' ? null : person }],
+      mutations,
       history: kind === null ? [] : [askedEntry(by, { kind, ...entry })],
     });
-    if (result.kind !== 'committed')
-      throw new StoreFault('store-write-failed', `The record of ${name}: ${result.kind}.`);
+    if (result.kind !== 'committed') throw new StoreFault('store-write-failed', `A person’s record: ${result.kind}.`);
   }
 }
 
-type Work<Named, T> = (person: Named, people: readonly PersonRecord[]) => Promise<T>;
+type Work<T> = (person: PersonRecord, roster: Roster) => Promise<Outcome<T>>;

@@ -65,6 +65,10 @@ export const ROUTES: Readonly<Record<string, PageRole | ((request: Routed) => Re
     'POST /v1/people/role': 'operate',
     'POST /v1/people/link': 'operate',
     'POST /v1/people/remove': 'operate',
+    'POST /v1/people/allow': 'operate',
+    'GET /v1/page/sso': 'operate',
+    'POST /v1/page/sso': only('issuer clientId clientSecret groupsClaim groups scopes contact reason'),
+    'POST /v1/page/sso/remove': only('reason'),
     'GET /v1/page/domain': 'operate',
     // A session may neither choose the address to listen on nor remove the domain.
     // The handler refuses an invited person.

@@ -11,9 +11,10 @@ import { DASHBOARD, readDomain } from './domain-record.ts';
 import type { openPage, PageOptions } from './page.ts';
 import type { PeopleStore } from './people.ts';
 import { NO_KEY, peopleRoutes } from './people-routes.ts';
-import { PERSON_KIND } from './record.ts';
+import { PERSON_KIND, PROVIDER_KIND } from './record.ts';
 
-export interface PageContext extends Pick<PageOptions, 'store' | 'ids' | 'site' | 'domain' | 'looks' | 'webhook'> {
+export interface PageContext
+  extends Pick<PageOptions, 'store' | 'secrets' | 'ids' | 'site' | 'domain' | 'looks' | 'webhook'> {
   /** From the last reading of `fleet.toml`. */
   fleet(): { readonly id: string; readonly page?: PageSettings };
 }
@@ -69,7 +70,12 @@ export function pageRoutes(
   }
 
   const serve = serving(api, parts);
-  peopleRoutes(serve, { store: async () => (await page()).people, address, whyUnknown });
+  peopleRoutes(serve, {
+    store: async () => (await page()).people,
+    sso: async () => (await page()).sso,
+    address,
+    whyUnknown,
+  });
   serve('getPage', {}, async () => {
     await parts.fleet();
     return ok(await address());
@@ -116,8 +122,10 @@ export function pageRoutes(
     start,
     origin: async () => (await address()).origin,
     async forgetService(target, by) {
-      const people = await context.store.list(PERSON_KIND.space, PERSON_KIND.kind, { limit: 1 });
-      if (people.length > 0) await (await page()).people.forgetService(target, by);
+      const lists = [PERSON_KIND, PROVIDER_KIND].map(({ space, kind }) =>
+        context.store.list(space, kind, { limit: 1 }),
+      );
+      if ((await Promise.all(lists)).flat().length > 0) await (await page()).people.forgetService(target, by);
     },
   };
 }

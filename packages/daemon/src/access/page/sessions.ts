@@ -13,18 +13,20 @@ import {
   StoreFault,
   Turns,
 } from '@idunn/kernel';
-import { PERSON_SESSION_KIND, type PersonSession, SESSION_KIND, type SessionRecord } from './record.ts';
+import { type PersonSession, SESSION_KINDS, type SessionRecord } from './record.ts';
 
 export const LINK_LIFETIME_MS = 10 * 60_000;
 /** A person's session ends after this time without use. */
 export const IDLE_LIMIT_MS = 30 * 86_400_000;
+/** A session by single sign-on is not renewed, because only a login tells Idunn whether the provider still agrees. */
+export const PROVIDER_SESSION_MS = 12 * 3_600_000;
 const RENEW_AFTER_MS = 86_400_000;
 const SESSIONS_OF_PERSON_LIMIT = 7;
 /** The sessions and unused links of `idunn open` together. */
 export const SESSIONS_LIMIT = 256;
 /** The history subject for sessions. No target can have this name. */
 export const SUBJECT = '_page';
-const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
+export const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
 
 /** The credentials that a browser sends. Other ports and sibling hosts can add cookies of the same name. */
 export interface Credential {
@@ -42,6 +44,8 @@ export interface Entrance {
 
 export const letsIn = ({ origin, only }: Entrance, record: SessionRecord): boolean =>
   record.origin === origin && (only === undefined || only === record.id);
+
+export const isByProvider = ({ schema }: SessionRecord): boolean => schema === 'idunn.provider-session/v1';
 
 export interface SessionDeps {
   readonly store: Pick<RecordStore, 'list' | 'commit'>;
@@ -131,30 +135,34 @@ export class SessionStore {
   }
 
   /** Opens a session for a person. Beyond the limit, it ends that person's least recently used ones. */
-  open(grant: Pick<PersonSession, 'actor' | 'tenant' | 'roles' | 'origin' | 'person'>): Promise<OpenedSession> {
+  open(
+    grant: Pick<PersonSession, 'actor' | 'tenant' | 'roles' | 'origin' | 'person'>,
+    issuer?: string,
+  ): Promise<OpenedSession> {
     return this.#inTurn(async () => {
       const { clock, ids } = this.#deps;
       const [cookie, key] = [ids.fresh('cookie'), ids.fresh('key')];
       const record: SessionRecord = {
-        schema: 'idunn.person-session/v1',
+        schema: issuer === undefined ? 'idunn.person-session/v1' : 'idunn.provider-session/v1',
         id: ids.fresh('ses').slice(0, 16),
         ...grant,
         createdAtMs: clock.wallMs(),
-        expiresAtMs: clock.wallMs() + IDLE_LIMIT_MS,
+        expiresAtMs: clock.wallMs() + (issuer === undefined ? IDLE_LIMIT_MS : PROVIDER_SESSION_MS),
         proof: { state: 'open', cookie: digestOf(cookie), key: digestOf(key) },
       };
       const own = (await this.list()).filter(({ actor }) => actor === grant.actor);
       const surplus = own.toSorted((a, b) => b.expiresAtMs - a.expiresAtMs).slice(SESSIONS_OF_PERSON_LIMIT - 1);
-      const opened = this.#change('session.opened', record, record, record, { roles: grant.roles });
+      const body = { roles: grant.roles, ...(issuer !== undefined && { issuer }) };
+      const opened = this.#change('session.opened', record, record, record, body);
       await this.#commit([...surplus.map((one) => this.#ending(one, 'ended', IDUNN)), opened]);
       return { record, cookie, key };
     });
   }
 
-  /** Extends a person's session, at most once a day. */
+  /** Extends a passkey's session, at most once a day. */
   async renew(record: SessionRecord): Promise<void> {
     const expiresAtMs = this.#deps.clock.wallMs() + IDLE_LIMIT_MS;
-    if (!record.person || expiresAtMs - record.expiresAtMs < RENEW_AFTER_MS) return;
+    if (!record.person || isByProvider(record) || expiresAtMs - record.expiresAtMs < RENEW_AFTER_MS) return;
     await this.#inTurn(async () => {
       const isCurrent = (await this.list()).includes(record);
       if (isCurrent) await this.#commit([{ id: record.id, next: { ...record, expiresAtMs } }]);
@@ -195,7 +203,7 @@ export class SessionStore {
     if (changes.length === 0) return;
     const result = await store.commit({
       mutations: changes.map(({ id, next }) => {
-        const { space, kind } = (next ?? records.get(id))?.person ? PERSON_SESSION_KIND : SESSION_KIND;
+        const { space, kind } = SESSION_KINDS[(next ?? records.get(id))?.schema ?? 'idunn.page-session/v1'];
         return { key: { space, kind, id }, expect: 'any', next };
       }),
       history: changes.flatMap(({ entry }) => entry ?? []),
@@ -210,7 +218,7 @@ export class SessionStore {
   }
 
   #records(): Promise<Map<string, SessionRecord>> {
-    const kinds = [SESSION_KIND, PERSON_SESSION_KIND];
+    const kinds = Object.values(SESSION_KINDS);
     this.#held ??= Promise.all(kinds.map(({ space, kind }) => this.#deps.store.list(space, kind))).then(
       (stored) => new Map(stored.flat().map(({ key, value }) => [key.id, value as SessionRecord])),
       (fault: unknown) => {

@@ -8,6 +8,8 @@ import { must } from '@idunn/authority/testing';
 import { openRecordStore, ownUser, systemClock, systemTimers } from '@idunn/kernel';
 import { releaseDirectory } from '@idunn/release';
 import { DOMAIN_KEY, readDomain } from '../../access/page/domain-record.ts';
+import { PROVIDER_KEY } from '../../access/page/record.ts';
+import { putAccount } from '../../access/page/roster.ts';
 import { ALL_KINDS, makeDirectories, RECORDS } from '../../core/context.ts';
 import { openFleet } from '../../core/fleet/fleet-source.ts';
 import { makeRoomToStart } from '../../core/full-disk.ts';
@@ -44,12 +46,14 @@ test('a backup from before the region brings back no unclaimed service, batch or
   await store.commit({ mutations: keys.map((key) => ({ key, expect: 'any', next: golden(key.kind) })) });
   const remote = { ...golden('target'), target: 'far', machine: 'raven', state: { id: 'state-1' } };
   await store.commit({ mutations: [{ key: keyOf('target', 'far'), expect: 'any', next: remote }] });
-  const [session, person, domain] = ['session', 'person', 'domain'].map((kind) =>
-    JSON.parse(readFileSync(new URL(`../../../golden/page-${kind}-v1.json`, import.meta.url), 'utf8')),
+  const [session, person, domain, provider, bound] = ['session', 'person', 'domain', 'provider', 'account'].map(
+    (kind) => JSON.parse(readFileSync(new URL(`../../../golden/page-${kind}-v1.json`, import.meta.url), 'utf8')),
   );
   const invited = { space: 'journal', kind: 'page-person', id: person.id } as const;
   await store.commit({ mutations: [{ key: invited, expect: 'any', next: person }] });
   await store.commit({ mutations: [{ key: DOMAIN_KEY, expect: 'any', next: domain }] });
+  const linked = putAccount(bound);
+  await store.commit({ mutations: [{ key: PROVIDER_KEY, expect: 'any', next: provider }, linked] });
   const login = { space: 'journal', kind: 'page-session', id: session.id } as const;
   await store.commit({ mutations: [{ key: login, expect: 'any', next: session }] });
   await store.close();
@@ -89,7 +93,9 @@ test('a backup from before the region brings back no unclaimed service, batch or
   const target = await readRecord(anew, 'target', 'app');
   const far = await readRecord(anew, 'target', 'far');
   const dashboard = [(await anew.get(invited))?.value, await readDomain(anew)];
+  const sso = [(await anew.get(PROVIDER_KEY))?.value, (await anew.get(linked.key))?.value];
   await anew.close();
+  assert.deepEqual(sso, [{ ...provider, paused: true }, bound]);
   assert.deepEqual(dashboard, [{ ...person, passkeys: [], invitation: null }, domain]);
   assert.deepEqual([far?.admitted, far?.machine, far?.state], [null, 'raven', remote.state]);
   assert.deepEqual([target?.admitted, target?.state], [null, {}]);

@@ -20,7 +20,7 @@ import {
 } from '@idunn/kernel';
 import { REGION_RECORD_KINDS } from '@idunn/region/records';
 import { releaseDirectory } from '@idunn/release';
-import { PAGE_KINDS, PERSON_KIND } from '../../access/page/record.ts';
+import { PAGE_KINDS, RESTORED_PAGE_KINDS } from '../../access/page/record.ts';
 import { ALL_KINDS, makeDirectories, OBSERVER_TARGET, RECORDS } from '../../core/context.ts';
 import { openFleet } from '../../core/fleet/fleet-source.ts';
 import { listRecords } from '../../core/records.ts';
@@ -85,7 +85,7 @@ export async function restoreFleet(
     }
 
     await inspect?.(store);
-    const people = await recordsOf(store, PERSON_KIND, null);
+    const people = await restoredPeople(store);
     if (!hasReleasesHere) {
       const secrets = secretsInBackup(store, unpackedState, context.clock);
       for (const { target } of await listRecords(store, 'target', null)) {
@@ -96,11 +96,8 @@ export async function restoreFleet(
     }
     // A claim may have been released since the backup. Only the bucket can say.
     await forget(store, REGION_RECORD_KINDS);
-    // A person may have been removed, or a device lost, since the backup. So people return without a way to log in.
     await forget(store, PAGE_KINDS);
-    for (const { key, value } of people) {
-      await put(store, { key, expect: 'absent', next: { ...value, passkeys: [], invitation: null } });
-    }
+    for (const mutation of people) await put(store, mutation);
     // A batch may have run since, or have been cancelled. Data may have been migrated or restored since.
     await forget(
       store,
@@ -118,6 +115,17 @@ export async function restoreFleet(
   if (!opened.ok) return opened;
   const targets = opened.value.last.targets.map((target) => describeNeeds(opened.value.last.fleet, target));
   return ok({ schema: 'idunn.fleet-restore/v1', backup: backup.value, directory, resumes, kept, replaced, targets });
+}
+
+/** The writes that bring the dashboard's people back, without a way to log in. */
+async function restoredPeople(store: RecordStore): Promise<readonly Mutation[]> {
+  const mutations: Mutation[] = [];
+  for (const [kind, fields] of RESTORED_PAGE_KINDS) {
+    for (const { key, value } of await recordsOf(store, kind, null)) {
+      mutations.push({ key, expect: 'absent', next: { ...value, ...fields } });
+    }
+  }
+  return mutations;
 }
 
 /** The region's services that the restored records would start here, in addition to their home (R1). */

@@ -2,13 +2,7 @@ import type { People, Person, PersonLink } from '@idunn/client';
 import { useState } from 'react';
 import { post } from '../../api.ts';
 import { Field, FormDialog } from '../../components/form.tsx';
-import { coveringApp, useTargetNames } from '../../live/index.ts';
-
-const ROLES: Readonly<Record<Person['role'], string>> = {
-  viewer: 'Sees status, charts and the timeline. Reads no logs, and changes nothing.',
-  developer: 'Also deploys, reads logs, changes variables and downloads and restores backups.',
-  admin: 'Does everything for all services, and invites people. An admin can run any code on the server.',
-};
+import { type RoleChoice, RoleFields } from './role-fields.tsx';
 
 interface AccessProps {
   /** Whose access to change. Without a person, the dialog invites one. */
@@ -18,14 +12,9 @@ interface AccessProps {
 }
 
 export function AccessDialog({ person, ...handlers }: AccessProps) {
-  const all = useTargetNames().filter((one) => one !== 'observer');
-  const names = all.filter((one) => coveringApp(one) === undefined || person?.services?.includes(one));
   const [name, setName] = useState(person?.name ?? '');
-  const [role, setRole] = useState(person?.role ?? 'developer');
-  const [chosen, setChosen] = useState(names.filter((one) => person?.services?.includes(one)));
-  const [wantsAll, setAll] = useState(person?.services === null);
-  const services = role === 'admin' || (role === 'viewer' && wantsAll) ? null : chosen;
-  const toggle = (service: string) => setChosen(names.filter((one) => chosen.includes(one) !== (one === service)));
+  const [access, setAccess] = useState<RoleChoice>(person ?? { role: 'developer', services: [] });
+  const { role, services } = access;
   const flags = services?.flatMap((one) => ['--service', one]) ?? (person ? ['--all-services'] : []);
   return (
     <FormDialog<PersonLink | People>
@@ -41,31 +30,7 @@ export function AccessDialog({ person, ...handlers }: AccessProps) {
           <input required maxLength={64} value={name} onChange={(event) => setName(event.target.value)} />
         </Field>
       )}
-      <Field label="Role" hint={ROLES[role]}>
-        <select value={role} onChange={(event) => setRole(event.target.value as Person['role'])}>
-          {Object.keys(ROLES).map((one) => (
-            <option key={one}>{one}</option>
-          ))}
-        </select>
-      </Field>
-      {role === 'viewer' && (
-        <label>
-          <input type="checkbox" checked={wantsAll} onChange={() => setAll(!wantsAll)} /> All services, also later ones
-        </label>
-      )}
-      {services && (
-        <div className="field" role="group" aria-label="Services">
-          <span className="label">Services (at least one)</span>
-          <small className="muted">
-            Access to an app covers its databases and other parts, even those added later, unless another app uses them.
-          </small>
-          {names.map((one) => (
-            <label key={one}>
-              <input type="checkbox" checked={chosen.includes(one)} onChange={() => toggle(one)} /> {one}
-            </label>
-          ))}
-        </div>
-      )}
+      <RoleFields label="Role" value={access} onChange={setAccess} />
     </FormDialog>
   );
 }

@@ -9,14 +9,16 @@ import { InvitationLink } from '../../login/account.tsx';
 import { accessText } from '../../session.ts';
 import { DashboardDomainForm } from '../domains/dashboard-domain.tsx';
 import { AccessDialog } from './access-dialog.tsx';
+import { SsoSection } from './sso.tsx';
 
 const ACTIONS = ['Change', 'New link', 'Remove'] as const;
 
-function loginState({ passkeys, invitedUntil, lastLoginAt }: Person) {
-  if (passkeys === 0 || lastLoginAt === null) return invitedUntil ? 'link not used yet' : 'needs a new link';
+function loginState({ passkeys, invitedUntil, lastLoginAt, sso }: Person) {
+  const ways = [sso && `single sign-on, by ${sso}`, passkeys > 0 && counted(passkeys, 'passkey')].filter(Boolean);
+  if (ways.length === 0 || lastLoginAt === null) return invitedUntil ? 'link not used yet' : 'needs a new link';
   return (
     <>
-      {counted(passkeys, 'passkey')} · last login <Ago at={lastLoginAt} />
+      {ways.join(' · ')} · last login <Ago at={lastLoginAt} />
     </>
   );
 }
@@ -25,8 +27,10 @@ export default function People() {
   const [done, setDone] = useState<PersonLink | Listed | null>(null);
   const [open, setOpen] = useState<{ action: (typeof ACTIONS)[number]; person?: Person } | null>(null);
   const [hasDomain, setHasDomain] = useState(false);
-  const answer = useAnswer<Listed>('/v1/people', JSON.stringify([useHistoryHead(), done, hasDomain]));
-  const { origin, people } = answer?.ok ? answer.value : {};
+  const [allowing, setAllowing] = useState<string | null>(null);
+  const refreshKey = JSON.stringify([useHistoryHead(), done, hasDomain]);
+  const answer = useAnswer<Listed>('/v1/people', refreshKey);
+  const { origin, people, blocked } = answer?.ok ? answer.value : {};
   const name = open?.person?.name ?? '';
   const handlers = { onDone: (value: PersonLink | Listed) => setDone(value), onClose: () => setOpen(null) };
   return (
@@ -40,10 +44,11 @@ export default function People() {
       {answer?.ok === false && <Refusal refusal={answer.refusal} />}
       {done && 'url' in done && <InvitationLink link={done} advice={`Send this link to ${done.name} alone.`} />}
       {origin === null && (
-        <Section title="First give the dashboard a domain" hint="People log in with passkeys, which need one.">
+        <Section title="First give the dashboard a domain" hint="Passkeys and single sign-on need one.">
           <DashboardDomainForm onReady={() => setHasDomain(true)} />
         </Section>
       )}
+      {origin && <SsoSection refreshKey={refreshKey} />}
       {origin && people?.length === 0 && (
         <Empty title="Nobody is invited yet">Invite yourself as an admin, and you can log in at {origin}.</Empty>
       )}
@@ -56,13 +61,37 @@ export default function People() {
               {accessText(person)} · {loginState(person)}
             </>
           }
-          action={ACTIONS.map((action) => (
+          action={ACTIONS.filter((action) => person.sso !== 'groups' || action === 'Remove').map((action) => (
             <button key={action} type="button" onClick={() => setOpen({ action, person })}>
               {action}
             </button>
           ))}
         />
       ))}
+      {blocked?.map((one) => (
+        <Section
+          key={one}
+          title={`${one} (removed)`}
+          hint="This account cannot use single sign-on, whatever its groups are."
+          action={
+            <button type="button" onClick={() => setAllowing(one)}>
+              Allow again
+            </button>
+          }
+        />
+      ))}
+      {allowing !== null && (
+        <FormDialog<Listed>
+          title={`Allow ${allowing} again?`}
+          submitLabel="Allow"
+          command={['people', 'allow', allowing]}
+          send={() => post('/v1/people/allow', { name: allowing })}
+          onDone={setDone}
+          onClose={() => setAllowing(null)}
+        >
+          <p>A group or an invitation can then let this account in again.</p>
+        </FormDialog>
+      )}
       {open?.action === 'Change' && <AccessDialog {...handlers} person={open.person} />}
       {open?.action === 'New link' && (
         <FormDialog
@@ -73,7 +102,8 @@ export default function People() {
         >
           <p>With it, {name} creates a passkey on another device. An earlier link stops working.</p>
           <label>
-            <input type="checkbox" name="lost" /> A device was lost: delete their passkeys, and log them out
+            <input type="checkbox" name="lost" /> A device was lost: delete their passkeys,
+            {open.person?.sso && ' unlink their account,'} and log them out
           </label>
         </FormDialog>
       )}

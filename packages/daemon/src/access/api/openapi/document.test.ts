@@ -41,7 +41,7 @@ function wholeServer() {
   notifyRoutes(server, parts, { list: never, add: never, test: never, remove: never }, never);
   wireForge({} as DaemonContext, parts.engine, { of: never, hear: () => undefined }).routes(server, parts, never);
   const store = { list: () => Promise.resolve([]), commit: never };
-  pageRoutes(server, parts, { store, ids: randomIds, fleet: () => ({ id: 'home' }) });
+  pageRoutes(server, parts, { store, secrets: {} as never, ids: randomIds, fleet: () => ({ id: 'home' }) });
   return { server, routes };
 }
 
