@@ -129,6 +129,19 @@ test('a project gets several websites, protects them, and keeps them in a rollba
     for (const lines of shown) assert.match(lines, /admin.localhost.* to admin:9000;? +password/);
   });
 
+  await t.test('a login replaces one website’s password, and no container', async () => {
+    const page = `\n[page]\nlisten = { port = ${port + 1} }\norigin = "https://idunn.localhost"\n`;
+    await appendFile(join(fleet.directory, 'fleet.toml'), page);
+    assert.match(
+      await must('domain', 'login', 'shop', '--website', 'admin', '--open', '/api'),
+      /replaces the password/,
+    );
+    const addresses = ['admin.localhost', 'admin.localhost/api/', 'shop.localhost'];
+    const answers = await Promise.all(addresses.map((one) => visit(at(one), LOGIN)));
+    assert.deepEqual([answers, await ids()], [['401', 'admin under api', 'web v2'], before]);
+    assert.match(await must('status'), /admin.localhost.* to admin:9000 +login/);
+  });
+
   await t.test('a rollback keeps today’s websites, and names those whose container it lacks', async () => {
     assert.match(await must('rollback', 'shop'), /no service admin, so it does not serve the website admin/);
     const addresses = ['shop.localhost', 'shop.localhost/api/', 'api.localhost', 'admin.localhost'];

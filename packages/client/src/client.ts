@@ -191,6 +191,7 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     changeLinks: call('changeLinks'),
     setPassword: call('setPassword'),
     setAllowed: call('setAllowed'),
+    setLogin: call('setLogin'),
     /** With the `version` of an earlier answer, waits up to 20 seconds for a change. */
     previews: (target: string, after?: string, signal?: AbortSignal) =>
       ask('listPreviews', { of: target, query: { after }, signal }),

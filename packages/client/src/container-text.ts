@@ -47,9 +47,11 @@ export const containerPorts = ({ isWebsite, ports }: Container): string =>
 /** What keeps visitors out of a website, as in `password, only 10.0.0.0/8`. */
 export const websiteProtection = ({
   hasPassword,
+  hasLogin,
   allow,
-}: Pick<DeepReadonly<WebsiteStatus>, 'hasPassword' | 'allow'>): string =>
-  [...(hasPassword ? ['password'] : []), ...(allow ? [`only ${allow.join(', ')}`] : [])].join(', ') || 'open';
+}: Pick<DeepReadonly<WebsiteStatus>, 'hasPassword' | 'allow'> & { readonly hasLogin?: boolean }): string =>
+  [hasPassword && 'password', hasLogin && 'login', allow && `only ${allow.join(', ')}`].filter(Boolean).join(', ') ||
+  'open';
 
 export const unprotectedText = (paths: readonly string[]): string =>
   `No backup holds ${paths.join(', ')}: host paths and external volumes are not copied.`;

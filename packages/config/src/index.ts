@@ -25,6 +25,7 @@ export {
   type WebsiteSettings,
   websiteTable,
   withoutWebsite,
+  withPreviewLogin,
   withWebsite,
 } from './binding/websites.ts';
 export { type RefusedCell, refusedCell } from './combinations/cells.ts';

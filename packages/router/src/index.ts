@@ -13,6 +13,7 @@ export {
   routeSettingsFile,
   type Sleep,
   targetsWithRouteSettings,
+  type VisitorSettings,
 } from './model/route-settings.ts';
 export { membersSchema } from './model/schema.ts';
 export {
@@ -34,3 +35,4 @@ export { acmeDirectory, acmeFiles, type PendingChallenge } from './tls/acme.ts';
 export { readPair } from './tls/pair.ts';
 export { placeholderCredentials } from './tls/placeholder.ts';
 export { isWildcardName, wildcardOver } from './tls/wildcards.ts';
+export { RETURN_PATH, signToken } from './visits/token.ts';

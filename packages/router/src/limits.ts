@@ -32,6 +32,11 @@ export const LIMITS = {
   shareTermMs: 120_000,
   /** The limit on distinct clients counted for each side of a rollout. */
   countedClients: 10_000,
+  /** For each service with a login: the cookies whose signature is remembered, and the unexpired used tickets. */
+  provenVisits: 4_096,
+  redeemedTickets: 4_096,
+  /** After a login, a visitor who wanted a longer path and query gets the website's front page. */
+  returnPathCharacters: 2_000,
   /** The longest drain that may be asked for. */
   drainMs: 86_400_000,
   /** Streams get this much notice before a drain ends, or half of a shorter drain. */

@@ -62,6 +62,45 @@ export const setAllowedRequest = z.strictObject({
 });
 export type SetAllowedRequest = z.infer<typeof setAllowedRequest>;
 
+const openPath = z
+  .string()
+  .trim()
+  .max(256)
+  .regex(/^(?:\/(?!\.\.?(?:\/|$))[\w.~-]+)+(?:\/\*?)?$/, 'a path such as /hooks, of letters, digits and -._~');
+
+export const setLoginRequest = z
+  .strictObject({
+    ...change,
+    /** By default the first website. */
+    website: websiteName.optional(),
+    /** Sets the login of the service's previews, and not of the service itself. */
+    previews: z.boolean().optional(),
+    /** `open` is the whole list of the paths that need no login. `null` removes the login. */
+    login: z.strictObject({ open: z.array(openPath).max(64) }).nullable(),
+  })
+  .refine(({ previews, website }) => !previews || website === undefined, 'the previews’ login is for all websites');
+export type SetLoginRequest = z.infer<typeof setLoginRequest>;
+
+/** The query with which a website's router has sent a browser to the dashboard. */
+export const visitRequest = z.strictObject({
+  service: z.string().regex(/^[\w-]{1,256}$/),
+  /** Empty for the first website. */
+  website: z.string().max(128),
+  origin: z.string().regex(/^[!-~]{1,300}$/),
+  /** The digest of a cookie that the website has given the browser. */
+  state: z.string().regex(/^[\w-]{43}$/),
+  /** The page that the visitor wanted, with its query. */
+  path: z.string().regex(/^\/[!-~]{0,1999}$/),
+});
+export type VisitRequest = z.infer<typeof visitRequest>;
+
+export const visitTicket = z.object({
+  schema: z.literal('idunn.visit-ticket/v1'),
+  /** It works once, for two minutes, and only in the browser that the website has sent. */
+  url: z.string(),
+});
+export type VisitTicketAnswer = z.infer<typeof visitTicket>;
+
 /** `pending`: saved, and not live yet. `leaving`: removed, and still live. */
 const state = z.enum(['live', 'pending', 'leaving']);
 const dns = z.object({
@@ -72,6 +111,8 @@ const dns = z.object({
 
 const protection = {
   password: z.object({ user: z.string(), state }).nullable(),
+  /** Set if visitors must log in at the dashboard. `open` lists the paths that need no login. */
+  login: z.exactOptional(z.object({ open: z.array(z.string()), state })),
   /** The addresses and ranges that may visit. Omitted if all may. */
   allow: z.exactOptional(z.object({ addresses: z.array(z.string()), state })),
 };
@@ -83,6 +124,8 @@ export const websiteStatus = z.object({
   to: z.string().nullable(),
   urls: z.array(z.string()),
   hasPassword: z.boolean(),
+  /** Set if visitors must log in at the dashboard. */
+  hasLogin: z.exactOptional(z.literal(true)),
   /** The addresses and ranges that may visit. `null` if all may. */
   allow: z.array(z.string()).nullable(),
 });

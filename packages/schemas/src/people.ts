@@ -32,6 +32,8 @@ export const people = z.object({
   people: z.array(person),
   /** The removed people whose accounts at the provider cannot log in, if there are any. */
   blocked: z.exactOptional(z.array(z.string())),
+  /** After a change: the services with a login whose router has not heard of it. */
+  unreached: z.exactOptional(z.array(z.string())),
 });
 
 export const personRequest = z.strictObject({ ...reasonShape, name: personName });

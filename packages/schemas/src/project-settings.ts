@@ -84,6 +84,7 @@ export const projectSettings = z.object({
         to: z.string(),
         url: z.string(),
         hasPassword: z.boolean(),
+        hasLogin: z.exactOptional(z.literal(true)),
         allow: z.exactOptional(z.array(z.string())),
       }),
     ),

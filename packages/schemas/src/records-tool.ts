@@ -135,6 +135,8 @@ export interface FleetCheck {
   readonly newerUses?: readonly { readonly what: string; readonly remedy: string }[];
   /** The same for `6cc5d56c`, which would mishandle splits and some Compose projects. */
   readonly projectUses?: FleetCheck['newerUses'];
+  /** The live websites that require a login. Absent if the version does not know logins. */
+  readonly loginUses?: FleetCheck['newerUses'];
 }
 
 /** A fleet that was restored from a bucket, and what is left to do. */

@@ -1,6 +1,7 @@
 import './theme.css';
 import './components/controls.css';
 import './components/health.css';
+import { lazy, Suspense } from 'react';
 import { createRoot } from 'react-dom/client';
 import { nextTask } from './clock.ts';
 import { Account } from './login/account.tsx';
@@ -8,11 +9,19 @@ import { LoginGate } from './login/login-gate.tsx';
 import { Shell } from './shell/shell.tsx';
 import { restoreTheme } from './shell/theme-switch.tsx';
 
+const Visit = lazy(() => import('./views/visit/visit.tsx'));
+
 // The first access to the browser's storage waits for another process, so it gets a task of its own.
 await nextTask();
 restoreTheme();
 createRoot(document.getElementById('root') ?? document.body).render(
   <LoginGate>
-    <Shell account={<Account />} />
+    {location.pathname === '/visit' ? (
+      <Suspense>
+        <Visit />
+      </Suspense>
+    ) : (
+      <Shell account={<Account />} />
+    )}
   </LoginGate>,
 );

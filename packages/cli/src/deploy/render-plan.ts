@@ -357,6 +357,7 @@ function routeText(route: NonNullable<PlanAnswer['route']>, holdMs = route.holdM
     `${name} on ${listen.host}:${listen.port}`,
     ...(prefixes === undefined ? [] : [`under ${prefixes.join(' and ')}${stripPrefix ? ' (stripped)' : ''}`]),
     ...(route.password === undefined ? [] : ['with a password']),
+    ...(route.login === undefined ? [] : ['with a login']),
     ...(route.allow === undefined ? [] : [`only for ${route.allow.join(' and ')}`]),
     ...(sticky === undefined ? [] : [`sticky by ${sticky}`]),
     `requests wait at most ${duration(holdMs)}`,

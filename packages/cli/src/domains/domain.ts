@@ -89,6 +89,17 @@ export const changeAllowed = (
     ),
   );
 
+export const changeLogin = (
+  environment: Environment,
+  target: string,
+  { open = [], off, previews, ...options }: ChangeOptions & { open?: string[]; off?: true; previews?: true },
+): Promise<number> =>
+  inFleet(environment, options, async (context) => {
+    const request = { login: off ? null : { open }, website: options.website, previews, ...commonOf(options) };
+    const saved = context.client.setLogin(target, request);
+    return previews ? show(context, saved, ({ notes }) => [...notes]) : follow(context, await saved, options);
+  });
+
 /** Follows the deployment that applies a saved change. */
 export async function followSaved(
   context: Context,

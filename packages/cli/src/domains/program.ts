@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import type { ChangeDomainsRequest } from '@idunn/client';
-import type { Command } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { isTargetName, targetName } from '../program/arguments.ts';
 import { orHere } from '../program/here.ts';
@@ -12,6 +12,7 @@ Examples:
   idunn domain add shop.example.org
   idunn domain add example.org --redirect         www.example.org redirects to it
   idunn domain add www.example.org --redirect     example.org redirects to it
+  idunn domain login admin --open /hooks          only your people get in
 
 A Compose project may have several websites:
   idunn domain add shop api.example.org --to api:8000
@@ -26,6 +27,12 @@ const WEBSITE = [
 ] as const;
 
 const commands = (): Promise<typeof Commands> => import('./domain.ts');
+
+function openPaths(text: string, before: readonly string[] = []): readonly string[] {
+  const paths = text.split(',').map((path) => path.trim());
+  if (paths.every((path) => /^\/[^/*]/.test(path))) return [...before, ...paths];
+  throw new InvalidArgumentError('Give a path such as /hooks. To open the whole website, use --off.');
+}
 
 const changing = (parent: Command, verb: string, description: string): Command =>
   [reason, detach, timeout, plain, verbose].reduce(
@@ -89,6 +96,19 @@ export function domainCommands(idunn: Command, environment: Environment, finish:
         ),
       );
     });
+  const login = changing(domain, 'login', 'admit only people who may see the service in the dashboard')
+    .option(...WEBSITE)
+    .option(
+      '--open <path>',
+      'a path that stays open, as for webhooks; may be repeated; replaces the earlier list',
+      openPaths,
+    )
+    .addOption(new Option('--previews', 'for the service’s previews, instead of their password').conflicts('website'))
+    .addOption(new Option('--off', 'require no login any more').conflicts('open'))
+    .action(async (target: string) => {
+      finish(await (await commands()).changeLogin(environment, target, login.optsWithGlobals()));
+    });
+  login.registeredArguments[0]?.argParser(targetName);
   domain
     .command('list')
     .description('list the domains with their DNS records and certificates, and what protects each website')

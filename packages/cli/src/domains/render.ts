@@ -15,15 +15,16 @@ const certificateLines = (certificate: CertificateAnswer, style: Style): string[
   ...(certificate.failure ? [printable(certificate.failure.reason), certificate.failure.remedy] : []),
 ];
 
-type Listed = Pick<DomainList, 'domains' | 'password' | 'allow'>;
+type Listed = Pick<DomainList, 'domains' | 'password' | 'login' | 'allow'>;
 
-const listedLines = ({ domains, password, allow }: Listed, style: Style): string[] => [
+const listedLines = ({ domains, password, login, allow }: Listed, style: Style): string[] => [
   ...domains.flatMap(({ url, prefixes = [], redirectsTo, state, dns, certificate }) => [
     `${style.bold([url, ...prefixes.slice(1)].join(', '))}  ${STATES[state]}` +
       (redirectsTo === null ? '' : `; redirects to ${redirectsTo}`),
     ...[dnsLine(dns, style), ...(certificate ? certificateLines(certificate, style) : [])].map((line) => `  ${line}`),
   ]),
   ...(password === null ? [] : [`The password for the user ${printable(password.user)} is ${STATES[password.state]}.`]),
+  ...(login ? [`The login is ${STATES[login.state]}. Open paths: ${login.open.join(', ') || 'none'}.`] : []),
   ...(allow ? [`The list of allowed addresses is ${STATES[allow.state]}: ${allow.addresses.join(', ')}.`] : []),
 ];
 

@@ -15,6 +15,11 @@ interface PeopleOptions extends CommonOptions {
   readonly reason?: string;
 }
 
+const unreachedLines = ({ unreached = [] }: People): string[] =>
+  unreached.map(
+    (service) => `The router of ${service} does not answer. Until it does, an earlier login there lasts up to a day.`,
+  );
+
 function linkState({ invitedUntil, passkeys, sso }: Person): string {
   if (invitedUntil !== null) return `until ${minuteOf(invitedUntil)}`;
   if (sso !== undefined) return `single sign-on, by ${sso}`;
@@ -56,7 +61,12 @@ export async function managePeople(
 
   if (verb === 'list') return show(context, client.people(), renderPeople);
   if (verb === 'link') return showLink(client.linkPerson({ ...who, lost }));
-  if (verb === 'remove') return show(context, client.removePerson(who), () => [`${name} is removed and logged out.`]);
+  if (verb === 'remove') {
+    return show(context, client.removePerson(who), (left) => [
+      `${name} is removed and logged out.`,
+      ...unreachedLines(left),
+    ]);
+  }
   if (verb === 'allow') {
     return show(context, client.allowPerson(who), () => [`A group or an invitation can let ${name} in again.`]);
   }
@@ -74,6 +84,6 @@ export async function managePeople(
   return show(
     context,
     client.changePerson({ ...who, role: role ?? current?.role ?? 'viewer', services }),
-    renderPeople,
+    (changed) => [...renderPeople(changed), ...unreachedLines(changed)],
   );
 }

@@ -45,15 +45,17 @@ export function websitePlanRows({ route, launch }: PlanAnswer): Row[] {
   if (route?.websites === undefined || project === null) return [];
   const first = { ...route, container: { ...project.website, health: undefined } };
   const further = route.websites.map((website) => ({ ...website, container: project.websites?.[website.name] }));
-  return [first, ...further].map(({ names, listen, prefixes = [''], stripPrefix, password, allow, container }) => {
-    const hosts = names.length > 0 ? names : [`${listen.host}:${listen.port}`];
-    const addresses = hosts.flatMap((host) => prefixes.map((prefix) => host + prefix));
-    const facts = [
-      `${addresses.join(', ')} to ${[container?.service, container?.port].filter(Boolean).join(':')}`,
-      stripPrefix && 'without the path',
-      container?.health && `health path ${container.health}`,
-      websiteProtection({ hasPassword: password !== undefined, allow: allow ?? null }),
-    ];
-    return ['website', facts.filter(Boolean).join('; ')];
-  });
+  return [first, ...further].map(
+    ({ names, listen, prefixes = [''], stripPrefix, password, login, allow, container }) => {
+      const hosts = names.length > 0 ? names : [`${listen.host}:${listen.port}`];
+      const addresses = hosts.flatMap((host) => prefixes.map((prefix) => host + prefix));
+      const facts = [
+        `${addresses.join(', ')} to ${[container?.service, container?.port].filter(Boolean).join(':')}`,
+        stripPrefix && 'without the path',
+        container?.health && `health path ${container.health}`,
+        websiteProtection({ hasPassword: password !== undefined, hasLogin: login !== undefined, allow: allow ?? null }),
+      ];
+      return ['website', facts.filter(Boolean).join('; ')];
+    },
+  );
 }

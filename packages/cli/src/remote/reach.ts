@@ -12,7 +12,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['status', 'history', 'logs', 'inspect', 'verify', 'incidents', 'exec', 'job list', 'job run', 'backup', 'restore'],
     ['secret set', 'secret import', 'secret list', 'secret rotate', 'secret remove', 'secret keygen'],
     ['env set', 'env unset', 'env list', 'maintenance on', 'maintenance off', 'webhook', 'edit'],
-    ['domain add', 'domain list', 'domain remove', 'domain allow', 'password set', 'password remove'],
+    ['domain add', 'domain list', 'domain remove', 'domain allow', 'domain login', 'password set', 'password remove'],
     ['job add', 'job remove'],
     ['search', 'login', 'diff', 'update'].map((verb) => `catalogue ${verb}`),
     ['preview up', 'preview list', 'preview reset', 'preview down'],

@@ -89,6 +89,8 @@ const TITLES: Readonly<Record<string, string>> = {
   'job.removed': 'Removed the job {job}',
   'password.set': 'Put a password in front of the service',
   'password.removed': 'Removed the password',
+  'login.required': 'Made visitors log in',
+  'login.removed': 'Removed the visitors’ login',
   'allow.set': 'Limited the addresses that may visit',
   'allow.removed': 'Let every address visit again',
   'channel.added': 'Added notifications to {name}',

@@ -49,6 +49,7 @@ function checkProtocol(document: Document, route: BoundRoute): ConfigFault[] {
     prefixes: route.prefixes,
     internal: route.internal,
     password: route.password,
+    login: route.login,
     name_redirects: route.name_redirects,
     'tls.http2': route.tls?.http2,
   };
@@ -78,6 +79,9 @@ function checkAddress(document: Document, website: BindingWebsite, isStream: boo
     const areNames = [from, to].every((name) => names.includes(name) && !name.startsWith('*'));
     if (areNames && redirects[to] === undefined) continue;
     faults.push(not('name_redirects', `${table}.names must list ${from} and ${to}, which must not redirect`, 'names'));
+  }
+  if (website.login !== undefined && website.password !== undefined) {
+    faults.push(not('login', `a website has a login or a password, so take one out of [${table}]`, 'password'));
   }
   if (website.strip_prefix === true && website.prefixes === undefined) {
     faults.push(not('strip_prefix', `there are no ${table}.prefixes to strip`, 'listen'));

@@ -21,6 +21,7 @@ const previews = z.strictObject({
   domain,
   same_site: z.boolean().optional(),
   listen: route.shape.listen.optional(),
+  login: route.shape.login,
   certificate: absolutePath.optional(),
   key: absolutePath.optional(),
   /** Patterns of the branches that get a preview by themselves. */

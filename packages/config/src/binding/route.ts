@@ -15,13 +15,14 @@ const routeName = z
     'a host name in lower case, "*." in front for one label of any name',
   );
 
-const pathPrefix = z
-  .string()
-  .max(256)
-  .regex(
-    /^(?:\/(?!\.\.?(?:\/|$))[\w.~-]+)+$/,
-    'a path such as "/api", of letters, digits and "-._~", without a last slash; for "/", leave prefixes out',
-  );
+const pathPrefix = (forRoot: string) =>
+  z
+    .string()
+    .max(256)
+    .regex(
+      /^(?:\/(?!\.\.?(?:\/|$))[\w.~-]+)+$/,
+      `a path such as "/api", of letters, digits and "-._~", without a last slash; for "/", leave ${forRoot} out`,
+    );
 
 export const endpoint = z.strictObject({
   host: z
@@ -55,10 +56,12 @@ export const route = z.strictObject({
       hash: z.string().regex(/^scrypt:[0-9a-f]{32}:[0-9a-f]{64}$/, 'a hash that idunn password set wrote'),
     })
     .optional(),
+  /** Visitors must log in at the dashboard, except for the paths under `open`. */
+  login: z.strictObject({ open: z.array(pathPrefix('login')).max(64).default([]) }).optional(),
   /** The clients that may connect. Defaults to all. */
   allow: addressRanges.min(1).optional(),
   /** The path prefixes that distinguish the route from others with the same names. */
-  prefixes: z.array(pathPrefix).min(1).max(64).optional(),
+  prefixes: z.array(pathPrefix('prefixes')).min(1).max(64).optional(),
   strip_prefix: z.boolean().optional(),
   sticky: z.union([z.boolean(), z.string().regex(/^cookie:[\w!#$%&'*+.^`|~-]{1,128}$/, STICKY)], STICKY).optional(),
   tls: z
@@ -104,5 +107,6 @@ export const websiteAddress = route.pick({
   tls: true,
   redirect: true,
   password: true,
+  login: true,
   allow: true,
 });

@@ -67,6 +67,10 @@ export function withWebsite(text: string, key: string | null, settings: WebsiteS
   }, text);
 }
 
+/** Sets or removes `previews.login` in a binding's text. */
+export const withPreviewLogin = (text: string, login: WebsiteSettings['login']): string =>
+  withSetting(text, 'previews', 'login', login === undefined ? null : tomlOf(login));
+
 /** Removes a further website from a binding's text. */
 export const withoutWebsite = (text: string, key: string): string =>
   withSetting(text, ['compose', 'websites'], key, null).replace(/\n+$/, '\n');

@@ -10,6 +10,7 @@ export const FEATURES = {
   maintenance: 'maintenance mode',
   sleep: 'sleep',
   password: 'a password or allowed addresses for visitors',
+  login: 'a login for visitors',
   'name-redirects': 'redirects between domains',
   'error-pages': 'error pages',
   'access-log': 'the access log',

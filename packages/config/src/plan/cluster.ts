@@ -20,6 +20,7 @@ const OF_BINDING: readonly Use[] = [
   ['proxy-protocol', { at: ['route', 'proxy_protocol'], when: is(true) }],
   ['password', { at: ['route', 'password'] }],
   ['password', { at: ['route', 'allow'] }],
+  ['login', { at: ['route', 'login'] }],
   ['name-redirects', { at: ['route', 'name_redirects'] }],
   ['body-limit', { at: ['route', 'limits', 'body_bytes'] }],
   ['route-options', { at: ['route', 'internal'] }],

@@ -29,6 +29,7 @@ const DOMAIN_FIELDS = new Set([
   'names',
   'nameRedirects',
   'password',
+  'login',
   'allow',
   'websites',
   'listen',

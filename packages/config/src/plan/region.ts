@@ -1,5 +1,6 @@
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
+import { boundWebsites, websiteTable } from '../binding/websites.ts';
 import { cellFaults, refusedCell } from '../combinations/cells.ts';
 import { faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
@@ -21,6 +22,12 @@ export function checkRegion(fleet: Fleet, { binding, document }: BindingDocument
   if (binding.previews !== undefined) {
     const message = 'region: previews run on one machine, and the service could move away from them';
     return cellFaults(refusedCell('previews', ['region']), document, ['previews'], 'service-immovable', message);
+  }
+  const guarded = boundWebsites(binding).find(({ login }) => login !== undefined);
+  if (guarded !== undefined) {
+    const message = 'region: a login admits the people of one machine’s dashboard, and the service could move away';
+    const at = [...websiteTable(guarded.key), 'login'];
+    return cellFaults(refusedCell('login', ['region']), document, at, 'service-immovable', message);
   }
   if (Object.keys(binding.roots).length > 0) {
     const message = 'region: [roots] names directories of this machine, and the service could move away from them';

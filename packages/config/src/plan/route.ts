@@ -46,6 +46,7 @@ const compileAddress = (website: Omit<BoundWebsite, 'to' | 'health'>): Omit<Rout
   names: website.names,
   ...(website.name_redirects && { nameRedirects: website.name_redirects }),
   ...(website.password && { password: website.password }),
+  ...(website.login && { login: website.login }),
   ...(website.allow && { allow: website.allow }),
   ...(website.prefixes && { prefixes: website.prefixes }),
   ...(website.strip_prefix === true && { stripPrefix: true }),

@@ -144,10 +144,11 @@ function isAlike(plan: Plan, incumbent: AnyPlan): boolean {
  */
 function addsProtection(plan: Plan, incumbent: AnyPlan): boolean {
   const served = websitesOf(incumbent.route);
-  return websitesOf(plan.route).some(({ website, prefixes, password, allow }) => {
+  return websitesOf(plan.route).some(({ website, prefixes, password, login, allow }) => {
     const before = served.find((one) => one.website === website);
     // A new website gets no request before the handover, but another may serve its path.
     if (before === undefined && prefixes === undefined) return false;
+    if (login !== undefined && before?.login?.open.every((path) => login.open.includes(path)) !== true) return true;
     return (
       (password !== undefined && before?.password === undefined) || (allow !== undefined && before?.allow === undefined)
     );

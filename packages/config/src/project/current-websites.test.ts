@@ -45,6 +45,8 @@ test('a rollback gets today’s websites, whichever the earlier plan had', () =>
     [NO_WEBSITE, TWO],
     [ONE, TWO],
     [TWO, ONE],
+    [TWO, `${TWO}login = {}\n`],
+    [TWO.replace('[rehearsal]', 'login = {}\n[rehearsal]'), TWO],
   ] as const) {
     const [earlier, live] = [planOf(before), planOf(today)];
     const expected = { ...live, bindingDigest: earlier.bindingDigest, filesFrom: RELEASE };

@@ -17,6 +17,7 @@ export interface WebsitePlace {
 export interface ProtectedWebsite extends WebsitePlace {
   /** The name of a further website. */
   readonly website?: string | undefined;
+  /** Also true for a login at the dashboard. */
   readonly hasPassword: boolean;
   readonly allow?: readonly string[] | undefined;
 }
@@ -149,11 +150,12 @@ export function protectedWebsites(
   route: RouteContract | null,
   project: Pick<ProjectContract, 'website' | 'websites'>,
 ): readonly ProtectedWebsite[] {
-  return websitesOf(route).flatMap(({ website, listen, names, nameRedirects = {}, prefixes = [], password, allow }) => {
+  return websitesOf(route).flatMap((routed) => {
+    const { website, listen, names, nameRedirects = {}, prefixes = [], password, login, allow } = routed;
     const backend = website === undefined ? project.website : project.websites?.[website];
     if (!backend) return [];
     const served = names.length === 0 ? [`:${listen.port}`] : names.filter((name) => !(name in nameRedirects));
     const { service, port } = backend;
-    return { website, service, port, names: served, prefixes, hasPassword: password !== undefined, allow };
+    return { website, service, port, names: served, prefixes, hasPassword: (password ?? login) !== undefined, allow };
   });
 }

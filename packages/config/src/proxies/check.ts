@@ -24,6 +24,7 @@ const FEATURE_OF_FIELD: Readonly<Record<string, Feature>> = {
   'route.tls.acme': 'acme',
   'route.password': 'password',
   'route.allow': 'password',
+  'route.login': 'login',
   'route.sleep_after': 'sleep',
   'route.name_redirects': 'name-redirects',
   'route.proxy_protocol': 'proxy-protocol',
@@ -54,6 +55,7 @@ export function checkProxy(
       Boolean(route.sticky) &&
       'only the built-in router has replicas; take it out, or use route.driver = "router"',
     'route.password': proxy !== null && isSet('route.password') && 'only the built-in router asks for it',
+    'route.login': proxy !== null && isSet('route.login') && 'only the built-in router asks for it',
     'route.allow': proxy !== null && isSet('route.allow') && 'only the built-in router checks the addresses',
     'route.name_redirects': proxy !== null && isSet('route.name_redirects') && 'only the built-in router has them',
     'route.sleep_after': proxy !== null && isSet('route.sleep_after') && 'only the built-in router wakes a service',

@@ -88,6 +88,7 @@ export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
     recipe: { service: { routed: true, protocol: 'tcp' }, health: { kind: 'tcp', path: undefined } },
   },
   password: routed({ password: { user: 'guest', hash: `scrypt:${'0'.repeat(32)}:${'0'.repeat(64)}` } }),
+  login: routed({ login: { open: ['/hooks'] } }),
   'name-redirects': routed({ names: ['a.test', 'www.a.test'], name_redirects: { 'www.a.test': 'a.test' } }),
   'body-limit': routed({ limits: { body_bytes: 1_024 } }),
   'route-options': routed({ limits: { first_byte_ms: 1_000 } }),

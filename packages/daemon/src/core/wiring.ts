@@ -9,6 +9,7 @@ import { apiParts } from '../access/api-calls.ts';
 import { pageRoutes } from '../access/page/routes.ts';
 import { listenForRole } from '../access/sockets.ts';
 import { TenantSockets } from '../access/tenants/sockets.ts';
+import { wireVisits } from '../access/visits/wiring.ts';
 import { OpenAdoptions } from '../apps/adopt/open.ts';
 import { Rehearsed } from '../apps/adopt/rehearsed.ts';
 import { wireCertificates } from '../apps/certificates/wiring.ts';
@@ -217,6 +218,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
     return (await import('../apps/adopt/actions.ts')).act({ context, drivers, engine, rehearsed }, ...asked);
   };
   const tenants = new TenantSockets();
+  const visits = wireVisits({ context, drivers });
   const doctor: ApiParts['doctor'] = async () => [
     ...(await parts.doctor()),
     ...((await sampler.machines?.doctor()) ?? []),
@@ -225,6 +227,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
     ...(await websites.doctor()),
     ...(await notify.doctor()),
     ...(await forge.doctor()),
+    ...(await visits.doctor()),
     ...(await firewallChecks(context, drivers.hosts)),
     ...(await writeChecks(await targets(), parts.writes)),
   ];
@@ -254,7 +257,9 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
     domain: { context, host: drivers.hosts.local, certificates },
     looks,
     webhook: (request, reply) => forge.receive(request, reply),
+    onSessionEnd: visits.renew,
   });
+  visits.routes(server, parts);
   forge.routes(server, served, () => page.origin());
   return ok({
     parts: served,
@@ -293,6 +298,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
       keeper.ensure();
       adoptions.sweep();
       await page.start();
+      visits.renew();
       await tenants.open({ ...context, api: server, parts: served });
       for (const target of context.fleet.last.targets) polling.look(target);
       tags.start();
@@ -321,6 +327,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
         drivers.hosts.clusters.close(),
         server.close(),
         tenants.close(),
+        visits.stop(),
         telemetry.stop(),
         sampler.stop(),
         websites.stop(),

@@ -92,8 +92,8 @@ function websiteChecks(binding: Binding): DoctorCheck[] {
   const websites = boundWebsites(binding);
   if (websites.length < 2) return [];
   return websites.map((website) => {
-    const { to = website.name, password, allow = null } = website;
-    const protection = websiteProtection({ hasPassword: password !== undefined, allow });
+    const { to = website.name, password, login, allow = null } = website;
+    const protection = websiteProtection({ hasPassword: password !== undefined, hasLogin: login !== undefined, allow });
     return good('websites', `${binding.target}: ${named([...addressesAt(website).keys()])} to ${to}; ${protection}`);
   });
 }

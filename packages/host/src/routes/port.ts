@@ -50,7 +50,7 @@ export interface ErrorPageFile {
 export interface WantedRouteSettings
   extends Pick<
     RouteSettings,
-    'maintenance' | 'accessLog' | 'noindex' | 'compress' | 'realIp' | 'sampleLogins' | 'sleep'
+    'maintenance' | 'accessLog' | 'noindex' | 'compress' | 'realIp' | 'sampleLogins' | 'sleep' | 'visitors'
   > {
   readonly pages?: readonly ErrorPageFile[];
 }

@@ -21,6 +21,7 @@ test('I13: the fleet does not go back to a version that would ignore a revocatio
       faulty: [],
       unreadable: null,
       projectUses: [],
+      loginUses: [],
       ...(knowsRevocations && { knowsRevocations }),
     });
     mkdirSync(dirname(commandOf(work, 'old')), { recursive: true });

@@ -17,7 +17,7 @@ import { whyRecordsStay, whyTooOld } from './newer-uses.ts';
 import { refusalIn, runCommand } from './run-command.ts';
 import { commandOf, type KeptVersion } from './versions.ts';
 
-type FleetUse = 'elsewhere' | 'inRoots' | 'inLayers' | 'newerUses' | 'projectUses';
+type FleetUse = 'elsewhere' | 'inRoots' | 'inLayers' | 'newerUses' | 'projectUses' | 'loginUses';
 
 const unfit = (version: KeptVersion, reason: string, detail?: RefusalAnswer['detail']): Answer<never> =>
   decline('version-unfit', `${nameOf(version)} ${reason}`, detail === undefined ? {} : { detail });
@@ -84,13 +84,13 @@ export async function checkMove(
   const allowed = await checkFloor(context, to, async () => check);
   if (!allowed.ok) return allowed;
 
-  // A version that reports `projectUses` has done the whole check itself. For an older one, this version does it.
-  const read = check?.projectUses === undefined ? await maintain(context.located.directory, 'check', null) : null;
+  // A version that reports `loginUses` has done the whole check itself. For an older one, this version does it.
+  const read = check?.loginUses === undefined ? await maintain(context.located.directory, 'check', null) : null;
   const ownCheck = read?.ok === true ? read.value : null;
   // A version that does not report a feature does not know it. This lists what uses that feature.
   const unknownTo = <Use extends FleetUse>(use: Use): NonNullable<FleetCheck[Use]> | [] =>
     check?.[use] === undefined ? (ownCheck?.[use] ?? []) : [];
-  const tooOld = whyTooOld(nameOf(to), [...unknownTo('newerUses'), ...unknownTo('projectUses')]);
+  const tooOld = whyTooOld(nameOf(to), (['newerUses', 'projectUses', 'loginUses'] as const).flatMap(unknownTo));
   if (tooOld !== null) return tooOld;
 
   // A binding that is already faulty does not block an upgrade.

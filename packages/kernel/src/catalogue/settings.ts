@@ -43,6 +43,26 @@ export const settingsErrors = entries({
     reason: 'Too many passwords are waiting to be checked.',
     remedy: 'Send the request again in a moment.',
   }),
+  'request-login-needed': userFinal({
+    reason: 'This site admits only people who have logged in.',
+    remedy: 'Open it in a browser. For a program, its owner opens a path with idunn domain login --open.',
+  }),
+  'request-login-failed': userFinal({
+    reason: 'The browser did not bring a valid ticket from the dashboard, or did not keep the site’s cookie.',
+    remedy: 'Allow cookies, and open the site’s front page again. If that fails too, check the server’s clock.',
+  }),
+  'request-login-foreign': userFinal({
+    reason: 'A page of another origin has sent this request with the visitor’s login.',
+    remedy: 'Send it from the site’s own pages, or to a path that idunn domain login --open has opened.',
+  }),
+  'route-login-unavailable': userRetryable({
+    reason: 'This site requires a login, and its router knows no dashboard at which people could log in.',
+    remedy: 'Its owner runs idunn dashboard domain NAME, or finds the cause with idunn doctor.',
+  }),
+  'visit-address-foreign': userFinal({
+    reason: 'The dashboard returns a visitor only to a known address of a website that requires a login.',
+    remedy: 'Open the website by an address that idunn domain list shows. If it has no domain, add one.',
+  }),
   'route-in-maintenance': userRetryable({
     reason: 'The service is down for maintenance; the request was not sent.',
     remedy: 'Send the request again later.',

@@ -139,6 +139,7 @@ const wanted = object({
   noindex: maybe(z.literal(true)),
   realIp: maybe(z.literal(true)),
   sampleLogins: maybe(z.literal(true)),
+  visitors: maybe(object({ dashboard: text.nullable(), key: text, sessions: z.array(text) })),
   pages: maybe(list(object({ name, release: digest, path: inRelease, digest }))),
 });
 

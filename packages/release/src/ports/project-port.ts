@@ -35,7 +35,7 @@ export interface ProjectOrder extends ProjectFiles {
   readonly website: ProjectContract['website'];
   /** The binding's further websites. */
   readonly websites?: NonNullable<ProjectContract['websites']>;
-  /** The names of the further websites that have a password or allowed addresses. */
+  /** The names of the further websites that have a password, a login or allowed addresses. */
   readonly protectedWebsites?: readonly string[];
   /** Set if the binding has a number of containers. */
   readonly scale?: {

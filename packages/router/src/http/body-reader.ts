@@ -2,6 +2,7 @@ import { LIMITS } from '../limits.ts';
 import { Fields, without } from './fields.ts';
 import { CHUNK_LINE, type Framing, TRAILERS } from './grammar.ts';
 import { type Input, NO_BYTES, type Untaken } from './input.ts';
+import { withoutUser } from './own-fields.ts';
 
 const HOST = new Set(['host']);
 
@@ -77,5 +78,5 @@ export function readTrailers(section: string): string | null {
   if (section === '\r\n') return '';
   if (!TRAILERS.test(section)) return null;
   const { lines, length, coding, options } = new Fields(section, 0, 'request');
-  return length === null && coding === null && options.length === 0 ? without(lines, HOST) : null;
+  return length === null && coding === null && options.length === 0 ? withoutUser(without(lines, HOST)) : null;
 }

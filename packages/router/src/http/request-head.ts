@@ -21,6 +21,8 @@ export interface RequestHead {
   /** The client may wait for `100 Continue` before it sends its body. */
   readonly expectsContinue: boolean;
   readonly nonce: string | null;
+  /** Set once the website's login has admitted the request. `user` is `null` for a stranger on an open path. */
+  readonly visitor?: { readonly user: string | null };
 }
 
 export type RequestFault =

@@ -8,7 +8,7 @@ const NO_TOKEN_HEADER = /[cx]srf|verification|^sec-|idempoten/;
 /** These schemes carry a password or depend on a handshake. */
 const PASSWORD = /^(?:basic|digest|ntlm|negotiate)\b/i;
 /** A replay must get the whole body, and uncompressed. Idunn's own headers stay out too. */
-const LEFT_OUT = /^(?:if-|range$|accept-encoding$|expect$|idunn-)/;
+const LEFT_OUT = /^(?:if-|range$|accept-encoding$|expect$|idunn.)/;
 /** The dashboard's cookie reaches every port of its host, and so the services there. */
 const OWN_COOKIE = /^(?:__\w+-)?idunn[-_]/i;
 const SET_COOKIE = /^set-cookie:([^\r]*)/gim;

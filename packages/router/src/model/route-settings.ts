@@ -30,6 +30,17 @@ const schema = z.object({
       since: z.string(),
     })
     .exactOptional(),
+  /** Who may visit the websites that require a login. Without this, such a website admits nobody. */
+  visitors: z
+    .object({
+      /** The origin at which people log in. `null` if the dashboard has no domain. */
+      dashboard: z.url().nullable(),
+      /** The seed of the Ed25519 key that signs this service's tokens. */
+      key: z.base64().length(44),
+      /** The open sessions of the dashboard that may see this service. */
+      sessions: z.array(z.string()),
+    })
+    .exactOptional(),
   /** Forwarding headers pass as they came, from any peer. */
   transparent: z.literal(true).exactOptional(),
 });
@@ -40,6 +51,7 @@ const schema = z.object({
  */
 export type RouteSettings = z.infer<typeof schema>;
 export type Sleep = NonNullable<RouteSettings['sleep']>;
+export type VisitorSettings = NonNullable<RouteSettings['visitors']>;
 export type PageName = 502 | 503 | 504 | 'maintenance';
 
 export const routeSettingsDirectory = (stateFile: string): string => join(dirname(stateFile), 'route-settings');

@@ -26,6 +26,7 @@ const website = {
   names: z.array(name.regex(/^[a-z0-9.*-]+$/)).max(LIMITS.namesPerRoute),
   nameRedirects: z.record(name, name.regex(/^[a-z0-9.-]+$/)).exactOptional(),
   password: z.strictObject({ user: name, hash: name }).exactOptional(),
+  login: z.strictObject({ open: z.array(name.regex(PREFIX)).max(LIMITS.prefixesPerRoute) }).exactOptional(),
   tls: z
     .strictObject({
       certificates: z.array(z.strictObject({ certificate: file, key: file })).max(LIMITS.certificatesPerRoute),

@@ -3,10 +3,10 @@ import { NO_BYTES } from '../http/input.ts';
 import { SAFE } from '../http/registry.ts';
 import type { RequestHead } from '../http/request-head.ts';
 import { LIMITS } from '../limits.ts';
+import { answerOf, requestFor } from './app-side.ts';
 import { type FaultBarrier, faultBarrier } from './fault-barrier.ts';
 import { KeptBody } from './kept-body.ts';
 import { callEnd, isByLimit, isFailure, type RefusalCode, refusalIn, refuse } from './own-answer.ts';
-import { withoutLogin } from './password-gate.ts';
 import type { Placement } from './placement.ts';
 import type { SentRequest } from './quiescence.ts';
 import { reconnects, recourse } from './recourse.ts';
@@ -104,7 +104,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   }
 
   informed(head: AnswerHead): void {
-    this.#client.inform(head);
+    this.#client.inform(answerOf(this.#member, this.#route, this.#head, head));
   }
 
   answered(head: AnswerHead): void {
@@ -135,7 +135,8 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     this.#stopTimer();
     this.#backend = null;
     this.#answer = head;
-    const upgrade = { head, client: this.#client, backend, placement: this.#placement };
+    const shown = answerOf(this.#member, this.#route, this.#head, head);
+    const upgrade = { head: shown, client: this.#client, backend, placement: this.#placement };
     this.#tunnel = tunnelOf(this.#route, upgrade, () => this.#close());
   }
 
@@ -267,9 +268,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     if (typeof member === 'string') return this.#refuse(member);
     this.#member = member;
     member.begin(this);
-    // Keep the login in a request to another router of the region, because that router checks it again.
-    const keepsLogin = this.#route.gate === null || member.identity === null;
-    this.#backend = member.send(keepsLogin ? this.#head : withoutLogin(this.#head), this, fresh, this.#route.website);
+    this.#backend = member.send(requestFor(member, this.#route, this.#head), this, fresh, this.#route.website);
     const { content, trailers } = this.#body;
     const isBlocked = (trailers !== null || content.length > 0) && this.#send(content, trailers) === 'blocked';
     // If we kept reading while the backend is blocked, the body would grow too large to resend.
@@ -350,7 +349,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     if (this.#nonce !== null && identity !== null) {
       this.#route.observations.note(this.#nonce, { member: identity, status: head.status });
     }
-    this.#client.answer(head);
+    this.#client.answer(answerOf(member, this.#route, this.#head, head));
     this.#answer = head;
   }
 

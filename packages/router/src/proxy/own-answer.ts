@@ -15,6 +15,9 @@ const STATUS = {
   'request-ambiguous': 400,
   'request-path-ambiguous': 400,
   'request-password-needed': 401,
+  'request-login-needed': 401,
+  'request-login-failed': 401,
+  'request-login-foreign': 403,
   'request-address-forbidden': 403,
   'request-path-unrouted': 404,
   'request-late': 408,
@@ -29,6 +32,7 @@ const STATUS = {
   'backend-answer-lost': 502,
   'route-without-member': 503,
   'route-in-maintenance': 503,
+  'route-login-unavailable': 503,
   'wake-failed': 503,
   'route-connections-exhausted': 503,
   'request-hold-expired': 503,
@@ -68,7 +72,9 @@ export function refuse(client: ClientSide, code: RefusalCode): void {
   if (page !== undefined) return answer(client, status, `${PAGE_LINES}${retryLine}`, page);
 
   const refusedLine = (client.passes ?? 0) > 0 ? `Idunn-Refused: ${code}\r\n` : '';
-  const loginLine = status === 401 ? 'WWW-Authenticate: Basic realm="Private", charset="UTF-8"\r\n' : '';
+  // A 401 must name a scheme (RFC 9110, 15.5.2). Browsers ask for a password only if they know it.
+  const scheme = code === 'request-password-needed' ? 'Basic realm="Private", charset="UTF-8"' : 'Idunn';
+  const loginLine = status === 401 ? `WWW-Authenticate: ${scheme}\r\n` : '';
   // A request from another router gets no HTML page here. The first router needs the `Idunn-Refused` header to count
   // the refusal, and then makes the page itself.
   if (refusedLine === '' && acceptsHtml(client.requestLines ?? ''))
@@ -106,6 +112,12 @@ export function redirect(client: ClientSide, { host, target }: RequestHead, port
 export function redirectToName(client: ClientSide, name: string, host: string, target: string, hasTls: boolean): void {
   const url = `${hasTls ? 'https:' : ''}//${name}${/:\d+$/.exec(host)?.[0] ?? ''}${target === '*' ? '' : target}`;
   answer(client, 308, `Location: ${url}\r\nCache-Control: max-age=300\r\n`, NO_BYTES);
+}
+
+/** A step of a website's login. Nothing may cache it, and the next site does not learn this URL. */
+export function redirectOnce(client: ClientSide, url: string, cookieLine = ''): void {
+  const lines = `Location: ${url}\r\nCache-Control: no-store\r\nReferrer-Policy: no-referrer\r\n${cookieLine}`;
+  answer(client, 302, lines, NO_BYTES);
 }
 
 export function answerChallenge(client: ClientSide, body: string): void {

@@ -1,3 +1,4 @@
+import type { Socket } from 'node:net';
 import { FIRST_WEBSITE } from '@idunn/config/model/websites';
 import type { Clock } from '@idunn/kernel';
 import type { AccessLog } from '../access/access-log.ts';
@@ -7,6 +8,7 @@ import type { AnswerHead } from '../http/answer-head.ts';
 import type { RequestHead } from '../http/request-head.ts';
 import type { LoginSample } from '../logins/sample.ts';
 import type { PageName } from '../model/route-settings.ts';
+import type { OpenVisit } from '../visits/visits.ts';
 import { clientAddress } from './client-key.ts';
 import { NOINDEX_LINE } from './own-answer.ts';
 import { withRealIp } from './real-ip.ts';
@@ -45,7 +47,7 @@ export interface ClientSettings {
 }
 
 /** Sits between a client and its exchange. It logs and samples the request, compresses, and supplies its own pages. */
-export class RoutedClient implements ClientSide, ClientEvents {
+export class RoutedClient implements ClientSide, ClientEvents, OpenVisit {
   readonly isCall: boolean;
   readonly passes: number;
   readonly #client: ClientSide;
@@ -62,6 +64,8 @@ export class RoutedClient implements ClientSide, ClientEvents {
   /** The size of the body before the router compressed it. */
   #plainBytes = 0;
   #isOver = false;
+  #openVisits: Map<OpenVisit, string> | null = null;
+  #upgraded: Socket | null = null;
 
   /** `asked` is the target as the client sent it, with its prefix. */
   constructor(client: ClientSide, head: RequestHead, asked: string, website: ClientWebsite, settings: ClientSettings) {
@@ -93,6 +97,17 @@ export class RoutedClient implements ClientSide, ClientEvents {
   pageFor(name: PageName): Buffer | undefined {
     const page = this.#settings.pages.get(name);
     return page === undefined || ASKS_FOR_JSON.test(this.#head.lines) ? undefined : page;
+  }
+
+  /** Stays in `open` until the response has ended, or the connection after an upgrade. */
+  joins(open: Map<OpenVisit, string>, session: string): void {
+    this.#openVisits = open.set(this, session);
+  }
+
+  cut(): void {
+    if (this.#upgraded !== null) return void this.#upgraded.destroy();
+    this.abort();
+    this.#events?.clientGone();
   }
 
   listen(events: ClientEvents): void {
@@ -135,8 +150,10 @@ export class RoutedClient implements ClientSide, ClientEvents {
   upgrade(head: AnswerHead): Detached {
     if (this.#client.upgrade === undefined) throw new Error('a client that cannot upgrade has offered to');
     this.#status = head.status;
-    this.#end();
-    return this.#client.upgrade(this.#marked(head));
+    this.#record();
+    const detached = this.#client.upgrade(this.#marked(head));
+    if (this.#openVisits !== null) this.#upgraded = detached.socket.once('close', () => this.#end());
+    return detached;
   }
 
   requestBody(piece: Buffer, trailers: string | null): void {
@@ -169,6 +186,11 @@ export class RoutedClient implements ClientSide, ClientEvents {
   }
 
   #end(): void {
+    this.#openVisits?.delete(this);
+    this.#record();
+  }
+
+  #record(): void {
     const { accessLog, logins } = this.#settings;
     if (this.#isOver || (accessLog === null && logins === undefined)) return;
     this.#isOver = true;

@@ -10,6 +10,7 @@ import {
   readRouteSettings,
   targetsWithRouteSettings,
 } from '../model/route-settings.ts';
+import { Visits } from '../visits/visits.ts';
 import type { ClientSettings } from './routed-client.ts';
 import { visitorPage } from './visitor-page.ts';
 
@@ -17,6 +18,7 @@ export interface LiveSettings extends ClientSettings {
   readonly inMaintenance: boolean;
   readonly isTransparent?: boolean;
   readonly sleep?: RouteSettings['sleep'];
+  readonly visits?: Visits | undefined;
 }
 
 const MAINTENANCE_PAGE = visitorPage('route-in-maintenance', 503);
@@ -79,6 +81,7 @@ export class SettingsCache {
       if (own[name] !== undefined) pages.set(name, Buffer.from(own[name], 'base64'));
     }
     pages.set('maintenance', pages.get('maintenance') ?? pages.get(503) ?? MAINTENANCE_PAGE);
+    if (settings.visitors) before.visits?.follow(settings.visitors);
     return {
       inMaintenance: maintenance !== undefined,
       isTransparent: transparent === true,
@@ -86,6 +89,7 @@ export class SettingsCache {
       realIp,
       compression: compress && this.#compression,
       logins: settings.sampleLogins && (before.logins ?? new LoginSample(this.#clock)),
+      visits: settings.visitors && (before.visits ?? new Visits(settings.visitors, this.#clock)),
       sleep,
       pages,
       accessLog: accessLog === false ? null : this.#accessLog,

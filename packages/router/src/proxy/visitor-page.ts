@@ -20,6 +20,10 @@ const WORDINGS: Partial<Record<Code, Wording>> = {
   'request-misdirected': ['There is no site at this address', 'Please check its spelling. The site may be gone.'],
   'request-path-unrouted': ['There is no page at this address', 'Please check its spelling.'],
   'request-password-needed': ['This site is private', 'Reload the page to enter the user name and the password.'],
+  'request-login-needed': ['This site is private', 'To log in, reload the page, or open it in a tab of its own.'],
+  'request-login-failed': ['The login did not work', 'Allow cookies for this site, and open its front page again.'],
+  'request-login-foreign': ['This site is private', 'It does not accept forms that another site has sent.'],
+  'route-login-unavailable': ['Nobody can log in here', 'The site’s owner sees the cause with idunn doctor.'],
   'request-address-forbidden': ['This site is private', 'It does not accept visitors from your network.'],
   'request-body-too-large': ['This upload is too large', 'Please go back, and choose a smaller file.'],
 };

@@ -4,6 +4,7 @@ import type { RequestHead } from '../http/request-head.ts';
 import type { Log } from '../log.ts';
 import { nameOf } from '../model/place.ts';
 import type { Sleep } from '../model/route-settings.ts';
+import { LoginGate } from '../visits/login-gate.ts';
 import { addressList } from './address-list.ts';
 import { Balancer } from './balancer.ts';
 import type { Budget } from './budget.ts';
@@ -45,6 +46,7 @@ export class LiveWebsite implements ServingRoute {
   /** `null` until the route has a contract. */
   address: RoutedWebsite | null = null;
   gate: PasswordGate | null = null;
+  #login: LoginGate | null = null;
   /** Whether a client with this address may enter. `null` if all may. */
   allows: ((address: string) => boolean) | null = null;
   /** A connection has become free, and is reserved for the longest-waiting request. */
@@ -69,11 +71,12 @@ export class LiveWebsite implements ServingRoute {
     const hash = address.password?.hash;
     this.address = address;
     if (hash !== this.gate?.hash) this.gate = hash ? new PasswordGate(hash, (error) => this.faulted(error)) : null;
+    this.#login = address.login ? new LoginGate(this.route.target, this.website, address) : null;
     this.allows = address.allow === undefined ? null : addressList(address.allow);
   }
 
   get isProtected(): boolean {
-    return this.gate !== null || this.allows !== null;
+    return this.gate !== null || this.#login !== null || this.allows !== null;
   }
 
   /** Whether this is Idunn's own check of this website. */
@@ -100,9 +103,19 @@ export class LiveWebsite implements ServingRoute {
     }
     const other = isOwn ? undefined : address.nameRedirects?.[nameOf(head.host)];
     const request = client instanceof RoutedClient ? client.forwarded : head;
-    if (typeof other === 'string') redirectToName(client, other, head.host, asked, address.tls !== null);
-    else if (isOwn || this.gate === null) new Exchange(this, client, request).begin();
-    else this.gate.check(client, head, route.trusts, () => new Exchange(this, client, request).begin());
+    if (typeof other === 'string') return redirectToName(client, other, head.host, asked, address.tls !== null);
+    const admitted = isOwn ? request : this.#admit(client, request);
+    if (admitted === null) return;
+    if (isOwn || this.gate === null) new Exchange(this, client, admitted).begin();
+    else this.gate.check(client, head, route.trusts, () => new Exchange(this, client, admitted).begin());
+  }
+
+  /** Only the service's own machine knows who may visit, so any other passes the request on unchecked. */
+  #admit(client: ClientSide, head: RequestHead): RequestHead | null {
+    if (this.#login === null || this.route.home !== 'here') return head;
+    if (client instanceof RoutedClient) return this.#login.check(client, head, this.route.settings?.visits);
+    refuse(client, 'route-login-unavailable');
+    return null;
   }
 
   place(from: RequestHead | string): Placement | null {
@@ -112,6 +125,9 @@ export class LiveWebsite implements ServingRoute {
   pick(passes: number, from: RequestHead | string | null, avoided: Upstream | null = null): Upstream | RefusalCode {
     const { home } = this.route;
     if (home !== 'here') return onwardTo(home, passes);
+    // A request may have waited since before the login was required, or since the service ran on another machine.
+    const isUnchecked = typeof from === 'object' && from !== null && from.visitor === undefined;
+    if (isUnchecked && this.#login?.isHarmless(from) === false) return 'request-login-needed';
     if (from !== null) this.route.counts.sent++;
     return this.balancer.pick(from, avoided) ?? 'route-without-member';
   }

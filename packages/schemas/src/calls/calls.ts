@@ -107,6 +107,8 @@ const deployments = {
   changeDomains: post('/v1/targets/:target/domains', 'Add or remove domains', 'changeDomainsRequest', 'routeChange'),
   setPassword: post('/v1/targets/:target/password', 'Set the visitors’ password', 'setPasswordRequest', 'routeChange'),
   setAllowed: post('/v1/targets/:target/allow', 'Set the addresses that may visit', 'setAllowedRequest', 'routeChange'),
+  setLogin: post('/v1/targets/:target/login', 'Make visitors log in', 'setLoginRequest', 'routeChange'),
+  visitWebsite: post('/v1/visits', 'Get a session’s ticket for such a website', 'visitRequest', 'visitTicket'),
   listLinks: get('/v1/targets/:target/links', 'The links to other services, and the shared networks', 'linkList'),
   changeLinks: post(
     '/v1/targets/:target/links',

@@ -22,6 +22,10 @@ export const routeLimits = z
   .partial();
 
 const password = z.object({ user: z.string(), hash: z.string() });
+const login = z.object({
+  /** The path prefixes that need no login. */
+  open: z.array(z.string()),
+});
 
 /**
  * A further website of a route: where visitors reach it, and who may. Each field means what it means in `route`, whose
@@ -38,6 +42,7 @@ export const routeWebsite = z.object({
   tls: routeTls.nullable(),
   redirect: listenAddress.nullable(),
   password: password.optional(),
+  login: login.optional(),
   allow: z.array(z.string()).optional(),
 });
 
@@ -56,6 +61,8 @@ export const route = z.object({
   nameRedirects: z.record(z.string(), z.string()).optional(),
   /** The login that the router requires. A router or an agent that does not know this field refuses the route. */
   password: password.optional(),
+  /** Visitors must log in at the dashboard. A router or an agent that does not know this field refuses the route. */
+  login: login.optional(),
   /** The addresses and ranges of the clients that may connect. If omitted, all may. */
   allow: z.array(z.string()).optional(),
   /** The further websites. One publication switches them together with the first. */

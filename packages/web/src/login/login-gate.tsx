@@ -88,7 +88,7 @@ export function LoginGate({ children }: { readonly children: ReactNode }) {
   }
   const onLogin = (login: Login): void => {
     keepKey(login.key);
-    dropFragment();
+    if (invitation !== null) dropFragment();
     setInvitation(null);
     setState({ answer: { ok: true, value: login.session }, key: login.key });
   };

@@ -53,7 +53,7 @@ export const jobs: PageJobs = async ({ fleet, scope, open, look }) => {
   await dialog.getByLabel('User name').fill(USER);
   await dialog.getByLabel('Password', { exact: true }).fill('quince jam');
   await submit('Saved the password');
-  await region('Password').getByText(`${USER} Live`).waitFor();
+  await region('Login or password').getByText(`${USER} Live`).waitFor();
   const closed = [await statusOf(NAME), await statusOf(NAME, `${USER}:quince jam`)].join();
   await look('list');
   await click('Remove the password');

@@ -27,6 +27,7 @@ export interface PageOptions
   readonly site?: string;
   readonly domain?: DashboardDeps;
   readonly looks?: LookHosts;
+  readonly onSessionEnd?: () => void;
 }
 
 const relayOrigin = (port: number): string => new URL(`http://127.0.0.1:${port}`).origin;
@@ -46,6 +47,7 @@ export async function openPage(options: PageOptions) {
   const { site = fileURLToPath(new URL('../../../../web/site', import.meta.url)), timers, log, looks } = options;
   const sessionStore = new SessionStore(options);
   sessionStore.onEnd((id) => looks?.endOpenedBy(id));
+  if (options.onSessionEnd) sessionStore.onEnd(options.onSessionEnd);
   const people = new PeopleStore(options, sessionStore);
   let passkeys: Promise<Passkeys> | undefined;
   const entrances = new WeakMap<IncomingMessage, Entrance>();

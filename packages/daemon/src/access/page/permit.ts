@@ -181,6 +181,9 @@ export const ROUTES: Readonly<Record<string, PageRole | ((request: Routed) => Re
     'POST /v1/targets/:target/domains': 'operate',
     'POST /v1/targets/:target/password': 'operate',
     'POST /v1/targets/:target/allow': 'operate',
+    'POST /v1/targets/:target/login': 'operate',
+    // The handler checks that the session may see the service, or the one whose preview it is.
+    'POST /v1/visits': only('service website origin state path', () => 'view'),
     // A link names other services, and lets one reach another. So a steward of one service gets neither call.
     'GET /v1/targets/:target/links': 'operate',
     'POST /v1/targets/:target/links': only('add remove share reason'),

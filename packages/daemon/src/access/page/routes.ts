@@ -15,6 +15,7 @@ import { PERSON_KIND, PROVIDER_KIND } from './record.ts';
 
 export interface PageContext
   extends Pick<PageOptions, 'store' | 'secrets' | 'ids' | 'site' | 'domain' | 'looks' | 'webhook'> {
+  readonly onSessionEnd?: () => void;
   /** From the last reading of `fleet.toml`. */
   fleet(): { readonly id: string; readonly page?: PageSettings };
 }

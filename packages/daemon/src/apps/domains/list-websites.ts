@@ -14,15 +14,19 @@ import {
 import { digestJson } from '@idunn/kernel';
 import { destinationOf, urlsOf, websiteViews } from './website-views.ts';
 
-type Protected = Pick<RouteContract, 'password' | 'allow'> | null | undefined;
+type Protected = Pick<RouteContract, 'password' | 'login' | 'allow'> | null | undefined;
 
 export const stateOf = (saved: unknown, live: unknown): DomainList['domains'][number]['state'] =>
   saved === undefined ? 'leaving' : saved === live ? 'live' : 'pending';
 
-export function protectionOf(saved: Protected, live: Protected): Pick<DomainList, 'password' | 'allow'> {
+export function protectionOf(saved: Protected, live: Protected): Pick<DomainList, 'password' | 'login' | 'allow'> {
   const [user, addresses] = [(saved?.password ?? live?.password)?.user, saved?.allow ?? live?.allow];
+  const login = saved?.login ?? live?.login;
   return {
     password: user === undefined ? null : { user, state: stateOf(saved?.password?.hash, live?.password?.hash) },
+    ...(login && {
+      login: { open: [...login.open], state: stateOf(saved?.login?.open.join(), live?.login?.open.join()) },
+    }),
     ...(addresses && {
       allow: { addresses: [...addresses], state: stateOf(saved?.allow?.join(), live?.allow?.join()) },
     }),

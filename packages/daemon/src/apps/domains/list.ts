@@ -59,7 +59,7 @@ export function openPortNotes(route?: { readonly internal?: ListenAddress | unde
   if (!route?.internal || isLoopback(route.internal.host)) return [];
   return [
     `Port ${route.internal.port} on ${route.internal.host} stays open for linked services, without HTTPS. ` +
-      'A password applies there too. Keep everybody else out with a firewall.',
+      'A password or a login applies there too. Keep everybody else out with a firewall.',
   ];
 }
 

@@ -125,13 +125,14 @@ function newWebsiteNotes(before: Binding, after: Binding): string[] {
   return boundWebsites(after)
     .filter(({ key }) => !old.some((one) => one.key === key))
     .flatMap((website) => {
-      const { name, password, allow } = website;
+      const { name, password, login, allow } = website;
       const model = old.find((one) => one.password?.hash === password?.hash)?.name;
       const flag = `${target} --website ${name}`;
       return [
         ...(password
           ? [`The website ${name} asks for the same password as ${model}. To open it: idunn password remove ${flag}`]
           : []),
+        ...(login ? [`The website ${name} requires a login. To open it: idunn domain login ${flag} --off`] : []),
         ...(allow
           ? [`The website ${name} admits only ${allow.join(', ')}. To open it: idunn domain allow ${flag} --everyone`]
           : []),

@@ -2,14 +2,7 @@
 
 import type { Requester } from '@idunn/authority';
 import type { RouteChange, SetAllowedRequest, SetPasswordRequest } from '@idunn/client';
-import {
-  type BindingDocument,
-  type BindingWebsite,
-  boundWebsites,
-  isProtected,
-  type WebsiteSettings,
-  withWebsite,
-} from '@idunn/config';
+import { type BindingDocument, type BindingWebsite, boundWebsites, isProtected, withWebsite } from '@idunn/config';
 import { loginDigest, loginHash } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
 import { applyEdit, othersThan, type RouteEdit } from './apply.ts';
@@ -29,12 +22,12 @@ interface Subject {
 }
 
 interface Protection extends Pick<RouteEdit, 'deploys' | 'by'> {
-  readonly settings: Pick<WebsiteSettings, 'password' | 'allow'>;
+  readonly settings: Pick<BindingWebsite, 'password' | 'login' | 'allow'>;
   readonly entry: RouteEdit['history'][number];
   readonly notes: readonly string[];
 }
 
-async function readSubject(
+export async function readSubject(
   deps: DomainDeps,
   target: string,
   typed: string | undefined,
@@ -54,7 +47,7 @@ async function readSubject(
   });
 }
 
-async function protect(
+export async function protect(
   deps: DomainDeps,
   { bound, website }: Subject,
   { settings, entry, notes, ...edit }: Protection,
@@ -105,11 +98,12 @@ export async function setPassword(
   const password = { user, hash: await loginHash(loginDigest(`${user}:${login.password}`), salt) };
   const notes = [
     `Saved the password of ${title}. The user name is ${user}.`,
+    ...(website.login ? ['The password replaces the login.'] : []),
     ...(website.tls ? [] : ['Without HTTPS, browsers send it unencrypted.']),
     ...callers.map((caller) => `${caller} has a link to ${target}, and needs the password too.`),
   ];
   const entry = { kind: 'password.set', body: { user } };
-  return protect(deps, subject.value, { settings: { password }, entry, notes, deploys, by });
+  return protect(deps, subject.value, { settings: { password, login: undefined }, entry, notes, deploys, by });
 }
 
 export async function setAllowed(
@@ -122,7 +116,8 @@ export async function setAllowed(
   if (!subject.ok) return subject;
   const { website, title, callers } = subject.value;
   if (wanted === null) {
-    const notes = [`Every address may now reach ${title}.${website.password ? ' Its password stays.' : ''}`];
+    const stays = website.password ? ' Its password stays.' : website.login ? ' Its login stays.' : '';
+    const notes = [`Every address may now reach ${title}.${stays}`];
     const entry = { kind: 'allow.removed', body: {} };
     return protect(deps, subject.value, { settings: { allow: undefined }, entry, notes, deploys, by });
   }

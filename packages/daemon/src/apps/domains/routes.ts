@@ -21,6 +21,11 @@ export function domainRoutes(server: FastifyInstance, parts: ApiParts, knows: Kn
       (await import('./protect.ts')).setPassword(depsWith(signal), params.target, body, await by()),
     ),
   );
+  serve('setLogin', { knows }, ({ params, body, by, signal }) =>
+    turns.take('routes', async () =>
+      (await import('./login.ts')).setLogin(depsWith(signal), params.target, body, await by()),
+    ),
+  );
   serve('setAllowed', { knows }, ({ params, body, by, signal }) =>
     turns.take('routes', async () =>
       (await import('./protect.ts')).setAllowed(depsWith(signal), params.target, body, await by()),

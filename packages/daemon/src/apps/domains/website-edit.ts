@@ -89,7 +89,7 @@ export function withAddress(
   return withNewWebsite(rest, address, { ...addition, stripPrefix }, model ? protectionOf(model) : {});
 }
 
-const protectionOf = ({ password, allow }: BindingWebsite): WebsiteSettings => ({ password, allow });
+const protectionOf = ({ password, login, allow }: BindingWebsite): WebsiteSettings => ({ password, login, allow });
 
 const reparsed = ({ document }: BindingDocument, text: Outcome<string>): Outcome<BindingDocument> =>
   text.ok ? parseBinding(text.value, document.file) : text;

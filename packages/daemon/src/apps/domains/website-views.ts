@@ -30,6 +30,7 @@ export function websiteViews({ target, route, launch }: AnyPlan): WebsiteStatus[
       to,
       urls: urlsOf(site, route?.protocol),
       hasPassword: site.password !== undefined,
+      ...(site.login && { hasLogin: true }),
       allow: site.allow ? [...site.allow] : null,
     };
   });

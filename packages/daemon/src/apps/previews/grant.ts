@@ -4,7 +4,15 @@ import { createHmac, randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Requester } from '@idunn/authority';
-import { type BindingDocument, bindTogether, isStaticBinding, type PreviewSettings, sourceOf } from '@idunn/config';
+import {
+  type BindingDocument,
+  type BindingWebsite,
+  bindTogether,
+  boundWebsites,
+  isStaticBinding,
+  type PreviewSettings,
+  sourceOf,
+} from '@idunn/config';
 import { loginDigest, loginHash } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
@@ -44,9 +52,18 @@ export async function loginOf({ context: { secrets } }: PreviewDeps, service: st
 const saltOf = ({ salt }: PreviewRecord, password: string): string =>
   digest(salt, `${PASSWORD}:${password}`).slice(0, 32);
 
+function passwordHashOf({ context }: PreviewDeps, { name }: PreviewRecord): string | undefined {
+  const websites = boundWebsites(context.fleet.last.fleet.bindings.get(name)?.binding ?? {});
+  return websites.find(({ password }) => password)?.password?.hash;
+}
+
+/** Whether every website of a preview requires a login, so that no password opens it. */
+export const hasOnlyLogins = (deps: PreviewDeps, record: PreviewRecord): boolean =>
+  deps.context.fleet.last.fleet.bindings.has(record.name) && passwordHashOf(deps, record) === undefined;
+
 /** Whether a preview still has an older password. A new one reaches it only with its next deployment. */
-export function hasOtherPassword({ context }: PreviewDeps, record: PreviewRecord, password: string): boolean {
-  const hash = context.fleet.last.fleet.bindings.get(record.name)?.binding.route?.password?.hash;
+export function hasOtherPassword(deps: PreviewDeps, record: PreviewRecord, password: string): boolean {
+  const hash = passwordHashOf(deps, record);
   return hash !== undefined && !hash.includes(saltOf(record, password));
 }
 
@@ -64,12 +81,16 @@ export async function grant(
   if (!login.ok) return login;
 
   const { user, password } = login.value;
-  const place = {
-    ...addressOf(app.binding, settings),
-    password: { user, hash: await loginHash(loginDigest(`${user}:${password}`), saltOf(record, password)) },
+  const hash = await loginHash(loginDigest(`${user}:${password}`), saltOf(record, password));
+  const gateOf = (website: Pick<BindingWebsite, 'login'> | undefined): object => {
+    const required = settings.login ?? website?.login;
+    return required === undefined ? { password: { user, hash } } : { login: required };
   };
-  const route = { ...place, names: [host], sleep_after: `${Math.ceil(settings.sleep_after / 1_000)}s` };
-  const websites = copiedWebsites(app.binding, (website) => ({ ...place, names: [previewHostOf(host, website)] }));
+  const place = addressOf(app.binding, settings);
+  const sleepAfter = `${Math.ceil(settings.sleep_after / 1_000)}s`;
+  const route = { ...place, ...gateOf(app.binding.route), names: [host], sleep_after: sleepAfter };
+  const placeOf = (website: BindingWebsite): object => ({ ...place, names: [previewHostOf(host, website)] });
+  const websites = copiedWebsites(app.binding, placeOf, gateOf);
 
   const { bindings } = context.fleet.last.fleet;
   const standIn = standInsInForm(

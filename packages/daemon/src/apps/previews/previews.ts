@@ -8,7 +8,7 @@ import { addressOf, previewUrl, previewWebsites, whyCaughtByOther, whySameSite }
 import type { Previews } from './api.ts';
 import { nextStep } from './decide.ts';
 import type { PreviewDeps } from './deps.ts';
-import { hasOtherPassword, loginOf, type PreviewedService } from './grant.ts';
+import { hasOnlyLogins, hasOtherPassword, loginOf, type PreviewedService } from './grant.ts';
 import { branchOf, pullOf, titleOf } from './names.ts';
 import { FOLLOWED_KIND, followedSchema, PREVIEW_KIND, type PreviewRecord, previewSchema } from './record.ts';
 import { RecordCache } from './record-cache.ts';
@@ -77,7 +77,7 @@ export async function openPreviews(deps: PreviewDeps): Promise<Previews> {
         version: seen,
         max: production.ok ? production.value.settings.max : null,
         // Show the login only if it opens some preview. A new password, as after the service's removal, may not.
-        login: stale.length < listed.length ? login : null,
+        login: listed.some((record) => !stale.includes(record) && !hasOnlyLogins(deps, record)) ? login : null,
         previews: await Promise.all(listed.map((record) => viewOf(state, record))),
         warnings: [
           ...new Set([

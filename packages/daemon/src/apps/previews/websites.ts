@@ -26,17 +26,19 @@ const sharePath = ({ prefixes = [''] }: BindingWebsite, other: BindingWebsite): 
   prefixes.some((prefix) => (other.prefixes ?? ['']).includes(prefix));
 
 /**
- * The `[compose.websites]` of a copy. `placeOf` gives the keys that say where and for whom a website serves. Each
- * website keeps its allowed addresses, and its password unless `placeOf` gives another.
+ * The `[compose.websites]` of a copy. `placeOf` gives the keys that say where a website serves. Each
+ * website keeps its allowed addresses. It keeps its password or login, unless `gateOf` gives another.
  */
 export function copiedWebsites(
   production: Binding,
   placeOf: (host: BindingWebsite) => object,
+  gateOf: (website: BindingWebsite) => object = ({ password, login }) => ({ password, login }),
 ): Readonly<Record<string, object>> {
-  const entries = [...hostsOfCopy(production)].flatMap(
-    ([{ key, to, health, prefixes, strip_prefix, password, allow }, host]) =>
-      key === null ? [] : [[key, { to, health, prefixes, strip_prefix, password, allow, ...placeOf(host) }] as const],
-  );
+  const entries = [...hostsOfCopy(production)].flatMap(([website, host]) => {
+    const { key, to, health, prefixes, strip_prefix, allow } = website;
+    const copy = { to, health, prefixes, strip_prefix, ...gateOf(website), allow, ...placeOf(host) };
+    return key === null ? [] : [[key, copy] as const];
+  });
   return Object.fromEntries(entries);
 }
 

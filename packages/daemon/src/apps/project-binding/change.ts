@@ -19,11 +19,12 @@ export type ProjectDeps = Pick<DraftDeps, 'context' | 'drivers'> & {
 
 export function settingsOf(bound: BindingDocument): ProjectSettings {
   const { binding, document } = bound;
-  const websites = boundWebsites(binding).map(({ key, name, to = '', password, allow }) => ({
+  const websites = boundWebsites(binding).map(({ key, name, to = '', password, login, allow }) => ({
     name,
     to,
     url: addressOf(bound, undefined, key),
     hasPassword: password !== undefined,
+    ...(login && { hasLogin: true as const }),
     ...(allow && { allow }),
   }));
   return {
@@ -35,7 +36,7 @@ export function settingsOf(bound: BindingDocument): ProjectSettings {
     website: binding.compose?.website ?? null,
     listen: binding.route?.listen ?? null,
     domains: [...(binding.route?.names ?? [])],
-    ...(websites.some(({ hasPassword, allow }, at) => at > 0 || hasPassword || allow) && { websites }),
+    ...(websites.some((one, at) => at > 0 || one.hasPassword || one.hasLogin || one.allow) && { websites }),
   };
 }
 

@@ -1,11 +1,12 @@
 import { posix } from 'node:path';
 import { askedEntry, type HomePort, lastServed, type Requester } from '@idunn/authority';
 import type { RouteMaintenance } from '@idunn/client';
-import { compileRoute, errorPagesIn, type RouteContract } from '@idunn/config';
+import { boundWebsites, compileRoute, errorPagesIn, type RouteContract, websitesOf } from '@idunn/config';
 import type { Sleep } from '@idunn/drivers';
 import type { WantedRouteSettings } from '@idunn/host';
 import { type Outcome, ok, type Refusal, refused, StoreFault } from '@idunn/kernel';
 import { createLanes } from '@idunn/release';
+import { hasLogin, visitorSettings } from '../../access/visits/admitted.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import { readRecord, readServicePlan } from '../../core/records.ts';
 import { builtLast } from '../../deploy/verify/dossier.ts';
@@ -123,10 +124,20 @@ export class RouteSettingsKeeper {
     }).catch((err: unknown) => this.#context.log.warn({ err, target }, 'the settings of a route were not renewed'));
   }
 
-  /** A new service needs its settings before its first answer. Never throws. */
+  /** A new service, and a new login, need their settings before their first answer. Never throws. */
   async followIfNew(target: string): Promise<void> {
     const record = await readRecord(this.#context.store, 'target', target).catch(() => null);
-    if (record !== null && hasNeverServed(record)) await this.follow(target);
+    const websites = boundWebsites(this.#context.fleet.last.fleet.bindings.get(target)?.binding ?? {});
+    if (record !== null && (hasNeverServed(record) || websites.some(hasLogin))) await this.follow(target);
+  }
+
+  targetsWithLogin(): readonly string[] {
+    return [...this.#hosts.local.routeSettings.targets()].filter((target) => this.#stored(target)?.visitors);
+  }
+
+  /** Tells the service's router who may visit now. */
+  sendVisitors(target: string): Promise<Outcome<'applied'>> {
+    return this.#inTurn(target, () => this.#apply(target, this.maintenanceOf(target)));
   }
 
   /** Resends the settings that a silent machine missed. Call it when the machine may be back. */
@@ -176,6 +187,11 @@ export class RouteSettingsKeeper {
     const [{ route, machine }, pages] = await Promise.all([this.placeOf(target), this.#pagesOf(target)]);
     const compress = exists && (bound ? bound.route?.compress : this.#stored(target)?.compress);
     const sampleLogins = exists && (bound ? samplesLogins(bound) : this.#stored(target)?.sampleLogins);
+    const needsVisitors = exists && [...websitesOf(route), ...boundWebsites(bound ?? {})].some(hasLogin);
+    const visitors = needsVisitors && (await visitorSettings(this.#context, target));
+    // A service that moves to an agent serves there before the records say so.
+    if (visitors && bound !== undefined && bound.node !== machine && !this.#hosts.hasFilesHere(bound.node))
+      void this.#hosts.on(bound.node).routeSettings?.apply(target, { visitors }).catch(asRefused);
 
     const baseSettings = {
       ...(maintenance && { maintenance }),
@@ -192,7 +208,10 @@ export class RouteSettingsKeeper {
       const send = (settings: WantedRouteSettings) => host.routeSettings?.apply(target, settings).catch(asRefused);
       // An agent that cannot report the sample does not know its setting either.
       const logins = sampleLogins && host.traffic?.logins !== undefined && { sampleLogins };
-      let applied = await send({ ...baseSettings, ...newerSettings, ...(realIp && { realIp }), ...logins });
+      const settings = { ...baseSettings, ...newerSettings, ...(realIp && { realIp }), ...logins };
+      let applied = await send({ ...settings, ...(visitors && { visitors }) });
+      // An agent that does not know `visitors` refuses a route with a login too, so nothing is open there.
+      if (visitors && applied?.ok === false && applied.refusal.code === 'agent-too-old') applied = await send(settings);
       // An older agent refuses all settings for one unknown field, and those that it knows must still reach it.
       if (realIp && applied?.ok === false && applied.refusal.code === 'agent-too-old') {
         this.#context.log.warn({ target, machine }, 'the agent is too old to set X-Real-IP; upgrade it');

@@ -22,7 +22,7 @@ export function pushNotes(binding: Binding): string[] {
   ];
 }
 
-function previewNotes({ previews }: Binding): string[] {
+function previewNotes({ previews, route }: Binding): string[] {
   if (previews === undefined) return ['Idunn deletes all previews of this app, with their data.'];
   const { domain, branches, data, scrub, neutralise } = previews;
   const copy =
@@ -30,7 +30,7 @@ function previewNotes({ previews }: Binding): string[] {
       ? 'Every branch can read a copy of all the real data.'
       : 'A new preview starts with a scrubbed copy of the real data.';
   return [
-    `Each preview gets its own address below ${domain}, with a password.`,
+    `Each preview gets its own address below ${domain}, with a ${(previews.login ?? route?.login) ? 'login' : 'password'}.`,
     branches.length === 0
       ? 'A branch gets one when you ask for it under Previews.'
       : `A branch that matches ${branches.join(' or ')} gets one at its next push.`,

@@ -156,6 +156,7 @@ function notesOn({ app, target }: StagingWork, generated: readonly GeneratedBind
       ? 'Production still deploys each new commit. To end that, delete poll and deploy_on_push with idunn edit.'
       : '',
     websites.some(({ password }) => password) ? 'Visitors need the same password as in production.' : '',
+    websites.some(({ login }) => login) ? `Visitors must log in, as people who may see ${target}.` : '',
     websites.some(({ allow }) => allow) ? 'It admits the same IP addresses as production.' : '',
   ].filter(Boolean);
 }

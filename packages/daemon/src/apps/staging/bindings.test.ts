@@ -72,6 +72,11 @@ test('a staging has its own servers, user and data, and nothing that leads to pr
   );
 });
 
+test('a staging requires production’s login', () => {
+  const [app] = staged(parsed(`${SHOP.document.text}login = { open = ["/hooks"] }`), REDIS).slice(-1);
+  assert.deepEqual(app?.bound.binding.route?.login, { open: ['/hooks'] });
+});
+
 test('an upgrade names the guard for a staging that lacks it, and not for its parts', () => {
   const [redis, app] = staged(SHOP, REDIS);
   assert.ok(redis && app);

@@ -62,7 +62,7 @@ export function stagingOrder(
     ...production,
     settings: { environment: {}, workers: true },
     source: {},
-    route: { ...listenOf(boundWebsites(binding)[0]), password: route?.password },
+    route: { ...listenOf(boundWebsites(binding)[0]), password: route?.password, login: route?.login },
     websites: copiedWebsites(binding, listenOf),
     variant: {
       textOf: (table) => stagingText(target, table),

@@ -1,7 +1,7 @@
 // Copies production's data to staging: a backup, the previews' scrub, and a restore. Staging gets only scrubbed bytes.
 
 import type { Readable } from 'node:stream';
-import { type Binding, isFromGit, isStaticPlan, type StateContract, websitesOf } from '@idunn/config';
+import { type Binding, isFromGit, isProtected, isStaticPlan, type StateContract, websitesOf } from '@idunn/config';
 import { changedRowsLines, type Outcome, ok, refused } from '@idunn/kernel';
 import { inTransit } from '@idunn/stores';
 import { partsWithData } from '../../core/fleet/apps.ts';
@@ -76,7 +76,7 @@ export async function replaceData(
     ...(changedRows ? changedRowsLines(changedRows) : ['An older Idunn made the copy, and counted no changed rows.']),
     ...(leftOut.length > 0 ? [`Not copied, because the scrub does not reach it: ${leftOut.join(', ')}.`] : []),
     ...websitesOf(staged.route)
-      .filter(({ names, password, allow }) => names.length > 0 && (password ?? allow) === undefined)
+      .filter((website) => website.names.length > 0 && !isProtected(website))
       .map(({ website, names }) =>
         website === undefined
           ? `Anybody can visit ${target}. To prevent that, run idunn password set ${target}.`

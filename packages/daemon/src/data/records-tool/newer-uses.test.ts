@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type FleetInUse, newerUses, splitUses } from './newer-uses.ts';
+import { type FleetInUse, loginUses, newerUses, splitUses } from './newer-uses.ts';
 
 type Uses = Partial<Record<'binding' | 'plan' | 'scale' | 'moves' | 'markers', object>>;
 
@@ -39,4 +39,15 @@ test('a split bars the way back until it has ended, and another deployment does 
   const uses = splitUses([{ target: 'shop', isSplit: true }, { target: 'blog' }]);
   assert.equal(uses.length, 1);
   assert.match(uses[0]?.remedy ?? '', /rollout advance shop.*rollout abort shop/);
+});
+
+test('a live login bars the way back, on any website', () => {
+  const route = { websites: [{ name: 'admin', login: { open: [] } }, { name: 'api' }] };
+  assert.deepEqual(
+    loginUses([
+      { target: 'shop', route },
+      { target: 'job', route: null },
+    ] as never),
+    [{ what: 'shop requires a login', remedy: 'Ask for a password instead: idunn password set shop --website admin' }],
+  );
 });

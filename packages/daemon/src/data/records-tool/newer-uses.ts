@@ -2,7 +2,7 @@
 // because it notices only unknown fields. `project-uses.ts` does the same for `6cc5d56c`.
 import type { TargetRecord, TransactionRecord } from '@idunn/authority';
 import type { FleetCheck } from '@idunn/client';
-import { type AnyPlan, type Fleet, isStaticPlan, traitsOf } from '@idunn/config';
+import { type AnyPlan, type Fleet, isStaticPlan, traitsOf, websitesOf } from '@idunn/config';
 import { MACHINE } from '../../hosts/machine.ts';
 import { isUnderWay, type ServiceMoveRecord } from '../../hosts/move/record.ts';
 import { shownName } from '../../hosts/move/view.ts';
@@ -57,3 +57,14 @@ export const splitUses = (queued: readonly Pick<TransactionRecord, 'target' | 'i
       what: `${target} is split between two versions`,
       remedy: `Run idunn rollout advance ${target} to keep the new one, or idunn rollout abort ${target} for the old.`,
     }));
+
+/** An older router does not start while any route has a login, even if the key has left the binding. */
+export const loginUses = (plans: readonly Pick<AnyPlan, 'target' | 'route'>[]): NewerUse[] =>
+  plans.flatMap(({ target, route }) =>
+    websitesOf(route)
+      .filter(({ login }) => login !== undefined)
+      .map(({ website }) => ({
+        what: `${target} requires a login`,
+        remedy: `Ask for a password instead: idunn password set ${target}${website ? ` --website ${website}` : ''}`,
+      })),
+  );

@@ -28,7 +28,7 @@ import { checkSecrets } from '../../monitoring/notify/notifiers.ts';
 import { canaryUses, projectUses, replicaUses } from '../../projects/newer-uses.ts';
 import { openLastSeen } from '../offsite/last-seen.ts';
 import { type MaintenanceContext, scratchIn, withCopy } from './context.ts';
-import { newerUses, splitUses } from './newer-uses.ts';
+import { loginUses, newerUses, splitUses } from './newer-uses.ts';
 
 /** Reads the fleet as this version's daemon would. A migration is tried on a copy; nothing of the fleet changes. */
 export async function checkFleet(context: MaintenanceContext): Promise<Outcome<FleetCheck>> {
@@ -51,6 +51,7 @@ export async function checkFleet(context: MaintenanceContext): Promise<Outcome<F
     inLayers: [],
     newerUses: [],
     projectUses: [],
+    loginUses: [],
     regionFormat: REGION_FORMAT,
   } as const;
   if (storeFormat === null) return ok(check);
@@ -67,6 +68,7 @@ export async function checkFleet(context: MaintenanceContext): Promise<Outcome<F
       agents: (await MachineRecords.open(store, () => 0)).entries().map(({ name }) => name),
       moves: (await MoveRecords.open(store)).all(),
     }),
+    loginUses: loginUses(await livePlans(store)),
     projectUses: [
       ...(await projectUses(
         await livePlans(store),

@@ -6,7 +6,7 @@ import type { CopyDestination, LiveSite } from './sites.ts';
 /** The client address that the app sees, from the range for documentation (RFC 5737). Some apps trust loopback. */
 const VISITOR = '192.0.2.1';
 const HOP_BY_HOP = /^(?:connection|keep-alive|proxy-.*|te|trailer|upgrade)$/;
-const OF_PROXIES = /^(?:forwarded|x-forwarded-.*|x-real-ip|idunn-.*)$/;
+const OF_PROXIES = /^(?:forwarded|x-forwarded-.*|x-real-ip|idunn[^a-z\d].*)$/;
 /** These would outlast the copy, act on the whole domain, or make the browser report to the live site. */
 const BEYOND_COPY = /^(?:strict-transport-security|alt-svc|clear-site-data|nel|report-to|reporting-endpoints)$/;
 const OWN_COOKIE = /^(?:__Host-)?idunn-/i;

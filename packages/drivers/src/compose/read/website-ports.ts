@@ -40,7 +40,7 @@ export function bypassWarnings(
   return Object.entries(order.websites ?? {}).flatMap(([name, website]) => {
     if (!order.protectedWebsites?.includes(name)) return [];
     const { service } = website;
-    const protection = `The password or the allowed addresses of the website ${name} do not apply`;
+    const protection = `The password, the login or the allowed addresses of the website ${name} do not apply`;
     if (model.services[networkOwnerOf(model, service)]?.network_mode === 'host')
       return `${protection} at port ${website.port}, where ${service} listens in the machine’s own network.`;
     return opened

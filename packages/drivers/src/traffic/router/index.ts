@@ -4,6 +4,7 @@ export {
   loginDigest,
   loginHash,
   memberSocket,
+  RETURN_PATH,
   type Reached,
   type RouteMetrics,
   type RouterEntrance,
@@ -12,7 +13,9 @@ export {
   routerProgram,
   type SampledLogin,
   type Sleep,
+  signToken,
   type TrafficProblem,
+  type VisitorSettings,
   WAKE_MS,
 } from '@idunn/router';
 export {

@@ -45,6 +45,47 @@ export function RemovePassword({ list, website, ...events }: ProtectionProps) {
   );
 }
 
+export function RequireLogin({ list, website, ...events }: ProtectionProps) {
+  const { login, password } = website ?? list;
+  const [text, setText] = useState(login?.open.join(', ') ?? '');
+  const open = text.split(/[\s,]+/).filter(Boolean);
+  const command = ['domain', 'login', list.target, ...open.flatMap((path) => ['--open', path]), ...flagOf(website)];
+  const send = () => change(list.target, 'login', { website: website?.name, login: { open } });
+  return (
+    <FormDialog
+      title={titleOf('Require a login', website)}
+      submitLabel={login ? 'Save' : 'Require a login'}
+      command={command}
+      send={send}
+      {...events}
+    >
+      <p>
+        Only people who may see {list.target} in this dashboard get in. {password && 'The login replaces the password.'}
+      </p>
+      <Field label="Open paths" hint="Such as /hooks, for webhooks. Everybody can reach these, and the paths below.">
+        <input autoCapitalize="none" value={text} onChange={(event) => setText(event.target.value)} />
+      </Field>
+      <Consequence list={list} />
+    </FormDialog>
+  );
+}
+
+export function RemoveLogin({ list, website, ...events }: ProtectionProps) {
+  return (
+    <FormDialog
+      title={titleOf('Remove the login', website)}
+      submitLabel="Remove"
+      danger
+      command={['domain', 'login', list.target, '--off', ...flagOf(website)]}
+      send={() => change(list.target, 'login', { website: website?.name, login: null })}
+      {...events}
+    >
+      <p>Everybody who can reach {website?.name ?? list.target} will get in.</p>
+      <Consequence list={list} />
+    </FormDialog>
+  );
+}
+
 export function SetAllowed({ list, website, ...events }: ProtectionProps) {
   const [text, setText] = useState((website ?? list).allow?.addresses.join(', ') ?? '');
   const addresses = text.split(/[\s,]+/).filter(Boolean);

@@ -14,7 +14,7 @@ interface Props {
 }
 
 /** A service's address, and who can reach it there. */
-export function Reach({ status, list: { target, domains, server, password }, onDone }: Props) {
+export function Reach({ status, list: { target, domains, server, password, login }, onDone }: Props) {
   const { isPending, refusal, submit } = useSubmit();
   const may = mayOperate(useSession());
   const url = status.url ?? '';
@@ -38,8 +38,8 @@ export function Reach({ status, list: { target, domains, server, password }, onD
       {isOpen && (
         <>
           <p>
-            Anyone who can reach the server{password && ' and has the password'} can open it.{' '}
-            {url.startsWith('http:') && 'The connection is not encrypted.'}
+            Anyone who can reach the server{password && ' and has the password'}
+            {login && ' and logs in'} can open it. {url.startsWith('http:') && 'The connection is not encrypted.'}
           </p>
           <p className="muted">
             Idunn has not tried it from outside. If it does not open, allow TCP port {port} in your firewall.{' '}

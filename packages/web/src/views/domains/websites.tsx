@@ -2,8 +2,15 @@ import type { ReactNode } from 'react';
 import { Section } from '../../components/form.tsx';
 import { mayOperate, useSession } from '../../session.ts';
 import { Facts, Tag } from '../service/bits.tsx';
-import { type DomainDialogProps, RemoveWebsite } from './dialogs.tsx';
-import { type ProtectionProps, RemovePassword, SetAllowed, SetPassword } from './protection-dialogs.tsx';
+import { type DomainDialogProps, type ListedWebsite, RemoveWebsite } from './dialogs.tsx';
+import {
+  type ProtectionProps,
+  RemoveLogin,
+  RemovePassword,
+  RequireLogin,
+  SetAllowed,
+  SetPassword,
+} from './protection-dialogs.tsx';
 
 export const STATES = {
   live: <Tag tone="good">Live</Tag>,
@@ -11,24 +18,31 @@ export const STATES = {
   leaving: <Tag tone="warn">Removed, still live</Tag>,
 };
 
+const loginText = ({ open, state }: NonNullable<ListedWebsite['login']>): ReactNode => (
+  <>
+    Required{open.length > 0 && `, except for ${open.join(', ')}`} {STATES[state]}
+  </>
+);
+
 interface Opener {
   readonly open: (dialog: ReactNode) => void;
 }
 
 /** The websites of a service that has several. For any other, only what protects its one website. */
 export function Websites({ open, ...props }: DomainDialogProps & Opener) {
-  const { websites, password, allow } = props.list;
+  const { websites, password, login, allow } = props.list;
   const may = mayOperate(useSession());
   if (websites?.length === 0) return null;
   if (websites === undefined || websites.length === 1) {
     return (
-      <Section title="Password" hint="Keeps a site private: browsers ask for it before they show anything.">
+      <Section title="Login or password" hint="Keeps a site private. A login admits the people of this dashboard.">
+        {login && <p>Login: {loginText(login)}</p>}
         {password ? (
           <p>
             User name: <strong>{password.user}</strong> {STATES[password.state]}
           </p>
         ) : (
-          <p>Visitors need no password.</p>
+          !login && <p>Visitors need no password.</p>
         )}
         {allow && (
           <p>
@@ -40,7 +54,10 @@ export function Websites({ open, ...props }: DomainDialogProps & Opener) {
     );
   }
   return (
-    <Section title="Websites" hint="Each leads to one container, and has its own password and allowed addresses.">
+    <Section
+      title="Websites"
+      hint="Each leads to one container, and has its own login or password, and allowed addresses."
+    >
       {websites.map((website) => (
         <section key={website.name} className="card" aria-label={`Website ${website.name}`}>
           <div className="card-head">
@@ -58,6 +75,7 @@ export function Websites({ open, ...props }: DomainDialogProps & Opener) {
               Address: website.urls.join(', '),
               Container: `${website.to}${website.stripsPrefix ? ', without the path' : ''}`,
               'Health path': website.health,
+              Login: website.login ? loginText(website.login) : 'None',
               Password: website.password ? (
                 <>
                   User {website.password.user} {STATES[website.password.state]}
@@ -82,9 +100,17 @@ export function Websites({ open, ...props }: DomainDialogProps & Opener) {
 }
 
 function ProtectionButtons({ open, ...props }: ProtectionProps & Opener) {
-  const { password } = props.website ?? props.list;
+  const { password, login } = props.website ?? props.list;
   return (
     <div className="row">
+      <button type="button" onClick={() => open(<RequireLogin {...props} />)}>
+        {login ? 'Change the open paths' : 'Require a login'}
+      </button>
+      {login && (
+        <button type="button" onClick={() => open(<RemoveLogin {...props} />)}>
+          Remove login
+        </button>
+      )}
       <button type="button" onClick={() => open(<SetPassword {...props} />)}>
         {password ? 'Change the password' : 'Set a password'}
       </button>

@@ -43,6 +43,12 @@ export default function People() {
       </div>
       {answer?.ok === false && <Refusal refusal={answer.refusal} />}
       {done && 'url' in done && <InvitationLink link={done} advice={`Send this link to ${done.name} alone.`} />}
+      {done && 'unreached' in done && (
+        <p className="notice warn">
+          The router of {done.unreached?.join(', ')} does not answer. Until it does, an earlier login there lasts up to
+          a day.
+        </p>
+      )}
       {origin === null && (
         <Section title="First give the dashboard a domain" hint="Passkeys and single sign-on need one.">
           <DashboardDomainForm onReady={() => setHasDomain(true)} />

@@ -13,6 +13,7 @@ import { wireForge } from '../../../deploy/forge/wiring.ts';
 import { notifyRoutes } from '../../../monitoring/notify/routes.ts';
 import { FakeEngine, fakeParts } from '../../../testing/fake-deps.ts';
 import { pageRoutes } from '../../page/routes.ts';
+import { wireVisits } from '../../visits/wiring.ts';
 import { readBody } from '../answer.ts';
 import type { ApiParts } from '../deps.ts';
 import { EventLog } from '../event-log.ts';
@@ -42,6 +43,7 @@ function wholeServer() {
   wireForge({} as DaemonContext, parts.engine, { of: never, hear: () => undefined }).routes(server, parts, never);
   const store = { list: () => Promise.resolve([]), commit: never };
   pageRoutes(server, parts, { store, secrets: {} as never, ids: randomIds, fleet: () => ({ id: 'home' }) });
+  wireVisits({ context: { machine: parts }, drivers: {} } as never).routes(server, parts);
   return { server, routes };
 }
 

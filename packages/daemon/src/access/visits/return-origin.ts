@@ -1,0 +1,31 @@
+// Decides whether a ticket may be sent to an origin. Anybody can write a link to `/visit`, so the origin is input. Pure.
+
+import type { RoutedWebsite } from '@idunn/config';
+
+const LOOPBACK = ['localhost', '127.0.0.1', '::1'];
+
+export interface KnownHosts {
+  /** The addresses and names of the website's machine. */
+  readonly ofMachine: readonly string[];
+  /** The exact names of all websites and of the dashboard. The router prefers these to a wildcard. */
+  readonly taken: readonly string[];
+}
+
+/** Whether a browser that opens the origin reaches this website, and no other. */
+export function isOriginOf(
+  { names, listen, tls }: Pick<RoutedWebsite, 'names' | 'listen' | 'tls'>,
+  origin: string,
+  { ofMachine, taken }: KnownHosts,
+): boolean {
+  const url = URL.parse(origin);
+  if (url?.origin !== origin) return false;
+  const host = url.hostname.replaceAll(/[[\]]/g, '');
+  const isDirect = origin === URL.parse(`${tls === null ? 'http' : 'https'}://${url.hostname}:${listen.port}`)?.origin;
+  // A website without names answers for every host, even for an attacker's.
+  if (names.length === 0) return isDirect && [listen.host, ...LOOPBACK, ...ofMachine].includes(host);
+
+  const isUnderWildcard = names.includes(host.replace(/^[^.]+\./, '*.')) && !taken.includes(host);
+  // A proxy or a port forward may stand before the router.
+  const isForwarded = origin === `https://${url.hostname}`;
+  return (names.includes(host) || isUnderWildcard) && (isDirect || isForwarded);
+}
