@@ -60,3 +60,30 @@ test('a pushed project gets its settings, and is deleted', { skip }, async (t) =
   valueOf(await fleet.client.deleteApp('guestbook', { deleteState: true }));
   assert.deepEqual([await project.containers(), existsSync(root)], [{}, false]);
 });
+
+test('a project gets a shared variable only when it is given one, and follows its watch paths', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const compose = GUESTBOOK_COMPOSE.replace('    command:', '    environment: { MAIL: "${MAIL:-none}" }\n    command:');
+  const project = await addProject(fleet, 'guestbook', { ...GUESTBOOK, 'compose.yaml': compose });
+  const mail = async () =>
+    (await docker('exec', (await project.containers())['sidecar']?.id ?? '', 'sh', '-c', 'echo $MAIL')).trim();
+  await project.must('env', 'set', '--shared', 'MAIL=quince-one', '--secret');
+  await project.firstUp();
+  assert.equal(await mail(), 'none');
+  await project.must('env', 'set', 'guestbook', 'MAIL', '--from-shared', '--no-restart');
+  await project.must('env', 'set', '--shared', 'MAIL=quince-two');
+  assert.equal(await mail(), 'quince-two');
+
+  const server = await sshServer(t, join(fleet.work, 'sshd'));
+  const { credentials } = valueOf(await fleet.client.makeGitKey({ scope: new URL(server.url).host }));
+  await server.authorize(credentials[0]?.publicKey ?? '');
+  const repository = ['--repository', server.url + project.repository, '--host-key', server.hostKey];
+  const head = await project.commit({ 'README.md': 'No container has this.' });
+  await project.must('edit', 'guestbook', ...repository, '--deploy-on-push', '--watch-paths', 'web', 'compose.yaml');
+  const { targets } = await until(
+    async () => valueOf(await fleet.client.status('guestbook')),
+    (status) => status.targets[0]?.poll?.head === head,
+  );
+  assert.equal(targets[0]?.poll?.skipped?.changedFiles, 1);
+});

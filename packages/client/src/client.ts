@@ -237,6 +237,13 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     discardProject: call('discardProject'),
     /** Edits `[environment]` of the binding, and deploys nothing. */
     changeVariables: call('changeVariables'),
+    sharedVariables: call('listSharedVariables'),
+    /** Also edits the bindings of the services that use them, and deploys nothing. */
+    changeSharedVariables: call('changeSharedVariables'),
+    gitCredentials: call('listGitCredentials'),
+    setGitToken: call('setGitToken'),
+    makeGitKey: call('makeGitKey'),
+    removeGitCredential: call('removeGitCredential'),
     /** The secrets of one target, or of all; never a value. */
     secrets: (target?: string) => ask('listSecrets', { query: { target } }),
     setSecrets: call('setSecrets'),

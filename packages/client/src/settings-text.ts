@@ -34,3 +34,10 @@ export const splitWords = (line: string): string[] =>
   (line.match(/(?:\\[ '"]|"[^"]*"|'[^']*'|\S)+/g) ?? []).map((word) =>
     word.replaceAll(/\\([ '"])|"([^"]*)"|'([^']*)'/g, '$1$2$3'),
   );
+
+/** Why a push was not deployed. */
+export function whyPushSkipped({ changedFiles }: { readonly changedFiles: number }): string {
+  if (changedFiles === 0) return 'it has the same files as the live commit';
+  const files = changedFiles === 1 ? '1 file, which is' : `${changedFiles} files, all`;
+  return `it differs from the live commit in ${files} outside the watch paths`;
+}

@@ -1,4 +1,4 @@
-export { inherited } from './binding/access.ts';
+export { inherited, sharedCredentialsOf } from './binding/access.ts';
 export type { ComposeBinding } from './binding/compose.ts';
 export {
   type WrittenVariable,
@@ -16,7 +16,9 @@ export type { PreviewSettings } from './binding/previews.ts';
 export { type Binding, DEFAULT_COPY_LIMIT_BYTES } from './binding/schema.ts';
 export { isSecretReference } from './binding/secrets.ts';
 export { serverHostOf } from './binding/server-host.ts';
+export { sharedNameOf, withSharedVariable } from './binding/shared-variables.ts';
 export { isStaticBinding } from './binding/static.ts';
+export { type ChangedPath, isWatched } from './binding/watch-paths.ts';
 export {
   type BindingWebsite,
   boundWebsites,
@@ -211,6 +213,7 @@ export {
   type RoutedWebsite,
   websitesOf,
 } from './model/websites.ts';
+export { GIT_SCOPE_RULE, type GitCredentialKind, isInGitScope, parseGitScope } from './names/git-scope.ts';
 export {
   FALLBACK_RECIPE,
   GENERATED_ORIGIN,

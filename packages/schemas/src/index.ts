@@ -54,6 +54,7 @@ export * from './secrets.ts';
 export * from './service-move.ts';
 export * from './session.ts';
 export * from './settings.ts';
+export * from './shared.ts';
 export * from './sso.ts';
 export * from './staging.ts';
 export * from './status.ts';

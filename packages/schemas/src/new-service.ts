@@ -39,6 +39,8 @@ export const serviceWishes = z.strictObject({
   ),
   /** For an https repository or a registry. The token is stored as a secret, and is in no answer. */
   login: z.exactOptional(z.strictObject({ user: z.exactOptional(line), token: z.string().min(1).max(8_192) })),
+  /** Without `login`, uses the shared Git credential that is for this repository, if there is one. */
+  sharedCredential: z.exactOptional(z.boolean()),
   /** The ssh server's host key. An earlier refusal showed it in its `detail`, next to the `deployKey`. */
   hostKey: z.exactOptional(line.regex(/^[\w-]+ [\w+/=]+$/, 'a public key such as ssh-ed25519 AAAA…')),
   /** Unlike `settings`, these are literal, and reach the program even if its recipe does not ask for them. */
@@ -61,6 +63,7 @@ export const repositoryWishes = serviceWishes.pick({
   directory: true,
   login: true,
   hostKey: true,
+  sharedCredential: true,
 });
 export type RepositoryWishes = z.infer<typeof repositoryWishes>;
 

@@ -48,6 +48,7 @@ const canary = z
 const section = z.enum([
   'repository',
   'deployOnPush',
+  'watchPaths',
   'previews',
   'limits',
   'replicas',
@@ -69,6 +70,8 @@ export const serviceSettings = z.object({
   locked: z.record(z.string(), z.string()),
   repository: z.object({ origin: z.string(), branch: z.string() }).nullable(),
   deployOnPush: z.boolean(),
+  /** Empty if every push deploys. */
+  watchPaths: z.exactOptional(words),
   previews: previews.nullable(),
   hasAuthority: z.boolean(),
   limits,
@@ -100,8 +103,12 @@ export const changeSettingsRequest = z.strictObject({
   ...expectShape,
   /** The id for the deployment. If it has one already, nothing is saved, and the answer names that deployment. */
   operationId: operationId.optional(),
-  repository: serviceWishes.pick({ origin: true, branch: true, login: true, hostKey: true }).optional(),
+  repository: serviceWishes
+    .pick({ origin: true, branch: true, login: true, hostKey: true, sharedCredential: true })
+    .optional(),
   deployOnPush: z.boolean().optional(),
+  /** An empty list lets every push deploy. */
+  watchPaths: words.optional(),
   previews: previews.nullable().optional(),
   agreeToTerms: z.boolean().optional(),
   limits: limits.optional(),

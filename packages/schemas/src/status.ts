@@ -177,6 +177,8 @@ export const targetStatus = z.object({
       /** The newest commit that the origin reported. */
       head: z.string().nullable(),
       checkedAt: instant.nullable(),
+      /** Set if `head` was not deployed, because it differs from the commit `live` in no watched path. */
+      skipped: z.exactOptional(z.object({ live: z.string(), changedFiles: z.int() })),
       /** Set while the state is `failing`. */
       refusal: z.exactOptional(refusal),
     }),

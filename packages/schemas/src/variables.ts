@@ -33,19 +33,21 @@ export const changeVariablesRequest = z
      * that, so send an empty list to get only a fresh `ref` and `expect`.
      */
     previous: z.array(name).max(256).optional(),
+    /** An alternative to `variables`. Each key gets the value of the shared variable that it names, also later ones. */
+    shared: z.record(name, name).optional(),
     /** Stores the values as secrets. A variable that is already a secret stays one even without this flag. */
     secret: z.boolean().optional(),
     /** The names to which `secret` does not apply. */
     plain: z.array(z.string()).max(256).optional(),
-    /** Also changes a variable whose value contains a placeholder. */
+    /** Also changes a variable whose value contains a placeholder, or comes from a shared one. */
     force: z.boolean().optional(),
     /** The caller will deploy the response's `ref`. The request is then refused while another command is running. */
     deploys: z.boolean().optional(),
   })
   .refine(
-    ({ variables, envText, from, previous }) =>
-      [variables[0], envText, from, previous].filter((one) => one !== undefined).length === 1,
-    'give one of variables, envText, from and previous',
+    ({ variables, envText, from, previous, shared }) =>
+      [variables[0], envText, from, previous, shared].filter((one) => one !== undefined).length === 1,
+    'give one of variables, envText, from, previous and shared',
   );
 export type ChangeVariablesRequest = z.infer<typeof changeVariablesRequest>;
 
@@ -75,6 +77,8 @@ export const variableList = z.object({
        */
       state: z.enum(['deployed', 'pending', 'not-asked']),
       ...previousShape,
+      /** The shared variable from which it gets its value. */
+      shared: z.string().optional(),
       /** Why the caller may not change this variable. Set only for a dashboard session. */
       locked: z.string().optional(),
     }),

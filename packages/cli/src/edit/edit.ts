@@ -103,7 +103,7 @@ async function reviewAndSave(
   return saved.ok ? { saved: saved.value } : failed(saved.refusal);
 }
 
-const renderReview = (review: SettingsChange, { style }: Context): string[] => [
+export const renderReview = (review: SettingsChange, { style }: Context): string[] => [
   ...review.changes.flatMap(({ setting, before, after }) => [
     ...(before === null ? [] : [printable(`- ${setting} = ${before}`)]),
     ...(after === null ? [] : [printable(`+ ${setting} = ${after}`)]),

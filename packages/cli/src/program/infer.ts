@@ -9,7 +9,7 @@ import { fullName, INFERRED, inferred, serviceHere, targetHere } from './here.ts
 /** These commands stop a service, or replace or delete something of it, so they print which service they inferred. */
 const DESTRUCTIVE = / (?:down|remove|restore|takeover|rotate|dismiss|cancel|expire|abort|move|engage|import)$/;
 /** With one of these options, a command concerns no service. */
-const WITHOUT_SERVICE = /^idunn (?:.* --wholeFleet|(?:freeze|hold) .* --store|secret rotate --key)$/;
+const WITHOUT_SERVICE = /^idunn (?:.* --wholeFleet|(?:freeze|hold) .* --store|secret rotate --key|env \w+ --shared)$/;
 const GLOBAL_WITH_VALUE: ReadonlySet<string | undefined> = new Set(['--fleet', '--host', '--socket']);
 
 /** The position of the next command or subcommand, or -1. */

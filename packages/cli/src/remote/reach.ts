@@ -11,6 +11,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['up', 'plan', 'rollback', 'release list', 'restart', 'down', 'remove', 'takeover', 'cancel', 'expire'],
     ['status', 'history', 'logs', 'inspect', 'verify', 'incidents', 'exec', 'job list', 'job run', 'backup', 'restore'],
     ['secret set', 'secret import', 'secret list', 'secret rotate', 'secret remove', 'secret keygen'],
+    ['set', 'keygen', 'list', 'remove'].map((verb) => `secret git ${verb}`),
     ['env set', 'env unset', 'env list', 'maintenance on', 'maintenance off', 'webhook', 'edit'],
     ['domain add', 'domain list', 'domain remove', 'domain allow', 'domain login', 'password set', 'password remove'],
     ['job add', 'job remove'],

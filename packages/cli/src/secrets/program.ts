@@ -5,6 +5,7 @@ import type { Environment } from '../edge/environment.ts';
 import { targetName } from '../program/arguments.ts';
 import { orHere } from '../program/here.ts';
 import { type Finish, reason, withTransactionOptions } from '../program/options.ts';
+import { gitCredentialCommands } from './git-program.ts';
 import type * as Commands from './secret.ts';
 
 const EXAMPLES = `
@@ -13,7 +14,8 @@ Examples:
   idunn secret set shop tls.key < key.pem
   idunn secret import shop .env
   dokku config:export shop | idunn secret import shop --format dokku
-  idunn secret rotate shop SESSION_KEY --generate`;
+  idunn secret rotate shop SESSION_KEY --generate
+  idunn secret git set github.com/acme            one token for all repositories of acme`;
 
 const commands = (): Promise<typeof Commands> => import('./secret.ts');
 
@@ -114,4 +116,5 @@ export function secretCommands(idunn: Command, environment: Environment, finish:
       checkName(command, name);
       finish(await (await commands()).removeSecret(environment, target, name, command.optsWithGlobals()));
     });
+  gitCredentialCommands(secret, environment, finish);
 }

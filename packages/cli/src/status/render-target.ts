@@ -100,7 +100,7 @@ export function branchLines(target: TargetStatus, nowMs: number, style: Style, s
     ...(target.move === undefined ? downLines(target, nowMs) : moveStatusLines(target, style)),
     ...forwardingStatusLines(target, style),
     ...maintenanceLines(target, nowMs, style),
-    ...detail(pollLines(target, nowMs, style), hasPollProblem(target)),
+    ...detail(pollLines(target, nowMs, style), hasPollProblem(target) || target.poll?.skipped !== undefined),
     ...tagLines(target, nowMs, style),
     ...waitingLines(target, nowMs, style),
     ...dataLines(target, style),

@@ -2,6 +2,7 @@
 
 import type { DeepReadonly, DeploymentWatch, TargetStatus } from '@idunn/client';
 import { fileWritersText, writersText } from '@idunn/client/database-words';
+import { whyPushSkipped } from '@idunn/client/words';
 import { SERVERS } from '@idunn/kernel';
 import { serverStoreOf } from '@idunn/schemas/traits';
 import { ago, bytes, duration, plural, short } from '../render/format.ts';
@@ -55,6 +56,7 @@ export const closedPortLines = ({ closedPorts }: TargetStatus, style: Style): st
 /** Whether the polled ref points to another commit than the one that serves, and no running command may change that. */
 const isBehind = ({ poll, admitted, static: site, transaction, queued, waiting }: TargetStatus): boolean =>
   poll?.state === 'watching' &&
+  poll.skipped === undefined &&
   poll.head !== waiting?.revision &&
   poll.head !== (admitted ?? site)?.revision &&
   transaction === null &&
@@ -64,7 +66,7 @@ export const hasPollProblem = (target: TargetStatus): boolean => target.poll?.st
 
 export function pollLines(target: TargetStatus, nowMs: number, style: Style): string[] {
   if (target.poll === undefined) return [];
-  const { ref, everyMs, state, head, checkedAt, refusal } = target.poll;
+  const { ref, everyMs, state, head, checkedAt, skipped, refusal } = target.poll;
   const what = `poll    ${ref} every ${everyMs % 60_000 === 0 ? `${everyMs / 60_000} min` : `${everyMs / 1_000} s`}`;
   const checked = checkedAt === null ? '' : `, asked ${ago(checkedAt, nowMs)}`;
   if (refusal !== undefined) {
@@ -73,6 +75,10 @@ export function pollLines(target: TargetStatus, nowMs: number, style: Style): st
   if (state === 'paused') return [`${what}; paused until idunn up ${target.target}`];
   if (target.transaction?.actor === 'poll' && head !== null)
     return [`${what}${checked}; ${short(head)} is being deployed`];
+  if (skipped !== undefined) {
+    const why = `${short(head ?? '')} was skipped: ${whyPushSkipped(skipped)}`;
+    return [`${what}${checked}; ${why}. idunn up ${target.target} deploys it`];
+  }
   if (!isBehind(target)) return [`${what}${checked}`];
   const remedy = `push another commit, or run idunn up ${target.target}`;
   return [`${what}${checked}; ${short(head ?? '')} does not serve, and is not tried again: ${remedy}`];

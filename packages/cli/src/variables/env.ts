@@ -21,7 +21,7 @@ import { renderNotDeployed, renderVariableChanges, renderVariables } from './ren
 /** A deployment may need several attempts, because any concurrent command in the fleet breaks its preconditions. */
 const DEPLOY_ATTEMPTS = 8;
 
-interface ChangeOptions extends CommonOptions, FollowOptions {
+export interface VariableOptions extends CommonOptions, FollowOptions {
   /** `false` with `--no-restart`. */
   readonly restart?: boolean;
   readonly secret?: boolean;
@@ -29,48 +29,61 @@ interface ChangeOptions extends CommonOptions, FollowOptions {
   /** The release whose values the variables get. */
   readonly from?: string;
   readonly previous?: true;
+  /** Each assignment's value is the name of a shared variable. Without one, that has the same name. */
+  readonly fromShared?: true;
+  /** The caller has saved and shown the change already, and says itself how to undo it. */
+  readonly isSaved?: true;
 }
 
 /** A `value` of `null` removes the variable. An omitted value is read from standard input. */
-type Assignments = readonly { readonly name: string; readonly value?: string | null | undefined }[];
+export type Assignments = readonly { readonly name: string; readonly value?: string | null | undefined }[];
 
 /** `idunn env set` and `idunn env unset`: the daemon edits the binding, and an ordinary `up` applies it. */
 export const changeVariables = (
   environment: Environment,
   target: string,
   assignments: Assignments,
-  options: ChangeOptions,
-): Promise<number> =>
-  inFleet(environment, options, async (context) => {
-    const deploys = options.restart !== false;
-    const names = assignments.map(({ name }) => name);
-    const stopReason = deploys ? await offerToKeepBack(context, target, options, names) : null;
-    if (stopReason !== null) return reject(context, target, stopReason);
+  options: VariableOptions,
+): Promise<number> => inFleet(environment, options, (context) => saveAndDeploy(context, target, assignments, options));
 
-    const { from, previous } = options;
-    const source = previous ? { previous: names } : from && { from: { release: from, names } };
-    const baseRequest = await requestOf(context, target, source ? [] : assignments, options);
-    const request = baseRequest.ok && source ? answered({ ...baseRequest.value, ...source }) : baseRequest;
-    const saved = request.ok ? await context.client.changeVariables(target, request.value) : request;
-    const shownExitCode = await show(context, Promise.resolve(saved), (changes) =>
-      renderVariableChanges(changes, deploys, from),
-    );
+export async function saveAndDeploy(
+  context: Context,
+  target: string,
+  assignments: Assignments,
+  options: VariableOptions,
+): Promise<number> {
+  const deploys = options.restart !== false;
+  const names = assignments.map(({ name }) => name);
+  const stopReason = deploys ? await offerToKeepBack(context, target, options, names) : null;
+  if (stopReason !== null) return reject(context, target, stopReason);
 
-    if (!request.ok || !saved.ok || !deploys || saved.value.ref === null) return shownExitCode;
-    // A script may set a variable before the commit that uses it, so only an overridden one is a failure. An unused one
-    // is deployed like any other, because that also applies the changes that `--no-restart` has saved.
-    if (saved.value.noEffect === 'overridden') {
-      const reason = `The containers of ${target} keep their own ${names.join(', ')}, so Idunn deployed nothing.`;
-      return reject(context, target, { code: 'compose-invalid', reason, remedy: saved.value.notes?.at(-1) ?? '' });
-    }
-    // To ask for the previous values again would undo the change.
-    const repeat = { ...request.value, ...(previous && { previous: [] }) };
-    const code = await deploy(context, repeat, { ...saved.value, ref: saved.value.ref }, options);
-    if (code !== EXIT.done && code !== EXIT.going && !context.json) {
-      printLines(environment.err, renderNotDeployed(saved.value));
-    }
-    return code;
-  });
+  const { from, previous, fromShared } = options;
+  const shared = fromShared && {
+    shared: Object.fromEntries(assignments.map(({ name, value }) => [name, value ?? name])),
+  };
+  const source = shared ?? (previous ? { previous: names } : from && { from: { release: from, names } });
+  const baseRequest = await requestOf(context, target, source ? [] : assignments, options);
+  const request = baseRequest.ok && source ? answered({ ...baseRequest.value, ...source }) : baseRequest;
+  const saved = request.ok ? await context.client.changeVariables(target, request.value) : request;
+  const shownExitCode = await show(context, Promise.resolve(saved), (changes) =>
+    renderVariableChanges(options.isSaved ? { ...changes, changes: [], noEffect: undefined } : changes, deploys, from),
+  );
+
+  if (!request.ok || !saved.ok || !deploys || saved.value.ref === null) return shownExitCode;
+  // A script may set a variable before the commit that uses it, so only an overridden one is a failure. An unused one
+  // is deployed like any other, because that also applies the changes that `--no-restart` has saved.
+  if (saved.value.noEffect === 'overridden' && !options.isSaved) {
+    const reason = `The containers of ${target} keep their own ${names.join(', ')}, so Idunn deployed nothing.`;
+    return reject(context, target, { code: 'compose-invalid', reason, remedy: saved.value.notes?.at(-1) ?? '' });
+  }
+  // To ask for the previous values again would undo the change.
+  const repeat = { ...request.value, ...(previous && { previous: [] }) };
+  const code = await deploy(context, repeat, { ...saved.value, ref: saved.value.ref }, options);
+  if (code !== EXIT.done && code !== EXIT.going && !context.json && !options.isSaved) {
+    printLines(context.environment.err, renderNotDeployed(saved.value, fromShared));
+  }
+  return code;
+}
 
 /**
  * Redeploys the serving commit. The daemon refuses that if it accepted another command since the change was saved,
@@ -103,7 +116,7 @@ export async function requestOf(
   { environment, client }: Context,
   target: string,
   assignments: Assignments,
-  { restart = true, secret = false, force = false, reason }: ChangeOptions,
+  { restart = true, secret = false, force = false, reason }: VariableOptions,
 ): Promise<Answer<ChangeVariablesRequest>> {
   const variables: ChangeVariablesRequest['variables'] = [];
   for (const { name, value } of assignments) {
@@ -114,15 +127,20 @@ export async function requestOf(
     // Check first, so that the user does not type a value for an unreachable daemon or a misspelled target.
     const listed = await client.variables(target);
     if (!listed.ok) return listed;
-    const read = await valueOf(environment, name, {});
-    if (!read.ok) return { ok: false, refusal: plain(read.refusal) };
-    if (!isUtf8(read.value) || read.value.includes(0)) {
-      return { ok: false, refusal: plain(refusal('secret-not-text', `The value of ${name} is no text.`)) };
-    }
-    variables.push({ name, value: read.value.toString() });
+    const read = await typedText(environment, name);
+    if (!read.ok) return read;
+    variables.push({ name, value: read.value });
   }
   const why = reason === undefined ? {} : { reason };
   return { ok: true, value: { variables, secret, force, deploys: restart, ...why } };
+}
+
+/** Reads a value from standard input or a hidden prompt. */
+export async function typedText(environment: Environment, name: string): Promise<Answer<string>> {
+  const read = await valueOf(environment, name, {});
+  if (!read.ok) return { ok: false, refusal: plain(read.refusal) };
+  if (isUtf8(read.value) && !read.value.includes(0)) return answered(read.value.toString());
+  return { ok: false, refusal: plain(refusal('secret-not-text', `The value of ${name} is no text.`)) };
 }
 
 /** `idunn env list TARGET`. */

@@ -4,7 +4,7 @@ import type { Style } from '../render/style.ts';
 import { table } from '../render/table.ts';
 
 /** Shows a value on one line. It is quoted if it is empty, has leading or trailing spaces, or has a line break. */
-function settingText(setting: VariableSetting | null): string {
+export function settingText(setting: VariableSetting | null): string {
   if (setting === null) return '(not set)';
   const { kind, value } = setting;
   if (kind === 'secret') return `(secret ${value})`;
@@ -18,9 +18,10 @@ const NOTES = { deployed: '', pending: 'not deployed yet', 'not-asked': 'not giv
 export function renderVariables({ target, variables, rolledBack }: VariableList, style: Style): string[] {
   if (variables.length === 0) return [`No variables. idunn env set ${target} NAME=VALUE sets one.`];
   return table(
-    variables.map(({ name, setting, state }) => {
+    variables.map(({ name, setting, state, shared }) => {
       const undone = rolledBack?.names.includes(name) && 'rolled back; the next restart or deployment brings it back';
-      const note = undone || NOTES[state] || (setting?.kind === 'slots' ? 'filled in by Idunn' : '');
+      const source = shared ? `from the shared ${shared}` : setting?.kind === 'slots' ? 'filled in by Idunn' : '';
+      const note = undone || NOTES[state] || source;
       return [name, note === '' ? settingText(setting) : `${settingText(setting)}  ${style.dim(`# ${note}`)}`];
     }),
   );
@@ -68,12 +69,14 @@ export function renderVariableChanges(
 }
 
 /** After a failed deployment: the current settings, and how to undo the change. */
-export function renderNotDeployed({ target, file, changes, editedOn }: VariableChanges): string[] {
+export function renderNotDeployed({ target, file, changes, editedOn }: VariableChanges, isShared = false): string[] {
+  const force = isShared ? ['--force'] : [];
   const changed = changes.filter(({ change }) => change !== 'unchanged');
   const undo = changed.map(({ name, before, hasPrevious }) => {
     if (before === null) return shellLine(['idunn', 'env', 'unset', target, name]);
-    if (before.kind === 'text') return shellLine(['idunn', 'env', 'set', target, `${name}=${before.value}`]);
-    if (before.kind === 'secret') return `idunn env set ${target} ${name} ${hasPrevious ? '--previous' : '--secret'}`;
+    if (before.kind === 'text') return shellLine(['idunn', 'env', 'set', target, `${name}=${before.value}`, ...force]);
+    if (before.kind === 'secret')
+      return shellLine(['idunn', 'env', 'set', target, name, hasPrevious ? '--previous' : '--secret', ...force]);
     return `in ${file}, write ${name} = ${JSON.stringify(before.value)}`;
   });
   const hasSecret = changed.some(({ before, after }) => before?.kind === 'secret' && after?.kind === 'secret');

@@ -3,9 +3,41 @@ import { type Document, faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
 import { absolutePath, secretName } from '../document/fields.ts';
 import type { Path } from '../document/path.ts';
+import {
+  GIT_SCOPE_RULE,
+  type GitCredentialKind,
+  isInGitScope,
+  parseGitScope,
+  secretOfGitScope,
+} from '../names/git-scope.ts';
 import { hostKeyOf, isSameServer, PUSHED_ORIGIN, parseOrigin } from '../names/origin.ts';
 
-const reference = z.strictObject({ secret: secretName }, '{ secret = "NAME" }: the binding never holds the value');
+export const reference = z.strictObject(
+  { secret: secretName },
+  '{ secret = "NAME" }: the binding never holds the value',
+);
+const sharedReference = z.strictObject({
+  shared: z.string().refine((text) => parseGitScope(text) !== null, GIT_SCOPE_RULE),
+});
+
+export interface OriginCredential {
+  readonly secret: string;
+  /** The scope of a shared one. */
+  readonly shared?: string;
+}
+
+/**
+ * A shared credential gets a secret's name too, so that it is read and carried like any other. With `transform` instead
+ * of `overwrite`, the JSON Schema would lose the defaults of the tables around it.
+ */
+function credential(kind: GitCredentialKind): z.ZodType<OriginCredential> {
+  const error = '{ secret = "NAME" } or { shared = "HOST/OWNER" }: the binding never holds the value';
+  return z.union([reference, sharedReference], error).overwrite((written) => {
+    const shared = parseGitScope(sharedReference.safeParse(written).data?.shared ?? '');
+    return shared === null ? written : { secret: secretOfGitScope(kind, shared), shared };
+  }) as z.ZodType<OriginCredential>;
+}
+
 const hostKey = z.string().refine((line) => hostKeyOf(line) !== null, 'a public key such as "ssh-ed25519 AAAA…"');
 
 export const origin = z
@@ -18,9 +50,9 @@ export const origin = z
 
 /** The access settings for an origin: fields of `[source]` and of each `[[source.submodule]]`. */
 export const accessShape = {
-  deploy_key: reference.optional(),
+  deploy_key: credential('key').optional(),
   host_keys: z.array(hostKey).max(32).optional(),
-  token: reference.optional(),
+  token: credential('token').optional(),
   token_user: z
     .string()
     .regex(/^[^\p{Cc}:]{1,200}$/u, 'a user name without a colon')
@@ -51,6 +83,14 @@ const TRANSPORT_OF = {
 /** A submodule on the same server as the source inherits the source's access settings, unless it sets its own. */
 export const inherited = (source: Source, entry: Entry): Access =>
   isSameServer(source.origin, entry.origin) ? { ...source, ...entry } : entry;
+
+/** The shared credentials that a source and its submodules name. */
+export const sharedCredentialsOf = (source: Source) =>
+  [source, ...source.submodule].flatMap(({ token, deploy_key: key }) => {
+    const { secret, shared } = token ?? key ?? {};
+    const kind: GitCredentialKind = token === undefined ? 'key' : 'token';
+    return shared === undefined ? [] : [{ kind, scope: shared, secret }];
+  });
 
 /** Origin and ref are required together. Only a binding that accepts pushes may omit both. */
 export function checkOrigin(document: Document): readonly ConfigFault[] {
@@ -85,6 +125,11 @@ export function checkAccess(document: Document, source: Source | undefined): rea
     }
     if (transport === 'https' && entry.token_user !== undefined && token === undefined) {
       faults.push(fault('token_user', 'invalid-value', ': there is no token'));
+    }
+    for (const field of ['token', 'deploy_key'] as const) {
+      const scope = entry[field]?.shared;
+      if (scope === undefined || transport !== TRANSPORT_OF[field] || isInGitScope(entry.origin, scope)) continue;
+      faults.push(fault(field, 'invalid-value', `: the shared credential of ${scope} is not for ${entry.origin}`));
     }
     return faults;
   });

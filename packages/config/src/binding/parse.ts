@@ -5,9 +5,10 @@ import { parseSections } from '../document/sections.ts';
 import { checkCompose, withProjectDefaults } from '../project/binding.ts';
 import { checkBinding } from './checks.ts';
 import { checkForge } from './forge.ts';
-import { checkPoll, withPushPolling } from './poll.ts';
+import { checkPoll, checkWatchPaths, withPushPolling } from './poll.ts';
 import { type Binding, bindingShape } from './schema.ts';
 import { withServerGrants } from './server.ts';
+import { checkSharedVariables } from './shared-variables.ts';
 
 /** A valid binding, with its source file for reporting faults that are found later. */
 export interface BindingDocument {
@@ -28,6 +29,8 @@ export function parseBinding(source: string | Uint8Array, file: string): Outcome
     ...checkBinding(document, sections),
     ...checkForge(document, sections),
     ...checkPoll(document, sections),
+    ...checkWatchPaths(document, sections),
+    ...checkSharedVariables(document, sections),
   ];
   if (all.length > 0) return refusedFaults(all);
   const binding = withProjectDefaults(withServerGrants(withPushPolling(sections as Binding), document), document);

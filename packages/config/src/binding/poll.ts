@@ -28,3 +28,9 @@ export function checkPoll(document: Document, { source, prebuilt }: Sections<Bin
   if (source.selection !== 'ref-head') return not(`the selection "${source.selection}" chooses the commit`);
   return prebuilt === undefined ? [] : not('with [prebuilt], each commit needs its artifacts from idunn up');
 }
+
+export function checkWatchPaths(document: Document, { source }: Sections<BindingShape>): readonly ConfigFault[] {
+  if (source?.watch_paths === undefined || (source.image ?? source.package ?? source.server) === undefined) return [];
+  const message = 'source.watch_paths: this source has no commits to compare; take the line out';
+  return [faultAt(document, ['source', 'watch_paths'], 'invalid-value', message)];
+}

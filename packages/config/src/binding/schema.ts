@@ -29,7 +29,7 @@ import { PROTECTIONS } from '../model/drivers.ts';
 import { OWN_NODE } from '../model/graph.ts';
 import { PUSHED_ORIGIN, PUSHED_REF } from '../names/origin.ts';
 import { REGISTRY_HOST_PATTERN } from '../names/reference.ts';
-import { accessShape, forgeTable, origin } from './access.ts';
+import { accessShape, forgeTable, origin, reference } from './access.ts';
 import { cpuMillis, interpreter, network, runner } from './build-tables.ts';
 import { composeTable } from './compose.ts';
 import { generatedShape } from './generated.ts';
@@ -39,6 +39,7 @@ import { prebuiltTable } from './prebuilt.ts';
 import { previewShape } from './previews.ts';
 import { endpoint, route } from './route.ts';
 import { launchWordOrSecret, secretTable } from './secrets.ts';
+import { watchPaths } from './watch-paths.ts';
 
 export const DEFAULT_REHEARSAL_MS = 30_000;
 export const DEFAULT_COPY_LIMIT_BYTES = 1_024 ** 3;
@@ -58,6 +59,8 @@ const source = z.strictObject({
   poll: span('1s', '1d').optional(),
   /** Deploys each new commit of `ref`, and needs no `poll`. */
   deploy_on_push: z.boolean().optional(),
+  /** A new commit is deployed only if it differs from the live one in these paths. */
+  watch_paths: watchPaths.optional(),
   /** Whether commits may be pushed from a clone. */
   push: z.boolean().optional(),
   /** The limit for all pushed commits of the target together. */
@@ -268,7 +271,7 @@ export const bindingShape = {
     .strictObject({
       host: z.string().regex(REGISTRY_HOST_PATTERN, 'HOST or HOST:PORT'),
       user: accessShape.token_user.unwrap(),
-      token: accessShape.token.unwrap(),
+      token: reference,
     })
     .optional(),
   /** What Idunn may install, in the version that the recipe asks for. */
@@ -280,6 +283,8 @@ export const bindingShape = {
   state: state.optional(),
   workload: workload.default(workload.parse({})),
   environment: z.record(environmentName, launchWordOrSecret).default({}),
+  /** By variable, the shared variable whose value Idunn copies into `environment` at each change. */
+  shared_variables: z.record(environmentName, environmentName).optional(),
   operator_slot: z.record(id, word).default({}),
   secret: z.record(secretName, secretTable).default({}),
   capabilities: list(contractName),

@@ -1,5 +1,13 @@
 import type { SecretChanges, SecretList } from '@idunn/client';
-import { boundSecrets, pinnedRef, type SecretGrant, serverStoreOf, traitsOf, withCommandSecrets } from '@idunn/config';
+import {
+  boundSecrets,
+  pinnedRef,
+  type SecretGrant,
+  serverStoreOf,
+  sharedCredentialsOf,
+  traitsOf,
+  withCommandSecrets,
+} from '@idunn/config';
 import { isWildcardName } from '@idunn/drivers';
 import { ok, type Refusal, refusal, refused, SERVERS } from '@idunn/kernel';
 import type { SecretChange, SecretValue } from '@idunn/system';
@@ -10,6 +18,7 @@ import { WEBHOOK_SECRET } from '../deploy/forge/forge.ts';
 import { credentialUsers } from '../deploy/graph/admitted.ts';
 import { admittedDossier } from '../deploy/verify/dossier.ts';
 import { admittedSecrets } from './replicas.ts';
+import { isSharedName } from './shared/store.ts';
 import { previousValue } from './variables/previous.ts';
 
 type Listed = SecretList['secrets'][number];
@@ -35,6 +44,10 @@ export function secretParts(context: DaemonContext): SecretParts {
     const bound = fleet.last.fleet.bindings.get(target);
     return bound === undefined ? [] : boundSecrets(bound.binding);
   };
+  const isSharedCredential = (target: string, name: string): boolean => {
+    const source = fleet.last.fleet.bindings.get(target)?.binding.source;
+    return source !== undefined && sharedCredentialsOf(source).some(({ secret }) => secret === name);
+  };
   const usedBy = async (target: string): Promise<readonly SecretGrant[]> =>
     withCommandSecrets(await admittedSecrets(store, target));
 
@@ -54,7 +67,9 @@ export function secretParts(context: DaemonContext): SecretParts {
   return {
     dependents: (target) => credentialUsers(store, target),
     async list(only) {
-      const visible = (await secrets.list(only)).filter(({ name }) => name !== WEBHOOK_SECRET && !isWildcardName(name));
+      const visible = (await secrets.list(only)).filter(
+        ({ name }) => name !== WEBHOOK_SECRET && !isWildcardName(name) && !isSharedName(name),
+      );
       const stored = visible.map(({ target, name, version, changedAtMs, changedBy }): Listed => {
         const bound = isStored(boundFor(target), name);
         const changedAt = new Date(changedAtMs).toISOString();
@@ -65,8 +80,8 @@ export function secretParts(context: DaemonContext): SecretParts {
       const others = (only === undefined ? fleet.last.targets : [only]).flatMap((target) =>
         boundFor(target)
           .filter(({ name }) => !stored.some((one) => one.bound && one.target === target && one.name === name))
-          // A server's login is listed as the password of that server.
-          .filter((secret) => !('storedAs' in secret))
+          // A server's login is listed as the password of that server, and shared credentials have their own list.
+          .filter((secret) => !('storedAs' in secret) && !isSharedCredential(target, secret.name))
           .map((secret): Listed => ({ target, name: secret.name, source: sourceOf(secret), bound: true, ...NO_VALUE })),
       );
       const all = [...stored, ...others]
@@ -91,6 +106,13 @@ export function secretParts(context: DaemonContext): SecretParts {
         const source = 'storedFor' in elsewhere ? 'server' : sourceOf(elsewhere);
         const reason = `The binding of ${target} takes ${elsewhere.name} from a ${source}.`;
         return refused(refusal('secret-not-stored', reason));
+      }
+
+      if (values.some(({ name }) => isSharedCredential(target, name))) {
+        const remedy = 'Change it for all of its services with idunn secret git set or idunn secret git keygen.';
+        return refused(
+          refusal('secret-not-stored', `That secret of ${target} is a shared Git credential.`, { remedy }),
+        );
       }
 
       // Only the operator may set the database server's URL, because the daemon connects to it as its own user and

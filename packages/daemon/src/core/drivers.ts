@@ -12,6 +12,7 @@ import {
   plannedSecrets,
   type SecretGrant,
   serverStoreOf,
+  sharedCredentialsOf,
   websitesOf,
 } from '@idunn/config';
 import {
@@ -47,6 +48,7 @@ import { planWithTemplate } from '../apps/project-binding/template.ts';
 import { isRemoved } from '../apps/removal/records.ts';
 import { firewallNotesOf } from '../apps/routes/firewall.ts';
 import { RouteSettingsKeeper } from '../apps/routes/settings.ts';
+import { readWithSharedCredentials } from '../apps/shared/git.ts';
 import { followImage } from '../apps/staging/image-name.ts';
 import { keepingPromotion } from '../apps/staging/keep-promotion.ts';
 import { withBuildSecrets } from '../deploy/build-secrets.ts';
@@ -130,7 +132,8 @@ export async function createDrivers(
   const packaged = async () =>
     fleet.last.fleet.region === undefined ? null : (await import('@idunn/replication/packages')).packagedIn(context);
   const carried = async (secret: SecretGrant) => (await (await packaged())?.secret(secret)) ?? null;
-  const secrets = { secretStore: context.secrets, home: machine.account.home, timers, carried };
+  const secretStore = { ...context.secrets, read: readWithSharedCredentials(context) };
+  const secrets = { secretStore, home: machine.account.home, timers, carried };
   const reading = (): Reading => ({ uid: machine.user.uid, ...fleet.last.fleet.source });
   const subjects = new CommitSubjects(join(directories.cache, 'subjects'));
   const source = await openSource(system, {
@@ -219,7 +222,8 @@ export async function createDrivers(
     if (binding === undefined || binding.region !== undefined) return why;
     // No deployment needs the forge's token.
     const needed = boundSecrets({ ...binding, forge: undefined });
-    const asked = needed.filter(({ name }) => binding.secret[name]?.generate !== true);
+    const shared = sharedCredentialsOf(binding.source).map(({ secret }) => secret);
+    const asked = needed.filter(({ name }) => binding.secret[name]?.generate !== true && !shared.includes(name));
     return alsoRefused(why, await whyUnset(target, asked, secrets, serverStoreOf(binding.state)));
   }
   // Reloads the bindings first, so that the plan uses the files as they are now.

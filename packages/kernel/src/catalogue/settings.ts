@@ -10,6 +10,18 @@ export const settingsErrors = entries({
     reason: 'Idunn fills the variable in at each start, with a port, a path or an address that it chooses.',
     remedy: 'Leave it as it is, or edit the binding. To replace or remove it all the same, add --force.',
   }),
+  'variable-shared': userFinal({
+    reason: 'The variable gets its value from a shared one.',
+    remedy: 'Change it for all services with idunn env set --shared. For a value of its own, add --force.',
+  }),
+  'shared-not-set': userRetryable({
+    reason: 'This machine has no such shared variable or Git credential.',
+    remedy: 'idunn env list --shared and idunn secret git list show what it has.',
+  }),
+  'shared-in-use': userRetryable({
+    reason: 'Services still use the shared variable or Git credential.',
+    remedy: 'Take it from each of them, and remove it then.',
+  }),
   'variable-required': userFinal({
     reason: 'The recipe requires the variable, so no deployment would work without it.',
     remedy: 'Give it another value, which may be empty. Or take it out of required_environment, deploy, and unset it.',

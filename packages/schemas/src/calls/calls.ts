@@ -3,6 +3,7 @@ import { type ApiCall, get, post } from './call.ts';
 import { catalogue } from './catalogue-calls.ts';
 import { looks } from './look-calls.ts';
 import { page } from './page.ts';
+import { shared } from './shared-calls.ts';
 import { usage } from './usage-calls.ts';
 
 const status = {
@@ -297,6 +298,7 @@ const secrets = {
     'rotateSecretKeyRequest',
     'secretKeyRotated',
   ),
+  ...shared,
   listKeys: get('/v1/keys', 'Public keys', 'keys'),
   createKey: post('/v1/keys', 'Make a service signer', 'keyRequest', 'key'),
   rotateKey: post('/v1/keys/rotate', 'Make the signer of the next deployment', 'rotateKeyRequest', 'key'),

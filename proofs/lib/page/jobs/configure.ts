@@ -28,6 +28,10 @@ const requests: readonly GuardedRequest[] = [
   { path: '/v1/offsite', body: { bucket: '', credentials: { text: '' } } },
   { path: '/v1/offsite', body: { bucket: '', credentials: { file: '' } }, allowed: 'nobody' },
   { path: '/v1/offsite/backups', body: {} },
+  { path: '/v1/shared/git' },
+  { path: '/v1/shared/git', body: { scope: '', token: '' } },
+  { path: '/v1/shared/variables', allowed: 'nobody' },
+  { path: '/v1/targets/ghostlight/variables', body: { variables: [], shared: { A: 'A' } }, allowed: 'nobody' },
 ];
 
 interface Scene extends JobsContext {

@@ -14,6 +14,7 @@ import { whyNotFromPage } from '../../apps/project-binding/machine-grants.ts';
 import { projectBindingRoutes } from '../../apps/project-binding/routes.ts';
 import { routeSettingsRoutes } from '../../apps/routes/api.ts';
 import { settingsRoutes } from '../../apps/settings/routes.ts';
+import { sharedRoutes } from '../../apps/shared/routes.ts';
 import { stagingRoute } from '../../apps/staging/route.ts';
 import { variablesRoutes } from '../../apps/variables/routes.ts';
 import { backupTransferRoutes } from '../../data/backups/transfer-routes.ts';
@@ -242,6 +243,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   terminalRoutes(server, parts, knowsProcess('idunn exec'));
   secretsRoutes(server, parts, knows, knowsAtHome);
   variablesRoutes(server, parts, knowsAtHome);
+  sharedRoutes(server, parts, knowsAtHome);
   projectBindingRoutes(server, parts, knowsAtHome);
   jobSettingsRoutes(server, parts, knowsAtHome);
   domainRoutes(server, parts, knowsAtHome);

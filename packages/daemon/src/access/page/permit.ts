@@ -190,7 +190,7 @@ export const ROUTES: Readonly<Record<string, PageRole | ((request: Routed) => Re
     // No session gets or sends the text of a binding. `apps/settings/sections.ts` locks what would reach the machine.
     'GET /v1/targets/:target/settings': 'operate',
     'POST /v1/targets/:target/settings': only(
-      'digest dryRun repository deployOnPush previews agreeToTerms reason ' +
+      'digest dryRun repository deployOnPush watchPaths previews agreeToTerms reason ' +
         'limits replicas canary healthPath backups compress',
     ),
     'POST /v1/targets/:target/webhook': only('rotate'),
@@ -200,7 +200,9 @@ export const ROUTES: Readonly<Record<string, PageRole | ((request: Routed) => Re
       Object.keys(body['credentials'] ?? {}).join() === 'text' ? 'operate' : null,
     ),
     'POST /v1/offsite/backups': only('reason'),
-    'POST /v1/services/look': only('origin branch directory login hostKey'),
+    'POST /v1/services/look': only('origin branch directory login hostKey sharedCredential'),
+    'GET /v1/shared/git': 'operate',
+    'POST /v1/shared/git': only('scope token user reason'),
     // These calls work only on services that the page added. No request can supply the recipe or its corrections.
     'GET /v1/targets/:target/first': 'operate',
     'POST /v1/targets/:target/first': only('settings variables trial reason'),

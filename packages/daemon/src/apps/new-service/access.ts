@@ -3,6 +3,7 @@ import type { GitSource } from '@idunn/drivers';
 import { newDeployKey } from '@idunn/init';
 import { ok, type Refusal } from '@idunn/kernel';
 import { TOKEN_USER } from '@idunn/release';
+import type { SharedAccess } from '../shared/git.ts';
 
 const KEYS_LIMIT = 64;
 /** The deploy key of each origin. Only adding the service stores it, so a restarted daemon shows a new one. */
@@ -16,18 +17,31 @@ export interface DraftAccess {
   readonly deployKey?: string;
 }
 
-/** How a draft enters its repository: with the given token over https, or with a generated key over ssh. */
-export function accessOf({ origin, login, hostKey }: ServiceWishes, transport: string): DraftAccess {
-  const hostKeys = hostKey === undefined ? [] : [hostKey];
-  const tokenUser = login?.user ?? TOKEN_USER;
+/**
+ * How a draft enters its repository: with a shared credential, with the given token over https, or with a generated key
+ * over ssh.
+ */
+export function accessOf(
+  { origin, login, hostKey }: ServiceWishes,
+  transport: string,
+  shared: SharedAccess | null,
+): DraftAccess {
+  const hostKeys = hostKey === undefined ? (shared?.hostKeys ?? []) : [hostKey];
+  const tokenUser = (login ?? shared)?.user ?? TOKEN_USER;
   const using = (key: string, name: string, value: string, more: object): DraftAccess => ({
-    settings: { [key]: { secret: name }, ...more },
-    secrets: { [name]: value },
+    settings: { [key]: shared ? { shared: shared.scope } : { secret: name }, ...more },
+    secrets: shared ? {} : { [name]: value },
     login: {
       access: (storedFor) => ({ credential: { name, storedFor }, tokenUser, hostKeys, caFile: null }),
       readSecret: () => Promise.resolve(ok(Buffer.from(value))),
     },
   });
+  if (shared?.publicKey !== undefined)
+    return {
+      ...using('deploy_key', `of ${shared.scope}`, shared.value, { host_keys: hostKeys }),
+      deployKey: shared.publicKey,
+    };
+  if (shared) return using('token', `of ${shared.scope}`, shared.value, { token_user: tokenUser });
   if (transport === 'https' && login) return using('token', 'git-token', login.token, { token_user: tokenUser });
   if (transport !== 'ssh') return { settings: {}, secrets: {} };
   const key = deployKeys.get(origin) ?? newDeployKey('idunn');

@@ -7,6 +7,7 @@ import { type Facts, nameOfFolder, pathsOf, projectChoices, RECIPE, readSources 
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
+import { sharedAccessFor } from '../shared/git.ts';
 import { accessOf, type DraftAccess, inForm } from './access.ts';
 
 const RECIPE_LIMIT_BYTES = 262_144;
@@ -39,7 +40,9 @@ export async function openRepository<T>(
     return refused(refusal('request-invalid', 'Idunn cannot read a repository by this name.', { remedy }));
   }
   const origin = transport === 'file' ? resolve(typed) : typed;
-  const access = accessOf(wishes, transport);
+  const shared = await sharedAccessFor(context, wishes);
+  if (!shared.ok) return shared;
+  const access = accessOf(wishes, transport, shared.value);
   const ref = wishes.branch === undefined ? null : `refs/heads/${wishes.branch}`;
   const read = await drivers.source.look({ origin, ref, login: access.login }, use, signal);
   return read.ok ? ok({ origin, access, found: read.value }) : refused(inForm(read.refusal, access.deployKey));

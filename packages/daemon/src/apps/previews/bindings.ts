@@ -170,9 +170,12 @@ function buildTables({ binding, written, secrets }: Original, { environment }: P
     secrets[name] = { kind, secret };
     return { secret: name };
   }
+  /** A shared credential is named and not copied, so that a staging gets its later values too. */
+  const credential = (one: NonNullable<Binding['source']['token']>): Table =>
+    one.shared === undefined ? copySecret('access', one) : { shared: one.shared };
   const access = ({ token, deploy_key: key }: Pick<Binding['source'], 'token' | 'deploy_key'>): Table => ({
-    token: token && copySecret('access', token),
-    deploy_key: key && copySecret('access', key),
+    token: token && credential(token),
+    deploy_key: key && credential(key),
   });
   const runner = mapValues(binding.runner, (runnerTable, name) => ({
     ...pick(Object(written['runner'])[name], RUNNER_KEYS),

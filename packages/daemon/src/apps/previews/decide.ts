@@ -38,6 +38,8 @@ export interface OriginHeads {
   readonly ownRef: string;
   /** The `markOf` of each branch head that the last look dealt with, or `null` before the first look. */
   readonly seen: readonly string[] | null;
+  /** The refs whose heads change no watch path. */
+  readonly skipped?: readonly string[];
 }
 
 export interface Changes {
@@ -56,7 +58,7 @@ export const markOf = (ref: string, commit: string): string => digestJson([ref, 
  * automatically.
  */
 export function follow(
-  { heads, ownRef, seen }: OriginHeads,
+  { heads, ownRef, seen, skipped = [] }: OriginHeads,
   previews: readonly PreviewRecord[],
   { branches, max }: Pick<PreviewSettings, 'branches' | 'max'>,
 ): Changes {
@@ -64,7 +66,7 @@ export function follow(
   const remove = active.filter(({ ref }) => !heads.has(ref));
   const moved = active.flatMap(({ ref, wish }) => {
     const head = branchOf(ref) === null ? undefined : heads.get(ref);
-    return head === undefined || head === wish.commit ? [] : [[ref, head] as const];
+    return head === undefined || head === wish.commit || skipped.includes(ref) ? [] : [[ref, head] as const];
   });
 
   const [seenMarks, previewedRefs] = [new Set(seen), new Set(active.map(({ ref }) => ref))];
@@ -73,17 +75,19 @@ export function follow(
     ([ref, commit]) =>
       seen !== null &&
       !previewedRefs.has(ref) &&
+      !skipped.includes(ref) &&
       !seenMarks.has(markOf(ref, commit)) &&
       branches.some((pattern) => matches(pattern, branchOf(ref) ?? '')),
   );
 
   const room = Math.max(0, max - active.length + remove.length);
   const waiting = new Set(pushed.slice(room).map(([ref]) => ref));
+  const isUnseen = (ref: string): boolean => waiting.has(ref) || (skipped.includes(ref) && !previewedRefs.has(ref));
   return {
     deploy: [...moved, ...pushed.slice(0, room)],
     remove,
     waiting: [...waiting],
-    // A waiting branch is not marked as seen, so that the next look finds it again.
-    seen: otherBranches.flatMap(([ref, commit]) => (waiting.has(ref) ? [] : markOf(ref, commit))),
+    // A waiting or skipped branch is not marked as seen, so that the next look finds it again.
+    seen: otherBranches.flatMap(([ref, commit]) => (isUnseen(ref) ? [] : markOf(ref, commit))),
   };
 }

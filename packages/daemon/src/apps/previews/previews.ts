@@ -29,7 +29,8 @@ export async function openPreviews(deps: PreviewDeps): Promise<Previews> {
   }
   const records = await RecordCache.open(store, PREVIEW_KIND, previewSchema);
   const followed = await RecordCache.open(store, FOLLOWED_KIND, followedSchema);
-  const state = { ...deps, records, followed, runner: new PreviewRunner(deps, records, announceChange) };
+  const runner = new PreviewRunner(deps, records, announceChange);
+  const state: PreviewState = { ...deps, records, followed, runner, skipped: new Map() };
   const [turns, queued] = [new Turns(), new Set<string>()];
   const [loops, warnings] = [new Map<string, RoundLoop>(), new Map<string, readonly string[]>()];
   let isStopped = false;

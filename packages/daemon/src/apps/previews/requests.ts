@@ -16,6 +16,7 @@ import { branchOf, previewName, refOfBranch, refsOfPull, titleOf } from './names
 import { type FollowedRecord, NO_PROGRESS, type PreviewRecord } from './record.ts';
 import type { RecordCache } from './record-cache.ts';
 import { type PreviewRunner, productionOf } from './runner.ts';
+import { previewWatchPaths, type SkippedBranches, skippedRefs } from './watch-paths.ts';
 import { previewHosts } from './websites.ts';
 
 const FETCH_MS = 60_000;
@@ -25,6 +26,7 @@ export interface PreviewState extends PreviewDeps {
   readonly records: RecordCache<PreviewRecord>;
   readonly followed: RecordCache<FollowedRecord>;
   readonly runner: PreviewRunner;
+  readonly skipped: SkippedBranches;
 }
 
 export const previewsOf = ({ records }: PreviewState, service: string): PreviewRecord[] =>
@@ -200,7 +202,10 @@ export async function lookAt(state: PreviewState, service: string): Promise<read
     ownRef: app.binding.source.ref,
     seen: state.followed.get(service)?.seen ?? null,
   };
-  const changes = follow(origin, previews, settings);
+  const bindings = Array.from(state.context.fleet.last.fleet.bindings.values(), ({ binding }) => binding);
+  const [lists, deps] = [previewWatchPaths(app.binding, bindings), { ...state, source: state.drivers.source }];
+  const skipped = lists === null ? [] : await skippedRefs(deps, app.binding, lists, origin, previews);
+  const changes = follow({ ...origin, skipped }, previews, settings);
   await removeAll(changes.remove, 'its branch was deleted');
 
   const [warnings, seen] = [new Set<string>(), new Set(changes.seen)];
@@ -220,6 +225,10 @@ export async function lookAt(state: PreviewState, service: string): Promise<read
   if (changes.waiting.length > 0) {
     const titles = changes.waiting.slice(0, 10).map(titleOf).join(', ');
     warnings.add(`previews.max is ${settings.max}, so ${changes.waiting.length} more must wait for room: ${titles}.`);
+  }
+  if (skipped.length > 0) {
+    const titles = skipped.slice(0, 10).map(titleOf).join(', ') + (skipped.length > 10 ? ' and more' : '');
+    warnings.add(`Idunn skipped the last push of ${titles}: it changes no watch path. idunn preview up deploys it.`);
   }
   return [...warnings];
 }

@@ -1,5 +1,5 @@
 // Tells the operator's command what a project gets besides its commit, without any value.
-import { isSecretReference } from '@idunn/config';
+import { isSecretReference, sharedNameOf } from '@idunn/config';
 import { fingerprintOf } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { MOUNT_MODES_FILE, readMountModes } from '@idunn/kernel/text';
@@ -26,7 +26,9 @@ export async function projectInputs(
   const variables: ProjectInputs['variables'] = {};
   for (const [name, value] of Object.entries(binding.environment)) {
     const setting = settingOf(value);
-    if (isSecretReference(value)) variables[name] = await ofSecret(value.secret);
+    // A local .env must not replace a shared value.
+    if (sharedNameOf(binding, name) !== undefined) variables[name] = null;
+    else if (isSecretReference(value)) variables[name] = await ofSecret(value.secret);
     else variables[name] = setting?.kind === 'text' ? fingerprintOf(salt, setting.value) : null;
   }
 

@@ -17,8 +17,18 @@ export function pushNotes(binding: Binding): string[] {
   if (source.poll === undefined) return [`A push no longer deploys ${target}.`];
   return [
     `Each new commit on ${branchName(source.ref)} deploys ${target}. Anyone who can push there can then deploy.`,
+    ...(source.watch_paths ? ['Idunn skips a commit that changes none of the watch paths.'] : []),
     ...(grants === '' ? [] : [`Their code then has this access to the server: ${grants}.`]),
     'If the app runs and Idunn has never tried the branch’s newest commit, it deploys that one now.',
+  ];
+}
+
+function watchPathNotes({ target, source, previews }: Binding): string[] {
+  return [
+    source.watch_paths === undefined
+      ? `Idunn no longer skips a push to ${target} because of its files.`
+      : `A push deploys ${target} only if it differs from the live commit in these paths. A deployment by hand always runs.`,
+    ...(source.poll === undefined && previews === undefined ? ['This has no effect until deploy on push is on.'] : []),
   ];
 }
 
@@ -79,6 +89,7 @@ export function notesFor(request: ChangeSettingsRequest, binding: Binding, fleet
     : 'Browsers get each response as the app sends it.';
   return [
     ...(deployOnPush !== undefined || (repository && binding.source.poll) ? pushNotes(binding) : []),
+    ...(request.watchPaths === undefined ? [] : watchPathNotes(binding)),
     ...(previews === undefined ? [] : previewNotes(binding)),
     ...(limits === undefined ? [] : limitNotes(binding, limits)),
     ...replicaNotes(replicas ?? {}),

@@ -4,6 +4,7 @@ import { type Binding, boundSecrets, parseBinding, parseOrigin } from '@idunn/co
 import { tomlOf, withSetting } from '@idunn/config/toml';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { accessOf, inForm } from '../new-service/access.ts';
+import { sharedAccessFor } from '../shared/git.ts';
 import { branchName } from './notes.ts';
 import { fleetWith, type SettingsDeps } from './save.ts';
 
@@ -38,8 +39,12 @@ export async function withRepository(
 ): Promise<Outcome<Connected>> {
   const { target, source } = binding;
   const { origin, branch } = wish;
-  const wanted = branch === undefined ? null : `refs/heads/${branch}`;
-  if (origin === source.origin && wish.login === undefined) return withRef(deps, binding, text, wanted ?? source.ref);
+  const usual = origin === source.origin ? source.ref : null;
+  const wanted = branch === undefined ? usual : `refs/heads/${branch}`;
+  const shared = await sharedAccessFor(deps.context, wish);
+  if (!shared.ok) return shared;
+  const keepsAccess = origin === source.origin && wish.login === undefined && shared.value === null;
+  if (keepsAccess) return withRef(deps, binding, text, wanted ?? source.ref);
   const transport = parseOrigin(origin)?.transport;
   if (transport !== 'https' && transport !== 'ssh')
     return invalid(
@@ -50,7 +55,7 @@ export async function withRepository(
   const byCommand = `Change the repository with \`idunn edit ${target}\`.`;
   if (origin !== source.origin && binding.forge?.token !== undefined)
     return invalid('The token for commit statuses would go to the new address.', byCommand);
-  const { login, settings, secrets, deployKey } = accessOf(wish, transport);
+  const { login, settings, secrets, deployKey } = accessOf(wish, transport, shared.value);
   const accessSecret = (source.token ?? source.deploy_key)?.secret;
   const taken = boundSecrets(binding).find(({ name }) => name !== accessSecret && Object.hasOwn(secrets, name));
   if (taken !== undefined) return invalid(`${target} uses the secret ${taken.name} for something else.`, byCommand);

@@ -21,6 +21,7 @@ export function sectionsOf(binding: Binding): SettingsSection[] {
   const has: Record<SettingsSection, boolean> = {
     repository: hasCommits,
     deployOnPush: hasCommits,
+    watchPaths: hasCommits,
     previews: hasCommits && isWeb && (binding.part_of ?? binding.staging_of) === undefined,
     limits: !isStaticBinding(binding),
     replicas: runtimeHas(binding.workload, 'scales-process-types'),
@@ -48,6 +49,7 @@ export function lockedSections(binding: Binding, isRootDaemon: boolean): Record<
   const locked: Record<string, string> = {};
   if (source.origin === PUSHED_ORIGIN) {
     locked['deployOnPush'] = 'Connect a repository first.';
+    locked['watchPaths'] = 'Connect a repository first.';
     locked['previews'] = 'Connect a repository first.';
   }
   if (source.selection !== 'ref-head' || binding.prebuilt !== undefined)

@@ -28,6 +28,7 @@ export function editedText(bound: BindingDocument, request: Request): string {
 
   if (deployOnPush === true) set('source', { deploy_on_push: true });
   if (deployOnPush === false) set('source', { deploy_on_push: null, poll: null });
+  if (request.watchPaths) set('source', { watch_paths: nonEmpty(request.watchPaths) });
   if (previews === null) text = withoutTable(text, 'previews');
   if (previews) set('previews', previewKeys(bound, previews));
   if (limits) set(...runtime.limitKeys(limits));

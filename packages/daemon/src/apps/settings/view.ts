@@ -53,6 +53,7 @@ export async function readSettings(
     },
     repository: source.origin === PUSHED_ORIGIN ? null : { origin: source.origin, branch: branchName(source.ref) },
     deployOnPush: source.poll !== undefined,
+    watchPaths: source.watch_paths ?? [],
     previews: previewFormOf(binding),
     hasAuthority: fleet.acme !== undefined,
     limits,

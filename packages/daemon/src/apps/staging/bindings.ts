@@ -109,7 +109,7 @@ function adapted(
     staging_of: member.from ?? app,
     ...(member.from === app && ladderKeys),
     node,
-    source: extended('source', 'push push_max_bytes poll deploy_on_push'),
+    source: extended('source', 'push push_max_bytes poll deploy_on_push watch_paths'),
     runner,
     compose: extended('compose', 'jobs', {
       grants: binding.compose && [

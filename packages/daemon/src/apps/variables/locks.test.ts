@@ -73,3 +73,13 @@ test('a pasted file leaves out what cannot apply, and no message has a value', (
   assert.match(read('a.b=1'), /^Line 1: a name has/);
   assert.equal(read('# nothing'), 'The text sets no variable.');
 });
+
+test('a session changes neither a shared variable nor the secret that holds its copy', () => {
+  const sharing = { ...binding, shared_variables: { KEY: 'MAIL_KEY' } };
+  const locks = (one: typeof binding) => [
+    whyVariableLocked(one, { name: 'KEY', value: 'x' }),
+    whySecretLocked(one, 'key'),
+  ];
+  assert.deepEqual(locks(binding), [undefined, undefined]);
+  for (const why of locks(sharing)) assert.match(why ?? '', /share/);
+});

@@ -1,7 +1,7 @@
 // Decides which variables and secrets a session of the page may change: those that only the app reads. All others need
 // the operator's command line.
 import type { ChangeVariablesRequest } from '@idunn/client';
-import { type Binding, boundSecrets, type WrittenVariable } from '@idunn/config';
+import { type Binding, boundSecrets, sharedNameOf, type WrittenVariable } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { machineGrantsOf } from '../project-binding/machine-grants.ts';
 import { boundTo, settingOf, writtenFor } from './settings.ts';
@@ -18,6 +18,7 @@ const LOCALE_VARIABLE = /^(?:LANG|LANGUAGE|LC_\w+)$/;
 
 const READ_AT_LAUNCH = 'The programs that start the app read it too.';
 const REACHES_MACHINE = 'This project’s containers reach the machine.';
+const SHARED = 'Several services share its value.';
 const MANAGED_SERVER = 'Idunn sets up this server, and logs in to it.';
 
 export const whyReadAtLaunch = (name: string, value: string | null): string | undefined =>
@@ -33,6 +34,7 @@ export function whyVariableLocked(
   if (binding.source.server !== undefined) return MANAGED_SERVER;
   if (machineGrantsOf(binding).length > 0) return REACHES_MACHINE;
   if (whyReadAtLaunch(name, value)) return READ_AT_LAUNCH;
+  if (sharedNameOf(binding, name) !== undefined) return SHARED;
   const written = writtenFor(binding, { name, value: 'any' }, { secret });
   if (!written.ok) return 'Idunn fills it in at each start.';
   return written.value && 'secret' in written.value ? whySecretLocked(binding, written.value.secret) : undefined;
@@ -63,6 +65,7 @@ export function whySecretLocked(binding: Binding, name: string): string | undefi
   const readers = Object.keys(binding.environment).filter(
     (variable) => settingOf(boundTo(binding, variable))?.value === name,
   );
+  if (readers.some((variable) => sharedNameOf(binding, variable) !== undefined)) return SHARED;
   return [name, ...readers].some((variable) => whyReadAtLaunch(variable, '/')) ? READ_AT_LAUNCH : undefined;
 }
 

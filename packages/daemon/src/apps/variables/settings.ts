@@ -6,6 +6,7 @@ import {
   type BoundVariable,
   givenVariables,
   type Plan,
+  sharedNameOf,
   slotsOfVariable,
   type WrittenVariable,
 } from '@idunn/config';
@@ -51,8 +52,9 @@ export function listVariables(
 
   const names = new Set([...Object.keys(binding.environment), ...plain.keys(), ...secrets.keys()]);
   return [...names].toSorted().map((name) => {
-    const bound = boundTo(binding, name);
-    return { name, setting: settingOf(bound), state: bound === null ? 'pending' : stateOf(name, bound) };
+    const [bound, shared] = [boundTo(binding, name), sharedNameOf(binding, name)];
+    const state = bound === null ? 'pending' : stateOf(name, bound);
+    return { name, setting: settingOf(bound), state, ...(shared && { shared }) };
   });
 }
 

@@ -22,6 +22,7 @@ import { asRefused } from '../../hosts/machines/refusals.ts';
 import { readRedeployment } from '../redeployment.ts';
 import { withStoredSecrets } from '../secrets.ts';
 import { variablesOfRelease } from './from-release.ts';
+import { variablesFromShared, withSharing } from './from-shared.ts';
 import { lockedRefusal, whySecretLocked, whySettingLocked, whyVariableLocked } from './locks.ts';
 import { withOwnDatabase } from './own-database.ts';
 import { previousMarker, previousVariables } from './previous.ts';
@@ -100,7 +101,9 @@ export function variableParts(
     const restored = ofRelease && { variables: [...ofRelease.value.keys()].map((name) => ({ name, value: null })) };
     const previous = given.previous && (await previousVariables(context, binding, given.previous));
     if (previous?.ok === false) return previous;
-    const request = { ...given, ...pasted?.value, ...restored, ...previous?.value };
+    const shared = given.shared && (await variablesFromShared(context.secrets, given.shared));
+    if (shared?.ok === false) return shared;
+    const request = { ...given, ...pasted?.value, ...restored, ...previous?.value, ...shared?.value };
     const whyValueLocked = (name: string) =>
       isSession ? whySettingLocked(binding, name, ofRelease?.value.get(name) ?? null) : undefined;
     const locked = lockedRefusal(
@@ -140,6 +143,9 @@ export function variableParts(
       }
       const isDeployed = current?.state === 'deployed' && isDeepStrictEqual(current.setting, settingOf(setting));
       if (!isDeployed) text = withVariable(text, name, setting);
+      const sharing = withSharing(text, binding, request, { name, isRemoved: setting === null });
+      if (!sharing.ok) return sharing;
+      text = sharing.value;
     }
 
     const edited = parseBinding(text, document.file);

@@ -27,6 +27,7 @@ function worldOf(crashAt = -1) {
     ids: randomIds,
     clock: systemClock(),
     head: () => Promise.resolve(ok('new')),
+    changes: () => Promise.resolve(ok([{ path: 'docs/a.md', isSubmodule: false }])),
     submit: (command) => effect(() => ok(operations.set(command.operationId, command))),
     store: {
       get: (key) =>
@@ -40,7 +41,8 @@ function worldOf(crashAt = -1) {
         }),
     },
   };
-  const poll = (more: Partial<PollDeps> = {}) => pollOnce({ ...deps, ...more }, BINDING, new AbortController().signal);
+  const poll = (more: Partial<PollDeps> = {}, binding = BINDING) =>
+    pollOnce({ ...deps, ...more }, binding, new AbortController().signal);
   return { records, operations, poll, store: deps.store };
 }
 
@@ -100,5 +102,26 @@ test('a commit that somebody else has tried is not deployed, and the next one is
   await noteTried({ store }, 'web', 'new');
   assert.deepEqual([await poll(), operations.size], [ok({ head: 'new' }), 0]);
   await poll({ head: () => Promise.resolve(ok('newer')) });
+  assert.equal(operations.size, 1);
+});
+
+const WATCHING = { ...BINDING, source: { ...BINDING.source, watch_paths: ['src'] } };
+
+test('a push outside the watch paths stays skipped, wherever the daemon dies, and also after a rollback', async () => {
+  for (let crashAt = 0; crashAt <= 2; crashAt++) {
+    const { records, operations, poll } = worldOf(crashAt);
+    await poll({}, WATCHING).catch(() => null);
+    assert.deepEqual(await poll({}, WATCHING), ok({ head: 'new', skipped: { live: 'old', changedFiles: 1 } }));
+
+    const admitted = { revision: 'older', release: 'sha256:older' };
+    records.set('target', { ...records.get('target'), admitted, admissions: [admitted] });
+    const changes = () => Promise.resolve(ok([{ path: 'src/undone.js', isSubmodule: false }]));
+    assert.deepEqual([await poll({ changes }, WATCHING), operations.size], [ok({ head: 'new' }), 0]);
+  }
+});
+
+test('a push that cannot be compared with the live commit is deployed', async () => {
+  const { operations, poll } = worldOf();
+  await poll({ changes: () => Promise.resolve(refused(refusal('source-commit-missing', 'gone'))) }, WATCHING);
   assert.equal(operations.size, 1);
 });

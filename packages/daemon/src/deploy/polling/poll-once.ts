@@ -9,9 +9,9 @@ import {
   sleepingArrivalOf,
   type TargetRecord,
 } from '@idunn/authority';
-import type { Binding } from '@idunn/config';
+import { type Binding, type ChangedPath, isWatched } from '@idunn/config';
 import { type Clock, type Ids, type Outcome, ok, type RecordStore, refusal, refused, risingId } from '@idunn/kernel';
-import { keyOfPoll, type PollRecord, pollSchema, SEEN_LIMIT } from './record.ts';
+import { keyOfPoll, type PollRecord, pollSchema, SEEN_LIMIT, type SkippedPush, skipIn, withSkip } from './record.ts';
 
 /** A commit that may be deployed once more, because the rollback with the operation id `after` was a mistake. */
 export interface PollRetry {
@@ -25,12 +25,14 @@ export interface PollDeps {
   readonly clock: Clock;
   readonly retryOf?: (target: string) => PollRetry | undefined;
   head(binding: Binding, signal: AbortSignal): Promise<Outcome<string>>;
+  /** Compares two commits that `head` has fetched. */
+  changes(binding: Binding, from: string, to: string, signal: AbortSignal): Promise<Outcome<readonly ChangedPath[]>>;
   /** Submits with the same checks as an operator's `up`. */
   submit(command: Command, signal: AbortSignal): Promise<Outcome<unknown>>;
 }
 
 /** `paused`: the target is down, or has never served. `busy`: a command is running, and the next poll retries. */
-export type Polled = { readonly head: string } | 'paused' | 'busy';
+export type Polled = { readonly head: string; readonly skipped?: SkippedPush } | 'paused' | 'busy';
 
 /** Asks the origin once, and deploys its head if that is a commit which was never tried. */
 export async function pollOnce(deps: PollDeps, binding: Binding, signal: AbortSignal): Promise<Outcome<Polled>> {
@@ -48,7 +50,16 @@ export async function pollOnce(deps: PollDeps, binding: Binding, signal: AbortSi
   const retry = deps.retryOf?.(target);
   const isRetry = retry?.commit === commit;
   const attempt = isRetry ? `${commit} after ${retry.after}` : commit;
-  if (seen.includes(attempt)) return ok({ head: commit });
+  if (seen.includes(attempt)) return ok({ head: commit, ...skipIn(seen, commit, state.live) });
+
+  const isNew = !isRetry && intent?.commit !== commit && !state.served.includes(commit);
+  const skipped = isNew ? await whySkipped(deps, binding, state.live, commit, signal) : null;
+  if (signal.aborted) return refused(refusal('work-aborted', `Polling ${target} was withdrawn.`));
+  if (skipped !== null) {
+    // The commit counts as seen. After a rollback it would differ from the live one, and bring back what was undone.
+    const noted = await savePoll(deps, target, { seen: withSkip(seen, commit, skipped), intent: null });
+    return noted.ok ? ok({ head: commit, skipped }) : noted;
+  }
 
   if (isRetry || !state.served.includes(commit)) {
     // Save the operation id before submitting. After a crash the same id is used, so the commit is deployed only once.
@@ -68,6 +79,23 @@ export async function pollOnce(deps: PollDeps, binding: Binding, signal: AbortSi
   }
   const saved = await savePoll(deps, target, { seen: [attempt, ...seen].slice(0, SEEN_LIMIT), intent: null });
   return saved.ok ? ok({ head: commit }) : saved;
+}
+
+/**
+ * Compares with the live commit and not with the last push, so a change that failed or was pushed over still counts.
+ * Returns `null` to deploy, which includes commits that cannot be compared (I10).
+ */
+async function whySkipped(
+  deps: PollDeps,
+  binding: Binding,
+  live: string,
+  commit: string,
+  signal: AbortSignal,
+): Promise<SkippedPush | null> {
+  const patterns = binding.source.watch_paths;
+  if (patterns === undefined) return null;
+  const changes = await deps.changes(binding, live, commit, signal);
+  return changes.ok && !isWatched(patterns, changes.value) ? { live, changedFiles: changes.value.length } : null;
 }
 
 /** Records a commit that somebody else is deploying, so that polling does not try it again if it fails. */
@@ -90,17 +118,21 @@ async function readPoll(
   return stored === null ? { seen: [], intent: null } : pollSchema.parse(stored.value);
 }
 
-async function readPollState(
-  { store }: PollDeps,
-  target: string,
-): Promise<{ readonly generation: number; readonly served: readonly string[] } | 'paused' | 'busy'> {
+interface PollState {
+  readonly generation: number;
+  readonly live: string;
+  readonly served: readonly string[];
+}
+
+async function readPollState({ store }: PollDeps, target: string): Promise<PollState | 'paused' | 'busy'> {
   const stored = await store.get(keyOf('target', target));
   if (stored === null) return 'paused';
   const record = stored.value as unknown as TargetRecord;
-  if (isStopped(record) || (releaseUp(record) ?? servedSite(record)) === null) return 'paused';
+  const live = releaseUp(record) ?? servedSite(record);
+  if (isStopped(record) || live === null) return 'paused';
   // Do not queue commits behind a freeze or a rollout. Afterwards only the newest is deployed.
   if (record.queue.length > 0) return 'busy';
-  return { generation: stored.generation, served: commitsServed(record) };
+  return { generation: stored.generation, live: live.revision, served: commitsServed(record) };
 }
 
 const commitsServed = (record: TargetRecord): string[] =>

@@ -90,13 +90,13 @@ export class Poller {
       void watched.loop.stop();
       return null;
     }
-    const { refusal: _, ...status } = watched.status;
+    const { refusal: _, skipped: _skipped, ...status } = watched.status;
     const checkedAt = new Date(this.#deps.clock.wallMs()).toISOString();
     if (!polled.ok && watched.failures === 0) this.#deps.log(target, polled.refusal.reason);
     watched.failures = polled.ok ? 0 : watched.failures + 1;
     if (!polled.ok) watched.status = { ...status, state: 'failing', checkedAt, refusal: polled.refusal };
     else if (typeof polled.value === 'string') watched.status = { ...status, state: polled.value };
-    else watched.status = { ...status, state: 'watching', head: polled.value.head, checkedAt };
+    else watched.status = { ...status, state: 'watching', ...polled.value, checkedAt };
     const longestMs = watched.status.state === 'busy' ? BUSY_RETRY_MS : Math.max(status.everyMs, BACK_OFF_LIMIT_MS);
     return Math.min(status.everyMs * 2 ** watched.failures, longestMs);
   }

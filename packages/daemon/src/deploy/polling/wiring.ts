@@ -24,6 +24,8 @@ export function wirePolling(
     clock,
     retryOf,
     head: (binding, signal) => drivers.release.head(binding, signal),
+    changes: ({ target, source }, from, to, signal) =>
+      drivers.source.changes({ target, origin: source.origin, from, to }, signal),
     async submit(polled, signal) {
       const command = withBoundLook({ fleet }, polled);
       const checked = await checkCommand(api(), command, ok('known'));

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Gitlink, PUSHED_ORIGIN, PUSHED_REF, type SourceFacts } from '@idunn/config';
+import { type ChangedPath, type Gitlink, PUSHED_ORIGIN, PUSHED_REF, type SourceFacts } from '@idunn/config';
 import { type Clock, digestBytes, type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import {
@@ -19,6 +19,7 @@ import { unlinkIfThere } from '@idunn/system/files';
 import { EndedEarly } from './batch.ts';
 import { writeBundle } from './bundle.ts';
 import { cacheFor, gitThatReaches } from './cache.ts';
+import { type ChangesRequest, listChanges } from './changes.ts';
 import { transportOf } from './command.ts';
 import { copyParts, listParts, type TreePart } from './copy-tree.ts';
 import { Descent } from './descent.ts';
@@ -80,6 +81,7 @@ export interface GitSource extends SourcePort, PushPort {
   readFolders(request: FoldersRequest, use: FoldersUse, signal: AbortSignal): Promise<Outcome<unknown>>;
   merge(texts: ThreeTexts, signal: AbortSignal): Promise<Outcome<MergedTexts>>;
   heads(request: HeadsRequest, signal: AbortSignal): Promise<Outcome<ReadonlyMap<string, string>>>;
+  changes(request: ChangesRequest, signal: AbortSignal): Promise<Outcome<readonly ChangedPath[]>>;
   /** Writes the commits that were last fetched for a target into a Git bundle. `absent`: there is no cache of them. */
   bundle(target: string, file: string, signal: AbortSignal): Promise<Outcome<'written' | 'absent'>>;
   /** Like `packPushed`, for a commit that was fetched from the origin. */
@@ -307,6 +309,12 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     readable: (origin, signal) => opened({ origin }, signal, ({ git }) => readable(git, origin, signal)),
     heads: (request, signal) =>
       opened({ origin: request.origin }, signal, ({ git }) => listHeads(git, request, options.privateOrigins, signal)),
+    changes: (request, signal) =>
+      opened(request, signal, ({ git, directoryOf }) => {
+        // No submodule has this path.
+        const directory = directoryOf(request.target, request.branches ? '/branches' : null);
+        return listChanges({ git, directory, signal }, request, options.privateOrigins);
+      }),
     bundle: (target, file, signal) =>
       opened<'written' | 'absent'>({ origin: target, target }, signal, async ({ git, directoryOf }) => {
         const directory = directoryOf(target);

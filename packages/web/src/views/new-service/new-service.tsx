@@ -22,6 +22,7 @@ import { Launch } from './launch.tsx';
 import { needsMoreOptions } from './more-options.ts';
 import { PasteFields, RunWith, WebsiteField } from './project-fields.tsx';
 import { addChecked, type CheckedSource, checkForm } from './requests.ts';
+import { SharedCredential } from './shared-credential.tsx';
 import { type ServiceSource, SourceChoice } from './source-choice.tsx';
 
 /**
@@ -114,6 +115,7 @@ function SourceForm({ source, again, may }: Readonly<{ source: ServiceSource; ag
             />
             <TextField label="Name (optional)" name="target" placeholder={(draft ?? look)?.target} disabled={isSaid} />
             {ssh.deployKey ? <DeployKey {...ssh} /> : <Login isImage={isImage} isOpen={code.endsWith('-denied')} />}
+            {!isImage && may && <SharedCredential isPreferred />}
             <VariableFields />
             <MoreFields
               isImage={isImage}

@@ -35,6 +35,7 @@ export function wishesOf(form: FormData): Answer<ServiceWishes> {
     ...(text('target') && { target: nameIn(form, 'target') }),
     ...(isImage && { image: { ...filled('containerPort'), volume: listIn(form, 'volume') } }),
     ...(text('token') && { login: { ...filled('user'), token: text('token') } }),
+    ...(form.has('sharedCredential') && { sharedCredential: true }),
     ...(text('start') && { start: splitWords(text('start')) }),
     ...(text('state') && { store: { kind: text('kind') === 'files' ? 'files' : 'sqlite', path: text('state') } }),
     settings: Object.fromEntries(slotted.map((one) => [one.name, one.value])),

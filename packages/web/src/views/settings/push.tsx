@@ -1,5 +1,5 @@
 import type { Answer, Webhook } from '@idunn/client';
-import { isPublicHook, span, webhookPlaces } from '@idunn/client/words';
+import { isPublicHook, span, webhookPlaces, whyPushSkipped } from '@idunn/client/words';
 import { useEffect, useState } from 'react';
 import { post } from '../../api.ts';
 import { Command, FormDialog, Section } from '../../components/form.tsx';
@@ -22,6 +22,7 @@ export function DeployOnPush({ settings, status: { poll }, button }: SettingsCar
           Status: <OnOff isOn={isOn} />,
           'Idunn checks': isOn && checks,
           'Newest commit': isOn && poll?.head && <Digest value={poll.head} />,
+          Skipped: isOn && poll?.skipped && `Idunn did not deploy that commit: ${whyPushSkipped(poll.skipped)}.`,
         }}
       />
       <Locked reason={locked['deployOnPush']} />

@@ -3,6 +3,7 @@ import { Section } from '../../components/form.tsx';
 import { TextField } from '../../components/text-field.tsx';
 import { textIn } from '../../components/typed.ts';
 import { DeployKey, Login, type SshKeys } from '../new-service/fields.tsx';
+import { SharedCredential } from '../new-service/shared-credential.tsx';
 import { sourceOf } from '../new-service/wishes.ts';
 import { Facts } from '../service/bits.tsx';
 import {
@@ -31,7 +32,11 @@ export const Repository = ({ settings: { repository, locked }, button }: Setting
 
 function read(form: FormData): SettingsEdit {
   const [branch, hostKey, token, user] = ['branch', 'hostKey', 'token', 'user'].map((name) => textIn(form, name));
-  const access = { ...(hostKey && { hostKey }), ...(token && { login: { token, ...(user && { user }) } }) };
+  const access = {
+    ...(hostKey && { hostKey }),
+    ...(token && { login: { token, ...(user && { user }) } }),
+    ...(form.has('sharedCredential') && { sharedCredential: true }),
+  };
   return { repository: { ...sourceOf(textIn(form, 'origin'), false), ...(branch && { branch }), ...access } };
 }
 
@@ -59,6 +64,7 @@ function RepositoryDialog(props: SettingsDialogProps) {
       />
       <TextField label="Branch" name="branch" defaultValue={branch} placeholder={branch ?? 'The default branch'} />
       {ssh.deployKey ? <DeployKey {...ssh} /> : <Login isImage={false} isOpen={isDenied} />}
+      <SharedCredential isPreferred={origin === undefined} />
     </ChangeDialog>
   );
 }

@@ -19,6 +19,7 @@ import { Replicas } from './replicas.tsx';
 import { Repository } from './repository.tsx';
 import { Compression, HealthCheck } from './requests.tsx';
 import { UndoNotice } from './undo.tsx';
+import { WatchPaths } from './watch-paths.tsx';
 
 /** A dialog keeps the settings that it was opened with, so that the daemon can refuse a stale edit. */
 type Opened = { readonly Dialog: ComponentType<SettingsDialogProps>; readonly settings: ServiceSettings };
@@ -69,6 +70,7 @@ export default function Settings({ status, version }: TabProps) {
     <div className="stack settings">
       {has('repository') && <Repository {...card} />}
       {has('deployOnPush') && <DeployOnPush {...card} />}
+      {has('watchPaths') && <WatchPaths {...card} />}
       {has('previews') && <PreviewSettings {...card} />}
       {hasFailed && (
         <div>

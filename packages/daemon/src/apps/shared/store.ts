@@ -1,0 +1,50 @@
+// Keeps what services share among the stored secrets of the whole fleet, each as JSON under a name with its kind first.
+
+import { type Requester, WHOLE_FLEET } from '@idunn/authority';
+import { type Outcome, ok } from '@idunn/kernel';
+import type { SecretChange, SecretStore } from '@idunn/system';
+import { z } from 'zod';
+
+const credential = z.object({ value: z.string(), user: z.string().optional(), publicKey: z.string().optional() });
+const SHAPES = { variable: z.object({ value: z.string(), isSecret: z.boolean() }), token: credential, key: credential };
+
+type Kind = keyof typeof SHAPES;
+export type SharedValue<K extends Kind> = z.infer<(typeof SHAPES)[K]>;
+
+/** No service's secret has a colon in its name. */
+const prefixOf = (kind: Kind): string => `shared-${kind}:`;
+
+export const isSharedName = (name: string): boolean => /^shared-\w+:/.test(name);
+
+/** The values of one kind, by name. With `only`, no other value is decrypted. */
+export async function readShared<K extends Kind>(
+  secrets: SecretStore,
+  kind: K,
+  only?: string,
+): Promise<Outcome<ReadonlyMap<string, SharedValue<K>>>> {
+  const found = new Map<string, SharedValue<K>>();
+  for (const { name: stored } of await secrets.list(WHOLE_FLEET)) {
+    const name = stored.slice(prefixOf(kind).length);
+    if (!stored.startsWith(prefixOf(kind)) || (only ?? name) !== name) continue;
+    const read = await secrets.read(WHOLE_FLEET, stored);
+    if (!read.ok) return read;
+    found.set(name, SHAPES[kind].parse(JSON.parse(read.value.toString())) as SharedValue<K>);
+  }
+  return ok(found);
+}
+
+/** Stores all of the values or none. The changes come in the same order. */
+export const storeShared = <K extends Kind>(
+  secrets: SecretStore,
+  kind: K,
+  values: ReadonlyMap<string, SharedValue<K>>,
+  by: Requester,
+): Promise<Outcome<readonly SecretChange[]>> =>
+  secrets.set(
+    WHOLE_FLEET,
+    Array.from(values, ([name, value]) => ({ name: prefixOf(kind) + name, bytes: Buffer.from(JSON.stringify(value)) })),
+    by,
+  );
+
+export const removeShared = (secrets: SecretStore, kind: Kind, name: string, by: Requester) =>
+  secrets.remove(WHOLE_FLEET, prefixOf(kind) + name, by);
