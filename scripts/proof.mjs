@@ -9,6 +9,7 @@ import { installDebianPackages } from './lib/install-debian.mjs';
 import { OWN_NODE } from './lib/own-node.mjs';
 import {
   installDependencies,
+  installGitea,
   installMysql,
   installNomad,
   installPostgres,
@@ -31,10 +32,12 @@ installDependencies();
 installRegionTools();
 await installCompiledTools((words.includes('--all') ? proofNames() : words).map((name) => `proofs/${name}.proof.ts`));
 if (words.includes('apparmor') || words.includes('--all')) installGuestTools();
+if (words.includes('catalogue') || words.includes('--all')) installGitea();
 if (words.includes('nomad') || words.includes('--all')) installNomad();
 if (words.includes('large-data') || words.includes('--all')) installRestic();
 if (words.includes('project-failover') || words.includes('--all')) await installDebianPackages(DISK_PACKAGES);
 const ON_DOCKER = [
+  'catalogue',
   'compose',
   'compose-life',
   'many-websites',

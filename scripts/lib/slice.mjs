@@ -37,7 +37,7 @@ export const COVERED_BY = {
   simulator: 'simulator',
   stores: 'backup migrations postgres redis mixed copy shared adopt compose',
   system: 'sandbox secrets key hostile root shared reboot',
-  web: 'page',
+  web: 'page catalogue',
   workload: 'deploy mixed upgrade libraries',
 };
 

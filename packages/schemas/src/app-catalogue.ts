@@ -19,6 +19,16 @@ export type CatalogueApp = z.infer<typeof listedApp>;
 export const appsQuery = z.object({ search: z.string().max(256).optional(), category: z.string().max(256).optional() });
 export const refreshAppsRequest = z.strictObject({});
 
+export const changeCatalogueRequest = z.strictObject({
+  ...reasonShape,
+  name: z.string().regex(/^[a-z\d](?:[a-z\d-]{0,61}[a-z\d])?$/, 'lower-case letters, digits and inner dashes'),
+  /** An https address. `null` removes the catalogue. */
+  origin: z.string().max(4_096).nullable(),
+  /** Reads a private repository. */
+  token: z.string().min(1).max(4_096).optional(),
+});
+export type ChangeCatalogueRequest = z.infer<typeof changeCatalogueRequest>;
+
 export const appList = z.object({
   schema: z.literal('idunn.apps/v1'),
   catalogues: z.array(

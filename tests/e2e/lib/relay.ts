@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
-import type { TestContext } from 'node:test';
+import type { Scope } from './fleet.ts';
 
 /** A TCP relay on loopback that a test can cut. */
-export function makeRelay(t: TestContext) {
+export function makeRelay(t: Pick<Scope, 'after'>) {
   const sockets = new Set<Socket>();
   let isCut = false;
   function cut(): void {
@@ -24,7 +24,7 @@ export function makeRelay(t: TestContext) {
         near.on('error', () => far.destroy()).pipe(far);
         far.on('error', () => near.destroy()).pipe(near);
       }).listen(0, '127.0.0.1');
-      t.after(() => {
+      t.after(async () => {
         cut();
         server.close();
       });

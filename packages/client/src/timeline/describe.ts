@@ -39,6 +39,8 @@ const TITLES: Readonly<Record<string, string>> = {
   'binding.granted': 'Added the service',
   'project.added': 'Added the Compose project',
   'project.edited': 'Edited the compose file',
+  'catalogue.added': 'Added the catalogue {name}',
+  'catalogue.removed': 'Removed the catalogue {name}',
   'template.updated': 'Took the new template of {app}',
   'template.revealed': 'Looked at the generated login',
   'project.granted': 'Allowed {grant}',

@@ -46,6 +46,18 @@ export const Field = ({ label, hint, children }: FieldProps) => (
   </div>
 );
 
+type OptionProps = Readonly<{ name: string; label: string; disabled?: boolean; children: ReactNode }>;
+
+/** A checkbox. `children` say what it does. */
+export const Option = ({ label, children, ...input }: OptionProps) => (
+  <div className="field">
+    <label className="label">
+      <input type="checkbox" {...input} /> {label}
+    </label>
+    <small className="muted">{children}</small>
+  </div>
+);
+
 interface Submission {
   readonly isPending: boolean;
   readonly refusal: RefusalAnswer | null;

@@ -218,6 +218,8 @@ export const ROUTES: Readonly<Record<string, PageRole | ((request: Routed) => Re
     'POST /v1/targets/:target/project/files': only('commit texts reason'),
     'GET /v1/catalogue': 'operate',
     'POST /v1/catalogue/refresh': 'operate',
+    // A session gives an https address and its own token, and can name no file of the machine.
+    'POST /v1/catalogue/sources': only('name origin token reason'),
     'GET /v1/catalogue/logo': 'operate',
     // `apps/catalogue/routes.ts` refuses the update and the login of a service that reaches the machine.
     'GET /v1/targets/:target/template': 'operate',

@@ -70,6 +70,15 @@ export class Catalogues {
     return listOf(states, {});
   }
 
+  /** Fetches a catalogue that fleet.toml does not name yet. Once it does, that list is used. */
+  async tryOut(settings: CatalogueSettings): Promise<Outcome<unknown>> {
+    const state: CatalogueState = { settings, list: null, failure: null, fetching: null };
+    await this.#fetch(state);
+    this.#states.delete(settings.name);
+    const remedy = 'Check the address. For a private repository, give an access token that may read it.';
+    return state.failure ? refused(refusal('catalogue-unavailable', state.failure.reason, { remedy })) : ok(null);
+  }
+
   /** Finds `CATALOGUE/NAME`, or `NAME` in the first catalogue that has it. */
   async find(app: string): Promise<Outcome<FoundTemplate>> {
     const [name = '', catalogue] = app

@@ -124,8 +124,10 @@ async function readTemplates(view: FoldersView, origin: string): Promise<Outcome
   if (!read.ok) return read;
   if (bytes > TEXTS_LIMIT_BYTES) return unusable(`more than ${TEXTS_LIMIT_BYTES / 1_024 ** 2} MiB of templates`);
 
+  // Git's order would put `wiki-with-mysql.yaml` before `wiki.yaml`.
+  const sorted = [...idsByName].toSorted(([one], [other]) => (one.toLowerCase() < other.toLowerCase() ? -1 : 1));
   return ok(
-    [...idsByName].flatMap(([name, id]) => {
+    sorted.flatMap(([name, id]) => {
       const text = texts.get(id) ?? '';
       const { isIgnored, logo: path, tags, ...head } = templateHeadOf(text);
       const [logoId, type] = [view.files.get(`public/${path}`), LOGO_TYPES[extname(path ?? '').toLowerCase()]];

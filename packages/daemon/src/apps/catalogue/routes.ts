@@ -53,6 +53,13 @@ export function catalogueRoutes(
   const serve = serving(server, parts);
   serve('listApps', {}, ({ query }) => withDeps(async (deps) => ok(await deps.catalogues.list(query))));
   serve('refreshApps', {}, () => withDeps(async (deps) => ok(await deps.catalogues.refresh())));
+  serve('changeCatalogue', {}, async ({ body, by }) => {
+    const { changeCatalogue } = await import('./change-source.ts');
+    return withDeps(async (deps) => {
+      const changed = await turns.take('catalogues', async () => changeCatalogue(deps, body, await by()));
+      return changed.ok ? ok(await deps.catalogues.list()) : changed;
+    });
+  });
   serve('getAppLogo', {}, ({ query }) =>
     withDeps(async (deps) => {
       const logo = await deps.catalogues.logo(query.app);

@@ -4,12 +4,17 @@ import { ClosedPorts } from './closed-ports.tsx';
 import { ProxyNetwork } from './proxy-network.tsx';
 import { ProposedWebsites } from './websites.tsx';
 
-/** Shows what Compose has read. `children` is the form that adds the service. */
-export function Review({
-  project,
-  isPasted,
-  children,
-}: Readonly<{ project: PastedProject; isPasted: boolean; children: ReactNode }>) {
+interface Props {
+  readonly project: PastedProject;
+  /** An app has a form of its own, which asks for the variables and says what a template may do. */
+  readonly source: 'text' | 'repository' | 'app';
+  /** The form that adds the service. */
+  readonly children?: ReactNode;
+}
+
+/** Shows what Compose has read. */
+export function Review({ project, source, children }: Props) {
+  const isApp = source === 'app';
   const { services, volumes, unsetVariables, neededGrants, warnings, template, plainProjects = [] } = project.survey;
   const generated = template?.generated ?? [];
   const facts = Object.entries({
@@ -30,14 +35,16 @@ export function Review({
         ))}
       </dl>
       <ProposedWebsites websites={project.websites ?? []} />
-      {unsetVariables.length > 0 && (
+      {!isApp && unsetVariables.length > 0 && (
         <p className="notice warn">
           No value for {unsetVariables.map(({ name }) => name).join(', ')}. Fill in the form above, unless the app works
           without.
         </p>
       )}
-      {generated.length > 0 && <p>The page never shows a secret. If you log in with one, set it in “Variables” now.</p>}
-      {isPasted && services.some(({ image }) => image === null) && (
+      {!isApp && generated.length > 0 && (
+        <p>The page never shows a secret. If you log in with one, set it in “Variables” now.</p>
+      )}
+      {source === 'text' && services.some(({ image }) => image === null) && (
         <p className="notice warn">A pasted file brings no sources to build. For those, choose “Git repository”.</p>
       )}
       {plainProjects.map(({ name }) => (
@@ -63,7 +70,9 @@ export function Review({
           <ProxyNetwork grants={neededGrants} />
         </div>
       )}
-      <p className="muted">As under Docker, its containers may run as root, so deploy only what you trust.</p>
+      {!isApp && (
+        <p className="muted">As under Docker, its containers may run as root, so deploy only what you trust.</p>
+      )}
       {children}
     </section>
   );

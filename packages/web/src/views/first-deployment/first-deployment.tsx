@@ -9,6 +9,8 @@ import { after } from '../../clock.ts';
 import { newOperationId, useSubmit } from '../../components/form.tsx';
 import { Refusal, ServiceHealth } from '../../components/index.ts';
 import { useTarget } from '../../live/index.ts';
+import { GeneratedLogin } from '../catalogue/generated-login.tsx';
+import { useTemplate } from '../catalogue/template-card.tsx';
 import { ClosedPorts } from '../compose-file/closed-ports.tsx';
 import { Reach } from '../domains/reach.tsx';
 import { serviceLink } from '../service/bits.tsx';
@@ -126,12 +128,14 @@ function OwnError({ id }: { readonly id: string }) {
 function Arrival({ status, version }: Readonly<{ status: TargetStatus; version: string }>) {
   const { target, url } = status;
   const list = useAnswer<DomainList>(`/v1/targets/${target}/domains`, version);
+  const origin = useTemplate(status);
   return (
     <section className="card stack" aria-label="Address">
       <div className="row">
         <ServiceHealth status={status} />
       </div>
       {url ? list?.ok && <Reach status={status} list={list.value} /> : <p>It has no address for visitors.</p>}
+      {origin?.ok && origin.value.template && <GeneratedLogin target={target} />}
       {url?.startsWith('http') && (
         <p>
           <Link href={serviceLink(target, { tab: 'domains' })}>Set its domain or a password</Link>

@@ -1,12 +1,14 @@
 import './fleet.css';
-import { useDeferredValue, useEffect, useMemo, useRef } from 'react';
+import { useDeferredValue, useMemo } from 'react';
 import { Link, useSearchParams } from 'wouter';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { counted, Health } from '../../components/index.ts';
 import { Mark } from '../../components/mark.tsx';
 import { Menu } from '../../components/menu.tsx';
+import { useSearchKey } from '../../components/use-search-key.ts';
 import { useFleet, useLive, useTargets } from '../../live/index.ts';
 import { mayOperate, useSession } from '../../session.ts';
+import { GALLERY } from '../new-service/source-choice.tsx';
 import { appsOf } from './apps.ts';
 import { AppList } from './list.tsx';
 import { Needs } from './needs.tsx';
@@ -35,16 +37,7 @@ export default function Fleet() {
     ),
     null,
   );
-  const search = useRef<HTMLInputElement>(null);
-  useEffect(() => {
-    const focus = (event: KeyboardEvent): void => {
-      if (event.key !== '/' || (event.target as Element).closest('input, textarea, select, dialog')) return;
-      event.preventDefault();
-      search.current?.focus();
-    };
-    addEventListener('keydown', focus);
-    return () => removeEventListener('keydown', focus);
-  }, []);
+  const search = useSearchKey();
   const filter = (name: string, value: string): void => {
     const next = new URLSearchParams(query);
     if (value === '') next.delete(name);
@@ -81,10 +74,18 @@ export default function Fleet() {
         <div className="card empty">
           <Mark size={56} />
           <h2>No service yet</h2>
-          <p>Bring a repository, an image or a compose file. Idunn starts it, backs it up and keeps it running.</p>
-          <Link href="/new" className="button primary">
-            Add your first service
-          </Link>
+          <p>
+            Pick an app, or bring a repository, an image or a compose file. Idunn starts it, backs it up and keeps it
+            running.
+          </p>
+          <div className="row">
+            <Link href={GALLERY} className="button primary">
+              Pick an app
+            </Link>
+            <Link href="/new" className="button">
+              Add your first service
+            </Link>
+          </div>
         </div>
       )}
       {apps.length > 0 && (

@@ -1,6 +1,6 @@
 import './new-service.css';
 import type { RepositoryLook } from '@idunn/client';
-import { type FormEvent, useEffect, useRef, useState } from 'react';
+import { type FormEvent, lazy, Suspense, useEffect, useRef, useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { useSubmit } from '../../components/form.tsx';
 import { Refusal } from '../../components/index.ts';
@@ -23,7 +23,9 @@ import { needsMoreOptions } from './more-options.ts';
 import { PasteFields, RunWith, WebsiteField } from './project-fields.tsx';
 import { addChecked, type CheckedSource, checkForm } from './requests.ts';
 import { SharedCredential } from './shared-credential.tsx';
-import { type ServiceSource, SourceChoice } from './source-choice.tsx';
+import { type ServiceSource, SourceChoice, sourceNamed } from './source-choice.tsx';
+
+const Gallery = lazy(() => import('../catalogue/gallery.tsx'));
 
 /**
  * The form values of each service that this tab has added, so that the user can edit them after a failed deployment.
@@ -34,14 +36,20 @@ type CheckedForm = CheckedSource & { readonly fields: FormData };
 
 export default function NewService() {
   const may = mayOperate(useSession());
-  const again = useSearchParams()[0].get('again') ?? '';
-  const [source, setSource] = useState<ServiceSource>(added.get(again)?.get('from') === 'image' ? 'image' : 'git');
+  const [query, setQuery] = useSearchParams();
+  const again = query.get('again') ?? '';
+  const source = sourceNamed(query.get('from') ?? added.get(again)?.get('from'));
+  const setSource = (from: ServiceSource): void => setQuery({ from, ...(again && { again }) }, { replace: true });
   return (
     <div className="stack new-service">
       <h1>New service</h1>
       {!may && <p className="notice warn">Only an operator can add a service.</p>}
       <SourceChoice chosen={source} onChange={setSource} />
-      <SourceForm key={source} source={source} again={again} may={may} />
+      {source === 'catalogue' ? (
+        <Suspense>{may && <Gallery />}</Suspense>
+      ) : (
+        <SourceForm key={source} source={source} again={again} may={may} />
+      )}
     </div>
   );
 }
@@ -172,7 +180,7 @@ function Checked({ seen, isEdited }: Readonly<{ seen: CheckedForm; isEdited: boo
   if (seen.kind === 'project') {
     const { project, request } = seen;
     return (
-      <Review project={project} isPasted={request.repository === undefined}>
+      <Review project={project} source={request.repository === undefined ? 'text' : 'repository'}>
         {seen.fields.get('from') === 'image' && (
           <p>The image starts as root, so Idunn writes a compose file for it. You can edit that later.</p>
         )}

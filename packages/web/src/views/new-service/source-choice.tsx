@@ -1,6 +1,16 @@
-const SOURCES = { git: 'Git repository', image: 'Docker image', compose: 'Compose file' } as const;
+const SOURCES = {
+  catalogue: 'App from a list',
+  git: 'Git repository',
+  image: 'Docker image',
+  compose: 'Compose file',
+} as const;
+
+export const GALLERY = '/new?from=catalogue';
 
 export type ServiceSource = keyof typeof SOURCES;
+
+export const sourceNamed = (name: unknown): ServiceSource =>
+  typeof name === 'string' && Object.hasOwn(SOURCES, name) ? (name as ServiceSource) : 'git';
 
 interface Props {
   readonly chosen: ServiceSource;

@@ -3,6 +3,7 @@ import { Link, useSearchParams } from 'wouter';
 import { Empty } from '../../components/empty.tsx';
 import { mayOperate, useSession } from '../../session.ts';
 import { LastBackup } from '../backups/last-backup.tsx';
+import { TemplateCard } from '../catalogue/template-card.tsx';
 import { Charts } from '../charts/charts.tsx';
 import { isNotUp } from '../fleet/order.ts';
 import { Jobs } from '../jobs/jobs.tsx';
@@ -45,6 +46,7 @@ export default function Overview(props: TabProps) {
         </div>
       )}
       {current && <Current target={target} entry={current} />}
+      <TemplateCard {...props} />
       <Containers {...props} />
       {status.server && <Databases {...props} />}
       {(admitted || site || down) && <Charts {...props} />}
