@@ -89,7 +89,7 @@ export async function makeFleet(t: Scope, name?: string, base = BASE): Promise<F
     command: IDUNN,
     idunn: (...words) => runIdunn(fleet, words),
     async up(...words) {
-      const { code, out, err } = await run(fleet, ['up', ...words, '--json']);
+      const { code, out, err } = await runIdunn(fleet, ['up', ...words, '--json']);
       const last = out.trimEnd().split('\n').at(-1) ?? '';
       if (last === '') throw new Error(`up said nothing, exit ${code}: ${err}`);
       return { code, outcome: JSON.parse(last) as Outcome };

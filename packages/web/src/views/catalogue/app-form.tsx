@@ -1,4 +1,4 @@
-import type { Answer, ListedApp, PastedProject, PasteProjectRequest } from '@idunn/client';
+import type { Answer, CatalogueApp, PastedProject, PasteProjectRequest } from '@idunn/client';
 import { NO_SANDBOX } from '@idunn/client/words';
 import { useEffect, useState } from 'react';
 import { post } from '../../api.ts';
@@ -19,7 +19,7 @@ const UPDATE_TIME = `04:00 ${new Intl.DateTimeFormat().resolvedOptions().timeZon
 type Checked = Answer<PastedProject>;
 
 /** Adds a service from an app's template. The daemon checks the template while the user types the name and domain. */
-export function AppForm({ app, credit }: Readonly<{ app: ListedApp; credit: string }>) {
+export function AppForm({ app, credit }: Readonly<{ app: CatalogueApp; credit: string }>) {
   const taken = useTargets().map(({ target }) => target);
   const [typed, setTyped] = useState(() => proposedName(app.name, taken));
   const target = typed.trim().toLowerCase().replaceAll(/\s+/g, '-');
@@ -114,7 +114,7 @@ export function AppForm({ app, credit }: Readonly<{ app: ListedApp; credit: stri
 const askedIn = (checked: Checked): readonly string[] =>
   checked.ok ? [] : ((Object(checked.refusal.detail) as { asked?: string[] }).asked ?? []);
 
-const About = ({ app }: Readonly<{ app: ListedApp }>) => (
+const About = ({ app }: Readonly<{ app: CatalogueApp }>) => (
   <>
     <div className="app-title">
       <Logo app={app} />

@@ -1,5 +1,5 @@
 import './catalogue.css';
-import type { Answer, AppList, ListedApp } from '@idunn/client';
+import type { Answer, AppList, CatalogueApp } from '@idunn/client';
 import { NO_SANDBOX } from '@idunn/client/words';
 import { memo, useEffect, useReducer, useState } from 'react';
 import { Link, useSearchParams } from 'wouter';
@@ -115,7 +115,7 @@ function Apps() {
   );
 }
 
-const AppCard = memo(({ app, namesCatalogue }: Readonly<{ app: ListedApp; namesCatalogue: boolean }>) => (
+const AppCard = memo(({ app, namesCatalogue }: Readonly<{ app: CatalogueApp; namesCatalogue: boolean }>) => (
   <li>
     <Link className="card" href={`${GALLERY}&app=${encodeURIComponent(app.id)}`}>
       <div className="app-title">

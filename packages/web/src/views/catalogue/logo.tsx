@@ -1,4 +1,4 @@
-import type { ListedApp } from '@idunn/client';
+import type { CatalogueApp } from '@idunn/client';
 import { useEffect, useRef, useState } from 'react';
 import { get } from '../../api.ts';
 
@@ -9,7 +9,7 @@ const fetched = new Map<string, string>();
  * An app's logo, or its first letter. The logo is fetched only while it is in view, so that a quick scroll through the
  * list queues no requests. It is only ever the source of an `<img>`, where an SVG runs no script and loads nothing.
  */
-export function Logo({ app: { id, name, hasLogo } }: Readonly<{ app: ListedApp }>) {
+export function Logo({ app: { id, name, hasLogo } }: Readonly<{ app: CatalogueApp }>) {
   const tile = useRef<HTMLSpanElement>(null);
   const [dataUrl, setDataUrl] = useState(fetched.get(id));
   const [isBroken, setBroken] = useState(false);
