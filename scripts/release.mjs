@@ -52,7 +52,7 @@ function release() {
     }
     throw new Error(`${error.message}\nNothing is released, and the clone is back at its commit.`, { cause: error });
   }
-  console.log(`${tag} is tagged. To publish it, run git push --follow-tags, and hand out the files in archives/.`);
+  console.log(`${tag} is tagged. To publish it, run git push --follow-tags, or hand out the files in archives/.`);
 }
 
 function git(...words) {

@@ -54,7 +54,11 @@ const miniSearch = {
   },
 };
 
+/** The release workflow sets these: the path below which the site is served, and the page of the release. */
+const { IDUNN_SITE_BASE = '/', IDUNN_SITE_DOWNLOAD } = process.env;
+
 export default {
+  base: IDUNN_SITE_BASE,
   title: 'Idunn',
   description: 'Deploys apps that keep data to your own servers',
   srcDir: '..',
@@ -87,6 +91,7 @@ export default {
   themeConfig: {
     search: { provider: 'local', options: { detailedView: true, miniSearch } },
     nav: [
+      ...(IDUNN_SITE_DOWNLOAD ? [{ text: 'Download', link: IDUNN_SITE_DOWNLOAD }] : []),
       { text: 'Tutorial', link: '/docs/tutorial/first-service' },
       { text: 'Contents', link: '/docs/' },
       { text: 'A second machine', link: '/docs/guides/second-machine' },

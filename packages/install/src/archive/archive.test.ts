@@ -1,80 +1,16 @@
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import { installationAt } from '@idunn/kernel/helper';
 import { packageAt } from '../upgrade/package.ts';
-import { type Architecture, type ArchiveFiles, makeArchive } from './make.ts';
+import { makeArchive } from './make.ts';
+import { Bench, OWN, write } from './testing/bench.ts';
 
-const ROOT = join(import.meta.dirname, '../../../..');
-const OWN = process.arch as Architecture;
 const OTHER = OWN === 'x64' ? 'arm64' : 'x64';
 const HOME = 'lib/node_modules/idunn';
-
-function write(root: string, files: Readonly<Record<string, string>>): void {
-  for (const [name, text] of Object.entries(files)) {
-    fs.mkdirSync(dirname(join(root, name)), { recursive: true });
-    fs.writeFileSync(join(root, name), text, { mode: text.startsWith('#!') ? 0o700 : 0o600 });
-  }
-}
-
-/** Packages with the real launcher and installer. Their Node and the machine's tools are scripts. */
-class Bench {
-  readonly work: string = fs.mkdtempSync(join(tmpdir(), 'idunn archive-'));
-  readonly prefix: string = join(this.work, 'my prefix');
-  readonly tools: string = join(this.work, 'tools');
-
-  constructor(t: TestContext) {
-    const path = process.env['PATH'];
-    process.env['PATH'] = `${this.tools}:${path}`;
-    t.after(() => {
-      process.env['PATH'] = path;
-      fs.rmSync(this.work, { recursive: true });
-    });
-  }
-
-  package(version: string, architecture = OWN, node = `echo ${version}`): string {
-    const root = join(this.work, `package ${version}`);
-    write(root, {
-      'package.json': JSON.stringify({ name: 'idunn', version }),
-      'bin/idunn': fs.readFileSync(join(ROOT, 'bin/idunn'), 'utf8'),
-      'dist/install.sh': fs.readFileSync(join(ROOT, 'scripts/install.sh'), 'utf8'),
-      'dist/version.json': JSON.stringify({ version, build: 'a'.repeat(12) }),
-      'dist/idunn.js': '',
-      [`dist/only-in-${version}`]: '',
-      [`dist/node_modules/node-linux-${architecture}/bin/node`]: `#!/bin/sh\n${node}\n`,
-      [`dist/node_modules/node-linux-${architecture}/package.json`]: '{}',
-    });
-    return root;
-  }
-
-  async archive(version: string, architecture = OWN, node?: string): Promise<ArchiveFiles> {
-    const root = this.package(version, architecture, node);
-    const made = await makeArchive({ root, architecture, into: join(this.work, `out ${version}`) });
-    return made.ok ? made.value : assert.fail(made.refusal.reason);
-  }
-
-  tool(name: string, script: string): void {
-    write(this.tools, { [name]: `#!/bin/sh\n${script}\n` });
-  }
-
-  install({ installer }: ArchiveFiles, ...words: readonly string[]): string {
-    const script = ['-c', 'umask 077; exec sh "$@" 2>&1', 'sh', installer, '--prefix', this.prefix, ...words];
-    const { status, signal, stdout } = spawnSync('sh', script, { encoding: 'utf8' });
-    return `${status ?? signal} ${stdout}`;
-  }
-
-  version(): string {
-    return execFileSync(join(this.prefix, 'bin/idunn'), ['--version'], { encoding: 'utf8' }).trim();
-  }
-
-  modules(): string[] {
-    return fs.readdirSync(join(this.prefix, 'lib/node_modules'));
-  }
-}
 
 test('an archive installs readable for all, repeats, replaces the earlier version whole, and uninstalls', async (t) => {
   const bench = new Bench(t);
