@@ -1,10 +1,11 @@
-import { globSync } from 'node:fs';
+import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { Benchmark } from './lib/benchmark.ts';
 import { publish } from './lib/publish.ts';
 import { resultOf } from './lib/result.ts';
 import { tablesOf } from './lib/tables.ts';
+import { withFigures } from './project/readme.ts';
 
 const all = new Map<string, Benchmark>();
 for (const file of globSync(join('**', '*.bench.ts'), { cwd: import.meta.dirname }).sort()) {
@@ -74,6 +75,10 @@ async function measure(name: string, benchmark: Benchmark): Promise<void> {
   if (!values.write) return;
   const inPage = publish(join(import.meta.dirname, '..'), result);
   note(`wrote bench/results/${name}.json${inPage ? ' and its part of docs/contributing/benchmarks.md' : ''}`);
+  if (name !== 'project') return;
+  const readme = join(import.meta.dirname, '../README.md');
+  writeFileSync(readme, withFigures(readFileSync(readme, 'utf8'), result));
+  note('wrote the table of README.md');
 }
 
 for (const [name, benchmark] of chosen) {

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import type { Result } from '../../bench/lib/result.ts';
+import { withFigures } from '../../bench/project/readme.ts';
 import { listedKeys, meaningsOf, withoutVersion } from '../../scripts/lib/reference-meanings.ts';
 import { ROOT } from './lib/repository.ts';
 import { fileSchemas } from './lib/surface/files.ts';
@@ -27,19 +29,7 @@ test('the references of the recipe and the binding begin with fifteen usual keys
 });
 
 test('the figures of the README are those of the benchmark', () => {
-  const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
-  const tables = read('docs/contributing/benchmarks.md').replaceAll(/ +/g, ' ');
-  const measured = (figure: string, of: string): string | undefined =>
-    tables.split(`| ${figure} `)[1]?.split(`| ${of} | `)[1]?.split(' ')[0];
-  const seconds = (figure: string, of: string): string =>
-    (Math.round(Number(measured(figure, of)?.replace(',', '')) / 10) / 100).toFixed(2);
-  const rows = [...read('README.md').matchAll(/^\| [^|]+ \| ([\d,]+) \| ([\d.]+) s \| ([\d.]+) s \|$/gm)];
-  assert.deepEqual(
-    rows.map((row) => row.slice(1)),
-    ['Idunn, unmodified', 'kamal-proxy, two processes', 'systemctl restart', 'systemctl restart, socket'].map((of) => [
-      measured('failed, requests', of),
-      seconds('longest time without a write, ms', of),
-      seconds('command to new version serving, ms', of),
-    ]),
-  );
+  const [readme, file] = [readFileSync(join(ROOT, 'README.md'), 'utf8'), join(ROOT, 'bench/results/project.json')];
+  const result = existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as Result) : null;
+  assert.equal(readme, withFigures(readme, result), 'run npm run bench -- project --write');
 });
