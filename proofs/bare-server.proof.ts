@@ -6,7 +6,8 @@ import type { Scope } from '../tests/e2e/lib/fleet.ts';
 import { until } from '../tests/e2e/lib/until.ts';
 import { type BareWorld, makeBareWorld, NO_BARE_WORLD } from './lib/bare-server/machines.ts';
 import { limitMemory, NO_MEMORY_LIMIT } from './lib/bare-server/memory.ts';
-import { commandsOf, fencesOf } from './lib/manual/blocks.ts';
+import { commandsOf } from './lib/manual/blocks.ts';
+import { blocksFor } from './lib/manual/step.ts';
 import { claim, type Proof, type ProofRun } from './lib/proof.ts';
 import { app as django } from './lib/real-apps/apps/django.ts';
 import { bundleOf, workspaceAt } from './lib/real-apps/workspace.ts';
@@ -14,8 +15,8 @@ import { withScope } from './lib/stage.ts';
 
 const DOMAIN = 'notes.example.org';
 /** The README's for an app without containers, by a user whose sudo asks for a password. */
-const COMMANDS = fencesOf('README.md')
-  .filter(({ language }) => language === 'console')
+const COMMANDS = ['idunn setup', 'idunn init']
+  .flatMap((begins) => blocksFor({ page: 'README.md', begins }))
   .flatMap(commandsOf)
   .filter(({ text: line }) => !line.startsWith('idunn up --domain'))
   .map(({ text: line }) => line.replace('root@', 'ada@'));

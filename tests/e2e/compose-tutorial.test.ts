@@ -44,12 +44,24 @@ async function type(project: Project, { words: [program, ...words], code }: Comm
   return ran.output;
 }
 
-test('the README begins with commands of the tutorial', async () => {
-  const linesOf = async (page: string): Promise<string[]> =>
-    (await blocksIn(page)).flatMap((block) =>
-      block.kind === 'command' && block.words[0] === 'idunn' ? [block.words.join(' ')] : [],
-    );
-  assert.deepEqual((await linesOf('README.md')).slice(0, 2), (await linesOf(TUTORIAL)).slice(0, 2));
+test('the README shows commands of the tutorial, with their output', async () => {
+  const commandsIn = async (page: string): Promise<Command[]> =>
+    (await blocksIn(page)).filter((block) => block.kind === 'command');
+  const [readme, tutorial] = [await commandsIn('README.md'), await commandsIn(TUTORIAL)];
+  // The proof `bare-server` types the rest, which is for an app without containers.
+  const shown = readme.slice(
+    0,
+    readme.findIndex(({ words }) => words[1] === 'init'),
+  );
+  assert.ok(shown.some(({ code }) => code === 5));
+  const isExcerpt = (excerpt: Command, whole: Command): boolean =>
+    excerpt.words.join(' ') === whole.words.join(' ') &&
+    excerpt.code === whole.code &&
+    excerpt.output.every((line) => line === '…' || whole.output.map(general).includes(general(line)));
+  assert.deepEqual(
+    shown.filter((excerpt) => !tutorial.some((whole) => isExcerpt(excerpt, whole))),
+    [],
+  );
 });
 
 test('the tutorial and the guide on Compose do what they say', { skip }, async (t) => {

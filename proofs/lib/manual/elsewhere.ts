@@ -4,6 +4,7 @@ export const FOLLOWED: readonly { page: string; by: string; takes: 'console' | {
   { page: 'docs/tutorial/without-containers.md', by: 'tests/e2e/tutorial.test.ts', takes: { begins: 'curl -d' } },
   { page: 'README.md', by: 'proofs/bare-server.proof.ts', takes: { begins: 'idunn init' } },
   { page: 'README.md', by: 'tests/e2e/compose-tutorial.test.ts', takes: { begins: 'idunn setup' } },
+  { page: 'README.md', by: 'tests/e2e/compose-tutorial.test.ts', takes: { begins: 'git commit' } },
   { page: 'docs/tutorial/first-service.md', by: 'tests/e2e/compose-tutorial.test.ts', takes: 'console' },
   { page: 'docs/guides/compose.md', by: 'tests/e2e/compose-tutorial.test.ts', takes: 'console' },
   { page: 'docs/guides/restore-files.md', by: 'tests/e2e/compose-restore-path.test.ts', takes: 'console' },
@@ -28,8 +29,14 @@ interface Listed {
  * machine's own Idunn. `by` does the same work.
  */
 export const OWN_TOOLS: readonly (Listed & { readonly by: string })[] = [
+  { page: 'README.md', begins: 'npm install --global', by: 'tests/package/install.test.ts' },
   { page: 'README.md', begins: 'npm run quickstart', by: 'tests/package/everywhere.test.ts' },
   { page: 'docs/guides/installing.md', begins: 'npm install --global', by: 'tests/package/install.test.ts' },
+  {
+    page: 'docs/guides/installing.md',
+    begins: 'sudo sh install.sh',
+    by: 'packages/install/src/archive/download.test.ts',
+  },
   { page: 'docs/guides/installing.md', begins: 'npm run archive', by: 'tests/package/install.test.ts' },
   { page: 'docs/guides/installing.md', begins: 'npm run quickstart', by: 'tests/package/everywhere.test.ts' },
   { page: 'docs/contributing/testing.md', begins: 'npm run verify', by: 'scripts/verify.mjs' },
