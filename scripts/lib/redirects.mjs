@@ -1,6 +1,6 @@
 // Released versions print paths such as docs/recipe.md. The package and the site keep each path as a redirect.
 import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 
 /** Where each former page of `docs/` is now. */
 export const REDIRECTS = {
@@ -9,6 +9,14 @@ export const REDIRECTS = {
   errors: 'reference/errors.md',
   firewall: 'guides/server.md#the-firewall',
   fleet: 'reference/fleet.md',
+  'guides/compose-previews': 'guides/previews.md',
+  'guides/nginx': 'guides/proxies.md#behind-an-existing-nginx',
+  'guides/region-projects': 'guides/two-machines.md',
+  'guides/region-servers': 'reference/regions.md#added-servers',
+  'guides/revoking': 'guides/rollback.md#revoke-a-build',
+  'guides/splits': 'guides/rollouts.md#two-versions-side-by-side',
+  'guides/terminal': 'guides/logs.md#a-terminal-in-the-dashboard',
+  'guides/web-server': 'guides/manual-agent.md#example-a-web-server',
   haproxy: 'guides/proxies.md',
   json: 'reference/json.md',
   ladder: 'guides/ladder.md',
@@ -30,16 +38,19 @@ export const REDIRECTS = {
   'your-service': 'tutorial/without-containers.md',
 };
 
+/** Each former page, with the link from there to its successor. */
+const relativeRedirects = () => Object.entries(REDIRECTS).map(([name, page]) => [name, relative(dirname(name), page)]);
+
 /** Writes `NAME.md` into a copy of `docs/`. */
 export function writeMarkdownRedirects(docs) {
-  for (const [name, page] of Object.entries(REDIRECTS)) {
+  for (const [name, page] of relativeRedirects()) {
     writeFileSync(join(docs, `${name}.md`), `This page has moved to [${page}](${page}).\n`);
   }
 }
 
 /** Writes `NAME.html` into the built site's `docs/`. */
 export function writeHtmlRedirects(docs) {
-  for (const [name, page] of Object.entries(REDIRECTS)) {
+  for (const [name, page] of relativeRedirects()) {
     const href = page.replace('.md', '.html');
     const head = `<meta charset="utf-8"><meta http-equiv="refresh" content="0; url=${href}"><title>Moved</title>`;
     const body = `<p>This page has moved to <a href="${href}">${href}</a>.</p>`;

@@ -67,7 +67,7 @@ async function followNginx(t: TestContext, reader: Home): Promise<void> {
   t.after(() => nginx.kill());
   const workers = (): Promise<string> => readFile(`/proc/${nginx.pid}/task/${nginx.pid}/children`, 'utf8');
   const first = await until(workers, (pids) => pids !== '');
-  await followGuide('nginx', reader, {
+  await followGuide('proxies', reader, {
     replace: {
       'sudo nginx': [NGINX, ...own].join(' '),
       '/etc/nginx': directory,

@@ -24,6 +24,7 @@ test('the guide to previews does what it says', { skip }, async (t) => {
   const binding = await readFile(join(reader.fleet, 'bindings/todos.toml'), 'utf8');
   let password = '';
   await followGuide('previews', reader, {
+    from: '## A service with a recipe',
     replace: {
       '8100': /listen = .*port = (\d+)/.exec(binding)?.[1] ?? '',
       'idunn preview': `idunn --fleet ${reader.fleet} preview`,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, globSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { contents, copyManual, linkFault } from '../../scripts/lib/manual.mjs';
 import { REDIRECTS, writeHtmlRedirects } from '../../scripts/lib/redirects.mjs';
@@ -90,8 +90,11 @@ test('each redirect leads to a page that exists, in the package and on the site'
   writeHtmlRedirects(docs);
   for (const [name, page] of Object.entries(REDIRECTS)) {
     assert.equal(linkFault('docs/README.md', page), null);
-    assert.ok(readFileSync(join(docs, `${name}.md`), 'utf8').includes(`](${page})`));
-    assert.ok(readFileSync(join(docs, `${name}.html`), 'utf8').includes(`url=${page.replace('.md', '.html')}"`));
+    assert.ok(!existsSync(join(ROOT, `docs/${name}.md`)), `the redirect would replace the page ${name}`);
+    const leadsTo = (ending: string, link: RegExp): string =>
+      join(dirname(name), link.exec(readFileSync(join(docs, name + ending), 'utf8'))?.[1] ?? '');
+    assert.equal(leadsTo('.md', /\]\((.+)\)/), page);
+    assert.equal(leadsTo('.html', /url=([^"]+)"/), page.replace('.md', '.html'));
   }
   assert.deepEqual(globSync('docs/*.md', { cwd: ROOT }), ['docs/README.md']);
 });

@@ -60,9 +60,9 @@ export const agents: Chapter = [
   },
   {
     page: 'docs/guides/move-service.md',
-    begins: 'idunn move files',
+    begins: 'idunn move shop',
     before: 'eventually "idunn machine list | grep attached"',
-    fill: { 'files local': 'files local --yes' },
+    fill: { 'shop raven': 'files local' },
     after: `idunn status files | grep 'files .* healthy' | grep -v raven
       as_raven node idunn-agent uninstall; eventually "idunn machine list | grep silent"
       as_raven node idunn-agent install`,

@@ -10,12 +10,26 @@ export const FOLLOWED: readonly { page: string; by: string; takes: 'console' | {
   { page: 'docs/guides/restore-files.md', by: 'tests/e2e/compose-restore-path.test.ts', takes: 'console' },
   { page: 'docs/guides/cluster.md', by: 'tests/cluster/guide.test.ts', takes: 'console' },
   { page: 'docs/guides/from-systemd.md', by: 'tests/e2e/adopt.test.ts', takes: 'console' },
-  { page: 'docs/guides/previews.md', by: 'tests/e2e/previews.test.ts', takes: 'console' },
-  ...['node-sqlite', 'python-sqlite', 'web-worker', 'monorepo', 'nginx', 'web-server'].map((name) => ({
+  { page: 'docs/guides/previews.md', by: 'tests/e2e/previews.test.ts', takes: { begins: 'git switch' } },
+  ...['node-sqlite', 'python-sqlite', 'web-worker', 'monorepo'].map((name) => ({
     page: `docs/guides/${name}.md`,
     by: 'tests/e2e/guides.test.ts',
     takes: 'console' as const,
   })),
+  { page: 'docs/guides/proxies.md', by: 'tests/e2e/guides.test.ts', takes: 'console' },
+  ...['git init', 'export IDUNN_FLEET', 'mkdir -m 700', 'idunn up hits', 'git commit'].map((begins) => ({
+    page: 'docs/guides/manual-agent.md',
+    by: 'tests/e2e/guides.test.ts',
+    takes: { begins },
+  })),
+  // The proof types most of the other blocks of this test too, for a service with a recipe.
+  ...[
+    { page: 'docs/guides/logs.md', takes: { begins: 'idunn logs shop --lines' } },
+    { page: 'docs/guides/logs.md', takes: { begins: 'idunn exec shop' } },
+    { page: 'docs/guides/previews.md', takes: { begins: 'idunn preview up' } },
+    { page: 'docs/guides/replicas.md', takes: { begins: 'idunn scale shop' } },
+    { page: 'docs/guides/rollouts.md', takes: { begins: 'idunn rollout enable' } },
+  ].map((block) => ({ ...block, by: 'tests/e2e/compose-operation.test.ts' })),
   { page: 'docs/guides/remote.md', by: 'proofs/ci.proof.ts', takes: { begins: 'set -eu' } },
 ];
 
@@ -49,11 +63,6 @@ export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
   { page: 'docs/guides/compose-apps.md', begins: 'idunn up', because: 'tests/e2e/compose-file.test.ts does the same' },
   { page: 'docs/guides/compose-databases.md', begins: 'idunn up', because: 'the proof compose-life does the same' },
   { page: 'docs/guides/compose-move.md', begins: 'idunn up', because: 'it needs a running Compose project' },
-  {
-    page: 'docs/guides/compose-previews.md',
-    begins: 'idunn preview up',
-    because: 'tests/e2e/compose-preview.test.ts does the same',
-  },
   ...['idunn catalogue search', 'idunn catalogue diff'].map((begins) => ({
     page: 'docs/guides/catalogue.md',
     begins,
@@ -110,12 +119,6 @@ export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
     begins,
     because: 'tests/e2e/region-one-machine.test.ts does the same',
   })),
-  { page: 'docs/guides/region-servers.md', begins: 'idunn move', because: 'it downloads its servers' },
-  {
-    page: 'docs/guides/region-projects.md',
-    begins: 'idunn move',
-    because: 'tests/e2e/region-projects.test.ts does the same',
-  },
   { page: 'docs/guides/aws.md', begins: 'aws cloudformation deploy', because: 'it needs AWS' },
   { page: 'docs/guides/aws.md', begins: 'idunn region init', because: 'it needs AWS' },
   { page: 'docs/guides/aws.md', begins: 'ssh admin@', because: 'it needs AWS' },
@@ -123,7 +126,6 @@ export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
   { page: 'docs/guides/mysql.md', begins: 'idunn add', because: 'it downloads its server' },
   { page: 'docs/guides/nomad.md', begins: 'idunn up', because: 'tests/e2e/nomad.test.ts does the same' },
   { page: 'docs/guides/packages.md', begins: 'idunn release push', because: 'tests/e2e/trust.test.ts does the same' },
-  { page: 'docs/guides/proxies.md', begins: 'sudo idunn setup', because: 'the step of server.md types the same' },
   { page: 'docs/guides/systemd.md', begins: 'sudo idunn setup', because: 'the step of server.md types the same' },
   { page: 'docs/guides/settings.md', begins: 'idunn edit', because: 'tests/e2e/edit.test.ts does the same' },
   { page: 'docs/guides/try.md', begins: 'idunn try', because: 'tests/e2e/try.test.ts does the same' },

@@ -1,6 +1,9 @@
 import type { Chapter } from './step.ts';
 
 const PID = '$(pid_of ghostlight)';
+/** The guides' examples show the project `shop`. Here a service with a recipe takes the same commands. */
+const AS_GHOSTLIGHT = { shop: 'ghostlight' };
+const AS_WEB = { shop: 'web' };
 
 /** What an operator does to one service. The tutorial's program plays ghostlight. */
 export const operation: Chapter = [
@@ -12,6 +15,7 @@ export const operation: Chapter = [
   {
     page: 'docs/guides/operating.md',
     begins: 'idunn freeze engage',
+    fill: AS_GHOSTLIGHT,
     before: 'idunn setup --yes; described ghostlight 8080; idunn up',
     shows: /release day/,
   },
@@ -19,24 +23,27 @@ export const operation: Chapter = [
   {
     page: 'docs/guides/operating.md',
     begins: 'idunn history',
+    fill: AS_GHOSTLIGHT,
     shows: /freeze\.engaged.*reason=release day[^]*freeze\.cleared/,
   },
   {
     page: 'docs/guides/operating.md',
     begins: 'kill -9',
-    fill: { PID },
+    fill: { PID, ...AS_GHOSTLIGHT },
     after: 'eventually "idunn history ghostlight --full | grep outcome=restored"',
     shows: /outcome=admitted/,
   },
   {
     page: 'docs/guides/operating.md',
     begins: 'idunn restart',
+    fill: AS_GHOSTLIGHT,
     before: 'eventually "status_has \'^ghostlight .*healthy\'"',
     shows: /ghostlight/,
   },
   {
     page: 'docs/guides/monitoring.md',
     begins: 'idunn incidents',
+    fill: AS_GHOSTLIGHT,
     before: `idunn hold engage ghostlight --reason drill; kill -9 ${PID}
       eventually '[[ $(idunn incidents) == *continuity-held* ]]'`,
     shows: /ghostlight .*on hold +since .*\n.*\n +what to do: [^]*--all\n[^]*on hold/,
@@ -67,11 +74,13 @@ export const operation: Chapter = [
   {
     page: 'docs/guides/operating.md',
     begins: 'idunn down',
+    fill: AS_GHOSTLIGHT,
     shows: /ghostlight is down after[^]*moving racks[^]*revoked[^]*→ nobody/,
   },
   {
     page: 'docs/guides/operating.md',
     begins: 'idunn remove',
+    fill: AS_GHOSTLIGHT,
     answers: { 'to go on: ': 'echo ghostlight', 'state first?': 'echo n' },
     shows: /It leaves:\n +\/srv\/ghostlight +the state/,
     after: 'test -e /srv/ghostlight/notes.db',
@@ -106,7 +115,7 @@ export const shop: Chapter = [
   },
   {
     page: 'docs/guides/logs.md',
-    begins: 'idunn logs',
+    begins: 'idunn logs shop --previous',
     before: 'idunn restart shop',
     shows: /ERROR: nothing[^]*working/,
   },
@@ -144,38 +153,44 @@ export const shop: Chapter = [
 export const several: Chapter = [
   {
     page: 'docs/guides/rollback.md',
-    begins: 'idunn release list web',
+    begins: 'idunn release list shop',
     before: `idunn setup --yes; without_state web 8080; idunn up web
       cd /srv/src/web; echo 2 > VERSION; commit; idunn up web`,
-    fill: { '3f9c2a1': '$(git -C /srv/src/web rev-parse --short=7 HEAD)' },
+    fill: { ...AS_WEB, fcf9c01: '$(git -C /srv/src/web rev-parse --short=7 HEAD)' },
     shows: /BUILD +COMMIT +RELEASE +DEPLOYED +BY +ROLE[^]*previous/,
   },
   {
-    page: 'docs/guides/revoking.md',
-    begins: 'idunn release list',
+    page: 'docs/guides/rollback.md',
+    begins: 'idunn release show',
     before: `idunn release list web | awk 'NR == 2 { print $1 }' > /tmp/build`,
     fill: { '9f02c4': '$(cat /tmp/build)' },
     shows: /goes on serving web[^]*is revoked\. It has no route[^]*is (?:admitted|allowed)/,
     after: 'idunn up web',
   },
   {
-    page: 'docs/guides/rollouts.md',
+    page: 'docs/reference/rollouts.md',
     begins: 'idunn plan web',
-    before: `mkdir /etc/idunn/policies; page_block guides/rollouts.md idunn.policy/v1 > /etc/idunn/policies/web.toml
+    before: `mkdir /etc/idunn/policies; page_block reference/rollouts.md idunn.policy/v1 > /etc/idunn/policies/web.toml
       top web 'policy = "web"'; cd /srv/src/web; echo 3 > VERSION; commit`,
     shows: /5 % for 10 min[^]*stage 1 of 3: 5 % of clients/,
+  },
+  {
+    page: 'docs/guides/rollouts.md',
+    begins: 'idunn rollout status',
+    fill: AS_WEB,
     after: `eventually 'idunn rollout status web | grep "promoted after"'; sed -i '/^policy = /d' $bindings/web.toml`,
   },
   {
-    page: 'docs/guides/splits.md',
-    begins: 'idunn up web --split 20',
+    page: 'docs/guides/rollouts.md',
+    begins: 'idunn up shop --split 20',
+    fill: AS_WEB,
     before: 'cd /srv/src/web; echo split > VERSION; commit',
     shows: /web is split: 20 % of clients/,
     after: `eventually 'idunn rollout status web | grep "promoted after a split"'`,
   },
   {
     page: 'docs/guides/replicas.md',
-    begins: 'idunn scale',
+    begins: 'idunn scale web',
     before: `printf '[endpoint]\\nfrom_port = 21_000\\nto_port = 21_009\\n' >> $bindings/web.toml; idunn up web`,
     after: 'test "$(idunn status web | grep --count "admitted [1-5] .*active")" = 5',
   },

@@ -7,6 +7,9 @@ useradd --create-home --password '*' ada
 install -D --owner ada /root/.ssh/authorized_keys /home/ada/.ssh/authorized_keys
 page_block guides/remote.md NOPASSWD > /etc/sudoers.d/ada`;
 
+/** The guides' examples show the project `shop`. Here a service with a recipe takes the same commands. */
+const AS_NOTES = { shop: 'notes' };
+
 const SETUP_ANSWERS = { 'Go on?': 'echo y', 'Install that now?': 'echo n' };
 
 /** One server from its setup to an upgrade, and two that take over from its backups. */
@@ -14,9 +17,15 @@ export const server: Chapter = [
   {
     page: 'docs/guides/server.md',
     begins: 'sudo idunn setup',
+    answers: SETUP_ANSWERS,
+    shows: /starts at boot as idunn-main/,
+  },
+  {
+    page: 'docs/guides/server.md',
+    begins: 'cd my-service',
     directory: '/srv/src',
     before: 'repository my-service',
-    answers: { ...SETUP_ANSWERS, 'Build it now': 'echo n' },
+    answers: { 'Build it now': 'echo n' },
     shows: /my-service is live at/,
   },
   {
@@ -29,20 +38,21 @@ database = sqlite3.connect(os.environ["DATABASE_PATH"], isolation_level=None)
 database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/mend.py
       commit; idunn up notes; curl -d 'buy apples' http://127.0.0.1:8100`,
     answers: { '$ ': 'echo exit' },
-    shows: /-rw.* \/srv\/notes\/notes\.db/,
+    shows: /A shell beside notes[^]*-rw.* \/srv\/notes\/notes\.db/,
     after: 'grep "buy apples" notes.sql; has_note 8100 mended',
   },
   { page: 'docs/guides/isolation.md', begins: 'idunn exec notes', shows: /idunn-notes idunn-notes .*notes\.db/ },
-  { page: 'docs/guides/backups.md', begins: 'idunn backup notes', after: 'has_note 8100 mended' },
+  { page: 'docs/guides/backups.md', begins: 'idunn backup shop', fill: AS_NOTES, after: 'has_note 8100 mended' },
   {
     page: 'docs/guides/backups.md',
     begins: 'tar -tzf',
-    directory: '/mnt',
+    fill: AS_NOTES,
     shows: /backup\.json\n(?:.*\n)*state\/notes\.db/,
   },
   {
     page: 'docs/guides/logs.md',
     begins: 'idunn history',
+    fill: AS_NOTES,
     shows: /when \(UTC\) +service +who +what[^]*ticket 812/,
   },
   {
@@ -62,12 +72,12 @@ database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/m
     after: 'grep -E "^whsec_.{44}$" /etc/idunn/pager-secret',
   },
   {
-    page: 'docs/guides/backups.md',
+    page: 'docs/guides/server.md',
     begins: 'idunn backup --fleet',
     before: `git clone --quiet --bare ${NOTES} /mnt/notes.git; cp $bindings/notes.toml /mnt`,
   },
   {
-    page: 'docs/guides/backups.md',
+    page: 'docs/guides/server.md',
     begins: 'idunn restore --fleet',
     on: 'heir',
     directory: '/mnt',
@@ -76,7 +86,7 @@ database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/m
     after: 'has_note 8100 mended',
   },
   {
-    page: 'docs/guides/backups.md',
+    page: 'docs/reference/moves.md',
     begins: 'mkdir /srv/notes',
     on: 'other',
     directory: '/mnt',
@@ -88,12 +98,6 @@ database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/m
   { page: 'docs/guides/troubleshooting.md', begins: 'idunn status', shows: /could be lost: everything/ },
   { page: 'docs/guides/disk.md', begins: 'idunn doctor --disk', shows: /^Releases +\d/m },
   { page: 'docs/guides/new-service.md', begins: 'idunn status', shows: /notes .*healthy/ },
-  {
-    page: 'docs/guides/terminal.md',
-    begins: 'idunn exec notes',
-    answers: { '$ ': 'echo exit' },
-    shows: /A shell beside notes/,
-  },
   {
     page: 'docs/guides/remote.md',
     begins: 'idunn --host',

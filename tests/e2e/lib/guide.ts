@@ -24,6 +24,10 @@ export interface Home {
 export interface Differences {
   /** Texts of the page, and what stands for each on this machine. */
   readonly replace?: Readonly<Record<string, string>>;
+  /** The heading at which the reader begins. */
+  readonly from?: string;
+  /** The heading at which the reader stops. */
+  readonly upTo?: string;
   /** What curl reads without changing anything may take a moment to become true. */
   readonly isPatient?: boolean;
   /** Fills in a placeholder of a command, whose value an earlier command printed. */
@@ -59,7 +63,11 @@ export async function readerHomes(t: TestContext): Promise<() => Promise<Home>> 
 export async function followGuide(name: string, reader: Home, differences: Differences = {}): Promise<void> {
   const { home, source, fleet } = reader;
   const replace = { '~/fleet': fleet, '~/': `${home}/`, '8100': String(await freePort()), ...differences.replace };
-  const written = await readFile(join(ROOT, 'docs/guides', `${name}.md`), 'utf8');
+  const whole = await readFile(join(ROOT, 'docs/guides', `${name}.md`), 'utf8');
+  const written = whole.slice(
+    differences.from === undefined ? 0 : whole.indexOf(differences.from),
+    differences.upTo === undefined ? undefined : whole.indexOf(differences.upTo),
+  );
   const blocks = blocksOf(Object.entries(replace).reduce((page, [from, to]) => page.replaceAll(from, to), written));
   assert.ok(
     blocks.filter((block) => block.kind === 'command' && /^(?:up|--fleet)$/.test(block.words[1] ?? '')).length >= 2,

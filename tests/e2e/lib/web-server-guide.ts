@@ -57,7 +57,8 @@ export async function followWebServer(t: TestContext): Promise<void> {
   }
 
   let code = '';
-  await followGuide('web-server', reader, {
+  await followGuide('manual-agent', reader, {
+    from: '## Example: a web server',
     replace: {
       '10.8.0.1:7443': `127.0.0.1:${hubPort}`,
       'https://acme-v02.api.letsencrypt.org/directory': `${pebble.directory}"\n+ca_file = "${pebble.caFile}`,
