@@ -124,7 +124,7 @@ test('any member takes any command', { skip: NO_REGION }, async (t) => {
       `sed -i /^VERSION/s/1/2/ almanac.py; ${COMMIT}; idunn up almanac --from . 2>&1`,
       CLONE,
     );
-    assert.match(deployed, /On web2:[^]*warming/);
+    assert.match(deployed, /On web2:[^]*✔ start[^]*almanac is live at/);
     assert.match(await version(), /2\.0\.0/);
     await awaitText('/run/followed', /almanac 2\.0\.0 listens/);
     assert.doesNotMatch(await web1.sh('idunn logs almanac --machine web1'), /2\.0\.0/);

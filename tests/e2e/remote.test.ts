@@ -107,6 +107,18 @@ test('a fleet over ssh', { skip: NO_SSHD }, async (t) => {
     },
   );
 
+  await t.test('a fleet with progress = "stages" gives a restricted key the terminal’s words', async () => {
+    const file = join(fleet.directory, 'fleet.toml');
+    const older = readFileSync(file, 'utf8');
+    writeFileSync(file, `progress = "stages"\n${older}`);
+    const deployed = await idunn(pipeline, 'up', 'notes');
+    ends(deployed, 0, /^Deploying notes\n[^]*✔ notes is live at/);
+    assert.ok(!deployed.out.includes('\u001b'));
+    ends(await idunn(pipeline, 'up', 'notes', '--plain'), 0, /unchanged: /);
+    writeFileSync(file, older);
+    ends(await idunn(pipeline, 'up', 'notes'), 0, /unchanged: /);
+  });
+
   await t.test('a person’s commands work, and none touches the laptop’s files', async () => {
     const files = readdirSync(sshd.laptop);
     const [logs, interrupted] = [start(ada, 'logs', 'notes', '-f'), start(ada, 'logs', 'notes', '-f')];

@@ -39,6 +39,8 @@ export interface Context {
   readonly located: Located;
   readonly directories: FleetDirectories;
   readonly client: Client;
+  /** True once an answer to `client` has said that the fleet prints deployments as stages without a terminal too. */
+  readonly printsStages?: () => boolean;
   /** Set with `--host`. The fleet's files are then not on this machine. */
   readonly server?: SshTunnel;
   /** Set with `--socket`. The caller then may not read the fleet's files. */
@@ -87,6 +89,15 @@ function tellingMember(
   };
 }
 
+function connect(
+  address: Parameters<typeof createClient>[0],
+  options: Parameters<typeof createClient>[1] = {},
+): Pick<Context, 'client' | 'printsStages'> {
+  let printsStages = false;
+  const client = createClient(address, { ...options, onPrintsStages: () => void (printsStages = true) });
+  return { client, printsStages: () => printsStages };
+}
+
 /** A context whose calls are never forwarded to another member. Commands that use this machine's files need that. */
 export const onThisMachine = (context: Context): Context => ({ ...context, client: context.client.on(THIS_MEMBER) });
 
@@ -106,7 +117,7 @@ async function openRemote(environment: Environment, json: boolean, server: SshTu
     get directories(): never {
       throw new TypeError('a command that needs the fleet’s directories must not be listed in remote/reach.ts');
     },
-    client: createClient(server, tellingMember(environment, json)),
+    ...connect(server, tellingMember(environment, json)),
     server,
     ...(found.value.isTenant && { isTenant: true }),
   };
@@ -132,7 +143,7 @@ const tenantContext = (environment: Environment, json: boolean, located: Located
   get directories(): never {
     throw new TypeError('a command that needs the fleet’s directories must not be listed in tenant.ts');
   },
-  client: createClient(tenantSocket(located.directory)),
+  ...connect(tenantSocket(located.directory)),
   isTenant: true,
 });
 
@@ -157,7 +168,7 @@ export async function openContext(environment: Environment, options: CommonOptio
       style: styleOf(environment, environment.out),
       located: located.value,
       directories: directories.value,
-      client: createClient(operatorSocket(directories.value), tellingMember(environment, options.json ?? false)),
+      ...connect(operatorSocket(directories.value), tellingMember(environment, options.json ?? false)),
     },
   };
 }

@@ -15,7 +15,7 @@ import type { CallRequest } from '@idunn/schemas/calls';
 import { PAGE_RELAY } from './api.ts';
 import { type Answered, callsOver, pathOf, requestOf, streamLines } from './transport/calls.ts';
 import { type FollowRequest, follow } from './transport/follow.ts';
-import { askText, type MemberChoice, open, readAnswer } from './transport/request.ts';
+import { askText, type ClientOptions, open, readAnswer } from './transport/request.ts';
 import { type DaemonAddress, nameOfAddress } from './transport/tunnel.ts';
 import { upload } from './transport/upload.ts';
 
@@ -54,13 +54,13 @@ export interface Client extends ReturnType<typeof methodsOver> {
 }
 
 /** A client of the daemon that listens on `socket`. Opens no connection until the first call. */
-export const createClient = (socket: DaemonAddress, choice: MemberChoice = {}): Client => ({
-  ...methodsOver(socket, choice),
-  on: (member) => createClient(socket, { member }),
+export const createClient = (socket: DaemonAddress, clientOptions: ClientOptions = {}): Client => ({
+  ...methodsOver(socket, clientOptions),
+  on: (member) => createClient(socket, { member, onPrintsStages: clientOptions.onPrintsStages }),
 });
 
-function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
-  const { ask, call, stream } = callsOver(socket, choice);
+function methodsOver(socket: DaemonAddress, clientOptions: ClientOptions) {
+  const { ask, call, stream } = callsOver(socket, clientOptions);
   const anyPlan = (target: string, ref: string | null, artifacts?: readonly ArtifactRequest[]) =>
     ask('plan', { body: { target, ref, artifacts: artifacts && [...artifacts] } });
   const anyRollbackPlan = (target: string, to: string | null) => ask('planRollback', { body: { target, to } });
@@ -78,14 +78,14 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     ) => Promise<Answer<PlanAnswer>>,
     /** Sends a prebuilt artifact for an `up`. `bytes` is its size, or 0 if that is not known. */
     uploadArtifact: (target: string, content: AsyncIterable<Uint8Array>, bytes: number): Answered<'uploadArtifact'> =>
-      upload(socket, pathOf('uploadArtifact', target, { bytes }), content, choice),
+      upload(socket, pathOf('uploadArtifact', target, { bytes }), content, clientOptions),
     pushes: call('listPushes'),
     /** Sends a Git pack with the objects that the daemon lacks. `plan` and `up` then take the commit as `ref`. */
     push: (
       target: string,
       of: { commit: string; preview?: boolean; tags?: string; submodule?: true },
       pack: AsyncIterable<Uint8Array>,
-    ): Answered<'push'> => upload(socket, pathOf('push', target, of), pack, choice),
+    ): Answered<'push'> => upload(socket, pathOf('push', target, of), pack, clientOptions),
     /** The plan that a rollback would run under. */
     rollbackPlan: anyRollbackPlan as (target: string, to: string | null) => Promise<Answer<PlanAnswer>>,
     /** `plan` and `rollbackPlan`, for a target that may be a static release. */
@@ -109,7 +109,7 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
       stream('look', { of: target, body, signal }),
     /** Sends what a browser writes to a copy. The response is what the copy writes back. */
     connectToLook: (target: string, bytes: AsyncIterable<Uint8Array>, signal: AbortSignal) =>
-      open({ socket, method: 'POST', path: pathOf('connectToLook', target), bytes, signal, ...choice }),
+      open({ socket, method: 'POST', path: pathOf('connectToLook', target), bytes, signal, ...clientOptions }),
     discard: call('discard'),
     /** The target's newest rollout, ended or not. */
     rollout: call('getRollout'),
@@ -206,13 +206,13 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
       stream('changeStaging', { of: target, body, signal }),
     /** Resolves once a new backup is scrubbed. The caller reads or destroys the stream. */
     async scrubCopy(target: string, body: CallRequest<'scrubCopy'>): Promise<Answer<IncomingMessage>> {
-      const request = { ...requestOf(socket, 'scrubCopy', { of: target, body }), ...choice };
+      const request = { ...requestOf(socket, 'scrubCopy', { of: target, body }), ...clientOptions };
       const opened = await open(request);
       return !opened.ok || opened.value.statusCode === 200 ? opened : readAnswer<never>(request, opened.value);
     },
     /** Sends the result of another fleet's `scrubCopy`. Resolves once the restore is queued. */
     takeCopy: (target: string, backup: AsyncIterable<Uint8Array>): Answered<'takeCopy'> =>
-      upload(socket, pathOf('takeCopy', target), backup, choice),
+      upload(socket, pathOf('takeCopy', target), backup, clientOptions),
     variables: call('listVariables'),
     allowRoot: call('allowRoot'),
     draftProject: call('draftProject'),

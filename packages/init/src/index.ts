@@ -110,7 +110,7 @@ export {
   SERVER_SECRET,
 } from './write/binding.ts';
 export { filesOf } from './write/files.ts';
-export { fleetText } from './write/fleet.ts';
+export { firstFleetKeys, fleetText } from './write/fleet.ts';
 export {
   hasImage,
   type ImageService,

@@ -69,7 +69,7 @@ export const STEPS: readonly Step[] = [
       git tag first
       ${CURL} --data 'buy apples' --output /dev/null ${ROUTE}
       ${CURL} ${ROUTE}`,
-    expected: [/Trying notes on throwaway data/, /the rehearsal on a copy/, NOTES],
+    expected: [/Trying notes on throwaway data/, /✔ rehearsal/, NOTES],
   },
   {
     says: 'the tutorial’s mistake is stopped on the copy, with its own error',
@@ -86,7 +86,7 @@ export const STEPS: readonly Step[] = [
       ${append(RECIPE, RECIPE_ADDITIONS)}
       ${append(BINDING, BINDING_ADDITIONS)}
       sed --in-place '/^.state.$/a transition = "migrate"' ${BINDING}
-      ${DEPLOY}`,
+      ${DEPLOY} --plain`,
     expected: [/the release command: expected gap/, /tried 1 real request on the copy/],
   },
   {
@@ -124,8 +124,8 @@ export const STEPS: readonly Step[] = [
   },
   {
     says: 'a rollback serves the first version, with the data',
-    script: `git rev-parse --short=12 first; idunn rollback; ${CURL} ${ROUTE}`,
-    expected: [/^(\w+)\n.*admitted: notes at \1/s, NOTES],
+    script: `git rev-parse --short=7 first; idunn rollback; ${CURL} ${ROUTE}`,
+    expected: [/^(\w+)\n.*notes is rolled back and live at \1/s, NOTES],
   },
   {
     says: 'the profile still confines what others start with bubblewrap',

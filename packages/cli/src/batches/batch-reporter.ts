@@ -6,13 +6,13 @@ import { renderOutcome } from '../follow/outcome.ts';
 import { unmeasured } from '../follow/outcome-line.ts';
 import { renderWait } from '../follow/phases.ts';
 import type { TransactionProgress } from '../follow/progress.ts';
-import { type Reporter, type ReportKind, reporterFor } from '../follow/reporter.ts';
+import { type Reporter, type ReportKind, reporterFor, showsStages } from '../follow/reporter.ts';
 import { noteLines, stageOutcome } from '../follow/stage-outcome.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { renderRefusal } from '../render/refusal.ts';
 import { type Style, styleOf } from '../render/style.ts';
 import { fit, pad, table } from '../render/table.ts';
-import { batchHead, closingSentence, isWell, renderOrder, targetRow } from './render.ts';
+import { batchHead, closingSentence, isWell, outcomeWord, renderOrder, targetRow } from './render.ts';
 
 export interface BatchReporter {
   show(batch: BatchAnswer): void;
@@ -53,7 +53,7 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
     if (known !== undefined) return known;
     const entry = batch.targets.find(({ target }) => target === name);
     const output = kind === 'json' ? environment : { ...environment, out: outOf(name) };
-    const reporter = reporterFor(kind === 'json' ? kind : 'plain', output, name, entry?.transaction ?? '', entry?.kind);
+    const reporter = reporterFor(isLive ? 'plain' : kind, output, name, entry?.transaction ?? '', entry?.kind);
     reporters.set(name, reporter);
     return reporter;
   };
@@ -75,7 +75,7 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
   };
 
   if (kind !== 'json') {
-    const order = renderOrder(kind === 'plain' ? first.targets : [], first.reused, style);
+    const order = renderOrder(isLive ? [] : first.targets, first.reused, style);
     printLines(out, [batchHead(first, environment.nowMs(), style), ...order]);
   }
   const nextFrame = (): void => {
@@ -99,10 +99,14 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
       const left = transaction === null ? ' was left as it is' : '';
       const line = unmeasured({ target, transaction, outcome, refusal }, environment.nowMs());
       if (kind === 'json') printJson(environment, { ...line, batch: batch.id });
-      else printLines(outOf(target), [`${outcome}: ${target}${left}.`, ...refusalLines(refusal, style)]);
+      else {
+        const word = outcomeWord(outcome, showsStages(kind));
+        printLines(outOf(target), [`${word}: ${target}${left}.`, ...refusalLines(refusal, style)]);
+      }
     },
     lost(refusal) {
-      if (kind === 'plain' && lost === null) printLines(out, renderWait({ wait: null, lost: refusal }, style));
+      if (!isLive && kind !== 'json' && lost === null)
+        printLines(out, renderWait({ wait: null, lost: refusal }, style));
       lost = refusal;
     },
     end() {
@@ -122,7 +126,7 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
       const late = batch.targets.find((one) => one.transaction !== null && one.refusal?.code === 'schedule-missed');
       printLines(out, [
         ...refusalLines(late?.refusal ?? null, style),
-        closingSentence(batch, style, kind === 'stages', failedRequests),
+        closingSentence(batch, style, showsStages(kind), failedRequests),
       ]);
     },
   };

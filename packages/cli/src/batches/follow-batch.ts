@@ -6,6 +6,7 @@ import { printUrls } from '../deploy/urls.ts';
 import { EXIT, exitOfOutcome, exitOfRefusal } from '../exit.ts';
 import { type FollowOptions, GIVE_UP_MS, type Leaving, reportKindOf, sentenceOf } from '../follow/follow.ts';
 import { unmeasured } from '../follow/outcome-line.ts';
+import { showsStages } from '../follow/reporter.ts';
 import { printJson } from '../render/print.ts';
 import { type BatchReporter, batchReporter } from './batch-reporter.ts';
 
@@ -85,7 +86,7 @@ export async function followBatch(
       exits.push(await awaitCertificates(context, deployed.target, untilMs));
     }
     const serving = batch.targets.filter((entry) => exitOf(entry) === EXIT.done).map(({ target }) => target);
-    if (kind === 'stages') await printUrls(context, serving, { isNamed: true });
+    if (showsStages(kind)) await printUrls(context, serving, { isNamed: true });
   } else if (json) {
     for (const { target, transaction } of batch.targets.filter(({ state }) => state !== 'ended')) {
       const line = unmeasured({ target, transaction, outcome: 'waiting', refusal: null }, environment.nowMs());

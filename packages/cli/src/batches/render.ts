@@ -90,7 +90,7 @@ interface RowMoment {
 
 const PLAIN_OUTCOMES: Readonly<Record<string, string>> = { admitted: 'live', aborted: 'failed', rejected: 'refused' };
 
-const outcomeWord = (outcome: string | null, inStages: boolean): string =>
+export const outcomeWord = (outcome: string | null, inStages: boolean): string =>
   (inStages ? PLAIN_OUTCOMES[`${outcome}`] : undefined) ?? `${outcome}`;
 
 /** A target's row: its sign and name, its state, and details. */

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { engineEvent, outcomeName } from '@idunn/schemas';
 import { run } from '../run.ts';
 import { git, repository, writeAll } from '../testing/repository.ts';
-import { RECEIPT, stage, stream } from '../testing/stage.ts';
+import { type CannedHandler, RECEIPT, stage, stream } from '../testing/stage.ts';
 
 const AT = '2026-11-30T00:00:00.000Z';
 const INCARNATION = `ghostlight@sha256:${'a'.repeat(64)}`;
@@ -90,6 +90,20 @@ test('up in plain lines ends with one sentence that says what is admitted', asyn
     target: 'ghostlight',
     ref: null,
   });
+});
+
+test('a fleet that prints stages does so in a pipe, except with --plain or --verbose', async (t) => {
+  const receipt: CannedHandler = (_request, response) =>
+    void response.setHeader('idunn-progress', 'stages').end(JSON.stringify(RECEIPT));
+  const { environment, out } = await stage(t, { ...deploying(materialized, outcome()), 'POST /v1/commands': receipt });
+  assert.equal(await run(environment(['up', 'ghostlight'])), 0);
+  const text = out.splice(0).join('');
+  assert.match(text, /^Deploying ghostlight\n[^]*✔ ghostlight is live at ddddddd after 2\.3 s\.\n/);
+  assert.doesNotMatch(text, /planned|materialized|admitted/);
+  for (const flag of ['--plain', '--verbose']) {
+    assert.equal(await run(environment(['up', 'ghostlight', flag])), 0);
+    assert.match(out.splice(0).join(''), /✔ planned[^]*✔ admitted: ghostlight at/);
+  }
 });
 
 test('a gap that began long before the deployment is no gap of it', async (t) => {

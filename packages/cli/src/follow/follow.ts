@@ -27,9 +27,9 @@ export interface FollowOptions extends PreconditionOptions {
   readonly watch?: boolean;
   /** Goes on after an `up` that has left its version waiting for a look. Returns the exit code. */
   readonly onWaiting?: () => Promise<number>;
-  /** Print plain lines even on a terminal. */
+  /** Print a line for each phase, even on a terminal. */
   readonly plain?: boolean;
-  /** On a terminal, every phase instead of the stages. */
+  /** Every phase instead of the stages. */
   readonly verbose?: boolean;
   /**
    * Prints no hint on how to resume following. The transaction is a step of a longer command, which has its own hint.
@@ -46,10 +46,12 @@ export const GIVE_UP_MS = 60_000;
 /** The commands that start a release. The others have only a few phases, which are shown as they are. */
 const HAS_STAGES: ReadonlySet<string> = new Set(['up', 'rollback', 'restart']);
 
-export function reportKindOf({ json, environment }: Context, options: FollowOptions, command: string): ReportKind {
-  if (json) return 'json';
-  if (!environment.out.terminal || options.plain === true) return 'plain';
-  return HAS_STAGES.has(command) && options.verbose !== true ? 'stages' : 'live';
+export function reportKindOf(context: Context, options: FollowOptions, command: string): ReportKind {
+  if (context.json) return 'json';
+  if (options.plain === true) return 'plain';
+  const hasStages = HAS_STAGES.has(command) && options.verbose !== true;
+  if (context.environment.out.terminal) return hasStages ? 'stages' : 'live';
+  return hasStages && context.printsStages?.() ? 'stage-log' : 'plain';
 }
 
 /** A recorded command, and the transaction that it began or refers to. */

@@ -11,13 +11,18 @@ import { renderOutcome } from './outcome.ts';
 import { renderCurrent, renderPhase, renderWait } from './phases.ts';
 import { fold, noProgress, overPhases, type Reported, type Reporter, type TransactionProgress } from './progress.ts';
 import { noteLines } from './stage-outcome.ts';
-import { stageReporter } from './stage-reporter.ts';
+import { stageLogReporter, stageReporter } from './stage-reporter.ts';
 import { type StepLines, stepLines } from './step-lines.ts';
 
 export type { Reporter };
 
-/** `stages` and `live` are for a terminal: the first shows the stages, the second every phase. */
-export type ReportKind = 'stages' | 'live' | 'plain' | 'json';
+/**
+ * `stages` and `live` redraw a terminal: the first shows the stages, the second every phase. `stage-log` and `plain`
+ * show the same two without redrawing.
+ */
+export type ReportKind = 'stages' | 'live' | 'stage-log' | 'plain' | 'json';
+
+export const showsStages = (kind: ReportKind): boolean => kind === 'stages' || kind === 'stage-log';
 
 export function reporterFor(
   kind: ReportKind,
@@ -37,6 +42,8 @@ export function reporterFor(
       return liveReporter(environment, start);
     case 'stages':
       return stageReporter(environment, start);
+    case 'stage-log':
+      return stageLogReporter(environment, start);
   }
 }
 
@@ -92,7 +99,7 @@ function missedEvents(before: TransactionProgress, after: TransactionProgress): 
 /** Shorter waits are not shown. */
 const WORTH_SAYING_MS = 1_000;
 
-/** Prints a line for each finished phase and each long wait. For logs, pipes and CI. */
+/** Prints a line for each finished phase and each long wait. Older scripts read these lines. */
 function plainReporter(environment: Environment, start: TransactionProgress): Reporter {
   const style = styleOf(environment, environment.out);
   const say = (lines: readonly string[]): void => printLines(environment.out, lines);

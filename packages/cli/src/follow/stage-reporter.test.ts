@@ -12,7 +12,7 @@ const SELF = 'it ends by itself';
 const FAILED = { code: 'step-failed', reason: 'The step test ended with 1.', remedy: 'Correct it.' };
 
 /** A transaction that the test tells step by step, and the screen that a terminal would show. */
-async function terminal(t: TestContext, request: CommandRequest['kind'] = 'up', columns = 100) {
+async function terminal(t: TestContext, request: CommandRequest['kind'] = 'up', columns = 100, isTerminal = true) {
   let rows: string[] = [];
   let [nowMs, frame] = [START_MS, (): void => undefined];
   const write = (text: string): void => {
@@ -21,12 +21,12 @@ async function terminal(t: TestContext, request: CommandRequest['kind'] = 'up', 
     rows = erased === null ? [...rows, ...wrapped] : rows.slice(0, -Number(erased[1]));
   };
   const environment = (await stage(t, {})).environment([], {
-    out: { write, terminal: true, columns },
+    out: { write, terminal: isTerminal, columns },
     variable: (name) => ({ LANG: 'C.UTF-8', NO_COLOR: '1' })[name],
     nowMs: () => nowMs,
     every: (_, fire) => ((frame = fire), () => undefined),
   });
-  const reporter = reporterFor('stages', environment, 'shop', 'tx-1', request);
+  const reporter = reporterFor(isTerminal ? 'stages' : 'stage-log', environment, 'shop', 'tx-1', request);
   const now = (laterMs = 0): string => new Date(nowMs + laterMs).toISOString();
   const tell = (event: object): void =>
     reporter.told({
@@ -168,4 +168,41 @@ test('a PostgreSQL deployment says what the copy showed, and what a failure left
   const failed = { outcome: 'aborted', refusal: FAILED };
   assert.doesNotMatch(await shown({}, { overlap: true, step: 'backed-up' }, failed), /restored|touched/);
   assert.doesNotMatch(await shown({}, { step: 'restored' }, failed), /restored/);
+});
+
+const pipe = (t: TestContext) => terminal(t, 'up', 1_000, false);
+
+test('a pipe gets the lines that stay on a terminal', async (t) => {
+  const screens = [await terminal(t, 'up', 1_000), await pipe(t)].map(({ phase, tell, after, end }) => {
+    for (const name of ['planned', 'materialized', 'sealed']) phase(name);
+    tell({ event: 'progress', step: 'install', text: 'added 9 packages' });
+    after(12);
+    for (const name of ['expected-published', 'incumbent-fenced', 'ready-observed', 'route-published']) phase(name);
+    end();
+    return after(60);
+  });
+  assert.equal(screens[1], screens[0]);
+  assert.match(
+    screens[1] ?? '',
+    /^Deploying shop\n {2}✔ build +12\.0 s\n[^]*\n✔ shop is live at d{7} after 12\.0 s\.$/,
+  );
+});
+
+test('a pipe gets the current step after 30 seconds of silence', async (t) => {
+  const { phase, tell, after } = await pipe(t);
+  for (const name of ['planned', 'materialized', 'sealed']) phase(name);
+  tell({ event: 'progress', step: 'install', text: 'added 9 packages' });
+  assert.equal(after(29), 'Deploying shop');
+  const printed = after(1);
+  assert.match(printed, /^Deploying shop\n {2}◔ build +30 s\n {4}install: added 9 packages$/);
+  assert.equal(after(29), printed);
+});
+
+test('F2: a pipe gets a freeze and its remedy at once, and not again in the next second', async (t) => {
+  const { phase, wait, after } = await pipe(t);
+  phase('planned');
+  wait('the freeze of ada: release day', 'idunn freeze clear shop', null);
+  const printed = after(1);
+  assert.match(printed, /waiting for the freeze of ada: release day\n {4}what to do: idunn freeze clear shop$/);
+  assert.equal(after(1), printed);
 });

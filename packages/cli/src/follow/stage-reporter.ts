@@ -4,7 +4,7 @@ import { shownStep } from '@idunn/client/words';
 import { isCachedStep } from '@idunn/kernel/messages';
 import type { Environment } from '../edge/environment.ts';
 import { abridged, plural, span, stageText } from '../render/format.ts';
-import { printable } from '../render/print.ts';
+import { printable, printLines } from '../render/print.ts';
 import { type Style, signsOf, styleOf } from '../render/style.ts';
 import { fit, pad } from '../render/table.ts';
 import { isWindowWait, stageLines } from '../rollouts/render.ts';
@@ -12,7 +12,7 @@ import { liveArea } from './live-area.ts';
 import { renderWait } from './phases.ts';
 import { fold, type Reported, type Reporter, type TransactionProgress } from './progress.ts';
 import { noteLines, seconds, stageOutcome } from './stage-outcome.ts';
-import { waitLines } from './waits.ts';
+import { ordinaryText, waitLines } from './waits.ts';
 
 const FRAME_MS = 100;
 const DOING: Readonly<Record<string, string>> = { rollback: 'Rolling back', restart: 'Restarting' };
@@ -21,19 +21,22 @@ const DOING: Readonly<Record<string, string>> = { rollback: 'Rolling back', rest
 export function stageReporter(environment: Environment, start: TransactionProgress): Reporter {
   const { out } = environment;
   const style = styleOf(environment, out);
+  const { spinner } = signsOf(style);
   const area = liveArea(out);
   let progress = start;
   let frame = 0;
   const draw = (above: readonly string[] = []): void => {
     const lines =
-      progress.outcome === null ? currentLines(progress, environment.nowMs(), frame, out.columns, style) : [];
+      progress.outcome === null
+        ? currentLines(progress, environment.nowMs(), spinner[frame % spinner.length] ?? '', out.columns, style)
+        : [];
     area.draw(lines, above);
   };
   const stopFrames = environment.every(FRAME_MS, () => {
     frame += 1;
     draw();
   });
-  draw([`${DOING[start.request ?? ''] ?? 'Deploying'} ${style.bold(start.target)}`]);
+  draw([titleLine(start, style)]);
 
   return {
     get progress() {
@@ -44,23 +47,80 @@ export function stageReporter(environment: Environment, start: TransactionProgre
       progress = fold(progress, followed);
       if (before.outcome !== null) return;
 
-      const newlyPassed = passedStages(progress.stageHistory, progress.outcome).slice(
-        passedStages(before.stageHistory, null).length,
-      );
-      const printedNotes = noteLines(before, style);
-      const notableStages = newlyPassed.filter((stage) => isNotable(stage, progress.phases));
-      const permanentLines = [
-        ...notableStages.map((stage) => passedLine(stage, style)),
-        ...noteLines(progress, style).filter((line) => !printedNotes.includes(line)),
-        ...remarkLines(followed, style),
-        ...stageOutcome(progress, style),
-      ];
+      const lines = permanentLines(before, progress, followed, style);
       // Redraw at once only for lines that stay on the screen. A build may print thousands of lines a second, so its
       // output waits for the next frame, which shows the latest line.
-      if (permanentLines.length > 0) draw(permanentLines);
+      if (lines.length > 0) draw(lines);
     },
     end: stopFrames,
   };
+}
+
+const CHECK_EVERY_MS = 1_000;
+/** Some CI systems kill a job that prints nothing. */
+const LONGEST_SILENCE_MS = 30_000;
+
+/**
+ * Prints the lines that would stay on a terminal's screen, for a pipe or CI. It prints the current stage only if the
+ * reader may have to act, or after a long silence.
+ */
+export function stageLogReporter(environment: Environment, start: TransactionProgress): Reporter {
+  const { out } = environment;
+  const style: Style = { ...styleOf(environment, out), isBrief: true };
+  let progress = start;
+  let printedAtMs = 0;
+  let printedObstacle: string | null = null;
+  const print = (lines: readonly string[]): void => {
+    if (lines.length === 0) return;
+    printLines(out, lines);
+    printedAtMs = environment.nowMs();
+  };
+  const stopChecks = environment.every(CHECK_EVERY_MS, () => {
+    if (progress.outcome !== null) return;
+    const nowMs = environment.nowMs();
+    const obstacle = obstacleOf(progress, nowMs, style);
+    const isNewObstacle = obstacle !== null && obstacle !== printedObstacle;
+    printedObstacle = obstacle;
+    if (isNewObstacle || nowMs - printedAtMs >= LONGEST_SILENCE_MS)
+      print(currentLines(progress, nowMs, signsOf(style).wait, style.columns, style));
+  });
+  print([titleLine(start, style)]);
+
+  return {
+    get progress() {
+      return progress;
+    },
+    told(followed) {
+      const before = progress;
+      progress = fold(progress, followed);
+      if (before.outcome === null) print(permanentLines(before, progress, followed, style));
+    },
+    end: stopChecks,
+  };
+}
+
+/** A lost connection, or a wait that is no ordinary part of a deployment and has lasted long enough to be shown. */
+function obstacleOf({ wait, lost }: TransactionProgress, nowMs: number, style: Style): string | null {
+  if (lost !== null) return lost.code;
+  if (wait === null || isWindowWait(wait) || ordinaryText(wait) !== null) return null;
+  return waitLines(wait, nowMs, style).length > 0 ? wait.what : null;
+}
+
+const titleLine = ({ request, target }: TransactionProgress, style: Style): string =>
+  `${DOING[request ?? ''] ?? 'Deploying'} ${style.bold(target)}`;
+
+/** The lines that one report adds for good: finished stages, notes, remarks and the outcome. */
+function permanentLines(before: TransactionProgress, after: TransactionProgress, reported: Reported, style: Style) {
+  const newlyPassed = passedStages(after.stageHistory, after.outcome).slice(
+    passedStages(before.stageHistory, null).length,
+  );
+  const printedNotes = noteLines(before, style);
+  return [
+    ...newlyPassed.filter((stage) => isNotable(stage, after.phases)).map((stage) => passedLine(stage, style)),
+    ...noteLines(after, style).filter((line) => !printedNotes.includes(line)),
+    ...remarkLines(reported, style),
+    ...stageOutcome(after, style),
+  ];
 }
 
 function passedLine({ name, tookMs, hasFailed }: PassedStage, style: Style): string {
@@ -77,16 +137,15 @@ function remarkLines(reported: Reported, style: Style): string[] {
 }
 
 /** The current stage with its time and its step. Lines that ask the reader to act are never truncated. */
-function currentLines(progress: TransactionProgress, nowMs: number, frame: number, columns: number, style: Style) {
+function currentLines(progress: TransactionProgress, nowMs: number, sign: string, columns: number, style: Style) {
   const { stageHistory, ahead, rollout, wait, lost } = progress;
-  const { spinner } = signsOf(style);
   const stage = stageHistory.stages.at(-1);
   const isCleaningUp = stageHistory.failed !== undefined && stage?.name !== 'roll back';
   const queued = ahead > 0 ? `queued behind ${plural(ahead, 'command')}` : 'queued';
   const name = isCleaningUp ? 'clean up' : (stage?.name ?? queued);
   const sinceMs = (isCleaningUp ? stageHistory.failed?.atMs : stage?.atMs) ?? nowMs;
   const time = nowMs - sinceMs < 1_000 ? '' : span(nowMs - sinceMs);
-  const head = `  ${style.bold(`${spinner[frame % spinner.length]} ${pad(name, STAGE_WIDTH)}`)}  ${time}`.trimEnd();
+  const head = `  ${style.bold(`${sign} ${pad(name, STAGE_WIDTH)}`)}  ${time}`.trimEnd();
 
   const step = isCleaningUp || rollout !== undefined ? undefined : stage?.step;
   const stepLines = step === undefined ? [] : [`    ${style.dim(stepText(step))}`];

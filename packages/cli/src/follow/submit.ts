@@ -19,6 +19,7 @@ import { printable, printJson, printLines } from '../render/print.ts';
 import { splitLines } from '../rollouts/render.ts';
 import { type FollowOptions, followTransaction, reportKindOf } from './follow.ts';
 import { unmeasured } from './outcome-line.ts';
+import { showsStages } from './reporter.ts';
 
 /**
  * Submits one command and follows its transaction. Repeating an operation id follows the original transaction (F24).
@@ -73,7 +74,7 @@ export async function run(
 
   const certified = request.kind === 'up' ? await awaitCertificates(context, target, untilMs) : exit;
   // The full form has no address, because scripts read its last line. A new project's address is news even there.
-  const showsAddress = reportKindOf(context, options, request.kind) === 'stages' || (isFirstOfProject && !context.json);
+  const showsAddress = showsStages(reportKindOf(context, options, request.kind)) || (isFirstOfProject && !context.json);
   if (showsAddress) await printUrls(context, [target], { hasWarned });
   if ((request.kind === 'up' || request.kind === 'rollback') && !context.json) await tellRegion(context, target);
   if (request.kind !== 'up' || options.watch !== true || certified !== EXIT.done) return certified;

@@ -15,8 +15,8 @@ export const timeout = new Option(
   '--timeout <seconds>',
   'stop following after this many seconds; the work continues',
 ).argParser(wholeNumber);
-export const plain = new Option('--plain', 'print plain lines, even on a terminal');
-export const verbose = new Option('--verbose', 'on a terminal, also show Idunn’s internal details');
+export const plain = new Option('--plain', 'print a plain line for each phase, even on a terminal');
+export const verbose = new Option('--verbose', 'also show Idunn’s internal details');
 
 /** Adds the options of every command that asks for a transaction and follows it. */
 export const withTransactionOptions = (command: Command): Command =>

@@ -1,6 +1,6 @@
 import { type Answer, answered } from '@idunn/schemas/answer';
 import { type CallAnswer, type CallName, type CallRequest, type ParameterOf, routeOf } from '@idunn/schemas/calls';
-import { type ApiRequest, askJson, type MemberChoice, open, readAnswer } from './request.ts';
+import { type ApiRequest, askJson, type ClientOptions, open, readAnswer } from './request.ts';
 import type { DaemonAddress } from './tunnel.ts';
 
 type Query = Readonly<Record<string, string | number | boolean | undefined>>;
@@ -39,14 +39,15 @@ interface Calls {
  * Creates the functions that send the API calls of the table `CALLS` to a daemon. The table supplies only the types: no
  * answer is checked against its schema.
  */
-export function callsOver(socket: DaemonAddress, choice: MemberChoice): Calls {
-  const ask = (name: CallName, input: CallInput<unknown>) => askJson({ ...requestOf(socket, name, input), ...choice });
+export function callsOver(socket: DaemonAddress, clientOptions: ClientOptions): Calls {
+  const ask = (name: CallName, input: CallInput<unknown>) =>
+    askJson({ ...requestOf(socket, name, input), ...clientOptions });
   const call = (name: CallName) =>
     routeOf(name).path.includes(':')
       ? (of: string, body: unknown) => ask(name, { of, body })
       : (body: unknown) => ask(name, { body });
   async function stream(name: CallName, input: CallInput<unknown>) {
-    const lines = await streamLines({ ...requestOf(socket, name, input), ...choice });
+    const lines = await streamLines({ ...requestOf(socket, name, input), ...clientOptions });
     return lines.ok ? answered(parseJsonLines(lines.value)) : lines;
   }
   return { ask, call, stream } as unknown as Calls;

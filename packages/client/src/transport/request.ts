@@ -2,7 +2,7 @@ import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import { subcode } from '@idunn/kernel/messages';
 import type { RefusalAnswer } from '@idunn/schemas';
 import { type Answer, answered, declined } from '@idunn/schemas/answer';
-import { API_HEADER, API_VERSION, MEMBER_HEADER } from '../api.ts';
+import { API_HEADER, API_VERSION, MEMBER_HEADER, PROGRESS_HEADER } from '../api.ts';
 import { type DaemonAddress, nameOfAddress, whyTunnelIsDown } from './tunnel.ts';
 import { whileAlive } from './while-alive.ts';
 
@@ -12,14 +12,16 @@ const { request } = process.getBuiltinModule('node:http');
 /** The largest response that is read into memory. A plan with 10,000 files is far smaller. */
 const ANSWER_LIMIT_BYTES = 64 * 1024 * 1024;
 
-export interface MemberChoice {
+export interface ClientOptions {
   /** The member of the region that is to answer, instead of the service's home. */
   readonly member?: string;
   /** Called when another member than the one that was asked has answered. */
   readonly onForwarded?: (member: string) => void;
+  /** Called when a response says that the fleet prints deployments as stages. */
+  readonly onPrintsStages?: (() => void) | undefined;
 }
 
-export interface ApiRequest extends MemberChoice {
+export interface ApiRequest extends ClientOptions {
   readonly socket: DaemonAddress;
   readonly method: 'GET' | 'POST';
   readonly path: string;
@@ -62,6 +64,7 @@ function send(ask: ApiRequest, way: RequestOptions): Promise<Answer<IncomingMess
       (response) => {
         const { [API_HEADER]: spoken, [MEMBER_HEADER]: member } = response.headers;
         if (typeof member === 'string') ask.onForwarded?.(member);
+        if (response.headers[PROGRESS_HEADER] === 'stages') ask.onPrintsStages?.();
         if (spoken === String(API_VERSION)) return resolve(answered(response));
         response.destroy();
         resolve(

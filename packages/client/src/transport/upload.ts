@@ -1,5 +1,5 @@
 import { type Answer, declined } from '@idunn/schemas/answer';
-import { askJson, type MemberChoice } from './request.ts';
+import { askJson, type ClientOptions } from './request.ts';
 import type { DaemonAddress } from './tunnel.ts';
 
 /**
@@ -10,7 +10,7 @@ export async function upload<T>(
   socket: DaemonAddress,
   path: string,
   bytes: AsyncIterable<Uint8Array>,
-  choice: MemberChoice = {},
+  clientOptions: ClientOptions = {},
 ): Promise<Answer<T>> {
   const failures: unknown[] = [];
   async function* watched(): AsyncGenerator<Uint8Array> {
@@ -21,7 +21,7 @@ export async function upload<T>(
       throw error;
     }
   }
-  const answer = await askJson<T>({ ...choice, socket, method: 'POST', path, bytes: watched() });
+  const answer = await askJson<T>({ ...clientOptions, socket, method: 'POST', path, bytes: watched() });
   if (answer.ok || failures.length === 0) return answer;
   const why = failures[0] instanceof Error ? failures[0].message : String(failures[0]);
   return declined('upload-incomplete', `what was to be sent could not be read: ${why}`, 'Repeat the command.');

@@ -44,6 +44,8 @@ export interface Fleet {
   /** Endpoint ports for bindings that name none. */
   readonly ports: { readonly from: number; readonly to: number };
   readonly daemon: { readonly queueDepth: number; readonly parallel?: number; readonly latenessMs?: number };
+  /** Set if a deployment is printed as stages even without a terminal. */
+  readonly printsStages?: true;
   /** The notifiers that receive incidents. */
   readonly notify: readonly NotifierFile[];
   readonly telemetry?: TelemetrySettings;
@@ -139,6 +141,7 @@ export function assembleFleet(
         ...(daemon.parallel === undefined ? {} : { parallel: daemon.parallel }),
         ...(daemon.lateness_ms === undefined ? {} : { latenessMs: daemon.lateness_ms }),
       },
+      ...(fleet.progress === 'stages' && { printsStages: true }),
       notify,
       ...(fleet.telemetry === undefined ? {} : { telemetry: fleet.telemetry }),
       source: { reader: source.reader ?? null, originOwners: source.origin_owners },

@@ -53,6 +53,8 @@ const members = z.array(target).min(1).max(10_000);
 export const fleetShape = {
   schema: z.literal('idunn.fleet/v1'),
   id,
+  /** How a deployment is printed without a terminal. If omitted, `phases`, which older scripts may read. */
+  progress: z.enum(['stages', 'phases']).optional(),
   directories: z
     .strictObject({
       state: directory.optional(),

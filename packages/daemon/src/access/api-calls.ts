@@ -130,6 +130,7 @@ export function apiParts(
     sleep,
     clock: machine.clock,
     timers: machine.timers,
+    printsStages: () => fleet.last.fleet.printsStages === true,
     batchSettings: () => fleet.last.fleet.daemon,
     requester: createRequesters({ peerOf, loginOf }),
     async runsAs(views) {

@@ -14,7 +14,7 @@ import {
   locateFleet,
   POINTER_FILE,
 } from '@idunn/client';
-import { comment, listOf, paragraphs, quoted } from '@idunn/init';
+import { comment, firstFleetKeys, listOf, paragraphs, quoted } from '@idunn/init';
 import type { InstallEnvironment } from '../system/context.ts';
 import { sudoCaller } from '../system/sudo-caller.ts';
 import { exists } from '../system/write-once.ts';
@@ -112,7 +112,7 @@ const fleetText = (id: string, directories: FleetDirectories, owners: readonly s
     comment(
       'A fleet: the services that one daemon manages. Written by idunn setup; all fields: docs/reference/fleet.md.',
     ),
-    `schema = "idunn.fleet/v1"\n# Part of every signed message; never change it.\nid = ${quoted(id)}`,
+    firstFleetKeys(id),
     ['[directories]', ...Object.entries(directories).map(([name, path]) => `${name} = ${quoted(path)}`)].join('\n'),
     owners.length === 0
       ? null

@@ -143,6 +143,8 @@ export interface ApiParts {
   readonly engine: EngineApi;
   readonly clock: Clock;
   readonly timers: Timers;
+  /** True if the last reading of `fleet.toml` had `progress = "stages"`. */
+  readonly printsStages?: () => boolean;
   /** The settings for batches, from the last reading of `fleet.toml`. */
   batchSettings(): { readonly parallel?: number; readonly latenessMs?: number };
   /** By target: the user of its admitted process, unless that is the daemon's user. */

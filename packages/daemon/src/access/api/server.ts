@@ -1,5 +1,5 @@
 import { hasNoProcess, WHOLE_FLEET } from '@idunn/authority';
-import type { Problem } from '@idunn/client';
+import { PROGRESS_HEADER, type Problem } from '@idunn/client';
 import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import { subcode } from '@idunn/kernel/messages';
 import { type FastifyBaseLogger, type FastifyInstance, fastify, LogController } from 'fastify';
@@ -90,6 +90,11 @@ export function bareServer(logger: FastifyBaseLogger): FastifyInstance {
 /** The HTTP API. It validates requests and passes them on, and makes no decisions. */
 export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBaseLogger): FastifyInstance {
   const server = bareServer(logger);
+  // Set it on the raw response, so that streams and forwarded answers have it too.
+  server.addHook('onRequest', (_request, reply, done) => {
+    if (parts.printsStages?.()) reply.raw.setHeader(PROGRESS_HEADER, 'stages');
+    done();
+  });
   // Refuse a repeated query parameter, because it is ambiguous.
   server.addHook('preValidation', async (request, reply) => {
     const repeated = Object.entries(request.query as object).find(([, value]) => typeof value !== 'string');
