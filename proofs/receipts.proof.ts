@@ -123,7 +123,7 @@ async function repeat(caller: Caller, given: readonly Given[], times: number, ki
   return { same, seconds, beforeBytes, grownBytes: storeOf(caller.fleet).bytes - beforeBytes };
 }
 
-type Wish = { kind: 'up'; ref: null } | { kind: 'restart' | 'down' } | { kind: 'remove'; deleteState: false };
+type Command = { kind: 'up'; ref: null } | { kind: 'restart' | 'down' } | { kind: 'remove'; deleteState: false };
 
 /** A script that gives every command with preconditions, and asks again until a daemon answers. */
 class Caller {
@@ -167,8 +167,8 @@ class Caller {
   }
 
   /** Gives one command and waits for its end. */
-  async give(wish: Wish, killing?: 'killing'): Promise<Given> {
-    const request: CommandRequest = { ...wish, operationId: freshId(), target: TARGET, expect: await this.look() };
+  async give(command: Command, killing?: 'killing'): Promise<Given> {
+    const request: CommandRequest = { ...command, operationId: freshId(), target: TARGET, expect: await this.look() };
     const death = killing && sleep(randomInt(12)).then(() => this.kill());
     const answers = await Promise.all(Array.from({ length: killing ? AT_ONCE : 2 }, () => this.ask(request)));
     await death;
@@ -177,7 +177,7 @@ class Caller {
     const first = answers.at(0);
     if (first === undefined) throw new Error('nobody asked');
     // The daemon's own command for its observer may have come between. The history shows that this one never ran.
-    if (wordOf(first) === 'state-changed') return this.give(wish);
+    if (wordOf(first) === 'state-changed') return this.give(command);
     if (!first.ok) throw new Error(JSON.stringify(first));
     for (;;) {
       const view = await this.#answered(() => this.fleet.client.transaction(first.value.transaction));

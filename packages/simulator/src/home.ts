@@ -59,7 +59,7 @@ export class StandInHome {
     // The arriving release was already rehearsed on the machine that deployed it.
     world.ledger.note({ kind: 'rehearsed', release: sealedFor(this.#plan).release, passed: true });
     world.ledger.note({ kind: 'announced', target: scenario.target, revision: this.#plan.source.commit });
-    for (const { atMs, what } of scenario.moves) world.time.after(atMs, () => this.#wish(what));
+    for (const { atMs, what } of scenario.moves) world.time.after(atMs, () => this.#requestMove(what));
   }
 
   get isIdle(): boolean {
@@ -116,7 +116,7 @@ export class StandInHome {
     });
   }
 
-  #wish(what: HomeScenario['moves'][number]['what']): void {
+  #requestMove(what: HomeScenario['moves'][number]['what']): void {
     const { kind } = this.#standing;
     if (what === 'wakes') this.#tasks.push('arrive');
     else if (what !== 'leaves' && what !== 'returns') {

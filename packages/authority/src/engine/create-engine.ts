@@ -172,7 +172,7 @@ export function createEngine(
   });
   const trust: TrustWatch = new TrustWatch(core, {
     actorsOf: (target) => replicas.actorsOf(target),
-    takeOff: (target, wish) => releases.takeOff(target, wish),
+    takeOff: (target, stopRequest) => releases.takeOff(target, stopRequest),
   });
   const collections = new Collections(core, actors);
   const jobs = new JobScheduler(core);

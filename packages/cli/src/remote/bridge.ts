@@ -8,7 +8,7 @@ import { EXIT } from '../exit.ts';
 import { COMMAND_PATH } from './command-stream.ts';
 import {
   BRIDGE_COMMAND,
-  type BridgeWish,
+  type BridgeRequest,
   greetingLine,
   joined,
   jsonOf,
@@ -53,8 +53,8 @@ export async function bridge(environment: Environment, { fleet, key, target }: B
   }
 
   const { found: firstLine } = await readThrough(process.stdin, /.*\n/);
-  const wish = jsonOf(firstLine?.[0] ?? '') as BridgeWish | null | undefined;
-  const [requestedFleet = null, socket = null] = [wish?.fleet, wish?.socket].map((path) =>
+  const bridgeRequest = jsonOf(firstLine?.[0] ?? '') as BridgeRequest | null | undefined;
+  const [requestedFleet = null, socket = null] = [bridgeRequest?.fleet, bridgeRequest?.socket].map((path) =>
     typeof path === 'string' ? resolve(environment.home, fromHome(path)) : null,
   );
   const asTenant = socket !== null || isTenant(environment);
@@ -64,7 +64,7 @@ export async function bridge(environment: Environment, { fleet, key, target }: B
 
   // A restricted connection runs no commands, which could escape the fleet or socket that `authorized_keys` fixes.
   const runsCommands = restriction === null && fleet === undefined && !asTenant;
-  const runsWithoutFleet = !opened.ok && runsCommands && wish?.mayLackFleet === true;
+  const runsWithoutFleet = !opened.ok && runsCommands && bridgeRequest?.mayLackFleet === true;
   const greeting = opened.ok
     ? answered(opened.value.located)
     : runsWithoutFleet

@@ -3,7 +3,7 @@ import type { Answer, Located } from '@idunn/client';
 
 /*
  * How the command talks to the bridge, over the standard streams of one ssh. The command sends one line of JSON, a
- * `BridgeWish`. The bridge answers one line: `idunn-bridge/VERSION` and a `BridgeGreeting`. From then on both speak
+ * `BridgeRequest`. The bridge answers one line: `idunn-bridge/VERSION` and a `BridgeGreeting`. From then on both speak
  * HTTP/2, whose streams each carry one connection to the API. HTTP/2 is there only to share the pipe fairly.
  * If the greeting offers it, a stream with a path runs a command (`command-stream.ts`) or carries a file (`files.ts`).
  */
@@ -18,7 +18,7 @@ export const SUDO_BRIDGE_COMMAND = 'sudo -n idunn bridge';
 
 export const BRIDGE_VERSION = 1;
 
-export interface BridgeWish {
+export interface BridgeRequest {
   readonly fleet: string | null;
   /** A tenant's socket on the server, which the bridge uses in place of a fleet. */
   readonly socket?: string;

@@ -6,7 +6,7 @@ import {
   BRIDGE_COMMAND,
   BRIDGE_VERSION,
   type BridgeGreeting,
-  type BridgeWish,
+  type BridgeRequest,
   CHATTER_LIMIT_BYTES,
   GREETING,
   joined,
@@ -19,7 +19,7 @@ import { destinationOf, type SshHost } from './host.ts';
 import { remoteRefusal, whyNoGreeting } from './no-greeting.ts';
 
 /** Which fleet of which server. */
-export interface SshDestination extends BridgeWish {
+export interface SshDestination extends BridgeRequest {
   readonly host: SshHost;
   /** A file for ssh to read in place of the user's configuration. */
   readonly configuration: string | null;
@@ -65,7 +65,7 @@ const LAST_WORDS_MS = 500;
 /** Starts one ssh and the bridge behind it. Both end with the session, or when `signal` aborts. */
 export async function dial(
   environment: Pick<Environment, 'after'>,
-  { host, configuration, connectSeconds, ...wish }: SshDestination,
+  { host, configuration, connectSeconds, ...bridgeRequest }: SshDestination,
   { mayAsk, signal }: { readonly mayAsk: boolean; readonly signal: AbortSignal },
 ): Promise<Answer<Bridged>> {
   const command = host.sudo ? SUDO_BRIDGE_COMMAND : BRIDGE_COMMAND;
@@ -84,7 +84,7 @@ export async function dial(
   signal.addEventListener('abort', end);
   const cancelDeadline = environment.after(GREETING_MS, end);
   // Ignore write errors. The exit of ssh shows why it accepted no input.
-  ssh.stdin.on('error', () => undefined).write(`${JSON.stringify(wish)}\n`);
+  ssh.stdin.on('error', () => undefined).write(`${JSON.stringify(bridgeRequest)}\n`);
   const { found, text } = await readThrough(ssh.stdout, GREETING);
   if (found === null) {
     if (Buffer.byteLength(text) > CHATTER_LIMIT_BYTES) end();
@@ -99,7 +99,7 @@ export async function dial(
     return { ok: false, refusal: whyNoGreeting(host.url, { exitCode, out: text, err }) };
   }
   cancelDeadline();
-  const greeting = greetingOf(host, wish, found);
+  const greeting = greetingOf(host, bridgeRequest, found);
   if (!greeting.ok) {
     end();
     return greeting;
@@ -116,7 +116,7 @@ export async function dial(
 
 function greetingOf(
   { url }: SshHost,
-  { socket }: BridgeWish,
+  { socket }: BridgeRequest,
   [, version, json = '']: readonly string[],
 ): BridgeGreeting {
   if (Number(version) !== BRIDGE_VERSION) {

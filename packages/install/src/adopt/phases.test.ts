@@ -63,9 +63,13 @@ class World {
     return { ok: true };
   }
 
-  async command(wish: 'on' | 'back' | 'finish'): Promise<void> {
+  async command(direction: 'on' | 'back' | 'finish'): Promise<void> {
     const phase =
-      this.record === null ? (wish === 'on' && !this.unit.barred ? 'stop' : null) : takeUp(this.record.phase, wish);
+      this.record === null
+        ? direction === 'on' && !this.unit.barred
+          ? 'stop'
+          : null
+        : takeUp(this.record.phase, direction);
     if (phase === null) return;
     await drive(
       { ...(this.record ?? FIRST), phase },
@@ -89,7 +93,8 @@ test('I1, I6: with a death after any effect and a failure of any, one side serve
         ['back', true],
       ] as const) {
         const world = Object.assign(new World(), { dieIn: death, failIn: failure });
-        for (const wish of ['on', 'back', 'on', 'finish'] as const) if (world.dieIn > 0) await world.command(wish);
+        for (const direction of ['on', 'back', 'on', 'finish'] as const)
+          if (world.dieIn > 0) await world.command(direction);
         if (reboots && world.dieIn <= 0) world.reboot();
         Object.assign(world, { dieIn: Number.POSITIVE_INFINITY, failIn: Number.POSITIVE_INFINITY });
         await world.command(again);

@@ -72,10 +72,10 @@ export function afterStep(adoption: Adoption, step: Step, result: StepResult): N
  * The phase in which a command resumes an open adoption. `null` if the request is not possible in the current phase.
  * Pure.
  */
-export function takeUp(phase: AdoptionPhase, wish: 'on' | 'back' | 'finish'): AdoptionPhase | null {
-  if (wish === 'on') return phase;
+export function takeUp(phase: AdoptionPhase, direction: 'on' | 'back' | 'finish'): AdoptionPhase | null {
+  if (direction === 'on') return phase;
   // A stuck revert can be abandoned once the target serves again.
-  if (wish === 'finish') return phase === 'adopted' || phase === 'finish' || phase === 'return' ? 'finish' : null;
+  if (direction === 'finish') return phase === 'adopted' || phase === 'finish' || phase === 'return' ? 'finish' : null;
   if (phase === 'stop' || phase === 'copy') return 'resume';
   if (phase === 'start' || phase === 'adopted') return 'return';
   return phase === 'finish' ? null : phase;

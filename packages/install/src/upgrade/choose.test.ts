@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chooseMove, isBefore, type Wish } from './choose.ts';
+import { chooseMove, isBefore, type RequestedVersion } from './choose.ts';
 import type { KeptVersion } from './versions.ts';
 
 const kept = (version: string, build: string): KeptVersion => ({
@@ -12,8 +12,8 @@ const kept = (version: string, build: string): KeptVersion => ({
 });
 const [RUNNING, PREVIOUS] = [kept('0.10.0', 'running'), kept('0.10.0', 'previous')];
 
-function chosen(wish: Wish, previous: KeptVersion | null = PREVIOUS): string {
-  const move = chooseMove({ pending: null, from: RUNNING, answers: true, fallback: RUNNING, previous }, wish);
+function chosen(requested: RequestedVersion, previous: KeptVersion | null = PREVIOUS): string {
+  const move = chooseMove({ pending: null, from: RUNNING, answers: true, fallback: RUNNING, previous }, requested);
   return move.ok ? move.value.to.build : move.refusal.code;
 }
 

@@ -15,7 +15,7 @@ export interface Standing {
   readonly previous: KeptVersion | null;
 }
 
-export type Wish =
+export type RequestedVersion =
   | { readonly kind: 'back' }
   /** `named`: the operator chose the package, so it may be an older version. */
   | { readonly kind: 'own' | 'named'; readonly version: KeptVersion };
@@ -23,20 +23,21 @@ export type Wish =
 export type VersionMove = Omit<Intent, 'id' | 'reason'> & Partial<Intent>;
 
 /** Chooses the source and target versions. A pending intent is resumed if it has the same target. */
-export function chooseMove({ pending, previous, ...now }: Standing, wish: Wish): Answer<VersionMove> {
-  const back = wish.kind === 'back';
+export function chooseMove({ pending, previous, ...now }: Standing, requested: RequestedVersion): Answer<VersionMove> {
+  const back = requested.kind === 'back';
   // The target of an unfinished upgrade is a fallback only if it is serving. It may have served for weeks.
   const { from, fallback } = pending === null || (now.answers && !back) ? now : pending;
   // Going back leads to the previous version. After a killed command, it continues that way back, or undoes that
   // upgrade.
-  const to = wish.kind !== 'back' ? wish.version : pending === null ? previous : pending.back ? pending.to : fallback;
+  const to =
+    requested.kind !== 'back' ? requested.version : pending === null ? previous : pending.back ? pending.to : fallback;
   if (to === null) {
     const reason =
       'No earlier version is kept: the fleet was not upgraded, has gone back already, or its files are gone.';
     return decline('no-way-back', reason);
   }
   if (pending?.to.build === to.build && pending.back === back) return answered(pending);
-  if (wish.kind === 'own' && from !== null && from.build !== to.build) {
+  if (requested.kind === 'own' && from !== null && from.build !== to.build) {
     if (to.build === previous?.build || isBefore(to.version, from.version)) {
       return decline(
         'upgrade-to-older',

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { answered, declined } from '@idunn/client';
-import { chooseMove, type Wish } from './choose.ts';
+import { chooseMove, type RequestedVersion } from './choose.ts';
 import { carryOut, type Intent, type UpgradeEffects, type UpgradeEnding } from './steps.ts';
 import type { KeptVersion } from './versions.ts';
 
@@ -40,7 +40,7 @@ class Machine {
   }
 
   /** One command, which is killed after so many effects. `null` if it was, or had nothing to do. */
-  async command(wish: Wish, lives = Infinity): Promise<UpgradeEnding | null> {
+  async command(requested: RequestedVersion, lives = Infinity): Promise<UpgradeEnding | null> {
     const killed = new Error('killed');
     const effect =
       <A extends unknown[], R>(act: (...args: A) => R) =>
@@ -84,11 +84,11 @@ class Machine {
     };
     const from = this.daemon ?? this.current;
     const standing = { pending: this.intent, from, answers: this.daemon !== null, fallback: from };
-    const move = chooseMove({ ...standing, previous: this.previous }, wish);
+    const move = chooseMove({ ...standing, previous: this.previous }, requested);
     if (!move.ok) return assert.fail(move.refusal.reason);
     const intent = { id: `to-${move.value.to.build}-${lives}`, reason: null, ...move.value };
-    return carryOut(effects, wish.kind === 'back' ? { ...intent, mayForget: true } : intent).catch((error: unknown) =>
-      error === killed ? null : Promise.reject(error),
+    return carryOut(effects, requested.kind === 'back' ? { ...intent, mayForget: true } : intent).catch(
+      (error: unknown) => (error === killed ? null : Promise.reject(error)),
     );
   }
 
@@ -99,7 +99,11 @@ class Machine {
 }
 
 /** Kills `first` after each effect, with and without a reboot, and hands over each machine that has work left. */
-async function eachDeath(begin: () => Promise<Machine>, first: Wish, then: (machine: Machine) => Promise<void>) {
+async function eachDeath(
+  begin: () => Promise<Machine>,
+  first: RequestedVersion,
+  then: (machine: Machine) => Promise<void>,
+) {
   for (const reboots of [false, true]) {
     for (let lives = 1; ; lives++) {
       const machine = await begin();
@@ -118,7 +122,7 @@ async function eachDeath(begin: () => Promise<Machine>, first: Wish, then: (mach
 }
 
 const fresh = (): Promise<Machine> => Promise.resolve(new Machine());
-const [UP, BACK]: readonly [Wish, Wish] = [{ kind: 'own', version: NEW }, { kind: 'back' }];
+const [UP, BACK]: readonly [RequestedVersion, RequestedVersion] = [{ kind: 'own', version: NEW }, { kind: 'back' }];
 const AS_BEFORE = { intent: null, current: OLD, previous: null, daemon: OLD, format: 1 };
 
 test('I6: an upgrade that is killed at any step is finished by the next, and is entered once', () =>

@@ -42,6 +42,6 @@ test('a rebalance joins no group, moves nothing unsettled, and counts the moves 
   const grouped = { needs: { group: 'shop' } };
   assert.deepEqual(planRebalance(TWO, [...onWeb1(4, grouped), aClaim('cart', 'web2', grouped)]), []);
   assert.deepEqual(planRebalance(TWO, onWeb1(4, { settled: false })), []);
-  const wishing = aPeer('web1', { member: { moves: [{ service: 'service-1', stamp: 1, to: 'web2' }] } });
-  assert.deepEqual(planRebalance([wishing, aPeer('web2')], onWeb1(2)), []);
+  const requesting = aPeer('web1', { member: { moves: [{ service: 'service-1', stamp: 1, to: 'web2' }] } });
+  assert.deepEqual(planRebalance([requesting, aPeer('web2')], onWeb1(2)), []);
 });

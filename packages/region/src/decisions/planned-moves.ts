@@ -10,13 +10,16 @@ import { isHeld, leaderOf, matesOf, setOf, whyKept } from './sets.ts';
 /** `rebalance = "auto"` moves services while two machines differ by more than this fraction of their memory. */
 export const AUTO_REBALANCE_GAP = 0.25;
 
-export type MoveWish = RegionMember['moves'][number];
+export type RequestedMove = RegionMember['moves'][number];
 
 /** The move that was asked for and still applies. */
-export const wishFor = ({ service, stamp, home }: Claim, peers: readonly SeenMember[]): MoveWish | undefined =>
+export const requestedMoveOf = (
+  { service, stamp, home }: Claim,
+  peers: readonly SeenMember[],
+): RequestedMove | undefined =>
   peers
     .find(({ member }) => member.name === home?.member)
-    ?.member.moves.find((wish) => wish.service === service && wish.stamp === stamp);
+    ?.member.moves.find((request) => request.service === service && request.stamp === stamp);
 
 /** The claims once a service and the others of its set are bound for `next`. */
 function withNextHome(claims: readonly Claim[], moved: Claim, next: string | null): readonly Claim[] {
@@ -50,7 +53,7 @@ export function planRebalance(peers: readonly SeenMember[], claims: readonly Cla
   const moves: PlannedMove[] = [];
   let planned: readonly Claim[] = claims.map((claim) => ({
     ...claim,
-    next: claim.next ?? wishFor(leaderOf(claim, claims), peers)?.to ?? null,
+    next: claim.next ?? requestedMoveOf(leaderOf(claim, claims), peers)?.to ?? null,
   }));
   // A service that was given a `next` is not moved again, so this loop terminates.
   for (let best = bestMove(peers, planned, gap); best !== undefined; best = bestMove(peers, planned, gap)) {

@@ -5,7 +5,7 @@ import { type Claim, isServedEverywhere } from '../model/claim.ts';
 import type { RegionMachineView, RegionServiceView } from '../model/view.ts';
 import type { SeenMember } from '../ports/roster.ts';
 import { choose, whyNowhere } from './choose.ts';
-import { wishFor } from './planned-moves.ts';
+import { requestedMoveOf } from './planned-moves.ts';
 import { possibleLossOf, worstLoss } from './possible-loss.ts';
 import { FRESH_BEAT_MS, freeBytes, isAlive } from './room.ts';
 import { whyRolloutEnded } from './service/rollout.ts';
@@ -76,7 +76,7 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
       : [...facts.routerStamps].filter(([, stamps]) => (stamps?.[service] ?? 0) < stamp).map(([name]) => name);
 
   const [leader, mates] = [leaderOf(claim, facts.claims), matesOf(claim, facts.claims)];
-  const requested = wishFor(leader, facts.peers)?.to ?? null;
+  const requested = requestedMoveOf(leader, facts.peers)?.to ?? null;
   // Both times come from the home's clock, so clock skew has no effect.
   const agoMs = (atMs: number): number => Math.max(0, Math.round((beat?.atMs ?? 0) - atMs + (home?.silentMs ?? 0)));
   const untilMs = sending?.untilMs ?? null;
@@ -192,16 +192,16 @@ function whyItStays(
   { peers, claims }: ViewFacts,
 ): string | null {
   if (state === 'unplaced') return whyNowhere(claim, null, peers, claims);
-  const wish = wishFor(claim, peers);
-  if (home === undefined || (wish === undefined && home.member.wanted !== 'draining')) return null;
+  const request = requestedMoveOf(claim, peers);
+  if (home === undefined || (request === undefined && home.member.wanted !== 'draining')) return null;
   if (claim.home?.member !== home.member.name) return null;
   const held = whyHeld(claim, claims);
   if (held !== null) return held;
   if (!isAlive(home) && home.ended !== true) return `${home.member.name} does not answer`;
   if (home.beat?.offer.updating === true) return `${home.member.name} is being updated`;
-  if (claim.next === null) return whyNowhere(claim, wish?.to ?? null, peers, claims);
+  if (claim.next === null) return whyNowhere(claim, request?.to ?? null, peers, claims);
 
-  const problems = (wish?.to ? [wish.to] : choose(claim, peers, claims)).map((name) => {
+  const problems = (request?.to ? [request.to] : choose(claim, peers, claims)).map((name) => {
     const copies = peers.find(({ member }) => member.name === name)?.beat?.copies;
     const set = setOf(claim, claims).map(({ service }) => service);
     const copy = copies?.find(({ service, state: its }) => set.includes(service) && its === 'unable');

@@ -26,7 +26,7 @@ export const tenureSchema = z.strictObject({
   ran: z.boolean(),
   /**
    * What this machine's records said the operator wanted when the tenure began. That may be left over from an earlier
-   * tenure, so only a later change shows a new wish.
+   * tenure, so only a later change shows a new request.
    */
   found: claimSchema.shape.wanted.exactOptional(),
   /** The service slept when it began to arrive or to leave. It means nothing in the phase `serving`. */

@@ -7,7 +7,7 @@ import type { Mutant } from './mutant.ts';
 
 /** I11: compiles the recipe's request into the plan without checking that the binding grants it. */
 const granting =
-  (wish: (plan: Plan) => Plan) =>
+  (change: (plan: Plan) => Plan) =>
   (ports: EnginePorts): EnginePorts => {
     const { release } = ports;
     return {
@@ -18,7 +18,7 @@ const granting =
           const planned = await release.plan(request, signal);
           if (planned.ok) return planned;
           const without = await release.plan({ ...request, ref: refOf('good', 9) }, signal);
-          return without.ok ? ok({ ...without.value, plan: wish(without.value.plan) }) : without;
+          return without.ok ? ok({ ...without.value, plan: change(without.value.plan) }) : without;
         },
       },
     };

@@ -73,8 +73,8 @@ export class ReleaseCommands implements ReleasesApi {
     return why === null ? ok(this.registry.required(build)) : refused(why);
   }
 
-  takeOff(...[target, wish]: Parameters<ReleasesApi['takeOff']>): void {
-    this.forcedStops.request(target, wish);
+  takeOff(...[target, stopRequest]: Parameters<ReleasesApi['takeOff']>): void {
+    this.forcedStops.request(target, stopRequest);
     for (const actor of this.#at.actors.values()) if (targetOf(actor.target) === target) actor.wake();
   }
 

@@ -74,5 +74,5 @@ export interface ReleasesApi {
    * Takes down each replica of the target that serves this plan, as soon as no handover owns it. The request is kept
    * only in memory, until `null` cancels it.
    */
-  takeOff(target: string, wish: (Requester & { readonly plan: Digest }) | null): void;
+  takeOff(target: string, stopRequest: (Requester & { readonly plan: Digest }) | null): void;
 }

@@ -20,8 +20,8 @@ export async function recordSleepingArrival(
     const next = withSleepingArrival(stored.value, request, jobs?.value.jobs ?? [], at);
     if (next === null) return refused(refusal('move-interrupted', `${target} is in use here, so it cannot sleep.`));
 
-    const wish = { desired: 'up', ref: null, operation: ports.ids.fresh('op') } as const;
-    const desired: DesiredRecord = { schema: 'idunn.desired/v1', target, ...wish, ...REGION, at };
+    const intent = { desired: 'up', ref: null, operation: ports.ids.fresh('op') } as const;
+    const desired: DesiredRecord = { schema: 'idunn.desired/v1', target, ...intent, ...REGION, at };
     const body = { stamp, release: subject.release, commit: subject.revision };
     const result = await journal.commit(
       [put('target', target, next, stored.generation), put('desired', target, desired)],

@@ -76,8 +76,8 @@ async function accept(
     ...newTransaction({ id, target, instance, machine, operation: id, ...REGION, request, intakeAt: at }),
     state: request.kind === 'arrive' ? { phase: 'planned', plan: request.subject.plan } : { phase: 'planned' },
   };
-  const wish = { desired: request.kind === 'arrive' ? 'up' : 'down', ref: null, operation: id } as const;
-  const desired: DesiredRecord = { schema: 'idunn.desired/v1', target, ...wish, ...REGION, at };
+  const intent = { desired: request.kind === 'arrive' ? 'up' : 'down', ref: null, operation: id } as const;
+  const desired: DesiredRecord = { schema: 'idunn.desired/v1', target, ...intent, ...REGION, at };
   const summary = request.kind === 'arrive' ? { kind: request.kind, stamp: request.stamp } : request;
   const body = { transaction: id, operation: id, request: summary };
   const result = await journal.commit(

@@ -138,10 +138,10 @@ export function machineParts(
       };
     },
 
-    async remove(name, wish, by) {
+    async remove(name, removal, by) {
       await fleet.read();
       const isCluster = Boolean(clusters?.at(name));
-      if (isCluster && (clusters?.names().includes(name) || !wish.destroyed)) {
+      if (isCluster && (clusters?.names().includes(name) || !removal.destroyed)) {
         const remedy = `Take [cluster.${name}] out of fleet.toml. If it is gone for good, repeat with --destroyed.`;
         return refuse('machine-name-unknown', `${name} is a cluster, and has no agent.`, remedy);
       }
@@ -149,7 +149,7 @@ export function machineParts(
       const record = machines.entry(name) ?? (isCluster ? { ...FRESH, name, actor: by.actor } : null);
       if (record === null)
         return refuse('machine-name-unknown', `No machine with an agent is called ${name.slice(0, 63)}.`);
-      if (wish.destroyed && stateOf(record).state === 'attached') {
+      if (removal.destroyed && stateOf(record).state === 'attached') {
         return refuse('machine-attached', `The agent of ${name} answers, so ${name} is not destroyed.`);
       }
 
@@ -159,7 +159,7 @@ export function machineParts(
             (admitted ?? stranded ?? restart ?? takenBy ?? draining[0]) !== undefined,
         )
         .flatMap(({ target }) => (isOn(name, target) ? [target] : []));
-      const destroyed = wish.destroyed || record.removed?.destroyed === true;
+      const destroyed = removal.destroyed || record.removed?.destroyed === true;
       const removed = (existing: MachineRecord | null): MachineRecord | null =>
         existing?.removed?.destroyed === destroyed && existing.invitation === null
           ? null

@@ -39,7 +39,9 @@ import { bucketSettings } from './settings.ts';
 
 type Entering = Extract<RegionRequest, { action: 'init' | 'join' }>;
 
-interface Wish extends Pick<BucketSettings, 'url' | 'credentials'>, Pick<Invitation, 'peer' | 'bucketCa' | 'acme'> {
+interface ParsedRequest
+  extends Pick<BucketSettings, 'url' | 'credentials'>,
+    Pick<Invitation, 'peer' | 'bucketCa' | 'acme'> {
   readonly name: string;
   /** The current key first. Empty if this machine creates the region. */
   readonly keys: readonly RegionKey[];
@@ -75,9 +77,9 @@ export async function enter(context: DaemonContext, request: Entering): Promise<
 async function enterAs(context: DaemonContext, request: Entering): Promise<Outcome<RegionJoined>> {
   const { fleet } = await context.fleet.read();
   const { state } = context.directories;
-  const wish = parseRequest(request, fleet.id, fleet.region);
-  if (!wish.ok) return wish;
-  const { name, url, credentials, autoScalingGroup, peer, bucketCa, acme } = wish.value;
+  const parsed = parseRequest(request, fleet.id, fleet.region);
+  if (!parsed.ok) return parsed;
+  const { name, url, credentials, autoScalingGroup, peer, bucketCa, acme } = parsed.value;
   const location = parseBucketUrl(url);
   if (!location.ok) return location;
 
@@ -91,7 +93,7 @@ async function enterAs(context: DaemonContext, request: Entering): Promise<Outco
   const file =
     credentials === 'instance-role' ? null : 'file' in credentials ? credentials.file : credentialsFileIn(state);
   const named = request.machine ?? fleet.region?.machine;
-  const machine = named === undefined ? await defaultName(context, wish.value) : ok(named);
+  const machine = named === undefined ? await defaultName(context, parsed.value) : ok(named);
   if (!machine.ok) return machine;
   const takesCa = bucketCa && request.caFile === undefined && fleet.region === undefined;
   const caFile = takesCa ? await writeCaFile(context, 'bucket', bucketCa) : ok(request.caFile);
@@ -125,11 +127,11 @@ async function enterAs(context: DaemonContext, request: Entering): Promise<Outco
   const tested = await bucket.value.test(RACE_AT_INIT);
   if (!tested.ok) return tested;
   const isNewcomer = request.action === 'join' && fleet.region === undefined;
-  const isOutdated = isNewcomer ? await areKeysOutdated(bucket.value, wish.value.keys) : ok(false);
+  const isOutdated = isNewcomer ? await areKeysOutdated(bucket.value, parsed.value.keys) : ok(false);
   if (!isOutdated.ok) return isOutdated;
   if (isOutdated.value) return OUTDATED_CODE;
 
-  const saved = await saveKeys(state, wish.value, fleet.region !== undefined);
+  const saved = await saveKeys(state, parsed.value, fleet.region !== undefined);
   if (!saved.ok) return saved;
   await forgetLeft(state);
   const ports = { ...context.machine, bucket: bucket.value };
@@ -165,7 +167,7 @@ export async function invite(context: DaemonContext, settings: RegionSettings): 
   return ok(codeOf({ name, bucket, credentials: read.value, ...keys, autoScalingGroup, peer, ...authorities }));
 }
 
-function parseRequest(request: Entering, fleetId: string, present: RegionSettings | undefined): Outcome<Wish> {
+function parseRequest(request: Entering, fleetId: string, present: RegionSettings | undefined): Outcome<ParsedRequest> {
   if (request.action === 'join') {
     const read = readCode(request.code);
     if (!read.ok) return read;
@@ -182,7 +184,11 @@ function parseRequest(request: Entering, fleetId: string, present: RegionSetting
   return ok({ name, url, credentials: credentials.value, keys: [], autoScalingGroup: request.autoScalingGroup });
 }
 
-async function saveKeys(state: string, { credentials, keys }: Wish, isMember: boolean): Promise<Outcome<unknown>> {
+async function saveKeys(
+  state: string,
+  { credentials, keys }: ParsedRequest,
+  isMember: boolean,
+): Promise<Outcome<unknown>> {
   if (typeof credentials === 'object' && 'accessKeyId' in credentials) {
     const written = await writeCredentials(state, credentialsText(credentials));
     if (!written.ok) return written;
@@ -219,7 +225,7 @@ const badAddress = (reason: string): Outcome<never> => refused(refusal('region-a
  * This machine's default name in the region: its host name, or in an auto scaling group its instance id. There the host
  * name is not unique, because it follows from an address that later instances may get too.
  */
-async function defaultName(context: DaemonContext, { autoScalingGroup }: Wish): Promise<Outcome<string>> {
+async function defaultName(context: DaemonContext, { autoScalingGroup }: ParsedRequest): Promise<Outcome<string>> {
   const identity = autoScalingGroup === undefined ? ok('') : await ec2Identity(awsOf(context));
   return identity.ok ? ok(instanceOf(identity.value)?.instanceId ?? nameOfHost()) : identity;
 }

@@ -17,7 +17,7 @@ interface Subscription {
 
 export interface Notifiers {
   /** Returns the function that removes the channel again, and drops its queue. */
-  add(way: NotifyChannel<ChannelNotice>, wishes: Subscription): () => void;
+  add(way: NotifyChannel<ChannelNotice>, subscription: Subscription): () => void;
   hasListeners(): boolean;
   announces(): boolean;
   waitingFor(id: string): number;
@@ -133,9 +133,9 @@ export function createNotifiers(parts: {
   };
 
   return {
-    add(way, wishes) {
+    add(way, subscription) {
       const notifier = new Notifier(way, timers, (...result) => onChannelDone(way.id, ...result), log);
-      channels.set(way.id, { ...wishes, notifier });
+      channels.set(way.id, { ...subscription, notifier });
       return () => {
         channels.delete(way.id);
         notifier.stop();

@@ -35,7 +35,7 @@ test('the router is told of each change once, and of nothing while the edge is n
   assert.deepEqual(router.told, [1, null]);
 });
 
-test('while the router is asked, only the last wish waits', async () => {
+test('while the router is asked, only the last request waits', async () => {
   const { keeper, router } = bench();
   for (const stamp of [1, 2, 3]) void keeper.keep(anEdge(stamp));
   await keeper.keep(undefined);

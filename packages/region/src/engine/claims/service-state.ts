@@ -22,7 +22,7 @@ import { perform } from './perform.ts';
 import { Unpinning } from './unpinning.ts';
 
 const UNSEEN = unknown('it was not read yet');
-/** How long an operator's wish for a site counts. */
+/** How long an operator's request for a site counts. */
 const ASKED_FOR_MS = 60_000;
 
 /** What one daemon knows of one service, and how each action changes that. */

@@ -38,7 +38,7 @@ test('a change whose announcement is lost is found by the next listing', async (
   assert.equal(home()?.wanted, 'draining');
 });
 
-test('a move is a wish until the stamp has passed, it is withdrawn, or it has long had nowhere to go', async () => {
+test('a move is a request until the stamp has passed, it is withdrawn, or it has long had nowhere to go', async () => {
   const { bench, one, home } = await region();
   assert.deepEqual(await one.move('shop', null), ok({ service: 'shop', stamp: 1, from: 'web2', to: 'web1' }));
   await one.move('wiki', 'web1');
@@ -68,7 +68,7 @@ test('a move that cannot happen is refused with its cause', async () => {
   assert.equal(codeOf(await one.move('shop', null)), 'bucket-unreachable');
 });
 
-test('a dry run and a frozen rebalance wish nothing', async () => {
+test('a dry run and a frozen rebalance request nothing', async () => {
   const { bench, web1, one, home } = await region();
   web1.isFrozen = true;
   const planned = await one.rebalance({ dryRun: true });

@@ -1,7 +1,7 @@
 import { type Code, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { choose, whyNowhere } from '../../decisions/choose.ts';
 import { hasLeft, noSuchMember, withRaisedFloor, withWanted } from '../../decisions/membership.ts';
-import { type MoveWish, planDrain, planRebalance, wishFor } from '../../decisions/planned-moves.ts';
+import { planDrain, planRebalance, type RequestedMove, requestedMoveOf } from '../../decisions/planned-moves.ts';
 import { isAlive } from '../../decisions/room.ts';
 import { leaderOf, whyKept } from '../../decisions/sets.ts';
 import { unprovenRuns } from '../../decisions/silence.ts';
@@ -43,10 +43,14 @@ export async function changeMember(
 }
 
 /** Stores requested moves in their home's member record. A later request for a service replaces the earlier one. */
-export const wishMoves = (parts: CommandParts, from: string, wishes: readonly MoveWish[]): Promise<Outcome<unknown>> =>
+export const requestMoves = (
+  parts: CommandParts,
+  from: string,
+  requests: readonly RequestedMove[],
+): Promise<Outcome<unknown>> =>
   changeMember(parts, from, (member) => {
-    const others = member.moves.filter((old) => !wishes.some(({ service }) => service === old.service));
-    return ok({ ...member, moves: [...others, ...wishes.map(({ service, stamp, to }) => ({ service, stamp, to }))] });
+    const others = member.moves.filter((old) => !requests.some(({ service }) => service === old.service));
+    return ok({ ...member, moves: [...others, ...requests.map(({ service, stamp, to }) => ({ service, stamp, to }))] });
   });
 
 export function regionCommands(parts: CommandParts): Commands {
@@ -115,9 +119,9 @@ export function regionCommands(parts: CommandParts): Commands {
       if (home === undefined || named.home?.member !== home.member.name) return cannot('it is moving already');
       const from = home.member.name;
       // A move to the current home cancels the pending request to move.
-      if (to === from && wishFor(claim, peers.value) !== undefined) {
+      if (to === from && requestedMoveOf(claim, peers.value) !== undefined) {
         const withdrawn = await changeMember(parts, from, (member) =>
-          ok({ ...member, moves: member.moves.filter((wish) => wish.service !== claim.service) }),
+          ok({ ...member, moves: member.moves.filter((request) => request.service !== claim.service) }),
         );
         return withdrawn.ok ? ok({ service, stamp: named.stamp, from, to }) : withdrawn;
       }
@@ -128,7 +132,7 @@ export function regionCommands(parts: CommandParts): Commands {
       if (noDestination !== null) return cannot(noDestination);
 
       const best = to ?? claim.next ?? choose(claim, peers.value, claims.all())[0] ?? null;
-      const requested = await wishMoves(parts, from, [{ service: claim.service, stamp: claim.stamp, to }]);
+      const requested = await requestMoves(parts, from, [{ service: claim.service, stamp: claim.stamp, to }]);
       return requested.ok ? ok({ service, stamp: named.stamp, from, to: best }) : requested;
     },
 
@@ -139,8 +143,8 @@ export function regionCommands(parts: CommandParts): Commands {
       if (dryRun) return ok(moves);
       if (await ports.machine.isFrozen())
         return refuse('rebalance-frozen', `${members.self} is frozen, so nothing moves.`);
-      for (const [from, wishes] of Map.groupBy(moves, (move) => move.from)) {
-        const requested = await wishMoves(parts, from, wishes);
+      for (const [from, requests] of Map.groupBy(moves, (move) => move.from)) {
+        const requested = await requestMoves(parts, from, requests);
         if (!requested.ok) return requested;
       }
       return ok(moves);

@@ -2,7 +2,12 @@ import { type Outcome, ok, type Refusal, refused } from '@idunn/kernel';
 import { whyNowhere } from '../../decisions/choose.ts';
 import { type ForgetStep, forgetStep } from '../../decisions/forget.ts';
 import { noSuchMember, withWanted } from '../../decisions/membership.ts';
-import { AUTO_REBALANCE_GAP, type MoveWish, planRebalance, wishFor } from '../../decisions/planned-moves.ts';
+import {
+  AUTO_REBALANCE_GAP,
+  planRebalance,
+  type RequestedMove,
+  requestedMoveOf,
+} from '../../decisions/planned-moves.ts';
 import { outsidersToDrain, type ScaleStep, scaleStep, takesPart } from '../../decisions/scale.ts';
 import { leaderOf, whyKept } from '../../decisions/sets.ts';
 import { KEYS } from '../../model/keys.ts';
@@ -11,7 +16,7 @@ import { standbysSchema } from '../../model/standbys.ts';
 import type { MachineGroup, Scale } from '../../ports/machine-end.ts';
 import type { MemberEvent, RegionOptions } from '../../ports/region.ts';
 import { changeRecord } from '../change.ts';
-import { type CommandParts, changeMember, wishMoves } from './commands.ts';
+import { type CommandParts, changeMember, requestMoves } from './commands.ts';
 
 export const UPKEEP_EVERY_MS = 5_000;
 /** A move that has had no destination for this long is dropped, so that it does not happen unexpectedly days later. */
@@ -79,20 +84,20 @@ export class Upkeep {
   async #dropMoves(): Promise<void> {
     const { members } = this.#parts;
     const [peers, claims] = [members.peers(), members.claims];
-    const wishKey = ({ service, stamp, to }: MoveWish): string => `move ${service} ${stamp} ${to}`;
-    const wishes = peers.find(({ member }) => member.name === members.self)?.member.moves ?? [];
-    const stale = wishes.filter((wish) => {
-      const claim = claims.find(({ service }) => service === wish.service);
+    const moveKey = ({ service, stamp, to }: RequestedMove): string => `move ${service} ${stamp} ${to}`;
+    const requests = peers.find(({ member }) => member.name === members.self)?.member.moves ?? [];
+    const stale = requests.filter((request) => {
+      const claim = claims.find(({ service }) => service === request.service);
       if (claim === undefined) return false;
-      if (claim.stamp > wish.stamp || leaderOf(claim, claims) !== claim) return true;
+      if (claim.stamp > request.stamp || leaderOf(claim, claims) !== claim) return true;
       if (whyKept(claim, claims) !== null) return true;
-      const isStuck = claim.next === null && whyNowhere(claim, wish.to, peers, claims) !== null;
-      return isStuck && this.#heldMs(wishKey(wish)) >= HOPELESS_MS;
+      const isStuck = claim.next === null && whyNowhere(claim, request.to, peers, claims) !== null;
+      return isStuck && this.#heldMs(moveKey(request)) >= HOPELESS_MS;
     });
     if (stale.length === 0) return;
-    const names = new Set(stale.map(wishKey));
+    const names = new Set(stale.map(moveKey));
     await changeMember(this.#parts, members.self, (member) =>
-      ok({ ...member, moves: member.moves.filter((wish) => !names.has(wishKey(wish))) }),
+      ok({ ...member, moves: member.moves.filter((request) => !names.has(moveKey(request))) }),
     );
   }
 
@@ -104,13 +109,13 @@ export class Upkeep {
     const { members, ports } = this.#parts;
     const [peers, claims] = [members.peers(), members.claims];
     const running = claims.filter(({ wanted }) => wanted === 'running');
-    if (running.some((claim) => claim.next !== null || claim.home === null || wishFor(claim, peers))) return;
+    if (running.some((claim) => claim.next !== null || claim.home === null || requestedMoveOf(claim, peers))) return;
     // Each move raises a stamp. That changes the sum in the condition's name, and so restarts the wait.
     const stamps = claims.reduce((sum, { stamp }) => sum + stamp, 0);
     if (this.#heldMs(`calm ${stamps}`) < REBALANCE_EVERY_MS) return;
     const [move] = planRebalance(peers, claims, AUTO_REBALANCE_GAP);
     if (move?.from === members.self && !(await ports.machine.isFrozen()))
-      await wishMoves(this.#parts, move.from, [move]);
+      await requestMoves(this.#parts, move.from, [move]);
   }
 
   /** Changes what is wanted of a member, unless its record has changed since the decision. True if this call did it. */

@@ -2,12 +2,12 @@ import type { RegionScenario } from '../scenario.ts';
 import type { Dated } from '../world/ledger.ts';
 import type { RegionWorld } from '../world/world.ts';
 import { losses, sources } from './data.ts';
+import { operatorRequests } from './operator-requests.ts';
 import { revocations } from './revocations.ts';
 import { onePath, oneWriter, takes } from './rights.ts';
 import { lateWrites, unfencedStores } from './server.ts';
 import { orderInSets } from './sets.ts';
 import type { RegionViolation } from './violation.ts';
-import { wishes } from './wishes.ts';
 
 /** A run with fewer acknowledged writes than this proves nothing, so it fails as `too-little`. */
 const LEAST_WRITES = 20;
@@ -46,7 +46,7 @@ export function* check(world: RegionWorld, { services, server }: RegionScenario)
       server === 'silence' || server === 'foreign' ? [] : oneWriter(serviceFacts),
       server === 'foreign' ? unfencedStores(serviceFacts, world.addedStores) : lateWrites(serviceFacts),
       takes(serviceFacts),
-      wishes(serviceFacts),
+      operatorRequests(serviceFacts),
       revocations(serviceFacts),
       onePath(serviceFacts),
       ...(server === undefined ? [sources(serviceFacts), losses(serviceFacts, world.weather.skewMs)] : []),

@@ -7,7 +7,7 @@ import type { RegionViolation } from './violation.ts';
  * The region does what operators asked for. It starts nothing that is down or removed, forgets no service that was not
  * removed, and starts no older release. A request may be lost if its run ended before the claim recorded it.
  */
-export function* wishes(facts: readonly Dated[]): Iterable<RegionViolation> {
+export function* operatorRequests(facts: readonly Dated[]): Iterable<RegionViolation> {
   let wanted: 'running' | 'down' | 'removed' = 'removed';
   /** The boot that accepted the last request. It is `null` if that request may be lost, and nothing is checked then. */
   let requestedOn: string | null = null;
