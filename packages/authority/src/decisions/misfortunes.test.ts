@@ -80,7 +80,9 @@ test('I9: up to warming, the incumbent dies: the deployment goes on, and continu
     assert.equal(struck.kind, calm.kind, phase);
     assert.ok(struck.kind !== 'persist' || struck.state.phase !== 'aborting', phase);
   }
-  const restart = decideContinuity(restarts({ head: transaction({ phase: 'materialized', plan: subject.plan }) }));
+  const restart = decideContinuity(
+    restarts({ firstInQueue: transaction({ phase: 'materialized', plan: subject.plan }) }),
+  );
   assert.ok(restart.kind === 'persist' && restart.begin !== null);
 });
 
@@ -153,7 +155,7 @@ const restarts = (
   target: { ...TARGET, queue: [] },
   record: noContinuity('app'),
   plan: OLD.plan,
-  head: null,
+  firstInQueue: null,
   process: absent,
   presence: absent,
   word: absent,

@@ -195,7 +195,7 @@ export function createEngine(
   const links = new LinkWatch(
     core,
     () => options.observerTarget === null || (observerActor()?.record?.value.admitted ?? null) !== null,
-    () => observerActor()?.head?.request.kind === 'up',
+    () => observerActor()?.firstInQueue?.request.kind === 'up',
   );
   const stops = new StopWatch(core, (target) => {
     for (const actor of target === WHOLE_FLEET ? actors.values() : replicas.actorsOf(target)) {

@@ -11,20 +11,20 @@ import { noteOf } from './show.ts';
 
 /** The wait of a command that is queued behind a rollout, or behind a transaction that has opened an incident. */
 export function waitBehind(actor: TargetActor | undefined): TransactionRun['waiting'] {
-  const head = actor?.head ?? null;
-  if (actor === undefined || head === null) return null;
-  if (isInStages(head)) {
+  const firstInQueue = actor?.firstInQueue ?? null;
+  if (actor === undefined || firstInQueue === null) return null;
+  if (isInStages(firstInQueue)) {
     const { target } = actor;
     const remedy = `idunn rollout abort ${target} ends it, idunn rollout advance --all ${target} promotes it`;
     return {
-      wait: wait(`the ${head.isSplit ? 'split' : 'rollout'} ${head.id}, which is ahead`, remedy),
-      since: head.since,
+      wait: wait(`the ${firstInQueue.isSplit ? 'split' : 'rollout'} ${firstInQueue.id}, which is ahead`, remedy),
+      since: firstInQueue.since,
     };
   }
-  const ahead = actor.runs.get(head.id)?.waiting;
+  const ahead = actor.runs.get(firstInQueue.id)?.waiting;
   if (ahead?.wait.incident === undefined) return null;
   return {
-    wait: wait(`${head.id}, which is ahead and waits for ${ahead.wait.what}`, ahead.wait.remedy),
+    wait: wait(`${firstInQueue.id}, which is ahead and waits for ${ahead.wait.what}`, ahead.wait.remedy),
     since: ahead.since,
   };
 }
@@ -32,7 +32,8 @@ export function waitBehind(actor: TargetActor | undefined): TransactionRun['wait
 /** Publishes that wait when a command is queued, and when the transaction ahead changes. */
 export function tellQueued(core: EngineCore, actor: TargetActor | undefined, event: EngineEvent): void {
   const isRollout = event.event === 'progress' && event.step === 'rollout';
-  const isWaitAhead = event.event === 'wait' && event.transaction === actor?.head?.id && !isInStages(actor.head);
+  const isWaitAhead =
+    event.event === 'wait' && event.transaction === actor?.firstInQueue?.id && !isInStages(actor.firstInQueue);
   if (!isRollout && !isWaitAhead && event.event !== 'queued') return;
   const behind = waitBehind(actor);
   if (behind === null) return;

@@ -32,7 +32,7 @@ export function* keepPods(e: ContinuityEvidence, replica: Replica): RestartSteps
     yield restartReplica(e, replica, 'node-lost', `has a pod on ${podSet.lost}, which does not answer`);
   }
   // `idunn scale` does its own work, and reports its own result.
-  if (e.head?.state.phase === 'scaling') return rest();
+  if (e.firstInQueue?.state.phase === 'scaling') return rest();
 
   const count = e.target.stranded === null ? podsFor(e.plan, scaleOf(e.target)) : podSet.wanted;
   const scaledMs = podSet.wanted === count ? null : yield* repair(e, { kind: 'scale', handle: replica.handle, count });
@@ -53,7 +53,7 @@ export function* keepPods(e: ContinuityEvidence, replica: Replica): RestartSteps
  * Service that somebody has edited is only reported.
  */
 function* keepRoute(e: ContinuityEvidence, replica: Replica): RestartSteps<number | null> {
-  if (e.plan.route === null || e.head !== null || e.target.stranded !== null) return null;
+  if (e.plan.route === null || e.firstInQueue !== null || e.target.stranded !== null) return null;
   yield* lookAt(e, 'route');
   if (routeNames(e.route, replica.document.activation) || (e.route.kind === 'seen' && e.route.value.amiss)) return null;
   return yield* repair(e, { kind: 'restore-route', plan: replica.plan, member: memberOf(replica, replica.document) });

@@ -73,7 +73,7 @@ test('I9, F22: whom the row names is left stranded when a stuck handover is supe
     target: { ...TARGET, ...left, queue: [] },
     record: noContinuity('app'),
     plan: NEW.plan,
-    head: null,
+    firstInQueue: null,
     process: absent,
     presence: absent,
     word: absent,

@@ -57,7 +57,7 @@ test('I9: what lives while its lease went to a launch of ours that is gone is en
   const held = decideContinuity(evidence({ ...left, holder: { issued: true, found } }));
   assert.equal(held.kind, 'rest', 'whoever it names may live');
   const frozen = { ...HEAD, clock: { ...HEAD.clock, frozenSince: NOW } };
-  assert.deepEqual(decideContinuity(evidence({ head: frozen, rows: NOT_READ })), { kind: 'look', at: 'rows' });
+  assert.deepEqual(decideContinuity(evidence({ firstInQueue: frozen, rows: NOT_READ })), { kind: 'look', at: 'rows' });
 });
 
 test('I10: a lease row that cannot be read is told and read again, and is no end of what it named', () => {
@@ -105,9 +105,9 @@ test('I9: who was left stranded, lives and is led to by no route is replaced; wh
   const kept = decided({ route: routed('act-old') });
   assert.ok(kept.kind === 'persist' && kept.begin === null, 'only a spare is kept');
   const frozen = { ...HEAD, clock: { ...HEAD.clock, frozenSince: NOW } };
-  const unseen = decided({ route: unknown('no answer'), plan: { ...OLD.plan, state: null }, head: frozen });
+  const unseen = decided({ route: unknown('no answer'), plan: { ...OLD.plan, state: null }, firstInQueue: frozen });
   assert.ok(unseen.kind === 'rest' && unseen.wakeAtMs === NOW.monotonicMs + 1_000);
-  const taking = decided({ route: absent, head: HEAD });
+  const taking = decided({ route: absent, firstInQueue: HEAD });
   assert.ok(taking.kind === 'rest', 'the deployment at work takes it');
   const alone = { ...OLD.plan, route: null };
   assert.ok(decided({ plan: alone }).kind === 'persist');
@@ -143,7 +143,7 @@ test('I9, F16: who serves without an admission is led to it as it runs, and who 
     { rows: seen(rows(5, 'act-other')) },
     { rows: unknown('it cannot be opened') },
     { now: laterBy(OLD.plan.health.freshnessMs + 1), word: unknown('the link is down') },
-    { head: frozen },
+    { firstInQueue: frozen },
     { target: { ...target, draining: ['tx-0'] } },
     // What serves is not led into a handover that would end it (I7).
     { word: seen(word(OLD, 'act-old', { present, disagreements })) },
@@ -162,8 +162,8 @@ test('nothing is begun while a transaction owns the target', () => {
 test('I4: what the observer lost is told while a deployment waits, and no more once that speaks itself', () => {
   const waiting = transaction({ phase: 'sealed', plan: NEW.subject.plan, subject: NEW.subject });
   const free = { ...TARGET, takenBy: null, draining: [] };
-  const told = decideContinuity(evidence({ word: absent, head: waiting, target: free }));
+  const told = decideContinuity(evidence({ word: absent, firstInQueue: waiting, target: free }));
   assert.equal(told.kind === 'act' ? told.effect.kind : told.kind, 'publish-expected');
   const speaking = transaction({ phase: 'expected-published', subject: NEW.subject });
-  assert.equal(decideContinuity(evidence({ word: absent, head: speaking, target: free })).kind, 'rest');
+  assert.equal(decideContinuity(evidence({ word: absent, firstInQueue: speaking, target: free })).kind, 'rest');
 });

@@ -49,7 +49,7 @@ export function decideContinuity(evidence: ContinuityEvidence): ContinuityDecisi
   if (isRevoked(e, replica.build)) return rest();
   // An unfinished migration has its own incident, which lists the ways to recover.
   if (!fitsCut(e.target.cut, e.plan)) return rest();
-  if (isRelaunching(e.head, replica) || isTaking(e)) return rest();
+  if (isRelaunching(e.firstInQueue, replica) || isTaking(e)) return rest();
 
   const silent = unheard(e);
   if (silent !== null) {
@@ -101,19 +101,20 @@ function isBefore(a: Moment, b: Moment, now: Moment): boolean {
 }
 
 /** True if the transaction at the head of the queue is already launching the same release. */
-const isRelaunching = (head: TransactionRecord | null, { incarnation }: Replica): boolean =>
-  head !== null &&
-  isGoingOn(head) &&
-  'launch' in head.state &&
-  head.state.launch !== null &&
-  head.state.subject?.incarnation === incarnation;
+const isRelaunching = (firstInQueue: TransactionRecord | null, { incarnation }: Replica): boolean =>
+  firstInQueue !== null &&
+  isGoingOn(firstInQueue) &&
+  'launch' in firstInQueue.state &&
+  firstInQueue.state.launch !== null &&
+  firstInQueue.state.subject?.incarnation === incarnation;
 
 /** True if a deployment is running and is neither frozen nor in the stages of a rollout. */
-const isGoingOn = (head: TransactionRecord | null): boolean =>
-  head !== null && head.clock.frozenSince === null && !isInStages(head);
+const isGoingOn = (firstInQueue: TransactionRecord | null): boolean =>
+  firstInQueue !== null && firstInQueue.clock.frozenSince === null && !isInStages(firstInQueue);
 
 /** True if a restart has yielded to the deployment, and the deployment is not frozen (I8). */
-const isTaking = ({ head, target }: ContinuityEvidence): boolean => isGoingOn(head) && head?.id === target.awaitedBy;
+const isTaking = ({ firstInQueue, target }: ContinuityEvidence): boolean =>
+  isGoingOn(firstInQueue) && firstInQueue?.id === target.awaitedBy;
 
 function causeOf(e: ContinuityEvidence, { document, handle }: Replica): Cause {
   if (!can(e).survivesReboot && !startedInBoot(handle, bootOf(e))) return 'rebooted';
@@ -125,7 +126,7 @@ function causeOf(e: ContinuityEvidence, { document, handle }: Replica): Cause {
  * replaces it with a new launch otherwise (I9).
  */
 function decideStranded(e: ContinuityEvidence, replica: Replica): ContinuityDecision | null {
-  if (e.target.stranded === null || isGoingOn(e.head)) return null;
+  if (e.target.stranded === null || isGoingOn(e.firstInQueue)) return null;
   if (e.plan.route === null) return admitIfHealthy(e, replica);
   if (e.route === NOT_READ) return { kind: 'look', at: 'route' };
   if (routeNames(e.route, replica.document.activation)) return admitIfHealthy(e, replica);
@@ -138,7 +139,7 @@ function decideStranded(e: ContinuityEvidence, replica: Replica): ContinuityDeci
 /** Continuity admits a stranded replica only while it is healthy and no transaction is running. */
 function admitIfHealthy(e: ContinuityEvidence, replica: Replica): ContinuityDecision {
   const decision = decideRunning(e, replica);
-  const isBusy = e.head !== null || e.target.draining.length > 0;
+  const isBusy = e.firstInQueue !== null || e.target.draining.length > 0;
   const isWell = decision.kind === 'rest' && !decision.concerns.some(({ code }) => UNHEALTHY.has(code));
   return isWell && !isBusy && isReportedActive(e, replica) ? admitStranded(e, replica) : decision;
 }
@@ -186,7 +187,7 @@ function decideRunning(e: ContinuityEvidence, replica: Replica): ContinuityDecis
 
 /** For a running replica, continuity checks its lease, keeps the observer up to date and keeps a spare activation. */
 function* maintain(e: ContinuityEvidence, replica: Replica, resting: Rest): RestartSteps<ContinuityDecision> {
-  if (!isGoingOn(e.head) && e.plan.state !== null) yield* lookAt(e, 'rows');
+  if (!isGoingOn(e.firstInQueue) && e.plan.state !== null) yield* lookAt(e, 'rows');
   const lostHolder = goneHolder(e, replica);
   if (lostHolder !== null)
     return restartReplica(e, replica, 'failed', `is running, but its lease went to ${lostHolder}, which is gone`);
@@ -202,7 +203,7 @@ function* maintain(e: ContinuityEvidence, replica: Replica, resting: Rest): Rest
 
   yield* whileResting(resting, informObserver(e, replica));
   if (can(e).runsPods) return resting;
-  if (e.head === null || isInStages(e.head)) yield* whileResting(resting, keepSpare(e, replica));
+  if (e.firstInQueue === null || isInStages(e.firstInQueue)) yield* whileResting(resting, keepSpare(e, replica));
   return resting;
 }
 
@@ -214,10 +215,10 @@ function* whileResting(resting: Rest, steps: RestartSteps): RestartSteps {
 }
 
 /** From `expected-published` on, a deployment informs the observer itself, except during a rollout. */
-const hasPublished = ({ head }: ContinuityEvidence): boolean =>
-  head !== null &&
-  !isInStages(head) &&
-  !['queued', 'planned', 'materialized', 'sealed', 'scaling'].includes(head.state.phase);
+const hasPublished = ({ firstInQueue }: ContinuityEvidence): boolean =>
+  firstInQueue !== null &&
+  !isInStages(firstInQueue) &&
+  !['queued', 'planned', 'materialized', 'sealed', 'scaling'].includes(firstInQueue.state.phase);
 
 /** Reports a replica that was restarted under a host interpreter that differs from the sealed one (I2). */
 function otherInterpreter({ plan }: ContinuityEvidence, { observed, incarnation }: Replica): readonly Concern[] {

@@ -9,7 +9,7 @@ test('F11: a presence that lapsed is an incident; it is a death only as the bind
   const lapsedMs = OLD.plan.health.freshnessMs + 1;
   const silent = { word: seen(word(OLD, 'act-old', { present: null })), now: laterBy(lapsedMs) };
   const left = decideContinuity(
-    evidence({ ...silent, head: null, target: { ...TARGET, queue: [], draining: ['tx-0'] } }),
+    evidence({ ...silent, firstInQueue: null, target: { ...TARGET, queue: [], draining: ['tx-0'] } }),
   );
   assert.ok(left.kind === 'rest');
   assert.deepEqual(

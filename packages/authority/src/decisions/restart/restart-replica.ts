@@ -214,7 +214,12 @@ function* demoteProjected(
 ): RestartSteps {
   const projected = e.word.kind === 'seen' ? e.word.value.activation : null;
   if (projected === null) return;
-  const ours = [replica.document.activation, ...record.issued, record.spare?.activation, ...(headActivation(e) ?? [])];
+  const ours = [
+    replica.document.activation,
+    ...record.issued,
+    record.spare?.activation,
+    ...(queuedActivation(e) ?? []),
+  ];
   if (!ours.includes(projected)) yield* checkIssued(e, projected, lost);
 
   const effect = { kind: 'demote', incarnation: replica.incarnation, activation: projected } as const;
@@ -239,8 +244,10 @@ function* checkIssued(e: ContinuityEvidence, projected: string, lost: string): R
 }
 
 /** The candidate of a frozen deployment of the same release may be the current activation. */
-function headActivation({ head }: ContinuityEvidence): readonly string[] | null {
-  return head !== null && 'launch' in head.state && head.state.launch !== null ? [head.state.launch.id] : null;
+function queuedActivation({ firstInQueue }: ContinuityEvidence): readonly string[] | null {
+  return firstInQueue !== null && 'launch' in firstInQueue.state && firstInQueue.state.launch !== null
+    ? [firstInQueue.state.launch.id]
+    : null;
 }
 
 const isBefore = (atMs: number, anchor: Moment | null, now: Moment): boolean =>

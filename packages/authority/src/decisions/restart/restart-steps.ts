@@ -20,7 +20,7 @@ export interface ContinuityEvidence extends CommonEvidence {
   /** The plan of the current replica. */
   readonly plan: Plan;
   /** The deployment at the head of the queue. */
-  readonly head: TransactionRecord | null;
+  readonly firstInQueue: TransactionRecord | null;
   readonly process: Evidence<ObservedRuntime>;
   /** The companions of the current replica. Absent if they were not read. */
   readonly companions?: Evidence<readonly CompanionRun[]>;

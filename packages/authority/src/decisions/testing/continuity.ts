@@ -11,7 +11,7 @@ export const evidence = (more: Partial<ContinuityEvidence> = {}): ContinuityEvid
   target: { ...TARGET, queue: [] },
   record: noContinuity('app'),
   plan: OLD.plan,
-  head: null,
+  firstInQueue: null,
   process,
   presence: absent,
   word: seen(word(OLD, 'act-old')),

@@ -60,7 +60,7 @@ export class TargetActor {
   }
 
   /** The transaction at the head of the queue. */
-  get head(): TransactionRecord | null {
+  get firstInQueue(): TransactionRecord | null {
     const id = this.record?.value.queue[0];
     return id === undefined ? null : (this.runs.get(id)?.tx ?? null);
   }
@@ -78,7 +78,7 @@ export class TargetActor {
 
   /** A deployment is about to launch its candidate. */
   get isReadyToLaunch(): boolean {
-    return isReadyToLaunch(this.head);
+    return isReadyToLaunch(this.firstInQueue);
   }
 
   /** Creates the run of a new restart immediately, from the records just written. */
@@ -188,7 +188,7 @@ export class TargetActor {
       this.#awake = false;
       try {
         if (this.#stale) await this.load();
-        if (!this.#stale && isReadyToLaunch(this.head)) await this.restarts.turn();
+        if (!this.#stale && isReadyToLaunch(this.firstInQueue)) await this.restarts.turn();
         for (const run of this.#inOrder()) await this.#turn(run);
         if (!this.#stale) await this.restarts.turn();
         const takingOff = this.#stale ? null : this.#core.releases?.forcedStops.turn(this);

@@ -39,7 +39,7 @@ export interface RestartMemory extends EffectMemory {
 export interface RestartHost {
   readonly target: string;
   readonly record: Versioned<TargetRecord> | null;
-  readonly head: TransactionRecord | null;
+  readonly firstInQueue: TransactionRecord | null;
   wake(): void;
   invalidate(): void;
   began(record: Versioned<TargetRecord>, transaction: Versioned<TransactionRecord>): void;
@@ -233,7 +233,7 @@ export class RestartController {
       target,
       record: this.#record?.value ?? noContinuity(this.#host.target),
       plan,
-      head: this.#host.head,
+      firstInQueue: this.#host.firstInQueue,
       process: liveness?.isResponsive !== false ? this.#process : this.#gone === activation ? absent : NOT_READ,
       companions: this.#companions?.activation === activation ? this.#companions.runs : NOT_READ,
       presence: machineFor(ports, target.target).channel.presence(activation),

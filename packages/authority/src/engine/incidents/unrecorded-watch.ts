@@ -97,7 +97,7 @@ export class UnrecordedWatch {
     }
     // During a flip an unrecorded route is no incident, because a site's first flip creates the route before its
     // record.
-    if (hasSite && actors[0]?.head?.state.phase !== 'flipping') {
+    if (hasSite && actors[0]?.firstInQueue?.state.phase !== 'flipping') {
       causes.set('unrecorded-site', `${target} has a route to a static release that no record names.`);
     }
     incidents.report(target, causes, 'unrecorded', new Set(defers ? ['unrecorded-process'] : []));

@@ -30,7 +30,7 @@ function bench(standing: LinkStanding) {
   const actor = {
     target: 'app',
     isReadyToLaunch: false,
-    head: null,
+    firstInQueue: null,
     standing: { ...admitted, admittedAt: { ...NOW, bootId: 'boot-0' } },
   } as unknown as TargetActor;
   const watch = new VerdictWatch(core, () => [actor]);

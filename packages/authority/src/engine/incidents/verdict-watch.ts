@@ -114,7 +114,7 @@ export class VerdictWatch {
       if (replica === null) continue;
       const { activation } = replica.document;
       const report = ports.observerFor(target).read(replica.incarnation);
-      const verdict = verdictOf(report, judgedActivation(report, activation, actor.head));
+      const verdict = verdictOf(report, judgedActivation(report, activation, actor.firstInQueue));
       // A replica admitted during this connection was already seen Ready on it.
       const { bootId, monotonicMs } = replica.admittedAt;
       const isNew = bootId === ports.clock.bootId && monotonicMs >= linkedAtMs;

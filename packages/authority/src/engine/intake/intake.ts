@@ -247,12 +247,15 @@ async function queueParts(
  * another deployment: the second of two simultaneous rollbacks would bring the bad release back.
  */
 async function whyNoWayBack(journal: Journal, target: TargetRecord, to: string | null): Promise<Refusal | null> {
-  const [head] = target.queue;
-  const rolling = head !== undefined && head === target.rollouts?.[0] ? await journal.read('transaction', head) : null;
+  const [firstInQueue] = target.queue;
+  const rolling =
+    firstInQueue !== undefined && firstInQueue === target.rollouts?.[0]
+      ? await journal.read('transaction', firstInQueue)
+      : null;
   // If queued, the rollback would later replace the incumbent that an abort had just saved.
   if (rolling !== null && isInStages(rolling.value)) {
     const remedy = `Run idunn rollout abort ${target.target} to give all traffic back to the old version.`;
-    return refusal('rollback-during-rollout', `${target.target} is in the rollout ${head}.`, { remedy });
+    return refusal('rollback-during-rollout', `${target.target} is in the rollout ${firstInQueue}.`, { remedy });
   }
 
   for (const id of to === null ? target.queue : []) {

@@ -69,8 +69,11 @@ export function releaseView(
 /** The build that would replace `build`. A deployment that is already in progress takes precedence. */
 function successorOf(first: TargetActor | undefined, build: Digest, barred: BarredBuilds | undefined): Digest | null {
   if (first === undefined || first.record === null) return null;
-  const { head } = first;
-  const coming = head === null || head.result !== null || head.state.phase === 'aborting' ? null : subjectOf(head);
+  const { firstInQueue } = first;
+  const coming =
+    firstInQueue === null || firstInQueue.result !== null || firstInQueue.state.phase === 'aborting'
+      ? null
+      : subjectOf(firstInQueue);
   if (coming !== null && coming.build !== build && barred?.[coming.build] === undefined) return coming.build;
   return replacementFor(first.record.value, build, barred)?.build ?? null;
 }

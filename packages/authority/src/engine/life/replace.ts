@@ -57,13 +57,19 @@ async function replaceOn(
 
   const actor = actors.get(target);
   if (actor === undefined || actor.record === null) return null;
-  // A queued transaction may replace the build, so wait. A head that already has a result is stuck, and yields to the
+  // A queued transaction may replace the build, so wait. A transaction that already has a result is stuck, and yields to the
   // rollback.
-  if (actor.record.value.queue.length > 0 && (actor.head?.result ?? null) === null) {
-    const { head } = actor;
+  if (actor.record.value.queue.length > 0 && (actor.firstInQueue?.result ?? null) === null) {
+    const { firstInQueue } = actor;
     // Only the operator overrules a policy, so a tenant waits for the stages.
-    if (head === null || !isInStages(head) || by.tenant !== 'local') return null;
-    await rollouts().steer({ ...by, operationId: `${by.operationId}:${head.id}`, target, verb: 'advance', all: true });
+    if (firstInQueue === null || !isInStages(firstInQueue) || by.tenant !== 'local') return null;
+    await rollouts().steer({
+      ...by,
+      operationId: `${by.operationId}:${firstInQueue.id}`,
+      target,
+      verb: 'advance',
+      all: true,
+    });
     return null;
   }
 

@@ -14,7 +14,7 @@ import { MachineLiveness, SILENT_INCIDENT_MS } from './liveness.ts';
 interface HostedTarget {
   readonly target: string;
   readonly record: { readonly value: TargetRecord } | null;
-  readonly head: TransactionRecord | null;
+  readonly firstInQueue: TransactionRecord | null;
   readonly runs: { readonly size: number };
 }
 
@@ -100,10 +100,12 @@ export class TargetMachines {
   #placeOf(target: string): string {
     const actor = this.#around.actors.get(target);
     const record = actor?.record?.value;
-    const isFree = record === undefined || (mayMove(record) && isPlanning(actor?.head ?? null));
+    const isFree = record === undefined || (mayMove(record) && isPlanning(actor?.firstInQueue ?? null));
     return isFree ? this.#given.machineOf(target) : record.machine;
   }
 }
 
-const isPlanning = (head: TransactionRecord | null): boolean =>
-  head !== null && followsBinding(head) && (head.state.phase === 'queued' || head.state.phase === 'planned');
+const isPlanning = (firstInQueue: TransactionRecord | null): boolean =>
+  firstInQueue !== null &&
+  followsBinding(firstInQueue) &&
+  (firstInQueue.state.phase === 'queued' || firstInQueue.state.phase === 'planned');

@@ -12,13 +12,13 @@ const waitsForFreeze = (tx: TransactionRecord): boolean => tx.clock.frozenSince 
 /** The transaction to cancel if the target's running command waits for a freeze, itself or by one of its replicas. */
 export async function frozenCommandOf(journal: EngineCore['journal'], target: TargetRecord): Promise<string | null> {
   const read = async (id: string) => (await journal.read('transaction', id))?.value;
-  const head = target.queue[0] === undefined ? undefined : await read(target.queue[0]);
-  if (head === undefined) return null;
-  const replicas = head.state.phase === 'scaling' ? furtherUpTo(scaleOf(target).highest) : [];
-  const orders = await Promise.all(replicas.map((replica) => read(orderId(head.id, replica))));
-  const frozen = [head, ...orders].find((tx) => tx !== undefined && !tx.ended && waitsForFreeze(tx));
+  const firstInQueue = target.queue[0] === undefined ? undefined : await read(target.queue[0]);
+  if (firstInQueue === undefined) return null;
+  const replicas = firstInQueue.state.phase === 'scaling' ? furtherUpTo(scaleOf(target).highest) : [];
+  const orders = await Promise.all(replicas.map((replica) => read(orderId(firstInQueue.id, replica))));
+  const frozen = [firstInQueue, ...orders].find((tx) => tx !== undefined && !tx.ended && waitsForFreeze(tx));
   if (frozen === undefined) return null;
   // A command that has its result only brings replicas back, and ignores a cancellation of its own.
-  const toCancel = head.result === null ? head : frozen;
+  const toCancel = firstInQueue.result === null ? firstInQueue : frozen;
   return whyNotWithdrawn(toCancel, 'cancel') === null ? toCancel.id : null;
 }

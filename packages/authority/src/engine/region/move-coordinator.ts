@@ -227,8 +227,11 @@ export class MoveCoordinator implements MovesApi {
     const { journal } = this.#core;
     const stored = await journal.read('target', target);
     const id = stored?.value.queue[0];
-    const head = id === undefined ? undefined : (await journal.read('transaction', id))?.value;
-    const transaction = head && rolloutOf(head) ? head.id : stored && (await frozenCommandOf(journal, stored.value));
+    const firstInQueue = id === undefined ? undefined : (await journal.read('transaction', id))?.value;
+    const transaction =
+      firstInQueue && rolloutOf(firstInQueue)
+        ? firstInQueue.id
+        : stored && (await frozenCommandOf(journal, stored.value));
     if (transaction === null) return ok(null);
     const operationId = `${transaction}-${DRAIN_ACTOR}`;
     return this.#cancel({ ...REGION, actor: DRAIN_ACTOR, kind: 'cancel', operationId, transaction });
@@ -256,8 +259,12 @@ export class MoveCoordinator implements MovesApi {
     this.#turns.delete(actor.target);
     if (this.#listeners.size === 0) return;
     const record = actor.record?.value;
-    const { head } = actor;
-    const command = head && [head.clock.frozenSince, rolloutOf(head), this.#hasCanaryStarted(head)];
+    const { firstInQueue } = actor;
+    const command = firstInQueue && [
+      firstInQueue.clock.frozenSince,
+      rolloutOf(firstInQueue),
+      this.#hasCanaryStarted(firstInQueue),
+    ];
     const fingerprint =
       JSON.stringify(record && [onDuty(record)?.incarnation, record.down, record.queue, command]) ?? '';
     if (fingerprint !== this.#lastReported.get(actor)) this.changed(targetOf(actor.target));
@@ -320,8 +327,11 @@ const REMOVED: LocalStanding = { state: 'stopped', wanted: 'removed', admitted: 
  * A target counts as stopped from the moment the intent is recorded, so that no failover starts what an operator is
  * stopping.
  */
-function stoppedBy(record: TargetRecord, head: TransactionRecord | undefined): 'down' | 'removed' | null {
-  const kind = head?.state.phase === 'stopping' || head?.state.phase === 'removing' ? head.request.kind : null;
+function stoppedBy(record: TargetRecord, firstInQueue: TransactionRecord | undefined): 'down' | 'removed' | null {
+  const kind =
+    firstInQueue?.state.phase === 'stopping' || firstInQueue?.state.phase === 'removing'
+      ? firstInQueue.request.kind
+      : null;
   if (kind === 'remove') return 'removed';
   return kind === 'down' || (isStopped(record) && record.down?.left !== true) ? 'down' : null;
 }

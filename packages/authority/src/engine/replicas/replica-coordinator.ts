@@ -67,7 +67,7 @@ export class ReplicaCoordinator implements ReplicaPort {
     if (event.event === 'incident') return [{ ...event, target, detail: `replica ${replica}: ${event.detail}` }];
     const first = this.#around.actors.get(target);
     const renamed = { ...event, ...aboutOf(event.target) };
-    const transaction = first?.head?.id;
+    const transaction = first?.firstInQueue?.id;
     if (transaction === undefined || event.transaction !== orderId(transaction, replica ?? 1)) return [renamed];
     first?.wake();
     if (event.event !== 'outcome') return [renamed];

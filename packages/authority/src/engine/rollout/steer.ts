@@ -33,9 +33,9 @@ export async function steer(core: EngineCore, command: Steering): Promise<Outcom
   };
 
   for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
-    const head = (await journal.read('target', target))?.value.queue[0];
-    const tx = head === undefined ? null : await journal.read('transaction', head);
-    const rollout = head === undefined ? null : await journal.read('rollout', head);
+    const firstInQueue = (await journal.read('target', target))?.value.queue[0];
+    const tx = firstInQueue === undefined ? null : await journal.read('transaction', firstInQueue);
+    const rollout = firstInQueue === undefined ? null : await journal.read('rollout', firstInQueue);
     const receipts = await keepReceipt(journal, command, ports.clock.wallMs());
     const stale = command.expect && (await whyChanged(journal, command.expect, 'desired', target));
     // Read the receipt last. If this command was sent twice at once, the reads above may show its own effects.

@@ -50,7 +50,7 @@ export class StateCheck implements StateQuestions {
     const { ports } = this.#core;
     const { lease } = machineFor(ports, target);
     const actor = this.#actors.get(target);
-    if (state === null || actor?.head?.request.kind === 'restore') return null;
+    if (state === null || actor?.firstInQueue?.request.kind === 'restore') return null;
     const reading = await (lease.look?.(state) ?? lookAtClaim(lease, state));
     // An unreadable root is not refused. It cannot be inspected once an exchange of the state has begun, and that
     // exchange must be finished.
@@ -89,7 +89,7 @@ export class StateCheck implements StateQuestions {
     this.#memory.set(actor, memory);
     // An activation counts as running only if it was the same before and after the read.
     const running = activationBefore === actor.standing?.document.activation ? activationBefore : undefined;
-    const isGivenUp = use !== 'watch' && actor.head !== null && asksForNewState(actor.head);
+    const isGivenUp = use !== 'watch' && actor.firstInQueue !== null && asksForNewState(actor.firstInQueue);
     const owner = `${reader.options.fleet}/${target}`;
     const facts = { target: record, home: ports.home?.standing(target), root: state.root, sight };
     const gone = whyStateGone({

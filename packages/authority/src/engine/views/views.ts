@@ -166,8 +166,8 @@ export async function targetView(
   const state = record.down?.left === true || sleepOf(ports.sleep, record) === 'asleep' ? null : (plan?.state ?? null);
   const contract = plan?.route ?? null;
 
-  const head = record.queue[0];
-  const activeId = head ?? record.restart ?? undefined;
+  const firstInQueue = record.queue[0];
+  const activeId = firstInQueue ?? record.restart ?? undefined;
   const run = activeId === undefined ? undefined : actor.runs.get(activeId);
   const [flip] = flipsOf(record);
   const site = flip === undefined ? null : await observeSite(core, record);
