@@ -186,7 +186,7 @@ export class Prober {
   }
 
   async #turn(): Promise<void> {
-    if (this.#life() === 'no') return this.#parts.gone(this);
+    if (this.#liveness() === 'no') return this.#parts.gone(this);
     if (this.#waitsForGrant) {
       this.#repeat();
       return this.#later(this.#activation.launch.presenceEveryMs);
@@ -257,7 +257,7 @@ export class Prober {
   /** Sends the current presence again, as a periodic repeat or after the observer reconnects. */
   readonly #speakAgain = (): void => this.#speak();
 
-  #life(): ReturnType<typeof lives> {
+  #liveness(): ReturnType<typeof lives> {
     return lives(this.#record.pid, this.#record.startTime);
   }
 
@@ -270,7 +270,7 @@ export class Prober {
     const vouches = state === 'active' || (state === 'warming' && this.#contract.runsBeforeGrant === true);
     if (this.#stopped || state === null || (vouches && this.#last?.good !== true)) return;
     // Checked last: never sign for a process that has exited, even if another process responds in its place (I5, F12).
-    if (this.#life() !== 'yes') return;
+    if (this.#liveness() !== 'yes') return;
     const { launch, keys } = this.#activation;
     this.#parts.coalescer.drop(this.#speakAgain);
     const atMs = this.#parts.machine.monotonicMs();

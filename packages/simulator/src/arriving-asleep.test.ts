@@ -24,7 +24,7 @@ async function ran(scenario: Scenario) {
   const read = await simulation.ask((engine) => engine.moves.read('app'));
   const processes = [...simulation.world.processes.values()];
   const { state, wanted, hasArrivedAsleep = false } = read.kind === 'seen' ? read.value : assert.fail(read.kind);
-  const alive = processes.filter(({ treeLives }) => treeLives).length;
+  const alive = processes.filter(({ isTreeAlive }) => isTreeAlive).length;
   return { simulation, started: processes.length, standing: { state, wanted, hasArrivedAsleep, alive } };
 }
 

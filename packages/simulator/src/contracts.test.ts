@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { contracting, pairBetween } from './contracting.ts';
-import { about } from './mutants/lives.ts';
+import { about } from './mutants/revocations.ts';
 import { buildOf } from './revoking.ts';
 import { run } from './run.ts';
 import type { Scenario } from './scenario.ts';
@@ -52,11 +52,11 @@ test('a rollback compares from what serves to what it returns to', async () => {
 });
 
 test('a revocation whose rollback would break ends with the command that allows it', async () => {
-  const simulation = new Simulation({ ...contracting(1, 3), lives: [about(3, 'replace', 1_500)] });
+  const simulation = new Simulation({ ...contracting(1, 3), revocationOrders: [about(3, 'replace', 1_500)] });
   await simulation.run();
-  const life = await simulation.ask((engine) => engine.releases.show(buildOf('app', 'good/3')));
+  const instance = await simulation.ask((engine) => engine.releases.show(buildOf('app', 'good/3')));
   const command = new RegExp(` idunn rollback app --to \\w+ --allow-breaking ${pairBetween([3, 1])}$`);
-  assert.match(life.ok ? (life.value.failure?.remedy ?? '') : life.refusal.code, command);
+  assert.match(instance.ok ? (instance.value.failure?.remedy ?? '') : instance.refusal.code, command);
 });
 
 test('a target that is down is held to the build that served last', async () => {

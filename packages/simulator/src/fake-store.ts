@@ -137,7 +137,7 @@ function copied({ catalogue, journal }: Records): Records {
 }
 
 /** The process that holds a handle. */
-interface Life {
+interface EngineInstance {
   alive(): boolean;
   die(): void;
 }
@@ -145,13 +145,13 @@ interface Life {
 /** A promise that never settles, which models exactly a call that a crash cut off. */
 const silence = (): Promise<never> => new Promise(() => {});
 
-function handle(codec: RecordCodec, disk: Disk, hook: FakeStoreHook, life: Life): RecordStore {
+function handle(codec: RecordCodec, disk: Disk, hook: FakeStoreHook, instance: EngineInstance): RecordStore {
   let closed = false;
   const answering = async <T>(answer: () => T): Promise<T> => {
     if (closed) throw new StoreFault('store-write-failed', 'The record store is closed.');
-    if (!life.alive()) return silence();
+    if (!instance.alive()) return silence();
     const answered = answer();
-    return life.alive() ? answered : silence();
+    return instance.alive() ? answered : silence();
   };
   const decoded = ({ key, generation, written }: Row): StoredRecord => ({
     key,
@@ -175,7 +175,7 @@ function handle(codec: RecordCodec, disk: Disk, hook: FakeStoreHook, life: Life)
           .slice(0, pageLimit(limit))
           .map(decoded);
       }),
-    commit: (batch) => answering(() => commit(codec, disk, hook, life, batch)),
+    commit: (batch) => answering(() => commit(codec, disk, hook, instance, batch)),
     history: ({ subject, after, limit, newestFirst = false } = {}) =>
       answering(() => {
         const size = pageLimit(limit);
@@ -226,14 +226,20 @@ function frozen<T>(value: T): T {
   return value;
 }
 
-function commit(codec: RecordCodec, disk: Disk, hook: FakeStoreHook, life: Life, batch: Batch): CommitResult {
+function commit(
+  codec: RecordCodec,
+  disk: Disk,
+  hook: FakeStoreHook,
+  instance: EngineInstance,
+  batch: Batch,
+): CommitResult {
   const encoded = prepared(codec, disk, batch);
   const conflict = conflictOf(encoded, (key) => rowAt(disk, key)?.generation ?? 'absent', disk.versions.catalogue);
   if (conflict !== null) return { kind: 'conflict', ...conflict };
 
   switch (hook.beforeWrite?.(batch) ?? 'go') {
     case 'die':
-      life.die();
+      instance.die();
       return UNHEARD;
     case 'unknown':
       return { kind: 'unknown', because: 'The answer of the disk was lost; nothing was written.' };
@@ -247,7 +253,7 @@ function commit(codec: RecordCodec, disk: Disk, hook: FakeStoreHook, life: Life,
 
   switch (hook.afterWrite?.(batch) ?? 'go') {
     case 'die':
-      life.die();
+      instance.die();
       return UNHEARD;
     case 'unknown':
       return { kind: 'unknown', because: 'The answer of the disk was lost; all was written.' };

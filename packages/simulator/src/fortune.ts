@@ -1,6 +1,6 @@
 import type { WriteFate } from './fake-store.ts';
 import { befall, type Fates } from './misfortune.ts';
-import type { Fate, Prospects } from './ports/life.ts';
+import type { Fate, Prospects } from './ports/engine-instance.ts';
 import type { Scenario } from './scenario.ts';
 import type { Dice } from './seed.ts';
 import type { FaultName } from './strikes.ts';

@@ -1,8 +1,8 @@
 import type { EngineApi, HomePort, HomeStanding, MovesApi, ServiceRelations } from '@idunn/authority';
 import type { Plan } from '@idunn/config';
 import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
+import type { EngineInstance } from './ports/engine-instance.ts';
 import { storesOf } from './ports/lease.ts';
-import type { Life } from './ports/life.ts';
 import type { Behaviour } from './world/behaviour.ts';
 import { ELSEWHERE, planFor, refOf, sealedFor, type TargetShape } from './world/sources.ts';
 import type { World } from './world/world.ts';
@@ -66,13 +66,13 @@ export class StandInHome {
     return this.#tasks.length === 0 && this.#standing.kind !== 'unknown';
   }
 
-  portFor(life: Life): HomePort {
+  portFor(instance: EngineInstance): HomePort {
     const { target: own, bucketAway, others } = this.#scenario;
     this.#moves = null;
     return {
       standing: (target) => (target === own ? this.#standing : { kind: 'unclaimed' }),
       announce: (target, { release }) =>
-        life.effect('announce', (): Outcome<{ stamp: number }> => {
+        instance.effect('announce', (): Outcome<{ stamp: number }> => {
           if (bucketAway === true) return refused(refusal('bucket-unreachable', 'The simulated bucket is away.'));
           if (this.#standing.kind === 'unclaimed') this.#set({ kind: 'here', stamp: (this.#stamp = 1) });
           const revision = this.#world.releases.get(release)?.revision ?? '';
@@ -80,16 +80,16 @@ export class StandInHome {
           return ok({ stamp: this.#stamp });
         }),
       pin: (target) =>
-        life.effect('pin-copy', () => {
+        instance.effect('pin-copy', () => {
           if (this.#scenario.pinFails === true || this.#standing.kind !== 'here') {
             return refused(refusal('copy-unfinished', 'The simulated bucket is slow.'));
           }
           this.#world.ledger.note({ kind: 'pinned', target });
           return ok(null);
         }),
-      ...(others && { others: () => life.read(() => new Map(Object.entries(others(this.#world.time.nowMs)))) }),
+      ...(others && { others: () => instance.read(() => new Map(Object.entries(others(this.#world.time.nowMs)))) }),
       subscribe: (listener) => {
-        this.#changed = () => life.deliver(() => listener(own));
+        this.#changed = () => instance.deliver(() => listener(own));
       },
     };
   }

@@ -5,7 +5,7 @@ import { CALM } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { refOf } from './world/sources.ts';
 
-test('I6: a lost helper is an incident of the fleet over every life of the engine, and of no target', async () => {
+test('I6: a lost helper is an incident of the fleet over every instance of the engine, and of no target', async () => {
   let standing: LinkStanding = { kind: 'up' };
   let told: () => void = () => undefined;
   const router = {

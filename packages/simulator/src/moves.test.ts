@@ -36,7 +36,7 @@ const steps = ({ ledger }: World): string =>
 
 /** What lives of the target, and what was left of launches that do not. */
 function remains(world: World): { readonly living: number; readonly published: number } {
-  const living = [...world.processes.values()].filter(({ treeLives }) => treeLives).length;
+  const living = [...world.processes.values()].filter(({ isTreeAlive }) => isTreeAlive).length;
   return { living, published: world.projections.size };
 }
 

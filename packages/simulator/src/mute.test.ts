@@ -29,7 +29,7 @@ test('I9, F2: past its fence, with the way back barred, one launch after the oth
   assert.deepEqual(outcomes, ['admitted', 'operator-required']);
   assert.deepEqual(violations, []);
   assert.ok(hung.length > 4, `${hung.length} launches hung`);
-  assert.ok(hung.filter(({ treeLives }) => treeLives).length <= 1);
+  assert.ok(hung.filter(({ isTreeAlive }) => isTreeAlive).length <= 1);
 });
 
 test('I7, F2: past its fence a launch that hangs is given up, and the incumbent has its lease back', async () => {
@@ -52,5 +52,5 @@ test('I9, F2: on the way back one launch after the other of the incumbent that h
   });
   assert.deepEqual(outcomes, ['admitted', 'operator-required']);
   assert.ok(hung.length > 4, `${hung.length} launches hung`);
-  assert.ok([...world.processes.values()].filter(({ treeLives }) => treeLives).length <= 1);
+  assert.ok([...world.processes.values()].filter(({ isTreeAlive }) => isTreeAlive).length <= 1);
 });

@@ -18,11 +18,11 @@ const withPrevious = (plan: Plan): Plan => ({ ...plan, launch: { ...plan.launch,
 async function withWrongPassword(scenario: Partial<Scenario>, keepsPrevious = true) {
   /** Who has the right password. Empty while that is the current one. It outlasts the engines, as a record does. */
   const users = new Set<string>();
-  const hosts: Broken['hosts'] = (ports, world, life) => {
+  const hosts: Broken['hosts'] = (ports, world, instance) => {
     const secrets: PreviousSecretsPort = {
       planFor: async (plan, user) => (users.has(user) ? withPrevious(plan) : plan),
       passOn: (_target, _user, successors) =>
-        life.effect('pass-on', () => {
+        instance.effect('pass-on', () => {
           for (const successor of successors) users.add(successor);
         }),
     };

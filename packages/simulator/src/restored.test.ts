@@ -61,7 +61,7 @@ test('I1, F16: what newer records had begun to end is left beside a restart that
     const scenario = { ...twoDeploys('good', ROWS), deploys, restored: { takenAtMs: 150, atMs } };
     const { violations, world } = await new Simulation(scenario).run();
     assert.deepEqual([atMs, violations], [atMs, []]);
-    left += [...world.processes.values()].filter(({ treeLives }) => treeLives).length > 2 ? 1 : 0;
+    left += [...world.processes.values()].filter(({ isTreeAlive }) => isTreeAlive).length > 2 ? 1 : 0;
   }
   assert.ok(left > 0, 'a child was left');
 });

@@ -1,7 +1,7 @@
 import type { EngineApi, ReleaseView } from '@idunn/authority';
 import { type Digest, digestJson, type Outcome, StoreFault } from '@idunn/kernel';
-import type { LifeDeed, LifeOrder } from './life-orders.ts';
-import { LostAnswer } from './ports/life.ts';
+import { LostAnswer } from './ports/engine-instance.ts';
+import type { RevocationDeed, RevocationOrder } from './revocation-orders.ts';
 import { commitOf } from './world/sources.ts';
 import type { World } from './world/world.ts';
 
@@ -18,7 +18,7 @@ export const buildOf = (target: string, ref: string): Digest => digestJson({ bui
 export class Revoker {
   readonly #world: World;
   readonly #engine: () => EngineApi | null;
-  readonly #due: LifeOrder[] = [];
+  readonly #due: RevocationOrder[] = [];
   #asking: EngineApi | null = null;
 
   constructor(world: World, engine: () => EngineApi | null) {
@@ -30,7 +30,7 @@ export class Revoker {
     return this.#due.length === 0;
   }
 
-  order(order: LifeOrder): void {
+  order(order: RevocationOrder): void {
     if (this.#due.push(order) === 1) this.#look();
   }
 
@@ -43,17 +43,17 @@ export class Revoker {
     void this.#ask(engine, order);
   }
 
-  async #ask(engine: EngineApi, order: LifeOrder): Promise<void> {
+  async #ask(engine: EngineApi, order: RevocationOrder): Promise<void> {
     this.#asking = engine;
     const isAnswered = await this.#give(engine, order);
     if (this.#asking === engine) this.#asking = null;
     if (isAnswered) this.#due.shift();
   }
 
-  async #give(engine: EngineApi, order: LifeOrder): Promise<boolean> {
+  async #give(engine: EngineApi, order: RevocationOrder): Promise<boolean> {
     const build = buildOf(order.target, order.ref);
-    const note = (said: LifeDeed['said'], code: string | null = null, unseen: readonly string[] = []): void => {
-      this.#world.ledger.note({ kind: 'life', build, said, code, unseen });
+    const note = (said: RevocationDeed['said'], code: string | null = null, unseen: readonly string[] = []): void => {
+      this.#world.ledger.note({ kind: 'build-status', build, said, code, unseen });
     };
     if (order.kind === 'admit') note('admitting');
     try {
@@ -74,7 +74,7 @@ export class Revoker {
   }
 }
 
-async function ask({ releases }: EngineApi, order: LifeOrder, build: Digest): Promise<Outcome<ReleaseView>> {
+async function ask({ releases }: EngineApi, order: RevocationOrder, build: Digest): Promise<Outcome<ReleaseView>> {
   const { kind, waitsMs = WAITS_MS } = order;
   if (kind === 'retire') return releases.change({ ...BY, build, verb: 'retire' });
   if (kind === 'admit') {

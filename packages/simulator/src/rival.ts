@@ -1,7 +1,7 @@
 import { createEngine, type EngineApi, QUEUE_LIMIT, RECORD_KINDS, type TransactionResult } from '@idunn/authority';
 import { type FakeStore, fakeStore } from './fake-store.ts';
 import { fakePorts } from './ports/all.ts';
-import { Life } from './ports/life.ts';
+import { EngineInstance } from './ports/engine-instance.ts';
 import type { RivalScenario } from './rarer.ts';
 import { refOf, type TargetShape } from './world/sources.ts';
 import { silent, type World } from './world/world.ts';
@@ -30,7 +30,7 @@ export class Rival {
   readonly #store: FakeStore;
   readonly #fresh: (prefix: string) => string;
   readonly #onFault: (fault: unknown) => void;
-  #life: Life | null = null;
+  #instance: EngineInstance | null = null;
   #engine: EngineApi | null = null;
   #points = 0;
   readonly #receipts = new Map<number, string>();
@@ -85,18 +85,18 @@ export class Rival {
   #live(): void {
     const world = this.#world;
     world.listeners = silent();
-    const life = new Life(
+    const instance = new EngineInstance(
       world,
       { fate: () => (this.#dies() ? 'die-before' : this.#dies() ? 'die-after' : 'go'), garbles: () => false },
       () => this.#died(),
     );
-    const ports = fakePorts(world, life, {
+    const ports = fakePorts(world, instance, {
       shapes: { [this.#target]: this.#shape },
       clients: new Map(),
       store: this.#store.open(),
       ids: { fresh: this.#fresh },
     });
-    this.#life = life;
+    this.#instance = instance;
     this.#engine = createEngine(ports, {
       fleet: RIVAL_FLEET,
       machine: 'local',
@@ -106,7 +106,7 @@ export class Rival {
       onFault: this.#onFault,
     });
     this.#engine.subscribe((event) => {
-      if (event.event === 'outcome' && life.alive) void this.#look();
+      if (event.event === 'outcome' && instance.alive) void this.#look();
     });
     void this.#engine.start().then(() => this.#look());
   }
@@ -119,7 +119,7 @@ export class Rival {
   }
 
   die(at: string): void {
-    this.#life?.die(at);
+    this.#instance?.die(at);
   }
 
   #died(): void {

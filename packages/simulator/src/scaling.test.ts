@@ -22,7 +22,7 @@ async function three(broken: Broken = {}): Promise<Scaling> {
 }
 
 /** Out, through a deployment, in, and down. `points`: those that lay behind the first deployment. */
-async function life(scenario: Partial<Scenario>, broken: Broken = {}) {
+async function instance(scenario: Partial<Scenario>, broken: Broken = {}) {
   const fleet = new Scaling(scenario, broken);
   await fleet.run(up(ONE), 0, [ONE]);
   const { points } = fleet.simulation;
@@ -40,7 +40,7 @@ async function life(scenario: Partial<Scenario>, broken: Broken = {}) {
   return { fleet, points, outcomes: results.map(({ outcome }) => outcome) };
 }
 
-const calm = await life({});
+const calm = await instance({});
 const WELL = ['done', 'admitted', 'done', 'done'];
 const pointsEvery = (step: number): number[] =>
   Array.from(
@@ -60,7 +60,7 @@ test('I6: wherever the engine dies, each command ends as it would have', async (
   assert.ok(points.length > 20);
   t.diagnostic(`${points.length} points`);
   for (const crashAt of points) {
-    const { fleet, outcomes } = await life({ crashAt });
+    const { fleet, outcomes } = await instance({ crashAt });
     assert.equal(fleet.simulation.world.ledger.of('crash').length, 1);
     assert.deepEqual([outcomes, fleet.violations], [WELL, []], `at point ${crashAt}`);
   }
@@ -71,7 +71,7 @@ test('I9: a reboot, a killed replica, or lost and late answers leave nobody out 
     const unsure = { seed: at, lostChance: 0.03, lateChance: 0.03, doubledChance: 0.05, uncertainChance: 0.03 };
     const struck = (['reboot', 'incumbent', 'candidate'] as const).map((what) => ({ misfortune: { at, what } }));
     for (const scenario of [...struck, unsure]) {
-      assert.deepEqual((await life(scenario)).fleet.violations, [], JSON.stringify(scenario));
+      assert.deepEqual((await instance(scenario)).fleet.violations, [], JSON.stringify(scenario));
     }
   }
 });
@@ -212,6 +212,6 @@ const BROKEN: Readonly<Record<string, readonly [Broken, RegExp]>> = {
 
 for (const [name, [broken, caught]] of Object.entries(BROKEN)) {
   test(`the checker catches ${name}`, async () => {
-    assert.match((await life({}, broken)).fleet.violations.map(({ detail }) => detail).join('\n'), caught);
+    assert.match((await instance({}, broken)).fleet.violations.map(({ detail }) => detail).join('\n'), caught);
   });
 }

@@ -1,7 +1,7 @@
 import { withAdversity } from './adversity.ts';
 import type { HomeScenario } from './home.ts';
-import { type LifeOrder, withLives } from './life-orders.ts';
 import { type Restoration, type RivalScenario, withRarer } from './rarer.ts';
+import { type RevocationOrder, withRevocationOrders } from './revocation-orders.ts';
 import { type Dice, dice } from './seed.ts';
 import type { FaultName, Strike } from './strikes.ts';
 import type { Behaviour } from './world/behaviour.ts';
@@ -102,7 +102,7 @@ export interface Scenario {
     /** The operator reads the status, waits this long, and sends what it showed as preconditions. */
     readonly thinksMs?: number;
   }[];
-  readonly lives?: readonly LifeOrder[];
+  readonly revocationOrders?: readonly RevocationOrder[];
   readonly observerDown: readonly { readonly fromMs: number; readonly untilMs: number }[];
   /** Another authority, with records of its own, over the same state root. */
   readonly rival?: RivalScenario;
@@ -148,7 +148,7 @@ export const lastFaultMs = (scenario: Scenario): number =>
       ...scenario.kills,
       ...scenario.reboots,
       ...scenario.orders,
-      ...(scenario.lives ?? []),
+      ...(scenario.revocationOrders ?? []),
       ...scenario.wallSteps,
       ...(scenario.proxyRestarts ?? []),
       ...(scenario.home?.moves ?? []),
@@ -217,7 +217,7 @@ const someConditional = (roll: Dice, orders: readonly Order[]): Order[] =>
   orders.map((order) => (roll.hits(0.3) ? { ...order, thinksMs: roll.between(0, 800) } : order));
 
 /** The scenario of a seed: a few targets and deployments, with any kind of fault. */
-export const scenarioOf = (seed: number): Scenario => withLives(drawn(seed));
+export const scenarioOf = (seed: number): Scenario => withRevocationOrders(drawn(seed));
 
 function drawn(seed: number): Scenario {
   const roll = dice(seed);

@@ -38,7 +38,7 @@ for (const [what, shape] of [
     assert.deepEqual([serving.alive, world.ledger.of('row').length], [true, moves], 'F21: nothing has changed');
 
     assert.equal((await takeover(simulation, 'op-right', holder)).outcome, 'done');
-    assert.equal(serving.treeLives, false);
+    assert.equal(serving.isTreeAlive, false);
     await simulation.pass(LONGEST_WAIT_MS);
     const back = world.processes.get(world.route('app')?.members[0]?.activation ?? '');
     assert.ok(back !== undefined && back.id !== holder && back.state === 'active', 'what the records admitted serves');

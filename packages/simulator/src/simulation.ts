@@ -20,7 +20,7 @@ import { Fortune } from './fortune.ts';
 import { StandInHome } from './home.ts';
 import { Operators } from './operators.ts';
 import { fakePorts } from './ports/all.ts';
-import { Life } from './ports/life.ts';
+import { EngineInstance } from './ports/engine-instance.ts';
 import { Revoker } from './revoking.ts';
 import { Rival } from './rival.ts';
 import { lastFaultMs, type Scenario } from './scenario.ts';
@@ -75,7 +75,7 @@ export interface Broken {
   /** Wraps the ports of one engine. */
   readonly ports?: (ports: EnginePorts) => EnginePorts | FleetPorts;
   /** Takes the place of `ports`, for a host with effects of its own. */
-  readonly hosts?: (ports: EnginePorts, world: World, life: Life) => EnginePorts | FleetPorts;
+  readonly hosts?: (ports: EnginePorts, world: World, instance: EngineInstance) => EnginePorts | FleetPorts;
   /** For a run that includes parts of the daemon: the store's record kinds, and how to start each engine. */
   readonly kinds?: Parameters<typeof fakeStore>[0];
   readonly start?: (engine: EngineApi) => Promise<void>;
@@ -94,7 +94,7 @@ export class Simulation implements Struck {
   readonly #rival: Rival | null;
   readonly #home: StandInHome | null;
   readonly clients = new Map<string, Clients>();
-  #life: Life | null = null;
+  #instance: EngineInstance | null = null;
   engine: EngineApi | null = null;
   /** How often the record store was asked for anything. */
   reads = 0;
@@ -188,7 +188,8 @@ export class Simulation implements Struck {
 
   async run(): Promise<Report> {
     schedule(this.#scenario, this, this.#operators);
-    for (const order of this.#scenario.lives ?? []) this.time.after(order.atMs, () => this.#revoker.order(order));
+    for (const order of this.#scenario.revocationOrders ?? [])
+      this.time.after(order.atMs, () => this.#revoker.order(order));
     for (const clients of this.clients.values()) clients.begin();
     this.begin();
     this.#rival?.begin();
@@ -269,7 +270,7 @@ export class Simulation implements Struck {
 
   /** Kills every engine and every process, and begins a new boot. */
   reboot(): void {
-    this.#life?.die('reboot');
+    this.#instance?.die('reboot');
     this.#rival?.die('reboot');
     this.world.reboot();
     this.#home?.rebooted();
@@ -282,7 +283,7 @@ export class Simulation implements Struck {
 
   restore(): void {
     if (this.#backup === null) return;
-    this.#life?.die('restored');
+    this.#instance?.die('restored');
     this.#store.restore(this.#backup);
     this.world.ledger.note({ kind: 'restored' });
     this.#isRestored = true;
@@ -309,15 +310,15 @@ export class Simulation implements Struck {
   begin(): void {
     const world = this.world;
     world.listeners = silent();
-    const life = new Life(world, this.#fortune, (at) => this.#died(at));
-    const local = fakePorts(world, life, {
+    const instance = new EngineInstance(world, this.#fortune, (at) => this.#died(at));
+    const local = fakePorts(world, instance, {
       flaw: this.#scenario.flaw,
       shapes: this.#scenario.shapes,
       clients: this.clients,
       store: this.#counted(this.#store.open()),
       ids: { fresh: (prefix) => `${prefix}-${(this.#ids += 1)}` },
     });
-    const ports = this.#home === null ? local : { ...local, home: this.#home.portFor(life) };
+    const ports = this.#home === null ? local : { ...local, home: this.#home.portFor(instance) };
     const options = {
       fleet: 'simulated',
       machine: 'local',
@@ -326,16 +327,16 @@ export class Simulation implements Struck {
       queueDepth: () => this.#scenario.queueDepth ?? QUEUE_LIMIT,
       onFault: (fault: unknown) => this.faults.push(fault),
     };
-    const around = this.#broken.hosts?.(ports, world, life) ?? this.#broken.ports?.(ports) ?? ports;
+    const around = this.#broken.hosts?.(ports, world, instance) ?? this.#broken.ports?.(ports) ?? ports;
     const { decide, decideContinuity, decideBatch } = this.#broken;
     const engine = answering(this.world, createEngine(around, options, decide, decideContinuity, decideBatch));
     this.#rival?.join(world);
-    this.#life = life;
+    this.#instance = instance;
     this.engine = engine;
     engine.subscribe((event) => {
       if (event.event === 'queued') this.#begun.push(this.#fortune.points);
       if (event.event === 'phase' && event.tookMs === null) this.#fortune.phase = event.phase;
-      if (!life.alive) return;
+      if (!instance.alive) return;
       this.told.push(event);
       if (event.event === 'phase' && event.tookMs === null) this.#enter(event);
       noteTold(this.world, this.#scenario.shapes, event);
@@ -376,7 +377,7 @@ export class Simulation implements Struck {
 
   /** Kills the current engine. */
   crash(at: string): void {
-    this.#life?.die(at);
+    this.#instance?.die(at);
   }
 
   #died(at: string): void {

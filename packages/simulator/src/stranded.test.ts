@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { EnginePorts, TargetRecord } from '@idunn/authority';
 import { absent } from '@idunn/kernel';
 import { gaveWay, publishesNothing } from './mutants/continuity.ts';
-import { LostAnswer } from './ports/life.ts';
+import { LostAnswer } from './ports/engine-instance.ts';
 import { run } from './run.ts';
 import { ALONE, CALM, diesOnce, type Scenario } from './scenario.ts';
 import { sweep } from './sweep.ts';
@@ -166,7 +166,7 @@ test('F16, F22: a restart that gave way as it was routed is admitted as it runs,
     assert.deepEqual([atMs, violations], [atMs, []]);
     const yielded = world.ledger.of('told-ended').some(({ code }) => code === 'restart-yielded');
     if (!yielded || results[1]?.outcome !== 'rolled-back') continue;
-    const living = [...world.processes.values()].filter(({ treeLives }) => treeLives);
+    const living = [...world.processes.values()].filter(({ isTreeAlive }) => isTreeAlive);
     assert.deepEqual([living.length, world.ledger.of('told-restored').length], [1, 1]);
     led += 1;
   }

@@ -11,9 +11,9 @@ import type { DiskWatch } from './incidents/disk-watch.ts';
 import type { IncidentTracker } from './incidents/incident-tracker.ts';
 import type { Journal } from './journal.ts';
 import type { Library } from './library.ts';
-import type { ForcedStops } from './life/forced-stops.ts';
-import type { ReleaseRegistry } from './life/release-registry.ts';
 import type { TargetMachines } from './machines/target-machines.ts';
+import type { ForcedStops } from './revocation/forced-stops.ts';
+import type { ReleaseRegistry } from './revocation/release-registry.ts';
 import type { StateQuestions } from './state/state-questions.ts';
 import type { TrustQuestions } from './trust/trust-questions.ts';
 

@@ -3,7 +3,7 @@ import type { Environment } from '../edge/environment.ts';
 import { packageCommands } from '../packages/program.ts';
 import { retainedName, targetName } from '../program/arguments.ts';
 import { allowBreakingOption, type Finish, verbose, withCommandOptions } from '../program/options.ts';
-import { lifeCommands } from './life-program.ts';
+import { buildStatusCommands } from './build-status-program.ts';
 
 export function releaseCommands(idunn: Command, environment: Environment, finish: Finish): void {
   withCommandOptions(
@@ -25,6 +25,6 @@ export function releaseCommands(idunn: Command, environment: Environment, finish
   const release = idunn
     .command('release')
     .description('show builds, revoke, retire or allow them, and push or pull them');
-  lifeCommands(release, environment, finish);
+  buildStatusCommands(release, environment, finish);
   packageCommands(release, environment, finish);
 }

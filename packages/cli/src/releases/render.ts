@@ -29,14 +29,14 @@ export function renderLives(list: LifeList, style: Style): string[] {
   const heads = ['BUILD', 'COMMIT', 'STATE', 'SINCE', 'BY', style.isBrief ? 'SERVICES' : 'TARGETS', 'REASON'].map(
     (head) => style.dim(head),
   );
-  const rows = builds.map((life) => [
-    short(life.build),
-    short(life.source.commit),
-    stateText(life, style),
-    dateTimeOf(life.since),
-    printable(life.actor),
-    usesText(life, style) || 'none',
-    printable(life.reason ?? ''),
+  const rows = builds.map((status) => [
+    short(status.build),
+    short(status.source.commit),
+    stateText(status, style),
+    dateTimeOf(status.since),
+    printable(status.actor),
+    usesText(status, style) || 'none',
+    printable(status.reason ?? ''),
   ]);
   return [...table([heads, ...rows]).map((line) => line.trimEnd()), ...unansweredLines(list)];
 }
@@ -52,36 +52,36 @@ function trustRows({ target, trust }: BuildLife['uses'][number]): string[][] {
   return [[name, `passes the policy ${trust.policy}`], ...facts];
 }
 
-export function renderLife(life: LifeAnswer, style: Style): string[] {
-  const { build, source, actor, reason, since, failure, sameSource } = life;
+export function renderLife(status: LifeAnswer, style: Style): string[] {
+  const { build, source, actor, reason, since, failure, sameSource } = status;
   const why = reason === null ? '' : `: ${reason}`;
   const rows = [
     ['build', style.isBrief ? short(build) : build],
-    ['state', `${stateText(life, style)} since ${dateTimeOf(since)}, by ${printable(actor + why)}`],
+    ['state', `${stateText(status, style)} since ${dateTimeOf(since)}, by ${printable(actor + why)}`],
     ['commit', source.commit],
     ['source', style.isBrief ? '' : `tree ${short(source.tree)}, recipe ${short(source.recipe)}`],
-    ['package', life.package ?? ''],
-    [style.isBrief ? 'services' : 'targets', usesText(life, style) || 'none'],
-    ...life.uses.flatMap(trustRows),
+    ['package', status.package ?? ''],
+    [style.isBrief ? 'services' : 'targets', usesText(status, style) || 'none'],
+    ...status.uses.flatMap(trustRows),
     ['same source', sameSource.map((otherBuild) => short(otherBuild)).join(', ')],
     ['not replaced', printable(failure?.reason ?? '')],
-    ['generation', style.isBrief ? '' : `${life.generation}, at state version ${life.stateVersion}`],
+    ['generation', style.isBrief ? '' : `${status.generation}, at state version ${status.stateVersion}`],
   ].flatMap(([name = '', value = '']) => (value === '' ? [] : [[style.dim(name), value]]));
-  return [...table(rows), ...unseenLines(life), ...unansweredLines(life)];
+  return [...table(rows), ...unseenLines(status), ...unansweredLines(status)];
 }
 
 export const unseenLines = ({ unseen }: BuildLife): string[] =>
   unseen.map(({ target, waitsOn }) => printable(`${target} waits on ${waitsOn.replace(/\.$/, '')}.`));
 
 /** The result of a command, and what is left to do. */
-export const renderChange = (life: LifeAnswer, isBrief: boolean = false): string[] => [
-  ...changeLines(life, isBrief),
-  ...unansweredLines(life),
+export const renderChange = (status: LifeAnswer, isBrief: boolean = false): string[] => [
+  ...changeLines(status, isBrief),
+  ...unansweredLines(status),
 ];
 
-function changeLines(life: LifeAnswer, isBrief: boolean): string[] {
-  const { state, uses, replacing, unseen, sameSource, changed } = life;
-  const build = `Build ${short(life.build)}`;
+function changeLines(status: LifeAnswer, isBrief: boolean): string[] {
+  const { state, uses, replacing, unseen, sameSource, changed } = status;
+  const build = `Build ${short(status.build)}`;
   if (replacing) return [`${build} is retired, and Idunn revokes it once no service serves it.`];
   const word = isBrief && state === 'admitted' ? 'allowed' : state;
   const head = `${build} ${changed === false ? 'was already' : 'is'} ${word}.`;

@@ -16,7 +16,6 @@ import type { CatalogueEntry } from './entry.ts';
 import { graphErrors } from './graph.ts';
 import { kernelErrors } from './kernel.ts';
 import { ladderErrors } from './ladder.ts';
-import { lifeErrors } from './life.ts';
 import { machinesErrors } from './machines.ts';
 import { migrationRunsErrors } from './migration-runs.ts';
 import { migrationsErrors } from './migrations.ts';
@@ -36,6 +35,7 @@ import { registryErrors } from './registry.ts';
 import { releaseErrors } from './release.ts';
 import { remoteErrors } from './remote.ts';
 import { replicasErrors } from './replicas.ts';
+import { revocationErrors } from './revocation.ts';
 import { rolloutsErrors } from './rollouts.ts';
 import { routerErrors } from './router.ts';
 import { secretsErrors } from './secrets.ts';
@@ -68,7 +68,7 @@ export const catalogueByRoom = {
   graph: graphErrors,
   batches: batchesErrors,
   replicas: replicasErrors,
-  releases: { ...lifeErrors, ...registryErrors, ...trustErrors, ...contractsErrors, ...compiledErrors },
+  releases: { ...revocationErrors, ...registryErrors, ...trustErrors, ...contractsErrors, ...compiledErrors },
   operating: operatingErrors,
   rollouts: { ...policiesErrors, ...rolloutsErrors, ...sharesErrors },
   preconditions: preconditionsErrors,
@@ -116,7 +116,7 @@ const parts = {
   ...graphErrors,
   ...batchesErrors,
   ...replicasErrors,
-  ...lifeErrors,
+  ...revocationErrors,
   ...preconditionsErrors,
   ...rolloutsErrors,
   ...operatingErrors,

@@ -1,5 +1,5 @@
 import { StoreFault } from '@idunn/kernel';
-import { LostAnswer } from '../ports/life.ts';
+import { LostAnswer } from '../ports/engine-instance.ts';
 import { absence } from './absence.ts';
 import { apart } from './apart.ts';
 import { batches } from './batches.ts';
@@ -18,7 +18,6 @@ import { gated } from './gated.ts';
 import { grants } from './grants.ts';
 import { incumbent } from './incumbent.ts';
 import type { Judged, Violation } from './judged.ts';
-import { lives } from './lives.ts';
 import { migrations } from './migrations.ts';
 import { noReplay } from './no-replay.ts';
 import { nothingLost } from './nothing-lost.ts';
@@ -30,6 +29,7 @@ import { postgres } from './postgres.ts';
 import { preconditions } from './preconditions.ts';
 import { related } from './related.ts';
 import { restored } from './restored.ts';
+import { revocations } from './revocations.ts';
 import { sameState } from './same-state.ts';
 import { sealed } from './sealed.ts';
 import { sharedFiles } from './shared-files.ts';
@@ -71,7 +71,7 @@ export const check = (judged: Judged): readonly Violation[] => [
   ...batches(judged.world),
   ...endings(judged),
   ...staysDown(judged),
-  ...lives(judged),
+  ...revocations(judged),
   ...stages(judged),
   ...claimed(judged),
   ...related(judged),

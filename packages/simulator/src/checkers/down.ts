@@ -48,7 +48,7 @@ export function staysDown({ world, scenario, ended }: Judged): readonly Violatio
     const started = world.ledger.entries
       .slice(index)
       .flatMap((entry) => (entry.kind === 'started' && isOfTarget(entry.activation) ? [entry.activation] : []));
-    const living = [...world.processes.values()].filter(({ id, treeLives }) => treeLives && isOfTarget(id));
+    const living = [...world.processes.values()].filter(({ id, isTreeAlive }) => isTreeAlive && isOfTarget(id));
     const members = world.route(target)?.members ?? [];
     const details = [
       ...started.map((id) => `${id} was started`),

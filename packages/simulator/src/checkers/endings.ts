@@ -21,7 +21,7 @@ export function endings(judged: Judged): readonly Violation[] {
   const forgottenIds = forgotten(world);
   const byTarget = Map.groupBy(
     [...world.processes.values()].filter(
-      (launch) => launch.treeLives && !launch.isLeftLockedOut && !forgottenIds.has(launch.id),
+      (launch) => launch.isTreeAlive && !launch.isLeftLockedOut && !forgottenIds.has(launch.id),
     ),
     ({ activation }) => activation.target,
   );

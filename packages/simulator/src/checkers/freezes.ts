@@ -34,7 +34,7 @@ export function freezes({ world, scenario }: Judged): readonly Violation[] {
   // An operator's restart, a redeployment of the same build and a rollback also launch an admitted release. So some
   // checks below apply only to scenarios that have none of these.
   const deploysEachBuildOnce =
-    scenario.orders.length + (scenario.lives?.length ?? 0) === 0 &&
+    scenario.orders.length + (scenario.revocationOrders?.length ?? 0) === 0 &&
     Object.keys(scenario.shapes).every((name) => isEveryBuildOnce(scenario, name));
   // Good builds that only a freeze or hold delays never miss a deadline.
   const allowedFaults = { spans: ['freezes', 'holds'], strikes: ['frozen', 'held', 'observer-gone'] } as const;

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import type { Plan } from '@idunn/config';
-import { ONLY_PORT } from '../world/life.ts';
+import { ONLY_PORT } from '../world/program.ts';
 import type { TargetShape } from '../world/sources.ts';
 import type { Judged, Violation } from './judged.ts';
 

@@ -64,7 +64,9 @@ export function stages({
 
     const { project, postgres } = shapes[target] ?? {};
     const mayShareAtGate = project?.isShareable === true || postgres?.overlap === true;
-    const isHurried = scenario.lives?.some((life) => life.kind === 'replace' && life.target === target) === true;
+    const isHurried =
+      scenario.revocationOrders?.some((revocation) => revocation.kind === 'replace' && revocation.target === target) ===
+      true;
     const rollout = {
       world,
       id,

@@ -1,6 +1,6 @@
 import type { Correlation } from '@idunn/authority';
 import type { IncarnationKey } from '@idunn/readiness';
-import { LostAnswer, silence } from '../ports/life.ts';
+import { LostAnswer, silence } from '../ports/engine-instance.ts';
 import type { Deed } from '../world/ledger.ts';
 import type { Records } from './records.ts';
 import type { SmallProgram, SmallWorld } from './world.ts';

@@ -4,7 +4,7 @@ import type { FleetPorts, MachinePorts } from '@idunn/authority';
 import { refusal, refused } from '@idunn/kernel';
 import type { Scenario } from '../scenario.ts';
 import type { Report } from '../simulation.ts';
-import { running } from '../testing/lives.ts';
+import { running } from '../testing/revocations.ts';
 import { EVERY_POINT } from '../testing/stride.ts';
 import type { Behaviour } from '../world/behaviour.ts';
 import type { SimulatedMigration } from '../world/migrations.ts';

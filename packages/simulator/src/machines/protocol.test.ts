@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Json } from '@idunn/kernel';
 import type { Caller } from '@idunn/machine';
 import { pointsTried } from '../sweep.ts';
-import { running } from '../testing/lives.ts';
+import { running } from '../testing/revocations.ts';
 import { EVERY_POINT } from '../testing/stride.ts';
 import { courseOf, THERE } from './testing/course.ts';
 import { MISHAPS, type ProtocolCourse, ProtocolRun } from './testing/protocol.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Report } from '../simulation.ts';
 import { pointsTried } from '../sweep.ts';
-import { running } from '../testing/lives.ts';
+import { running } from '../testing/revocations.ts';
 import { EVERY_POINT } from '../testing/stride.ts';
 import { apart, COMMAND_MS, courseOf, cutEverywhere, THERE } from './testing/course.ts';
 import { EPOCH_MS } from './testing/link.ts';

@@ -6,7 +6,7 @@ import { depending } from '../relating.ts';
 import type { NetworkCut, Scenario } from '../scenario.ts';
 import type { Broken, Report } from '../simulation.ts';
 import { pointsTried } from '../sweep.ts';
-import { running } from '../testing/lives.ts';
+import { running } from '../testing/revocations.ts';
 import { EVERY_POINT } from '../testing/stride.ts';
 import { apart, COMMAND_MS, courseOf, cutEverywhere, runApart, THERE } from './testing/course.ts';
 import { EPOCH_MS } from './testing/link.ts';
@@ -139,10 +139,10 @@ test('I9: a restart that is due without an agent is charged, pages, and is made 
 });
 
 test('I13: a revocation on a silent machine is answered at once, and ends the build later', async () => {
-  const lives = [{ atMs: 20_000, kind: 'stop', target: 'app', ref: 'good/1' }] as const;
-  const { view, report } = await viewedAt({ ...courseOf('none'), lives, cuts: [LONG] }, 25_000);
+  const revocationOrders = [{ atMs: 20_000, kind: 'stop', target: 'app', ref: 'good/1' }] as const;
+  const { view, report } = await viewedAt({ ...courseOf('none'), revocationOrders, cuts: [LONG] }, 25_000);
   const { ledger } = report.world;
-  const [answer] = ledger.of('life');
+  const [answer] = ledger.of('instance');
   assert.deepEqual([answer?.said, answer?.unseen], ['revoked', ['app']]);
   assert.ok((answer?.atMs ?? 0) < EPOCH_MS + 20_100);
   assert.match(view?.incidents.find(({ code }) => code === 'release-revoked')?.detail ?? '', /may still run on raven/);

@@ -9,13 +9,13 @@ import { FLEETS_MUTANTS } from './fleets.ts';
 import { GRANTS_MUTANTS } from './grants.ts';
 import { INCUMBENTS_MUTANTS } from './incumbents.ts';
 import { KINDS_MUTANTS } from './kinds.ts';
-import { LIVES_MUTANTS } from './lives.ts';
 import { MIGRATIONS_MUTANTS } from './migrations.ts';
 import type { Mutant } from './mutant.ts';
 import { POSTGRES_MUTANTS } from './postgres.ts';
 import { PROMOTION_MUTANTS } from './promotion.ts';
 import { RELATIONS_MUTANTS } from './relations.ts';
 import { RESTORED_MUTANTS } from './restored.ts';
+import { REVOCATION_MUTANTS } from './revocations.ts';
 import { SPARES_MUTANTS } from './spares.ts';
 import { STAGES_MUTANTS } from './stages.ts';
 import { STOPS_MUTANTS } from './stops.ts';
@@ -37,7 +37,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...ABSENCE_MUTANTS,
   ...GRANTS_MUTANTS,
   ...COMMANDS_MUTANTS,
-  ...LIVES_MUTANTS,
+  ...REVOCATION_MUTANTS,
   ...STAGES_MUTANTS,
   ...CLAIMS_MUTANTS,
   ...MIGRATIONS_MUTANTS,

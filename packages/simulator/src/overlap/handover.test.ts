@@ -51,7 +51,11 @@ const COURSES: Readonly<Record<string, readonly [Scenario, string, boolean, numb
   'a restart with overlap': [ordering('restart', WITH_WORKER), 'admitted', false],
   'a restart of an unkillable build': [ordering('restart', POSTGRES, 'unkillable'), 'admitted', false],
   'a revocation': [
-    { ...diesOnce('good', WITH_WORKER), kills: [], lives: [{ kind: 'stop', target, ref: 'good/1', atMs: 900 }] },
+    {
+      ...diesOnce('good', WITH_WORKER),
+      kills: [],
+      revocationOrders: [{ kind: 'stop', target, ref: 'good/1', atMs: 900 }],
+    },
     'admitted',
     false,
     0,

@@ -74,7 +74,7 @@ const haveOverlapped = ({ world }: Report): boolean =>
 
 function assertSound({ violations, world }: Report, where: string): void {
   assert.deepEqual(violations, [], where);
-  const living = [...world.processes.values()].filter((one) => one.treeLives).map(({ id }) => id);
+  const living = [...world.processes.values()].filter((one) => one.isTreeAlive).map(({ id }) => id);
   assert.deepEqual([living, living.length], [routed(world), 1], where);
 }
 

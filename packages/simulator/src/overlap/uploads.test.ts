@@ -24,7 +24,7 @@ async function threeReplicas(shape: Partial<TargetShape>, scenario: Partial<Scen
   const { world, shapes } = simulation;
   await fleet.run({ kind: 'up', ref: OLD }, 0, all(OLD));
   const first = [...world.processes.values()];
-  const living = () => [...world.processes.values()].filter(({ treeLives }) => treeLives);
+  const living = () => [...world.processes.values()].filter(({ isTreeAlive }) => isTreeAlive);
   return {
     fleet,
     world,

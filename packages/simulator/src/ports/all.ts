@@ -6,11 +6,11 @@ import { OUR_FLEET, refOf } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
 import { fakeChannel } from './channel.ts';
 import { fakeContracts } from './checker.ts';
+import type { EngineInstance } from './engine-instance.ts';
 import { fakeFreeze } from './freeze.ts';
 import { withGiven } from './given.ts';
 import { fakeJobs } from './jobs.ts';
 import { fakeLease, fakeUpkeep } from './lease.ts';
-import type { Life } from './life.ts';
 import { fakeMigration } from './migration.ts';
 import { fakeObserver } from './observer.ts';
 import { fakePolicies } from './policy.ts';
@@ -27,7 +27,7 @@ import { fakeWorkload } from './workload.ts';
 /** Builds the ports through which one engine, from its start to its death, reaches the simulated world. */
 export function fakePorts(
   world: World,
-  life: Life,
+  instance: EngineInstance,
   {
     shapes,
     flaw,
@@ -42,30 +42,30 @@ export function fakePorts(
     readonly ids: EnginePorts['ids'];
   },
 ): EnginePorts {
-  const observer = fakeObserver(world, life);
+  const observer = fakeObserver(world, instance);
   return withGiven(
     world,
     withUnreadable(world, {
       clock: world.time.clock,
-      timers: { after: (delayMs, fire) => world.time.after(delayMs, () => life.deliver(fire)) },
+      timers: { after: (delayMs, fire) => world.time.after(delayMs, () => instance.deliver(fire)) },
       ids,
       store,
-      release: fakeRelease(world, life, {
+      release: fakeRelease(world, instance, {
         shapeOf: (target) => shapes[target] ?? { stores: 0, routed: false },
         schemaOf: (ref) => (ref.includes('!') ? 'events-v2' : 'events-v1'),
         headOf: () => refOf('good', 1),
       }),
-      workload: fakeWorkload(world, life, (target) => shapes[target]?.fleet ?? OUR_FLEET),
-      channel: fakeChannel(world, life),
-      restore: fakeRestore(world, life),
-      migration: withDatabase(world, life, shapes, fakeMigration(world, life, shapes)),
-      contracts: fakeContracts(life),
-      revocations: fakeRevocations(world, life),
-      removal: fakeRemoval(world, life),
-      upkeep: fakeUpkeep(world, life),
-      ...fakeJobs(world, life, shapes, withServer(world, life, flaw, fakeLease(world, life))),
-      route: fakeRoute(world, life, clients),
-      freeze: fakeFreeze(world, life),
+      workload: fakeWorkload(world, instance, (target) => shapes[target]?.fleet ?? OUR_FLEET),
+      channel: fakeChannel(world, instance),
+      restore: fakeRestore(world, instance),
+      migration: withDatabase(world, instance, shapes, fakeMigration(world, instance, shapes)),
+      contracts: fakeContracts(instance),
+      revocations: fakeRevocations(world, instance),
+      removal: fakeRemoval(world, instance),
+      upkeep: fakeUpkeep(world, instance),
+      ...fakeJobs(world, instance, shapes, withServer(world, instance, flaw, fakeLease(world, instance))),
+      route: fakeRoute(world, instance, clients),
+      freeze: fakeFreeze(world, instance),
       ...fakePolicies(world, shapes),
       observerFor: () => observer,
     }),

@@ -1,11 +1,11 @@
 import type { ChannelPort, RelinquishAnswer } from '@idunn/authority';
 import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
 import { type GateResult, openGate } from '../world/gate.ts';
-import { reconsider, takeGrant } from '../world/life.ts';
 import { whenAwake } from '../world/pause.ts';
+import { reconsider, takeGrant } from '../world/program.ts';
 import type { World } from '../world/world.ts';
+import type { EngineInstance } from './engine-instance.ts';
 import { denied } from './lies.ts';
-import type { Life } from './life.ts';
 
 const CLOSED = {
   gone: 'gate-process-gone',
@@ -15,8 +15,8 @@ const CLOSED = {
 
 type Reached = { readonly opening: Promise<GateResult> | null } | 'nobody' | 'silent';
 
-/** The channels to the programs, for one life of the engine. */
-export function fakeChannel(world: World, life: Life): ChannelPort {
+/** The channels to the programs, for one instance of the engine. */
+export function fakeChannel(world: World, instance: EngineInstance): ChannelPort {
   const open = new Set<string>();
   const connected = (activation: string) => {
     const process = world.processes.get(activation);
@@ -24,7 +24,7 @@ export function fakeChannel(world: World, life: Life): ChannelPort {
   };
   return {
     open: (handle) =>
-      life.effect(
+      instance.effect(
         'open-channel',
         (): Outcome<'open'> => {
           const process = world.processes.get(handle.activation);
@@ -44,7 +44,7 @@ export function fakeChannel(world: World, life: Life): ChannelPort {
       return presence === null ? absent : seen({ presence, ageMs: nowMs - (process?.quietSinceMs ?? nowMs) });
     },
     echo: (activation) =>
-      life.effect(
+      instance.effect(
         'echo',
         (): Evidence<Readonly<Record<string, string>>> => {
           const process = connected(activation);
@@ -58,7 +58,7 @@ export function fakeChannel(world: World, life: Life): ChannelPort {
         { lies: { garbled: () => unknown('the answer was not what was asked for') } },
       ),
     relinquish: (activation, { requestId, epoch, termMs }, withinMs) =>
-      life
+      instance
         .effect(
           'relinquish',
           (): RelinquishAnswer | null => {
@@ -82,10 +82,10 @@ export function fakeChannel(world: World, life: Life): ChannelPort {
         .then(async (answer): Promise<RelinquishAnswer> => {
           if (answer !== null) return answer;
           await world.time.sleep(withinMs);
-          return life.read(() => ({ kind: 'silent', because: 'no answer in time' }));
+          return instance.read(() => ({ kind: 'silent', because: 'no answer in time' }));
         }),
     withdraw: (activation) =>
-      life.effect(
+      instance.effect(
         'withdraw',
         () => {
           const process = connected(activation);
@@ -94,13 +94,13 @@ export function fakeChannel(world: World, life: Life): ChannelPort {
         { lies: { claimed: () => undefined }, far: true },
       ),
     grant: async (activation, { epoch }) => {
-      const reached = await life.effect(
+      const reached = await instance.effect(
         'grant',
         (): Reached => {
           const process = connected(activation);
           if (process === null) return 'nobody';
           if (process.gate === 'none') whenAwake(process, () => takeGrant(world, process, epoch));
-          else return { opening: openGate(world, life, process, epoch) };
+          else return { opening: openGate(world, instance, process, epoch) };
           return process.paused ? 'silent' : { opening: null };
         },
         { lies: { denied: () => 'silent' as const }, far: true },
@@ -115,18 +115,18 @@ export function fakeChannel(world: World, life: Life): ChannelPort {
     },
     subscribe: (listener) => {
       world.listeners.said = (process) =>
-        life.deliver(() => {
+        instance.deliver(() => {
           const presence = connected(process.id)?.heard() ?? null;
           const { target } = process.activation;
           if (presence !== null) listener({ kind: 'presence', target, activation: process.id, presence });
         });
       world.listeners.firstWrite = (process, epoch) =>
-        life.deliver(() => {
+        instance.deliver(() => {
           const { target } = process.activation;
           listener({ kind: 'first-write', target, activation: process.id, epoch, atMs: world.time.monotonicMs });
         });
       world.listeners.closed = (process) =>
-        life.deliver(() => {
+        instance.deliver(() => {
           if (open.delete(process.id))
             listener({ kind: 'closed', target: process.activation.target, activation: process.id });
         });

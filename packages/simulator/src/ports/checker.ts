@@ -2,15 +2,17 @@
 import { ok } from '@idunn/kernel';
 import type { ContractPort, ContractVerdict } from '@idunn/release';
 import { keeps } from '../world/contracts.ts';
-import type { Life } from './life.ts';
+import type { EngineInstance } from './engine-instance.ts';
 
 const CHECK_MS = 30;
 
-export const fakeContracts = (life: Life): ContractPort => ({
+export const fakeContracts = (instance: EngineInstance): ContractPort => ({
   async check({ old, next }) {
-    await life.wait(CHECK_MS);
+    await instance.wait(CHECK_MS);
     const isKept = keeps(old.path, next.path);
     const verdict = `${old.path}${next.path}`.includes('?') ? 'unknown' : isKept ? 'compatible' : 'breaking';
-    return life.effect('check-contract', () => ok<ContractVerdict>({ verdict, because: 'it fell', words: [verdict] }));
+    return instance.effect('check-contract', () =>
+      ok<ContractVerdict>({ verdict, because: 'it fell', words: [verdict] }),
+    );
   },
 });

@@ -27,10 +27,10 @@ import { Clients } from '../world/clients.ts';
 import { OUR_FLEET, planFor, refOf, sealedFor } from '../world/sources.ts';
 import { World } from '../world/world.ts';
 import { fakeChannel } from './channel.ts';
+import { EngineInstance } from './engine-instance.ts';
 import { fakeFreeze } from './freeze.ts';
 import { fakeJobs } from './jobs.ts';
 import { fakeLease } from './lease.ts';
-import { Life } from './life.ts';
 import { fakeObserver } from './observer.ts';
 import { fakeRelease } from './release.ts';
 import { fakeRemoval } from './removal.ts';
@@ -52,7 +52,7 @@ const twice =
 function simulated(t: TestContext, stores: number) {
   const time = new VirtualTime();
   const world = new World(time, dice(1));
-  const life = new Life(world, { fate: () => 'go', garbles: () => false }, () => {});
+  const instance = new EngineInstance(world, { fate: () => 'go', garbles: () => false }, () => {});
   const over = new AbortController();
   t.after(() => over.abort());
   void (async () => {
@@ -64,7 +64,7 @@ function simulated(t: TestContext, stores: number) {
   const planOf = (target: string, ref = refOf('good', 0)) => planFor(target, ref, { stores, routed: true }, 'v1');
   const processOf = ({ activation }: { readonly activation: string }) =>
     world.processes.get(activation) ?? assert.fail(`${activation} was not started`);
-  const daemon = () => fakeWorkload(world, life, () => OUR_FLEET);
+  const daemon = () => fakeWorkload(world, instance, () => OUR_FLEET);
   const begun = (handle: WorkloadHandle) =>
     until(() => processOf(handle).state === (stores > 0 ? 'warming' : 'active'));
 
@@ -86,7 +86,7 @@ function simulated(t: TestContext, stores: number) {
     await begun(handle);
     return handle;
   }
-  return { world, life, until, planOf, processOf, daemon, begun, request, start };
+  return { world, instance, until, planOf, processOf, daemon, begun, request, start };
 }
 
 twice(
@@ -96,7 +96,7 @@ twice(
   const { world, processOf, ...harness } = simulated(t, 0);
   return {
     ...harness,
-    lives: (handle) => processOf(handle).alive,
+    revocationOrders: (handle) => processOf(handle).alive,
     crash: (handle) => world.end(processOf(handle), false),
   };
 });
@@ -105,18 +105,18 @@ twice(
   channelPortContract,
   CARRIED.channelPortContract,
 )(async (t) => {
-  const { world, life, planOf, daemon, start } = simulated(t, 1);
-  const lease = fakeLease(world, life);
+  const { world, instance, planOf, daemon, start } = simulated(t, 1);
+  const lease = fakeLease(world, instance);
   const state = planOf('game').state ?? assert.fail();
   must(await lease.prepare(state));
-  return { channel: fakeChannel(world, life), lease, state, workload: daemon(), handle: await start() };
+  return { channel: fakeChannel(world, instance), lease, state, workload: daemon(), handle: await start() };
 });
 
 twice(
   routePortContract,
   CARRIED.routePortContract,
 )(async (t) => {
-  const { world, life, until, planOf, processOf, start } = simulated(t, 0);
+  const { world, instance, until, planOf, processOf, start } = simulated(t, 0);
   const member = async () => {
     const { incarnation, activation, endpoint } = processOf(await start()).activation;
     return { incarnation, activation, backend: endpoint ?? assert.fail() };
@@ -124,7 +124,7 @@ twice(
   const members = [await member(), await member()] as const;
   const clients = new Map<string, Clients>();
   return {
-    route: fakeRoute(world, life, clients),
+    route: fakeRoute(world, instance, clients),
     contracts: [planOf('game').route ?? assert.fail(), planOf('other').route ?? assert.fail()],
     members,
     async sendHeld() {
@@ -151,7 +151,7 @@ twice(
   sharePortContract,
   CARRIED.sharePortContract,
 )(async (t) => {
-  const { world, life, until, planOf, processOf, start } = simulated(t, 0);
+  const { world, instance, until, planOf, processOf, start } = simulated(t, 0);
   const member = async () => {
     const { incarnation, activation, endpoint } = processOf(await start()).activation;
     return { incarnation, activation, backend: endpoint ?? assert.fail() };
@@ -161,7 +161,7 @@ twice(
   const contract = planOf('game').route ?? assert.fail();
   traffic.everyMs = null;
   return {
-    route: fakeRoute(world, life, new Map()),
+    route: fakeRoute(world, instance, new Map()),
     contracts: [contract, contract],
     members,
     async send(client) {
@@ -182,9 +182,9 @@ twice(
 });
 
 freezePortContract(NAME, async (t) => {
-  const { world, life } = simulated(t, 0);
+  const { world, instance } = simulated(t, 0);
   return {
-    freeze: fakeFreeze(world, life),
+    freeze: fakeFreeze(world, instance),
     async set(kind, target, to) {
       const stops = kind === 'freeze' ? world.frozen : world.held;
       if (to === 'clear') stops.delete(target);
@@ -197,23 +197,23 @@ twice(
   releasePortContract,
   CARRIED.releasePortContract,
 )(async (t) => {
-  const { world, life } = simulated(t, 0);
+  const { world, instance } = simulated(t, 0);
   const sources = { shapeOf: () => ({ stores: 0, routed: true }), schemaOf: () => 'v1', headOf: () => assert.fail() };
   let commits = 0;
   return {
-    release: fakeRelease(world, life, sources),
+    release: fakeRelease(world, instance, sources),
     target: 'game',
     commit: async (build) => refOf(build === 'fails' ? 'build-fails' : 'good', ++commits),
   };
 });
 
 observerPortContract(NAME, async (t) => {
-  const { world, life, request, daemon, begun, processOf } = simulated(t, 0);
+  const { world, instance, request, daemon, begun, processOf } = simulated(t, 0);
   const [workload, asked] = [daemon(), request()];
   const handle = must(await workload.start(await minted(workload, asked)));
   await begun(handle);
   return {
-    observer: fakeObserver(world, life),
+    observer: fakeObserver(world, instance),
     expected: asked.expected,
     activation: processOf(handle).activation,
     observed: mustSee(await workload.observe(handle, asked.expected.release)),
@@ -227,10 +227,10 @@ observerPortContract(NAME, async (t) => {
 });
 
 async function joinable(t: TestContext): Promise<JoinHarness> {
-  const { world, life, planOf, processOf, daemon, start } = simulated(t, 1);
+  const { world, instance, planOf, processOf, daemon, start } = simulated(t, 1);
   const plan = planOf('game');
   const state = plan.state ?? assert.fail();
-  const lease = fakeLease(world, life);
+  const lease = fakeLease(world, instance);
   must(await lease.prepare(state));
   const handle = await start();
   const to = { epoch: 1, activation: handle.activation, release: null, stateSchema: 'v1' };
@@ -244,7 +244,7 @@ async function joinable(t: TestContext): Promise<JoinHarness> {
     request: { target: 'game', activation: main.activation, state, name: 'worker', run: 1, ...program },
     daemon: () => ({
       workload: daemon() as ReturnType<typeof daemon> & CompanionPort,
-      ...fakeJobs(world, life, shapes, lease),
+      ...fakeJobs(world, instance, shapes, lease),
     }),
     async kill(name) {
       if (name !== 'worker') return main.job?.finish({ exit: { code: null, signal: 'SIGKILL' }, isCutOff: false });
@@ -258,18 +258,18 @@ twice(companionPortContract, CARRIED.companionPortContract)(joinable);
 twice(jobPortContract, CARRIED.jobPortContract)(joinable);
 
 restorePortContract(NAME, async (t) => {
-  const { world, life, planOf } = simulated(t, 2);
-  const [plan, lease] = [planOf('game'), fakeLease(world, life)];
+  const { world, instance, planOf } = simulated(t, 2);
+  const [plan, lease] = [planOf('game'), fakeLease(world, instance)];
   must(await lease.prepare(plan.state ?? assert.fail()));
-  return { daemon: () => fakeRestore(world, life), lease, plan, files: BACKUPS };
+  return { daemon: () => fakeRestore(world, instance), lease, plan, files: BACKUPS };
 });
 
 twice(
   removalPortContract,
   CARRIED.removalPortContract,
 )(async (t) => {
-  const { world, life, planOf, daemon, request } = simulated(t, 1);
+  const { world, instance, planOf, daemon, request } = simulated(t, 1);
   const { activation } = must(await daemon().mint(request()));
-  const ports = { removal: fakeRemoval(world, life), lease: fakeLease(world, life) };
+  const ports = { removal: fakeRemoval(world, instance), lease: fakeLease(world, instance) };
   return { ...ports, plan: planOf('game'), hasFiles: () => !world.spent.has(activation) };
 });

@@ -1,11 +1,11 @@
 import type { Freeze, FreezePort } from '@idunn/authority';
 import { absent, digestJson, type Evidence, seen, unknown } from '@idunn/kernel';
 import type { World } from '../world/world.ts';
-import type { Life } from './life.ts';
+import type { EngineInstance } from './engine-instance.ts';
 
-export const fakeFreeze = (world: World, life: Life): FreezePort => {
+export const fakeFreeze = (world: World, instance: EngineInstance): FreezePort => {
   const read = (stops: World['frozen'], target: string, verb: string) =>
-    life.read((): Evidence<Freeze> => {
+    instance.read((): Evidence<Freeze> => {
       const stop = stops.get(target);
       if (stop === undefined) return absent;
       if (stop === 'unreadable') return unknown('permission denied');

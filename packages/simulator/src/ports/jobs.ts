@@ -3,14 +3,14 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Scenario } from '../scenario.ts';
 import type { SimulatedRun } from '../world/process.ts';
 import type { World } from '../world/world.ts';
-import type { Life } from './life.ts';
+import type { EngineInstance } from './engine-instance.ts';
 
 const UNSEEN: JobEnd = { exit: null, isCutOff: false };
 
 /** Jobs that join simulated programs, and a lease that stops them before its row moves, as the real driver's does. */
 export function fakeJobs(
   world: World,
-  life: Life,
+  instance: EngineInstance,
   shapes: Scenario['shapes'],
   lease: LeasePort,
 ): { readonly jobs: JobPort; readonly lease: LeasePort } {
@@ -54,25 +54,27 @@ export function fakeJobs(
   }
 
   const jobs: JobPort = {
-    start: (request) => life.effect('start-job', () => start(request)),
-    runs: ({ activation, job }) => life.read(() => world.processes.get(activation)?.job?.job === job),
+    start: (request) => instance.effect('start-job', () => start(request)),
+    runs: ({ activation, job }) => instance.read(() => world.processes.get(activation)?.job?.job === job),
     async ended({ activation, attempt }) {
       const ownRun = runsByAttempt.get(attempt ?? '') ?? startedHere.get(activation);
       if (attempt !== undefined) runsByAttempt.set(attempt, ownRun);
       const currentRun = world.processes.get(activation)?.job;
-      const end = await (ownRun ?? (await life.read(() => currentRun)))?.ended;
+      const end = await (ownRun ?? (await instance.read(() => currentRun)))?.ended;
       if (startedHere.get(activation) === ownRun) startedHere.delete(activation);
-      return life.read(() => (end === undefined ? UNSEEN : { ...end, ...(ownRun === undefined && { exit: null }) }));
+      return instance.read(() =>
+        end === undefined ? UNSEEN : { ...end, ...(ownRun === undefined && { exit: null }) },
+      );
     },
     stop: ({ activation }) =>
-      life.effect('stop-job', () => {
+      instance.effect('stop-job', () => {
         world.processes.get(activation)?.job?.finish({ exit: { code: null, signal: 'SIGTERM' }, isCutOff: false });
       }),
   };
 
   const swap: LeasePort['swap'] = (state, request) => {
     const holder = request.from.activation;
-    if (life.alive) world.processes.get(holder ?? '')?.cutJob();
+    if (instance.alive) world.processes.get(holder ?? '')?.cutJob();
     fenced.add(holder);
     return lease.swap(state, request).finally(() => fenced.delete(holder));
   };

@@ -5,8 +5,8 @@ import { contractsThrough } from '@idunn/machine/testing';
 import { dice } from '../seed.ts';
 import { VirtualTime } from '../virtual-time.ts';
 import { World } from '../world/world.ts';
+import { EngineInstance } from './engine-instance.ts';
 import { fakeLease } from './lease.ts';
-import { Life } from './life.ts';
 
 const store = (id: string): StateStore => ({ id, kind: 'sqlite', path: `${id}.db` });
 
@@ -37,7 +37,7 @@ for (const [suite, ids] of suites.flatMap((one) => [['db'], ['one', 'two']].map(
   suite(`the simulator’s fake with ${ids.length} rows`, () => {
     const time = new VirtualTime();
     const world = new World(time, dice(1));
-    const life = new Life(world, { fate: () => 'go', garbles: () => false }, () => {});
+    const instance = new EngineInstance(world, { fate: () => 'go', garbles: () => false }, () => {});
     const state = {
       stateId: 'game',
       schema: 'v1',
@@ -47,6 +47,6 @@ for (const [suite, ids] of suites.flatMap((one) => [['db'], ['one', 'two']].map(
       lease: 'rows',
       fence: 'epoch-raised',
     } as const;
-    return { lease: running(fakeLease(world, life), time), state };
+    return { lease: running(fakeLease(world, instance), time), state };
   });
 }

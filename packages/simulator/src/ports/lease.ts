@@ -5,8 +5,8 @@ import { absent, type Evidence, type Outcome, ok, type Refusal, refusal, refused
 import type { Process } from '../world/process.ts';
 import { ELSEWHERE } from '../world/sources.ts';
 import type { StateRoot, World } from '../world/world.ts';
+import { type EngineInstance, silence } from './engine-instance.ts';
 import { denied } from './lies.ts';
-import { type Life, silence } from './life.ts';
 
 /** The one row of a lease that is kept in a file. */
 const FILE = 'lease';
@@ -28,13 +28,13 @@ export function foreignClaim(existing: OwnerClaim | null, claim: OwnerClaim, ove
 /**
  * The lease port over simulated stores. If a state has several stores, a crash may come between any two of their rows.
  */
-export function fakeLease(world: World, life: Life): LeasePort {
+export function fakeLease(world: World, instance: EngineInstance): LeasePort {
   const rootOf = (state: StateContract): StateRoot => world.stateOf(targetOf(state));
   const rowMapOf = (state: StateContract): Map<string, LeaseRow> => rootOf(state)[state.lease];
   const rowsOf = (state: StateContract): LeaseRows => Object.fromEntries(rowMapOf(state));
   const setRow = (state: StateContract, store: string, row: LeaseRow): void => {
     rowMapOf(state).set(store, row);
-    rootOf(state).openIn = life;
+    rootOf(state).openIn = instance;
     world.ledger.note({
       kind: 'row',
       store: `${targetOf(state)}/${store}`,
@@ -69,7 +69,7 @@ export function fakeLease(world: World, life: Life): LeasePort {
 
   return {
     prepare: (state) =>
-      life.effect(
+      instance.effect(
         'prepare-lease',
         (): Outcome<LeaseRows> => {
           for (const id of storesOf(state)) {
@@ -85,12 +85,12 @@ export function fakeLease(world: World, life: Life): LeasePort {
         { lies: { claimed: () => ok({}), denied } },
       ),
     read: (state) =>
-      life.look(
+      instance.look(
         (): Evidence<LeaseRows> => (rowMapOf(state).size === 0 ? absent : seen(rowsOf(state))),
         (rows) => (world.dice.hits(0.3) ? unknown('the page cannot be read') : garbled(rows)),
       ),
     writeNonce: (state, nonce) =>
-      life.effect(
+      instance.effect(
         'write-nonce',
         (): Outcome<'written'> => {
           const heldBy = [...world.processes.values()].filter((program) => blocksWriters(program, targetOf(state)));
@@ -131,7 +131,7 @@ export function fakeLease(world: World, life: Life): LeasePort {
       };
 
       if (stores.length === 1) {
-        return life.effect(
+        return instance.effect(
           'swap',
           (): SwapAnswer => {
             const refused = refusalOrNull();
@@ -151,7 +151,7 @@ export function fakeLease(world: World, life: Life): LeasePort {
       // Revoke every row before granting any, so that the rows never name two activations at once.
       return inTurn(targetOf(state), async () => {
         for (const store of stores) {
-          const refused = await life.effect('revoke', () => {
+          const refused = await instance.effect('revoke', () => {
             const because = refusalOrNull();
             if (because === null && isAt(rowAt(store), from)) write(store, null);
             return because;
@@ -159,7 +159,7 @@ export function fakeLease(world: World, life: Life): LeasePort {
           if (refused !== null) return refused;
         }
         for (const store of stores) {
-          await life.effect('grant-row', () => {
+          await instance.effect('grant-row', () => {
             if (isAt(rowAt(store), halfway)) write(store, to.activation);
           });
         }
@@ -167,7 +167,7 @@ export function fakeLease(world: World, life: Life): LeasePort {
       });
     },
     adopt: (state, least) =>
-      life.effect('adopt-lease', (): Outcome<LeaseRows> => {
+      instance.effect('adopt-lease', (): Outcome<LeaseRows> => {
         const place = rowMapOf(state);
         if (state.lease === 'rows' && storesOf(state).some((id) => !place.has(id))) {
           return refused(refusal('store-missing', 'A simulated store has not arrived.'));
@@ -184,7 +184,7 @@ export function fakeLease(world: World, life: Life): LeasePort {
       }),
     // Draws no random numbers, so that the watch's rounds do not change a seed's run.
     async look(state) {
-      if (!life.alive) return silence();
+      if (!instance.alive) return silence();
       const { id = null, claim, rows, file, lacks = false, inUseAt } = rootOf(state);
       const owner = claim && `${claim.fleet}/${claim.target}`;
       const stores = { hasStores: rows.size + file.size > 0, lacks: lacks ? ['a simulated store is missing'] : [] };
@@ -200,12 +200,12 @@ export function fakeLease(world: World, life: Life): LeasePort {
         return ok(root.id);
       };
       // The watch writes `running` and `stopped` between transactions, so those two marks add no crash points.
-      if (marking !== 'running' && marking !== 'stopped') return life.effect('mark-state', write);
-      return life.alive ? Promise.resolve(write()) : silence();
+      if (marking !== 'running' && marking !== 'stopped') return instance.effect('mark-state', write);
+      return instance.alive ? Promise.resolve(write()) : silence();
     },
-    sync: () => life.effect('sync', (): Outcome<'durable'> => ok('durable'), { lies: { denied } }),
+    sync: () => instance.effect('sync', (): Outcome<'durable'> => ok('durable'), { lies: { denied } }),
     readClaim: (state) =>
-      life.look(
+      instance.look(
         (): Evidence<OwnerClaim> => {
           const { claim } = rootOf(state);
           return claim === null ? absent : seen(claim);
@@ -214,7 +214,7 @@ export function fakeLease(world: World, life: Life): LeasePort {
           claim.kind === 'seen' ? seen({ ...claim.value, fleet: 'elsewhere' }) : unknown('it cannot be read'),
       ),
     writeClaim: (state, claim, over) =>
-      life.effect(
+      instance.effect(
         'write-claim',
         (): Outcome<'written'> => {
           const foreign = foreignClaim(rootOf(state).claim, claim, over);
@@ -228,9 +228,9 @@ export function fakeLease(world: World, life: Life): LeasePort {
   };
 }
 
-export const fakeUpkeep = (world: World, life: Life): NonNullable<MachinePorts['upkeep']> => ({
+export const fakeUpkeep = (world: World, instance: EngineInstance): NonNullable<MachinePorts['upkeep']> => ({
   closeState: (_target, state) =>
-    life.effect('close-state', () => {
+    instance.effect('close-state', () => {
       delete world.stateOf(targetOf(state)).openIn;
       return null;
     }),

@@ -5,7 +5,7 @@ import type { Scenario } from '../scenario.ts';
 import { MENDED } from '../world/migrations.ts';
 import { revisionOf } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
-import type { Life } from './life.ts';
+import type { EngineInstance } from './engine-instance.ts';
 
 const RUN_MS = 60;
 const LOOK_MS = 20;
@@ -16,7 +16,7 @@ const backupPath = (grant: string): string => `/backups/${grant}`;
  * The simulated migration driver. It records its grants on its machine's disk. A running migration survives the
  * engine's death, but not a reboot of that machine.
  */
-export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes']): MigrationPort {
+export function fakeMigration(world: World, instance: EngineInstance, shapes: Scenario['shapes']): MigrationPort {
   const plannedFailure = ({ target, source }: Plan) => {
     const revision = revisionOf(world.refs.get(source.commit) ?? '');
     // With PostgreSQL or shared files, the first revision migrates too. It always succeeds, so that there is an
@@ -80,7 +80,7 @@ export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes
   };
   return {
     rehearse: ({ plan, release, isSkippable }) =>
-      life.effect('rehearse-migration', () => {
+      instance.effect('rehearse-migration', () => {
         const passed = plannedFailure(plan) !== 'rehearsal';
         world.ledger.note({ kind: 'rehearsed', release, passed });
         const revision = revisionOf(world.refs.get(plan.source.commit) ?? '');
@@ -91,7 +91,7 @@ export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes
           : refused(refusal('migration-failed', 'It failed on the copy.'));
       }),
     backUp: (grant) =>
-      life.effect('back-up', () => {
+      instance.effect('back-up', () => {
         if (plannedFailure(grant.plan) === 'backup') return refused(refusal('backup-no-space', 'The disk is full.'));
         const [record, file, { target }] = [grantRecord(grant), backupPath(grant.id), grant.plan];
         const { revision = grant.plan.source.commit, migratedBy } = grant;
@@ -105,20 +105,20 @@ export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes
         return ok({ file, digest: file, undo: undoAt('backup', grant.plan) });
       }),
     async run(grant) {
-      await life.effect('begin-migration', () => begin(grant));
+      await instance.effect('begin-migration', () => begin(grant));
       const record = grantRecord(grant);
       if (record.bootId === undefined) return refused(refusal('migration-failed', 'The grant is void.'));
-      while (record.end === undefined && record.bootId === bootOf(grant)) await life.wait(LOOK_MS);
-      return life.effect('end-migration', () => ok(end(grant, 'interrupted')));
+      while (record.end === undefined && record.bootId === bootOf(grant)) await instance.wait(LOOK_MS);
+      return instance.effect('end-migration', () => ok(end(grant, 'interrupted')));
     },
     revoke: (grant) =>
-      life.effect('revoke-migration', () => {
+      instance.effect('revoke-migration', () => {
         grantRecord(grant).isVoid = true;
         return grantRecord(grant).bootId === undefined ? absent : seen(end(grant, 'interrupted'));
       }),
-    isUnchanged: (grant) => life.effect('compare-state', () => plannedFailure(grant.plan) === 'at-once'),
+    isUnchanged: (grant) => instance.effect('compare-state', () => plannedFailure(grant.plan) === 'at-once'),
     discardUndo: (grant) =>
-      life.effect('discard-undo', () => {
+      instance.effect('discard-undo', () => {
         grantRecord(grant).hasClone = false;
         return ok('discarded' as const);
       }),

@@ -9,8 +9,8 @@ import {
 } from '@idunn/readiness';
 import { correlationOf, noteJudged, noteReady } from '../world/observer.ts';
 import type { Projection, World } from '../world/world.ts';
+import type { EngineInstance } from './engine-instance.ts';
 import { denied } from './lies.ts';
-import type { Life } from './life.ts';
 
 const ACKNOWLEDGED = ok('acknowledged' as const);
 
@@ -42,9 +42,9 @@ const recordOf = ({ expected, activation, observed, replaced, spent }: Projectio
 });
 
 /** The link to the simulated observer. */
-export function fakeObserver(world: World, life: Life): ObserverPort {
+export function fakeObserver(world: World, instance: EngineInstance): ObserverPort {
   const told = (name: string, work: () => Outcome<'acknowledged'>): Promise<Outcome<'acknowledged'>> =>
-    life.effect(
+    instance.effect(
       name,
       (): Outcome<'acknowledged'> => {
         if (!world.observerUp) return refused(refusal('observer-unreachable', 'The simulated observer is down.'));
@@ -92,11 +92,11 @@ export function fakeObserver(world: World, life: Life): ObserverPort {
     },
     subscribe: (listener) => {
       world.listeners.correlated = (key) =>
-        life.deliver(() => {
+        instance.deliver(() => {
           const correlation = correlationOf(world, key);
           if (correlation !== null && world.observerUp) listener({ kind: 'correlation', correlation });
         });
-      world.listeners.link = (state) => life.deliver(() => listener({ kind: 'link', state }));
+      world.listeners.link = (state) => instance.deliver(() => listener({ kind: 'link', state }));
     },
   };
 }

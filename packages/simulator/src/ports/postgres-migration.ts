@@ -6,7 +6,7 @@ import { UNSTARTABLE } from '../world/behaviour.ts';
 import { DATABASE } from '../world/postgres-plan.ts';
 import { behaviourOf, revisionOf } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
-import type { Life } from './life.ts';
+import type { EngineInstance } from './engine-instance.ts';
 import { AWAY, serverAway } from './postgres.ts';
 
 const DUMP_MS = 40;
@@ -15,7 +15,12 @@ const DUMP_MS = 40;
  * Extends a migration port for PostgreSQL and shared files. A rehearsal then reports what changed in the database, and
  * in PostgreSQL each run of a migration gets its own role.
  */
-export function withDatabase(world: World, life: Life, shapes: Scenario['shapes'], port: MigrationPort): MigrationPort {
+export function withDatabase(
+  world: World,
+  instance: EngineInstance,
+  shapes: Scenario['shapes'],
+  port: MigrationPort,
+): MigrationPort {
   const refOf = ({ plan }: StateChange): string => world.refs.get(plan.source.commit) ?? '';
   const databaseOf = ({ plan }: StateChange) => world.databaseOf(plan.target);
   const roleOf = ({ id }: MigrationGrant) => ({ kind: 'migration', of: id }) as const;
@@ -51,23 +56,23 @@ export function withDatabase(world: World, life: Life, shapes: Scenario['shapes'
 
   const postgresPort: MigrationPort = {
     async rehearse(change, signal) {
-      if (databaseOf(change).isAway) return life.read(serverAway);
+      if (databaseOf(change).isAway) return instance.read(serverAway);
       if (UNSTARTABLE.includes(behaviourOf(refOf(change)))) {
-        return life.read(() => refused(refusal('rehearsal-failed', 'The program on the copy did not start.')));
+        return instance.read(() => refused(refusal('rehearsal-failed', 'The program on the copy did not start.')));
       }
       const rehearsal = await port.rehearse(change, signal);
       return rehearsal.ok ? ok({ ...rehearsal.value, database: findingsOf(change) }) : rehearsal;
     },
     async backUp(grant, signal) {
-      const valid = await life.read(() => checkGrant(grant));
+      const valid = await instance.read(() => checkGrant(grant));
       const backup = valid.ok ? await port.backUp(grant, signal) : valid;
       if (backup.ok) databaseOf(grant).backups.set(backup.value.file, databaseOf(grant).revision);
-      await life.wait(DUMP_MS);
+      await instance.wait(DUMP_MS);
       return backup;
     },
     async run(grant, signal) {
       const [database, role] = [databaseOf(grant), roleOf(grant)];
-      const opened = await life.effect('open-migration', () => {
+      const opened = await instance.effect('open-migration', () => {
         if (world.migrations.get(grant.id)?.bootId !== undefined || database.isLocked(role)) return ok(null);
         const valid = checkGrant(grant);
         if (valid.ok) database.open(role);
@@ -75,7 +80,7 @@ export function withDatabase(world: World, life: Life, shapes: Scenario['shapes'
       });
       const end = opened.ok ? await port.run(grant, signal) : opened;
       if (!end.ok) return end;
-      return life.effect('lock-migration', () => {
+      return instance.effect('lock-migration', () => {
         if (database.isAway) return serverAway();
         database.lockOut([role]);
         return end;
@@ -83,7 +88,7 @@ export function withDatabase(world: World, life: Life, shapes: Scenario['shapes'
     },
     async revoke(grant) {
       const end = await port.revoke(grant);
-      return life.effect('lock-migration', () => {
+      return instance.effect('lock-migration', () => {
         if (databaseOf(grant).isAway) return unknown(MARKS.loginOpen + AWAY);
         databaseOf(grant).lockOut([roleOf(grant)]);
         return end;
@@ -105,6 +110,6 @@ export function withDatabase(world: World, life: Life, shapes: Scenario['shapes'
     backUp: (grant, signal) => portFor(grant).backUp(grant, signal),
     run: (grant, signal) => portFor(grant).run(grant, signal),
     revoke: (grant) => portFor(grant).revoke(grant),
-    whyUnshared: (plan) => life.effect('check-sharing', () => whyUnshared(plan)),
+    whyUnshared: (plan) => instance.effect('check-sharing', () => whyUnshared(plan)),
   };
 }

@@ -5,15 +5,20 @@ import type { Scenario } from '../scenario.ts';
 import type { DatabaseRole } from '../world/database.ts';
 import { DATABASE } from '../world/postgres-plan.ts';
 import type { World } from '../world/world.ts';
+import type { EngineInstance } from './engine-instance.ts';
 import { targetOf } from './lease.ts';
 import { denied } from './lies.ts';
-import type { Life } from './life.ts';
 
 export const AWAY = 'The server does not answer.';
 export const serverAway = (): Outcome<never> => refused(refusal('postgres-unavailable', AWAY));
 
 /** Adds the states in PostgreSQL to a lease port. A crash may come between any two steps of a fence. */
-export function withServer(world: World, life: Life, flaw: Scenario['flaw'], lease: LeasePort): LeasePort {
+export function withServer(
+  world: World,
+  instance: EngineInstance,
+  flaw: Scenario['flaw'],
+  lease: LeasePort,
+): LeasePort {
   const databaseOf = (state: StateContract) => world.databaseOf(targetOf(state));
   const rowOf = (state: StateContract): LeaseRow | undefined => world.stateOf(targetOf(state)).file.get(DATABASE);
   const mayOpen = (state: StateContract, role: DatabaseRole): boolean => !databaseOf(state).isLocked(role);
@@ -57,7 +62,7 @@ export function withServer(world: World, life: Life, flaw: Scenario['flaw'], lea
     };
 
     for (const [name, step] of Object.entries(steps)) {
-      const answer = await life.effect(name, (): SwapAnswer | null => {
+      const answer = await instance.effect(name, (): SwapAnswer | null => {
         if (database.isAway) return { kind: 'unknown', because: AWAY };
         const rows = Object.fromEntries(world.stateOf(target).file);
         if (![from, halfway, to].some(isRowAt)) return { kind: 'differs', rows };
@@ -75,7 +80,7 @@ export function withServer(world: World, life: Life, flaw: Scenario['flaw'], lea
   return {
     ...lease,
     prepare(state) {
-      if (state.postgres !== undefined && databaseOf(state).isAway) return life.read(serverAway);
+      if (state.postgres !== undefined && databaseOf(state).isAway) return instance.read(serverAway);
       if (flaw === 'owner-logs-in') open(state, { kind: 'owner', of: targetOf(state) });
       return lease.prepare(state);
     },
@@ -91,7 +96,7 @@ export function withServer(world: World, life: Life, flaw: Scenario['flaw'], lea
     },
     swap: (state, request) => (state.postgres === undefined ? lease.swap(state, request) : swap(state, request)),
     openRole: (state, activation, epoch) =>
-      life.effect(
+      instance.effect(
         'open-role',
         (): Outcome<'open'> => {
           if (databaseOf(state).isAway) return serverAway();
@@ -104,7 +109,7 @@ export function withServer(world: World, life: Life, flaw: Scenario['flaw'], lea
     async lockOut(state, activation) {
       const database = databaseOf(state);
       const step = (name: string, work: (roles: readonly DatabaseRole[]) => void) =>
-        life.effect(name, (): Outcome<'locked-out'> => {
+        instance.effect(name, (): Outcome<'locked-out'> => {
           if (database.isAway) return serverAway();
           const holderRoles = database.writers.filter(({ kind, of }) => kind === 'holder' && of === activation);
           work([{ kind: 'service', of: activation }, ...holderRoles]);
@@ -116,7 +121,7 @@ export function withServer(world: World, life: Life, flaw: Scenario['flaw'], lea
         : locked;
     },
     writers: (state) =>
-      life.read(() => {
+      instance.read(() => {
         const { isAway, writers } = databaseOf(state);
         const activations = writers.filter(({ kind }) => kind === 'service' || kind === 'holder').map(({ of }) => of);
         return isAway ? unknown(AWAY) : seen([...new Set(activations)]);

@@ -4,8 +4,8 @@ import { onlyService, type Planned, type ReleaseCheck, type ReleasePort } from '
 import { askedFor } from '../world/repository.ts';
 import { behaviourOf, digestOf, planFor, sealedFor, shapeAt, type TargetShape } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
+import { type EngineInstance, silence } from './engine-instance.ts';
 import { denied } from './lies.ts';
-import { type Life, silence } from './life.ts';
 
 export interface Sources {
   readonly shapeOf: (target: string) => TargetShape;
@@ -15,10 +15,10 @@ export interface Sources {
 }
 
 /** The simulated release port. It turns refs into plans, and plans into sealed releases. A build takes virtual time. */
-export function fakeRelease(world: World, life: Life, sources: Sources): ReleasePort {
+export function fakeRelease(world: World, instance: EngineInstance, sources: Sources): ReleasePort {
   return {
     plan: ({ target, ref = sources.headOf(target), retained }) =>
-      life.effect(
+      instance.effect(
         'plan',
         (): Outcome<Planned> => {
           if (retained !== undefined) {
@@ -39,7 +39,7 @@ export function fakeRelease(world: World, life: Life, sources: Sources): Release
         { lies: { denied } },
       ),
     materialize: (plan) =>
-      life.effect(
+      instance.effect(
         'materialize',
         (): Outcome<{ stage: Digest; fetchMs: number }> =>
           ok({ stage: digestOf(`stage ${plan.source.commit}`), fetchMs: 0 }),
@@ -47,7 +47,7 @@ export function fakeRelease(world: World, life: Life, sources: Sources): Release
       ),
     seal: async (plan: Plan) => {
       await world.time.sleep(world.slowBuilds.has(plan.target) ? 3_000 : world.dice.between(1, 40));
-      return life.effect(
+      return instance.effect(
         'seal',
         (): Outcome<SealedRelease & { stepsMs: number }> => {
           const ref = world.refs.get(plan.source.commit) ?? '';
@@ -68,7 +68,7 @@ export function fakeRelease(world: World, life: Life, sources: Sources): Release
       );
     },
     installed: (release) =>
-      life.read((): Outcome<SealedRelease> => {
+      instance.read((): Outcome<SealedRelease> => {
         const sealed = [...world.plans.values()].map(sealedFor).find((candidate) => candidate.release === release);
         return sealed === undefined ? refused(refusal('driver-fault', 'There is no such release.')) : ok(sealed);
       }),
@@ -82,11 +82,11 @@ export function fakeRelease(world: World, life: Life, sources: Sources): Release
         return ok({ setAside: world.setAside.has(release) ? 'An added file was moved.' : null });
       };
       // Checking an intact release changes nothing, so a crash around it equals a crash between two other effects.
-      if (world.altered.has(release)) return life.effect('check-release', check);
-      return life.alive ? Promise.resolve(check()) : silence();
+      if (world.altered.has(release)) return instance.effect('check-release', check);
+      return instance.alive ? Promise.resolve(check()) : silence();
     },
     async collect(keep, before) {
-      const unused = await life.effect('collect', () => {
+      const unused = await instance.effect('collect', () => {
         world.collected.push([...keep]);
         return [...world.releases.values()].filter(({ release }) => !keep.includes(release));
       });

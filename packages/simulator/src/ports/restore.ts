@@ -1,8 +1,8 @@
 import type { RestorePort } from '@idunn/authority';
 import { ok, refusal, refused, restoreSourceOf } from '@idunn/kernel';
 import type { World } from '../world/world.ts';
+import type { EngineInstance } from './engine-instance.ts';
 import { foreignClaim, storesOf } from './lease.ts';
-import type { Life } from './life.ts';
 import { serverAway } from './postgres.ts';
 
 /** Simulated backup files. `damaged` fails its check; `vanishing` passes it, and is gone when it is needed. */
@@ -26,10 +26,10 @@ function versionOf(world: World, source: string) {
 }
 
 /** Replaces the rows of simulated stores one by one, so that a crash may come between any two. */
-export function fakeRestore(world: World, life: Life): RestorePort {
+export function fakeRestore(world: World, instance: EngineInstance): RestorePort {
   return {
     verify: ({ file, plan, keepsDatabase }) =>
-      life.effect('verify-backup', () =>
+      instance.effect('verify-backup', () =>
         file === BACKUPS.damaged
           ? refused(refusal('backup-damaged', `${file} has another digest.`))
           : ok({
@@ -58,14 +58,14 @@ export function fakeRestore(world: World, life: Life): RestorePort {
       const { stateId } = state;
       const claim = { schema: 'idunn.owner-claim/v1', fleet, target, stateId, highestEpoch: epoch } as const;
       if (root.restore?.id !== id) {
-        if (database?.isAway === true) return life.read(serverAway);
+        if (database?.isAway === true) return instance.read(serverAway);
         if (digest !== file && digest !== onlyFiles(file))
           return refused(refusal('restore-failed', `${file} has changed since it was verified.`));
         const foreign = foreignClaim(root.claim, claim, over);
         if (foreign !== null) return refused(foreign);
       }
       const step = (name: string, work: () => void): Promise<void> =>
-        life.effect(name, () => {
+        instance.effect(name, () => {
           if (root.restore?.id !== id || !root.restore.isWhole) work();
         });
       if (restoreSourceOf(file).path !== undefined) {

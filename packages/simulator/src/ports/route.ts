@@ -3,15 +3,15 @@ import { absent, type Evidence, type Outcome, ok, refusal, refused, seen } from 
 import type { Clients } from '../world/clients.ts';
 import { ELSEWHERE } from '../world/sources.ts';
 import type { Route, StagedRoute, World } from '../world/world.ts';
+import type { EngineInstance } from './engine-instance.ts';
 import { denied } from './lies.ts';
-import type { Life } from './life.ts';
 
 const LISTEN = { host: '127.0.0.1', port: 8_000 };
 
 /**
  * The simulated proxy. It stages and publishes routes, holds requests for a limited time, and reports what it serves.
  */
-export function fakeRoute(world: World, life: Life, clients: ReadonlyMap<string, Clients>): RoutePort {
+export function fakeRoute(world: World, instance: EngineInstance, clients: ReadonlyMap<string, Clients>): RoutePort {
   let turn = 0;
   const routeOf = (name: string): Route => {
     const known = world.routes.get(name);
@@ -75,7 +75,7 @@ export function fakeRoute(world: World, life: Life, clients: ReadonlyMap<string,
   return {
     capabilities: { holdsRequests: true, countsOpenRequests: true, identifiesMember: true },
     read: (name) =>
-      life.look((): Evidence<RouteState> => {
+      instance.look((): Evidence<RouteState> => {
         const route = world.routes.get(name);
         if (route === undefined) return absent;
         const { generation, members } = route;
@@ -90,12 +90,12 @@ export function fakeRoute(world: World, life: Life, clients: ReadonlyMap<string,
         });
       }, garbled),
     stage: (_target, contract, members) =>
-      life.effect('stage-route', (): Outcome<Staged> => stage(contract.name, members), {
+      instance.effect('stage-route', (): Outcome<Staged> => stage(contract.name, members), {
         lies: { claimed: () => ok({ stage: 'no stage', generation: 0 }), denied },
         far: true,
       }),
     hold: (name, termMs) =>
-      life.effect(
+      instance.effect(
         'hold-route',
         (): Outcome<'held'> => {
           const route = routeOf(name);
@@ -108,7 +108,7 @@ export function fakeRoute(world: World, life: Life, clients: ReadonlyMap<string,
         { lies: { claimed: () => ok('held'), denied }, far: true },
       ),
     release: (name) =>
-      life.effect(
+      instance.effect(
         'release-route',
         (): Outcome<'released'> => {
           letGo(name);
@@ -118,12 +118,12 @@ export function fakeRoute(world: World, life: Life, clients: ReadonlyMap<string,
         { lies: { claimed: () => ok('released'), denied }, far: true },
       ),
     publish: ({ stage }) =>
-      life.effect('publish-route', (): Outcome<'published'> => publish(stage), {
+      instance.effect('publish-route', (): Outcome<'published'> => publish(stage), {
         lies: { claimed: () => ok('published'), denied },
         far: true,
       }),
     observe: (name) =>
-      life.effect(
+      instance.effect(
         'observe-route',
         (): Evidence<RouteObservation> => {
           const { members } = routeOf(name);
@@ -138,7 +138,7 @@ export function fakeRoute(world: World, life: Life, clients: ReadonlyMap<string,
         { lies: { garbled: () => seen({ ...ELSEWHERE, status: 200, body: null }) } },
       ),
     open: (_name, incarnation) =>
-      life.look(
+      instance.look(
         () => {
           const open = [...world.processes.values()]
             .filter(({ activation }) => activation.incarnation === incarnation)
@@ -148,13 +148,13 @@ export function fakeRoute(world: World, life: Life, clients: ReadonlyMap<string,
         () => seen(7),
       ),
     remove: (name) =>
-      life.effect('remove-route', () => {
+      instance.effect('remove-route', () => {
         world.routes.delete(name);
         world.traffic.end(name, 'removed');
         return ok('removed' as const);
       }),
     share: (name, order) =>
-      life.effect(
+      instance.effect(
         'share-route',
         (): Outcome<'shared'> => {
           if (order !== null && !world.routes.has(name)) return denied();
@@ -164,12 +164,12 @@ export function fakeRoute(world: World, life: Life, clients: ReadonlyMap<string,
         { lies: { claimed: () => ok('shared'), denied }, far: true },
       ),
     tally: (name) =>
-      life.read(() => {
+      instance.read(() => {
         const tally = world.traffic.tally(name);
         return tally === null ? absent : seen(tally);
       }),
     switchReport: (name, withinMs) =>
-      life.read(() => {
+      instance.read(() => {
         const route = routeOf(name);
         if (withinMs !== undefined && world.time.nowMs - (route.heldSinceMs ?? -Infinity) > withinMs) return absent;
         route.isTold = true;

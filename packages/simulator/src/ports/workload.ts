@@ -4,18 +4,18 @@ import type { Activation, ObservedRuntime } from '@idunn/readiness';
 import { UNKILLABLE_MS, UNSTARTABLE } from '../world/behaviour.ts';
 import { startWorker, stopWorker, workerOf } from '../world/companion.ts';
 import { waitAtGate } from '../world/gate.ts';
-import { live } from '../world/life.ts';
 import { Process } from '../world/process.ts';
+import { live } from '../world/program.ts';
 import { behaviourOf, digestOf, OUR_FLEET, sealedFor } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
+import { type EngineInstance, silence } from './engine-instance.ts';
 import { targetOf } from './lease.ts';
 import { denied } from './lies.ts';
-import { type Life, silence } from './life.ts';
 
 /** Starts, finds, observes and stops simulated programs; one launch for each activation, ever. */
 export function fakeWorkload(
   world: World,
-  life: Life,
+  instance: EngineInstance,
   fleetAt: (target: string) => string,
   onStart?: (process: Process, request: LaunchRequest) => void,
 ): WorkloadPort {
@@ -62,7 +62,7 @@ export function fakeWorkload(
   return {
     capabilities: { provesAllProcessesGone: true, canGate: true, survivesReboot: false },
     mint: (request) =>
-      life.effect(
+      instance.effect(
         'mint',
         (): Outcome<Activation> => {
           const known = world.activations.get(request.activation);
@@ -88,14 +88,15 @@ export function fakeWorkload(
         { lies: { denied } },
       ),
     start: (request) =>
-      life.effect('start', (): Outcome<WorkloadHandle> => start(request), {
+      instance.effect('start', (): Outcome<WorkloadHandle> => start(request), {
         lies: { claimed: () => ok(made(request).handle), denied },
         far: true,
       }),
-    startCompanion: (request) => life.effect('start-companion', () => startWorker(world, request), { far: true }),
-    stopCompanions: (activation, names) => life.effect('stop-companions', () => stopWorker(world, activation, names)),
+    startCompanion: (request) => instance.effect('start-companion', () => startWorker(world, request), { far: true }),
+    stopCompanions: (activation, names) =>
+      instance.effect('stop-companions', () => stopWorker(world, activation, names)),
     companions: (_target, activation, names) =>
-      life.read(() => {
+      instance.read(() => {
         const process = world.processes.get(activation);
         const run = process === undefined ? null : workerOf(world, process);
         return seen(run !== null && names.includes(run.name) ? [run] : []);
@@ -104,7 +105,7 @@ export function fakeWorkload(
       await world.time.sleep(world.dice.between(5, 40));
       const failed = (): Outcome<never> =>
         refused(refusal('rehearsal-failed', 'The program on the copy did not start.'));
-      return life.effect(
+      return instance.effect(
         'rehearse',
         (): Outcome<'passed'> => {
           const plan = [...world.plans.values()].find((one) => sealedFor(one).release === release);
@@ -116,18 +117,18 @@ export function fakeWorkload(
       );
     },
     find: (target, activation) =>
-      life.read((): Evidence<WorkloadHandle> => {
+      instance.read((): Evidence<WorkloadHandle> => {
         const process = world.processes.get(activation);
         if (process !== undefined && process.activation.target !== target) return unknown('it is a launch of another');
-        return process?.treeLives === true ? seen(process.handle) : absent;
+        return process?.isTreeAlive === true ? seen(process.handle) : absent;
       }),
     launched: async () =>
-      seen([...world.processes.values()].flatMap(({ activation, treeLives }) => (treeLives ? [activation] : []))),
+      seen([...world.processes.values()].flatMap(({ activation, isTreeAlive }) => (isTreeAlive ? [activation] : []))),
     running: (target) =>
-      life.read(() => {
+      instance.read(() => {
         const living = [...world.processes.values()].filter(
-          ({ id, activation, treeLives }) =>
-            treeLives && activation.target === target && world.fleets.get(id) === fleetAt(target),
+          ({ id, activation, isTreeAlive }) =>
+            isTreeAlive && activation.target === target && world.fleets.get(id) === fleetAt(target),
         );
         return seen(living.map(({ id, handle }) => ({ activation: id, pid: handle.identity.pid })));
       }),
@@ -137,7 +138,7 @@ export function fakeWorkload(
       const ending = process?.ending === true;
       // Reading an exiting process gives `unknown`, and it is gone by the time that is returned.
       if (ending) await world.time.sleep(world.endingMs);
-      return life.look(
+      return instance.look(
         (): Evidence<ObservedRuntime> => {
           world.looks += 1;
           if (ending) return unknown('it is just ending');
@@ -148,20 +149,20 @@ export function fakeWorkload(
     },
     stop: async (handle, graceMs) => {
       const process = world.processes.get(handle.activation);
-      await life.effect('stop', () => undefined);
+      await instance.effect('stop', () => undefined);
       if (process?.alive === true && process.behaviour === 'unkillable') {
         process.signalledAtMs ??= world.time.nowMs;
-        await life.wait(graceMs);
+        await instance.wait(graceMs);
         if (world.time.nowMs < process.signalledAtMs + UNKILLABLE_MS)
           return { kind: 'unknown', because: 'it lives on' };
       }
       if (process?.alive === true) await world.time.sleep(Math.min(graceMs, world.dice.between(0, 10)));
       // The process exits on request. Its child does not, and is killed after the grace period.
-      if (process?.child === true && life.alive) {
+      if (process?.child === true && instance.alive) {
         world.end(process, true);
         await world.time.sleep(graceMs);
       }
-      return life.look(
+      return instance.look(
         (): StopAnswer => {
           if (process !== undefined) {
             world.end(process, true);
@@ -173,15 +174,15 @@ export function fakeWorkload(
       );
     },
     retire: (_target, activation) =>
-      life.effect('retire', () => {
+      instance.effect('retire', () => {
         const process = world.processes.get(activation);
-        if (process?.treeLives === true) throw new Error(`${activation} is retired while it lives`);
+        if (process?.isTreeAlive === true) throw new Error(`${activation} is retired while it lives`);
         if (world.spent.has(activation)) return;
         world.spent.add(activation);
         world.ledger.note({ kind: 'retired', activation });
       }),
-    lastExit: () => life.read(() => null),
-    logTail: (_target, activation) => life.read(() => [`the last line of ${activation}`]),
+    lastExit: () => instance.read(() => null),
+    logTail: (_target, activation) => instance.read(() => [`the last line of ${activation}`]),
     watch: (handle) => {
       watched.add(handle.activation);
       const process = world.processes.get(handle.activation);
@@ -192,9 +193,9 @@ export function fakeWorkload(
     },
     subscribe: (listener) => {
       world.listeners.companionEnded = (target, activation) =>
-        life.deliver(() => listener({ kind: 'companion-ended', target, activation }));
+        instance.deliver(() => listener({ kind: 'companion-ended', target, activation }));
       world.listeners.died = (target, activation) =>
-        life.deliver(() => {
+        instance.deliver(() => {
           if (watched.has(activation)) listener({ kind: 'died', target, activation });
         });
     },

@@ -6,8 +6,8 @@ import { noCopies } from './ports/no-copies.ts';
 import { exchangeSecrets } from './ports/secrets.ts';
 import { fakeMachineEnd, fakePackages, fakeSiteCopies, fakeTraffic } from './ports/small.ts';
 import type { RegionScenario } from './scenario.ts';
+import { DaemonInstance } from './world/daemon-instance.ts';
 import type { SimulatedGroup } from './world/group.ts';
-import { DaemonLife } from './world/life.ts';
 import type { SimulatedMachine } from './world/machine.ts';
 
 /** How long a machine must be silent before the region powers it off, and the pause before the next attempt. */
@@ -16,10 +16,10 @@ const END_PAUSE_MS = 30_000;
 const GIGABYTE = 2 ** 30;
 
 /** Alters one daemon's ports, so that it breaks a guarantee. */
-export type Tampering = (ports: RegionPorts, life: DaemonLife) => RegionPorts;
+export type Tampering = (ports: RegionPorts, instance: DaemonInstance) => RegionPorts;
 
 export interface SimulatedDaemon {
-  readonly life: DaemonLife;
+  readonly instance: DaemonInstance;
   readonly region: Region;
   readonly authority: FakeAuthority;
 }
@@ -43,8 +43,8 @@ export async function startDaemon(
   machine: SimulatedMachine,
   { scenario, tampering, group, turnOff }: Surroundings,
 ): Promise<SimulatedDaemon> {
-  const life = new DaemonLife(machine);
-  const authority = new FakeAuthority(life);
+  const instance = new DaemonInstance(machine);
+  const authority = new FakeAuthority(instance);
   const store = machine.disk.store.open();
   const { addedStores } = machine.world;
   const isUnfenced = scenario.server === 'foreign' && scenario.areSites !== true;
@@ -64,24 +64,24 @@ export async function startDaemon(
   });
   const ports: RegionPorts = {
     clock: machine.clock(),
-    timers: life.timers,
+    timers: instance.timers,
     ids: machine.world.ids,
-    store: { ...store, commit: (batch) => life.call('commit', () => store.commit(batch)) },
-    bucket: fakeBucket(life),
-    copies: scenario.server === undefined ? fakeCopies(life) : noCopies(life),
+    store: { ...store, commit: (batch) => instance.call('commit', () => store.commit(batch)) },
+    bucket: fakeBucket(instance),
+    copies: scenario.server === undefined ? fakeCopies(instance) : noCopies(instance),
     restrictions: authority.restrictions,
     services: authority.services,
-    packages: fakePackages(life, needsOf),
-    traffic: fakeTraffic(life),
-    sites: fakeSiteCopies(life),
+    packages: fakePackages(instance, needsOf),
+    traffic: fakeTraffic(instance),
+    sites: fakeSiteCopies(instance),
     machine: {
       offer: () => Promise.resolve({ memoryBytes: 8 * GIGABYTE, reservedBytes: 0, ownServices: 0, lacks: [] }),
       isFrozen: () => Promise.resolve(false),
     },
   };
-  const provider = group?.driverOf(life);
-  const end = { driver: provider ?? fakeMachineEnd(life, turnOff), afterMs: END_AFTER_MS, pauseMs: END_PAUSE_MS };
-  const region = createRegion(tampering(ports, life), {
+  const provider = group?.driverOf(instance);
+  const end = { driver: provider ?? fakeMachineEnd(instance, turnOff), afterMs: END_AFTER_MS, pauseMs: END_PAUSE_MS };
+  const region = createRegion(tampering(ports, instance), {
     self: applicantOf(machine),
     group: provider,
     ...(scenario.hasDriver ? { end } : {}),
@@ -89,6 +89,6 @@ export async function startDaemon(
   region.subscribe((event) => machine.world.ledger.say(() => `${machine.name} tells ${JSON.stringify(event)}`));
   await region.start();
   authority.start(region.home);
-  exchangeSecrets(life);
-  return { life, region, authority };
+  exchangeSecrets(instance);
+  return { instance, region, authority };
 }

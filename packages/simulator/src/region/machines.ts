@@ -2,8 +2,8 @@ import { foundRegion, joinRegion, KEYS } from '@idunn/region';
 import { applicantOf, type SimulatedDaemon, startDaemon, type Tampering } from './daemon.ts';
 import { fakeBucket } from './ports/bucket.ts';
 import type { MachineFault, RegionScenario } from './scenario.ts';
+import { DaemonInstance } from './world/daemon-instance.ts';
 import { SimulatedGroup } from './world/group.ts';
-import { DaemonLife } from './world/life.ts';
 import type { SimulatedMachine } from './world/machine.ts';
 import type { RegionWorld } from './world/world.ts';
 
@@ -40,21 +40,26 @@ export class RegionMachines {
 
   async #join(machine: SimulatedMachine): Promise<void> {
     machine.boot();
-    const life = new DaemonLife(machine);
-    const ports = { bucket: fakeBucket(life), clock: machine.clock(), timers: life.timers, ids: this.#world.ids };
+    const instance = new DaemonInstance(machine);
+    const ports = {
+      bucket: fakeBucket(instance),
+      clock: machine.clock(),
+      timers: instance.timers,
+      ids: this.#world.ids,
+    };
     const self = applicantOf(machine);
     const joined = await (machine === this.#world.machines[0]
       ? foundRegion(ports, 'region', self)
       : joinRegion(ports, self));
     if (!joined.ok) throw new Error(joined.refusal.reason);
-    life.end();
+    instance.end();
     await this.#start(machine);
   }
 
   /** The daemon of a machine, if it takes commands now. */
   daemonOf(machine: SimulatedMachine | undefined): SimulatedDaemon | null {
     const daemon = machine === undefined || machine.isPaused ? undefined : this.#daemons.get(machine);
-    return daemon?.life.isAlive === true ? daemon : null;
+    return daemon?.instance.isAlive === true ? daemon : null;
   }
 
   strike(machine: SimulatedMachine, fault: MachineFault, forMs: number): void {

@@ -106,9 +106,9 @@ export const MUTANTS: readonly RegionMutant[] = [
       strikes: [{ point: 'before install shop', what: 'pause', forMs: 20_000 }],
       calmFromMs: 90_000,
     }),
-    tampering: withCopies((copies, life) => ({
+    tampering: withCopies((copies, daemon) => ({
       async install(service, request) {
-        await life.point(`before install ${service}`);
+        await daemon.point(`before install ${service}`);
         const newest = await copies.newest(service, request.copy?.stamp ?? 0);
         return copies.install(service, newest.kind === 'seen' ? { ...request, copy: newest.value } : request);
       },

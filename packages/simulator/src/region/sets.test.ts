@@ -99,11 +99,11 @@ test('a server that only a second app uses, and that fails on the new member, br
   const services = { cache: [1], db: [1], shop: [1], wiki: [1] };
   const beside = { shop: ['db'], wiki: ['cache', 'db'] };
   const scenario = plain({ services, beside, happenings: [at(6_000, 'drain')], calmFromMs: 40_000 });
-  const tampering: Tampering = (ports, life) => {
-    const broken = failing('arrive', 'cache', scenario.calmFromMs)(ports, life);
+  const tampering: Tampering = (ports, daemon) => {
+    const broken = failing('arrive', 'cache', scenario.calmFromMs)(ports, daemon);
     // The server fails only after the first app has started, as one does that never gets ready.
     const arrive: typeof ports.services.arrive = async (service, request) => {
-      if (service === 'cache') await life.sleep(5_000);
+      if (service === 'cache') await daemon.sleep(5_000);
       return broken.services.arrive(service, request);
     };
     return { ...broken, services: { ...broken.services, arrive } };

@@ -1,14 +1,14 @@
 import { canonicalJson, seen } from '@idunn/kernel';
 import { type Bucket, type Copies, type EndRecord, KEYS, type Tenure } from '@idunn/region';
 import type { Tampering } from './daemon.ts';
-import type { DaemonLife } from './world/life.ts';
+import type { DaemonInstance } from './world/daemon-instance.ts';
 import type { SimulatedMachine } from './world/machine.ts';
 
 const bytesOf = (record: object): Uint8Array => new TextEncoder().encode(canonicalJson(record));
 
 export const withCopies =
-  (changes: (copies: Copies, life: DaemonLife) => Partial<Copies>): Tampering =>
-  (ports, life) => ({ ...ports, copies: { ...ports.copies, ...changes(ports.copies, life) } });
+  (changes: (copies: Copies, daemon: DaemonInstance) => Partial<Copies>): Tampering =>
+  (ports, daemon) => ({ ...ports, copies: { ...ports.copies, ...changes(ports.copies, daemon) } });
 
 /**
  * Makes the bucket show a false end proof for each machine that cannot reach the bucket and that `isSuspect` selects.

@@ -32,11 +32,11 @@ async function statusOf(done: SiteRun) {
   return view;
 }
 
-const LIFE: readonly SiteStep[] = ['up 1', 'up 2', 'up 2', 'down', 'rollback'];
+const LIFECYCLE: readonly SiteStep[] = ['up 1', 'up 2', 'up 2', 'down', 'rollback'];
 
 for (const mishap of ['die-before', 'die-after', 'lost', 'reboot'] as const) {
   test(`I6: ${mishap} at each point of a site's life changes no outcome`, async () => {
-    for await (const { outcomes, disk } of sweep([...LIFE, 'remove'], LIFE.length + 1, mishap)) {
+    for await (const { outcomes, disk } of sweep([...LIFECYCLE, 'remove'], LIFECYCLE.length + 1, mishap)) {
       assert.equal(outcomes.join(), 'admitted,admitted,unchanged,done,admitted,done');
       assert.deepEqual([disk.link, disk.directories.size, disk.isRouted], [null, 0, false]);
     }
@@ -50,11 +50,11 @@ const CUTS = {
 } as const;
 for (const [name, cut] of Object.entries(CUTS)) {
   test(`I10: ${name} at a call to the site's agent changes no outcome`, async () => {
-    const life = { seed: 1, steps: [...LIFE, 'remove'] } as const;
-    const { points } = (await new SiteRun({ ...life, cuts: [] }).run()).network;
+    const lifecycle = { seed: 1, steps: [...LIFECYCLE, 'remove'] } as const;
+    const { points } = (await new SiteRun({ ...lifecycle, cuts: [] }).run()).network;
     assert.ok(points.some((point) => point.name === 'after flip'));
     for (const point of pointsTried(1, points.length, EVERY_POINT ? 1 : 7)) {
-      const { outcomes, disk } = await new SiteRun({ ...life, cuts: [{ ...cut, atMs: 0, point }] }).run();
+      const { outcomes, disk } = await new SiteRun({ ...lifecycle, cuts: [{ ...cut, atMs: 0, point }] }).run();
       assert.deepEqual(
         [points[point - 1]?.name, outcomes.join(), disk.violations, disk.link, disk.directories.size, disk.isRouted],
         [points[point - 1]?.name, 'admitted,admitted,unchanged,done,admitted,done', [], null, 0, false],

@@ -5,7 +5,7 @@ import type { EnginePorts } from '@idunn/authority';
 import { ok, pause, refusal, refused, seen } from '@idunn/kernel';
 import { Scaling } from '../scaling.ts';
 import { ALONE } from '../scenario.ts';
-import { running } from '../testing/lives.ts';
+import { running } from '../testing/revocations.ts';
 import { STRIDE } from '../testing/stride.ts';
 import { commitOf, digestOf, type TargetShape } from '../world/sources.ts';
 

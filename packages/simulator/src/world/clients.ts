@@ -1,5 +1,5 @@
-import { write } from './life.ts';
 import type { Process } from './process.ts';
+import { write } from './program.ts';
 import type { Route, World } from './world.ts';
 
 /** How often a client posts, and how long it waits before it tries the same request again. */

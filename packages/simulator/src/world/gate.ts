@@ -1,7 +1,7 @@
-import type { Life } from '../ports/life.ts';
-import { activate, besides, exitsNow, what, work } from './life.ts';
+import type { EngineInstance } from '../ports/engine-instance.ts';
 import { whenAwake } from './pause.ts';
 import type { Process } from './process.ts';
+import { activate, besides, exitsNow, what, work } from './program.ts';
 import { say } from './say.ts';
 import type { World } from './world.ts';
 
@@ -32,14 +32,19 @@ export function waitAtGate(world: World, process: Process): void {
 export type GateResult = 'open' | 'gone' | 'opened-otherwise' | 'stays-closed';
 
 /** The driver notifies the launcher of a grant, and returns once the program runs. */
-export async function openGate(world: World, life: Life, process: Process, epoch: number): Promise<GateResult> {
+export async function openGate(
+  world: World,
+  instance: EngineInstance,
+  process: Process,
+  epoch: number,
+): Promise<GateResult> {
   world.ledger.note({ kind: 'granted', activation: process.id, epoch });
   const delivery = process.gate === 'waiting' ? deliverGrant(world, process, epoch) : null;
   for (let waitedMs = 0; ; waitedMs += LOOK_MS) {
     if (!process.alive) return 'gone';
     if (process.gate === 'passed') return process.granted === epoch ? 'open' : 'opened-otherwise';
     if (delivery?.refused === true || waitedMs >= GATE_MS) return 'stays-closed';
-    await life.wait(LOOK_MS);
+    await instance.wait(LOOK_MS);
   }
 }
 

@@ -2,7 +2,7 @@ import type { Command, HomeStanding, OutcomeName, Withdrawal } from '@idunn/auth
 import type { Plan } from '@idunn/config';
 import type { Batch } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
-import type { LifeDeed } from '../life-orders.ts';
+import type { RevocationDeed } from '../revocation-orders.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import type { DatabaseDeed } from './database.ts';
 import type { MigrationDeed } from './migrations.ts';
@@ -12,7 +12,7 @@ import type { Pace } from './pace.ts';
 export type Deed =
   | MigrationDeed
   | DatabaseDeed
-  | LifeDeed
+  | RevocationDeed
   | { readonly kind: 'write'; readonly request: number; readonly activation: string; readonly epoch: number }
   | { readonly kind: 'row'; readonly store: string; readonly epoch: number; readonly activation: string | null }
   /** A restore starts to swap a target's stores, or has made them consistent. */

@@ -131,7 +131,7 @@ export class Process {
   }
 
   /** Whether any process in its tree is alive: the launched process, a child or a job. */
-  get treeLives(): boolean {
+  get isTreeAlive(): boolean {
     return this.alive || this.child || this.job !== null;
   }
 
@@ -144,7 +144,7 @@ export class Process {
 
   /** Whether the program itself is running, not just its launcher. */
   get running(): boolean {
-    return this.treeLives && this.gate !== 'waiting';
+    return this.isTreeAlive && this.gate !== 'waiting';
   }
 
   /** Whether this is a later launch. Some behaviours misreport only then. */

@@ -190,7 +190,7 @@ export class World {
 
   /** Records a step of a move, with the target's running processes. */
   moved(target: string, step: Extract<Deed, { kind: 'move' }>['step'], code: string | null = null): void {
-    const own = [...this.processes.values()].filter((one) => one.treeLives && one.activation.target === target);
+    const own = [...this.processes.values()].filter((one) => one.isTreeAlive && one.activation.target === target);
     this.ledger.note({ kind: 'move', target, step, code, living: own.map(({ id }) => id) });
   }
 

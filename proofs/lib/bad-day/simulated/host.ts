@@ -10,7 +10,7 @@ import type {
 } from '@idunn/authority';
 import { traitsOf } from '@idunn/config';
 import { absent, ok, refusal, refused, seen } from '@idunn/kernel';
-import type { Life, World } from '@idunn/simulator/testing';
+import type { EngineInstance, World } from '@idunn/simulator/testing';
 import { type Data, type Disk, migrate, missingFrom, showsPage } from './data.ts';
 import { SERVICE, type Sources, variableOf } from './sources.ts';
 
@@ -22,7 +22,7 @@ export interface Machine {
 
 const MIGRATION_MS = 20;
 
-export function withApp(machine: Machine, life: Life, ports: EnginePorts): EnginePorts {
+export function withApp(machine: Machine, instance: EngineInstance, ports: EnginePorts): EnginePorts {
   const { world, disk, sources } = machine;
   const { release, workload, channel } = ports;
   return {
@@ -31,7 +31,7 @@ export function withApp(machine: Machine, life: Life, ports: EnginePorts): Engin
       ...release,
       async plan(order, signal) {
         if (order.retained === undefined) {
-          return life.effect('plan', () => ok({ plan: sources.planOf(order.ref), fetchMs: 0 }));
+          return instance.effect('plan', () => ok({ plan: sources.planOf(order.ref), fetchMs: 0 }));
         }
         const planned = await release.plan(order, signal);
         if (!planned.ok || variableOf(planned.value.plan) === null || sources.variable !== null) return planned;
@@ -47,32 +47,33 @@ export function withApp(machine: Machine, life: Life, ports: EnginePorts): Engin
         if (request.runsOneOffs !== true) disk.runs.set(activation, 'void');
         return workload.start(request);
       },
-      stopKept: () => life.effect('stop-kept', () => ({ kind: 'gone', proof: 'tree-empty', forced: false }) as const),
+      stopKept: () =>
+        instance.effect('stop-kept', () => ({ kind: 'gone', proof: 'tree-empty', forced: false }) as const),
     },
     channel: {
       ...channel,
       // A project's one-off container migrates after the grant, and its failure ends the launch.
       grant(activation, grant) {
         const [plan, process] = [sources.launched.get(activation), world.processes.get(activation)];
-        if (life.alive && plan && process?.alive) {
+        if (instance.alive && plan && process?.alive) {
           disk.migrateOnce(activation, sources.codeOf(plan));
           if (disk.runs.get(activation) === 'failed') world.end(process, false);
         }
         return channel.grant(activation, grant);
       },
     },
-    migration: { ...trials(machine, life), ...liveMigration(machine, life) },
+    migration: { ...trials(machine, instance), ...liveMigration(machine, instance) },
     restore: restoring(machine, ports.restore ?? assert.fail()),
   };
 }
 
-function trials(machine: Machine, life: Life): Pick<MigrationPort, 'rehearse' | 'replay'> {
+function trials(machine: Machine, instance: EngineInstance): Pick<MigrationPort, 'rehearse' | 'replay'> {
   const { disk, sources } = machine;
   const copyFor = ({ plan, migrations }: Pick<StateChange, 'plan' | 'migrations'>) =>
     migrations.length === 0 ? { data: disk.data, succeeded: true } : migrate(sources.codeOf(plan), disk.data, 'copy');
   return {
     rehearse: (change) =>
-      life.effect('rehearse-migration', () => {
+      instance.effect('rehearse-migration', () => {
         const { data, succeeded } = copyFor(change);
         if (!succeeded) return refused(refusal('migration-failed', 'It failed on the copy.'));
         if (sources.codeOf(change.plan).bug === 'start') return refused(refusal('rehearsal-failed', 'It exited.'));
@@ -82,7 +83,7 @@ function trials(machine: Machine, life: Life): Pick<MigrationPort, 'rehearse' | 
         return ok({ expectedGapMs: MIGRATION_MS, ...found });
       }),
     replay: (change) =>
-      life.effect('replay', () => {
+      instance.effect('replay', () => {
         const works = showsPage(sources.codeOf(change.plan), copyFor(change).data);
         const tries = works === (change.orders.repeated === 'working') ? 3 : 1;
         const answer = works ? { status: 200, fault: null } : ({ status: 500, fault: 'error' } as const);
@@ -113,20 +114,20 @@ function findingsOf(
   return { ...nothing, changesState: changes.length > 0, changes, breaksOld, breaksNew };
 }
 
-function liveMigration({ world, disk, sources }: Machine, life: Life): Omit<MigrationPort, 'rehearse'> {
+function liveMigration({ world, disk, sources }: Machine, instance: EngineInstance): Omit<MigrationPort, 'rehearse'> {
   function endOf(id: string): MigrationEnd | null {
     const outcome = disk.runs.get(id) ?? 'void';
     return outcome === 'void' ? null : { outcome, tookMs: MIGRATION_MS, detail: `It ${outcome}.` };
   }
   return {
     backUp: (grant) =>
-      life.effect('back-up', () => {
+      instance.effect('back-up', () => {
         const file = `/backups/${grant.id}`;
         disk.backUp(file, 'deployment', world.time.clock.wallMs(), { revision: grant.plan.source.commit, ...grant });
         return ok({ file, digest: file });
       }),
     run: ({ id, plan, migrations }) =>
-      life.effect('migrate', () => {
+      instance.effect('migrate', () => {
         if (migrations.some((place) => plan.transition?.migrations[place]?.run))
           disk.migrateOnce(id, sources.codeOf(plan));
         else if (!disk.runs.has(id)) disk.runs.set(id, 'succeeded');
@@ -134,12 +135,13 @@ function liveMigration({ world, disk, sources }: Machine, life: Life): Omit<Migr
         return end === null ? refused(refusal('migration-grant-void', 'It was revoked.')) : ok(end);
       }),
     revoke: ({ id }) =>
-      life.effect('revoke-migration', () => {
+      instance.effect('revoke-migration', () => {
         if (!disk.runs.has(id)) disk.runs.set(id, 'void');
         const end = endOf(id);
         return end === null ? absent : seen(end);
       }),
-    isUnchanged: ({ id }) => life.effect('compare-state', () => disk.backups.get(`/backups/${id}`)?.data === disk.data),
+    isUnchanged: ({ id }) =>
+      instance.effect('compare-state', () => disk.backups.get(`/backups/${id}`)?.data === disk.data),
   };
 }
 

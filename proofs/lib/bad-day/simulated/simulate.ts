@@ -3,7 +3,7 @@ import type { EngineApi, EnginePorts } from '@idunn/authority';
 import { ALL_KINDS, type WatchingDaemon, watchingDaemon } from '@idunn/daemon/testing';
 import { ok } from '@idunn/kernel';
 import { CALM, type Dice, dice, Simulation } from '@idunn/simulator';
-import { type Life, oneWriter, ownFaults } from '@idunn/simulator/testing';
+import { type EngineInstance, oneWriter, ownFaults } from '@idunn/simulator/testing';
 import { Ledger, type ListedBackup } from '../ledger.ts';
 import { type Log, play } from '../operator.ts';
 import type { Report } from '../report.ts';
@@ -66,7 +66,7 @@ class SimulatedServer implements Server {
     this.#dice = dice(sequence.seed);
     this.simulation = new Simulation(scenario, {
       kinds: ALL_KINDS,
-      hosts: (ports, _world, life) => mutation(this.#nextDaemon(ports, life).ports),
+      hosts: (ports, _world, instance) => mutation(this.#nextDaemon(ports, instance).ports),
       start: async (engine) => {
         await this.#daemon?.start(engine);
         this.#started = engine;
@@ -128,10 +128,10 @@ class SimulatedServer implements Server {
     return result;
   }
 
-  #nextDaemon(ports: EnginePorts, life: Life): WatchingDaemon {
+  #nextDaemon(ports: EnginePorts, instance: EngineInstance): WatchingDaemon {
     this.#daemon = watchingDaemon({
       target: SERVICE,
-      ports: withApp(this.#machine, life, ports),
+      ports: withApp(this.#machine, instance, ports),
       binding: () => this.#machine.sources.binding,
       accessLog: async (_target, { since = 0, follow }, signal) =>
         ok(this.#visitors.accessLog(since, follow ? ports.timers : null, signal)),

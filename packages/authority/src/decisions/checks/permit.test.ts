@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NEW, OLD } from '../../testing/samples.ts';
-import { barring } from '../testing/life.ts';
+import { barring } from '../testing/revocation.ts';
 import { whyNotPermitted, whySourceRevoked } from './permit.ts';
 
 test('I13: a retired build may be restarted but not deployed, and a revoked one neither', () => {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { absent, seen } from '@idunn/kernel';
 import type { TargetRecord } from '../../records/target.ts';
 import { buildOf, evidence, INCUMBENT, NEW, NOW, OLD, rows } from '../../testing/samples.ts';
-import { replacementFor } from '../life/uses.ts';
+import { replacementFor } from '../revocation/uses.ts';
 import { admissionOf, servedBefore } from '../testing/admissions.ts';
 import { withAdmission } from './retention.ts';
 import { chooseRelease, whyStateMovedOn } from './rollback-choice.ts';

@@ -1,6 +1,6 @@
-import { checkPermit } from '../life/gate.ts';
 import { recordProven } from '../migration/migrating.ts';
 import { giveWayIfStuck } from '../recovery/supersede.ts';
+import { checkPermit } from '../revocation/gate.ts';
 import { endIfStateWent } from '../state/steps.ts';
 import { isPast } from '../steps/deadline.ts';
 import type { Decision } from '../steps/decision.ts';

@@ -3,7 +3,7 @@ import { lastServed } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { recordWarning } from '../checks/release-files.ts';
 import { isFencedByServer, standsAlone } from '../checks/strategy.ts';
-import { isForcedStop } from '../life/forced-stop.ts';
+import { isForcedStop } from '../revocation/forced-stop.ts';
 import { wait } from '../steps/decision.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { ask, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';

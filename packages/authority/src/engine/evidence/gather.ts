@@ -1,9 +1,9 @@
 import { type Plan, traitsOf } from '@idunn/config';
 import { moment } from '@idunn/kernel';
 import { awaitsSwitch } from '../../decisions/checks/preconditions.ts';
-import { isForcedStop } from '../../decisions/life/forced-stop.ts';
 import { followsBinding } from '../../decisions/machine/moving.ts';
 import { mayPauseReplicas } from '../../decisions/replicas/pausing.ts';
+import { isForcedStop } from '../../decisions/revocation/forced-stop.ts';
 import type { DeployEvidence, Marks } from '../../decisions/steps/evidence.ts';
 import { capabilitiesFor, isCluster } from '../../ports/capabilities.ts';
 import { onDuty, type TargetRecord } from '../../records/target.ts';

@@ -27,12 +27,12 @@ function bench() {
   let observed = true;
   /** A daemon with links of its own, as it begins. */
   async function daemon(diesAt = Number.POSITIVE_INFINITY, booted = false, isDeployed = false) {
-    const life = incidents.daemon({ diesAt });
+    const instance = incidents.daemon({ diesAt });
     const links = { observer: new SaidLink(), router: new SaidLink(), attendant: new SaidLink() };
-    await life.begin();
+    await instance.begin();
     const core = {
       ports: { links, timers: incidents.time },
-      incidents: life.registry,
+      incidents: instance.registry,
       stopped: false,
     } as unknown as EngineCore;
     const watch = new LinkWatch(
@@ -41,8 +41,8 @@ function bench() {
       () => isDeployed,
     );
     watch.start(booted);
-    const open = (): string[] => life.registry.all().map(({ subject, code }) => `${subject} ${code}`);
-    return { ...links, life, watch, open };
+    const open = (): string[] => instance.registry.all().map(({ subject, code }) => `${subject} ${code}`);
+    return { ...links, instance, watch, open };
   }
   const observe = (is: boolean): void => {
     observed = is;
@@ -55,7 +55,7 @@ for (const helper of ['observer', 'router', 'attendant'] as const satisfies Help
 
   test(`the loss of the ${helper} is an incident of the fleet that closes by itself; a short one is none`, async () => {
     const { daemon, pass, told, history } = bench();
-    const { open, life, ...links } = await daemon();
+    const { open, instance, ...links } = await daemon();
     links[helper].say(UP);
     links[helper].say(DOWN);
     await pass(500);
@@ -64,7 +64,7 @@ for (const helper of ['observer', 'router', 'attendant'] as const satisfies Help
     assert.deepEqual(told, []);
     links[helper].say(DOWN);
     await pass(1_500);
-    assert.deepEqual([open(), life.registry.all()[0]?.detail], [[`_fleet ${code}`], 'connect ECONNREFUSED']);
+    assert.deepEqual([open(), instance.registry.all()[0]?.detail], [[`_fleet ${code}`], 'connect ECONNREFUSED']);
     links[helper].say(UP);
     await pass(4_000);
     assert.deepEqual([open(), told], [[], [`opened ${code}`, `closed ${code}`]]);
@@ -85,7 +85,7 @@ for (const helper of ['observer', 'router', 'attendant'] as const satisfies Help
       await pass(2_000);
       first[helper].say(UP);
       await pass(4_000);
-      ({ died } = first.life);
+      ({ died } = first.instance);
       const isOpen = history.at(-1)?.kind === 'incident.opened';
       const second = await daemon();
       await pass(20_000);

@@ -1,7 +1,7 @@
 import type { Refusal } from '@idunn/kernel';
 import type { TrustEvidence } from '../../decisions/checks/trust.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import type { ReleaseUse } from '../life/releases-api.ts';
+import type { ReleaseUse } from '../revocation/releases-api.ts';
 
 /** Trust queries for the rest of the engine. Each answer uses the current policy. */
 export interface TrustQuestions {

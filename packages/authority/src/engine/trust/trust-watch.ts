@@ -2,14 +2,14 @@ import type { NamedPolicy } from '@idunn/config';
 import { absent, type Digest, type Evidence, type Refusal } from '@idunn/kernel';
 import { shortBuild } from '../../decisions/checks/permit.ts';
 import { policyUnreadable, type TrustEvidence, type TrustVerdict, verdictOf } from '../../decisions/checks/trust.ts';
-import { subjectOf } from '../../decisions/life/gate.ts';
-import { servedBy } from '../../decisions/life/uses.ts';
+import { subjectOf } from '../../decisions/revocation/gate.ts';
+import { servedBy } from '../../decisions/revocation/uses.ts';
 import type { IncidentCode } from '../../model/incident-code.ts';
 import { targetOf } from '../../model/replica-name.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { TargetActor } from '../actor/actor.ts';
 import type { EngineCore } from '../core.ts';
-import type { ReleasesApi, ReleaseUse } from '../life/releases-api.ts';
+import type { ReleasesApi, ReleaseUse } from '../revocation/releases-api.ts';
 import type { TrustQuestions } from './trust-questions.ts';
 
 /** Retry interval. No event signals that a trusted root or a package's documents are readable again. */

@@ -11,18 +11,18 @@ const KEPT_EVENTS = 4_096;
 
 /** This daemon process's newest events, numbered so that a client can resume with Last-Event-ID. */
 export class EventLog {
-  readonly life: string;
+  readonly daemonId: string;
   readonly #events: NumberedEvent[] = [];
   readonly #listeners = new Set<(numbered: NumberedEvent) => void>();
   #next = 1;
 
-  /** `life` is unique to each daemon process, so that an earlier daemon's event ids never match. */
-  constructor(life: string) {
-    this.life = life;
+  /** `daemonId` is unique to each daemon process, so that an earlier daemon's event ids never match. */
+  constructor(daemonId: string) {
+    this.daemonId = daemonId;
   }
 
   append(event: NumberedEvent['event']): void {
-    const numbered = { id: `${this.life}:${this.#next++}`, event };
+    const numbered = { id: `${this.daemonId}:${this.#next++}`, event };
     this.#events.push(numbered);
     if (this.#events.length > KEPT_EVENTS) this.#events.shift();
     for (const listener of this.#listeners) listener(numbered);
@@ -30,8 +30,8 @@ export class EventLog {
 
   /** The events after `id`, or `null` if the log no longer has all of them. */
   since(id: string): readonly NumberedEvent[] | null {
-    const [life, number] = splitId(id);
-    if (life !== this.life || number === null || number >= this.#next) return null;
+    const [daemonId, number] = splitId(id);
+    if (daemonId !== this.daemonId || number === null || number >= this.#next) return null;
     const oldest = this.#next - this.#events.length;
     return number + 1 < oldest ? null : this.#events.slice(number + 1 - oldest);
   }

@@ -21,14 +21,14 @@ export function liveRoute(server: FastifyInstance, parts: ApiParts, events: Even
 
   const serve = serving(server, parts);
   serve('followStatus', {}, async ({ request, reply, signal: clientGone }) => {
-    const [life, version] = splitId(String(request.headers['last-event-id']));
+    const [daemonId, version] = splitId(String(request.headers['last-event-id']));
     const stream = beginEvents(reply);
     const signal = AbortSignal.any([clientGone, closing.signal]);
     const visitor = visitors.get(request.raw);
     const steps = visitor?.services
       ? followVisible(watch, visitor, signal)
-      : watch.follow(life === events.life ? version : null, signal);
-    const texts = asEvents(steps, events.life, visitor);
+      : watch.follow(daemonId === events.daemonId ? version : null, signal);
+    const texts = asEvents(steps, events.daemonId, visitor);
     await pipeline(texts, stream, { signal }).catch((err: unknown) => {
       if (!signal.aborted) request.log.error({ err }, 'the live status cannot be read');
     });
@@ -47,11 +47,15 @@ async function* followVisible(watch: LiveWatch, visitor: ApiVisitor, signal: Abo
   }
 }
 
-async function* asEvents(steps: AsyncIterable<LiveStep>, life: string, visitor?: ApiVisitor): AsyncGenerator<string> {
+async function* asEvents(
+  steps: AsyncIterable<LiveStep>,
+  daemonId: string,
+  visitor?: ApiVisitor,
+): AsyncGenerator<string> {
   for await (const { messages, version } of steps) {
     for (const message of messages) {
       const visibleMessage = visitor?.narrow?.('GET /v1/live', message) ?? message;
-      yield `${message.complete ? `id: ${life}:${version}\n` : ''}data: ${JSON.stringify(visibleMessage)}\n\n`;
+      yield `${message.complete ? `id: ${daemonId}:${version}\n` : ''}data: ${JSON.stringify(visibleMessage)}\n\n`;
     }
   }
 }

@@ -4,8 +4,8 @@ import type { ReleaseView, Requester } from '@idunn/authority';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { OBSERVER_TARGET } from '../../core/context.ts';
+import type { BuildStatusApi, BuildStatusChange, ListedBuild, ShownBuild } from './build-status.ts';
 import type { ApiParts } from './deps.ts';
-import type { LifeChange, ListedLife, Lives, ShownLife } from './lives.ts';
 import { forwarded, visitors, whoAsks } from './requester.ts';
 import { type ParsedRequest, serving } from './serve.ts';
 
@@ -13,7 +13,7 @@ import { type ParsedRequest, serving } from './serve.ts';
 const REVOKE_WAIT_MS = 60_000;
 
 type Sees = (target: string) => boolean;
-type Build = Pick<ListedLife, 'build' | 'sealedFor' | 'source'> & {
+type Build = Pick<ListedBuild, 'build' | 'sealedFor' | 'source'> & {
   readonly uses: readonly { readonly target: string }[];
 };
 
@@ -26,22 +26,22 @@ const operatorOnly = (reason: string): Refusal =>
   refusal('operator-only', reason, { remedy: 'Ask the operator to run this command.' });
 
 export function releaseRoutes(server: FastifyInstance, parts: ApiParts): void {
-  async function livesFor(request: FastifyRequest): Promise<Lives> {
+  async function statusApiFor(request: FastifyRequest): Promise<BuildStatusApi> {
     const [by, sees] = [await whoAsks(parts, request), sightOf(request)];
-    const here = localLives(parts, by, sees);
-    const all = parts.region?.lives?.(here, by, forwarded.has(request.raw)) ?? here;
-    return sees === undefined ? all : tenantLives(all, sees);
+    const here = localStatusApi(parts, by, sees);
+    const all = parts.region?.buildStatusApi?.(here, by, forwarded.has(request.raw)) ?? here;
+    return sees === undefined ? all : tenantStatusApi(all, sees);
   }
   const change = async (
     { request, params }: Pick<ParsedRequest<'getLife'>, 'request' | 'params'>,
-    lifeChange: LifeChange,
+    statusChange: BuildStatusChange,
     waitMs = 0,
-  ) => (await livesFor(request)).change(params.build, lifeChange, waitMs);
+  ) => (await statusApiFor(request)).change(params.build, statusChange, waitMs);
 
   const serve = serving(server, parts);
-  serve('listLives', {}, async ({ request }) => ok(await (await livesFor(request)).list()));
+  serve('listLives', {}, async ({ request }) => ok(await (await statusApiFor(request)).list()));
   serve('getLife', {}, async ({ request, query, params }) =>
-    (await livesFor(request)).show(params.build, query.waitMs),
+    (await statusApiFor(request)).show(params.build, query.waitMs),
   );
   serve('revokeBuild', {}, (call) => {
     const { waitMs = REVOKE_WAIT_MS, ...body } = call.body;
@@ -53,9 +53,9 @@ export function releaseRoutes(server: FastifyInstance, parts: ApiParts): void {
 }
 
 /** Lists, shows and changes the builds of this daemon, without those of the region's other members. */
-function localLives({ engine }: ApiParts, by: Requester, sees: Sees | undefined): Lives {
+function localStatusApi({ engine }: ApiParts, by: Requester, sees: Sees | undefined): BuildStatusApi {
   const { releases } = engine;
-  const show: Lives['show'] = async (build, waitMs) => {
+  const show: BuildStatusApi['show'] = async (build, waitMs) => {
     const lookup = await releases.show(build, waitMs);
     if (!lookup.ok) return lookup;
 
@@ -70,13 +70,13 @@ function localLives({ engine }: ApiParts, by: Requester, sees: Sees | undefined)
       const trust = lookup.value.uses.find(({ plan }) => plan === use.plan)?.trust;
       return trust === undefined ? use : { ...use, trust };
     });
-    return ok({ schema: 'idunn.release-life/v1', stateVersion, ...lifeOf({ ...view, uses }), sameSource });
+    return ok({ schema: 'idunn.release-life/v1', stateVersion, ...statusOf({ ...view, uses }), sameSource });
   };
   return {
     show,
     async list() {
       const stateVersion = await engine.stateVersion();
-      const builds = (await releases.list()).filter((view) => view.sealedFor !== OBSERVER_TARGET).map(lifeOf);
+      const builds = (await releases.list()).filter((view) => view.sealedFor !== OBSERVER_TARGET).map(statusOf);
       return { schema: 'idunn.release-list/v1', stateVersion, builds };
     },
     async change(build, request, waitMs) {
@@ -100,16 +100,16 @@ const whyShared = (builds: readonly Build[], sees: Sees | undefined): Refusal | 
     : operatorOnly('Others use this build or its source too.');
 
 /** A tenant sees only its own builds, and may change only those that no other tenant uses. */
-function tenantLives(all: Lives, sees: Sees): Lives {
-  const isVisible = (life: ListedLife): boolean => targetsOf(life).some(sees);
-  const visiblePart = <L extends ListedLife>(life: L): L => ({
-    ...life,
-    sealedFor: life.sealedFor !== null && sees(life.sealedFor) ? life.sealedFor : null,
-    failure: targetsOf(life).every(sees) ? life.failure : null,
-    uses: life.uses.filter(({ target }) => sees(target)),
-    unseen: life.unseen.filter(({ target }) => sees(target)),
+function tenantStatusApi(all: BuildStatusApi, sees: Sees): BuildStatusApi {
+  const isVisible = (status: ListedBuild): boolean => targetsOf(status).some(sees);
+  const visiblePart = <L extends ListedBuild>(status: L): L => ({
+    ...status,
+    sealedFor: status.sealedFor !== null && sees(status.sealedFor) ? status.sealedFor : null,
+    failure: targetsOf(status).every(sees) ? status.failure : null,
+    uses: status.uses.filter(({ target }) => sees(target)),
+    unseen: status.unseen.filter(({ target }) => sees(target)),
   });
-  async function answer(named: string, shown: Outcome<ShownLife>): Promise<Outcome<ShownLife>> {
+  async function answer(named: string, shown: Outcome<ShownBuild>): Promise<Outcome<ShownBuild>> {
     if (!shown.ok) return shown;
     if (!isVisible(shown.value)) return refused(unknownBuild(named));
     const others = shown.value.sameSource.length === 0 ? [] : (await all.list()).builds;
@@ -130,6 +130,6 @@ function tenantLives(all: Lives, sees: Sees): Lives {
   };
 }
 
-function lifeOf({ tenant: _tenant, reason, uses, ...publicFields }: ReleaseView): ListedLife {
+function statusOf({ tenant: _tenant, reason, uses, ...publicFields }: ReleaseView): ListedBuild {
   return { ...publicFields, reason: reason ?? null, uses: uses.map(({ plan: _plan, ...use }) => use) };
 }

@@ -10,7 +10,7 @@ import type { PackageService } from '@idunn/replication/packages';
 import type { S3Bucket } from '@idunn/replication/s3';
 import type { CallName } from '@idunn/schemas/calls';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import type { Lives } from '../../access/api/lives.ts';
+import type { BuildStatusApi } from '../../access/api/build-status.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import type { Peers } from './peers.ts';
@@ -63,7 +63,7 @@ export interface RegionMembership {
   /** Like `view`, but reads the bucket and queries the routers first. */
   look(): Promise<DeepReadonly<RegionAnswer>>;
   /** Extends this machine's builds to the region's. `isForMember`: the caller asks the other members itself. */
-  readonly lives: (here: Lives, by: Requester, isForMember: boolean) => Lives;
+  readonly buildStatusApi: (here: BuildStatusApi, by: Requester, isForMember: boolean) => BuildStatusApi;
   /** Removes this machine's copies of the other members' static sites. */
   dropSites(): Promise<void>;
   /** Clears the alarms that the copiers raised for a service. */

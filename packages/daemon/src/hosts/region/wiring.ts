@@ -28,8 +28,8 @@ import { newsOf, tell } from './news.ts';
 import { optionsOf } from './options.ts';
 import { Peers } from './peers.ts';
 import { otherRelations } from './relations.ts';
+import { afterChanges, memberStatusApi, RegionStatusApi } from './restrictions/build-status.ts';
 import { setMaintenance } from './restrictions/confirm.ts';
-import { afterChanges, memberLives, RegionLives } from './restrictions/lives.ts';
 import { ownRestrictions } from './restrictions/own.ts';
 import { answered, createServices } from './services.ts';
 import { bucketSettings, LAST_COPY_MS } from './settings.ts';
@@ -225,10 +225,10 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
     traffic,
     dropSites: () => sites.dropAll(),
     look: async () => answerOf(await region.look()),
-    lives(local, by, isForMember) {
+    buildStatusApi(local, by, isForMember) {
       const here = afterChanges(local, () => sites.dropRevoked());
       const asking = { ...member, context, by };
-      return isForMember ? memberLives(asking, here) : new RegionLives(asking, here);
+      return isForMember ? memberStatusApi(asking, here) : new RegionStatusApi(asking, here);
     },
     dismissAlarms: (service) => own.dismiss(service),
     async logs() {

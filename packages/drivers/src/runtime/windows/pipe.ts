@@ -17,12 +17,12 @@ export const reachPipe: ReachPipe = async ({ main, path, timers, abandoned }, wi
   });
   try {
     for (;;) {
-      const lifeOf = () => windowsLife(main.pid, main.startTime);
-      const pipe = openPipe(path, (handle) => serverOf(handle) === main.pid && lifeOf().kind === 'seen');
+      const livenessOf = () => windowsLife(main.pid, main.startTime);
+      const pipe = openPipe(path, (handle) => serverOf(handle) === main.pid && livenessOf().kind === 'seen');
       if (typeof pipe !== 'string') return ok(pipe);
-      const life = lifeOf();
-      if (life.kind !== 'seen') {
-        const why = life.kind === 'unknown' ? life.because : `process ${main.pid} is gone`;
+      const liveness = livenessOf();
+      if (liveness.kind !== 'seen') {
+        const why = liveness.kind === 'unknown' ? liveness.because : `process ${main.pid} is gone`;
         return refused(refusal('channel-process-gone', `The channel cannot be opened: ${why}.`));
       }
       if (pipe === 'foreign') {

@@ -59,7 +59,7 @@ export class WindowsSupervisor implements Supervisor<WindowsHandle> {
       if (found.kind === 'unknown') {
         return refused(refusal('activation-start-unknown', `Activation ${activation}: ${found.because}.`));
       }
-      if (found.kind === 'seen' && lifeOf(found.value).kind === 'seen') return ok(found.value);
+      if (found.kind === 'seen' && livenessOf(found.value).kind === 'seen') return ok(found.value);
       return refused(refusal('activation-spent', `The program of ${activation} was started before and has ended.`));
     }
 
@@ -100,7 +100,7 @@ export class WindowsSupervisor implements Supervisor<WindowsHandle> {
     const launches: RunningLaunch[] = [];
     for (const { activation } of recorded.value.filter((entry) => entry.target === target)) {
       const found = await this.find(target, activation);
-      const isAlive = found.kind === 'seen' && lifeOf(found.value).kind === 'seen';
+      const isAlive = found.kind === 'seen' && livenessOf(found.value).kind === 'seen';
       if (found.kind !== 'absent') launches.push({ activation, pid: isAlive ? found.value.identity.pid : null });
     }
     return seen(launches);
@@ -115,8 +115,8 @@ export class WindowsSupervisor implements Supervisor<WindowsHandle> {
   }
 
   async observe(handle: WindowsHandle, release: Digest): Promise<Evidence<ObservedRuntime<WindowsIdentity>>> {
-    const life = lifeOf(handle);
-    if (life.kind !== 'seen') return life;
+    const liveness = livenessOf(handle);
+    if (liveness.kind !== 'seen') return liveness;
     const record = this.#record(handle.activation);
     if (record === null || record === 'damaged') return unknown(`the start of ${handle.activation} is not on record`);
     if (record.release !== release) return unknown(`it was started from release ${record.release}`);
@@ -139,9 +139,9 @@ export class WindowsSupervisor implements Supervisor<WindowsHandle> {
     // (I1).
     const job = openJob(activation);
     try {
-      const hasEnded = (): boolean => lifeOf(handle).kind === 'absent';
+      const hasEnded = (): boolean => livenessOf(handle).kind === 'absent';
       const cancelAsk =
-        graceMs > 0 && lifeOf(handle).kind === 'seen' ? askToEnd(identity.pid, identity.startTime) : null;
+        graceMs > 0 && livenessOf(handle).kind === 'seen' ? askToEnd(identity.pid, identity.startTime) : null;
       const forced = !(await this.#holdsWithin(hasEnded, cancelAsk === null ? 0 : graceMs));
       cancelAsk?.();
       endJob(activation);
@@ -162,7 +162,7 @@ export class WindowsSupervisor implements Supervisor<WindowsHandle> {
   recall(activation: string): RecalledStart | null {
     const record = this.#record(activation);
     if (record === null || record === 'damaged') return null;
-    const status = ({ seen: 'running', absent: 'ended', unknown: 'unknown' } as const)[lifeOf(record).kind];
+    const status = ({ seen: 'running', absent: 'ended', unknown: 'unknown' } as const)[livenessOf(record).kind];
     return { status, logLimits: record.log };
   }
 
@@ -188,7 +188,7 @@ export class WindowsSupervisor implements Supervisor<WindowsHandle> {
   }
 
   #look(): void {
-    const ended = [...this.#watched.values()].filter((handle) => lifeOf(handle).kind === 'absent');
+    const ended = [...this.#watched.values()].filter((handle) => livenessOf(handle).kind === 'absent');
     for (const { activation } of ended) this.#watched.delete(activation);
     const { timers } = this.#options;
     this.#cancelLook = this.#watched.size === 0 ? null : timers.after(LOOK_MS.watched, () => this.#look());
@@ -202,13 +202,13 @@ export class WindowsSupervisor implements Supervisor<WindowsHandle> {
     const { pid, startTime } = handle.identity;
     try {
       const image = withHandle(openProcess(pid, startTime), (process) => seen(imageOf(process)));
-      if (image.kind !== 'seen') return lifeOf(handle).kind === 'absent' ? absent : image;
+      if (image.kind !== 'seen') return livenessOf(handle).kind === 'absent' ? absent : image;
       const executable = (await this.#digests.of(image.value)).digest;
       const measured = { executable, entry: entry === null ? null : await this.#digests.of(entry) };
-      const life = lifeOf(handle);
-      return life.kind === 'seen' ? seen(measured) : life;
+      const liveness = livenessOf(handle);
+      return liveness.kind === 'seen' ? seen(measured) : liveness;
     } catch (error) {
-      return lifeOf(handle).kind === 'absent' ? absent : unknown(messageOf(error));
+      return livenessOf(handle).kind === 'absent' ? absent : unknown(messageOf(error));
     }
   }
 
@@ -237,7 +237,7 @@ export class WindowsSupervisor implements Supervisor<WindowsHandle> {
  * Whether the main process lives. A pid that cannot be opened may belong to another user by now, so an empty job object
  * then proves that the process has ended.
  */
-function lifeOf({ activation, identity }: Pick<WindowsHandle, 'activation' | 'identity'>): Evidence<'alive'> {
-  const life = windowsLife(identity.pid, identity.startTime);
-  return life.kind === 'unknown' && activeProcesses(activation).kind === 'absent' ? absent : life;
+function livenessOf({ activation, identity }: Pick<WindowsHandle, 'activation' | 'identity'>): Evidence<'alive'> {
+  const liveness = windowsLife(identity.pid, identity.startTime);
+  return liveness.kind === 'unknown' && activeProcesses(activation).kind === 'absent' ? absent : liveness;
 }

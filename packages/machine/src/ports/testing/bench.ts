@@ -24,7 +24,7 @@ export const handle = {
 /** The agent's clock is this far ahead of the daemon's. */
 export const AHEAD_MS = 7_000_000;
 
-/** The drivers of one life of an agent, around one program. */
+/** The drivers of one run of an agent, around one program. */
 function driversOf(program: { lives: boolean }, clock: Clock, more: SomePorts) {
   const ofWorkload: ((event: WorkloadEvent) => void)[] = [];
   const ofChannel: ((event: ChannelEvent) => void)[] = [];

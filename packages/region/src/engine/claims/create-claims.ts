@@ -30,7 +30,7 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
   const cutWaiters = new Set<() => void>();
   /** Targets without an actor for which `standing` returned `unknown`. */
   const waiting = new Set<string>();
-  let life: 'new' | 'running' | 'stopped' = 'new';
+  let lifecycle: 'new' | 'running' | 'stopped' = 'new';
   let claims: readonly Claim[] = [];
   let listedAtMs: number | null = null;
   let firstReadEndsMs = Number.POSITIVE_INFINITY;
@@ -41,7 +41,7 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
   const context: ClaimsContext = {
     ports,
     me,
-    isStopped: () => life !== 'running',
+    isStopped: () => lifecycle !== 'running',
     claims: () => claims,
     isReadingClaims: () => clock.monotonicMs() < firstReadEndsMs,
     matesOf: (claim) =>
@@ -96,7 +96,7 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
 
   async function readAll(): Promise<boolean> {
     const listed = await ports.bucket.list(KEYS.claims);
-    if (listed.kind !== 'seen' || life !== 'running') return false;
+    if (listed.kind !== 'seen' || lifecycle !== 'running') return false;
     const reads = listed.value.map(({ key, version }) => {
       const { view } = actorOf(key.slice(KEYS.claims.length)).state;
       return view.version === version ? Promise.resolve(true) : view.read();
@@ -128,7 +128,7 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
   }
 
   function round(): void {
-    if (life !== 'running') return;
+    if (lifecycle !== 'running') return;
     if (listedAtMs === null || clock.monotonicMs() - listedAtMs > REPAIR_MS) refresh().catch(() => undefined);
     for (const { beat } of roster.peers()) for (const { service, stamp } of beat?.services ?? []) hint(service, stamp);
     for (const actor of actors.values()) actor.wake();
@@ -161,7 +161,7 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
       for (const { key, value } of await ports.store.list('journal', 'tenure', { limit: 10_000 })) {
         actorOf(key.id, value as Tenure);
       }
-      life = 'running';
+      lifecycle = 'running';
       roster.subscribe(round);
       copies.subscribe((service) => actors.get(service)?.wake());
       ports.sites?.subscribe((service) => actors.get(service)?.wake());
@@ -170,7 +170,7 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
         actors.get(service)?.wake();
       });
       ports.traffic.subscribe(({ service, stamp }) => {
-        if (life !== 'running') return;
+        if (lifecycle !== 'running') return;
         const actor = actorOf(service);
         actor.state.heardStamp = Math.max(actor.state.heardStamp, stamp);
         hint(service, stamp);
@@ -179,7 +179,7 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
       round();
     },
     stop() {
-      life = 'stopped';
+      lifecycle = 'stopped';
       reporting?.();
       for (const actor of actors.values()) actor.stop();
       return Promise.resolve();

@@ -24,14 +24,14 @@ export type ClusterRun = Awaited<ReturnType<typeof serving>>;
 export async function serving(shape: TargetShape, scenario: Partial<Scenario> = {}, broken: BrokenCluster = {}) {
   const shapes = { app: shape };
   let made: ClusterWorld | undefined;
-  const hosts: Broken['hosts'] = (ports, world, life) => {
+  const hosts: Broken['hosts'] = (ports, world, instance) => {
     made ??= {
       world,
       shapes,
       cluster: new SimulatedCluster(world),
       network: new RavenNetwork(world, scenario.cuts ?? []),
     };
-    return withCluster(made, life, ports, broken.workload ?? {});
+    return withCluster(made, instance, ports, broken.workload ?? {});
   };
   // An even seed: no set goes down with the daemon that has just created it.
   const operator = new Scaling({ seed: 2, ...scenario, shapes }, { ...broken, hosts });

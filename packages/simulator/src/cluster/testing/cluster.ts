@@ -107,7 +107,7 @@ export class SimulatedCluster {
   }
 
   #reconcile(): void {
-    const all = [...this.sets.values()].filter(({ process }) => process.treeLives);
+    const all = [...this.sets.values()].filter(({ process }) => process.isTreeAlive);
     const up = NODES.filter((node) => !this.#lost.has(node));
     for (const set of all) {
       set.nodes = [...this.#answering(set).slice(0, set.wanted), ...set.nodes.filter((node) => this.#lost.has(node))];

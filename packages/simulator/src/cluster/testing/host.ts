@@ -2,7 +2,7 @@ import type { EnginePorts, FleetPorts, StopAnswer, WorkloadHandle, WorkloadPort 
 import { absent, ok, seen } from '@idunn/kernel';
 import { RAVEN, type RavenNetwork } from '../../machines/testing/link.ts';
 import { behindNetwork } from '../../machines/testing/raven.ts';
-import type { Life } from '../../ports/life.ts';
+import type { EngineInstance } from '../../ports/engine-instance.ts';
 import { fakeWorkload } from '../../ports/workload.ts';
 import type { Scenario } from '../../scenario.ts';
 import { OUR_FLEET } from '../../world/sources.ts';
@@ -24,18 +24,23 @@ const SERVICE = {
 };
 
 /** A fleet whose other machine is a cluster. As in the real host, releases and the lease stay with the daemon. */
-export function withCluster(at: ClusterWorld, life: Life, given: EnginePorts, flaw: Partial<WorkloadPort>): FleetPorts {
+export function withCluster(
+  at: ClusterWorld,
+  instance: EngineInstance,
+  given: EnginePorts,
+  flaw: Partial<WorkloadPort>,
+): FleetPorts {
   const { world, cluster, network, shapes } = at;
   const plain = fakeWorkload(
     world,
-    life,
+    instance,
     () => OUR_FLEET,
     (process, request) => {
       const isSingle = request.start === 'gated' || shapes[request.target]?.alone === true;
       if (world.machineOf(process.id) === RAVEN) cluster.create(process, request, isSingle);
     },
   );
-  const workload = { ...setsOf(at, life, plain), ...flaw };
+  const workload = { ...setsOf(at, instance, plain), ...flaw };
   const route = { ...given.route, capabilities: SERVICE };
   const fleet = behindNetwork(world, network, shapes, { ...given, workload, route });
   const near = fleet.on('local');
@@ -51,14 +56,14 @@ const handleOf = ({ process: { handle } }: SimulatedSet): WorkloadHandle => ({
   identity: { kind: 'opaque', instance: `run-${handle.identity.pid}` },
 });
 
-function setsOf({ world, cluster }: ClusterWorld, life: Life, plain: WorkloadPort): WorkloadPort {
+function setsOf({ world, cluster }: ClusterWorld, instance: EngineInstance, plain: WorkloadPort): WorkloadPort {
   const setOf = (activation: string): SimulatedSet => {
     const set = cluster.sets.get(activation);
     if (set === undefined) throw new Error(`${activation} never had a set`);
     return set;
   };
   const read = <T>(activation: string, take: (set: SimulatedSet) => T) =>
-    life.read(() => (setOf(activation).deleted === null ? seen(take(setOf(activation))) : absent));
+    instance.read(() => (setOf(activation).deleted === null ? seen(take(setOf(activation))) : absent));
   return {
     ...plain,
     capabilities: { provesAllProcessesGone: false, canGate: true, survivesReboot: true },
@@ -74,14 +79,14 @@ function setsOf({ world, cluster }: ClusterWorld, life: Life, plain: WorkloadPor
       read(activation, (set) => ({ ...set.process.observed, identity: handleOf(set).identity })),
     pods: (_target, activation) => read(activation, (set) => cluster.report(set)),
     scale: ({ activation }, count) =>
-      life.effect('scale', () => {
+      instance.effect('scale', () => {
         cluster.scale(setOf(activation), count);
         return ok('scaled' as const);
       }),
     stop: ({ activation }) =>
-      life.effect('stop', (): StopAnswer => {
+      instance.effect('stop', (): StopAnswer => {
         cluster.delete(setOf(activation), 'idunn');
-        const isLeft = setOf(activation).process.treeLives;
+        const isLeft = setOf(activation).process.isTreeAlive;
         return isLeft ? { kind: 'parent-gone' } : { kind: 'gone', proof: 'tree-empty', forced: false };
       }),
     // A companion on a lost node runs on, and still reaches the database.
@@ -90,7 +95,7 @@ function setsOf({ world, cluster }: ClusterWorld, life: Life, plain: WorkloadPor
       return ok('stopped');
     },
     retire: (_target, activation) =>
-      life.effect('retire', () => {
+      instance.effect('retire', () => {
         world.spent.add(activation);
         world.ledger.note({ kind: 'retired', activation });
       }),
@@ -100,7 +105,7 @@ function setsOf({ world, cluster }: ClusterWorld, life: Life, plain: WorkloadPor
         process: {
           activation: { target, activation },
         },
-      }) => world.time.after(1, () => life.deliver(() => listener({ kind: 'pods-changed', target, activation })));
+      }) => world.time.after(1, () => instance.deliver(() => listener({ kind: 'pods-changed', target, activation })));
     },
   };
 }

@@ -20,7 +20,7 @@ import {
   testKey,
 } from '@idunn/machine/testing';
 import { fakePorts } from '../../ports/all.ts';
-import { Life, silence } from '../../ports/life.ts';
+import { EngineInstance, silence } from '../../ports/engine-instance.ts';
 import type { Scenario } from '../../scenario.ts';
 import { dice } from '../../seed.ts';
 import { Simulation } from '../../simulation.ts';
@@ -116,9 +116,9 @@ export class ProtocolRun {
 
   #startAgent(given: EnginePorts): void {
     const { world, shapes, time, clients } = this.sim;
-    const life = new Life(world, { fate: () => 'go', garbles: () => false }, () => {});
+    const instance = new EngineInstance(world, { fate: () => 'go', garbles: () => false }, () => {});
     const ids = { fresh: (prefix: string) => `${prefix}-agent-${(this.#ids += 1)}` };
-    const own = fakePorts(world, life, { shapes, clients, store: given.store, ids });
+    const own = fakePorts(world, instance, { shapes, clients, store: given.store, ids });
     const { removal: _, ...drivers } = twoMachines(world, own).raven;
     const clock = { ...time.clock, monotonicMs: () => time.monotonicMs + AGENT_AHEAD_MS };
     const ports = agentPortsOf(drivers);
@@ -130,7 +130,7 @@ export class ProtocolRun {
       known.isBegun = true;
       const value: Json = await served.answer({ method, args: args.slice(0, -1) }, deps);
       this.#point('after', method);
-      return life.alive ? value : silence();
+      return instance.alive ? value : silence();
     };
     const responder = createResponder({
       ids,
@@ -148,11 +148,11 @@ export class ProtocolRun {
     });
     this.#drops.push(responder.dropped);
     const kill = (): void => {
-      life.die('killed');
+      instance.die('killed');
       responder.close();
       time.after(AGENT_DOWN_MS, () => this.#startAgent(given));
     };
-    this.#agent = { listeners: { ...world.listeners }, kill: () => life.alive && kill() };
+    this.#agent = { listeners: { ...world.listeners }, kill: () => instance.alive && kill() };
   }
 
   #point(when: 'before' | 'after', method: string): void {

@@ -61,7 +61,7 @@ export const fleetOf = (
   otherMachines: () => [RAVEN],
 });
 
-/** The fleet's ports with raven behind the network, for one life of the engine. */
+/** The fleet's ports with raven behind the network, for one instance of the engine. */
 export function behindNetwork(world: World, network: RavenNetwork, shapes: Scenario['shapes'], ports: EnginePorts) {
   const session = new CutLink(world, network, (ms, fire) => void ports.timers.after(ms, fire));
   const { local, raven } = twoMachines(world, ports);

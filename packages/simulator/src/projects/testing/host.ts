@@ -1,6 +1,6 @@
 import type { DatabaseFindings, EnginePorts, StopAnswer } from '@idunn/authority';
 import { ok, refusal, refused } from '@idunn/kernel';
-import type { Life } from '../../ports/life.ts';
+import type { EngineInstance } from '../../ports/engine-instance.ts';
 import type { SimulatedProject } from '../../world/project-plan.ts';
 import type { World } from '../../world/world.ts';
 import type { SimulatedContainers } from './containers.ts';
@@ -48,7 +48,7 @@ function findingsOf(
 }
 
 /** Adds a project's further containers to the ports of a gated service. */
-export function withContainers(at: ProjectWorld, life: Life, given: EnginePorts): EnginePorts {
+export function withContainers(at: ProjectWorld, instance: EngineInstance, given: EnginePorts): EnginePorts {
   const { world, containers, project } = at;
   const { workload, channel, migration, restore } = given;
   if (migration === undefined || restore === undefined) throw new TypeError('a project migrates and restores');
@@ -62,13 +62,13 @@ export function withContainers(at: ProjectWorld, life: Life, given: EnginePorts)
         return workload.start(request);
       },
       async stop(handle, graceMs, next) {
-        await life.effect('stop-containers', () => {
+        await instance.effect('stop-containers', () => {
           if (containers.isOwner(handle.activation)) containers.stop(next?.release);
         });
         return workload.stop(handle, graceMs);
       },
       stopKept: (_target, _graceMs, next) =>
-        life.effect('stop-kept', () => {
+        instance.effect('stop-kept', () => {
           if (!containers.isOwned) containers.stop(next?.release);
           return GONE;
         }),
@@ -78,10 +78,10 @@ export function withContainers(at: ProjectWorld, life: Life, given: EnginePorts)
       async grant(activation, grant) {
         const process = world.processes.get(activation);
         if (grant.overlaps && process !== undefined)
-          await life.effect('take-containers', () => containers.takeOver(process, grant.epoch));
+          await instance.effect('take-containers', () => containers.takeOver(process, grant.epoch));
         const delivered = await channel.grant(activation, grant);
         if (delivered.ok && process !== undefined)
-          await life.effect('start-containers', () => containers.start(process));
+          await instance.effect('start-containers', () => containers.start(process));
         return delivered;
       },
     },

@@ -1,7 +1,7 @@
 import type { EnginePorts, JobEnd, JobRequest } from '@idunn/authority';
 import type { BoundJob } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Life } from '../../ports/life.ts';
+import type { EngineInstance } from '../../ports/engine-instance.ts';
 import type { World } from '../../world/world.ts';
 
 export interface BoundRun {
@@ -47,12 +47,13 @@ export class SimulatedJobs {
   }
 
   /** Adds the job's ports, and the fences of the real driver, to those of a project. */
-  around(life: Life, given: EnginePorts): EnginePorts {
+  around(instance: EngineInstance, given: EnginePorts): EnginePorts {
     const { workload, lease } = given;
     /** The activations that are being fenced. No job starts in them meanwhile. */
     const fenced: (string | null)[] = [];
     const fencing = <T>(by: string, activation: string | null, act: () => Promise<T>): Promise<T> => {
-      for (const run of life.alive ? this.#living() : []) if (run.activation === activation) run.finish(by, CUT_OFF);
+      for (const run of instance.alive ? this.#living() : [])
+        if (run.activation === activation) run.finish(by, CUT_OFF);
       fenced.push(activation);
       return act().finally(() => fenced.splice(fenced.indexOf(activation), 1));
     };
@@ -60,16 +61,16 @@ export class SimulatedJobs {
       this.#ofThisBoot().findLast((run) => run.activation === activation && (attempt ?? run.attempt) === run.attempt);
     return {
       ...given,
-      boundJobs: { of: () => this.#bound, subscribe: (listener) => (this.#changed = () => life.deliver(listener)) },
+      boundJobs: { of: () => this.#bound, subscribe: (listener) => (this.#changed = () => instance.deliver(listener)) },
       jobs: {
-        start: (request) => life.effect('start-job', () => this.#start(request, fenced)),
-        runs: (process) => life.read(() => find(process)?.end === null),
+        start: (request) => instance.effect('start-job', () => this.#start(request, fenced)),
+        runs: (process) => instance.read(() => find(process)?.end === null),
         async ended(process) {
-          const end = await (await life.read(() => find(process)))?.ended;
-          return life.read(() => end ?? UNSEEN);
+          const end = await (await instance.read(() => find(process)))?.ended;
+          return instance.read(() => end ?? UNSEEN);
         },
         stop: (process) =>
-          life.effect('stop-job', () => find(process)?.finish('stop-job', { ...CUT_OFF, isCutOff: false })),
+          instance.effect('stop-job', () => find(process)?.finish('stop-job', { ...CUT_OFF, isCutOff: false })),
       },
       lease: {
         ...lease,
@@ -78,7 +79,7 @@ export class SimulatedJobs {
       workload: {
         ...workload,
         stopCompanions: (activation) =>
-          life.effect('stop-companions', () => {
+          instance.effect('stop-companions', () => {
             for (const run of this.#living()) if (run.activation === activation) run.finish('stop-companions', CUT_OFF);
             return ok('stopped');
           }),

@@ -1,6 +1,6 @@
 import type { EnginePorts, MoveInReport, MoveInStep } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Life } from '../../ports/life.ts';
+import type { EngineInstance } from '../../ports/engine-instance.ts';
 import type { ProjectWorld } from './host.ts';
 
 /** A project that plain Compose runs on the route's port. It reports every order of steps that breaks C5. */
@@ -15,7 +15,7 @@ export class SimulatedOldProject {
     this.#at = at;
   }
 
-  around(life: Life, given: EnginePorts): EnginePorts {
+  around(instance: EngineInstance, given: EnginePorts): EnginePorts {
     const { migration, channel, route } = given;
     if (migration === undefined) throw new TypeError('a project migrates');
     return {
@@ -28,7 +28,7 @@ export class SimulatedOldProject {
           const containers = { replaced: [], notes: [], hasOldSurvived: false, movesFrom: 'old' };
           return ok({ ...passed.value, database: { ...passed.value.database, containers } });
         },
-        moveIn: ({ step }) => life.effect(`move-in ${step}`, () => this.#follow(step)),
+        moveIn: ({ step }) => instance.effect(`move-in ${step}`, () => this.#follow(step)),
       },
       channel: {
         ...channel,

@@ -21,11 +21,14 @@ export function projectRun(
 ) {
   let made: ProjectWorld | undefined;
   let old: SimulatedOldProject | undefined;
-  const hosts: Broken['hosts'] = (ports, world, life) => {
+  const hosts: Broken['hosts'] = (ports, world, instance) => {
     made ??= { world, project, containers: new SimulatedContainers(world, project) };
     old ??= project.takeOver && new SimulatedOldProject(made);
-    const own = made.containers.jobs.around(life, withContainers(made, life, { ...ports, ...broken.ports?.(ports) }));
-    const local = old?.around(life, own) ?? own;
+    const own = made.containers.jobs.around(
+      instance,
+      withContainers(made, instance, { ...ports, ...broken.ports?.(ports) }),
+    );
+    const local = old?.around(instance, own) ?? own;
     return { ...local, on: () => local, machineOf: () => 'local' };
   };
   // An even seed: no launch goes down with the daemon that has just made it.

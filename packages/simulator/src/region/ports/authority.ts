@@ -1,9 +1,9 @@
 import type { HomePort } from '@idunn/authority';
 import { absent, type Digest, isDigest, type Outcome, ok, refusal, refused, seen } from '@idunn/kernel';
 import type { Arrived, LocalService, OwnRestrictions, Services } from '@idunn/region';
+import type { DaemonInstance } from '../world/daemon-instance.ts';
 import { committed } from '../world/data.ts';
 import type { Target, Work } from '../world/disk.ts';
-import type { DaemonLife } from '../world/life.ts';
 import { no } from '../world/no.ts';
 import { fakeMaintenance } from './maintenance.ts';
 
@@ -19,20 +19,20 @@ const AWAKE = { sleep: undefined, asleepUnder: undefined } as const;
  * handover.
  */
 export class FakeAuthority {
-  readonly #life: DaemonLife;
+  readonly #daemon: DaemonInstance;
   readonly #listeners: ((service: string) => void)[] = [];
   readonly #working = new Map<string, Promise<Outcome<Arrived>>>();
   #home: HomePort | null = null;
 
-  constructor(life: DaemonLife) {
-    this.#life = life;
+  constructor(daemon: DaemonInstance) {
+    this.#daemon = daemon;
   }
 
   /** Resumes the work that the last daemon left. */
   start(home: HomePort): void {
     this.#home = home;
     home.subscribe((service) => this.continuity(service));
-    for (const [service, target] of this.#life.machine.disk.targets) {
+    for (const [service, target] of this.#daemon.machine.disk.targets) {
       if (target.work !== null) void this.#begin(service, target.work);
       this.continuity(service);
     }
@@ -40,50 +40,50 @@ export class FakeAuthority {
 
   readonly services: Services = {
     read: (service) =>
-      this.#life.read(() => {
-        const target = this.#life.machine.disk.targets.get(service);
+      this.#daemon.read(() => {
+        const target = this.#daemon.machine.disk.targets.get(service);
         return target === undefined ? absent : seen({ ...localOf(target), isFrozen: waitsForFreeze(target) });
       }),
     prepare: (service, release) =>
-      this.#life.attempt(`prepare ${service}`, () => {
+      this.#daemon.attempt(`prepare ${service}`, () => {
         if (!this.#has(release)) return no('Its package is not installed.');
         const isOver = this.#target(service).asked === 'removed' || this.#home?.standing(service).kind === 'elsewhere';
         if (isOver) this.#change(service, { asked: 'running' });
         return ok('prepared');
       }),
-    arrive: (service, request) => this.#life.attempt(`arrive ${service}`, () => this.#arrive(service, request)),
+    arrive: (service, request) => this.#daemon.attempt(`arrive ${service}`, () => this.#arrive(service, request)),
     leave: (service) =>
-      this.#life.attempt(`leave ${service}`, async () => {
+      this.#daemon.attempt(`leave ${service}`, async () => {
         await this.#begin(service, { kind: 'leave' });
         return ok('left');
       }),
     cancelForDrain: (service) =>
-      this.#life.attempt(`cancel for drain ${service}`, () => {
+      this.#daemon.attempt(`cancel for drain ${service}`, () => {
         const target = this.#target(service);
         if (waitsForFreeze(target) || isSplit(target.work)) this.#change(service, { work: null });
         return ok(null);
       }),
-    switchReport: () => this.#life.look(() => seen({ held: 0, failed: 0 })),
+    switchReport: () => this.#daemon.look(() => seen({ held: 0, failed: 0 })),
     subscribe: (listener) => void this.#listeners.push(listener),
   };
 
   /** A revocation is named after its release. */
   readonly restrictions: OwnRestrictions = {
     read: async (shared) => {
-      const { revoked } = this.#life.machine.disk;
+      const { revoked } = this.#daemon.machine.disk;
       const builds = [...new Set([...revoked, ...Object.keys(shared).filter(isDigest)])].map((name) => ({
         name,
         found: revoked.has(name) ? seen({ text: 'revoked', strictness: 1 }) : absent,
-        replace: async () => (await this.#life.attempt('adopt revocation', () => ok(this.revoke(name)))).ok,
+        replace: async () => (await this.#daemon.attempt('adopt revocation', () => ok(this.revoke(name)))).ok,
       }));
-      return [...builds, ...fakeMaintenance(this.#life, shared)];
+      return [...builds, ...fakeMaintenance(this.#daemon, shared)];
     },
     whyNot: async (_step, _service, { behind }) => [...behind.values()][0] ?? null,
   };
 
   /** `idunn release revoke --stop`. */
   revoke(release: string): void {
-    const { revoked, targets } = this.#life.machine.disk;
+    const { revoked, targets } = this.#daemon.machine.disk;
     revoked.add(release);
     for (const service of targets.keys()) this.continuity(service);
   }
@@ -92,7 +92,7 @@ export class FakeAuthority {
   deploy(service: string, release: Digest, migration?: 'succeeds' | 'fails'): void {
     const kind = this.#home?.standing(service).kind;
     if ((kind !== 'here' && kind !== 'unclaimed') || this.#target(service).work !== null) return;
-    const { machine } = this.#life;
+    const { machine } = this.#daemon;
     machine.world.schemas.set(release, machine.schemaOf(service) + Number(migration !== undefined));
     void this.#begin(service, { kind: 'deploy', sealed: { plan: release, release }, ...(migration && { migration }) });
   }
@@ -100,7 +100,7 @@ export class FakeAuthority {
   /** `idunn up --split`. */
   split(service: string, release: Digest): void {
     if (this.#home?.standing(service).kind !== 'here' || this.#target(service).work !== null) return;
-    const { machine } = this.#life;
+    const { machine } = this.#daemon;
     machine.world.schemas.set(release, machine.schemaOf(service));
     void this.#begin(service, { kind: 'deploy', sealed: { plan: release, release }, split: 'asked' });
   }
@@ -113,7 +113,7 @@ export class FakeAuthority {
 
   /** `idunn down` and `idunn remove`. */
   stop(service: string, asked: 'down' | 'removed'): void {
-    const { machine } = this.#life;
+    const { machine } = this.#daemon;
     const target = machine.disk.targets.get(service);
     if (target?.asked !== 'running' || target.work !== null || this.#home?.standing(service).kind !== 'here') return;
     machine.stopProgram(service);
@@ -123,7 +123,7 @@ export class FakeAuthority {
 
   /** The daemon finds the service idle, or a request or a job wants it. */
   order(service: string, sleep: 'asleep' | 'waking'): void {
-    const { machine } = this.#life;
+    const { machine } = this.#daemon;
     const target = machine.disk.targets.get(service);
     const isIdle = target?.work === null && machine.programs.get(service)?.isReady === true;
     if (sleep === 'asleep' ? !isIdle : target?.sleep === undefined) return;
@@ -132,7 +132,7 @@ export class FakeAuthority {
   }
 
   hold(service: string, isHeld: boolean): void {
-    if (this.#life.machine.disk.targets.has(service)) this.#change(service, { isHeld });
+    if (this.#daemon.machine.disk.targets.has(service)) this.#change(service, { isHeld });
   }
 
   freeze(service: string): void {
@@ -141,8 +141,8 @@ export class FakeAuthority {
 
   /** Restarts a service that is admitted but not running. */
   continuity(service: string): void {
-    const { machine } = this.#life;
-    this.#life.after(RESTART_MS, () => {
+    const { machine } = this.#daemon;
+    this.#daemon.after(RESTART_MS, () => {
       const target = machine.disk.targets.get(service);
       if (target?.state !== 'admitted' || target.admitted === null) return;
       if (target.work !== null && !isSplit(target.work)) return;
@@ -151,7 +151,7 @@ export class FakeAuthority {
       if (target.isHeld || target.sleep === 'asleep') return;
       if (machine.programs.get(service)?.isReady === true || this.#home?.standing(service).kind !== 'here') return;
       const isRefused = machine.faults['never-ready'] > 0 || machine.world.server?.grant(machine, service) === false;
-      if (isRefused) return void this.#life.after(5_000, () => this.continuity(service));
+      if (isRefused) return void this.#daemon.after(5_000, () => this.continuity(service));
       machine.world.ledger.note({ kind: 'launched', run: machine.run, service, release });
       this.#start(service, release).isReady = true;
       if (target.sleep !== undefined) this.#change(service, AWAKE);
@@ -159,7 +159,7 @@ export class FakeAuthority {
   }
 
   #start(service: string, release: Digest): { isReady: boolean } {
-    const { machine } = this.#life;
+    const { machine } = this.#daemon;
     const [opens, found] = [machine.world.schemas.get(release), machine.schemaOf(service)];
     const detail = `${machine.name} starts a build of schema ${opens} on ${service}'s data of schema ${found}`;
     const isServer = [...machine.world.storeIn.values()].includes(service);
@@ -168,7 +168,7 @@ export class FakeAuthority {
   }
 
   #setSchema(service: string, schema: number): void {
-    const { machine } = this.#life;
+    const { machine } = this.#daemon;
     const keeper = machine.world.storeIn.get(service) ?? service;
     if (machine.world.server !== null) machine.world.server.migrate(machine, service, schema);
     else machine.place(keeper, { ...committed(machine.dataOf(keeper)), schema });
@@ -176,29 +176,29 @@ export class FakeAuthority {
 
   /** Takes over the row in the database server under the claim's stamp, as the driver does: the marker comes first. */
   async #adopt(service: string): Promise<boolean> {
-    const life = this.#life;
-    const { machine } = life;
+    const daemon = this.#daemon;
+    const { machine } = daemon;
     const [{ server }, standing] = [machine.world, this.#home?.standing(service)];
     if (server === null) return true;
     if (standing === undefined || !('stamp' in standing)) return false;
     if (machine.programs.has(service) && machine.disk.adopted.get(service) === standing.stamp) return true;
     machine.stopProgram(service);
     machine.disk.adopted.set(service, standing.stamp);
-    return life.call(`adopt ${service}`, () => server.adopt(machine, service));
+    return daemon.call(`adopt ${service}`, () => server.adopt(machine, service));
   }
 
   /** Stops the program, pins the copy and migrates. Each intermediate state lasts long enough to be uploaded. */
   async #migrate(service: string, succeeds: boolean, isAtWork: () => boolean): Promise<boolean> {
-    const life = this.#life;
-    life.machine.stopProgram(service);
-    const pinned = await life.call(`pin ${service}`, () => this.#home?.pin?.(service));
+    const daemon = this.#daemon;
+    daemon.machine.stopProgram(service);
+    const pinned = await daemon.call(`pin ${service}`, () => this.#home?.pin?.(service));
     if (pinned?.ok !== true || !isAtWork()) return false;
-    const cut = life.machine.schemaOf(service);
+    const cut = daemon.machine.schemaOf(service);
     this.#change(service, { cut });
     for (const progress of succeeds ? [0.5, 1] : [0.5]) {
       this.#setSchema(service, cut + progress);
-      await life.sleep(MIGRATION_STEP_MS);
-      await life.point(`migrated ${progress} of ${service}`);
+      await daemon.sleep(MIGRATION_STEP_MS);
+      await daemon.point(`migrated ${progress} of ${service}`);
       if (!isAtWork()) return false;
     }
     return succeeds;
@@ -208,20 +208,20 @@ export class FakeAuthority {
   async #undo(service: string, isAtWork: () => boolean): Promise<void> {
     const { cut } = this.#target(service);
     if (cut === undefined) return;
-    while (isAtWork() && this.#home?.standing(service).kind !== 'here') await this.#life.sleep(500);
+    while (isAtWork() && this.#home?.standing(service).kind !== 'here') await this.#daemon.sleep(500);
     if (!isAtWork()) return;
-    this.#life.machine.stopProgram(service);
+    this.#daemon.machine.stopProgram(service);
     this.#setSchema(service, cut);
-    await this.#life.point(`restored ${service}`);
+    await this.#daemon.point(`restored ${service}`);
     this.#change(service, { cut: undefined });
   }
 
   #has(release: Digest): boolean {
-    return this.#life.machine.disk.packages.has(release);
+    return this.#daemon.machine.disk.packages.has(release);
   }
 
   #target(service: string): Target {
-    const { targets } = this.#life.machine.disk;
+    const { targets } = this.#daemon.machine.disk;
     const target = targets.get(service) ?? {
       state: 'stopped',
       asked: 'running',
@@ -235,7 +235,7 @@ export class FakeAuthority {
 
   #change(service: string, change: Partial<Target>): void {
     Object.assign(this.#target(service), change);
-    this.#life.after(0, () => this.#listeners.forEach((told) => told(service)));
+    this.#daemon.after(0, () => this.#listeners.forEach((told) => told(service)));
     this.continuity(service);
   }
 
@@ -245,7 +245,7 @@ export class FakeAuthority {
   }
 
   async #arrive(service: string, request: Parameters<Services['arrive']>[1]): Promise<Outcome<Arrived>> {
-    const { machine } = this.#life;
+    const { machine } = this.#daemon;
     const { stamp, release, withinMs } = request;
     const { work, state } = this.#target(service);
     const working = this.#working.get(service);
@@ -284,25 +284,25 @@ export class FakeAuthority {
   }
 
   async #carryOut(service: string, work: Work, isAtWork: () => boolean): Promise<Outcome<Arrived>> {
-    const life = this.#life;
-    const { machine } = life;
+    const daemon = this.#daemon;
+    const { machine } = daemon;
     const { dice, time, ledger } = machine.world;
-    await life.sleep(dice.between(10, 100));
-    await life.point(`amid ${work.kind} ${service}`);
+    await daemon.sleep(dice.between(10, 100));
+    await daemon.point(`amid ${work.kind} ${service}`);
     if (work.kind === 'leave') {
       machine.stopProgram(service);
       this.#change(service, { state: 'stopped', cut: undefined, hasLeft: true, ...AWAKE });
       return ok({ startMs: 0 });
     }
     if (this.#target(service).cut !== undefined) return no('Its migration was interrupted.');
-    while (isAtWork() && waitsForFreeze(this.#target(service))) await life.sleep(500);
+    while (isAtWork() && waitsForFreeze(this.#target(service))) await daemon.sleep(500);
     if (!isAtWork() && this.#target(service).isFrozen === true) return no('It was cancelled.');
     if (work.kind === 'deploy' && work.split === 'asked') {
       if (!(await this.#announce(service, work)) || !isAtWork()) return no('Its split did not begin.');
       work.split = 'standing';
       this.#change(service, {});
     }
-    while (isAtWork() && isSplit(work)) await life.sleep(500);
+    while (isAtWork() && isSplit(work)) await daemon.sleep(500);
     if (isSplit(work)) return no('Its split was aborted.');
     const may = work.kind === 'arrive' ? this.#mayArrive(service, work.stamp) : await this.#announce(service, work);
     if (!isAtWork()) return no('It was ended by a leave.');
@@ -325,9 +325,9 @@ export class FakeAuthority {
     const program = this.#start(service, work.sealed.release);
     const startMs = dice.between(50, 600);
     const untilMs = work.kind === 'arrive' ? work.untilMs : 0;
-    await life.point(`launched ${service}`);
-    await life.sleep(startMs);
-    while (isAtWork() && machine.faults['never-ready'] > 0 && time.nowMs < untilMs) await life.sleep(1_000);
+    await daemon.point(`launched ${service}`);
+    await daemon.sleep(startMs);
+    while (isAtWork() && machine.faults['never-ready'] > 0 && time.nowMs < untilMs) await daemon.sleep(1_000);
     if (!isAtWork()) return no('It was ended by a leave.');
     if (machine.faults['never-ready'] > 0) {
       machine.stopProgram(service);
@@ -351,9 +351,9 @@ export class FakeAuthority {
     { sealed, migration, split }: Extract<Work, { readonly kind: 'deploy' }>,
   ): Promise<boolean> {
     for (let ms = 0; ms < PATIENCE_MS && this.#home?.standing(service).kind === 'unknown'; ms += 500) {
-      await this.#life.sleep(500);
+      await this.#daemon.sleep(500);
     }
-    const announced = await this.#life.call(`announce ${service}`, () =>
+    const announced = await this.#daemon.call(`announce ${service}`, () =>
       this.#home?.announce(service, sealed, migration !== undefined, 1, split === 'asked'),
     );
     return announced?.ok === true && this.#home?.standing(service).kind === 'here';

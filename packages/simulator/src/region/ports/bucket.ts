@@ -1,6 +1,6 @@
 import { absent, type Evidence, ok, seen, unknown } from '@idunn/kernel';
 import { type Bucket, KEYS, type PutAnswer } from '@idunn/region';
-import type { DaemonLife } from '../world/life.ts';
+import type { DaemonInstance } from '../world/daemon-instance.ts';
 import type { MachineWorld } from '../world/machine.ts';
 
 /** The deadline of one request. */
@@ -17,31 +17,31 @@ export const wayMs = ({ dice, weather }: MachineWorld): number =>
 const failureMs = ({ dice }: MachineWorld): number => (dice.hits(0.7) ? dice.between(5, 50) : DEADLINE_MS);
 
 /** Reads the bucket at one instant, and replies later. */
-export function readBucket<T>(life: DaemonLife, read: () => Evidence<T>): Promise<Evidence<T>> {
-  const { world } = life.machine;
+export function readBucket<T>(daemon: DaemonInstance, read: () => Evidence<T>): Promise<Evidence<T>> {
+  const { world } = daemon.machine;
   return new Promise((resolve) => {
-    if (!world.reachesBucket(life.machine) || world.dice.hits(world.weather.lost / 2)) {
-      life.after(failureMs(world), () => resolve(unknown(NO_ANSWER)));
+    if (!world.reachesBucket(daemon.machine) || world.dice.hits(world.weather.lost / 2)) {
+      daemon.after(failureMs(world), () => resolve(unknown(NO_ANSWER)));
       return;
     }
-    life.after(wayMs(world), () => {
+    daemon.after(wayMs(world), () => {
       const answer = read();
-      life.after(wayMs(world), () => resolve(answer));
+      daemon.after(wayMs(world), () => resolve(answer));
     });
   });
 }
 
-export function fakeBucket(life: DaemonLife): Bucket {
-  const { machine } = life;
+export function fakeBucket(daemon: DaemonInstance): Bucket {
+  const { machine } = daemon;
   const { world, run } = machine;
   const { store, dice, time } = world;
 
   // A request that was sent lands even if its sender dies.
   const send = (land: () => string | null): Promise<PutAnswer> =>
     new Promise((resolve) => {
-      if (!life.isAlive) return;
+      if (!daemon.isAlive) return;
       const giveUp = (): void =>
-        void life.after(failureMs(world), () => resolve({ kind: 'unknown', because: NO_ANSWER }));
+        void daemon.after(failureMs(world), () => resolve({ kind: 'unknown', because: NO_ANSWER }));
       if (!world.reachesBucket(machine)) return giveUp();
       if (dice.hits(world.weather.late)) {
         time.after(dice.between(20, dice.pick([500, LATEST_MS])), land);
@@ -52,19 +52,21 @@ export function fakeBucket(life: DaemonLife): Bucket {
       time.after(wayMs(world), () => {
         const version = land();
         if (isLost || !world.reachesBucket(machine)) return giveUp();
-        life.after(wayMs(world), () => resolve(version === null ? { kind: 'refused' } : { kind: 'written', version }));
+        daemon.after(wayMs(world), () =>
+          resolve(version === null ? { kind: 'refused' } : { kind: 'written', version }),
+        );
       });
     });
 
   return {
     get: (key) =>
-      readBucket(life, () => {
+      readBucket(daemon, () => {
         if (key === KEYS.restrictions && machine.faults['no-restrictions'] > 0) return unknown(NO_ANSWER);
         const object = store.objects.get(key);
         return object === undefined ? absent : seen(object);
       }),
     list: (prefix) =>
-      readBucket(life, () =>
+      readBucket(daemon, () =>
         seen(
           [...store.objects]
             .filter(([key]) => key.startsWith(prefix))
@@ -73,7 +75,7 @@ export function fakeBucket(life: DaemonLife): Bucket {
         ),
       ),
     remove: (keys) =>
-      life.attempt(`remove ${keys.join()}`, () => {
+      daemon.attempt(`remove ${keys.join()}`, () => {
         for (const key of keys) store.objects.delete(key);
         return ok('removed');
       }),
@@ -82,9 +84,9 @@ export function fakeBucket(life: DaemonLife): Bucket {
       // Heartbeats get no crash points, because they would outnumber all others. Timed faults still hit them.
       if (key.startsWith('beats/')) return sent();
       const name = new TextDecoder().decode(bytes).includes('"home":null') ? `release ${key}` : `put ${key}`;
-      return life.call(name, async () => {
+      return daemon.call(name, async () => {
         const answer = sent();
-        await life.point(`amid ${name}`);
+        await daemon.point(`amid ${name}`);
         return answer;
       });
     },

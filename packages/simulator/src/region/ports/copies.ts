@@ -1,7 +1,7 @@
 import { absent, type Evidence, type Outcome, ok, seen, unknown } from '@idunn/kernel';
 import type { Copies, Copy, Following, Installed, InstallRequest, Mark } from '@idunn/region';
+import type { DaemonInstance } from '../world/daemon-instance.ts';
 import { type Commit, committed, holds } from '../world/data.ts';
-import type { DaemonLife } from '../world/life.ts';
 import { no } from '../world/no.ts';
 import type { StoredUpload } from '../world/store.ts';
 import { readBucket } from './bucket.ts';
@@ -18,18 +18,18 @@ const copyOf = (stamp: number, { position, untilMs }: StoredUpload): Copy => ({
 });
 
 /** The simulated copy driver, with one database for each service. Its in-memory state is lost when the daemon dies. */
-export function fakeCopies(life: DaemonLife): Copies {
-  const { machine } = life;
+export function fakeCopies(daemon: DaemonInstance): Copies {
+  const { machine } = daemon;
   const { world, run, disk } = machine;
   const followers = new Map<string, Following>();
   const sent = new Set<string>();
   const { roundMs } = world.weather;
   const listeners: ((service: string) => void)[] = [];
-  const tell = (service: string): void => void life.after(0, () => listeners.forEach((told) => told(service)));
+  const tell = (service: string): void => void daemon.after(0, () => listeners.forEach((told) => told(service)));
   const write = (service: string, mark: Mark): void => machine.place(service, committed(machine.dataOf(service), mark));
 
   const fetch = (service: string, { stamp, positions }: Copy): Promise<Evidence<Commit>> =>
-    readBucket(life, () => {
+    readBucket(daemon, () => {
       const upload = world.store.uploads(service, stamp).find(({ position }) => position === positions[STORE]);
       return upload === undefined ? absent : seen(upload.data);
     });
@@ -51,12 +51,12 @@ export function fakeCopies(life: DaemonLife): Copies {
     expectNoProgram('finish', service);
     world.ledger.note({ kind: 'last-copy', run, service });
     write(service, mark);
-    await life.point(`amid finish ${service}`);
+    await daemon.point(`amid finish ${service}`);
     if (!machine.copiers.has(service)) startCopier(machine, service, mark.stamp, () => {});
     const copier = machine.copiers.get(service);
     if (copier !== undefined) copier.isFlushing = true;
     for (let waitedMs = 0; waitedMs < withinMs; waitedMs += 100) {
-      await life.sleep(100);
+      await daemon.sleep(100);
       if (copier?.sent?.data !== machine.dataOf(service)) continue;
       machine.copiers.delete(service);
       return ok(copyOf(copier.stamp, copier.sent));
@@ -72,7 +72,7 @@ export function fakeCopies(life: DaemonLife): Copies {
       if (data && copier?.sent && holds(copier.sent.data, data))
         return ok(copyOf(copier.stamp, { ...copier.sent, untilMs }));
       if (copier !== undefined) copier.isAwaited = true;
-      await life.sleep(100);
+      await daemon.sleep(100);
     }
     return no('The writes could not be stored in time.');
   }
@@ -91,7 +91,7 @@ export function fakeCopies(life: DaemonLife): Copies {
       data = copy.value;
       if (request.released && data.mark?.marker !== request.marker) return no('The copy lacks the marker.');
       setAside(service, true);
-      await life.point(`amid install ${service}`);
+      await daemon.point(`amid install ${service}`);
     }
     const marked = fetched && roundMs !== undefined ? undefined : data?.mark?.release;
     const mark = { stamp: request.stamp, marker: null, release: marked ?? request.release };
@@ -101,7 +101,7 @@ export function fakeCopies(life: DaemonLife): Copies {
   }
 
   function catchUp(service: string, follower: Following): void {
-    life.after(world.dice.between(100, 1_500), () => {
+    daemon.after(world.dice.between(100, 1_500), () => {
       if (followers.get(service) !== follower) return;
       const isThere = world.reachesBucket(machine) && world.store.uploads(service, follower.stamp).length > 0;
       if (!isThere) return catchUp(service, follower);
@@ -112,17 +112,17 @@ export function fakeCopies(life: DaemonLife): Copies {
 
   return {
     mark: (service) =>
-      life.read(() => {
+      daemon.read(() => {
         const mark = machine.dataOf(service)?.mark ?? null;
         return mark === null ? absent : seen(mark);
       }),
     writeMark: (service, mark) =>
-      life.attempt(`writeMark ${service}`, () => {
+      daemon.attempt(`writeMark ${service}`, () => {
         write(service, mark);
         return ok('written');
       }),
     send: (service, stamp) =>
-      life.attempt(`send ${service}`, () => {
+      daemon.attempt(`send ${service}`, () => {
         if (machine.copiers.get(service)?.stamp !== stamp) startCopier(machine, service, stamp, () => tell(service));
         sent.add(service);
         return ok('sending');
@@ -140,16 +140,16 @@ export function fakeCopies(life: DaemonLife): Copies {
       const copier = machine.copiers.get(service);
       if (copier?.sent) copier.dueMs = Math.min(copier.dueMs, copier.sent.untilMs + HASTENED_MS);
     },
-    flush: (service, withinMs) => life.attempt(`flush ${service}`, () => flush(service, withinMs)),
-    finish: (service, mark, withinMs) => life.attempt(`finish ${service}`, () => finish(service, mark, withinMs)),
+    flush: (service, withinMs) => daemon.attempt(`flush ${service}`, () => flush(service, withinMs)),
+    finish: (service, mark, withinMs) => daemon.attempt(`finish ${service}`, () => finish(service, mark, withinMs)),
     halt: (service) =>
-      life.attempt(`halt ${service}`, () => {
+      daemon.attempt(`halt ${service}`, () => {
         machine.copiers.delete(service);
         followers.delete(service);
         return ok('halted');
       }),
     newest: (service, stamp) =>
-      readBucket(life, () => {
+      readBucket(daemon, () => {
         const upload = world.store.uploads(service, stamp).at(-1);
         return upload === undefined ? absent : seen(copyOf(stamp, upload));
       }),
@@ -158,7 +158,7 @@ export function fakeCopies(life: DaemonLife): Copies {
       return data.kind === 'seen' ? seen(holds(machine.dataOf(service), data.value)) : unknown('No copy was read.');
     },
     follow: (service, stamp, pace) =>
-      life.attempt(`follow ${service}`, () => {
+      daemon.attempt(`follow ${service}`, () => {
         const known = followers.get(service);
         if (known?.stamp === stamp && known.pace === pace) return ok('following');
         const follower: Following = { stamp, pace, state: 'fetching', problem: null };
@@ -167,9 +167,9 @@ export function fakeCopies(life: DaemonLife): Copies {
         return ok('following');
       }),
     following: (service) => followers.get(service) ?? null,
-    install: (service, request) => life.attempt(`install ${service}`, () => install(service, request)),
+    install: (service, request) => daemon.attempt(`install ${service}`, () => install(service, request)),
     setAside: (service, released) =>
-      life.attempt(`setAside ${service}`, () => {
+      daemon.attempt(`setAside ${service}`, () => {
         expectNoProgram('setAside', service);
         const data = machine.dataOf(service);
         if (data !== null && released !== null) world.ledger.note({ kind: 'discarded', run, service, data });
@@ -178,7 +178,7 @@ export function fakeCopies(life: DaemonLife): Copies {
       }),
     kept: () => disk.kept,
     dismiss: (service) =>
-      life.attempt(`dismiss ${service}`, () => {
+      daemon.attempt(`dismiss ${service}`, () => {
         disk.kept = disk.kept.filter((kept) => kept.service !== service);
         return ok('dismissed');
       }),

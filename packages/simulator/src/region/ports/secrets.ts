@@ -1,5 +1,5 @@
 import { removedSecrets, type SentSecrets, secretsToDrop, storedNames } from '@idunn/region';
-import type { DaemonLife } from '../world/life.ts';
+import type { DaemonInstance } from '../world/daemon-instance.ts';
 
 const EXCHANGE_EVERY_MS = 1_000;
 
@@ -7,9 +7,9 @@ const EXCHANGE_EVERY_MS = 1_000;
 export const SECRET = 'token';
 
 /** Exchanges the names of stored secrets with the bucket, using the real decisions. It draws no random numbers. */
-export function exchangeSecrets(life: DaemonLife): void {
-  const { world, disk, name } = life.machine;
-  for (const [service, { home }] of world.reachesBucket(life.machine) ? world.store.claims : []) {
+export function exchangeSecrets(daemon: DaemonInstance): void {
+  const { world, disk, name } = daemon.machine;
+  for (const [service, { home }] of world.reachesBucket(daemon.machine) ? world.store.claims : []) {
     const local = disk.secrets.get(service) ?? { stored: new Set<string>(), known: null };
     disk.secrets.set(service, local);
     const inBucket = world.store.secrets.get(service);
@@ -27,5 +27,5 @@ export function exchangeSecrets(life: DaemonLife): void {
     world.store.secrets.set(service, next);
     local.known = next;
   }
-  life.after(EXCHANGE_EVERY_MS, () => exchangeSecrets(life));
+  daemon.after(EXCHANGE_EVERY_MS, () => exchangeSecrets(daemon));
 }

@@ -1,6 +1,6 @@
 import { ok, seen, unknown } from '@idunn/kernel';
 import type { GroupVerdict, MachineEnd, MachineGroup } from '@idunn/region';
-import type { DaemonLife } from './life.ts';
+import type { DaemonInstance } from './daemon-instance.ts';
 import type { SimulatedMachine } from './machine.ts';
 import { no } from './no.ts';
 import type { RegionWorld } from './world.ts';
@@ -49,7 +49,7 @@ export class SimulatedGroup {
     return (this.states.get(name) ?? 'terminated') !== 'terminated';
   }
 
-  driverOf(life: DaemonLife): MachineGroup & MachineEnd {
+  driverOf(daemon: DaemonInstance): MachineGroup & MachineEnd {
     const idOf = (identity: string): string => identity.split(':').at(-1) ?? '';
     const verdictOf = (name: string): GroupVerdict => {
       const state = this.states.get(name) ?? 'foreign';
@@ -58,20 +58,22 @@ export class SimulatedGroup {
     return {
       how: 'aws-ec2',
       prove: ({ name }) =>
-        life.call(`prove ${name}`, () => (this.states.get(name) === 'terminated' ? seen('off') : unknown('it exists'))),
+        daemon.call(`prove ${name}`, () =>
+          this.states.get(name) === 'terminated' ? seen('off') : unknown('it exists'),
+        ),
       survey: (members) =>
-        life.attempt('survey', () =>
+        daemon.attempt('survey', () =>
           ok({ least: this.#least, verdicts: members.map(({ identity }) => verdictOf(idOf(identity))) }),
         ),
       grow: (members) =>
-        life.attempt('grow', () => {
+        daemon.attempt('grow', () => {
           const desired = [...this.states.values()].filter((state) => state === 'confirmed').length;
           if (desired > members) return no('An instance has not joined.');
           this.#launch();
           return ok('asked');
         }),
       shrink: ({ identity }) =>
-        life.attempt('shrink', () => {
+        daemon.attempt('shrink', () => {
           this.#terminate(idOf(identity), 0);
           return ok('asked');
         }),

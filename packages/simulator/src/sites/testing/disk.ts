@@ -1,6 +1,6 @@
 import type { SiteLink, SitePort, TransactionRecord } from '@idunn/authority';
 import { absent, type Digest, type Mutation, ok, refusal, refused, seen } from '@idunn/kernel';
-import type { Life } from '../../ports/life.ts';
+import type { EngineInstance } from '../../ports/engine-instance.ts';
 import { digestOf } from '../../world/sources.ts';
 import type { World } from '../../world/world.ts';
 
@@ -109,41 +109,41 @@ export class SiteDisk {
     return ok({ carried: this.siteFile });
   }
 
-  port(life: Life): SitePort {
+  port(instance: EngineInstance): SitePort {
     const answer = (): string | null => (this.isRouted ? (this.stale ?? this.named) : null);
     return {
-      link: () => life.read(() => (this.link === null ? absent : seen(this.link))),
+      link: () => instance.read(() => (this.link === null ? absent : seen(this.link))),
       install: ({ id, release }) =>
-        life.effect('install', () => {
+        instance.effect('install', () => {
           if (!this.#world.releases.has(release)) return refused(refusal('release-missing', 'It was collected.'));
           if (!this.directories.has(id)) this.directories.set(id, { release, checked: false, carried: null });
           return ok('installed');
         }),
       check: ({ id }) =>
-        life.effect('check', () => {
+        instance.effect('check', () => {
           const directory = this.directories.get(id);
           if (directory === undefined) return refused(refusal('site-directory-altered', `${id} is gone.`));
           if (this.siteFile === null) return refused(refusal('site-carry-unusable', 'The site file is missing.'));
           directory.checked = true;
           return ok({ carry: this.siteFile });
         }),
-      flip: ({ id }) => life.effect('flip', () => this.#flip(id)),
+      flip: ({ id }) => instance.effect('flip', () => this.#flip(id)),
       serve: () =>
-        life.effect('serve', () => {
+        instance.effect('serve', () => {
           this.isRouted = true;
           const served = (this.#lastAnswer = answer());
           return served === null ? refused(refusal('site-not-served', 'No release answers.')) : ok({ served });
         }),
-      served: () => life.read(answer).then((id) => (id === null ? absent : seen(id))),
-      isRouted: () => life.read(() => this.isRouted),
+      served: () => instance.read(answer).then((id) => (id === null ? absent : seen(id))),
+      isRouted: () => instance.read(() => this.isRouted),
       withdraw: (_target, plan) =>
-        life.effect('withdraw', () => {
+        instance.effect('withdraw', () => {
           this.isRouted = false;
           if (plan !== null && this.named !== null) this.link = null;
           return ok('withdrawn');
         }),
       prune: (_plan, keep) =>
-        life.effect('prune', () => {
+        instance.effect('prune', () => {
           for (const id of [...this.directories.keys()].filter((one) => !keep.includes(one) && one !== this.named)) {
             this.must(!this.#needed.includes(id), 'kept', `${id} is deleted`);
             this.directories.delete(id);

@@ -14,7 +14,7 @@ import { fakeStore } from '../../fake-store.ts';
 import { RAVEN, RavenNetwork } from '../../machines/testing/link.ts';
 import { behindNetwork } from '../../machines/testing/raven.ts';
 import { fakePorts } from '../../ports/all.ts';
-import { type Fate, Life, LostAnswer } from '../../ports/life.ts';
+import { EngineInstance, type Fate, LostAnswer } from '../../ports/engine-instance.ts';
 import type { NetworkCut } from '../../scenario.ts';
 import { dice } from '../../seed.ts';
 import type { Broken } from '../../simulation.ts';
@@ -68,7 +68,7 @@ export const DEEDS: Record<Deed, (run: SiteRun) => void> = {
   'set the clock back': ({ time }) => time.stepWall(-86_400_000),
   reboot: (run) => {
     run.time.reboot();
-    run.life?.die('reboot');
+    run.instance?.die('reboot');
   },
   'revoke the newest build': (run) => {
     const build = [...run.world.releases.values()].at(-1)?.build ?? '';
@@ -110,7 +110,7 @@ export class SiteRun {
   readonly disk: SiteDisk;
   readonly network: RavenNetwork;
   engine: EngineApi | null = null;
-  life: Life | null = null;
+  instance: EngineInstance | null = null;
   points = 0;
   /** Of each command: its outcome, and its refusal's code. */
   readonly outcomes: string[] = [];
@@ -141,7 +141,7 @@ export class SiteRun {
     this.#shape = scenario.cuts === undefined ? shape : { ...shape, machine: RAVEN };
     if (scenario.inRegion) this.disk.announced = new Set();
     this.network = new RavenNetwork(this.world, scenario.cuts ?? []);
-    this.network.befalls = () => this.life?.die('while the link is cut');
+    this.network.befalls = () => this.instance?.die('while the link is cut');
   }
 
   readonly fresh = (prefix: string): string => `${prefix}-${(this.#ids += 1)}`;
@@ -205,11 +205,11 @@ export class SiteRun {
     return answers.at(-1) ?? 'unanswered';
   }
 
-  #home(life: Life): HomePort {
+  #home(instance: EngineInstance): HomePort {
     return {
       standing: () => this.standing,
       announce: (_target, { release }) =>
-        life.effect('announce', () => {
+        instance.effect('announce', () => {
           if (this.standing.kind === 'unclaimed') this.standing = { kind: 'here', stamp: this.#stamp };
           this.disk.announced?.add(release);
           return ok({ stamp: this.#stamp });
@@ -235,39 +235,39 @@ export class SiteRun {
   #atWrite(): 'go' | 'die' | 'unknown' {
     const fate = this.#fate();
     if (!fate.startsWith('die')) return fate === 'lost' ? 'unknown' : 'go';
-    this.life?.die('at a write');
+    this.instance?.die('at a write');
     return 'die';
   }
 
   #begin(): void {
-    const life = new Life(this.world, { fate: () => this.#fate(), garbles: () => false }, () => {
+    const instance = new EngineInstance(this.world, { fate: () => this.#fate(), garbles: () => false }, () => {
       this.#store.crash();
       this.engine = null;
       this.time.after(25, () => this.#begin());
     });
     const deps = { shapes: { [TARGET]: this.#shape }, clients: new Map(), store: this.#store.open(), ids: this };
-    const base = fakePorts(this.world, life, deps);
+    const base = fakePorts(this.world, instance, deps);
     const ports: EnginePorts = {
       ...base,
-      release: this.#release(base.release, life),
-      site: this.disk.port(life),
-      ...(this.#scenario.inRegion && { home: this.#home(life) }),
+      release: this.#release(base.release, instance),
+      site: this.disk.port(instance),
+      ...(this.#scenario.inRegion && { home: this.#home(instance) }),
     };
     const onFault = (fault: unknown): void =>
       this.disk.must(fault instanceof StoreFault || fault instanceof LostAnswer, 'ends', String(fault));
     const options = { fleet: 'simulated', machine: 'local', observerTarget: null, targets: () => [TARGET], onFault };
-    this.life = life;
+    this.instance = instance;
     const fleet = this.#shape.machine === RAVEN ? behindNetwork(this.world, this.network, deps.shapes, ports) : ports;
     this.engine = createEngine(this.#broken.ports?.(ports) ?? fleet, options, this.#broken.decide);
     void this.engine.start();
   }
 
-  #release(base: ReleasePort, life: Life): ReleasePort {
+  #release(base: ReleasePort, instance: EngineInstance): ReleasePort {
     return {
       ...base,
       planAny: ({ ref = '', retained }) =>
-        life.effect('plan', () => ok({ plan: retained?.plan ?? staticPlanFor(ref, this.#shape), fetchMs: 0 })),
-      seal: (plan: AnyPlan) => life.effect('seal', () => ok({ ...this.#seal(plan), stepsMs: 1 })),
+        instance.effect('plan', () => ok({ plan: retained?.plan ?? staticPlanFor(ref, this.#shape), fetchMs: 0 })),
+      seal: (plan: AnyPlan) => instance.effect('seal', () => ok({ ...this.#seal(plan), stepsMs: 1 })),
       collect: (keep, before) => {
         this.disk.collecting(keep);
         return base.collect(keep, before);

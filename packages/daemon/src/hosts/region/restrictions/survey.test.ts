@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ShownLife } from '../../../access/api/lives.ts';
-import { answerOf, type BuildSurvey, type MemberLife } from './survey.ts';
+import type { ShownBuild } from '../../../access/api/build-status.ts';
+import { answerOf, type BuildSurvey, type MemberBuildStatus } from './survey.ts';
 
-const on = (member: string, state: ShownLife['state']): MemberLife => {
-  const life = { state, sealedFor: 'shop', replacing: false, failure: null, uses: [], unseen: [], sameSource: [] };
-  return { member, life: life as unknown as ShownLife };
+const on = (member: string, state: ShownBuild['state']): MemberBuildStatus => {
+  const status = { state, sealedFor: 'shop', replacing: false, failure: null, uses: [], unseen: [], sameSource: [] };
+  return { member, status: status as unknown as ShownBuild };
 };
 const CONFIRMED: BuildSurvey = {
   known: [on('web1', 'revoked'), on('web2', 'revoked')],

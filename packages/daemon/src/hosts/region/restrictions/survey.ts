@@ -1,14 +1,14 @@
-import type { ListedLife, ShownLife } from '../../../access/api/lives.ts';
+import type { ListedBuild, ShownBuild } from '../../../access/api/build-status.ts';
 
-export interface MemberLife<L = ShownLife> {
+export interface MemberBuildStatus<L = ShownBuild> {
   readonly member: string;
-  readonly life: L;
+  readonly status: L;
 }
 
 /** What the members of a region say of one build. */
 export interface BuildSurvey {
   /** The members that know the build. This machine comes first, if it does. */
-  readonly known: readonly [MemberLife, ...MemberLife[]];
+  readonly known: readonly [MemberBuildStatus, ...MemberBuildStatus[]];
   /** The members that answered that they do not know it. */
   readonly unaware: readonly string[];
   readonly silent: readonly { readonly member: string; readonly reason: string }[];
@@ -16,40 +16,46 @@ export interface BuildSurvey {
   readonly unsynced: string | null;
 }
 
-const rankOf = ({ state }: ListedLife): number => ['admitted', 'retired', 'revoked'].indexOf(state);
+const rankOf = ({ state }: ListedBuild): number => ['admitted', 'retired', 'revoked'].indexOf(state);
 
 /** The strictest state of a build, with its uses on all members. The generation is that of the first member. */
-export function combineLives<L extends ListedLife>(first: MemberLife<L>, ...others: readonly MemberLife<L>[]): L {
+export function combineStatuses<L extends ListedBuild>(
+  first: MemberBuildStatus<L>,
+  ...others: readonly MemberBuildStatus<L>[]
+): L {
   const all = [first, ...others];
-  const { state, actor, reason, since } = all.reduce((a, b) => (rankOf(b.life) > rankOf(a.life) ? b : a)).life;
+  const { state, actor, reason, since } = all.reduce((a, b) => (rankOf(b.status) > rankOf(a.status) ? b : a)).status;
   return {
-    ...first.life,
+    ...first.status,
     state,
     actor,
     reason,
     since,
-    replacing: all.some(({ life }) => life.replacing),
-    failure: all.find(({ life }) => life.failure !== null)?.life.failure ?? null,
-    uses: all.flatMap(({ member, life }) => life.uses.map((use) => ({ ...use, member }))),
-    unseen: all.flatMap(({ member, life }) => life.unseen.map((wait) => ({ ...wait, member }))),
+    replacing: all.some(({ status }) => status.replacing),
+    failure: all.find(({ status }) => status.failure !== null)?.status.failure ?? null,
+    uses: all.flatMap(({ member, status }) => status.uses.map((use) => ({ ...use, member }))),
+    unseen: all.flatMap(({ member, status }) => status.unseen.map((wait) => ({ ...wait, member }))),
   };
 }
 
 /** The members that answered, and lack a revocation that another one has. */
 export function membersBehind({ known, unaware }: BuildSurvey): readonly string[] {
-  if (!known.some(({ life }) => life.state === 'revoked')) return [];
+  if (!known.some(({ status }) => status.state === 'revoked')) return [];
   return [
     ...unaware,
-    ...known.flatMap(({ member, life }) => (life.state === 'revoked' || life.replacing ? [] : member)),
+    ...known.flatMap(({ member, status }) => (status.state === 'revoked' || status.replacing ? [] : member)),
   ];
 }
 
 /** The answer for a revoked build names every member that has not confirmed the revocation, and the bucket (I13). */
-export function answerOf(survey: BuildSurvey): ShownLife {
+export function answerOf(survey: BuildSurvey): ShownBuild {
   const { known, silent, unsynced } = survey;
-  const life = { ...combineLives(...known), sameSource: [...new Set(known.flatMap((one) => one.life.sameSource))] };
-  if (life.state !== 'revoked')
-    return silent.length === 0 ? life : { ...life, unanswered: silent.map(({ reason }) => reason) };
+  const status = {
+    ...combineStatuses(...known),
+    sameSource: [...new Set(known.flatMap((one) => one.status.sameSource))],
+  };
+  if (status.state !== 'revoked')
+    return silent.length === 0 ? status : { ...status, unanswered: silent.map(({ reason }) => reason) };
   const behind = membersBehind(survey).map((member) => ({
     member,
     reason: 'It has not read the revocation from the bucket.',
@@ -63,7 +69,7 @@ export function answerOf(survey: BuildSurvey): ShownLife {
       ? []
       : [{ waitsOn: `the bucket, from which a machine that starts later learns of the revocation. ${unsynced}` }]),
   ];
-  const targets = [...new Set([life.sealedFor ?? [], life.uses.map(({ target }) => target)].flat())];
+  const targets = [...new Set([status.sealedFor ?? [], status.uses.map(({ target }) => target)].flat())];
   const unconfirmed = targets.flatMap((target) => waits.map((wait) => ({ target, ...wait, silent: true as const })));
-  return { ...life, unseen: [...life.unseen, ...unconfirmed] };
+  return { ...status, unseen: [...status.unseen, ...unconfirmed] };
 }

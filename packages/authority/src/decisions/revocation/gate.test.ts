@@ -4,7 +4,7 @@ import { seen } from '@idunn/kernel';
 import { HANDOVER, NEW, OLD, rows, transaction } from '../../testing/samples.ts';
 import { warming } from '../testing/before-fence.ts';
 import { abortOf, written } from '../testing/follow.ts';
-import { barring } from '../testing/life.ts';
+import { barring } from '../testing/revocation.ts';
 
 test('I13: before its fence a candidate is aborted as soon as it is retired or revoked', () => {
   assert.equal(abortOf(warming, barring(NEW, 'retired')), 'aborted: release-retired');

@@ -8,7 +8,7 @@ import { expectOf, type PreconditionOptions } from '../program/preconditions.ts'
 import { printJson, printLines } from '../render/print.ts';
 import { renderChange, renderLife, renderLives, unseenLines } from './render.ts';
 
-export interface LifeOptions extends CommonOptions, PreconditionOptions {
+export interface BuildStatusOptions extends CommonOptions, PreconditionOptions {
   readonly reason: string;
   readonly stop?: boolean;
   readonly replace?: boolean;
@@ -32,36 +32,40 @@ async function withContext(
 }
 
 /** `idunn release list`. */
-export const listLives = (environment: Environment, options: CommonOptions): Promise<number> =>
+export const listBuilds = (environment: Environment, options: CommonOptions): Promise<number> =>
   withContext(environment, options, (context) =>
     show(context, context.client.lives(), (value) => renderLives(value, context.style)),
   );
 
 /** `idunn release show BUILD`. */
-export const showLife = (environment: Environment, build: string, options: CommonOptions): Promise<number> =>
+export const showBuild = (environment: Environment, build: string, options: CommonOptions): Promise<number> =>
   withContext(environment, options, (context) =>
-    show(context, context.client.life(build), (value) => renderLife(value, context.style)),
+    show(context, context.client.status(build), (value) => renderLife(value, context.style)),
   );
 
 /** `idunn release retire BUILD`. */
-export const retire = (environment: Environment, build: string, options: Partial<LifeOptions>): Promise<number> =>
+export const retire = (
+  environment: Environment,
+  build: string,
+  options: Partial<BuildStatusOptions>,
+): Promise<number> =>
   withContext(environment, options, (context) => {
     const request = { ...expectOf(options), ...(options.reason !== undefined && { reason: options.reason }) };
     return show(context, context.client.changeLife(build, 'retire', request), renderChange);
   });
 
 /** `idunn release admit BUILD --reason TEXT`. */
-export const admit = (environment: Environment, build: string, options: LifeOptions): Promise<number> =>
+export const admit = (environment: Environment, build: string, options: BuildStatusOptions): Promise<number> =>
   withContext(environment, options, async (context) => {
-    const current = await context.client.life(build);
+    const current = await context.client.status(build);
     if (!current.ok) return refuse(environment, context.json, current.refusal);
     const request = { reason: options.reason, generation: current.value.generation, ...expectOf(options) };
     const changed = context.client.changeLife(current.value.build, 'admit', request);
-    return show(context, changed, (life) => renderChange(life, context.style.isBrief));
+    return show(context, changed, (status) => renderChange(status, context.style.isBrief));
   });
 
 /** `idunn release revoke BUILD --reason TEXT [--stop | --replace]`. Ctrl-C ends only the watching. */
-export const revoke = (environment: Environment, build: string, options: LifeOptions): Promise<number> =>
+export const revoke = (environment: Environment, build: string, options: BuildStatusOptions): Promise<number> =>
   withContext(environment, options, async (context) => {
     const { reason, stop = false, replace = false, detach = false, timeout = FOLLOW_SECONDS } = options;
     const untilMs = environment.nowMs() + timeout * 1_000;
@@ -107,26 +111,26 @@ async function retryUntilAnswered<T>(
 
 async function follow(context: Context, first: LifeAnswer, untilMs: number): Promise<Answer<LifeAnswer>> {
   const { environment, client } = context;
-  let [life, printedLines] = [first, [] as readonly string[]];
-  while (isUnfinished(life) && !awaitsOnlySilentMachines(life) && environment.nowMs() < untilMs) {
-    const lines = unseenLines(life);
+  let [status, printedLines] = [first, [] as readonly string[]];
+  while (isUnfinished(status) && !awaitsOnlySilentMachines(status) && environment.nowMs() < untilMs) {
+    const lines = unseenLines(status);
     const newLines = lines.filter((line) => !printedLines.includes(line));
     if (!context.json) printLines(environment.err, newLines);
     printedLines = lines;
-    const next = await retryUntilAnswered(context, untilMs, () => client.life(first.build, LONG_POLL_MS));
+    const next = await retryUntilAnswered(context, untilMs, () => client.status(first.build, LONG_POLL_MS));
     if (!next.ok) return next;
-    life = next.value;
+    status = next.value;
   }
-  return { ok: true, value: life };
+  return { ok: true, value: status };
 }
 
-function report({ environment, json }: Context, life: LifeAnswer, detach: boolean): number {
-  if (json) printJson(environment, life);
-  else if (life.failure !== null) refuse(environment, false, life.failure);
-  else printLines(environment.out, renderChange(life));
-  if (!isUnfinished(life)) return life.state === 'revoked' ? EXIT.done : EXIT.aborted;
+function report({ environment, json }: Context, status: LifeAnswer, detach: boolean): number {
+  if (json) printJson(environment, status);
+  else if (status.failure !== null) refuse(environment, false, status.failure);
+  else printLines(environment.out, renderChange(status));
+  if (!isUnfinished(status)) return status.state === 'revoked' ? EXIT.done : EXIT.aborted;
   if (detach) return EXIT.done;
-  const reason = ['The build is not yet seen to be gone.', ...unseenLines(life)].join(' ');
+  const reason = ['The build is not yet seen to be gone.', ...unseenLines(status)].join(' ');
   if (!json) refuse(environment, false, refusal('release-still-running', reason));
   return EXIT.going;
 }

@@ -2,24 +2,28 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EnginePorts } from '@idunn/authority';
 import { pause } from '@idunn/kernel';
-import { type LifeOrder, withLives } from './life-orders.ts';
-import { about, REVOKED_ON_THE_WAY, slowToHear } from './mutants/lives.ts';
+import { about, REVOKED_ON_THE_WAY, slowToHear } from './mutants/revocations.ts';
+import { type RevocationOrder, withRevocationOrders } from './revocation-orders.ts';
 import { buildOf } from './revoking.ts';
 import { run } from './run.ts';
 import { ALONE, GATED, type Scenario, scenarioOf, twoDeploys } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { pointsTried } from './sweep.ts';
-import { answers, endings, running, sound } from './testing/lives.ts';
+import { answers, endings, running, sound } from './testing/revocations.ts';
 import { STRIDE } from './testing/stride.ts';
 import type { TargetShape } from './world/sources.ts';
 
-const SEEDS = Number(process.env['LIFE_SEEDS'] ?? 12);
+const SEEDS = Number(process.env['REVOCATION_SEEDS'] ?? 12);
 const BY = { actor: 'security', tenant: 'local' } as const;
 const ROWS: TargetShape = { stores: 1, routed: true };
 
-const ordered = (lives: readonly LifeOrder[], more: Partial<Scenario> = {}, shape = ROWS): Scenario => ({
+const ordered = (
+  revocationOrders: readonly RevocationOrder[],
+  more: Partial<Scenario> = {},
+  shape = ROWS,
+): Scenario => ({
   ...twoDeploys('good', shape),
-  lives,
+  revocationOrders,
   ...more,
 });
 const andThen = (...later: readonly Partial<Scenario['deploys'][number]>[]): Pick<Scenario, 'deploys'> => ({
@@ -30,9 +34,9 @@ const andThen = (...later: readonly Partial<Scenario['deploys'][number]>[]): Pic
 });
 
 test('I13: a build that serves is revoked only with --stop or --replace, and then never comes back', async () => {
-  const lives = [about(2, 'revoke', 800), about(2, 'stop', 900)];
+  const revocationOrders = [about(2, 'revoke', 800), about(2, 'stop', 900)];
   const later = andThen({ revision: 2 }, { revision: 2, rollback: true });
-  const simulation = new Simulation(ordered(lives, { ...later, reboots: [{ atMs: 3_000 }] }));
+  const simulation = new Simulation(ordered(revocationOrders, { ...later, reboots: [{ atMs: 3_000 }] }));
   const report = await simulation.run();
   assert.deepEqual([report.violations, answers(report), running(report)], [[], ['release-in-use', 'revoked'], []]);
   assert.deepEqual(endings(report).slice(2), ['source-revoked', 'release-revoked']);
@@ -78,7 +82,7 @@ test('I13: a deployment goes on when its incumbent is revoked at any moment of i
 test('I13: a revocation waits for no deployment that a freeze holds', async () => {
   const freezes = [{ target: 'app', fromMs: 190, untilMs: 9_000, unreadable: false }];
   const report = await sound(ordered([about(1, 'stop', 600)], { freezes }));
-  assert.ok((report.world.ledger.of('life')[0]?.atMs ?? 9_000) < 2_000);
+  assert.ok((report.world.ledger.of('build-status')[0]?.atMs ?? 9_000) < 2_000);
   assert.deepEqual([endings(report), running(report)], [['admitted', 'admitted'], ['good/2']]);
 });
 
@@ -123,10 +127,12 @@ test('I13: a commit that was decided before the revocation meets a conflict', as
 });
 
 test('I9: a retired build is restarted but not deployed, until it is admitted again', async () => {
-  const lives = [about(1, 'retire', 800), about(2, 'retire', 810), about(1, 'admit', 3_000)];
+  const revocationOrders = [about(1, 'retire', 800), about(2, 'retire', 810), about(1, 'admit', 3_000)];
   const back = { revision: 1, rollback: true };
   const kills = [{ target: 'app', atMs: 900 }];
-  const report = await sound(ordered(lives, { kills, ...andThen({ revision: 2 }, back, { ...back, atMs: 4_000 }) }));
+  const report = await sound(
+    ordered(revocationOrders, { kills, ...andThen({ revision: 2 }, back, { ...back, atMs: 4_000 }) }),
+  );
   assert.equal(report.world.ledger.of('told-restored').length, 1);
   assert.deepEqual(endings(report).slice(2), ['unchanged', 'release-retired', 'admitted']);
 });
@@ -137,7 +143,7 @@ test('--replace revokes nothing where no other build can take over', async () =>
   const later = andThen({ atMs: 600, newSchema: true });
   const failed = await sound(ordered([{ ...about(3, 'replace', 1_500), ref: 'good/3!' }], later));
   assert.deepEqual(
-    failed.world.ledger.of('life').map(({ said, code }) => [said, code]),
+    failed.world.ledger.of('build-status').map(({ said, code }) => [said, code]),
     [['retired', 'release-not-replaced']],
   );
   assert.deepEqual(running(failed), ['good/3!']);
@@ -159,9 +165,9 @@ test('I13: records from before a --replace neither restart the build nor stop it
 test('I13: builds are revoked, retired and admitted amid whatever else befalls them', async () => {
   const said = new Set<string>();
   for (let seed = 1; seed <= SEEDS; seed += 1) {
-    const { violations, world } = await run(withLives(scenarioOf(seed), 1));
+    const { violations, world } = await run(withRevocationOrders(scenarioOf(seed), 1));
     assert.deepEqual([seed, violations], [seed, []]);
-    for (const deed of world.ledger.of('life')) said.add(deed.said);
+    for (const deed of world.ledger.of('build-status')) said.add(deed.said);
   }
   assert.ok(said.has('revoked') && said.has('admitting'), [...said].join());
 });

@@ -5,7 +5,8 @@ import type { Broken } from '../simulation.ts';
 import { digestOf } from '../world/sources.ts';
 
 /** What the operator of the builds was told, in order. */
-export const answers = ({ world }: Report): string[] => world.ledger.of('life').map(({ said, code }) => code ?? said);
+export const answers = ({ world }: Report): string[] =>
+  world.ledger.of('build-status').map(({ said, code }) => code ?? said);
 
 export const endings = ({ results }: Report): (string | undefined)[] =>
   results.map((result) => result?.refusal?.code ?? result?.outcome);
@@ -20,6 +21,10 @@ export const running = ({ world }: Pick<Report, 'world'>): (string | undefined)[
 /** A run in which no checker finds anything. */
 export async function sound(scenario: Scenario, broken: Broken = {}): Promise<Report> {
   const report = await run(scenario, broken);
-  assert.deepEqual(report.violations, [], JSON.stringify([scenario.shapes, scenario.lives, report.violations]));
+  assert.deepEqual(
+    report.violations,
+    [],
+    JSON.stringify([scenario.shapes, scenario.revocationOrders, report.violations]),
+  );
   return report;
 }

@@ -1,6 +1,6 @@
 import type { Digest, Outcome, Refusal, RequiredRecord } from '@idunn/kernel';
 import type { TrustVerdict } from '../../decisions/checks/trust.ts';
-import type { BuildRole } from '../../decisions/life/uses.ts';
+import type { BuildRole } from '../../decisions/revocation/uses.ts';
 import type { WithPreconditions } from '../../records/preconditions.ts';
 import type { BarredBuilds, ReleaseRecord } from '../../records/release.ts';
 import type { Requester } from '../../records/requester.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { HANDOVER, NEW, OLD, TARGET, transaction } from '../../testing/samples.ts';
 import { warming } from '../testing/before-fence.ts';
-import { barring } from '../testing/life.ts';
+import { barring } from '../testing/revocation.ts';
 import { replacementFor, usesOf } from './uses.ts';
 
 test('a candidate counts as serving from its handover on', () => {

@@ -8,8 +8,8 @@ import {
   type RequiredRecord,
   StoreFault,
 } from '@idunn/kernel';
-import { firstRecord } from '../../decisions/life/change.ts';
-import { subjectOf } from '../../decisions/life/gate.ts';
+import { firstRecord } from '../../decisions/revocation/change.ts';
+import { subjectOf } from '../../decisions/revocation/gate.ts';
 import type { DeployEvidence } from '../../decisions/steps/evidence.ts';
 import type { MachineEvidence } from '../../model/machine-evidence.ts';
 import type { FleetPorts } from '../../ports/engine-ports.ts';
@@ -21,7 +21,7 @@ import { type Journal, put, unchanged, type Versioned } from '../journal.ts';
 import type { Library } from '../library.ts';
 
 /** The part of the engine's core that the `release` records need. */
-export interface LifeCore {
+export interface RevocationCore {
   readonly ports: FleetPorts;
   readonly journal: Journal;
   readonly library: Library;
@@ -39,13 +39,13 @@ const PAUSE_MS = 500;
  * store check that the records it relies on are unchanged.
  */
 export class ReleaseRegistry {
-  readonly #core: LifeCore;
+  readonly #core: RevocationCore;
   readonly #held = new Map<Digest, Versioned<ReleaseRecord>>();
   readonly #onChange: (build: Digest) => void;
   /** Replaced by a new object on each change, so that an actor can detect stale evidence by identity. */
   barred: BarredBuilds | undefined;
 
-  constructor(core: LifeCore, onChange: (build: Digest) => void) {
+  constructor(core: RevocationCore, onChange: (build: Digest) => void) {
     this.#core = core;
     this.#onChange = onChange;
   }

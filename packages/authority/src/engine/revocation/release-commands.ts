@@ -1,7 +1,7 @@
 import { type Digest, moment, type Outcome, ok, refusal, refused, risingId } from '@idunn/kernel';
 import { shortBuild, whyNotPermitted } from '../../decisions/checks/permit.ts';
-import { changeLife } from '../../decisions/life/change.ts';
-import { retainedBy, servedBy } from '../../decisions/life/uses.ts';
+import { changeBuildStatus } from '../../decisions/revocation/change.ts';
+import { retainedBy, servedBy } from '../../decisions/revocation/uses.ts';
 import { targetOf } from '../../model/replica-name.ts';
 import type { BarredBuilds, ReleaseRecord } from '../../records/release.ts';
 import { WHOLE_FLEET } from '../../stops/record.ts';
@@ -13,7 +13,7 @@ import { withLeftoverPods } from './leftover-pods.ts';
 import { ReleaseRegistry } from './release-registry.ts';
 import { holdingsOf, releaseView } from './release-views.ts';
 import type { ReleaseCommand, ReleasesApi, ReleaseView } from './releases-api.ts';
-import { type LifeContext, replace } from './replace.ts';
+import { type RevocationContext, replace } from './replace.ts';
 
 /** Delay before retrying a replacement step after a fault. */
 const PAUSE_MS = 500;
@@ -25,7 +25,7 @@ const PAUSE_MS = 500;
 export class ReleaseCommands implements ReleasesApi {
   readonly registry: ReleaseRegistry;
   readonly forcedStops: ForcedStops;
-  readonly #at: LifeContext;
+  readonly #at: RevocationContext;
   readonly #started = Promise.withResolvers<void>();
   #isEnding = false;
   /** Changes run one after the other. */
@@ -36,7 +36,7 @@ export class ReleaseCommands implements ReleasesApi {
    */
   readonly #watched = new Map<Digest, { readonly targets: Set<string>; readonly next: PromiseWithResolvers<void> }>();
 
-  constructor(context: Omit<LifeContext, 'registry'>) {
+  constructor(context: Omit<RevocationContext, 'registry'>) {
     this.registry = new ReleaseRegistry(context.core, (build) => this.#changed(build));
     this.#at = { ...context, registry: this.registry };
     this.forcedStops = new ForcedStops(context.core, this.registry);
@@ -157,7 +157,7 @@ export class ReleaseCommands implements ReleasesApi {
     if (untrusted) return refused(untrusted);
 
     const fresh = { uses: view.uses, now: moment(ports.clock), operation: risingId(ports.ids, ports.clock, 'op') };
-    const next = changeLife(stored.value.value, command, fresh);
+    const next = changeBuildStatus(stored.value.value, command, fresh);
     if (!next.ok) return next;
     if (next.value === stored.value.value) {
       await this.registry.copy(build);

@@ -2,7 +2,7 @@
 
 import type { AnyPlan } from '@idunn/config';
 import { type Digest, type Moment, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ReleaseCommand, ReleaseUse } from '../../engine/life/releases-api.ts';
+import type { ReleaseCommand, ReleaseUse } from '../../engine/revocation/releases-api.ts';
 import type { ReleaseRecord } from '../../records/release.ts';
 import { type Requester, requesterIn } from '../../records/requester.ts';
 import { describeState, shortBuild } from '../checks/permit.ts';
@@ -26,7 +26,7 @@ export function withState(record: ReleaseRecord, state: ReleaseRecord['state'], 
 }
 
 /** The record after a command; the same object if nothing changes. `operation` is a fresh id. */
-export function changeLife(
+export function changeBuildStatus(
   record: ReleaseRecord,
   command: ReleaseCommand,
   { uses, now, operation }: { readonly uses: readonly ReleaseUse[]; readonly now: Moment; readonly operation: string },

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ok } from '@idunn/kernel';
-import type { Lives } from '../../../access/api/lives.ts';
+import type { BuildStatusApi } from '../../../access/api/build-status.ts';
+import { memberStatusApi } from './build-status.ts';
 import type { RegionAsker } from './confirm.ts';
-import { memberLives } from './lives.ts';
 
 async function namesShownTo(tenant: string): Promise<readonly (string | null)[]> {
-  const life = { sealedFor: 'api', uses: [{ target: 'api' }], unseen: [{ target: 'api' }] };
-  const here = { list: async () => ({ builds: [life] }), show: async () => ok(life) } as unknown as Lives;
+  const status = { sealedFor: 'api', uses: [{ target: 'api' }], unseen: [{ target: 'api' }] };
+  const here = { list: async () => ({ builds: [status] }), show: async () => ok(status) } as unknown as BuildStatusApi;
   const bindings = new Map([['api', { binding: { tenant: 'acme' } }]]);
   const asking = {
     by: { actor: 'ada', tenant },
@@ -15,10 +15,10 @@ async function namesShownTo(tenant: string): Promise<readonly (string | null)[]>
     context: { fleet: { last: { fleet: { bindings } } }, machine: { timers: { after: () => () => undefined } } },
     region: { syncRestrictions: async () => ok({}), members: () => [] },
   } as unknown as RegionAsker;
-  const lives = memberLives(asking, here);
-  const shown = await lives.show('bad', 0);
+  const buildStatusApi = memberStatusApi(asking, here);
+  const shown = await buildStatusApi.show('bad', 0);
   assert.ok(shown.ok);
-  assert.deepEqual((await lives.list()).builds, [shown.value]);
+  assert.deepEqual((await buildStatusApi.list()).builds, [shown.value]);
   const { sealedFor, uses, unseen } = shown.value;
   return [...new Set([sealedFor, ...[...uses, ...unseen].map(({ target }) => target)])];
 }

@@ -1,15 +1,15 @@
 import { type Digest, moment, StoreFault } from '@idunn/kernel';
 import { describeState } from '../../decisions/checks/permit.ts';
-import { beginForcedStop } from '../../decisions/life/forced-stop.ts';
-import { servedBy } from '../../decisions/life/uses.ts';
 import { whyRestoredElsewhere } from '../../decisions/region/home.ts';
+import { beginForcedStop } from '../../decisions/revocation/forced-stop.ts';
+import { servedBy } from '../../decisions/revocation/uses.ts';
 import { isFurther, targetOf } from '../../model/replica-name.ts';
 import type { ReleaseRecord } from '../../records/release.ts';
 import { askedEntry, type Requester, requesterIn } from '../../records/requester.ts';
 import { flipsOf, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { put, type Versioned } from '../journal.ts';
-import type { LifeCore, ReleaseRegistry } from './release-registry.ts';
+import type { ReleaseRegistry, RevocationCore } from './release-registry.ts';
 
 interface Host {
   readonly target: string;
@@ -28,13 +28,13 @@ type StopRequest = Requester & { readonly plan: Digest };
  * a destroyed machine is taken down the same way, and so is one that was restored elsewhere.
  */
 export class ForcedStops {
-  readonly #core: LifeCore;
+  readonly #core: RevocationCore;
   readonly #registry: ReleaseRegistry;
   readonly #requests = new Map<string, StopRequest>();
   /** Targets that have a `release-revoked` incident. */
   readonly #reported = new Set<string>();
 
-  constructor(core: LifeCore, registry: ReleaseRegistry) {
+  constructor(core: RevocationCore, registry: ReleaseRegistry) {
     this.#core = core;
     this.#registry = registry;
   }

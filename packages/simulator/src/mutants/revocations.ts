@@ -1,10 +1,10 @@
 import { type DeployEvidence, decide, decideContinuity, type EnginePorts } from '@idunn/authority';
 import { pause } from '@idunn/kernel';
-import type { LifeOrder } from '../life-orders.ts';
+import type { RevocationOrder } from '../revocation-orders.ts';
 import { type Scenario, twoDeploys } from '../scenario.ts';
 import type { Mutant } from './mutant.ts';
 
-export const about = (revision: number, kind: LifeOrder['kind'], atMs: number): LifeOrder => ({
+export const about = (revision: number, kind: RevocationOrder['kind'], atMs: number): RevocationOrder => ({
   atMs,
   kind,
   target: 'app',
@@ -17,7 +17,7 @@ const blind = <E extends Pick<DeployEvidence, 'barred'>>(e: E): E => ({ ...e, ba
 export const REVOKED_ON_THE_WAY: Scenario = {
   ...twoDeploys('good'),
   strikes: [{ kind: 'deploy', phase: 'activation-issued', fault: 'observer-gone', lastsMs: 700 }],
-  lives: [about(2, 'stop', 500)],
+  revocationOrders: [about(2, 'stop', 500)],
 };
 
 /**
@@ -41,15 +41,15 @@ export const slowToHear =
 const third = { target: 'app', atMs: 1_500, behaviour: 'good', revision: 1, rollback: true } as const;
 
 /** Variants that ignore a build's revocation or retirement. */
-export const LIVES_MUTANTS: readonly Mutant[] = [
+export const REVOCATION_MUTANTS: readonly Mutant[] = [
   {
-    name: 'checks life too early',
+    name: 'checks the build’s status too early',
     breaks: 'I13',
     scenario: REVOKED_ON_THE_WAY,
     decide: (tx, e) => decide(tx, tx.state.phase === 'planned' || tx.state.phase === 'sealed' ? e : blind(e)),
   },
   {
-    name: 'reads a build’s life, and does not require it in the commit',
+    name: 'reads a build’s status, and does not require it in the commit',
     breaks: 'I13',
     scenario: REVOKED_ON_THE_WAY,
     ports: slowToHear(false),
@@ -57,7 +57,7 @@ export const LIVES_MUTANTS: readonly Mutant[] = [
   {
     name: 'returns to a revoked incumbent',
     breaks: 'I13',
-    scenario: { ...twoDeploys('never-active'), lives: [about(1, 'stop', 700)] },
+    scenario: { ...twoDeploys('never-active'), revocationOrders: [about(1, 'stop', 700)] },
     decide: (tx, e) => decide(tx, tx.state.phase === 'returning' ? blind(e) : e),
   },
   {
@@ -66,7 +66,7 @@ export const LIVES_MUTANTS: readonly Mutant[] = [
     scenario: {
       ...twoDeploys('good'),
       kills: [{ target: 'app', atMs: 900 }],
-      lives: [about(2, 'stop', 908)],
+      revocationOrders: [about(2, 'stop', 908)],
     },
     decide: (tx, e) => decide(tx, tx.request.kind === 'continuity' ? blind(e) : e),
     decideContinuity: (e) => decideContinuity(blind(e)),
@@ -77,14 +77,18 @@ export const LIVES_MUTANTS: readonly Mutant[] = [
     scenario: {
       ...twoDeploys('good'),
       deploys: [...twoDeploys('good').deploys, third],
-      lives: [about(1, 'retire', 900)],
+      revocationOrders: [about(1, 'retire', 900)],
     },
     decide: (tx, e) => decide(tx, tx.request.kind === 'rollback' ? blind(e) : e),
   },
   {
     name: 'forgets a revocation with the records',
     breaks: 'I13',
-    scenario: { ...twoDeploys('good'), restored: { takenAtMs: 800, atMs: 2_000 }, lives: [about(2, 'stop', 1_000)] },
+    scenario: {
+      ...twoDeploys('good'),
+      restored: { takenAtMs: 800, atMs: 2_000 },
+      revocationOrders: [about(2, 'stop', 1_000)],
+    },
     ports: (ports) => ({ ...ports, revocations: undefined }),
   },
 ];

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { canonicalJson } from '@idunn/kernel';
 import { transactionSchema } from '../../records/transaction.ts';
 import { NOW, TARGET, transaction } from '../../testing/samples.ts';
-import { SECURITY } from '../testing/life.ts';
+import { SECURITY } from '../testing/revocation.ts';
 import { beginForcedStop, isForcedStop } from './forced-stop.ts';
 
 test('the down of a revoked build takes the target beside its queue, and waits for whoever owns it', () => {

@@ -3,7 +3,7 @@ import type { SimulatedMachine } from './machine.ts';
 import { no } from './no.ts';
 
 /** One daemon, from its start to its death. After its death, nothing that it waits for ever resolves. */
-export class DaemonLife {
+export class DaemonInstance {
   readonly machine: SimulatedMachine;
   readonly timers: Timers = { after: (delayMs, fire) => this.after(delayMs, fire) };
   isAlive = true;

@@ -11,8 +11,12 @@ import { forgotten } from './restored.ts';
  * that the reply did not name. Eventually it is gone from those too. No commit after the revocation admits it, and
  * neither does a deployment requested after a retirement.
  */
-export function lives({ world, scenario, ended }: Pick<Judged, 'world' | 'scenario' | 'ended'>): readonly Violation[] {
-  if (world.ledger.of('life').length === 0) return [];
+export function revocations({
+  world,
+  scenario,
+  ended,
+}: Pick<Judged, 'world' | 'scenario' | 'ended'>): readonly Violation[] {
+  if (world.ledger.of('build-status').length === 0) return [];
   // Idunn cannot know if a driver falsely reports something as gone or published.
   const areDriversReliable = !mayLie(scenario) && !mayOvertake(scenario);
   const builds = new Builds(world);
@@ -62,8 +66,8 @@ function usedAfterRevocation(world: World, builds: Builds, ended: boolean): read
     const report = (detail: string): void => void findings.push({ atMs: entry.atMs, detail });
     if (entry.kind === 'started') living.add(entry.activation);
     if (entry.kind === 'ended') living.delete(entry.activation);
-    if (entry.kind === 'life' && entry.said === 'admitting') revoked.delete(entry.build);
-    if (entry.kind === 'life' && entry.said === 'revoked') {
+    if (entry.kind === 'build-status' && entry.said === 'admitting') revoked.delete(entry.build);
+    if (entry.kind === 'build-status' && entry.said === 'revoked') {
       revoked.set(entry.build, entry.unseen);
       for (const id of living) if (isBarred(id)) report(`${id} lives, and the revocation of its build was answered`);
     }
@@ -90,8 +94,8 @@ function wronglyAdmitted(world: World, builds: Builds): readonly Finding[] {
   for (const entry of world.ledger.entries) {
     const report = (detail: string): void => void findings.push({ atMs: entry.atMs, detail });
     if (entry.kind === 'restored') for (const map of [recordedStates, retired]) map.clear();
-    if (entry.kind === 'life' && entry.said === 'retired') retired.set(entry.build, new Set());
-    if (entry.kind === 'life' && entry.said === 'admitting') retired.delete(entry.build);
+    if (entry.kind === 'build-status' && entry.said === 'retired') retired.set(entry.build, new Set());
+    if (entry.kind === 'build-status' && entry.said === 'admitting') retired.delete(entry.build);
     if (entry.kind === 'answered' && !entry.repeated && ['up', 'rollback'].includes(entry.command.kind)) {
       for (const laterDeployments of retired.values()) laterDeployments.add(entry.transaction ?? '');
     }

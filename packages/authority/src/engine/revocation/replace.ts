@@ -1,6 +1,6 @@
 import { type Digest, moment, type Refusal, refusal } from '@idunn/kernel';
-import { withState } from '../../decisions/life/change.ts';
-import { replacementFor } from '../../decisions/life/uses.ts';
+import { withState } from '../../decisions/revocation/change.ts';
+import { replacementFor } from '../../decisions/revocation/uses.ts';
 import { operationOf } from '../../records/batch.ts';
 import type { ReleaseRecord } from '../../records/release.ts';
 import { type Requester, requesterIn } from '../../records/requester.ts';
@@ -12,7 +12,7 @@ import type { ReleaseRegistry } from './release-registry.ts';
 import type { Actors } from './release-views.ts';
 import type { ReleaseView } from './releases-api.ts';
 
-export interface LifeContext {
+export interface RevocationContext {
   readonly core: EngineCore;
   readonly registry: ReleaseRegistry;
   readonly actors: Actors;
@@ -21,7 +21,7 @@ export interface LifeContext {
 }
 
 /** One step of `revoke --replace`. Every step follows from the records, so a crash repeats nothing (I6). */
-export async function replace(at: LifeContext, record: ReleaseRecord, { uses }: ReleaseView): Promise<void> {
+export async function replace(at: RevocationContext, record: ReleaseRecord, { uses }: ReleaseView): Promise<void> {
   const { replacing } = record;
   if (replacing === undefined) return;
   const targets = uses.map(({ target }) => target);
@@ -45,7 +45,7 @@ export async function replace(at: LifeContext, record: ReleaseRecord, { uses }: 
 
 /** Why the build cannot be replaced on the target, or `null` while replacement is still possible. */
 async function replaceOn(
-  { core: { journal }, registry, actors, submit, rollouts }: LifeContext,
+  { core: { journal }, registry, actors, submit, rollouts }: RevocationContext,
   target: string,
   build: Digest,
   by: Requester & { readonly operationId: string },

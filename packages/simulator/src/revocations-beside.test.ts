@@ -1,16 +1,16 @@
-// The life of builds beside rollouts, replicas, migrations, jobs, regions and the records of an older Idunn.
+// Revoked and retired builds beside rollouts, replicas, migrations, jobs, regions and the records of an older Idunn.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Deployable, EnginePorts } from '@idunn/authority';
 import { moving } from './moving.ts';
-import { about } from './mutants/lives.ts';
 import { migrating } from './mutants/migrations.ts';
+import { about } from './mutants/revocations.ts';
 import { buildOf } from './revoking.ts';
 import { Scaling } from './scaling.ts';
 import { twoDeploys } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { BY_HAND, staged } from './staging.ts';
-import { answers, endings, running, sound } from './testing/lives.ts';
+import { answers, endings, running, sound } from './testing/revocations.ts';
 import { STRIDE } from './testing/stride.ts';
 
 const BY = { actor: 'security', tenant: 'local' } as const;
@@ -22,7 +22,7 @@ test('I13: a rollout aborts for its candidate and for --stop, and --replace prom
     [about(1, 'stop', 1_000), 'rollout-aborted', []],
     [about(1, 'replace', 1_000), 'admitted', ['good/2']],
   ] as const) {
-    const report = await sound(staged({ lives: [order] }, { rollout: BY_HAND }));
+    const report = await sound(staged({ revocationOrders: [order] }, { rollout: BY_HAND }));
     const said = order.kind === 'retire' ? 'retired' : 'revoked';
     assert.deepEqual([order, answers(report), endings(report)[1], running(report)], [order, [said], ending, left]);
   }
@@ -60,7 +60,7 @@ test('I1: a revocation meets a restore and a restart at each of their moments', 
   for (const kind of ['restore', 'restart'] as const) {
     for (let atMs = 880; atMs < 1_050; atMs += 10 * STRIDE) {
       const orders = [{ atMs: 900, kind, target: 'app' }];
-      const report = await sound({ ...twoDeploys('good'), orders, lives: [about(2, 'stop', atMs)] });
+      const report = await sound({ ...twoDeploys('good'), orders, revocationOrders: [about(2, 'stop', atMs)] });
       assert.deepEqual([kind, atMs, answers(report), running(report)], [kind, atMs, ['revoked'], []]);
     }
   }
@@ -93,7 +93,7 @@ test('I13: either build is revoked at each moment of a migration', async () => {
   const seen = new Set<string | undefined>();
   for (const ref of ['good/1', 'good/2!']) {
     for (let atMs = fromMs; atMs < fromMs + 500; atMs += 12 * STRIDE) {
-      const { results } = await sound({ ...scenario, lives: [{ atMs, kind: 'stop', target: 'app', ref }] });
+      const { results } = await sound({ ...scenario, revocationOrders: [{ atMs, kind: 'stop', target: 'app', ref }] });
       seen.add(results[1]?.outcome);
     }
   }
@@ -103,7 +103,10 @@ test('I13: either build is revoked at each moment of a migration', async () => {
 test('I13: no job of a revoked build starts', async () => {
   const job = { cron: '* * * * * *', takesMs: 100, overlap: 'skip', timeoutMs: 5_000 } as const;
   const scenario = twoDeploys('good', { stores: 1, routed: true, job });
-  const [calm, revoked] = [await sound(scenario), await sound({ ...scenario, lives: [about(2, 'stop', 2_500)] })];
+  const [calm, revoked] = [
+    await sound(scenario),
+    await sound({ ...scenario, revocationOrders: [about(2, 'stop', 2_500)] }),
+  ];
   assert.deepEqual([calm.world.jobRuns.length > 10, revoked.world.jobRuns.length], [true, 2]);
 });
 
@@ -116,14 +119,14 @@ test('I13: a service does not come back to a machine that has revoked its build'
   ] as const;
   const home = moving({ stores: 1, routed: true }, moves);
   const arrived = running(await sound(home));
-  const lives = [{ ...about(1, 'revoke', 2_500), ref: arrived[0] ?? assert.fail() }];
-  const report = await sound({ ...home, lives });
+  const revocationOrders = [{ ...about(1, 'revoke', 2_500), ref: arrived[0] ?? assert.fail() }];
+  const report = await sound({ ...home, revocationOrders });
   const failed = report.world.ledger.of('move').find(({ step }) => step === 'failed');
   assert.deepEqual([answers(report), failed?.code, running(report)], [['revoked'], 'release-revoked', []]);
 });
 
 test('a machine that has revoked a build does not say that it is ready for it', async () => {
-  const simulation = new Simulation({ ...twoDeploys('good'), lives: [about(1, 'revoke', 900)] });
+  const simulation = new Simulation({ ...twoDeploys('good'), revocationOrders: [about(1, 'revoke', 900)] });
   await simulation.run();
   const subject = { build: buildOf('app', 'good/1'), plan: buildOf('app', 'no plan') } as Deployable;
   const ready = await simulation.ask(({ moves }) => moves.stage('app', subject));

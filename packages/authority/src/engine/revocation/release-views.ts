@@ -1,9 +1,9 @@
 // Builds the view of a release: which targets use its build, and what a revocation or replacement still waits for.
 
 import type { Digest } from '@idunn/kernel';
-import { subjectOf } from '../../decisions/life/gate.ts';
-import { BUILD_ROLES, replacementFor, usesOf } from '../../decisions/life/uses.ts';
 import { awaitMachine, unheard } from '../../decisions/machine/silence.ts';
+import { subjectOf } from '../../decisions/revocation/gate.ts';
+import { BUILD_ROLES, replacementFor, usesOf } from '../../decisions/revocation/uses.ts';
 import { targetOf } from '../../model/replica-name.ts';
 import type { BarredBuilds, ReleaseRecord } from '../../records/release.ts';
 import { requesterIn } from '../../records/requester.ts';

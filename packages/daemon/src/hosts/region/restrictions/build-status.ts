@@ -2,16 +2,16 @@
 
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { keptManifest } from '@idunn/replication/packages';
-import type { LifeChange, ListedLife, Lives, ShownLife } from '../../../access/api/lives.ts';
+import type { BuildStatusApi, BuildStatusChange, ListedBuild, ShownBuild } from '../../../access/api/build-status.ts';
 import { askOthers, type RegionAsker, whyUnasked, whyUnsynced } from './confirm.ts';
-import { answerOf, type BuildSurvey, combineLives, membersBehind } from './survey.ts';
+import { answerOf, type BuildSurvey, combineStatuses, membersBehind } from './survey.ts';
 
 /**
  * This machine's part of a command that another member coordinates. It calls `whyUnsynced` to synchronize with the
  * bucket, so that its answer reflects what the bucket holds now.
  */
-export const memberLives = (asking: RegionAsker, here: Lives): Lives => ({
-  list: () => here.list().then((list) => ({ ...list, builds: list.builds.map((life) => forCaller(asking, life)) })),
+export const memberStatusApi = (asking: RegionAsker, here: BuildStatusApi): BuildStatusApi => ({
+  list: () => here.list().then((list) => ({ ...list, builds: list.builds.map((status) => forCaller(asking, status)) })),
   async show(build, waitMs) {
     await whyUnsynced(asking);
     const shown = await here.show(build, waitMs);
@@ -27,8 +27,8 @@ export const memberLives = (asking: RegionAsker, here: Lives): Lives => ({
 });
 
 /** Lets `follow` act on a change, or on one from the bucket, before this machine answers for it (I13). */
-export function afterChanges(here: Lives, follow: () => Promise<void>): Lives {
-  const followed = (answer: Outcome<ShownLife>): Promise<Outcome<ShownLife>> => follow().then(() => answer);
+export function afterChanges(here: BuildStatusApi, follow: () => Promise<void>): BuildStatusApi {
+  const followed = (answer: Outcome<ShownBuild>): Promise<Outcome<ShownBuild>> => follow().then(() => answer);
   return {
     list: () => here.list(),
     show: (...request) => here.show(...request).then(followed),
@@ -40,16 +40,16 @@ export function afterChanges(here: Lives, follow: () => Promise<void>): Lives {
  * The coordinator recognizes a tenant's services by name. Another owner's service may have the same name here, so a
  * tenant's answer calls it `SERVICE@MEMBER`.
  */
-function forCaller<L extends ListedLife>({ context, settings, by }: RegionAsker, life: L): L {
-  if (by.tenant === 'local') return life;
+function forCaller<L extends ListedBuild>({ context, settings, by }: RegionAsker, status: L): L {
+  if (by.tenant === 'local') return status;
   const { bindings } = context.fleet.last.fleet;
   const nameOf = (target: string): string =>
     bindings.get(target)?.binding.tenant === by.tenant ? target : `${target}@${settings.machine}`;
   return {
-    ...life,
-    sealedFor: life.sealedFor === null ? null : nameOf(life.sealedFor),
-    uses: life.uses.map((use) => ({ ...use, target: nameOf(use.target) })),
-    unseen: life.unseen.map((wait) => ({ ...wait, target: nameOf(wait.target) })),
+    ...status,
+    sealedFor: status.sealedFor === null ? null : nameOf(status.sealedFor),
+    uses: status.uses.map((use) => ({ ...use, target: nameOf(use.target) })),
+    unseen: status.unseen.map((wait) => ({ ...wait, target: nameOf(wait.target) })),
   };
 }
 
@@ -57,31 +57,31 @@ function forCaller<L extends ListedLife>({ context, settings, by }: RegionAsker,
  * Implements `idunn release` for a whole region. A change spreads through the bucket, and calls to the members confirm
  * that it has arrived.
  */
-export class RegionLives implements Lives {
+export class RegionStatusApi implements BuildStatusApi {
   readonly #asking: RegionAsker;
-  readonly #here: Lives;
+  readonly #here: BuildStatusApi;
   readonly #self: string;
 
-  constructor(asking: RegionAsker, here: Lives) {
+  constructor(asking: RegionAsker, here: BuildStatusApi) {
     this.#asking = asking;
     this.#here = here;
     this.#self = asking.settings.machine;
   }
 
-  async list(): ReturnType<Lives['list']> {
+  async list(): ReturnType<BuildStatusApi['list']> {
     const { peers, by } = this.#asking;
     const local = await this.#here.list();
     const others = await askOthers(this.#asking, (member) => peers.call(member, 'listLives', { by }));
     const all = [{ member: this.#self, answer: ok(local) }, ...others].flatMap(({ member, answer }) =>
-      answer.ok ? answer.value.builds.map((life) => ({ member, life })) : [],
+      answer.ok ? answer.value.builds.map((status) => ({ member, status })) : [],
     );
-    const builds = [...Map.groupBy(all, ({ life }) => life.build).values()]
-      .flatMap(([first, ...more]) => (first === undefined ? [] : combineLives(first, ...more)))
+    const builds = [...Map.groupBy(all, ({ status }) => status.build).values()]
+      .flatMap(([first, ...more]) => (first === undefined ? [] : combineStatuses(first, ...more)))
       .sort((a, b) => b.since.localeCompare(a.since));
     return { ...local, builds, unanswered: others.flatMap(({ answer }) => (answer.ok ? [] : answer.refusal.reason)) };
   }
 
-  async show(build: string, waitMs: number, areAllTold = false): Promise<Outcome<ShownLife>> {
+  async show(build: string, waitMs: number, areAllTold = false): Promise<Outcome<ShownBuild>> {
     const first = await this.#survey(build, waitMs);
     // Ask once more if a member is behind. It may have answered just before another member sent the revocation.
     const isEarly = !areAllTold && first.ok && membersBehind(first.value).length > 0;
@@ -89,7 +89,7 @@ export class RegionLives implements Lives {
     return survey.ok ? ok(answerOf(survey.value)) : survey;
   }
 
-  async change(named: string, request: LifeChange, waitMs: number): Promise<Outcome<ShownLife>> {
+  async change(named: string, request: BuildStatusChange, waitMs: number): Promise<Outcome<ShownBuild>> {
     // With `--stop`, revoke on this machine first, without waiting for the bucket or another member.
     const urgent =
       request.verb === 'revoke' && request.inUse === 'stop' ? await this.#changeOn(this.#self, named, request) : null;
@@ -118,16 +118,16 @@ export class RegionLives implements Lives {
    * Sends a revocation to the members that serve the build, because only they can replace it or say why it needs
    * `--stop`. Any other change goes to the first member that knows the build.
    */
-  async #changeWhereUsed(named: string, request: LifeChange): Promise<Outcome<ShownLife>> {
+  async #changeWhereUsed(named: string, request: BuildStatusChange): Promise<Outcome<ShownBuild>> {
     const survey = await this.#survey(named, 0);
     if (!survey.ok) return survey;
     const why = await this.#whyBlind(request, survey.value);
     if (why !== null) return refused(why);
 
     const [first] = survey.value.known;
-    const { build, generation, stateVersion } = first.life;
+    const { build, generation, stateVersion } = first.status;
     const { expect, ...unchecked } = request;
-    const serving = survey.value.known.filter(({ life }) => life.uses.some(({ role }) => role === 'serves'));
+    const serving = survey.value.known.filter(({ status }) => status.uses.some(({ role }) => role === 'serves'));
     const [lead = first, ...more] = request.verb === 'revoke' ? serving : [];
     // Each member counts its own generations, and `expect` refers to those of the first. If the change goes to another
     // member, check `expect` here.
@@ -144,10 +144,10 @@ export class RegionLives implements Lives {
    * Refuses a change that would rest on missing knowledge (I10). An `admit` could lift a restriction that this machine
    * has not read from the bucket. A `revoke` could stop a service whose member has not answered.
    */
-  async #whyBlind(request: LifeChange, { known, silent, unsynced }: BuildSurvey): Promise<Refusal | null> {
+  async #whyBlind(request: BuildStatusChange, { known, silent, unsynced }: BuildSurvey): Promise<Refusal | null> {
     if (request.verb === 'admit' && unsynced !== null)
       return refusal('bucket-unreachable', `${unsynced} Nothing was changed.`);
-    const { build, state } = known[0].life;
+    const { build, state } = known[0].status;
     if (request.verb !== 'revoke' || request.inUse === 'stop' || state === 'revoked') return null;
 
     const { context, region } = this.#asking;
@@ -162,7 +162,7 @@ export class RegionLives implements Lives {
     return null;
   }
 
-  #changeOn(member: string, build: string, request: LifeChange): Promise<Outcome<ShownLife>> {
+  #changeOn(member: string, build: string, request: BuildStatusChange): Promise<Outcome<ShownBuild>> {
     if (member === this.#self) return this.#here.change(build, { ...request, renews: true }, 0);
     const { peers, by } = this.#asking;
     const { verb, ...body } = request;
@@ -182,7 +182,7 @@ export class RegionLives implements Lives {
     ]);
 
     const all = [{ member: this.#self, answer: local }, ...others];
-    const [first, ...more] = all.flatMap(({ member, answer }) => (answer.ok ? { member, life: answer.value } : []));
+    const [first, ...more] = all.flatMap(({ member, answer }) => (answer.ok ? { member, status: answer.value } : []));
     const unaware = all.filter(({ answer }) => isUnknown(answer)).map(({ member }) => member);
     const silent = all.flatMap(({ member, answer }) =>
       answer.ok || isUnknown(answer) ? [] : { member, reason: whyUnasked(answer.refusal) },
@@ -191,7 +191,7 @@ export class RegionLives implements Lives {
       const reasons = [local.ok ? [] : local.refusal, silent].flat().map(({ reason }) => reason);
       return refused(refusal('release-unknown', reasons.join(' ')));
     }
-    if (more.some(({ life }) => life.build !== first.life.build))
+    if (more.some(({ status }) => status.build !== first.status.build))
       return refused(refusal('release-unknown', `${named} fits several builds.`));
     return ok({ known: [first, ...more], unaware, silent, unsynced });
   }

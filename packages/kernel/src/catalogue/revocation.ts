@@ -1,6 +1,6 @@
 import { entries, systemRetryable, userFinal } from './entry.ts';
 
-export const lifeErrors = entries({
+export const revocationErrors = entries({
   'release-revoked': userFinal({
     reason: 'The build is revoked, so it may not start, get traffic or write.',
     remedy: 'Deploy a corrected commit, or roll back with --to. idunn release admit BUILD takes the revocation back.',

@@ -15,7 +15,7 @@ export interface Prospects {
   readonly far: boolean;
 }
 
-/** Decides the fault for each effect and each reading of a life. */
+/** Decides the fault for each effect and each reading of an engine instance. */
 interface Fortunes {
   fate(name: string, prospects: Prospects): Fate;
   garbles(): boolean;
@@ -29,7 +29,7 @@ interface Manner<T> {
 const LATE_MS = 300;
 
 /** One engine, from its start to its death. After its death, its calls are never answered and its timers never fire. */
-export class Life {
+export class EngineInstance {
   readonly #world: World;
   readonly #fortunes: Fortunes;
   readonly #onDeath: (at: string) => void;
