@@ -36,8 +36,8 @@ test('without its log, a deployment claims no trial', () => {
 
 test('visitors count as spared only if nothing started', () => {
   const visitors = (tx: TransactionAnswer) => visitorsOf(tx, stepsOf(tx, LOG));
-  assert.equal(visitors(ended('aborted', ['aborting']))?.isSpared, true);
-  assert.equal(visitors(ended('aborted', ['warming', 'aborting']))?.isSpared, false);
+  assert.equal(visitors(ended('aborted', ['aborting']))?.wereUnaffected, true);
+  assert.equal(visitors(ended('aborted', ['warming', 'aborting']))?.wereUnaffected, false);
   assert.match(visitors(ended('rolled-back', ['incumbent-fenced', 'returning']))?.text ?? '', /some may have failed/);
 });
 

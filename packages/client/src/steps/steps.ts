@@ -105,20 +105,20 @@ function requestFacts(target: string, result: NonNullable<TransactionAnswer['res
   return [result.requests.held > 0 ? waitedText(result.requests) : 'No request waited or failed.'];
 }
 
-/** Says how a failure affected visitors. `isSpared` is true only if the records show that they were not affected. */
+/** Says how a failure affected visitors. `wereUnaffected` is true only if the records show that they were not affected. */
 export function visitorsOf(
   { target, result }: TransactionAnswer,
   steps: readonly DeploymentStep[],
-): { text: string; isSpared: boolean } | null {
+): { text: string; wereUnaffected: boolean } | null {
   if (result === null || wentWell(result.outcome) || steps.length === 0) return null;
   const { outcome, incarnation, requests } = result;
   if (outcome === 'operator-required')
-    return { text: 'Idunn can neither finish nor roll back, so the service may be down.', isSpared: false };
-  if (outcome === 'rejected') return { text: 'Nothing changed for visitors.', isSpared: true };
+    return { text: 'Idunn can neither finish nor roll back, so the service may be down.', wereUnaffected: false };
+  if (outcome === 'rejected') return { text: 'Nothing changed for visitors.', wereUnaffected: true };
   if (incarnation === null && result.static === undefined)
-    return { text: 'No version was live afterwards.', isSpared: false };
+    return { text: 'No version was live afterwards.', wereUnaffected: false };
   if (steps.every(({ name }) => BEFORE_ANY_CHANGE.includes(name))) {
-    return { text: 'Visitors were not affected. Idunn did not touch the live version.', isSpared: true };
+    return { text: 'Visitors were not affected. Idunn did not touch the live version.', wereUnaffected: true };
   }
 
   const isCounted = requests.measured !== false;
@@ -131,7 +131,7 @@ export function visitorsOf(
         ? ['Requests were not counted, and some may have failed.']
         : []),
   ];
-  return { text: sentences.join(' '), isSpared: false };
+  return { text: sentences.join(' '), wereUnaffected: false };
 }
 
 /** The warnings that no step shows. */

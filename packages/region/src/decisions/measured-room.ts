@@ -49,7 +49,7 @@ const roomBytes = ({ freeMemoryBytes, usedBytes, memoryBytes }: Gauged, { memory
   Math.max(0, freeMemoryBytes + usedBytes - memoryShare * memoryBytes);
 
 /** The memory that would be left if `takers` ran the services of `all`. A `least` above 1 allows for losing one. */
-function spareBytes(all: readonly Gauged[], takers: readonly Gauged[], least: number, reserve: Reserve): number {
+function surplusBytes(all: readonly Gauged[], takers: readonly Gauged[], least: number, reserve: Reserve): number {
   const rooms = takers.map((one) => roomBytes(one, reserve));
   return sum(rooms) - (least > 1 ? Math.max(0, ...rooms) : 0) - sum(all.map(({ usedBytes }) => usedBytes));
 }
@@ -67,7 +67,7 @@ export function isMeasuredShort(peers: readonly SeenMember[], claims: readonly C
   const full = active.filter((one) => !one.hasServices && (!hasDisk(one, TO_GROW) || roomBytes(one, TO_GROW) === 0));
   if (full.length > 1 || full.some(({ peer }) => peer.beat?.offer.ownServices === 0)) return false;
   const disks = active.filter((one) => hasDisk(one, TO_GROW)).length;
-  return disks < disksNeeded(least) || spareBytes(all, active, least, TO_GROW) < 0;
+  return disks < disksNeeded(least) || surplusBytes(all, active, least, TO_GROW) < 0;
 }
 
 /** Whether the region would have ample memory and disk without `leaving`. Without measurements, the check passes. */
@@ -82,7 +82,7 @@ export function hasMeasuredRoomWithout(
   // The services that fill this disk would fill the next one, and the region would replace machines without end.
   if (all.some((one) => one.peer.member.name === leaving && one.hasServices && !hasDisk(one, TO_SHRINK))) return false;
   const takers = all.filter((one) => one.peer.member.name !== leaving && isActive(one.peer) && hasDisk(one, TO_SHRINK));
-  return takers.length >= disksNeeded(least) && spareBytes(all, takers, least, TO_SHRINK) >= 0;
+  return takers.length >= disksNeeded(least) && surplusBytes(all, takers, least, TO_SHRINK) >= 0;
 }
 
 /** The headroom that the operator sees: by the services' limits or by their use, whichever is less. */
@@ -96,5 +96,5 @@ export function shownHeadroomBytes(
   if (byLimits === null || all === null || all.some(({ servicesBytes }) => servicesBytes === undefined))
     return byLimits;
   const active = all.filter(({ peer }) => isActive(peer));
-  return Math.min(byLimits, Math.round(spareBytes(all, active, least, TO_GROW)));
+  return Math.min(byLimits, Math.round(surplusBytes(all, active, least, TO_GROW)));
 }

@@ -16,7 +16,7 @@ import { PROMOTION_MUTANTS } from './promotion.ts';
 import { RELATIONS_MUTANTS } from './relations.ts';
 import { RESTORED_MUTANTS } from './restored.ts';
 import { REVOCATION_MUTANTS } from './revocations.ts';
-import { SPARES_MUTANTS } from './spares.ts';
+import { SPARES_MUTANTS } from './spare-activations.ts';
 import { STAGES_MUTANTS } from './stages.ts';
 import { STOPS_MUTANTS } from './stops.ts';
 import { TREES_MUTANTS } from './trees.ts';

@@ -58,7 +58,7 @@ function replayEffect(
   // A plan holds no secret's value. If it differs only in the binding's text, a secret may still have changed.
   const changesDomains = digestJson(plan.route) !== digestJson(livePlan.route) && differsOnlyInDomains(livePlan, plan);
   if (changesSettings && changesDomains) return null;
-  // A replay would make the copy that the rehearsal has spared the server, only to try the containers that serve.
+  // A replay would make the copy that the rehearsal avoided, only to try the containers that serve.
   if (changesSettings && neededNoCopy(migration?.database)) return null;
   // Without a website there are no requests, but a rehearsal still has data and processes to compare.
   const hasWebsite = plan.route?.protocol === 'http';

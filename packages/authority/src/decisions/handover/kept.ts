@@ -15,12 +15,12 @@ export const keepsUnchanged = (plan: Plan): boolean => traitsOf(plan.state).keep
 /** Whether companions or jobs may run beside the main process. Kept processes get their jobs from the binding. */
 export const mayHaveJoined = (plan: Plan): boolean => joinedNames(plan.launch).length > 0 || keepsUnchanged(plan);
 
-/** Tells a stop which build comes next, so that the stop spares the processes which that build leaves unchanged. */
+/** Tells a stop which build comes next, so that processes which that build does not change keep running. */
 export const keptFor = (e: DeployEvidence, { plan, release }: Deployable): NextBuild =>
   keepsUnchanged(planOf(e, plan)) ? { next: { plan, release } } : {};
 
 /**
- * What a handover's stops may spare. They spare nothing if the operator asked for a restart, or if a failure would
+ * What a handover's stops may leave running: nothing if the operator asked for a restart, or if a failure would
  * restore the backup: a process that kept running could write what the backup lacks (P6).
  */
 export function keptInHandover({ tx, e, kind, handover }: HandoverContext): NextBuild {

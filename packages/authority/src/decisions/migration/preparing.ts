@@ -52,7 +52,7 @@ export function* planMigration(
   const isCurrent = isMigrated || repeatsRollback(tx, e);
   const chosen = migrationFor(e.target, plan, stored, isCurrent);
   if (!chosen.ok) return yield fail(chosen.refusal);
-  // Visitors wait for this start. A rehearsal would spare no incumbent, and the old machine's data is the snapshot.
+  // Visitors wait for this start. A rehearsal would protect no incumbent, and the old machine's data is the snapshot.
   if (e.isResuming && asksForSnapshot(plan) && onDuty(e.target) === null && e.target.cut === undefined) return {};
   if (chosen.value !== null) return { migration: chosen.value };
   if (arrivedSchemas(e.target, e.home) === undefined) yield* failOn(whyForeign(tx, e, plan));

@@ -71,7 +71,7 @@ export function* stopEverything(
     yield* lockOutStopped(tx, e, plan, replica.document.activation);
   }
 
-  // A forced stop spares the candidate of a deployment that waits for the target.
+  // A forced stop does not end the candidate of a deployment that waits for the target.
   if (!isForcedStop(tx)) yield* stopUnrecorded(tx, e);
   const last = lastServed(e.target);
   if (last !== null) yield* stopKeptAfter(e, planOf(e, last.plan), tx.id);

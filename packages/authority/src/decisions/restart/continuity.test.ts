@@ -20,7 +20,7 @@ import { retryDelayMs } from '../steps/steps.ts';
 import { dead, evidence } from '../testing/continuity.ts';
 import { decideContinuity } from './continuity.ts';
 import type { ContinuityEvidence } from './restart-steps.ts';
-import { mintOf } from './spare.ts';
+import { mintOf } from './spare-activation.ts';
 
 const HEAD = transaction({ phase: 'sealed', plan: NEW.subject.plan, subject: null });
 

@@ -30,7 +30,7 @@ import {
   type RestartSteps,
   rest,
 } from './restart-steps.ts';
-import { keepSpare } from './spare.ts';
+import { keepSpareActivation } from './spare-activation.ts';
 
 /** The polling interval for a process that cannot be observed. */
 const LOOK_AGAIN_MS = 1_000;
@@ -203,7 +203,8 @@ function* maintain(e: ContinuityEvidence, replica: Replica, resting: Rest): Rest
 
   yield* whileResting(resting, informObserver(e, replica));
   if (can(e).runsPods) return resting;
-  if (e.firstInQueue === null || isInStages(e.firstInQueue)) yield* whileResting(resting, keepSpare(e, replica));
+  if (e.firstInQueue === null || isInStages(e.firstInQueue))
+    yield* whileResting(resting, keepSpareActivation(e, replica));
   return resting;
 }
 

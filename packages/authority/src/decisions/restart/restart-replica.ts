@@ -29,7 +29,7 @@ import {
   rest,
   saveRecord,
 } from './restart-steps.ts';
-import { awaitLaunchedSpare, mintOf, spareBeside, spareFor } from './spare.ts';
+import { awaitLaunchedSpare, mintOf, spareBeside, spareFor } from './spare-activation.ts';
 
 /** How often Idunn looks whether a foreign activation is still the current one. */
 const FOREIGN_LOOK_MS = 5_000;

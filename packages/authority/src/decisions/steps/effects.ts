@@ -88,7 +88,7 @@ export type ReplayAsks = Pick<ReplayedBuild, 'migrations' | 'from'> & {
   wasDown?: true;
 };
 
-/** With `next`, a stop spares the processes that the next build leaves unchanged. */
+/** With `next`, processes that the next build does not change keep running. */
 export type NextBuild = { readonly next?: Pick<Deployable, 'plan' | 'release'> };
 
 /** Every effect that a decision may request, and its result. Each is safe to repeat. */
@@ -130,7 +130,7 @@ export interface EffectShapes extends SiteEffectShapes {
     answers: { stamp: number };
   };
   'pin-copy': { asks: { beforeStages?: true }; answers: 'pinned' };
-  /** `ahead`: the activation is a spare. */
+  /** `ahead`: the activation is created in advance, for the next restart. */
   mint: { asks: { subject: Deployable; activation: string; ahead?: true }; answers: Activation };
   start: {
     asks: {

@@ -19,7 +19,7 @@ interface Erasing {
  * and stops are deleted when their trackers see them end. Receipts stay, so that a command of the removed target is
  * never run a second time (I12).
  */
-const SPARED: ReadonlySet<string> = new Set<KindName>([
+const KEPT_KINDS: ReadonlySet<string> = new Set<KindName>([
   'target',
   ...INCIDENT_KINDS,
   'stop',
@@ -45,7 +45,7 @@ export async function erase(
     case 'files':
       return machine.removal?.removeFiles(target, by) ?? ERASED;
     case 'records':
-      for (const kind of RECORD_KINDS.filter((one) => !SPARED.has(one.kind))) {
+      for (const kind of RECORD_KINDS.filter((one) => !KEPT_KINDS.has(one.kind))) {
         // Activation records map logs to their replica, so they are deleted only with the whole target.
         if (kind.kind === 'activation' && isFurther(target)) continue;
         const keys = (await recordsOf(ports.store, kind, target)).map(({ key }) => key);

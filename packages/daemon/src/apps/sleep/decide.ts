@@ -88,9 +88,9 @@ export function decideSleep(evidence: SleepEvidence): SleepDecision {
     evidence.pinned.some(isPreview) || previews.some((one) => one.phase === 'asleep' && needed.has(one.target));
   const lacksMemory = isShort(evidence.memory, isStarting);
   const isStopping = previews.some((one) => !needed.has(one.target) && !one.isStopped && !one.isStalled);
-  const spared = neededIf((one) => mustRun(one) || isRecent(one, isPreview(one.target) ? EVICT_AFTER_MS : Infinity));
+  const keptAwake = neededIf((one) => mustRun(one) || isRecent(one, isPreview(one.target) ? EVICT_AFTER_MS : Infinity));
   const [idlest] = previews
-    .filter(({ target }) => needed.has(target) && !spared.has(target))
+    .filter(({ target }) => needed.has(target) && !keptAwake.has(target))
     .filter(({ target, phase }) => phase === null && relations.get(target)?.family[0] === target)
     .toSorted((a, b) => b.idleMs - a.idleMs);
   const evicted = lacksMemory && !isStopping ? (relations.get(idlest?.target ?? '')?.family ?? []) : [];

@@ -55,7 +55,7 @@ export class Policies implements PolicyPort {
 
   async #check(): Promise<void> {
     const { fleet } = this.#context;
-    // Reading every binding is costly, so a fleet without policies is spared it.
+    // Reading every binding is costly, so a fleet without policies skips it.
     if (this.#found.size === 0 && !existsSync(join(fleet.directory, 'policies'))) return;
     const { targets, fleet: currentFleet } = await fleet.read();
     const byName = new Map<string, Evidence<NamedPolicy>>();

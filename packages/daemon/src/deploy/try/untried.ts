@@ -20,8 +20,8 @@ export function untriedGuard({ fleet, store }: DaemonContext, release: ReleaseSe
     const bound = fleet.last.fleet.bindings.get(target);
     const { origin = '' } = bound?.binding.source ?? {};
     // Skip a hand-written binding with a remote origin, so that its request does not wait for a fetch.
-    const isSpared = /:\/\/|@/.test(origin) && !hasMark(bound?.document.text, 'generated');
-    if (bound === undefined || isSpared || (await builtLast(store, target)) !== null) return null;
+    const isExempt = /:\/\/|@/.test(origin) && !hasMark(bound?.document.text, 'generated');
+    if (bound === undefined || isExempt || (await builtLast(store, target)) !== null) return null;
     // No trial is needed for a staging, whose recipe production has run, or for a commit that a signer vouches for.
     const { staging_of: production, source } = bound.binding;
     if (production !== undefined || source.selection === 'signed-authorization') return null;

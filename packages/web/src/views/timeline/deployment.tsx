@@ -55,7 +55,7 @@ export function Deployment({ id, isAlone, isExplained, isOfSettings, children, d
   const advice = override ? STOPPED_ADVICE : adviceFor(result?.refusal?.code ?? '', remedy);
   const doing = waitingOn && ordinaryWait(waitingOn);
   const copying = result === null ? copyUnderWay(log) : null;
-  const spared: DeploymentStep[] = visitors?.isSpared
+  const spared: DeploymentStep[] = visitors?.wereUnaffected
     ? [{ name: 'switch', state: 'not run', facts: ['not reached'], output: [] }]
     : [];
   return (
@@ -68,8 +68,8 @@ export function Deployment({ id, isAlone, isExplained, isOfSettings, children, d
       )}
       {result?.refusal && !isExplained && <Failure refusal={result.refusal} />}
       {visitors && !isExplained && (
-        <p className={`visitors ${visitors.isSpared ? 'good' : 'warn'}`}>
-          <Sign tone={visitors.isSpared ? 'good' : 'warn'} />
+        <p className={`visitors ${visitors.wereUnaffected ? 'good' : 'warn'}`}>
+          <Sign tone={visitors.wereUnaffected ? 'good' : 'warn'} />
           {visitors.text}{' '}
           {result?.migration?.step === 'restored' && `The data is back as it was before the ${words.change}. `}
           {/^(?:migrated|proven)$/.test(result?.migration?.step ?? '') &&

@@ -16,7 +16,7 @@ const PATIENCE_MS = 5_000;
  * before it mints. It also marks a spare as leaving before it retires the spare, because the spare's release may be
  * admitted again (I6).
  */
-export function* keepSpare(e: ContinuityEvidence, replica: Replica): RestartSteps {
+export function* keepSpareActivation(e: ContinuityEvidence, replica: Replica): RestartSteps {
   const { spare } = e.record;
   if (spare !== null) {
     if (spareFits(e, replica)) return yield* retrySlowly(e, mintOf(replica, spare.activation));
