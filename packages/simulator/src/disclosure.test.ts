@@ -81,7 +81,7 @@ test('I10: a verdict that never comes is shown as missing, holds nothing up for 
 });
 
 test('I4: what first speaks to an observer that is back is judged by it, and holds nothing up', async () => {
-  // It is started while the observer is away, published to the next one, and says its first word later still.
+  // It is started while the observer is away, published to the next one, and sends its first presence later still.
   for (let atMs = 990; atMs < 998; atMs += 1) {
     const scenario: Scenario = {
       ...CALM,

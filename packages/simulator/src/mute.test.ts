@@ -4,7 +4,7 @@ import { mute } from './mutants/continuity.ts';
 import { CALM, type Scenario } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 
-/** How often an engine dies: sooner than a launch may be without its first word. */
+/** How often an engine dies: sooner than a launch may be without its first presence. */
 const DIES_EVERY_MS = 1_000;
 const DEATHS = 15;
 

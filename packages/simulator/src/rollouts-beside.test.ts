@@ -70,9 +70,10 @@ test('a candidate whose presence goes stale loses its share, and the incident ou
     observerFor: (name) => {
       const observer = given.observerFor(name);
       const read: typeof observer.read = (key) => {
-        const word = observer.read(key);
-        if (word.kind !== 'seen' || word.value.activation !== stale || word.value.present === null) return word;
-        return seen({ ...word.value, present: { ...word.value.present, fresh: false } });
+        const correlation = observer.read(key);
+        if (correlation.kind !== 'seen' || correlation.value.activation !== stale || correlation.value.present === null)
+          return correlation;
+        return seen({ ...correlation.value, present: { ...correlation.value.present, fresh: false } });
       };
       return { ...observer, read };
     },

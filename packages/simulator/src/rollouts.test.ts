@@ -68,7 +68,7 @@ test('by hand: only an operator moves a stage, the record names them, and waitin
   assert.equal(writes.filter((atMs) => atMs > 1_000 && atMs < 60_000).length, 0);
 });
 
-test('a word is taken once, and only at the revision that it names', async () => {
+test('a rollout command is accepted once, and only at the revision that it names', async () => {
   const answers: unknown[] = [];
   const ask: Intervention = async ({ engine }) => {
     const { rollouts } = engine ?? assert.fail('no engine');

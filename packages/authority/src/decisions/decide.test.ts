@@ -8,6 +8,7 @@ import {
   alive,
   answered,
   CANDIDATE,
+  correlation,
   evidence,
   FREEZE,
   HANDOVER,
@@ -20,7 +21,6 @@ import {
   routeTo,
   rows,
   transaction,
-  word,
 } from '../testing/samples.ts';
 import { decide } from './decide.ts';
 import type { Decision } from './steps/decision.ts';
@@ -64,7 +64,8 @@ const granted = answered(
 );
 const present = { state: 'active' as const, epoch: 5, sequence: 4, observedAtMs: 0, fresh: true };
 const receipt = { receipt: 'sha256:r', activation: 'act-new', epoch: 5, sequence: 4, observedAtMs: 0 };
-const saying = (more: Parameters<typeof word>[2]) => both({ word: seen(word(NEW, 'act-new', more)) });
+const saying = (more: Parameters<typeof correlation>[2]) =>
+  both({ correlation: seen(correlation(NEW, 'act-new', more)) });
 const serving = { rows: seen(rows(5, 'act-new')), answers: granted, slots: saying({ present, ready: receipt }) };
 const probe = (status: number, incarnation = subject.incarnation) =>
   answered([
@@ -170,10 +171,10 @@ const TABLE: readonly Row[] = [
     state: { phase: 'activation-observed', subject, launch: CANDIDATE },
     seen: { slots: saying({}) },
     without: {
-      'its signed word': { slots: both({ word: absent }) },
-      'an observer that can be asked': { slots: both({ word: unknown('the link is down') }) },
-      'a word of this activation': { slots: both({ word: seen(word(NEW, 'act-earlier')) }) },
-      'a word that agrees': {
+      'its signed word': { slots: both({ correlation: absent }) },
+      'an observer that can be asked': { slots: both({ correlation: unknown('the link is down') }) },
+      'a word of this activation': { slots: both({ correlation: seen(correlation(NEW, 'act-earlier')) }) },
+      'a correlation that agrees': {
         slots: saying({ disagreements: [{ code: 'incarnation-mismatch', detail: 'Another.' }] }),
       },
     },
@@ -188,8 +189,8 @@ const TABLE: readonly Row[] = [
       'a freeze that can be read': { answers: PREPARED, freeze: unknown('permission denied') },
       'its process': { answers: PREPARED, slots: both({ found: absent, process: absent }) },
       'a look at its process': { answers: PREPARED, slots: both({ process: unknown('no permission') }) },
-      'a word that is fresh': { answers: PREPARED, slots: both({ word: absent }) },
-      'the observer': { answers: PREPARED, slots: both({ word: unknown('the link is down') }) },
+      'a word that is fresh': { answers: PREPARED, slots: both({ correlation: absent }) },
+      'the observer': { answers: PREPARED, slots: both({ correlation: unknown('the link is down') }) },
       'the lease rows': { answers: PREPARED, rows: unknown('I/O error') },
       'a row that names somebody of ours': {
         answers: PREPARED,
@@ -215,7 +216,7 @@ const TABLE: readonly Row[] = [
     seen: { ...serving, slots: saying({ present }) },
     without: {
       'the delivery of the grant': { ...serving, answers: {}, slots: saying({ present }) },
-      'its word': { ...serving, slots: both({ word: absent }) },
+      'its word': { ...serving, slots: both({ correlation: absent }) },
       active: { ...serving, slots: saying({}) },
       'active under that epoch': { ...serving, slots: saying({ present: { ...present, epoch: 4 } }) },
     },
@@ -310,7 +311,7 @@ test('every phase that can be left has its row', () => {
 
 test('the phase activation-observed waits for the observer to take the activation as current', () => {
   const record = transaction({ phase: 'activation-observed', subject, launch: observed });
-  const slots = both({ word: seen(word(NEW, 'act-new')) });
+  const slots = both({ correlation: seen(correlation(NEW, 'act-new')) });
   const published: Effect = { kind: 'publish-activation', document: CANDIDATE.document, observed: CANDIDATE.observed };
   assert.equal(decide(record, evidence({ slots })).kind, 'act');
   assert.equal(decide(record, evidence({ slots, answers: refused(published, 'observer-unreachable') })).kind, 'wait');

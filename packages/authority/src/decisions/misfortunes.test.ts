@@ -10,6 +10,7 @@ import {
   answered,
   buildOf,
   CANDIDATE,
+  correlation,
   evidence,
   HANDOVER,
   INCUMBENT,
@@ -21,7 +22,6 @@ import {
   rows,
   TARGET,
   transaction,
-  word,
 } from '../testing/samples.ts';
 import { decide } from './decide.ts';
 import { decideContinuity } from './restart/continuity.ts';
@@ -32,12 +32,15 @@ import type { DeployEvidence } from './steps/evidence.ts';
 /** What befalls a deployment, by the rows of its table: up to `warming`, from the fence on, from `fence-cleared` on. */
 const { subject } = NEW;
 const old = launchOf(OLD, 'act-old', 11);
-const gone = { found: absent, process: absent, presence: absent, word: absent };
+const gone = { found: absent, process: absent, presence: absent, correlation: absent };
 const candidateDead = { 'act-old': alive(old), 'act-new': gone };
-const incumbentDead = { 'act-old': gone, 'act-new': alive(CANDIDATE, { word: seen(word(NEW, 'act-new')) }) };
+const incumbentDead = {
+  'act-old': gone,
+  'act-new': alive(CANDIDATE, { correlation: seen(correlation(NEW, 'act-new')) }),
+};
 const rebooted = { ...laterBy(-40_000), bootId: 'boot-2' };
 const autopsied = answered([
-  { kind: 'autopsy', activation: 'act-new', word: null },
+  { kind: 'autopsy', activation: 'act-new', correlation: null },
   { exit: null, log: ['boom'], presence: null, reading: null },
 ]);
 const held = { rows: seen(rows(5, 'act-new')) };
@@ -158,7 +161,7 @@ const restarts = (
   firstInQueue: null,
   process: absent,
   presence: absent,
-  word: absent,
+  correlation: absent,
   hold: absent,
   rows: absent,
   holder: { issued: true, found: absent },

@@ -24,7 +24,7 @@ export function observerPortContract(name: string, make: (t: TestContext) => Pro
     const { observer, expected, activation } = harness;
     const key = incarnationKey(expected);
     const events = eventsOf(observer);
-    async function publishAndHear(observed: ObservedRuntime, fits: (word: Correlation) => boolean) {
+    async function publishAndHear(observed: ObservedRuntime, fits: (correlation: Correlation) => boolean) {
       must(await observer.publishExpected(key, expected));
       must(await observer.publishActivation(activation, observed));
       await harness.speak();
@@ -44,7 +44,7 @@ export function observerPortContract(name: string, make: (t: TestContext) => Pro
       const bare = { activation: null, present: null, ready: null };
       assert.partialDeepStrictEqual(mustSee(observer.read(key)), bare);
 
-      const { ready, present } = await publishAndHear(observed, (word) => word.ready !== null);
+      const { ready, present } = await publishAndHear(observed, (correlation) => correlation.ready !== null);
       assert.equal(ready?.activation, activation.activation);
       assert.partialDeepStrictEqual(present, { state: 'active', fresh: true });
       must(await observer.publishExpected(key, expected));
@@ -64,8 +64,11 @@ export function observerPortContract(name: string, make: (t: TestContext) => Pro
     test('I4, I10: a disagreement blocks Ready, and without the observer nothing is known', LIMIT, async (t) => {
       const { observer, key, expected, observed, events, publishAndHear, cut } = await prepared(t);
       const another = { ...observed, executable: expected.plan };
-      const word = await publishAndHear(another, ({ disagreements }) => disagreements.length > 0);
-      assert.deepEqual([word.ready, word.disagreements.map(({ code }) => code)], [null, ['executable-mismatch']]);
+      const correlation = await publishAndHear(another, ({ disagreements }) => disagreements.length > 0);
+      assert.deepEqual(
+        [correlation.ready, correlation.disagreements.map(({ code }) => code)],
+        [null, ['executable-mismatch']],
+      );
       if (cut === undefined) return;
       await cut();
       await events.until((event) => event.kind === 'link' && event.state === 'down');

@@ -239,7 +239,7 @@ export const rows = (epoch: number, activation: string | null): LeaseRows => ({
   journal: { stateId: 'app-state', epoch, activation, release: null, stateSchema: 'events-v1', nonce: null },
 });
 
-export const word = (build: Build, activation: string, more: Partial<Correlation> = {}): Correlation => ({
+export const correlation = (build: Build, activation: string, more: Partial<Correlation> = {}): Correlation => ({
   incarnation: build.subject.incarnation,
   activation,
   present: { state: 'warming', epoch: null, sequence: 1, observedAtMs: 0, fresh: true },
@@ -252,7 +252,7 @@ export const alive = (running: ObservedLaunch, more: Partial<ActivationEvidence>
   found: seen(running.handle),
   process: seen(running.observed),
   presence: absent,
-  word: absent,
+  correlation: absent,
   ...more,
 });
 
@@ -268,7 +268,7 @@ export const evidence = (more: Partial<DeployEvidence> = {}): DeployEvidence => 
   running: [],
   slots: {
     'act-old': alive(launchOf(OLD, 'act-old', 11)),
-    'act-new': alive(CANDIDATE, { word: seen(word(NEW, 'act-new')) }),
+    'act-new': alive(CANDIDATE, { correlation: seen(correlation(NEW, 'act-new')) }),
   },
   freeze: absent,
   hold: absent,

@@ -59,16 +59,16 @@ export class Draft {
   }
 
   /** Records the observer's current view of an incarnation, including any new Ready. */
-  observes(key: IncarnationKey, word: Correlation | null): void {
-    const { [key]: _, ...words } = this.world.words;
-    if (word === null) return this.change({ words });
+  observes(key: IncarnationKey, correlation: Correlation | null): void {
+    const { [key]: _, ...correlations } = this.world.correlations;
+    if (correlation === null) return this.change({ correlations });
     const projection = this.world.projections[key];
-    if (projection !== undefined && word.ready !== projection.ready && word.ready !== null) {
-      const { activation, epoch } = word.ready;
+    if (projection !== undefined && correlation.ready !== projection.ready && correlation.ready !== null) {
+      const { activation, epoch } = correlation.ready;
       this.deeds.push({ kind: 'ready', incarnation: key, activation, epoch });
-      this.change({ projections: { ...this.world.projections, [key]: { ...projection, ready: word.ready } } });
+      this.change({ projections: { ...this.world.projections, [key]: { ...projection, ready: correlation.ready } } });
     }
-    this.change({ words: { ...words, [key]: word } });
+    this.change({ correlations: { ...correlations, [key]: correlation } });
   }
 
   /** A program exits. The engine is notified later, if it watches the program or is connected to it. */

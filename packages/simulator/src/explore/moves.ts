@@ -172,11 +172,16 @@ export class Moves {
       const to = { ...died.to, memory, about: state.about };
       moves.push({ ...fault(died.name, to, 'death', about), deeds: died.deeds });
     }
-    const keys = new Set([...Object.keys(world.projections), ...Object.keys(world.words)]) as Set<IncarnationKey>;
+    const keys = new Set([
+      ...Object.keys(world.projections),
+      ...Object.keys(world.correlations),
+    ]) as Set<IncarnationKey>;
     for (const key of keys) {
-      const word = correlationOf(world, key);
-      if (plain(word, 0) === plain(world.words[key] ?? null, 0)) continue;
-      moves.push(changed(`the observer looks at ${key.slice(0, 18)}`, [key], (draft) => draft.observes(key, word)));
+      const correlation = correlationOf(world, key);
+      if (plain(correlation, 0) === plain(world.correlations[key] ?? null, 0)) continue;
+      moves.push(
+        changed(`the observer looks at ${key.slice(0, 18)}`, [key], (draft) => draft.observes(key, correlation)),
+      );
     }
     const about = ['freeze'];
     if (world.frozen)

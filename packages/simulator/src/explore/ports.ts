@@ -104,8 +104,8 @@ function smallObserver(draft: Draft): ObserverPort {
         draft.change({ projections });
       }),
     read: (key) => {
-      const word = draft.world.words[key];
-      return word === undefined ? absent : seen(word);
+      const correlation = draft.world.correlations[key];
+      return correlation === undefined ? absent : seen(correlation);
     },
     subscribe: () => undefined,
   };

@@ -56,7 +56,7 @@ export interface SmallWorld {
   readonly staged: Readonly<Record<string, readonly RouteMember[]>>;
   readonly projections: Readonly<Record<IncarnationKey, SmallProjection>>;
   /** What the observer last reported to the engine. It lags behind the observer's current view. */
-  readonly words: Readonly<Record<IncarnationKey, Correlation>>;
+  readonly correlations: Readonly<Record<IncarnationKey, Correlation>>;
   readonly frozen: boolean;
   readonly rehearsed: readonly string[];
 }
@@ -72,7 +72,7 @@ export const EMPTY: SmallWorld = {
   route: null,
   staged: {},
   projections: {},
-  words: {},
+  correlations: {},
   frozen: false,
   rehearsed: [],
 };

@@ -141,7 +141,12 @@ export const CONTINUITY_MUTANTS: readonly Mutant[] = [
     ports: publishesNothing,
   },
   { name: 'never brings back', breaks: 'I9', scenario: held, decideContinuity: withNoRestart },
-  { name: 'waits for a first word for ever', breaks: 'I9', scenario: mute({ newSchema: true }), decide: withPatience },
+  {
+    name: 'waits for a first presence for ever',
+    breaks: 'I9',
+    scenario: mute({ newSchema: true }),
+    decide: withPatience,
+  },
   { name: 'gives up what is stuck', breaks: 'I9', scenario: stuck, decide: withoutRelaunch },
   { name: 'tells nobody of many restarts', breaks: 'I9', scenario: flappingOn, decideContinuity: withoutPage },
   { name: 'tells nobody of what is down', breaks: 'I9', scenario: flapping, decideContinuity: withoutConcern },

@@ -73,10 +73,13 @@ function blindBehindTheGate(tx: TransactionRecord, e: DeployEvidence): Decision 
     return [key, { ...answered, outcome: { ok: true, value: { ...(seen as object), executable } } }];
   });
   const slots = Object.entries(e.slots).map(([id, slot]) => {
-    if (id !== launch.id || slot.word.kind !== 'seen' || slot.presence.kind !== 'seen') return [id, slot];
+    if (id !== launch.id || slot.correlation.kind !== 'seen' || slot.presence.kind !== 'seen') return [id, slot];
     const { epoch, header } = slot.presence.value.presence;
     const ready = { receipt: 'made up', activation: id, epoch, sequence: header.sequence, observedAtMs: 0 };
-    return [id, { ...slot, word: { kind: 'seen', value: { ...slot.word.value, ready, disagreements: [] } } }];
+    return [
+      id,
+      { ...slot, correlation: { kind: 'seen', value: { ...slot.correlation.value, ready, disagreements: [] } } },
+    ];
   });
   return decide(tx, { ...e, answers: Object.fromEntries(answers), slots: Object.fromEntries(slots) });
 }

@@ -29,5 +29,5 @@ export const mapSlots = (
 });
 
 /** The observer's report, with its disagreements removed. */
-export const agreeing = (word: Slots[string]['word']): Slots[string]['word'] =>
-  word.kind === 'seen' ? { kind: 'seen', value: { ...word.value, disagreements: [] } } : word;
+export const agreeing = (correlation: Slots[string]['correlation']): Slots[string]['correlation'] =>
+  correlation.kind === 'seen' ? { kind: 'seen', value: { ...correlation.value, disagreements: [] } } : correlation;

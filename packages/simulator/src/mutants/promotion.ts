@@ -28,10 +28,15 @@ function withoutDigest(tx: TransactionRecord, e: DeployEvidence): Decision {
   const sealed = Object.values(e.incarnations).map(({ release }) => release.executableDigest);
   const blind = mapSlots(e, (slot) => {
     const process = slot.process;
-    const { word } = slot;
-    if (process.kind !== 'seen' || sealed.includes(process.value.executable)) return { ...slot, word: agreeing(word) };
+    const { correlation } = slot;
+    if (process.kind !== 'seen' || sealed.includes(process.value.executable))
+      return { ...slot, correlation: agreeing(correlation) };
     const executable = candidateDigest(tx, e) ?? process.value.executable;
-    return { ...slot, process: { kind: 'seen', value: { ...process.value, executable } }, word: agreeing(word) };
+    return {
+      ...slot,
+      process: { kind: 'seen', value: { ...process.value, executable } },
+      correlation: agreeing(correlation),
+    };
   });
   return decide(tx, blind);
 }
@@ -83,11 +88,11 @@ function withoutRoute(tx: TransactionRecord, e: DeployEvidence): Decision {
 /** I4: fabricates Ready from the workload's own report. */
 function withoutObserver(tx: TransactionRecord, e: DeployEvidence): Decision {
   const forgedEvidence = mapSlots(e, (slot, activation) => {
-    const word = agreeing(slot.word);
-    if (word.kind !== 'seen' || slot.presence.kind !== 'seen') return { ...slot, word };
+    const correlation = agreeing(slot.correlation);
+    if (correlation.kind !== 'seen' || slot.presence.kind !== 'seen') return { ...slot, correlation };
     const { epoch, header } = slot.presence.value.presence;
     const ready = { receipt: 'made up', activation, epoch, sequence: header.sequence, observedAtMs: 0 };
-    return { ...slot, word: { kind: 'seen', value: { ...word.value, ready } } };
+    return { ...slot, correlation: { kind: 'seen', value: { ...correlation.value, ready } } };
   });
   return decide(tx, forgedEvidence);
 }
@@ -98,11 +103,14 @@ function withOldReceipt(tx: TransactionRecord, e: DeployEvidence): Decision {
   if (!('passage' in state) || state.passage?.move === null || state.passage === null) return decide(tx, e);
   const { epoch } = state.passage.move.to;
   const replayed = mapSlots(e, (slot, activation) => {
-    const word = agreeing(slot.word);
-    if (word.kind !== 'seen' || word.value.ready === null) return slot;
+    const correlation = agreeing(slot.correlation);
+    if (correlation.kind !== 'seen' || correlation.value.ready === null) return slot;
     return {
       ...slot,
-      word: { kind: 'seen', value: { ...word.value, ready: { ...word.value.ready, activation, epoch } } },
+      correlation: {
+        kind: 'seen',
+        value: { ...correlation.value, ready: { ...correlation.value.ready, activation, epoch } },
+      },
     };
   });
   return decide(tx, replayed);
@@ -191,12 +199,15 @@ function withInference(tx: TransactionRecord, e: DeployEvidence): Decision {
 /** I4: while the observer is down, treats a program's own report on its connection as the observer's verdict. */
 function withOwnWord(tx: TransactionRecord, e: DeployEvidence): Decision {
   const forgedEvidence = mapSlots(e, (slot, activation) => {
-    if (slot.word.kind !== 'unknown' || slot.presence.kind !== 'seen') return slot;
+    if (slot.correlation.kind !== 'unknown' || slot.presence.kind !== 'seen') return slot;
     const { epoch, header, state, incarnation } = slot.presence.value.presence;
     const reported = { epoch, sequence: header.sequence, observedAtMs: 0 };
     const ready = state === 'active' ? { ...reported, receipt: 'made up', activation } : null;
     const present = { ...reported, state, fresh: true };
-    return { ...slot, word: { kind: 'seen', value: { incarnation, activation, present, ready, disagreements: [] } } };
+    return {
+      ...slot,
+      correlation: { kind: 'seen', value: { incarnation, activation, present, ready, disagreements: [] } },
+    };
   });
   return decide(tx, forgedEvidence);
 }

@@ -75,7 +75,7 @@ for (const [first, last] of [
       report.world.machines[0]?.disk.kept.map(({ stamp }) => stamp),
       [1],
     );
-    // The claim's loss ends with the person's word. What the old home took after that is only in the data it keeps.
+    // The claim's loss ends with the person's confirmation. What the old home took after that is only in the data it keeps.
     const late = report.violations.filter(({ of, atMs }) => atMs > 57_000 && of !== 'loss-said');
     assert.deepEqual(late, []);
   });

@@ -44,7 +44,7 @@ test('F22, I7: an incumbent that hangs in a write is gone past; a stranger that 
     const decision = step({ answers: busy(pids, attempts) });
     assert.match(decision.kind === 'wait' ? decision.what : decision.kind, /the nonce .*is held/);
   }
-  const autopsy: Effect = { kind: 'autopsy', activation: 'act-new', word: null };
+  const autopsy: Effect = { kind: 'autopsy', activation: 'act-new', correlation: null };
   const told = answered([autopsy, { exit: null, log: [], presence: null, reading: null }]);
   const late = step({ answers: { ...busy([4_711], 9), ...told }, now: laterBy(3_600_000) });
   assert.ok(late.kind === 'persist' && late.state.phase === 'aborting');

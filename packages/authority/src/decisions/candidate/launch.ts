@@ -175,8 +175,8 @@ function* awaitWarming(at: LaunchContext, launch: ObservedLaunch): Fallible<Laun
 
 /** Explains why a launch did not warm in time. */
 export function neverWarmed(e: DeployEvidence, { plan }: Deployable, id: string): Refusal {
-  const { word, presence } = slotOf(e, id);
-  const sentPresence = presence.kind === 'seen' || (word.kind === 'seen' && word.value.present !== null);
+  const { correlation, presence } = slotOf(e, id);
+  const sentPresence = presence.kind === 'seen' || (correlation.kind === 'seen' && correlation.value.present !== null);
   const podSet = e.pods?.kind === 'seen' ? e.pods.value : null;
   if (
     !sentPresence &&

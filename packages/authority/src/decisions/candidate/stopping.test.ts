@@ -7,6 +7,7 @@ import {
   buildOf,
   CANDIDATE,
   CLAIM,
+  correlation,
   HANDOVER,
   laterBy,
   launchOf,
@@ -16,7 +17,6 @@ import {
   rows,
   TARGET,
   transaction,
-  word,
 } from '../../testing/samples.ts';
 import { effectKey } from '../steps/effect-keys.ts';
 import type { Effect } from '../steps/effects.ts';
@@ -94,7 +94,10 @@ test('I1: what cannot overlap waits until a restart that was given up is cleared
 test('I1: what only the end of every process fences waits for the same; what the epoch fences does not', () => {
   const warming = transaction({ phase: 'warming', subject: NEW.subject, launch: CANDIDATE });
   const gatedAt = { ...CANDIDATE, observed: { ...CANDIDATE.observed, gate: 'waiting' as const } };
-  const slots = { 'act-old': alive(CANDIDATE), 'act-new': alive(gatedAt, { word: seen(word(NEW, 'act-new')) }) };
+  const slots = {
+    'act-old': alive(CANDIDATE),
+    'act-new': alive(gatedAt, { correlation: seen(correlation(NEW, 'act-new')) }),
+  };
   const behindGate = { ...warming, state: { phase: 'warming', subject: NEW.subject, launch: gatedAt } } as const;
   const gated = step({ plans: GATED, slots, target: clearedAway }, behindGate);
   assert.ok(gated.kind === 'persist' && gated.target?.awaitedBy === 'tx-1', gated.kind);
@@ -116,7 +119,7 @@ test('I1, I7: nothing is stopped or launched beside a process that no record sta
     assert.match(unseen.kind === 'wait' ? unseen.what : unseen.kind, /cannot be seen: permission denied$/);
   }
   const late = { ...ready, others: seen([beside]), now: laterBy(3_600_000) };
-  const autopsy: Effect = { kind: 'autopsy', activation: 'act-new', word: null };
+  const autopsy: Effect = { kind: 'autopsy', activation: 'act-new', correlation: null };
   const words = answered([autopsy, { exit: null, log: [], presence: null, reading: null }]);
   const given = step({ ...late, answers: { ...late.answers, ...words } });
   assert.ok(given.kind === 'persist' && given.state.phase === 'aborting');
@@ -296,7 +299,7 @@ test('I9: one that the row never named wrote nothing: what served comes back, wh
     ...HANDOVER,
     passage: { ...HANDOVER.passage, successor, move: { from, to: from }, relaunches: 1, spent: ['act-first'] },
   });
-  const lastWords: Effect = { kind: 'autopsy', activation: 'act-new', word: null };
+  const lastWords: Effect = { kind: 'autopsy', activation: 'act-new', correlation: null };
   const late = {
     plans,
     now: laterBy(60_000),

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { absent, refusal, seen, unknown } from '@idunn/kernel';
 import { PHASES } from '../../model/phase.ts';
 import { PHASE_TABLE } from '../../model/phase-table.ts';
-import { alive, CANDIDATE, FREEZE, laterBy, NEW, NOW, PREPARED, word } from '../../testing/samples.ts';
+import { alive, CANDIDATE, correlation, FREEZE, laterBy, NEW, NOW, PREPARED } from '../../testing/samples.ts';
 import { effectKey } from '../steps/effect-keys.ts';
 import type { Effect } from '../steps/effects.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
@@ -40,14 +40,17 @@ test('what does not need one another is asked for side by side: first what stand
 test('I10: a candidate that cannot be seen is neither promoted nor given up', () => {
   const slots = {
     'act-old': alive(old),
-    'act-new': alive(CANDIDATE, { process: unknown('hidepid'), word: seen(word(NEW, 'act-new')) }),
+    'act-new': alive(CANDIDATE, { process: unknown('hidepid'), correlation: seen(correlation(NEW, 'act-new')) }),
   };
   assert.equal(step({ slots }).kind, 'wait');
 });
 
 test('I10: a candidate whose manager is silent waits, and is given up at the deadline', () => {
   const process = seen({ ...CANDIDATE.observed, unanswered: 'systemd: no bus' });
-  const slots = { 'act-old': alive(old), 'act-new': alive(CANDIDATE, { process, word: seen(word(NEW, 'act-new')) }) };
+  const slots = {
+    'act-old': alive(old),
+    'act-new': alive(CANDIDATE, { process, correlation: seen(correlation(NEW, 'act-new')) }),
+  };
   const decision = step({ slots });
   assert.ok(decision.kind === 'wait' && /no bus/.test(decision.what));
   assert.equal(givenUp({ slots, now: laterBy(3_600_000) }), 'manager-unreachable');

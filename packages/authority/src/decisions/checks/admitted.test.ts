@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { digestJson, seen } from '@idunn/kernel';
 import type { Correlation } from '../../ports/observer-port.ts';
-import { alive, evidence, launchOf, OLD, routeTo, rows, TARGET, word } from '../../testing/samples.ts';
+import { alive, correlation, evidence, launchOf, OLD, routeTo, rows, TARGET } from '../../testing/samples.ts';
 import { type DeployEvidence, NOT_READ } from '../steps/evidence.ts';
 import { standsAsAdmitted } from './admitted.ts';
 
@@ -11,7 +11,9 @@ const ready = { receipt: digestJson('receipt'), activation: 'act-old', epoch: 4,
 
 function status(more: Partial<DeployEvidence>, said: Partial<Correlation> = {}) {
   assert.ok(TARGET.admitted !== null);
-  const slot = alive(launchOf(OLD, 'act-old', 11), { word: seen(word(OLD, 'act-old', { present, ready, ...said })) });
+  const slot = alive(launchOf(OLD, 'act-old', 11), {
+    correlation: seen(correlation(OLD, 'act-old', { present, ready, ...said })),
+  });
   return standsAsAdmitted(
     evidence({ route: seen(routeTo('act-old')), slots: { 'act-old': slot }, ...more }),
     TARGET.admitted,

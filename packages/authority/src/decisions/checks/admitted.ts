@@ -7,9 +7,9 @@ import { agreedPosition } from './rows.ts';
 export function standsAsAdmitted(e: DeployEvidence, admitted: Admitted): 'stands' | 'fallen' | 'unknown' {
   const plan = planOf(e, admitted.plan);
   const id = admitted.document.activation;
-  const { process, word } = slotOf(e, id);
+  const { process, correlation } = slotOf(e, id);
   if (process.kind === 'absent') return 'fallen';
-  if (process.kind === 'unknown' || word.kind === 'unknown') return 'unknown';
+  if (process.kind === 'unknown' || correlation.kind === 'unknown') return 'unknown';
   if (plan.state !== null) {
     if (e.rows.kind === 'unknown') return 'unknown';
     if (agreedPosition(e.rows)?.activation !== id) return 'fallen';
@@ -18,8 +18,11 @@ export function standsAsAdmitted(e: DeployEvidence, admitted: Admitted): 'stands
     if (e.route.kind === 'unknown') return 'unknown';
     if (!routeNames(e.route, id)) return 'fallen';
   }
-  const ready = word.kind === 'seen' && word.value.ready?.activation === id && word.value.present?.fresh === true;
-  if (ready && word.value.present?.state === 'active') return 'stands';
+  const ready =
+    correlation.kind === 'seen' &&
+    correlation.value.ready?.activation === id &&
+    correlation.value.present?.fresh === true;
+  if (ready && correlation.value.present?.state === 'active') return 'stands';
   // After its machine reconnects, the program needs time to send a new presence.
   const isAwaited = e.machine !== undefined && e.now.monotonicMs < e.machine.sinceMs + plan.health.freshnessMs;
   return isAwaited ? 'unknown' : 'fallen';

@@ -4,6 +4,7 @@ import { absent, seen, unknown } from '@idunn/kernel';
 import {
   alive,
   CANDIDATE,
+  correlation,
   evidence,
   INCUMBENT,
   laterBy,
@@ -11,7 +12,6 @@ import {
   NOW,
   OLD,
   transaction,
-  word,
 } from '../../testing/samples.ts';
 import { decide } from '../decide.ts';
 import type { Decision } from '../steps/decision.ts';
@@ -20,15 +20,15 @@ import { decideDisclosure, VERDICT_LIMIT_MS, verdictOf, verdictUntilMs } from '.
 
 const disagreement = { code: 'executable-mismatch', detail: 'another' } as const;
 
-test('I4, I5: only a word about the activation at hand, with a presence beside it, is a verdict', () => {
-  assert.deepEqual(verdictOf(seen(word(OLD, 'act-old')), 'act-old'), seen('agreed'));
-  const disagrees = word(OLD, 'act-old', { disagreements: [disagreement] });
+test('I4, I5: only a correlation about the activation at hand, with a presence beside it, is a verdict', () => {
+  assert.deepEqual(verdictOf(seen(correlation(OLD, 'act-old')), 'act-old'), seen('agreed'));
+  const disagrees = correlation(OLD, 'act-old', { disagreements: [disagreement] });
   assert.deepEqual(verdictOf(seen(disagrees), 'act-old'), seen('disagreed'));
   for (const none of [
     unknown('the link is down'),
     absent,
-    seen(word(OLD, 'act-older')),
-    seen(word(OLD, 'act-old', { present: null, disagreements: [disagreement] })),
+    seen(correlation(OLD, 'act-older')),
+    seen(correlation(OLD, 'act-old', { present: null, disagreements: [disagreement] })),
   ]) {
     assert.equal(verdictOf(none, 'act-old').kind, 'unknown');
   }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { absent, seen } from '@idunn/kernel';
-import { alive, CANDIDATE, NEW, rows, word } from '../../testing/samples.ts';
+import { alive, CANDIDATE, correlation, NEW, rows } from '../../testing/samples.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { givenUp, old, step } from '../testing/before-fence.ts';
 
@@ -10,7 +10,8 @@ test('I7: what a candidate does before the fence ends it alone', () => {
     'act-old': alive(old),
     'act-new': alive(CANDIDATE, more),
   });
-  const said = (more: Parameters<typeof word>[2]) => slot({ word: seen(word(NEW, 'act-new', more)) });
+  const said = (more: Parameters<typeof correlation>[2]) =>
+    slot({ correlation: seen(correlation(NEW, 'act-new', more)) });
   const present = { state: 'warming' as const, epoch: null, sequence: 1, observedAtMs: 0, fresh: true };
   assert.equal(givenUp({ slots: slot({ process: absent }) }), 'candidate-exited');
   assert.equal(givenUp({ slots: said({ present: { ...present, epoch: 1 } }) }), 'wrote-before-lease');
@@ -27,7 +28,10 @@ test('I7: what a candidate does before the fence ends it alone', () => {
   );
 });
 
-test('I5: a word about an earlier activation of the incarnation counts for nothing', () => {
-  const slots = { 'act-old': alive(old), 'act-new': alive(CANDIDATE, { word: seen(word(NEW, 'act-before')) }) };
+test('I5: a correlation about an earlier activation of the incarnation counts for nothing', () => {
+  const slots = {
+    'act-old': alive(old),
+    'act-new': alive(CANDIDATE, { correlation: seen(correlation(NEW, 'act-before')) }),
+  };
   assert.equal(step({ slots }).kind, 'wait');
 });

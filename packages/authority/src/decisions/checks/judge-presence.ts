@@ -27,8 +27,8 @@ export function judgePresence(
   activation: string,
   lease: { readonly granted: number | null; readonly alone?: boolean; readonly brought?: ObservedLaunch },
 ): JudgedPresence {
-  const { word, presence } = slotOf(e, activation);
-  const relayed = word.kind === 'seen' && word.value.activation === activation ? word.value : null;
+  const { correlation, presence } = slotOf(e, activation);
+  const relayed = correlation.kind === 'seen' && correlation.value.activation === activation ? correlation.value : null;
   const hasNewInterpreter = lease.brought !== undefined && interpreterChanged(plan, lease.brought) !== null;
   const disagreement = relayed?.disagreements.find(
     ({ code }) => !(hasNewInterpreter && code === 'executable-mismatch'),

@@ -58,8 +58,8 @@ const alone = plansWith((plan) => ({ ...plan, rollout: { strategy: 'stop-then-st
 
 const warming = transaction({ phase: 'warming', subject: NEW.subject, launch: CANDIDATE });
 const unseen = (state: 'warming' | 'active', epoch: number | null) => ({
-  'act-old': alive(old, { word: away }),
-  'act-new': alive(CANDIDATE, { word: away, presence: own('act-new', state, epoch) }),
+  'act-old': alive(old, { correlation: away }),
+  'act-new': alive(CANDIDATE, { correlation: away, presence: own('act-new', state, epoch) }),
 });
 
 test('I4: without the observer no handover begins, whatever a candidate says of itself', () => {
@@ -130,7 +130,7 @@ test('I4: past its fence a deployment promotes without the observer only on the 
   assert.equal(stepOf(tx, fenced({ 'act-new': { ...receipt, epoch: 4 } })), 'wait', 'I5: of another epoch');
   const back = {
     ...unseen('active', 5),
-    'act-new': alive(CANDIDATE, { word: absent, presence: own('act-new', 'active', 5) }),
+    'act-new': alive(CANDIDATE, { correlation: absent, presence: own('act-new', 'active', 5) }),
   };
   assert.equal(stepOf(tx, fenced({ 'act-new': receipt }, { slots: back })), 'wait', 'once it is back, its word counts');
 });
@@ -182,7 +182,7 @@ test('I6, I9: a restart that another engine takes up as it warms hears it on its
     { phase: 'warming', subject: OLD.subject, launch: old },
     { request: { kind: 'continuity', cause: 'rebooted' } },
   );
-  const slots = { 'act-old': alive(old, { word: away }) };
+  const slots = { 'act-old': alive(old, { correlation: away }) };
   assert.equal(stepOf(tx, evidence({ slots })), 'open-channel');
   const open: Effect = { kind: 'open-channel', handle: old.handle };
   const refused = {

@@ -9,14 +9,16 @@ import { type DeployEvidence, slotOf } from '../steps/evidence.ts';
  */
 export function currentReceipt(e: DeployEvidence, handover: Handover): Correlation['ready'] {
   const { id } = handover.successor.launch;
-  const { word } = slotOf(e, id);
-  const said = word.kind === 'seen' && word.value.activation === id ? word.value.ready : null;
-  const receipt = word.kind === 'unknown' ? (e.marks.receipts[id] ?? handover.receipt ?? null) : said;
+  const { correlation } = slotOf(e, id);
+  const said = correlation.kind === 'seen' && correlation.value.activation === id ? correlation.value.ready : null;
+  const receipt = correlation.kind === 'unknown' ? (e.marks.receipts[id] ?? handover.receipt ?? null) : said;
   return receipt !== null && receipt.activation === id ? receipt : null;
 }
 
 /** The reason to wait while the observer is unreachable; `null` if it is reachable. */
 export function observerAway(e: DeployEvidence, activation: string): Refusal | null {
-  const { word } = slotOf(e, activation);
-  return word.kind === 'unknown' ? refusal('observer-unreachable', `The observer: ${word.because}.`) : null;
+  const { correlation } = slotOf(e, activation);
+  return correlation.kind === 'unknown'
+    ? refusal('observer-unreachable', `The observer: ${correlation.because}.`)
+    : null;
 }

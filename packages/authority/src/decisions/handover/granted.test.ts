@@ -5,6 +5,7 @@ import {
   alive,
   answered,
   CANDIDATE,
+  correlation,
   evidence,
   HANDOVER,
   laterBy,
@@ -15,7 +16,6 @@ import {
   routeTo,
   rows,
   transaction,
-  word,
 } from '../../testing/samples.ts';
 import { decide } from '../decide.ts';
 import { effectKey } from '../steps/effect-keys.ts';
@@ -38,7 +38,7 @@ const observe: Effect = { kind: 'observe-route', route: 'app', path: '/version' 
 
 const present = { state: 'active' as const, epoch: 5, sequence: 4, observedAtMs: 0, fresh: true };
 const ready = { receipt: 'sha256:r', activation: 'act-new', epoch: 5, sequence: 4, observedAtMs: 0 };
-const slots = { 'act-new': alive(CANDIDATE, { word: seen(word(NEW, 'act-new', { present, ready })) }) };
+const slots = { 'act-new': alive(CANDIDATE, { correlation: seen(correlation(NEW, 'act-new', { present, ready })) }) };
 const later = laterBy(1_000);
 
 const step = (answers: DeployEvidence['answers'], now = later): string => {
@@ -113,7 +113,7 @@ test('F8, I9: a nonce that is refused for good past the fence is written again a
         now: later,
         rows: seen(rows(5, 'act-new')),
         slots: {
-          'act-again': alive(again, { word: seen(word(NEW, 'act-again')) }),
+          'act-again': alive(again, { correlation: seen(correlation(NEW, 'act-again')) }),
           'act-old': alive(launchOf(OLD, 'act-old', 11)),
         },
         answers: { ...answered([opened, 'open']), ...answers },
@@ -170,7 +170,7 @@ test('F5: a member that answers badly is served all the same, and nothing is pub
 });
 
 test('F5, I9: last words that no driver can read hold neither the abort nor the way back up', () => {
-  const autopsy: Effect = { kind: 'autopsy', activation: 'act-new', word: null };
+  const autopsy: Effect = { kind: 'autopsy', activation: 'act-new', correlation: null };
   const granted = { rows: seen(rows(5, 'act-new')), now: laterBy(600_000) };
   const unread = (attempts: number) => no(autopsy, 'driver-fault', 599_999, attempts);
   const after = (attempts: number) => decide(record, evidence({ ...granted, answers: unread(attempts) }));

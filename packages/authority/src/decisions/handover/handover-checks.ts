@@ -103,8 +103,8 @@ function explainTimeout(h: HandoverContext, progress: HandoverProgress): Refusal
   const moved = progress.at === 'granted' || progress.at === 'relaunched';
   if (observerUnreachable !== null && moved && h.e.marks.reached['route-published'] === undefined)
     return observerUnreachable;
-  const { word } = slotOf(h.e, h.handover.successor.launch.id);
-  const sentPresence = word.kind === 'seen' && word.value.present !== null;
+  const { correlation } = slotOf(h.e, h.handover.successor.launch.id);
+  const sentPresence = correlation.kind === 'seen' && correlation.value.present !== null;
   if (handoverStandsAlone(h.e, h.handover) && h.handover.successor.launch.step === 'current' && !sentPresence) {
     return refusal('candidate-never-warming', 'The replacement process never sent a heartbeat.');
   }
@@ -124,7 +124,7 @@ function explainTimeout(h: HandoverContext, progress: HandoverProgress): Refusal
       const remedy = `Find the cause with idunn logs ${h.plan.target}, correct it, and deploy again.`;
       return refusal('candidate-never-active', reason, { remedy });
     }
-    if (word.kind === 'seen' && word.value.present?.state === 'warming') {
+    if (correlation.kind === 'seen' && correlation.value.present?.state === 'warming') {
       return refusal('candidate-never-active', 'It keeps no state, was let in, and never said that it is active.');
     }
   }

@@ -51,7 +51,7 @@ const after = (ms: number, tx: TransactionRecord = barred, more: Partial<DeployE
 const doneBy = (decision: ReturnType<typeof decide>): string =>
   decision.kind === 'act' ? decision.effect.kind : decision.kind;
 
-test('F2, I9: past the fence with the way back barred, each launch has a time of its own for its first word', () => {
+test('F2, I9: past the fence with the way back barred, each launch has a time of its own for its first presence', () => {
   const waiting = after(limitMs - 1);
   assert.ok(waiting.kind === 'wait');
   assert.deepEqual([waiting.untilMs, waiting.wakeAtMs], [NOW.monotonicMs + limitMs, NOW.monotonicMs + limitMs]);
@@ -78,11 +78,11 @@ test('F2, I6: its time begins as it is made current, and is durable with that', 
   assert.deepEqual(current.state.passage.launchedAt, laterBy(700));
 });
 
-test('F2: where the way back is open, a launch without its word is given up before the deadline of its phase', () => {
+test('F2: where the way back is open, a launch without a presence is given up before the deadline of its phase', () => {
   const open = transaction({ ...HANDOVER, passage: { ...handover, launchedAt: laterBy(-limitMs) } });
   const asked = after(1, open);
   assert.equal(doneBy(asked), 'autopsy');
-  const told: Effect = { kind: 'autopsy', activation: 'act-again', word: null };
+  const told: Effect = { kind: 'autopsy', activation: 'act-again', correlation: null };
   const back = after(1, open, {
     answers: { ...answered([opened, 'open']), ...answered([told, { lines: [], probe: null }]) },
   });
@@ -120,7 +120,7 @@ test('I8: a freeze that stopped the clock stops this one as well', () => {
 });
 
 test('I10: while the observer is away nobody is taken for mute, and of another boot no span is known', () => {
-  const slots = { 'act-again': alive(AGAIN, { word: unknown('the link is down') }) };
+  const slots = { 'act-again': alive(AGAIN, { correlation: unknown('the link is down') }) };
   assert.equal(doneBy(after(10 * limitMs, barred, { slots })), 'wait');
   const before = { ...handover, launchedAt: { ...NOW, bootId: 'boot-0' } };
   const rebooted = transaction({ ...HANDOVER, passage: before, stuck: STUCK });

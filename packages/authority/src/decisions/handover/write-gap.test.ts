@@ -6,7 +6,7 @@ import type { Effect } from '../steps/effects.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { granted, hold, present, receipt, relinquish, serving, step } from '../testing/handover.ts';
 
-test('the outcome waits a moment for the word of the first write, and only where somebody is about to write', () => {
+test('the outcome waits a moment for the report of the first write, and only where somebody is about to write', () => {
   const record = transaction({ ...HANDOVER, phase: 'route-observed' });
   const served = routeTo('act-new');
   const probe: Effect = { kind: 'observe-route', route: 'app', path: '/version' };

@@ -7,7 +7,7 @@ import { dead, effectOf, late, never, oldAlive, polite, step, torn } from '../te
 
 test('I7: before anything moved a dead candidate is given up and the incumbent told to go on', () => {
   const slots = { 'act-old': oldAlive, 'act-new': dead };
-  const autopsy: Effect = { kind: 'autopsy', activation: 'act-new', word: null };
+  const autopsy: Effect = { kind: 'autopsy', activation: 'act-new', correlation: null };
   const decision = step({
     slots,
     answers: answered([autopsy, { exit: null, log: ['boom'], presence: null, reading: 'answered 503' }]),

@@ -50,8 +50,12 @@ export function* abort(
  */
 export function* withDiagnostics(e: DeployEvidence, launch: Launch, cause: Refusal): Steps<Refusal> {
   const why = withPods(cause, e.pods);
-  const { word } = slotOf(e, launch.id);
-  const about = { activation: launch.id, word: word.kind === 'seen' ? word.value : null, ...companionIn(why) };
+  const { correlation } = slotOf(e, launch.id);
+  const about = {
+    activation: launch.id,
+    correlation: correlation.kind === 'seen' ? correlation.value : null,
+    ...companionIn(why),
+  };
   const effect = { kind: 'autopsy', ...about } as const;
   const autopsy = yield* bestEffort(e, effect, 'the last output of the new version');
   if (autopsy === null) return withDetail(why, { log: [`It cannot be read: ${whyUnread(e, effect)}`] });

@@ -5,6 +5,7 @@ import {
   alive,
   answered,
   CANDIDATE,
+  correlation,
   evidence,
   HANDOVER,
   INCUMBENT,
@@ -17,7 +18,6 @@ import {
   rows,
   TARGET,
   transaction,
-  word,
 } from '../../testing/samples.ts';
 import { decide } from '../decide.ts';
 import { effectKey } from '../steps/effect-keys.ts';
@@ -94,13 +94,13 @@ test('I3: what was published on the way forward and is still on its way finds it
   const stateId = OLD.plan.state?.stateId ?? '';
   const granted: Effect = { kind: 'grant', grant: { activation: 'act-old', stateId, epoch: 6 } };
   const present = { state: 'active' as const, epoch: 6, sequence: 2, observedAtMs: 0, fresh: true };
-  const active = word(OLD, 'act-old', { present });
+  const active = correlation(OLD, 'act-old', { present });
   const again = step(
     {
       answers: answered([open, 'open'], [granted, 'delivered']),
       rows: seen(rows(6, 'act-old')),
       route: routedTo('act-old'),
-      slots: { 'act-old': alive(launchOf(OLD, 'act-old', 11), { word: seen(active) }) },
+      slots: { 'act-old': alive(launchOf(OLD, 'act-old', 11), { correlation: seen(active) }) },
     },
     back,
   );

@@ -31,7 +31,7 @@ const HOLDER = replicaOf(NEW.subject, CANDIDATE, 5, true);
 const stuck = refusal('candidate-exited', 'It ended 5 times after its grant.');
 const target = { ...TARGET, takenBy: 'tx-1', queue: ['tx-1', 'tx-2'] };
 const issued: Launch = { step: 'issued', id: 'act-next' };
-const dead = { found: absent, process: absent, presence: absent, word: absent };
+const dead = { found: absent, process: absent, presence: absent, correlation: absent };
 
 /** A handover that is stuck while its next launch is only issued, and another command waits behind it. */
 const superseded = (handover: Partial<Handover>, row = rows(5, 'act-new'), stranded = target.stranded) => {
@@ -76,7 +76,7 @@ test('I9, F22: whom the row names is left stranded when a stuck handover is supe
     firstInQueue: null,
     process: absent,
     presence: absent,
-    word: absent,
+    correlation: absent,
     hold: absent,
     rows: NOT_READ,
     holder: evidence().holder,

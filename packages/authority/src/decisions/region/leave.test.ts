@@ -41,7 +41,7 @@ test('once the row names nobody the service has left, before its program is aske
   assert.ok(state.phase === 'stopping' && state.fenced === true && !state.gone);
 });
 
-test('a leave is marked as one, and keeps the word of an operator who took the target down', () => {
+test('a leave is marked as one, and keeps the request of an operator who took the target down', () => {
   const gone = leave({ gone: true, fenced: true });
   const { target } = written(gone);
   assert.deepEqual(

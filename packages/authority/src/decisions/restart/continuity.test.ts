@@ -4,6 +4,7 @@ import { absent, ok, refusal, seen, unknown } from '@idunn/kernel';
 import { noContinuity } from '../../records/continuity.ts';
 import {
   CANDIDATE,
+  correlation,
   INCUMBENT,
   laterBy,
   NEW,
@@ -12,7 +13,6 @@ import {
   rows,
   TARGET,
   transaction,
-  word,
 } from '../../testing/samples.ts';
 import { effectKey } from '../steps/effect-keys.ts';
 import { NOT_READ } from '../steps/evidence.ts';
@@ -68,7 +68,7 @@ test('I10: a lease row that cannot be read is told and read again, and is no end
     decision.concerns.map(({ code }) => code),
     ['lease-row-unreadable'],
   );
-  const lost = decideContinuity({ ...unread, word: absent });
+  const lost = decideContinuity({ ...unread, correlation: absent });
   assert.ok(lost.kind === 'act' && lost.effect.kind === 'publish-expected', 'the observer is told all the same');
 });
 
@@ -120,7 +120,7 @@ test('I9, F16: who serves without an admission is led to it as it runs, and who 
   const disagreements = [{ code: 'incarnation-mismatch' as const, detail: 'It says that it is another.' }];
   const kept = (more: Partial<ContinuityEvidence>): ContinuityEvidence => {
     const about = { target, record: { ...noContinuity('app'), spare }, route: routed('act-old') };
-    const e = evidence({ ...about, word: seen(word(OLD, 'act-old', { present })), ...more });
+    const e = evidence({ ...about, correlation: seen(correlation(OLD, 'act-old', { present })), ...more });
     const mint = mintOf(INCUMBENT, 'act-spare');
     const outcome = { ok: true as const, value: CANDIDATE.document };
     return { ...e, answers: { [effectKey(mint)]: { effect: mint, outcome, atMs: 0, attempts: 1 } } };
@@ -142,12 +142,12 @@ test('I9, F16: who serves without an admission is led to it as it runs, and who 
   for (const amiss of [
     { rows: seen(rows(5, 'act-other')) },
     { rows: unknown('it cannot be opened') },
-    { now: laterBy(OLD.plan.health.freshnessMs + 1), word: unknown('the link is down') },
+    { now: laterBy(OLD.plan.health.freshnessMs + 1), correlation: unknown('the link is down') },
     { firstInQueue: frozen },
     { target: { ...target, draining: ['tx-0'] } },
     // What serves is not led into a handover that would end it (I7).
-    { word: seen(word(OLD, 'act-old', { present, disagreements })) },
-    { word: seen(word(OLD, 'act-old')) },
+    { correlation: seen(correlation(OLD, 'act-old', { present, disagreements })) },
+    { correlation: seen(correlation(OLD, 'act-old')) },
   ]) {
     const decision = decideContinuity(kept(amiss));
     assert.ok(decision.kind === 'rest', JSON.stringify(amiss));
@@ -162,8 +162,8 @@ test('nothing is begun while a transaction owns the target', () => {
 test('I4: what the observer lost is told while a deployment waits, and no more once that speaks itself', () => {
   const waiting = transaction({ phase: 'sealed', plan: NEW.subject.plan, subject: NEW.subject });
   const free = { ...TARGET, takenBy: null, draining: [] };
-  const told = decideContinuity(evidence({ word: absent, firstInQueue: waiting, target: free }));
+  const told = decideContinuity(evidence({ correlation: absent, firstInQueue: waiting, target: free }));
   assert.equal(told.kind === 'act' ? told.effect.kind : told.kind, 'publish-expected');
   const speaking = transaction({ phase: 'expected-published', subject: NEW.subject });
-  assert.equal(decideContinuity(evidence({ word: absent, firstInQueue: speaking, target: free })).kind, 'rest');
+  assert.equal(decideContinuity(evidence({ correlation: absent, firstInQueue: speaking, target: free })).kind, 'rest');
 });

@@ -145,11 +145,11 @@ function admitIfHealthy(e: ContinuityEvidence, replica: Replica): ContinuityDeci
 }
 
 /** True if the observer reports the replica as active with no disagreement, so its handover will not fail it. */
-const isReportedActive = ({ word }: ContinuityEvidence, { document }: Replica): boolean =>
-  word.kind === 'seen' &&
-  word.value.activation === document.activation &&
-  word.value.present?.state === 'active' &&
-  word.value.disagreements.length === 0;
+const isReportedActive = ({ correlation }: ContinuityEvidence, { document }: Replica): boolean =>
+  correlation.kind === 'seen' &&
+  correlation.value.activation === document.activation &&
+  correlation.value.present?.state === 'active' &&
+  correlation.value.disagreements.length === 0;
 
 /** Concerns which mean that a running process may not be serving. */
 const UNHEALTHY: ReadonlySet<Concern['code']> = new Set([
@@ -267,11 +267,15 @@ function leaseProblem(
 
 /** Publishes what the observer missed or lost: Expected, then the activation (I4). The status shows a final refusal. */
 function* informObserver(e: ContinuityEvidence, replica: Replica): RestartSteps {
-  const { word } = e;
+  const { correlation } = e;
   const { document, observed } = replica;
-  if (word.kind === 'unknown' || (word.kind === 'seen' && word.value.activation === document.activation)) return;
+  if (
+    correlation.kind === 'unknown' ||
+    (correlation.kind === 'seen' && correlation.value.activation === document.activation)
+  )
+    return;
   const effect: Effect =
-    word.kind === 'absent'
+    correlation.kind === 'absent'
       ? { kind: 'publish-expected', subject: replica }
       : { kind: 'publish-activation', document, observed };
   const { outcome, atMs, attempts } = yield* ask(e, effect);

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seen, unknown } from '@idunn/kernel';
-import { laterBy, OLD, TARGET, word } from '../../testing/samples.ts';
+import { correlation, laterBy, OLD, TARGET } from '../../testing/samples.ts';
 import { evidence } from '../testing/continuity.ts';
 import { decideContinuity } from './continuity.ts';
 
 test('F11: a presence that lapsed is an incident; it is a death only as the binding says', () => {
   const lapsedMs = OLD.plan.health.freshnessMs + 1;
-  const silent = { word: seen(word(OLD, 'act-old', { present: null })), now: laterBy(lapsedMs) };
+  const silent = { correlation: seen(correlation(OLD, 'act-old', { present: null })), now: laterBy(lapsedMs) };
   const left = decideContinuity(
     evidence({ ...silent, firstInQueue: null, target: { ...TARGET, queue: [], draining: ['tx-0'] } }),
   );
@@ -25,10 +25,12 @@ test('I10: what nobody listened to is no silence of the process; who speaks for 
   const { freshnessMs } = OLD.plan.health;
   const plan = { ...OLD.plan, continuity: { failedAfterMs: 10_000 } };
   const now = laterBy(10 * freshnessMs + 10_000);
-  const word = unknown('the observer is away');
+  const correlation = unknown('the observer is away');
   const target = { ...TARGET, queue: [], draining: ['tx-0'] };
   const listenedFor = (silentMs: number, endMs: number) =>
-    decideContinuity(evidence({ now, plan, word, target, listened: { sinceMs: endMs - silentMs, untilMs: endMs } }));
+    decideContinuity(
+      evidence({ now, plan, correlation, target, listened: { sinceMs: endMs - silentMs, untilMs: endMs } }),
+    );
   const concerned = (decision: ReturnType<typeof listenedFor>) => {
     assert.ok(decision.kind === 'rest', decision.kind);
     assert.ok(decision.wakeAtMs !== null && decision.wakeAtMs > now.monotonicMs);

@@ -19,7 +19,8 @@ export function healthOf(e: ContinuityEvidence, replica: Replica): ReplicaHealth
   const { activation } = replica.document;
   const direct =
     e.presence.kind === 'seen' && e.presence.value.presence.activation === activation ? e.presence.value : null;
-  const relayed = e.word.kind === 'seen' && e.word.value.activation === activation ? e.word.value.present : null;
+  const relayed =
+    e.correlation.kind === 'seen' && e.correlation.value.activation === activation ? e.correlation.value.present : null;
   if (direct?.presence.state === 'failed') {
     return { kind: 'failed', detail: direct.presence.detail || 'it reports that it has failed' };
   }

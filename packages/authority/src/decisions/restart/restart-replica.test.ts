@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { absent, type Moment, refusal, seen, unknown } from '@idunn/kernel';
 import { noContinuity } from '../../records/continuity.ts';
-import { FREEZE, INCUMBENT, laterBy, NOW, OLD, rows, TARGET, word } from '../../testing/samples.ts';
+import { correlation, FREEZE, INCUMBENT, laterBy, NOW, OLD, rows, TARGET } from '../../testing/samples.ts';
 import { effectKey } from '../steps/effect-keys.ts';
 import type { Effect } from '../steps/effects.ts';
 import { NOT_READ } from '../steps/evidence.ts';
@@ -29,7 +29,7 @@ test('I9: that it was restarted too often stays told, whatever the next restart 
     const decision = decideContinuity({ ...e, record });
     return decision.kind === 'rest' ? decision.concerns.map(({ code }) => code) : [decision.kind];
   };
-  assert.deepEqual(codes(dead({ answers, word: seen(word(OLD, 'act-old')) })), ['restarted-too-often']);
+  assert.deepEqual(codes(dead({ answers, correlation: seen(correlation(OLD, 'act-old')) })), ['restarted-too-often']);
   assert.deepEqual(codes(dead({ hold: seen(FREEZE) })).slice(0, 1), ['restarted-too-often']);
   assert.deepEqual(codes(evidence({ process: unknown('no answer') })).slice(0, 1), ['restarted-too-often']);
 });
@@ -52,14 +52,14 @@ test('I5: a refused demotion defers the attempt with a record, and is asked agai
   const effect = { kind: 'demote', incarnation: INCUMBENT.incarnation, activation: 'act-old' } as const;
   const outcome = { ok: false, refusal: refusal('activation-not-current', 'another one is') } as const;
   const answers = { [effectKey(effect)]: { effect, outcome, atMs: NOW.monotonicMs, attempts: 1 } };
-  const projected = seen(word(OLD, 'act-old'));
-  assert.deepEqual(decideContinuity(dead({ word: projected })), { kind: 'act', effect });
-  const deferred = decideContinuity(dead({ word: projected, answers }));
+  const projected = seen(correlation(OLD, 'act-old'));
+  assert.deepEqual(decideContinuity(dead({ correlation: projected })), { kind: 'act', effect });
+  const deferred = decideContinuity(dead({ correlation: projected, answers }));
   assert.ok(deferred.kind === 'persist' && deferred.begin === null);
   assert.equal(deferred.record.deferral?.code, 'activation-not-current');
   const { record } = deferred;
-  assert.equal(decideContinuity(dead({ word: projected, answers, record, now: laterBy(4_000) })).kind, 'rest');
-  assert.deepEqual(decideContinuity(dead({ word: projected, answers, record, now: laterBy(5_000) })), {
+  assert.equal(decideContinuity(dead({ correlation: projected, answers, record, now: laterBy(4_000) })).kind, 'rest');
+  assert.deepEqual(decideContinuity(dead({ correlation: projected, answers, record, now: laterBy(5_000) })), {
     kind: 'act',
     effect,
   });
@@ -91,18 +91,20 @@ test('I1, I9: what held the last restart is an open incident until it ends, also
 
 test('I5: an activation that none of its transactions issued is never adopted and never demoted', () => {
   const projected = { activation: 'act-foreign', issued: false };
-  const decision = decideContinuity(dead({ word: seen(word(OLD, 'act-foreign')), projected }));
+  const decision = decideContinuity(dead({ correlation: seen(correlation(OLD, 'act-foreign')), projected }));
   assert.ok(decision.kind === 'rest');
   assert.equal(decision.concerns[0]?.code, 'projection-foreign');
   assert.match(decision.wait?.remedy ?? '', /idunn takeover app --confirm act-foreign/);
 });
 
 test('I9: what a return of it had launched is demoted by its name, though continuity never began it', () => {
-  const told = seen(word(OLD, 'act-returned'));
-  assert.deepEqual(decideContinuity(dead({ word: told })), { kind: 'look', at: 'projected' });
-  const decision = decideContinuity(dead({ word: told, projected: { activation: 'act-returned', issued: true } }));
+  const told = seen(correlation(OLD, 'act-returned'));
+  assert.deepEqual(decideContinuity(dead({ correlation: told })), { kind: 'look', at: 'projected' });
+  const decision = decideContinuity(
+    dead({ correlation: told, projected: { activation: 'act-returned', issued: true } }),
+  );
   assert.ok(decision.kind === 'act' && decision.effect.kind === 'demote');
   assert.equal(decision.effect.activation, 'act-returned');
   const other = { activation: 'act-earlier', issued: true };
-  assert.deepEqual(decideContinuity(dead({ word: told, projected: other })), { kind: 'look', at: 'projected' });
+  assert.deepEqual(decideContinuity(dead({ correlation: told, projected: other })), { kind: 'look', at: 'projected' });
 });

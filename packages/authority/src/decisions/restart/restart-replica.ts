@@ -212,7 +212,7 @@ function* demoteProjected(
   record: ContinuityRecord,
   lost: string,
 ): RestartSteps {
-  const projected = e.word.kind === 'seen' ? e.word.value.activation : null;
+  const projected = e.correlation.kind === 'seen' ? e.correlation.value.activation : null;
   if (projected === null) return;
   const ours = [
     replica.document.activation,

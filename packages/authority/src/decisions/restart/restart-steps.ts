@@ -32,7 +32,7 @@ export interface ContinuityEvidence extends CommonEvidence {
   readonly isLoopOpen?: boolean;
   readonly sleep?: SleepOrder | undefined;
   readonly presence: ActivationEvidence['presence'];
-  readonly word: ActivationEvidence['word'];
+  readonly correlation: ActivationEvidence['correlation'];
   /**
    * Whether the observer's current activation is a launch of this target. Read only if the record does not name that
    * activation.

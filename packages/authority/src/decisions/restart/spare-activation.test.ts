@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { absent, ok, seen, unknown } from '@idunn/kernel';
 import { type ContinuityRecord, noContinuity } from '../../records/continuity.ts';
-import { CANDIDATE, INCUMBENT, NEW, NOW, OLD, rows, word } from '../../testing/samples.ts';
+import { CANDIDATE, correlation, INCUMBENT, NEW, NOW, OLD, rows } from '../../testing/samples.ts';
 import { effectKey } from '../steps/effect-keys.ts';
 import { NOT_READ } from '../steps/evidence.ts';
 import { dead, evidence } from '../testing/continuity.ts';
@@ -25,7 +25,10 @@ test('I1, I7: a spare that holds the lease already was launched by newer records
   const over = restart({ holder: { issued: true, found: absent } });
   assert.ok(over.kind === 'persist' && over.begin?.activation?.activation === 'act-fresh', 'it was launched once');
   assert.deepEqual(over.record.spare, { ...spare, leaving: true }, 'ours until its row has moved, and no spare again');
-  const projected = restart({ holder: { issued: true, found: absent }, word: seen(word(OLD, 'act-spare')) });
+  const projected = restart({
+    holder: { issued: true, found: absent },
+    correlation: seen(correlation(OLD, 'act-spare')),
+  });
   assert.ok(projected.kind === 'act' && projected.effect.kind === 'demote', 'a spare is a launch of ours');
 });
 

@@ -39,7 +39,7 @@ test('a repeat changes nothing, --stop overtakes a --replace, and retire takes n
   assert.deepEqual([after(revoked, 'revoke'), after(revoked, 'retire')], ['unchanged', 'release-revoked']);
 });
 
-test('the operator’s repeat of a tenant’s word becomes the operator’s, so the tenant cannot take it back', () => {
+test('the operator’s repeat of a tenant’s command becomes the operator’s, so the tenant cannot take it back', () => {
   const replacing = { ...releaseRecordOf(NEW, 'retired'), replacing: { operation: 'op-0' } };
   const cases = [
     [releaseRecordOf(NEW, 'revoked'), 'revoke'],

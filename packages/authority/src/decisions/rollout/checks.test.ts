@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seen, unknown } from '@idunn/kernel';
-import { alive, answered, CANDIDATE, NEW, word } from '../../testing/samples.ts';
+import { alive, answered, CANDIDATE, correlation, NEW } from '../../testing/samples.ts';
 import type { ActivationEvidence } from '../steps/evidence.ts';
 import { old } from '../testing/before-fence.ts';
 import { inStage, polled, pollIn } from '../testing/rollout.ts';
 
-const slotsWith = (said: ActivationEvidence['word']) => ({
-  slots: { 'act-old': alive(old), 'act-new': alive(CANDIDATE, { word: said }) },
+const slotsWith = (said: ActivationEvidence['correlation']) => ({
+  slots: { 'act-old': alive(old), 'act-new': alive(CANDIDATE, { correlation: said }) },
 });
 
 test('I4: without the observer a candidate keeps the share that it has, and gets none', () => {
@@ -19,7 +19,7 @@ test('I4: without the observer a candidate keeps the share that it has, and gets
 
 test('I4: a candidate whose presence has gone stale loses its share, and an incident says so', () => {
   const present = { state: 'warming', epoch: null, sequence: 1, observedAtMs: 0, fresh: false } as const;
-  const stale = slotsWith(seen(word(NEW, 'act-new', { present })));
+  const stale = slotsWith(seen(correlation(NEW, 'act-new', { present })));
   const end = pollIn(inStage({}, { ...stale, ...polled(1_000) }));
   assert.equal(end.order, null);
   const waiting = inStage({}, { ...stale, answers: answered([end, null]) });

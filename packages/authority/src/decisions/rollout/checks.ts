@@ -58,9 +58,10 @@ function* awaitReady(at: CandidateContext, shareOf: RolloutRecord['shareOf']): S
  * be Ready yet, so a fresh `warming` presence is enough for it.
  */
 export function readiness({ e, launch, plan }: CandidateContext, shareOf: RolloutRecord['shareOf']) {
-  const { word } = slotOf(e, launch.id);
-  if (word.kind !== 'seen' || word.value.activation !== launch.id || word.value.present === null) return 'unknown';
-  const { present, ready } = word.value;
+  const { correlation } = slotOf(e, launch.id);
+  if (correlation.kind !== 'seen' || correlation.value.activation !== launch.id || correlation.value.present === null)
+    return 'unknown';
+  const { present, ready } = correlation.value;
   const awaitsGrant = shareOf === 'reads' || runsBeforeGrant(plan) || keepsUnchanged(plan);
   const isReady = awaitsGrant ? present.state === 'warming' : ready?.activation === launch.id;
   return isReady && present.fresh ? 'ready' : 'lapsed';

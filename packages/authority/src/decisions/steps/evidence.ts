@@ -34,7 +34,7 @@ export interface ActivationEvidence {
   /** The activation's signed presence on the lease connection. Used for leases and health, never for Ready. */
   readonly presence: Evidence<{ readonly presence: Presence; readonly ageMs: number }>;
   /** The observer's signed report on the activation's incarnation. */
-  readonly word: Evidence<Correlation>;
+  readonly correlation: Evidence<Correlation>;
 }
 
 /** The progress of the current handover, kept only in the daemon's memory. */
@@ -170,7 +170,7 @@ export const UNREAD_SLOT: ActivationEvidence = {
   found: NOT_READ,
   process: NOT_READ,
   presence: NOT_READ,
-  word: NOT_READ,
+  correlation: NOT_READ,
 };
 
 export const can = (e: CommonEvidence): DriverCapabilities => e.capabilities ?? DEFAULT_CAPABILITIES;

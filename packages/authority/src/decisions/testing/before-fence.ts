@@ -10,7 +10,7 @@ export const step = (e: Partial<DeployEvidence>, record = warming) =>
   decide(record, evidence({ answers: PREPARED, ...e }));
 /** What a refusal becomes once the last words were gathered. */
 export const givenUp = (e: Partial<DeployEvidence>, record = warming, more: DeployEvidence['answers'] = {}) => {
-  const autopsy: Effect = { kind: 'autopsy', activation: 'act-new', word: null };
+  const autopsy: Effect = { kind: 'autopsy', activation: 'act-new', correlation: null };
   const decision = step(
     {
       ...e,

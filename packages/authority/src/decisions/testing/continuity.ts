@@ -1,6 +1,6 @@
 import { absent, seen } from '@idunn/kernel';
 import { noContinuity } from '../../records/continuity.ts';
-import { alive, launchOf, NOW, OLD, rows, TARGET, word } from '../../testing/samples.ts';
+import { alive, correlation, launchOf, NOW, OLD, rows, TARGET } from '../../testing/samples.ts';
 import type { ContinuityEvidence } from '../restart/restart-steps.ts';
 import { NOT_READ } from '../steps/evidence.ts';
 
@@ -14,7 +14,7 @@ export const evidence = (more: Partial<ContinuityEvidence> = {}): ContinuityEvid
   firstInQueue: null,
   process,
   presence: absent,
-  word: seen(word(OLD, 'act-old')),
+  correlation: seen(correlation(OLD, 'act-old')),
   hold: absent,
   rows: seen(rows(4, 'act-old')),
   holder: { issued: true, found: NOT_READ },
@@ -26,4 +26,4 @@ export const evidence = (more: Partial<ContinuityEvidence> = {}): ContinuityEvid
   ...more,
 });
 export const dead = (more: Partial<ContinuityEvidence> = {}): ContinuityEvidence =>
-  evidence({ process: absent, word: absent, ...more });
+  evidence({ process: absent, correlation: absent, ...more });

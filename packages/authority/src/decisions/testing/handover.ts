@@ -3,6 +3,7 @@ import {
   alive,
   answered,
   CANDIDATE,
+  correlation,
   evidence,
   HANDOVER,
   laterBy,
@@ -11,7 +12,6 @@ import {
   OLD,
   rows,
   transaction,
-  word,
 } from '../../testing/samples.ts';
 import { decide } from '../decide.ts';
 import type { Effect } from '../steps/effects.ts';
@@ -33,7 +33,7 @@ export const effectOf = (e: Partial<DeployEvidence>, record = tx): string => {
   const decision = step(e, record);
   return decision.kind === 'act' ? decision.effect.kind : decision.kind;
 };
-export const dead = { found: absent, process: absent, presence: absent, word: absent };
+export const dead = { found: absent, process: absent, presence: absent, correlation: absent };
 export const oldAlive = alive(launchOf(OLD, 'act-old', 11));
 
 const open: Effect = { kind: 'open-channel', handle: CANDIDATE.handle };
@@ -41,14 +41,14 @@ const grant: Effect = { kind: 'grant', grant: { activation: 'act-new', stateId: 
 export const granted = answered([open, 'open'], [grant, 'delivered']);
 export const present = { state: 'active' as const, epoch: 5, sequence: 4, observedAtMs: 0, fresh: true };
 export const receipt = { receipt: 'sha256:r', activation: 'act-new', epoch: 5, sequence: 4, observedAtMs: 0 };
-export const serving = (more: Parameters<typeof word>[2]) => ({
+export const serving = (more: Parameters<typeof correlation>[2]) => ({
   rows: seen(rows(5, 'act-new')),
   answers: granted,
-  slots: { 'act-old': oldAlive, 'act-new': alive(CANDIDATE, { word: seen(word(NEW, 'act-new', more)) }) },
+  slots: { 'act-old': oldAlive, 'act-new': alive(CANDIDATE, { correlation: seen(correlation(NEW, 'act-new', more)) }) },
 });
 
 export const autopsied = answered([
-  { kind: 'autopsy', activation: 'act-new', word: null },
+  { kind: 'autopsy', activation: 'act-new', correlation: null },
   { exit: null, log: [], presence: null, reading: null },
 ]);
 export const late = { now: laterBy(60_000), rows: seen(rows(5, 'act-new')), answers: { ...granted, ...autopsied } };

@@ -237,7 +237,7 @@ export class RestartController {
       process: liveness?.isResponsive !== false ? this.#process : this.#gone === activation ? absent : NOT_READ,
       companions: this.#companions?.activation === activation ? this.#companions.runs : NOT_READ,
       presence: machineFor(ports, target.target).channel.presence(activation),
-      word: ports.observerFor(this.#host.target).read(replica.incarnation),
+      correlation: ports.observerFor(this.#host.target).read(replica.incarnation),
       ...(this.#pods && { pods: this.#pods, missingSinceMs: this.#missingSinceMs() }),
       ...(this.#outOfMemory && { outOfMemory: this.#outOfMemory }),
       isLoopOpen: this.#core.incidents.since(target.target, 'restarted-too-often') !== null,
@@ -283,8 +283,8 @@ export class RestartController {
     if (asked === this.#asked) this.#companions = { activation: replica.document.activation, runs };
   }
 
-  async #readProjected({ word }: ContinuityEvidence): Promise<ContinuityEvidence['projected']> {
-    const activation = word.kind === 'seen' ? word.value.activation : null;
+  async #readProjected({ correlation }: ContinuityEvidence): Promise<ContinuityEvidence['projected']> {
+    const activation = correlation.kind === 'seen' ? correlation.value.activation : null;
     if (activation === null) return null;
     return { activation, issued: await isIssued(this.#core.journal, this.#host.target, activation) };
   }

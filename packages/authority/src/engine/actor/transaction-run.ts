@@ -75,9 +75,9 @@ export class TransactionRun {
    */
   hear(slots: Readonly<Record<string, ActivationEvidence>>): void {
     const receipts: Record<string, Marks['receipts'][string]> = {};
-    for (const [activation, { word }] of Object.entries(slots)) {
-      const said = word.kind === 'seen' ? word.value.ready : null;
-      const ready = word.kind === 'unknown' ? this.#receipts[activation] : said;
+    for (const [activation, { correlation }] of Object.entries(slots)) {
+      const said = correlation.kind === 'seen' ? correlation.value.ready : null;
+      const ready = correlation.kind === 'unknown' ? this.#receipts[activation] : said;
       if (ready?.activation === activation) receipts[activation] = ready;
     }
     this.#receipts = receipts;

@@ -337,14 +337,14 @@ async function rehearse(context: Performing, effect: EffectOf<'rehearse'>): Prom
 
 async function autopsy(
   { machine, target }: Performing,
-  { activation, word, process }: EffectOf<'autopsy'>,
+  { activation, correlation, process }: EffectOf<'autopsy'>,
 ): Promise<EffectResult<'autopsy'>> {
   const exit = process !== undefined ? null : await machine.workload.lastExit(activation);
   return {
     exit,
     ...(exit !== null && (await machine.workload.wasOutOfMemory?.(activation)) && { isOutOfMemory: true }),
     log: await machine.workload.logTail(target, activation, LAST_LINES, process),
-    presence: lastPresence(machine.channel, activation) ?? relayed(word),
+    presence: lastPresence(machine.channel, activation) ?? relayed(correlation),
     reading: (await machine.channel.lastReading?.(activation)) ?? null,
   };
 }
@@ -357,8 +357,10 @@ function lastPresence(channel: ChannelPort, activation: string): Json {
   return instance === undefined ? { state, epoch, detail, pid } : { state, epoch };
 }
 
-const relayed = (word: EffectOf<'autopsy'>['word']): Json =>
-  word === null || word.present === null ? null : { state: word.present.state, epoch: word.present.epoch };
+const relayed = (correlation: EffectOf<'autopsy'>['correlation']): Json =>
+  correlation === null || correlation.present === null
+    ? null
+    : { state: correlation.present.state, epoch: correlation.present.epoch };
 
 const seenOr = <T, D>(evidence: Evidence<T>, otherwise: D): Outcome<T | D> => {
   if (evidence.kind === 'seen') return ok(evidence.value);

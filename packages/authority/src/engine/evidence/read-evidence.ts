@@ -242,7 +242,7 @@ export function words(
   for (const { activation, incarnation } of namedActivations(run.tx, target)) {
     const { found, process } = readings.processes[activation] ?? UNREAD_SLOT;
     const presence = channel.presence(activation);
-    slots[activation] = { found, process, presence, word: observer.read(incarnation) };
+    slots[activation] = { found, process, presence, correlation: observer.read(incarnation) };
   }
   return slots;
 }

@@ -144,9 +144,9 @@ export class GraphReader {
 
   #whyNotStanding(target: string, { standing: replica }: TargetActor): string | null {
     if (replica === null) return 'has no live process';
-    const word = this.#core.ports.observerFor(target).read(replica.incarnation);
-    if (word.kind === 'unknown') return `is not known to be Ready: ${word.because}`;
-    const { ready = null, present = null } = word.kind === 'seen' ? word.value : {};
+    const correlation = this.#core.ports.observerFor(target).read(replica.incarnation);
+    if (correlation.kind === 'unknown') return `is not known to be Ready: ${correlation.because}`;
+    const { ready = null, present = null } = correlation.kind === 'seen' ? correlation.value : {};
     const isReady = ready?.activation === replica.document.activation && present?.fresh === true;
     return isReady ? null : 'is not Ready';
   }
