@@ -40,7 +40,7 @@ const incumbentDead = {
 };
 const rebooted = { ...laterBy(-40_000), bootId: 'boot-2' };
 const autopsied = answered([
-  { kind: 'autopsy', activation: 'act-new', correlation: null },
+  { kind: 'diagnosis', activation: 'act-new', correlation: null },
   { exit: null, log: ['boom'], presence: null, reading: null },
 ]);
 const held = { rows: seen(rows(5, 'act-new')) };

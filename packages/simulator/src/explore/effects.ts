@@ -10,7 +10,7 @@ export interface UnderWay {
 }
 /** Effects that are independent of everything else. They run first, which loses no behaviour. */
 const INDEPENDENT_EFFECTS =
-  /^(?:plan|materialize|seal|rehearse|mint|(?:stage|hold|release)-route|retire|autopsy|publish-expected)(?: |$)/;
+  /^(?:plan|materialize|seal|rehearse|mint|(?:stage|hold|release)-route|retire|diagnosis|publish-expected)(?: |$)/;
 
 /** Effects on a program that nothing else involves yet. Only the program's own moves are interleaved with them. */
 const SINGLE_PROGRAM_EFFECTS = /^(?:start|publish-activation|observe-process|demote|withdraw-expected|open-requests) /;

@@ -245,7 +245,7 @@ const PHASES_OF: readonly (readonly [RegExp, readonly DeployState['phase'][]])[]
 ];
 /** The effects that finish a transaction. */
 const FINISHING_EFFECTS =
-  /^(?:open-requests|end-process|demote|withdraw|retire|release-route|publish-activation|autopsy|share)/;
+  /^(?:open-requests|end-process|demote|withdraw|retire|release-route|publish-activation|diagnosis|share)/;
 
 function isLookedAt({ phase }: DeployState, key: string): boolean {
   if (phase === 'draining' || phase === 'aborting') return FINISHING_EFFECTS.test(key);
@@ -259,4 +259,4 @@ const COMPARED = /^(?:publish-route|hold-route|in-flight)/;
 const REPEATED = /^(?:observe|confirm|swap|end-process|in-flight|open-requests|hold-route|share)/;
 /** Effects whose answer carries a value beyond success. */
 const VALUED =
-  /^(?:observe|confirm|swap|relinquish|echo|end-process|in-flight|open-requests|mint|start|stage-route|autopsy|share)/;
+  /^(?:observe|confirm|swap|relinquish|echo|end-process|in-flight|open-requests|mint|start|stage-route|diagnosis|share)/;

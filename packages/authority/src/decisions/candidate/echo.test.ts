@@ -44,8 +44,8 @@ test('F22, I7: an incumbent that hangs in a write is gone past; a stranger that 
     const decision = step({ answers: busy(pids, attempts) });
     assert.match(decision.kind === 'wait' ? decision.what : decision.kind, /the nonce .*is held/);
   }
-  const autopsy: Effect = { kind: 'autopsy', activation: 'act-new', correlation: null };
-  const told = answered([autopsy, { exit: null, log: [], presence: null, reading: null }]);
+  const diagnosis: Effect = { kind: 'diagnosis', activation: 'act-new', correlation: null };
+  const told = answered([diagnosis, { exit: null, log: [], presence: null, reading: null }]);
   const late = step({ answers: { ...busy([4_711], 9), ...told }, now: laterBy(3_600_000) });
   assert.ok(late.kind === 'persist' && late.state.phase === 'aborting');
   assert.equal(late.state.why.code, 'store-busy', 'F5: what it waited on is the reason');

@@ -63,7 +63,7 @@ test('I8: a freeze holds it there, and the incumbent is not asked to end', () =>
 test('I7: an incumbent whose end nobody could prove is not asked to end', () => {
   const forking = plansWith(stopping, { launch: { ...OLD.plan.launch, singleProcess: false } });
   const autopsied = step({ ...ready, plans: forking });
-  assert.ok(autopsied.kind === 'act' && autopsied.effect.kind === 'autopsy');
+  assert.ok(autopsied.kind === 'act' && autopsied.effect.kind === 'diagnosis');
 });
 
 test('I1: what cannot overlap is not started beside a holder of the lease whom no record knows, and says so', () => {
@@ -119,8 +119,8 @@ test('I1, I7: nothing is stopped or launched beside a process that no record sta
     assert.match(unseen.kind === 'wait' ? unseen.what : unseen.kind, /cannot be seen: permission denied$/);
   }
   const late = { ...ready, others: seen([beside]), now: laterBy(3_600_000) };
-  const autopsy: Effect = { kind: 'autopsy', activation: 'act-new', correlation: null };
-  const words = answered([autopsy, { exit: null, log: [], presence: null, reading: null }]);
+  const diagnosis: Effect = { kind: 'diagnosis', activation: 'act-new', correlation: null };
+  const words = answered([diagnosis, { exit: null, log: [], presence: null, reading: null }]);
   const given = step({ ...late, answers: { ...late.answers, ...words } });
   assert.ok(given.kind === 'persist' && given.state.phase === 'aborting');
   assert.equal(given.state.why.code, 'unrecorded-process');
@@ -230,7 +230,7 @@ test('I1: on the way back a start of the candidate that is still on its way find
 });
 
 test('I1: a launcher that became the program before its grant is granted nothing', () => {
-  assert.equal(asked([hold, 'held'], gone, [look, CANDIDATE.observed]), 'autopsy');
+  assert.equal(asked([hold, 'held'], gone, [look, CANDIDATE.observed]), 'diagnosis');
   assert.equal(asked([hold, 'held'], gone, [look, null]), 'end-process');
 });
 
@@ -258,7 +258,7 @@ test('I2: behind the gate the program is observed and published again before any
   assert.deepEqual(then.state.passage?.successor.launch, CANDIDATE);
   const other = { ...CANDIDATE.observed, executable: OLD.release.executableDigest };
   const wrong = granted([look, other]);
-  assert.equal(wrong.kind === 'act' ? wrong.effect.kind : wrong.kind, 'autopsy');
+  assert.equal(wrong.kind === 'act' ? wrong.effect.kind : wrong.kind, 'diagnosis');
 });
 
 test('I7: a rehearsal is asked for once the build is sealed, before the freeze is read', () => {
@@ -299,7 +299,7 @@ test('I9: one that the row never named wrote nothing: what served comes back, wh
     ...HANDOVER,
     passage: { ...HANDOVER.passage, successor, move: { from, to: from }, relaunches: 1, spent: ['act-first'] },
   });
-  const lastWords: Effect = { kind: 'autopsy', activation: 'act-new', correlation: null };
+  const lastWords: Effect = { kind: 'diagnosis', activation: 'act-new', correlation: null };
   const late = {
     plans,
     now: laterBy(60_000),

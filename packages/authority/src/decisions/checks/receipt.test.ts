@@ -80,7 +80,7 @@ test('I4: without the observer no handover begins, whatever a candidate says of 
   assert.ok(waiting.kind === 'wait');
   assert.match(waiting.what, /observer/);
   const late = decide(warming, evidence({ ...e, now: laterBy(3_600_000) }));
-  assert.ok(late.kind === 'act' && late.effect.kind === 'autopsy', 'it is given up, and says what it missed');
+  assert.ok(late.kind === 'act' && late.effect.kind === 'diagnosis', 'it is given up, and says what it missed');
 });
 
 test('I7: what cannot overlap is not stopped while the observer is away', () => {

@@ -24,5 +24,5 @@ test('F5: a phase of the handover has its own span from when it was seen to begi
 
 test('K5: a fence in a cluster outlasts a stop that has waited for a silent node', () => {
   const late = { rows: seen(rows(4, 'act-old')), now: laterBy(NEW.plan.deadlines.handoverMs + 1) };
-  assert.deepEqual([effectOf(late), effectOf({ ...late, ...IN_CLUSTER })], ['autopsy', 'hold-route']);
+  assert.deepEqual([effectOf(late), effectOf({ ...late, ...IN_CLUSTER })], ['diagnosis', 'hold-route']);
 });

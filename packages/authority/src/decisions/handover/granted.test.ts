@@ -170,9 +170,9 @@ test('F5: a member that answers badly is served all the same, and nothing is pub
 });
 
 test('F5, I9: last words that no driver can read hold neither the abort nor the way back up', () => {
-  const autopsy: Effect = { kind: 'autopsy', activation: 'act-new', correlation: null };
+  const diagnosis: Effect = { kind: 'diagnosis', activation: 'act-new', correlation: null };
   const granted = { rows: seen(rows(5, 'act-new')), now: laterBy(600_000) };
-  const unread = (attempts: number) => no(autopsy, 'driver-fault', 599_999, attempts);
+  const unread = (attempts: number) => no(diagnosis, 'driver-fault', 599_999, attempts);
   const after = (attempts: number) => decide(record, evidence({ ...granted, answers: unread(attempts) }));
   assert.equal(after(1).kind, 'wait', 'it is asked for again');
   const back = after(5);

@@ -44,7 +44,7 @@ for (const [what, ready] of [
 
 test('I1: a presence under an epoch that nobody granted ends the candidate', () => {
   const decision = step(serving({ present: { ...present, epoch: 6 } }));
-  assert.equal(decision.kind === 'act' ? decision.effect.kind : null, 'autopsy');
+  assert.equal(decision.kind === 'act' ? decision.effect.kind : null, 'diagnosis');
 });
 
 test('I6: after the fence a dead candidate is launched anew inside the transaction, under a fresh activation', () => {

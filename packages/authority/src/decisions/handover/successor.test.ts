@@ -81,8 +81,8 @@ test('F2, I6: its time begins as it is made current, and is durable with that', 
 test('F2: where the way back is open, a launch without a presence is given up before the deadline of its phase', () => {
   const open = transaction({ ...HANDOVER, passage: { ...handover, launchedAt: laterBy(-limitMs) } });
   const asked = after(1, open);
-  assert.equal(doneBy(asked), 'autopsy');
-  const told: Effect = { kind: 'autopsy', activation: 'act-again', correlation: null };
+  assert.equal(doneBy(asked), 'diagnosis');
+  const told: Effect = { kind: 'diagnosis', activation: 'act-again', correlation: null };
   const back = after(1, open, {
     answers: { ...answered([opened, 'open']), ...answered([told, { lines: [], probe: null }]) },
   });

@@ -7,10 +7,10 @@ import { dead, effectOf, late, never, oldAlive, polite, step, torn } from '../te
 
 test('I7: before anything moved a dead candidate is given up and the incumbent told to go on', () => {
   const slots = { 'act-old': oldAlive, 'act-new': dead };
-  const autopsy: Effect = { kind: 'autopsy', activation: 'act-new', correlation: null };
+  const diagnosis: Effect = { kind: 'diagnosis', activation: 'act-new', correlation: null };
   const decision = step({
     slots,
-    answers: answered([autopsy, { exit: null, log: ['boom'], presence: null, reading: 'answered 503' }]),
+    answers: answered([diagnosis, { exit: null, log: ['boom'], presence: null, reading: 'answered 503' }]),
   });
   assert.ok(decision.kind === 'persist' && decision.state.phase === 'aborting');
   assert.deepEqual(decision.state.withdraw, { activation: 'act-old', requestId: 'req-1' });

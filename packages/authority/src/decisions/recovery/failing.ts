@@ -56,11 +56,11 @@ export function* withDiagnostics(e: DeployEvidence, launch: Launch, cause: Refus
     correlation: correlation.kind === 'seen' ? correlation.value : null,
     ...companionIn(why),
   };
-  const effect = { kind: 'autopsy', ...about } as const;
-  const autopsy = yield* bestEffort(e, effect, 'the last output of the new version');
-  if (autopsy === null) return withDetail(why, { log: [`It cannot be read: ${whyUnread(e, effect)}`] });
-  const { exit, log, presence, reading } = autopsy;
-  const memory = autopsy.isOutOfMemory && {
+  const effect = { kind: 'diagnosis', ...about } as const;
+  const diagnosis = yield* bestEffort(e, effect, 'the last output of the new version');
+  if (diagnosis === null) return withDetail(why, { log: [`It cannot be read: ${whyUnread(e, effect)}`] });
+  const { exit, log, presence, reading } = diagnosis;
+  const memory = diagnosis.isOutOfMemory && {
     reason: `${why.reason} It ${KILLED_FOR_MEMORY}.`,
     remedy: 'Add memory or swap to this machine, or raise the service’s memory limit if it has one.',
   };
@@ -76,8 +76,8 @@ function companionIn({ detail }: Refusal): { readonly process?: string } {
   return typeof process === 'string' ? { process } : {};
 }
 
-function whyUnread(e: DeployEvidence, autopsy: EffectOf<'autopsy'>): string {
-  const answered = answerTo(e, autopsy);
+function whyUnread(e: DeployEvidence, diagnosis: EffectOf<'diagnosis'>): string {
+  const answered = answerTo(e, diagnosis);
   return answered?.outcome.ok === false ? answered.outcome.refusal.reason : 'nobody answered';
 }
 

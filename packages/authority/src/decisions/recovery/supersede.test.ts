@@ -53,11 +53,14 @@ const superseded = (handover: Partial<Handover>, row = rows(5, 'act-new'), stran
 
 test('I9: a launch that ended while the row named it is remembered as its holder until the next one is granted', () => {
   const slots = { 'act-old': dead, 'act-new': dead };
-  const autopsy = answered(
+  const diagnosis = answered(
     [{ kind: 'end-process', activation: 'act-new', handle: CANDIDATE.handle, graceMs: 100 }, GONE],
     retired('act-new'),
   );
-  const granted = decide(transaction(HANDOVER), evidence({ rows: seen(rows(5, 'act-new')), slots, answers: autopsy }));
+  const granted = decide(
+    transaction(HANDOVER),
+    evidence({ rows: seen(rows(5, 'act-new')), slots, answers: diagnosis }),
+  );
   assert.ok(granted.kind === 'persist' && granted.state.phase === 'incumbent-fenced');
   assert.equal(granted.state.passage.successor.launch.step, 'issued');
   assert.deepEqual(granted.state.passage.held, HOLDER);

@@ -33,5 +33,5 @@ test('I1: the plans refuse a split of one writer, and of a service without a liv
 test('where stages would be skipped, a split does not go on to the handover', () => {
   const admitted = TARGET.admitted && { ...TARGET.admitted, incarnation: NEW.subject.incarnation };
   const next = decide(SPLITTING, evidence({ ...rolling(null), target: { ...TARGET, admitted } }));
-  assert.equal(next.kind === 'act' && next.effect.kind, 'autopsy');
+  assert.equal(next.kind === 'act' && next.effect.kind, 'diagnosis');
 });

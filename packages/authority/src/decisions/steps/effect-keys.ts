@@ -104,7 +104,7 @@ export function effectKey(effect: Effect): string {
     case 'end-process':
     case 'demote':
     case 'retire':
-    case 'autopsy':
+    case 'diagnosis':
       return `${effect.kind} ${effect.activation}`;
   }
 }

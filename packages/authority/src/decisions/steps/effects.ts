@@ -271,7 +271,7 @@ export interface EffectShapes extends SiteEffectShapes {
   /** Deletes one part of a target that is down. `transaction` is the removal, whose own record stays. */
   erase: { asks: { part: TargetPart; transaction: string; by: Requester }; answers: 'erased' };
   'order-replica': { asks: { transaction: string; replica: number; order: ReplicaOrder }; answers: 'ordered' };
-  autopsy: {
+  diagnosis: {
     asks: { activation: string; correlation: Correlation | null; process?: string };
     answers: ExitDiagnostics;
   };

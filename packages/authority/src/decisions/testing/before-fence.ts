@@ -10,11 +10,15 @@ export const step = (e: Partial<DeployEvidence>, record = warming) =>
   decide(record, evidence({ answers: PREPARED, ...e }));
 /** What a refusal becomes once the last words were gathered. */
 export const givenUp = (e: Partial<DeployEvidence>, record = warming, more: DeployEvidence['answers'] = {}) => {
-  const autopsy: Effect = { kind: 'autopsy', activation: 'act-new', correlation: null };
+  const diagnosis: Effect = { kind: 'diagnosis', activation: 'act-new', correlation: null };
   const decision = step(
     {
       ...e,
-      answers: { ...PREPARED, ...answered([autopsy, { exit: null, log: [], presence: null, reading: null }]), ...more },
+      answers: {
+        ...PREPARED,
+        ...answered([diagnosis, { exit: null, log: [], presence: null, reading: null }]),
+        ...more,
+      },
     },
     record,
   );

@@ -16,7 +16,7 @@ export function follow(
 ) {
   const given: typeof results = {
     'end-process': { kind: 'gone', proof: 'tree-empty', forced: false },
-    autopsy: { exit: null, log: [], presence: null, reading: null },
+    diagnosis: { exit: null, log: [], presence: null, reading: null },
     'replace-state': { keptIn: [] },
     ...results,
   };

@@ -48,7 +48,7 @@ export const serving = (more: Parameters<typeof correlation>[2]) => ({
 });
 
 export const autopsied = answered([
-  { kind: 'autopsy', activation: 'act-new', correlation: null },
+  { kind: 'diagnosis', activation: 'act-new', correlation: null },
   { exit: null, log: [], presence: null, reading: null },
 ]);
 export const late = { now: laterBy(60_000), rows: seen(rows(5, 'act-new')), answers: { ...granted, ...autopsied } };

@@ -188,8 +188,8 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       return performSite(context, effect);
     case 'confirm':
       return confirm(context, effect);
-    case 'autopsy':
-      return ok(await autopsy(context, effect));
+    case 'diagnosis':
+      return ok(await diagnose(context, effect));
     case 'publish-expected':
     case 'publish-activation':
     case 'demote':
@@ -335,10 +335,10 @@ async function rehearse(context: Performing, effect: EffectOf<'rehearse'>): Prom
   return ok({ ...(warnings.length > 0 && { warnings }), tookMs: programMs ?? ports.clock.monotonicMs() - begunMs });
 }
 
-async function autopsy(
+async function diagnose(
   { machine, target }: Performing,
-  { activation, correlation, process }: EffectOf<'autopsy'>,
-): Promise<EffectResult<'autopsy'>> {
+  { activation, correlation, process }: EffectOf<'diagnosis'>,
+): Promise<EffectResult<'diagnosis'>> {
   const exit = process !== undefined ? null : await machine.workload.lastExit(activation);
   return {
     exit,
@@ -357,7 +357,7 @@ function lastPresence(channel: ChannelPort, activation: string): Json {
   return instance === undefined ? { state, epoch, detail, pid } : { state, epoch };
 }
 
-const relayed = (correlation: EffectOf<'autopsy'>['correlation']): Json =>
+const relayed = (correlation: EffectOf<'diagnosis'>['correlation']): Json =>
   correlation === null || correlation.present === null
     ? null
     : { state: correlation.present.state, epoch: correlation.present.epoch };
