@@ -80,7 +80,7 @@ interface Row {
 
 const rowAt = ({ records }: Disk, { space, kind, id }: RecordKey): Row | undefined => records[space].get(kind)?.get(id);
 
-function shelfOf({ records }: Disk, space: Space, kind: string): Map<string, Row> {
+function loadedPlansOf({ records }: Disk, space: Space, kind: string): Map<string, Row> {
   const known = records[space].get(kind) ?? new Map<string, Row>();
   records[space].set(kind, known);
   return known;
@@ -132,8 +132,8 @@ export function fakeStore(
 
 /** Copies only the maps. The rows can be shared, because they are never changed. */
 function copied({ catalogue, journal }: Records): Records {
-  const shelves = (of: Records[Space]): Records[Space] => new Map([...of].map(([kind, rows]) => [kind, new Map(rows)]));
-  return { catalogue: shelves(catalogue), journal: shelves(journal) };
+  const loaded = (of: Records[Space]): Records[Space] => new Map([...of].map(([kind, rows]) => [kind, new Map(rows)]));
+  return { catalogue: loaded(catalogue), journal: loaded(journal) };
 }
 
 /** The process that holds a handle. */
@@ -169,7 +169,7 @@ function handle(codec: RecordCodec, disk: Disk, hook: FakeStoreHook, instance: E
     list: (space, kind, { prefix = '', after = '', limit } = {}) =>
       answering(() => {
         codec.kindOf(space, kind);
-        return [...shelfOf(disk, space, kind).values()]
+        return [...loadedPlansOf(disk, space, kind).values()]
           .filter(({ key }) => key.id.startsWith(prefix) && key.id > after)
           .sort((a, b) => (a.key.id < b.key.id ? -1 : 1))
           .slice(0, pageLimit(limit))
@@ -270,9 +270,9 @@ function write(disk: Disk, batch: ReturnType<typeof prepared>): void {
   disk.versions = raised(disk.versions, batch);
   for (const { key, text, value } of batch.mutations) {
     const written = text !== null ? { text } : value !== null ? { value } : null;
-    const shelf = shelfOf(disk, key.space, key.kind);
-    if (written === null) shelf.delete(key.id);
-    else shelf.set(key.id, { key: { ...key }, generation: disk.versions[key.space], written });
+    const loadedPlans = loadedPlansOf(disk, key.space, key.kind);
+    if (written === null) loadedPlans.delete(key.id);
+    else loadedPlans.set(key.id, { key: { ...key }, generation: disk.versions[key.space], written });
   }
   for (const draft of batch.history) disk.drafts.push(disk.encodesEvery === 1 ? structuredClone(draft) : draft);
   disk.writes += 1;

@@ -18,7 +18,10 @@ export class Library {
   readonly #reading = new Map<Digest, Promise<AnyPlan | null>>();
   readonly #incarnations = new Map<string, SealedIncarnationRecord>();
   /** Keyed by the transaction state object. Records are immutable, so a changed record has a new key. */
-  readonly #shelves = new WeakMap<object, Pick<TargetRecord, 'admitted' | 'stranded'> & { readonly shelf: Shelf }>();
+  readonly #loaded = new WeakMap<
+    object,
+    Pick<TargetRecord, 'admitted' | 'stranded'> & { readonly loadedPlans: LoadedPlans }
+  >();
 
   /**
    * `adapt` changes each service's plan as it is loaded. The further replicas use it to drop the lease from their
@@ -72,12 +75,12 @@ export class Library {
   }
 
   /** The cached documents that these records name, or `null` if a record has changed since the lookup. */
-  shelfAtHand({ state }: TransactionRecord, { admitted, stranded }: TargetRecord): Shelf | null {
-    const cached = this.#shelves.get(state);
-    return cached?.admitted === admitted && cached.stranded === stranded ? cached.shelf : null;
+  cachedPlans({ state }: TransactionRecord, { admitted, stranded }: TargetRecord): LoadedPlans | null {
+    const cached = this.#loaded.get(state);
+    return cached?.admitted === admitted && cached.stranded === stranded ? cached.loadedPlans : null;
   }
 
-  async shelf({ state, request }: TransactionRecord, target: TargetRecord): Promise<Shelf> {
+  async loadedPlans({ state, request }: TransactionRecord, target: TargetRecord): Promise<LoadedPlans> {
     const { admitted, stranded, admissions, down } = target;
     const isChoosing = request.kind === 'rollback' && state.phase === 'planned';
     // A stop needs the plan that served last, to know whether containers may have been left running. A rehearsal
@@ -86,12 +89,12 @@ export class Library {
     const waiting = request.kind === 'up' && request.goLive && state.phase === 'planned' && target.waiting?.subject;
     const named = await this.#fill([state, admitted, stranded, last, isChoosing && admissions, waiting]);
     const repeated = repeatedPlans(admissions ?? []).map((plan) => ({ plan }));
-    const shelf = repeated.length === 0 ? named : { ...named, retainedPlans: (await this.#fill(repeated)).plans };
-    if (shelf.whole) this.#shelves.set(state, { admitted, stranded, shelf });
-    return shelf;
+    const loadedPlans = repeated.length === 0 ? named : { ...named, retainedPlans: (await this.#fill(repeated)).plans };
+    if (loadedPlans.whole) this.#loaded.set(state, { admitted, stranded, loadedPlans });
+    return loadedPlans;
   }
 
-  async #fill(roots: readonly unknown[]): Promise<Shelf & { readonly whole: boolean }> {
+  async #fill(roots: readonly unknown[]): Promise<LoadedPlans & { readonly whole: boolean }> {
     const plans: Record<Digest, Plan> = {};
     const incarnations: Record<string, SealedIncarnationRecord> = {};
     const named = referencesIn(roots);
@@ -115,7 +118,7 @@ const repeatedPlans = (all: readonly Admission[]): Digest[] =>
   all.filter((one) => all.some((other) => other !== one && other.revision === one.revision)).map(({ plan }) => plan);
 
 /** The plans and incarnations that a transaction and its target name, loaded so that a decision can read them. */
-export interface Shelf {
+export interface LoadedPlans {
   readonly retainedPlans?: Readonly<Record<Digest, Plan>>;
   readonly plans: Readonly<Record<Digest, Plan>>;
   readonly incarnations: Readonly<Record<string, SealedIncarnationRecord>>;

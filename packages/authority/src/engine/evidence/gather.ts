@@ -30,7 +30,7 @@ export async function gather(
   runs: ReadonlyMap<string, TransactionRun>,
 ): Promise<DeployEvidence> {
   const { plans, incarnations, retainedPlans } =
-    core.library.shelfAtHand(run.tx, target) ?? (await core.library.shelf(run.tx, target));
+    core.library.cachedPlans(run.tx, target) ?? (await core.library.loadedPlans(run.tx, target));
   const plan = currentPlan(run, plans);
   if (run.expectedLive === undefined && awaitsSwitch(run.tx))
     run.expectedLive = (await core.journal.read('expected-live', run.tx.operation))?.value ?? null;
