@@ -38,7 +38,7 @@ import { withoutState } from './state/steps.ts';
 import { withoutWaits } from './steps/deadline.ts';
 import { type Decision, enter, persist } from './steps/decision.ts';
 import { bootOf, can, type DeployEvidence } from './steps/evidence.ts';
-import { decideBy, type Fallible } from './steps/steps.ts';
+import { decideBy, type FallibleSteps } from './steps/steps.ts';
 
 /** The next step of a transaction. Pure: it cannot act or read a clock, so the same inputs give the same step. */
 export function decide(recorded: TransactionRecord, e: DeployEvidence): Decision {
@@ -114,7 +114,7 @@ function decidePhase(tx: TransactionRecord, e: DeployEvidence): Decision {
 
 const migrateAndHandOver = (h: HandoverContext): Decision => decideMigration(h) ?? decideHandover(h);
 
-function beginRequest(tx: TransactionRecord, e: DeployEvidence): Fallible<Decision> {
+function beginRequest(tx: TransactionRecord, e: DeployEvidence): FallibleSteps<Decision> {
   const { request } = tx;
   switch (request.kind) {
     case 'up':

@@ -23,7 +23,7 @@ import { deadlineMs, isPast, overdue, overdueIn } from '../steps/deadline.ts';
 import { type Decision, enter, type Persist } from '../steps/decision.ts';
 import { effectKey, publicationKey } from '../steps/effect-keys.ts';
 import { type DeployEvidence, NOT_READ, planOf } from '../steps/evidence.ts';
-import { attempt, type Fallible, fail, together } from '../steps/steps.ts';
+import { attempt, type FallibleSteps, fail, together } from '../steps/steps.ts';
 import { candidateContext, managerAway } from './intent.ts';
 import { advanceLaunch, issuedBy, neverWarmed } from './launch.ts';
 import { prepareStop, stopsFirst, TRIAL } from './stopping.ts';
@@ -33,7 +33,7 @@ export function* publishExpected(
   tx: TransactionRecord,
   e: DeployEvidence,
   { subject }: StateOf<'expected-published'>,
-): Fallible<Decision> {
+): FallibleSteps<Decision> {
   const plan = planOf(e, subject.plan);
   const untilMs = deadlineMs(tx, 'expected-published', plan);
   const effect = { kind: 'publish-expected', subject } as const;
@@ -73,7 +73,7 @@ const PHASE_OF_STEP = {
 } as const;
 
 /** `activation-issued` to `activation-observed`: the candidate starts privately, without route or lease (I7). */
-export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state: Launching): Fallible<Decision> {
+export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state: Launching): FallibleSteps<Decision> {
   const at = candidateContext(tx, e, state);
   const { subject, plan, untilMs } = at;
   const migration = fencedMigration(tx);

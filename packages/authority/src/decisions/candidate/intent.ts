@@ -16,7 +16,7 @@ import { isRestart, passFreeze } from '../operator/freeze.ts';
 import { deadlineMs, nextLookMs } from '../steps/deadline.ts';
 import { enter, type Persist, persist, type Wait, wait } from '../steps/decision.ts';
 import { type DeployEvidence, planOf, slotOf } from '../steps/evidence.ts';
-import { attempt, type Fallible, fail, type Steps } from '../steps/steps.ts';
+import { attempt, type FallibleSteps, fail, type Steps } from '../steps/steps.ts';
 
 /** Context for the steps that lead up to the handover's intent. */
 export interface CandidateContext {
@@ -111,14 +111,14 @@ export function* awaitRestart(at: CandidateContext): Steps {
 export type FreeLease = Extract<LeaseCheck, { kind: 'free' }>;
 
 /** Waits until Idunn may move the lease, and returns the lease. Returns `null` for a target without state. */
-export function* awaitLease(at: CandidateContext): Fallible<FreeLease | null> {
+export function* awaitLease(at: CandidateContext): FallibleSteps<FreeLease | null> {
   if (at.plan.state === null) return null;
   const lease = checkLease(at.tx, at.e, at.plan, at.launch.id);
   if (lease.kind === 'free') return lease;
   return yield lease.kind === 'refused' ? fail(lease.why) : lookAgain(at, lease.what, lease);
 }
 
-export function* writeClaim({ e, subject, untilMs }: CandidateContext, lease: FreeLease | null): Fallible {
+export function* writeClaim({ e, subject, untilMs }: CandidateContext, lease: FreeLease | null): FallibleSteps {
   const claim = lease === null ? null : claimFor(e, subject, lease.epoch);
   if (claim !== null) yield* attempt(e, claim, { what: 'the owner claim beside the state', untilMs });
 }

@@ -19,7 +19,7 @@ import {
   ask,
   attempt,
   bestEffort,
-  type Fallible,
+  type FallibleSteps,
   fail,
   failOn,
   outcomeOf,
@@ -49,7 +49,7 @@ type LaunchProgress =
   | { readonly kind: 'spent' };
 
 /** Advances the launch of a candidate or a returning incumbent by one step: mint, start, publish or await `warming`. */
-export function advanceLaunch(at: LaunchContext, launch: Launch): Fallible<LaunchProgress> {
+export function advanceLaunch(at: LaunchContext, launch: Launch): FallibleSteps<LaunchProgress> {
   switch (launch.step) {
     case 'issued':
       return mint(at, launch);
@@ -78,12 +78,12 @@ export const issuedBy = (
 });
 
 /** The lease rows must exist before the program can open its stores. */
-export function* prepareLease(e: DeployEvidence, { plan }: Deployable, untilMs: number | null): Fallible {
+export function* prepareLease(e: DeployEvidence, { plan }: Deployable, untilMs: number | null): FallibleSteps {
   if (planOf(e, plan).state === null) return;
   yield* attempt(e, { kind: 'prepare-lease', plan }, { what: 'the lease rows', untilMs });
 }
 
-function* mint({ e, subject, untilMs }: LaunchContext, { id }: Launch): Fallible<LaunchProgress> {
+function* mint({ e, subject, untilMs }: LaunchContext, { id }: Launch): FallibleSteps<LaunchProgress> {
   const [, document] = yield* together([
     prepareLease(e, subject, untilMs),
     attempt(e, { kind: 'mint', subject, activation: id }, { what: 'the files and the key for the start', untilMs }),
@@ -91,7 +91,7 @@ function* mint({ e, subject, untilMs }: LaunchContext, { id }: Launch): Fallible
   return { kind: 'advanced', launch: { step: 'minted', id, document } };
 }
 
-function* start(at: LaunchContext, launch: Extract<Launch, { step: 'minted' }>): Fallible<LaunchProgress> {
+function* start(at: LaunchContext, launch: Extract<Launch, { step: 'minted' }>): FallibleSteps<LaunchProgress> {
   const { e, subject, untilMs } = at;
   const { found, process } = slotOf(e, launch.id);
   const plan = planOf(e, subject.plan);
@@ -137,7 +137,7 @@ const notAtItsGate = ({ handle, observed }: Pick<ObservedLaunch, 'handle' | 'obs
     : refusal('ran-before-grant', `${handle.activation} was found running; its launcher was never seen to wait.`);
 
 /** The activation becomes current only after exactly this process was observed (I4). */
-function* publish({ e, untilMs, alone }: LaunchContext, launch: ObservedLaunch): Fallible<LaunchProgress> {
+function* publish({ e, untilMs, alone }: LaunchContext, launch: ObservedLaunch): FallibleSteps<LaunchProgress> {
   const effect = { kind: 'publish-activation', document: launch.document, observed: launch.observed } as const;
   const what = 'the observer to accept the new process';
   // A restart does not wait for an unreachable observer. Continuity publishes the activation later.
@@ -145,7 +145,7 @@ function* publish({ e, untilMs, alone }: LaunchContext, launch: ObservedLaunch):
   return { kind: 'advanced', launch: { ...launch, step: 'current' } };
 }
 
-function* awaitWarming(at: LaunchContext, launch: ObservedLaunch): Fallible<LaunchProgress> {
+function* awaitWarming(at: LaunchContext, launch: ObservedLaunch): FallibleSteps<LaunchProgress> {
   const { e, subject, alone, muteAtMs } = at;
   const plan = planOf(e, subject.plan);
   const { process } = slotOf(e, launch.id);

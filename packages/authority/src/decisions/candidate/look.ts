@@ -12,7 +12,7 @@ import { FINDING_CHARACTERS, type WaitingVersion } from '../../records/waiting.t
 import { withCandidate } from '../checks/retention.ts';
 import { conclude, enter, type Persist, resultAbout } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
-import { type Fallible, fail, type Steps } from '../steps/steps.ts';
+import { type FallibleSteps, fail, type Steps } from '../steps/steps.ts';
 
 export const asksForLook = ({ request }: Pick<TransactionRecord, 'request'>): boolean =>
   request.kind === 'up' && request.look === true;
@@ -44,7 +44,7 @@ export function* endForLook(
   e: DeployEvidence,
   subject: Deployable,
   replayed: ReplaySummary | null,
-): Fallible {
+): FallibleSteps {
   const [{ request, migration }, live] = [tx, lastServed(e.target)];
   if (request.kind !== 'up' || request.look !== true || live === null) return;
   if (migration?.kind === 'fresh-root') yield fail(noLook(tx.target, 'it would begin with new data'));
@@ -64,7 +64,10 @@ export function* endForLook(
 }
 
 /** The version that the request takes live, or `null` for any other deployment. Fails if it no longer waits. */
-export function* versionToGoLive(tx: TransactionRecord, { target }: DeployEvidence): Fallible<WaitingVersion | null> {
+export function* versionToGoLive(
+  tx: TransactionRecord,
+  { target }: DeployEvidence,
+): FallibleSteps<WaitingVersion | null> {
   const asked = tx.request.kind === 'up' ? tx.request.goLive : undefined;
   if (asked === undefined) return null;
   const [{ waiting }, live] = [target, lastServed(target)];

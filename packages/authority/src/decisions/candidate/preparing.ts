@@ -60,7 +60,7 @@ import {
 } from '../steps/decision.ts';
 import type { EffectShapes } from '../steps/effects.ts';
 import { answerTo, can, type DeployEvidence, isGone, NOT_READ, planOf } from '../steps/evidence.ts';
-import { attempt, type Fallible, fail, failOn, outcomeOf, type Steps } from '../steps/steps.ts';
+import { attempt, type FallibleSteps, fail, failOn, outcomeOf, type Steps } from '../steps/steps.ts';
 import { buildChoices } from './build-choices.ts';
 import { endForLook, endIfWaiting, enterWithWaiting, outdatedLook, versionToGoLive, whyNoLook } from './look.ts';
 import { drainAhead, pauseNote, pauseOf, pauseWarnings } from './pause.ts';
@@ -88,7 +88,7 @@ export function planRecord(tx: TransactionRecord, plan: AnyPlan): { digest: Dige
 }
 
 /** `planned`: the ref becomes an exact plan. Every check that can refuse it runs before the build. */
-export function* planDeployment(tx: TransactionRecord, e: DeployEvidence, ref: string | null): Fallible<Decision> {
+export function* planDeployment(tx: TransactionRecord, e: DeployEvidence, ref: string | null): FallibleSteps<Decision> {
   yield* failOn(whyNotMoved(e));
   const waiting = yield* versionToGoLive(tx, e);
   const choices = buildChoices(waiting === null ? tx : { ...waiting, id: waiting.transaction });
@@ -120,7 +120,7 @@ export function* checkedPlan(
   tx: TransactionRecord,
   e: DeployEvidence,
   planRequest: EffectShapes['plan']['asks'],
-): Fallible<Planned> {
+): FallibleSteps<Planned> {
   const untilMs = plannedUntilMs(tx, e);
   const { admitted } = e.target;
   if (isPast(e, untilMs)) yield fail(whyUnplanned(tx, e));
@@ -176,7 +176,7 @@ export function* checkedPlan(
  */
 const SERVER_PATIENCE_MS = 5_000;
 
-function* awaitServer(tx: TransactionRecord, e: DeployEvidence): Fallible {
+function* awaitServer(tx: TransactionRecord, e: DeployEvidence): FallibleSteps {
   const { claim, machine } = e;
   if (claim.kind !== 'unknown' || claim === NOT_READ || (machine && machine.standing !== 'attached')) return;
   const untilMs = tx.clock.startedAt.monotonicMs + SERVER_PATIENCE_MS;
@@ -235,7 +235,7 @@ export function* materialize(
   tx: TransactionRecord,
   e: DeployEvidence,
   { plan }: StateOf<'materialized'>,
-): Fallible<Decision> {
+): FallibleSteps<Decision> {
   const untilMs = deadlineMs(tx, 'materialized', planOf(e, plan));
   if (isPast(e, untilMs)) {
     yield fail(outOfTime('The source and its inputs were not fetched in time.', planOf(e, plan), 'materializeMs'));
@@ -249,7 +249,7 @@ export function* materialize(
  * `sealed`: Idunn builds and rehearses the release. Only the publication waits for the observer and for a freeze to
  * lift (I8).
  */
-export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed'>): Fallible<Decision> {
+export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed'>): FallibleSteps<Decision> {
   const { subject } = state;
   if (subject === null) return yield* build(tx, e, state);
   yield* passSealedFiles(tx, e, subject);
@@ -293,7 +293,7 @@ export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'
  * Checks the release's files against its seal. A rollback, a further replica, an arrival and a version that has waited
  * need the check, because their release was sealed earlier (I2).
  */
-function* passSealedFiles(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): Fallible {
+function* passSealedFiles(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): FallibleSteps {
   if (tx.request.kind === 'up' && tx.request.goLive === undefined) return;
   const files = yield* checkFiles(e, subject, planOf(e, subject.plan), tx.id);
   if (!files.ok) return yield fail(files.refusal);
@@ -304,7 +304,7 @@ function* passSealedFiles(tx: TransactionRecord, e: DeployEvidence, subject: Dep
  * After secrets change, the serving plan is sealed again. Refuse if that would move added files away from the running
  * program (I7).
  */
-function* passServingFiles(tx: TransactionRecord, e: DeployEvidence, digest: Digest): Fallible {
+function* passServingFiles(tx: TransactionRecord, e: DeployEvidence, digest: Digest): FallibleSteps {
   const { admitted } = e.target;
   if (admitted?.plan !== digest || isGone(e, admitted.document.activation)) return;
   const plan = planOf(e, digest);
@@ -316,7 +316,7 @@ function* passServingFiles(tx: TransactionRecord, e: DeployEvidence, digest: Dig
   yield fail(refusal('release-altered', `${added.value}, and its program still runs.`, { remedy }));
 }
 
-function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed'>): Fallible<Decision> {
+function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed'>): FallibleSteps<Decision> {
   const plan = planOf(e, state.plan);
   const untilMs = deadlineMs(tx, 'sealed', plan);
   if (isPast(e, untilMs)) yield fail(outOfTime('The build did not finish in time.', plan, 'sealMs'));
@@ -359,7 +359,7 @@ function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed
  * Tries a gated program on a copy of its state, so that no incumbent is stopped for a build that cannot start (I7).
  * Returns the milliseconds that the program took to start.
  */
-function* rehearse(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): Fallible<number> {
+function* rehearse(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): FallibleSteps<number> {
   const explicit = e.target.explicitWaits;
   const plan = withRehearsalTime(planOf(e, subject.plan), explicit);
   // With `comparesEveryRelease`, only an already admitted release has no migration, so it needs no rehearsal here.

@@ -21,7 +21,7 @@ import { goesBack } from '../operator/restore-code.ts';
 import { selfEndingWait } from '../steps/decision.ts';
 import type { EffectOf, ReplayAsks } from '../steps/effects.ts';
 import { can, type DeployEvidence, isRunning, planOf } from '../steps/evidence.ts';
-import { ask, type Fallible, fail } from '../steps/steps.ts';
+import { ask, type FallibleSteps, fail } from '../steps/steps.ts';
 import { asksForLook } from './look.ts';
 
 /**
@@ -111,7 +111,7 @@ export function* replayRequests(
   tx: TransactionRecord,
   e: DeployEvidence,
   subject: Deployable,
-): Fallible<ReplaySummary | null> {
+): FallibleSteps<ReplaySummary | null> {
   const effect = replayEffect(tx, e, subject);
   const checks = checksOf(planOf(e, subject.plan).launch);
   const notTried = (because: string): ReplaySummary => ({

@@ -6,7 +6,7 @@ import { passFreeze } from '../operator/freeze.ts';
 import { announce } from '../region/announce.ts';
 import type { Persist } from '../steps/decision.ts';
 import { can, type DeployEvidence } from '../steps/evidence.ts';
-import { attempt, type Fallible, failOn } from '../steps/steps.ts';
+import { attempt, type FallibleSteps, failOn } from '../steps/steps.ts';
 import {
   awaitLease,
   awaitManager,
@@ -32,7 +32,7 @@ const isHeldBySomebody = ({ rows }: DeployEvidence): boolean =>
   rows.kind === 'seen' && Object.values(rows.value).some(({ activation }) => activation !== null);
 
 /** Records the intent before the launch. The handover stops the incumbent and only then starts the candidate. */
-export function* prepareStop(at: CandidateContext): Fallible<Persist> {
+export function* prepareStop(at: CandidateContext): FallibleSteps<Persist> {
   const { tx, e } = at;
   yield* failOn(unprovableEnd(e, incumbentsOf(e)));
   yield* awaitManager(at);
@@ -56,7 +56,7 @@ export const TRIAL = 'trial';
  * An operator's proxy or a cluster may be down, may have been edited, or may reject the route. Check this while the
  * incumbent still serves (I7).
  */
-function* tryRoute({ e, subject, plan: { route, launch }, untilMs }: CandidateContext): Fallible {
+function* tryRoute({ e, subject, plan: { route, launch }, untilMs }: CandidateContext): FallibleSteps {
   if (route === null || (route.proxy === undefined && !can(e).runsPods) || launch.endpoint === null) return;
   const backend = { host: launch.endpoint.host, port: launch.endpoint.fromPort };
   const members = [{ incarnation: subject.incarnation, activation: TRIAL, backend }];

@@ -25,7 +25,7 @@ import { passStages } from '../rollout/stages.ts';
 import { isPast, overdue } from '../steps/deadline.ts';
 import type { Decision } from '../steps/decision.ts';
 import { type DeployEvidence, isGone, isUnread, planOf, slotOf } from '../steps/evidence.ts';
-import { attempt, bestEffort, type Fallible, fail, failOn, type Steps, together } from '../steps/steps.ts';
+import { attempt, bestEffort, type FallibleSteps, fail, failOn, type Steps, together } from '../steps/steps.ts';
 import { echo, NONCE_WAIT, nonceWrite } from './echo.ts';
 import {
   awaitLease,
@@ -51,7 +51,7 @@ export function* prepareHandover(
   tx: TransactionRecord,
   e: DeployEvidence,
   state: StateOf<'warming'>,
-): Fallible<Decision> {
+): FallibleSteps<Decision> {
   const { launch } = state;
   if (launch.step !== 'current') throw new Error('a candidate warms only once its activation is current');
   const at = { ...candidateContext(tx, e, state), launch };
@@ -100,7 +100,7 @@ function explainTimeout(at: Warming) {
 }
 
 /** Checks that the candidate still runs the sealed release, and that its presence claims no lease. */
-function* checkCandidate(at: Warming): Fallible {
+function* checkCandidate(at: Warming): FallibleSteps {
   const { tx, e, subject, launch } = at;
   const back = directionOf(tx, e, subject) === 'back';
   const alone = tx.request.kind === 'continuity';
@@ -125,13 +125,13 @@ function reachableHolder(e: DeployEvidence, lease: FreeLease | null): Replica | 
 }
 
 /** The proxy validates the new route before anything moves, so that an invalid route costs no outage. */
-function* stageRoute({ e, subject, plan, launch, untilMs }: Warming): Fallible {
+function* stageRoute({ e, subject, plan, launch, untilMs }: Warming): FallibleSteps {
   if (plan.route === null) return;
   const effect = { kind: 'stage-route', plan: subject.plan, members: [memberOf(subject, launch.document)] } as const;
   yield* attempt(e, effect, { what: 'the proxy to validate the proposed route', untilMs });
 }
 
-function* connectCandidate({ e, plan, launch: { handle }, untilMs }: Warming): Fallible {
+function* connectCandidate({ e, plan, launch: { handle }, untilMs }: Warming): FallibleSteps {
   if (plan.state === null) return;
   yield* attempt(e, { kind: 'open-channel', handle }, { what: 'the new version’s lease connection', untilMs });
 }
@@ -146,13 +146,13 @@ const echoRequest = ({ subject, launch }: Warming, holder: Replica | null) => ({
   readers: holder === null ? [launch.id] : [launch.id, holder.document.activation],
 });
 
-function* writeNonce(at: Warming, holder: Replica | null): Fallible {
+function* writeNonce(at: Warming, holder: Replica | null): FallibleSteps {
   const write = checksLeaseRow(at.plan) ? nonceWrite(at.e, echoRequest(at, holder), incumbentsOf(at.e)) : null;
   if (write !== null) yield* attempt(at.e, write, { what: NONCE_WAIT, untilMs: at.untilMs });
 }
 
 /** The activations that read the nonce back, which proves that they write to the database that Idunn fences. */
-function* collectEchoes(at: Warming, holder: Replica | null): Fallible<readonly string[]> {
+function* collectEchoes(at: Warming, holder: Replica | null): FallibleSteps<readonly string[]> {
   if (!checksLeaseRow(at.plan)) return [];
   const request = echoRequest(at, holder);
   const hasEchoed = yield* together(request.readers.map((id) => echo(at.e, request, id)));
@@ -163,7 +163,7 @@ function* collectEchoes(at: Warming, holder: Replica | null): Fallible<readonly 
  * If the incumbents must stop first, fails unless Idunn could prove their exit. The candidate is checked too, because a
  * rollback would have to stop it.
  */
-function* checkEndsProvable({ e, plan, subject, launch }: Warming): Fallible {
+function* checkEndsProvable({ e, plan, subject, launch }: Warming): FallibleSteps {
   const incumbents = incumbentsOf(e);
   if (!endsFirst(e, plan, incumbents)) return;
   yield* failOn(unprovableEnd(e, [...incumbents, { plan: subject.plan, handle: launch.handle }]));

@@ -9,7 +9,7 @@ import { brokenByDatabase } from '../migration/ways-back.ts';
 import { repeatsRollback } from '../operator/restore-code.ts';
 import { deadlineMs, isPast, outOfTime } from '../steps/deadline.ts';
 import { answerTo, type DeployEvidence, planOf } from '../steps/evidence.ts';
-import { attempt, type Fallible, fail } from '../steps/steps.ts';
+import { attempt, type FallibleSteps, fail } from '../steps/steps.ts';
 
 /**
  * In the phase `sealed`, before anything starts (I7), compares the candidate's contract documents with those of the
@@ -19,7 +19,7 @@ export function* passContracts(
   tx: TransactionRecord,
   e: DeployEvidence,
   subject: Deployable,
-): Fallible<string | undefined> {
+): FallibleSteps<string | undefined> {
   const { request } = tx;
   if (request.kind !== 'up' && request.kind !== 'rollback') return undefined;
   const allowedPair = request.allowBreaking ?? null;
@@ -78,7 +78,7 @@ function* compare(
   old: Deployable,
   subject: Deployable,
   allowed: Digest | null,
-): Fallible<ContractComparison | null> {
+): FallibleSteps<ContractComparison | null> {
   // The plan of a target that is down is not loaded, so only the effect can tell whether it has contracts.
   const plan = e.plans[old.plan];
   if (plan !== undefined && plan.contracts === undefined) return null;

@@ -7,7 +7,7 @@ import { isAfterBoot, type TransactionRecord } from '../../records/transaction.t
 import { isPast, nextLookMs, overdue } from '../steps/deadline.ts';
 import { wait } from '../steps/decision.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
-import { type Fallible, fail, failOn } from '../steps/steps.ts';
+import { type FallibleSteps, fail, failOn } from '../steps/steps.ts';
 
 interface AtGate {
   readonly tx: TransactionRecord;
@@ -49,7 +49,7 @@ export const whyNotBeside = (tx: TransactionRecord, e: DeployEvidence, plan: Pla
  * two racing transactions at least one sees the other. If each sees the other, the target whose name sorts first waits
  * for the other to fail.
  */
-export function* passStartGate(at: AtGate): Fallible {
+export function* passStartGate(at: AtGate): FallibleSteps {
   const { tx, e, plan, untilMs } = at;
   if (comesBack(tx)) return yield* letProvidersGoFirst(at);
   const conflicts = clashes(at);
@@ -73,7 +73,7 @@ export function* passStartGate(at: AtGate): Fallible {
  * After a boot, a restart waits for its providers for half of its start deadline, then starts without them (I9). An
  * arrival waits too, but for at most a quarter of its own time limit.
  */
-function* letProvidersGoFirst(at: AtGate): Fallible {
+function* letProvidersGoFirst(at: AtGate): FallibleSteps {
   const { request, clock } = at.tx;
   const arrivalMs = request.kind === 'arrive' ? request.withinMs / 4 : null;
   const untilMs = clock.startedAt.monotonicMs + Math.min(at.plan.deadlines.startMs / 2, arrivalMs ?? Infinity);
@@ -82,12 +82,12 @@ function* letProvidersGoFirst(at: AtGate): Fallible {
 }
 
 /** The gate before the handover, where the incumbent is still untouched (I7). */
-export function* passPromotionGate(at: AtGate): Fallible {
+export function* passPromotionGate(at: AtGate): FallibleSteps {
   if (!comesBack(at.tx)) yield* awaitProviders(at, 'promotion');
 }
 
 /** Only an observer report or a probe makes a provider Ready (I4). A change in a provider wakes the transaction. */
-function* awaitProviders({ tx, e, plan, untilMs }: AtGate, gate: 'start' | 'promotion'): Fallible {
+function* awaitProviders({ tx, e, plan, untilMs }: AtGate, gate: 'start' | 'promotion'): FallibleSteps {
   for (const need of plan.graph?.dependencies ?? []) {
     if (need.kind === 'optional' || (need.kind === 'required' && gate === 'start')) continue;
     const { providers = {} } = e.graph ?? {};

@@ -6,7 +6,7 @@ import { isInStages, type TransactionRecord } from '../../records/transaction.ts
 import { nextLookMs } from '../steps/deadline.ts';
 import { wait } from '../steps/decision.ts';
 import type { CommonEvidence, DeployEvidence } from '../steps/evidence.ts';
-import { type Fallible, failOn } from '../steps/steps.ts';
+import { type FallibleSteps, failOn } from '../steps/steps.ts';
 import { whyNotTrusted } from './trust.ts';
 
 /** `deploy` brings a build to a target or raises its share. `restart` keeps an already permitted build running. */
@@ -24,7 +24,7 @@ type Barred = Pick<CommonEvidence, 'barred'>;
  * Every decision that leads to a launch, to traffic or to the lease passes this step (I13). The engine commits the
  * transaction only if the build's record is unchanged since this decision read it.
  */
-export function* passPermit({ tx, e, subject }: PermitContext, purpose: PermitPurpose): Fallible {
+export function* passPermit({ tx, e, subject }: PermitContext, purpose: PermitPurpose): FallibleSteps {
   yield* failOn(whyNotPermitted(e, subject.build, purpose));
   if (e.trust?.plan !== subject.plan) return;
   const { verdict } = e.trust;

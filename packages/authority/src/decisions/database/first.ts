@@ -4,13 +4,13 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { nextLookMs, plannedUntilMs } from '../steps/deadline.ts';
 import { wait } from '../steps/decision.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
-import { type Fallible, fail } from '../steps/steps.ts';
+import { type FallibleSteps, fail } from '../steps/steps.ts';
 
 /**
  * Refuses a start on a new, empty database unless the operator passed `--new-state`. A service that has served without
  * a database server may have its data elsewhere.
  */
-export function* passFirstDatabase(tx: TransactionRecord, e: DeployEvidence, { state, target }: Plan): Fallible {
+export function* passFirstDatabase(tx: TransactionRecord, e: DeployEvidence, { state, target }: Plan): FallibleSteps {
   if (!traitsOf(state).hasServer || (tx.request.kind === 'up' && tx.request.newState === true)) return;
   if (e.rows.kind === 'unknown') {
     const untilMs = plannedUntilMs(tx, e);

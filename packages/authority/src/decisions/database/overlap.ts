@@ -10,14 +10,14 @@ import { isAdmittedServing, mayOverlap, runsBeforeGrant, sharesFiles } from '../
 import { stopProcess } from '../recovery/clearing.ts';
 import { persist } from '../steps/decision.ts';
 import { type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
-import { bestEffort, type Fallible, type Steps } from '../steps/steps.ts';
+import { bestEffort, type FallibleSteps, type Steps } from '../steps/steps.ts';
 import { lockOut } from './roles.ts';
 
 /**
  * A program without a gate writes from its start. So Idunn checks the lease before that start, and records whether the
  * incumbent has to stop first.
  */
-export function* chooseOverlap(at: CandidateContext): Fallible {
+export function* chooseOverlap(at: CandidateContext): FallibleSteps {
   const { tx, e, plan } = at;
   if (!runsBeforeGrant(plan) || tx.stopsFirst || fencedMigration(tx) !== undefined) return;
   if (!mayOverlap(e, plan, incumbentsOf(e)) || !mayShareFiles(at)) yield persist(tx.state, { stopsFirst: true });

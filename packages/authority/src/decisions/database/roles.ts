@@ -6,7 +6,7 @@ import { answerTo, type CommonEvidence, type DeployEvidence, planOf } from '../s
 import {
   BEST_EFFORT_ATTEMPTS,
   decideBy,
-  type Fallible,
+  type FallibleSteps,
   fail,
   outcomeOf,
   retryForever,
@@ -22,7 +22,7 @@ export function* openRole(
   { plan }: Deployable,
   activation: string,
   untilMs: number | null,
-): Fallible<boolean> {
+): FallibleSteps<boolean> {
   if (!traitsOf(loginState(planOf(e, plan))).mayOverlap) return true;
   const what = `PostgreSQL to let ${activation} log in`;
   const opened = yield* outcomeOf(e, { kind: 'open-role', plan, activation }, { what, untilMs });

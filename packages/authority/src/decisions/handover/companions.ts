@@ -5,7 +5,7 @@ import { handoverEndsFirst } from '../checks/strategy.ts';
 import { wait } from '../steps/decision.ts';
 import { companionKey } from '../steps/effect-keys.ts';
 import { isGone, planOf } from '../steps/evidence.ts';
-import { ask, attempt, bestEffort, type Fallible, fail, repeat, retryAfter, together } from '../steps/steps.ts';
+import { ask, attempt, bestEffort, type FallibleSteps, fail, repeat, retryAfter, together } from '../steps/steps.ts';
 import { mayHaveJoined } from './kept.ts';
 import { currentLaunch, type HandoverContext } from './progress.ts';
 
@@ -17,7 +17,7 @@ const LOOK_MS = 250;
  * request. This is not a fence: for a target with state, Idunn still confirms their exit before the lease row moves
  * (I1).
  */
-export function* stopCompanions(h: HandoverContext): Fallible {
+export function* stopCompanions(h: HandoverContext): FallibleSteps {
   const { e, handover, plan } = h;
   // No separate stop is needed here, because a failed candidate is stopped with all its processes at once.
   if (h.kind === 'return' && handoverEndsFirst(e, handover)) return;
@@ -37,14 +37,14 @@ export function* stopCompanions(h: HandoverContext): Fallible {
  * (I1) and after the route has moved, so they do not lengthen the gap. A restart or a return does not wait for them.
  * Continuity starts them, and a companion that keeps failing does not keep the service down (I9).
  */
-export function* startCompanions(h: HandoverContext): Fallible {
+export function* startCompanions(h: HandoverContext): FallibleSteps {
   // For a target without state, the old companions have not been stopped yet.
   yield* stopCompanions(h);
   if (h.kind !== 'deployment') return;
   yield* together((h.plan.launch.companions ?? []).map((companion) => settle(h, companion)));
 }
 
-function* settle(h: HandoverContext, { name, settleMs }: Companion): Fallible {
+function* settle(h: HandoverContext, { name, settleMs }: Companion): FallibleSteps {
   const { e, untilMs } = h;
   const { subject } = h.handover.successor;
   const { document } = currentLaunch(h);

@@ -17,7 +17,7 @@ import type { EffectOf } from '../steps/effects.ts';
 import { answerTo, can, isGone, isRunning, planOf } from '../steps/evidence.ts';
 import {
   bestEffort,
-  type Fallible,
+  type FallibleSteps,
   fail,
   failOn,
   type RetryOptions,
@@ -34,7 +34,7 @@ const REMEDY = 'idunn doctor; after the deadline the handover is given up';
 const waitingFor = ({ untilMs }: HandoverContext, what: string): RetryOptions => ({ what, remedy: REMEDY, untilMs });
 
 /** Idunn asks the incumbent to stop writing. Where a raised epoch would not fence it, Idunn stops it (I1). */
-export function* stopIncumbentWrites(h: HandoverContext): Fallible {
+export function* stopIncumbentWrites(h: HandoverContext): FallibleSteps {
   const holder = h.handover.move?.from.activation ?? null;
   if (handoverEndsFirst(h.e, h.handover)) {
     yield* stopPredecessors(h);
@@ -68,7 +68,7 @@ export function swapOf({ plan, release }: Deployable, { state, deadlines }: Plan
 /**
  * Stops every process of the predecessors, of the successor's ended launches and of the activation that the row names.
  */
-export function* stopPredecessors(h: HandoverContext): Fallible {
+export function* stopPredecessors(h: HandoverContext): FallibleSteps {
   const { predecessors, spent, move, successor } = h.handover;
   const holder = move?.from.activation ?? null;
   const writer = predecessor(h, holder);
@@ -87,7 +87,7 @@ export function* stopPredecessors(h: HandoverContext): Fallible {
 }
 
 /** A gated program that ran before its grant must not get one. Idunn checks again before the row moves (I1). */
-function* checkStillAtGate(h: HandoverContext): Fallible {
+function* checkStillAtGate(h: HandoverContext): FallibleSteps {
   const { subject, launch } = h.handover.successor;
   if (launch.step !== 'current' || launch.observed.gate !== 'waiting') return;
   const effect = { kind: 'observe-process', handle: launch.handle, release: subject.release } as const;

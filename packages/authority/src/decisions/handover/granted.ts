@@ -15,7 +15,7 @@ import type { EffectOf, EffectResult } from '../steps/effects.ts';
 import { answerTo, can, type DeployEvidence, incarnationOf } from '../steps/evidence.ts';
 import {
   bestEffort,
-  type Fallible,
+  type FallibleSteps,
   fail,
   failOn,
   type RetryOptions,
@@ -32,7 +32,7 @@ const waitFor = ({ untilMs }: HandoverContext, what: string, code?: WaitCode): W
   wait(what, REMEDY, { code, untilMs, wakeAtMs: untilMs });
 
 /** Idunn pushes the grant to the one process whose key the lease connection proved (I5). */
-export function* grant(h: HandoverContext, epoch: number | null): Fallible {
+export function* grant(h: HandoverContext, epoch: number | null): FallibleSteps {
   const { e, plan } = h;
   const { id, handle } = currentLaunch(h);
   if (epoch === null || plan.state === null) return;
@@ -60,7 +60,7 @@ function foundNoConnection(e: DeployEvidence, open: EffectOf<'open-channel'>, gr
  * Waits until the gated launcher, now granted, has become the program. Then checks the running program against the
  * sealed release, and publishes it to the observer (I2, I4).
  */
-export function* passGate(h: HandoverContext): Fallible {
+export function* passGate(h: HandoverContext): FallibleSteps {
   const launch = currentLaunch(h);
   if (launch.observed.gate !== 'waiting') return;
   const { e, plan } = h;
@@ -84,7 +84,7 @@ export function* passGate(h: HandoverContext): Fallible {
 }
 
 /** Waits for the successor's signed `active` presence under exactly the granted epoch. */
-export function* awaitActive(h: HandoverContext, epoch: number | null): Fallible {
+export function* awaitActive(h: HandoverContext, epoch: number | null): FallibleSteps {
   const { e, handover } = h;
   const launch = currentLaunch(h);
   const back = handover.direction === 'back';

@@ -4,7 +4,7 @@ import { checkPermit } from '../revocation/gate.ts';
 import { endIfStateWent } from '../state/steps.ts';
 import { isPast } from '../steps/deadline.ts';
 import type { Decision } from '../steps/decision.ts';
-import { decideBy, type Fallible, inPhase } from '../steps/steps.ts';
+import { decideBy, type FallibleSteps, inPhase } from '../steps/steps.ts';
 import { admit, checkLeaseAndRoute, recordPhases } from './admission.ts';
 import { startCompanions, stopCompanions } from './companions.ts';
 import { moveLease, stopIncumbentWrites } from './fence.ts';
@@ -19,7 +19,7 @@ import { recover, runSuccessor } from './successor.ts';
  * The whole handover, shared by deployments, restarts and rollbacks. Its intent is already durable, and the lease row
  * shows its progress (I6). Steps for state or a route do nothing if the target has none.
  */
-function* handOver(h: HandoverContext): Fallible<Decision> {
+function* handOver(h: HandoverContext): FallibleSteps<Decision> {
   yield* checkPermit(h);
   yield* endIfStateWent(h);
   yield* checkLeaseRow(h);

@@ -21,7 +21,7 @@ import { setSizeOf } from '../replicas/count.ts';
 import { firstPresenceUntilMs, isPast, nextLookMs } from '../steps/deadline.ts';
 import { type Decision, persist, wait } from '../steps/decision.ts';
 import { type DeployEvidence, isGone } from '../steps/evidence.ts';
-import { bestEffort, decideBy, type Fallible, fail, type Steps } from '../steps/steps.ts';
+import { bestEffort, decideBy, type FallibleSteps, fail, type Steps } from '../steps/steps.ts';
 import { stopCompanions } from './companions.ts';
 import { stopPredecessors } from './fence.ts';
 import { keptInHandover, oneOffsOf } from './kept.ts';
@@ -30,7 +30,7 @@ import { quiesceRoute } from './quiesce.ts';
 import { holdRoute } from './route-hold.ts';
 
 /** Ensures that the successor is running. Launches it if it cannot overlap, or if its last launch exited. */
-export function* runSuccessor(h: HandoverContext): Fallible {
+export function* runSuccessor(h: HandoverContext): FallibleSteps {
   const { e, progress } = h;
   const { id } = h.handover.successor.launch;
   if (progress.at === 'relaunched') yield decideBy(launchSuccessor(h, progress.row));
@@ -50,7 +50,7 @@ export function* runSuccessor(h: HandoverContext): Fallible {
 const mayBeLockedOut = ({ kind, e, handover, plan }: HandoverContext): boolean =>
   kind === 'return' && handover.relaunches === 0 && loginState(plan) !== null && handoverEndsFirst(e, handover);
 
-function* launchSuccessor(h: HandoverContext, row: LeasePosition | null): Fallible<Decision> {
+function* launchSuccessor(h: HandoverContext, row: LeasePosition | null): FallibleSteps<Decision> {
   const { tx, e, handover, plan, untilMs } = h;
   const { subject, launch } = handover.successor;
   if (handoverStandsAlone(e, handover)) {

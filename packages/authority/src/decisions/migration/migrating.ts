@@ -14,7 +14,7 @@ import { expiredBy, whyCancelled } from '../operator/withdrawing.ts';
 import { pinCopy } from '../region/announce.ts';
 import { isPast, outOfTime, overdue } from '../steps/deadline.ts';
 import { type Decision, type Persist, persist } from '../steps/decision.ts';
-import { attempt, decideBy, type Fallible, fail, type Steps } from '../steps/steps.ts';
+import { attempt, decideBy, type FallibleSteps, fail, type Steps } from '../steps/steps.ts';
 import {
   earlierSchemas,
   isOlderThan,
@@ -60,7 +60,7 @@ function stepMs({ plan }: HandoverContext, migration: Migration): number {
   return handoverMs + stopMs + sealMs + (migration.step === 'backed-up' ? limitMs(plan, migration, 'run') : 0);
 }
 
-function* migrate(h: HandoverContext, migration: Migration): Fallible<Decision> {
+function* migrate(h: HandoverContext, migration: Migration): FallibleSteps<Decision> {
   const { tx, e, untilMs } = h;
   if (tx.withdrawal !== null && migration.step !== 'ran')
     yield fail(whyCancelled(tx) ?? expiredBy(tx.withdrawal.actor, named(migration)));
@@ -92,7 +92,7 @@ function* migrate(h: HandoverContext, migration: Migration): Fallible<Decision> 
 }
 
 /** Records the migration in `target.cut` before it runs, so that no old build starts on the result (I6). */
-function* fenceAndBackUp(h: HandoverContext, migration: Migration): Fallible<Persist> {
+function* fenceAndBackUp(h: HandoverContext, migration: Migration): FallibleSteps<Persist> {
   const { tx, e, plan, progress } = h;
   if (!isVacant(h)) {
     const { handoverMs, stopMs } = plan.deadlines;

@@ -12,7 +12,7 @@ import { beginReturn } from '../recovery/abandon.ts';
 import { spend } from '../recovery/clearing.ts';
 import { type Decision, type Persist, persist, resultAbout } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
-import { attempt, bestEffort, type Fallible, retryForever, type Steps } from '../steps/steps.ts';
+import { attempt, bestEffort, type FallibleSteps, retryForever, type Steps } from '../steps/steps.ts';
 import { awaitRows, finishMove, isVacant } from './rows.ts';
 
 const effectOf = ({ handover }: HandoverContext, step: MoveInStep): EffectOf<'move-in'> => ({
@@ -22,7 +22,7 @@ const effectOf = ({ handover }: HandoverContext, step: MoveInStep): EffectOf<'mo
 });
 
 /** Stops the old program and finishes the copy. The lease moves first, so that every failure ends in `undoMoveIn`. */
-export function* moveIn(h: HandoverContext, migration: Migration): Fallible<Persist> {
+export function* moveIn(h: HandoverContext, migration: Migration): FallibleSteps<Persist> {
   const { e, plan, progress, untilMs } = h;
   const { name } = takeOverWords(movesFrom(migration));
   if (!isVacant(h)) {

@@ -13,7 +13,7 @@ import { isPast, overdue } from '../steps/deadline.ts';
 import { act, type Persist, persist, selfEndingWait } from '../steps/decision.ts';
 import type { Effect, EffectOf, EffectResult } from '../steps/effects.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
-import { attempt, type Fallible, fail, type Steps } from '../steps/steps.ts';
+import { attempt, type FallibleSteps, fail, type Steps } from '../steps/steps.ts';
 import { limitMs, named, runsNothing } from './choose.ts';
 import { failedRun, grantFor, revokeGrant } from './grant.ts';
 
@@ -22,7 +22,7 @@ import { failedRun, grantFor, revokeGrant } from './grant.ts';
  * deployment does not take the target, so continuity still restarts the incumbent (I9). A failure aborts the
  * deployment and restores nothing, because the backup lacks the incumbent's later writes (P6).
  */
-export function* migrateWithOverlap(context: CandidateContext): Fallible {
+export function* migrateWithOverlap(context: CandidateContext): FallibleSteps {
   const { tx, e, plan } = context;
   const { migration } = tx;
   if (migration?.overlap !== true || migration.step === 'migrated') return;
@@ -37,7 +37,7 @@ export function* migrateWithOverlap(context: CandidateContext): Fallible {
   yield { ...(yield* step(at, migration)), clock: 'restart' };
 }
 
-function* intend(at: CandidateContext, migration: Migration): Fallible<Persist> {
+function* intend(at: CandidateContext, migration: Migration): FallibleSteps<Persist> {
   const { tx, e } = at;
   // Before the data changes, earlier builds must finish draining: the rehearsal has checked only the incumbent.
   const leaving = migration.database?.changesState === true ? e.target.draining.length : 0;
@@ -49,7 +49,7 @@ function* intend(at: CandidateContext, migration: Migration): Fallible<Persist> 
   return persist(tx.state, { migration: { ...migration, epoch, step }, freeze });
 }
 
-function* backUp(at: CandidateContext, migration: Migration): Fallible<Persist> {
+function* backUp(at: CandidateContext, migration: Migration): FallibleSteps<Persist> {
   const { file: backup, digest } = yield* underGrant(at, migration, 'back-up', `the backup before ${named(migration)}`);
   // A backup may take long, and no request waits meanwhile. So a freeze can still stop the migration (I8).
   const freeze = yield* passFreeze(at.tx, at.e, 'activation-issued');
@@ -57,7 +57,7 @@ function* backUp(at: CandidateContext, migration: Migration): Fallible<Persist> 
   return persist(at.tx.state, { migration: { ...migration, step, backup, digest }, freeze });
 }
 
-function* run(at: CandidateContext, migration: Migration): Fallible<Persist> {
+function* run(at: CandidateContext, migration: Migration): FallibleSteps<Persist> {
   const end = yield* underGrant(at, migration, 'migrate', named(migration));
   if (end.outcome !== 'succeeded') yield fail(failedRun(migration, end));
   const { tookMs, programMs = tookMs, warnings } = end;
@@ -74,7 +74,7 @@ function* underGrant<K extends 'back-up' | 'migrate'>(
   migration: Migration,
   kind: K,
   doing: string,
-): Fallible<EffectResult<K>> {
+): FallibleSteps<EffectResult<K>> {
   const { tx, e, subject, plan, untilMs } = at;
   const what = `${doing}, while the old version keeps serving`;
   const code = kind === 'back-up' ? 'backup' : undefined;
@@ -89,7 +89,7 @@ function* underGrant<K extends 'back-up' | 'migrate'>(
 }
 
 /** The row's epoch, if this fleet owns the state and has recorded that epoch (I1). */
-function* verifiedEpoch(at: CandidateContext): Fallible<number> {
+function* verifiedEpoch(at: CandidateContext): FallibleSteps<number> {
   const { tx, e, plan } = at;
   const claim = judgeClaim(tx, e, plan);
   if (claim.kind === 'refused') yield fail(claim.why);

@@ -28,7 +28,7 @@ import { asksForNewState } from '../state/steps.ts';
 import { deadlineMs, isPast, nextLookMs, outOfTime, plannedUntilMs } from '../steps/deadline.ts';
 import { type Decision, persist, wait } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
-import { attempt, type Fallible, fail, failOn, outcomeOf, repeat } from '../steps/steps.ts';
+import { attempt, type FallibleSteps, fail, failOn, outcomeOf, repeat } from '../steps/steps.ts';
 import { chooseMigration, keepsSchema, limitMs, named, SNAPSHOT_CHANGE, unmarked } from './choose.ts';
 import { whyForeign, whyUnfit } from './cut.ts';
 import { incumbentOn, isSkippable, withFindings, withoutCommand } from './findings.ts';
@@ -43,7 +43,7 @@ export function* planMigration(
   e: DeployEvidence,
   plan: Plan,
   digest: Digest,
-): Fallible<{ readonly migration?: Migration }> {
+): FallibleSteps<{ readonly migration?: Migration }> {
   const stored = plan.transition === undefined ? null : yield* currentState(tx, e, plan);
   // With `--new-state`, even the live build must migrate, because the new state may have no tables.
   const live = onDuty(e.target)?.plan;
@@ -166,7 +166,7 @@ const layoutOf = (state: StateContract): string => {
  * The schema in the lease rows, read where the last serving build keeps them. `null` for a state that was never
  * written.
  */
-function* currentState(tx: TransactionRecord, e: DeployEvidence, plan: Plan): Fallible<FoundState | null> {
+function* currentState(tx: TransactionRecord, e: DeployEvidence, plan: Plan): FallibleSteps<FoundState | null> {
   // A lease file does not move with the data, so after a move the schema comes from the region's claim.
   const arrived = arrivedSchemas(e.target, e.home);
   const isInFile = plan.state?.lease === 'file' && !(traitsOf(plan.state).isFencedByLogin && e.rows.kind !== 'absent');
@@ -196,7 +196,7 @@ export function* rehearseMigration(
   e: DeployEvidence,
   subject: Deployable,
   migration: Migration,
-): Fallible {
+): FallibleSteps {
   if (migration.step !== 'planned') return;
   const { from, migrations } = migration;
   const plan = planOf(e, subject.plan);
@@ -262,7 +262,7 @@ export const forecast = (migration: Migration): string =>
  * candidate starts only afterwards, because it may not open the old schema and must not hold a database that gets
  * replaced.
  */
-export function* intendMigration(at: CandidateContext, migration: Migration): Fallible<Decision> {
+export function* intendMigration(at: CandidateContext, migration: Migration): FallibleSteps<Decision> {
   const { tx, e } = at;
   const { draining, restart } = e.target;
   yield* awaitRestart(at);

@@ -8,7 +8,7 @@ import type { Deployable } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { Decision } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
-import { bestEffort, type Fallible, fail, type Steps } from '../steps/steps.ts';
+import { bestEffort, type FallibleSteps, fail, type Steps } from '../steps/steps.ts';
 import { grantFor } from './grant.ts';
 
 const IF_IT_FAILS = MARKS.ifMigrationFails;
@@ -25,7 +25,7 @@ export function* judgeUndo(
   { transition }: Plan,
   migration: Migration,
   outlook: UndoOutlook | undefined,
-): Fallible<readonly string[]> {
+): FallibleSteps<readonly string[]> {
   const risk = `To accept that risk: idunn up ${target} --without-undo`;
   const moveObstacle = movesFrom(migration) && outlook?.obstacles[0];
   if (moveObstacle && request.kind === 'up' && !request.withoutUndo)

@@ -8,7 +8,7 @@ import { whyNotForgotten } from '../migration/cut.ts';
 import { conclude, type Decision, persist, resultAbout } from '../steps/decision.ts';
 import type { TargetPart } from '../steps/effects.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
-import { attempt, decideBy, type Fallible, fail, failOn, retryForever, type Steps } from '../steps/steps.ts';
+import { attempt, decideBy, type FallibleSteps, fail, failOn, retryForever, type Steps } from '../steps/steps.ts';
 import { stopNote } from './freeze.ts';
 import { takeToStop } from './stop-everything.ts';
 
@@ -16,7 +16,7 @@ import { takeToStop } from './stop-everything.ts';
  * `idunn remove` begins like `idunn down`. It cannot be undone, so a freeze blocks it (I8). It is refused instead of
  * waiting, because no other command can be queued behind it.
  */
-export function* beginRemoval(tx: TransactionRecord, e: DeployEvidence): Fallible<Decision> {
+export function* beginRemoval(tx: TransactionRecord, e: DeployEvidence): FallibleSteps<Decision> {
   const dependents = neededBy(e);
   if (dependents !== null) {
     const remedy = 'Take those down first, or deploy them without the dependency.';

@@ -13,11 +13,11 @@ import { whyUnfit } from '../migration/cut.ts';
 import { isPast, nextLookMs, patientUntilMs, plannedUntilMs } from '../steps/deadline.ts';
 import { conclude, type Decision, persist, resultAbout, wait } from '../steps/decision.ts';
 import { type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
-import { type Fallible, fail, failOn } from '../steps/steps.ts';
+import { type FallibleSteps, fail, failOn } from '../steps/steps.ts';
 import { passFreeze } from './freeze.ts';
 
 /** `idunn restart`: launches the current release again, and then hands over to it like a deployment (I9). */
-export function* beginRestart(tx: TransactionRecord, e: DeployEvidence): Fallible<Decision> {
+export function* beginRestart(tx: TransactionRecord, e: DeployEvidence): FallibleSteps<Decision> {
   const replica = onDuty(e.target);
   if (replica === null) return yield fail(refusal('nothing-to-restart', `${tx.target} has no live release.`));
   yield* passPermit({ tx, e, subject: replica }, 'restart');
@@ -38,7 +38,7 @@ export function* beginRestart(tx: TransactionRecord, e: DeployEvidence): Fallibl
  * Checks the release's files before a restart. Idunn stops nothing for a release that could not start again. If the
  * program has added files, it stops first where possible, because no file may be moved away while it runs (I7).
  */
-function* passFiles(tx: TransactionRecord, e: DeployEvidence, replica: Replica, plan: Plan): Fallible {
+function* passFiles(tx: TransactionRecord, e: DeployEvidence, replica: Replica, plan: Plan): FallibleSteps {
   const { activation } = replica.document;
   const added = yield* checkServingFiles(e, replica, plan, tx.id);
   if (!added.ok) {
@@ -59,7 +59,7 @@ function* passFiles(tx: TransactionRecord, e: DeployEvidence, replica: Replica, 
  * Waits for another restart of the target. An automatic restart may never succeed, and it lacks the new values of
  * secrets. So an operator's restart makes it yield after a while. The wait has a deadline, so it blocks no queue.
  */
-export function* awaitOtherRestart(tx: TransactionRecord, e: DeployEvidence): Fallible {
+export function* awaitOtherRestart(tx: TransactionRecord, e: DeployEvidence): FallibleSteps {
   const other = e.target.takenBy ?? e.target.restart;
   if (other === null) return;
   const untilMs = plannedUntilMs(tx, e);

@@ -10,14 +10,18 @@ import { whySourceRevoked } from '../checks/permit.ts';
 import { migratesInDeployment, recordedVersion } from '../data-version/version.ts';
 import { act, type Persist } from '../steps/decision.ts';
 import { type DeployEvidence, isRunning, planOf } from '../steps/evidence.ts';
-import { attempt, type Fallible, fail, failOn, type Steps } from '../steps/steps.ts';
+import { attempt, type FallibleSteps, fail, failOn, type Steps } from '../steps/steps.ts';
 import { retireReplicas, takenDown } from './taken-down.ts';
 
 /**
  * Checks that the backup's commit can be deployed, while the service still serves (I7). Returns the id of that
  * deployment, or `null` if none is needed.
  */
-export function* checkCode(tx: TransactionRecord, e: DeployEvidence, backup: VerifiedBackup): Fallible<string | null> {
+export function* checkCode(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  backup: VerifiedBackup,
+): FallibleSteps<string | null> {
   if (e.restoreCode === undefined) return null;
   const revision = backup.revision && commitOfVersion(backup.revision);
   if (revision === undefined) {

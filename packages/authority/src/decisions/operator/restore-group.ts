@@ -7,7 +7,7 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { nextLookMs, sinceMs } from '../steps/deadline.ts';
 import { persist, type Wait, wait } from '../steps/decision.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
-import { type Fallible, fail, type Steps } from '../steps/steps.ts';
+import { type FallibleSteps, fail, type Steps } from '../steps/steps.ts';
 
 /** How long an app stays stopped for a restored part that has not started again. */
 export const PART_START_LIMIT_MS = 60_000;
@@ -16,7 +16,7 @@ export const PART_START_LIMIT_MS = 60_000;
  * The last step before a restore stops anything (I7). An app waits until the backup of each part is checked. A part
  * waits until the app's data is replaced, so it keeps its own data if that fails.
  */
-export function* awaitGroup(tx: TransactionRecord, e: DeployEvidence): Fallible {
+export function* awaitGroup(tx: TransactionRecord, e: DeployEvidence): FallibleSteps {
   if (e.restoreGroup === undefined) return;
   const { own, peers } = e.restoreGroup;
   for (const peer of peers.filter(hasFailed)) {

@@ -30,7 +30,7 @@ import { type DeployEvidence, isGone, isRunning, planOf } from '../steps/evidenc
 import {
   ask,
   attempt,
-  type Fallible,
+  type FallibleSteps,
   fail,
   failOn,
   outcomeOf,
@@ -50,7 +50,7 @@ const AFTER_FAILURE = 'This backup holds what a failed deployment left, which ma
  * Checks the backup for `idunn restore`, and records the intent to restore it. The service is untouched until then, so
  * a failure only rejects the request (I7).
  */
-export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: string): Fallible<Decision> {
+export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: string): FallibleSteps<Decision> {
   const digest = tx.state.phase === 'planned' ? tx.state.plan : undefined;
   if (restoresPath(tx)) yield* failOn(whyNoPath(tx, e, isMoving(e)));
   if (digest === undefined) return yield* choosePlan(tx, e);
@@ -158,7 +158,7 @@ function extraSchemas(
 }
 
 /** Idunn replaces only a state that this target may own (I1). Returns the highest epoch in the state's claim. */
-function* checkClaim(tx: TransactionRecord, e: DeployEvidence, plan: Plan): Fallible<number> {
+function* checkClaim(tx: TransactionRecord, e: DeployEvidence, plan: Plan): FallibleSteps<number> {
   const claim = judgeClaim(tx, e, plan);
   if (claim.kind === 'refused') return yield fail(claim.why);
   if (claim.kind === 'unknown')
@@ -184,7 +184,7 @@ function restoreIntent(
  * Chooses the plan that opens the restored state: the plan that served last, or on a new machine the plan that `idunn
  * up` would deploy.
  */
-function* choosePlan(tx: TransactionRecord, e: DeployEvidence): Fallible<Persist> {
+function* choosePlan(tx: TransactionRecord, e: DeployEvidence): FallibleSteps<Persist> {
   // A candidate that failed after its migration may hold the lease, but the restore uses the plan of the previous
   // build.
   const last = e.target.cut?.plan ?? lastServed(e.target)?.plan;
@@ -196,7 +196,7 @@ function* choosePlan(tx: TransactionRecord, e: DeployEvidence): Fallible<Persist
  * Plans the restore for a service whose next build is its first with a database server. The data goes in first, so that
  * the service never serves an empty database. Fails with `otherwise` if the next build has no server.
  */
-function* planFirstDatabase(tx: TransactionRecord, e: DeployEvidence, otherwise: Refusal): Fallible<Persist> {
+function* planFirstDatabase(tx: TransactionRecord, e: DeployEvidence, otherwise: Refusal): FallibleSteps<Persist> {
   const { target } = tx;
   const plan = yield* nextPlan(tx, e);
   if (!traitsOf(plan.state).hasServer) yield fail(otherwise);
@@ -209,7 +209,7 @@ function* planFirstDatabase(tx: TransactionRecord, e: DeployEvidence, otherwise:
 }
 
 /** What `idunn up` would deploy. */
-function* nextPlan(tx: TransactionRecord, e: DeployEvidence): Fallible<Plan> {
+function* nextPlan(tx: TransactionRecord, e: DeployEvidence): FallibleSteps<Plan> {
   const untilMs = plannedUntilMs(tx, e);
   if (isPast(e, untilMs)) yield fail(unplanned(tx.target, e));
   const what = 'the source and its plan';

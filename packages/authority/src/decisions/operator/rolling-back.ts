@@ -11,13 +11,13 @@ import { rehearsalOnly, stateIn } from '../migration/preparing.ts';
 import { isPast, nextLookMs, plannedUntilMs } from '../steps/deadline.ts';
 import { type Decision, enter, wait } from '../steps/decision.ts';
 import { answerTo, type DeployEvidence } from '../steps/evidence.ts';
-import { type Fallible, fail, failOn } from '../steps/steps.ts';
+import { type FallibleSteps, fail, failOn } from '../steps/steps.ts';
 
 /**
  * `idunn rollback`: checks a retained release and its plan (F13), and enters `sealed` with it. From there it is an
  * ordinary deployment, so the running process is compared with the seal (F19).
  */
-export function* beginRollback(tx: TransactionRecord, e: DeployEvidence, to: string | null): Fallible<Decision> {
+export function* beginRollback(tx: TransactionRecord, e: DeployEvidence, to: string | null): FallibleSteps<Decision> {
   const chosen = chooseRelease(e.target, to, e.home, e.plans);
   if (!chosen.ok) return yield fail(chosen.refusal);
   const subject = deployableOf(chosen.value);

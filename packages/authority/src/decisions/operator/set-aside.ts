@@ -13,7 +13,7 @@ import { isPast, nextLookMs } from '../steps/deadline.ts';
 import { type ExtraWrite, wait } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
 import { answerTo, type DeployEvidence } from '../steps/evidence.ts';
-import { ask, type Fallible, fail, retryAfter, retryAtMs } from '../steps/steps.ts';
+import { ask, type FallibleSteps, fail, retryAfter, retryAtMs } from '../steps/steps.ts';
 
 export interface TakeoverContext {
   readonly tx: TransactionRecord;
@@ -34,7 +34,7 @@ interface UnrecordedProcess {
  * Stops an activation that is not in the records, and records it as an ended launch of this target. The lease row is
  * unchanged until the next handover moves it (I1).
  */
-export function* setAside(at: TakeoverContext): Fallible<ExtraWrite> {
+export function* setAside(at: TakeoverContext): FallibleSteps<ExtraWrite> {
   const { tx, e, plan, confirm } = at;
   if (plan.state !== null && e.rows.kind === 'unknown') yield unread(at, 'lease-row-unreadable', e.rows.because);
   const row = plan.state === null ? null : agreedPosition(e.rows);
@@ -87,7 +87,10 @@ function unread({ tx, e, untilMs }: TakeoverContext, code: 'lease-row-unreadable
   return wait(`${what}: ${why}`, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e), incident });
 }
 
-function* stopUnrecorded({ e, confirm, untilMs }: TakeoverContext, effect: EffectOf<'end-process'>): Fallible<never> {
+function* stopUnrecorded(
+  { e, confirm, untilMs }: TakeoverContext,
+  effect: EffectOf<'end-process'>,
+): FallibleSteps<never> {
   const answered = yield* ask(e, effect);
   const { outcome } = answered;
   const why = outcome.ok && outcome.value.kind === 'unknown' ? `: ${outcome.value.because}` : '';

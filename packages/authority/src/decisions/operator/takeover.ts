@@ -6,11 +6,11 @@ import { isOwnClaim } from '../checks/claim.ts';
 import { isPast, nextLookMs, plannedUntilMs, unplanned } from '../steps/deadline.ts';
 import { conclude, type Decision, type ExtraWrite, resultAbout, wait } from '../steps/decision.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
-import { attempt, type Fallible, fail } from '../steps/steps.ts';
+import { attempt, type FallibleSteps, fail } from '../steps/steps.ts';
 import { setAside, type TakeoverContext } from './set-aside.ts';
 
 /** `idunn takeover`: the operator names a foreign owner or an unknown activation that blocks the target. */
-export function* takeOver(tx: TransactionRecord, e: DeployEvidence, confirm: string): Fallible<Decision> {
+export function* takeOver(tx: TransactionRecord, e: DeployEvidence, confirm: string): FallibleSteps<Decision> {
   const untilMs = plannedUntilMs(tx, e);
   if (isPast(e, untilMs) && e.answers['plan']?.outcome.ok !== true) {
     yield fail(unplanned(tx.target, e));
@@ -23,7 +23,7 @@ export function* takeOver(tx: TransactionRecord, e: DeployEvidence, confirm: str
   return conclude(tx.state, 'done', resultAbout(null, null), { extra: [record] });
 }
 
-function* foreignClaim({ e, plan, untilMs }: TakeoverContext): Fallible<OwnerClaim | null> {
+function* foreignClaim({ e, plan, untilMs }: TakeoverContext): FallibleSteps<OwnerClaim | null> {
   const { claim } = e;
   if (plan.state === null || claim.kind === 'absent') return null;
   if (claim.kind === 'seen') return isOwnClaim(plan, claim.value) ? null : claim.value;
@@ -33,7 +33,7 @@ function* foreignClaim({ e, plan, untilMs }: TakeoverContext): Fallible<OwnerCla
 }
 
 /** The operator's confirmation that a foreign owner is gone. The next handover intent consumes it. */
-function* consent({ tx, e, confirm }: TakeoverContext, foreign: OwnerClaim): Fallible<ExtraWrite> {
+function* consent({ tx, e, confirm }: TakeoverContext, foreign: OwnerClaim): FallibleSteps<ExtraWrite> {
   const { fleet, target, stateId, highestEpoch } = foreign;
   const owner = `${fleet}/${target}`;
   if (confirm !== owner) {

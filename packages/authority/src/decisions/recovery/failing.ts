@@ -6,7 +6,7 @@ import { KILLED_FOR_MEMORY } from '../restart/out-of-memory.ts';
 import { conclude, type Decision, enter, type Persist, resultAbout } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
 import { answerTo, type DeployEvidence, slotOf } from '../steps/evidence.ts';
-import { bestEffort, decideBy, type Fallible, type Steps } from '../steps/steps.ts';
+import { bestEffort, decideBy, type FallibleSteps, type Steps } from '../steps/steps.ts';
 
 /** The parts of a candidate that exist when its deployment fails. A transaction's state can be passed directly. */
 interface Remains {
@@ -17,13 +17,13 @@ interface Remains {
 }
 
 /** Runs steps that have published nothing yet: a failure rejects the request. */
-export function orReject(tx: TransactionRecord, steps: Fallible<Decision>): Decision {
+export function orReject(tx: TransactionRecord, steps: FallibleSteps<Decision>): Decision {
   const next = decideBy(steps);
   return next.kind === 'failure' ? conclude(tx.state, 'rejected', resultAbout(null, next.why)) : next;
 }
 
 /** Runs steps before the fence: a failure aborts the deployment. */
-export function orAbort(e: DeployEvidence, remains: Remains, steps: Fallible<Decision>): Decision {
+export function orAbort(e: DeployEvidence, remains: Remains, steps: FallibleSteps<Decision>): Decision {
   const next = decideBy(steps);
   return next.kind === 'failure' ? decideBy(abort(e, remains, next.why)) : next;
 }

@@ -3,7 +3,7 @@ import { overlapsAfterGrant } from '../../records/migration.ts';
 import { requestedSplit } from '../../records/transaction.ts';
 import { blockedBy, type CandidateContext } from '../candidate/intent.ts';
 import { agreedPosition } from '../checks/rows.ts';
-import { attempt, bestEffort, type Fallible } from '../steps/steps.ts';
+import { attempt, bestEffort, type FallibleSteps } from '../steps/steps.ts';
 import { isRegional, stampOfEpoch, whyNotClaimed } from './home.ts';
 
 type BeforeStages = { readonly beforeStages?: true };
@@ -13,7 +13,7 @@ type BeforeStages = { readonly beforeStages?: true };
  * last. This follows the freeze check, because a failover would start the announced build. A restart under a claim
  * needs no bucket.
  */
-export function* announce(at: CandidateContext, when: BeforeStages = {}): Fallible {
+export function* announce(at: CandidateContext, when: BeforeStages = {}): FallibleSteps {
   const { tx, e, subject, plan, untilMs } = at;
   const { kind } = tx.request;
   if (!isRegional(plan) || kind === 'arrive' || kind === 'continuity' || kind === 'replicate') return;
@@ -33,7 +33,8 @@ export function* announce(at: CandidateContext, when: BeforeStages = {}): Fallib
 }
 
 /** Like `announce`, for a candidate that may get a share first. A failover must go on starting the old version. */
-export const announceEarly = (at: CandidateContext): Fallible => announce(at, mayHaveStages(at) ? BEFORE_STAGES : {});
+export const announceEarly = (at: CandidateContext): FallibleSteps =>
+  announce(at, mayHaveStages(at) ? BEFORE_STAGES : {});
 
 const BEFORE_STAGES = { beforeStages: true } as const;
 
@@ -47,7 +48,7 @@ function mayHaveStages({ tx, e }: CandidateContext): boolean {
  * Prepares the region for a canary. One that may migrate the data as it starts needs a pin (R10). The region takes that
  * back once the canary serves, because a failover would otherwise lose every write of the stages.
  */
-export function* announceCanary(at: CandidateContext): Fallible {
+export function* announceCanary(at: CandidateContext): FallibleSteps {
   const { tx, e, plan, untilMs } = at;
   yield* announce(at, BEFORE_STAGES);
   if (!isRegional(plan) || !overlapsAfterGrant(tx)) return;
@@ -68,7 +69,7 @@ function leastStampFor({ e, plan }: CandidateContext): { readonly leastStamp?: n
  * Asks the region to pin its copy of the fenced data before a migration (R10). Requests wait meanwhile, so a refusal is
  * not retried, and the old version returns. A deployment that takes the service out of its region needs no bucket.
  */
-export function* pinCopy({ e, plan, untilMs }: Pick<CandidateContext, 'e' | 'plan' | 'untilMs'>): Fallible {
+export function* pinCopy({ e, plan, untilMs }: Pick<CandidateContext, 'e' | 'plan' | 'untilMs'>): FallibleSteps {
   const what = 'the region to store the data from before the migration';
   if (isRegional(plan)) yield* attempt(e, { kind: 'pin-copy' }, { what, untilMs, failFast: true });
   else if (e.home?.kind === 'here') yield* bestEffort(e, { kind: 'pin-copy' }, what, 1);

@@ -16,7 +16,7 @@ import { giveUp } from '../recovery/failing.ts';
 import { isPast } from '../steps/deadline.ts';
 import { conclude, type Decision, earliest, enter, type Persist, resultAbout } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
-import { attempt, bestEffort, decideBy, type Fallible, fail, type Steps } from '../steps/steps.ts';
+import { attempt, bestEffort, decideBy, type FallibleSteps, fail, type Steps } from '../steps/steps.ts';
 import { claimedSchemas, firstEpochOf, whyNotHome } from './home.ts';
 
 /**
@@ -68,7 +68,7 @@ export function* adoptState(
   e: DeployEvidence,
   { subject, stamp }: ArriveRequest,
   untilMs: number | null,
-): Fallible<number> {
+): FallibleSteps<number> {
   const plan = planOf(e, subject.plan);
   const { state } = plan;
   const { highestEpoch } = e.target;
@@ -94,7 +94,7 @@ export function* adoptState(
  * can. If it cannot, the handover reports what is wrong with them. A database server must be adopted, because the next
  * steps would accept whatever it holds, and create a missing database (I15).
  */
-export function* adoptIfMoved(e: DeployEvidence, { plan }: Deployable, migratesFrom?: string): Fallible<number> {
+export function* adoptIfMoved(e: DeployEvidence, { plan }: Deployable, migratesFrom?: string): FallibleSteps<number> {
   const { home, others, target } = e;
   const { state } = planOf(e, plan);
   const epoch = home?.kind === 'here' ? firstEpochOf(home.stamp) : 0;

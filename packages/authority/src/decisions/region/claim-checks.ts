@@ -19,7 +19,7 @@ import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
 import { type Decision, type Wait, wait } from '../steps/decision.ts';
 import type { Effect } from '../steps/effects.ts';
 import { answerTo, type DeployEvidence, planOf } from '../steps/evidence.ts';
-import { decideBy, type Fallible, fail, type Steps } from '../steps/steps.ts';
+import { decideBy, type FallibleSteps, fail, type Steps } from '../steps/steps.ts';
 import { isRegional, whyNotClaimed, whyNotHome, whyRestoredElsewhere } from './home.ts';
 
 /**
@@ -111,7 +111,7 @@ function* giveWay(h: HandoverContext, why: Refusal): Steps<Decision> {
 }
 
 /** Like `awayFromHome`, as a step of a static release. Its caller watches the deadline. */
-export function* awaitHome(e: DeployEvidence, why: Refusal | null, untilMs: number | null): Fallible {
+export function* awaitHome(e: DeployEvidence, why: Refusal | null, untilMs: number | null): FallibleSteps {
   if (why !== null) yield isHopeless(e, why) ? fail(why) : waitForHome(e, why, untilMs);
 }
 

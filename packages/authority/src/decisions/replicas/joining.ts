@@ -12,7 +12,7 @@ import { keepsUnchanged } from '../handover/kept.ts';
 import { awaitOtherRestart } from '../operator/restarting.ts';
 import { type Decision, enter, type Persist } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
-import { type Fallible, fail } from '../steps/steps.ts';
+import { type FallibleSteps, fail } from '../steps/steps.ts';
 import { scaleUnder } from './count.ts';
 import { mayPauseReplicas, resumeReplicas } from './pausing.ts';
 
@@ -90,7 +90,7 @@ const protocolOf = ({ route }: Plan): string =>
   [route?.name, route?.protocol, route?.serviceProtocol, route?.proxyProtocol, route?.stripPrefix].join();
 
 /** `idunn scale`: the first replica stays as it is. */
-export function* beginScale(tx: TransactionRecord, e: DeployEvidence, count: number): Fallible<Persist> {
+export function* beginScale(tx: TransactionRecord, e: DeployEvidence, count: number): FallibleSteps<Persist> {
   const { admitted } = e.target;
   if (admitted === null) return yield fail(refusal('nothing-to-scale', `${tx.target} has no live release.`));
   const plan = planOf(e, admitted.plan);
@@ -104,7 +104,7 @@ export function* beginScale(tx: TransactionRecord, e: DeployEvidence, count: num
 }
 
 /** A further replica joins a deployment at `sealed`, with the release that the first one has proven. */
-export function* beginReplica(e: DeployEvidence, subject: Deployable): Fallible<Persist> {
+export function* beginReplica(e: DeployEvidence, subject: Deployable): FallibleSteps<Persist> {
   const target = withCandidate(e.target, subject.release, planOf(e, subject.plan));
   const note = `as replica 1: commit ${subject.revision.slice(0, 12)}`;
   return yield enter({ phase: 'sealed', plan: subject.plan, subject }, { note, target });

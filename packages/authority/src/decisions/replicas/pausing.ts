@@ -9,7 +9,7 @@ import { passFreeze } from '../operator/freeze.ts';
 import { isPast, outOfTime, sinceMs } from '../steps/deadline.ts';
 import { type Decision, persist } from '../steps/decision.ts';
 import { type DeployEvidence } from '../steps/evidence.ts';
-import { type Fallible, fail } from '../steps/steps.ts';
+import { type FallibleSteps, fail } from '../steps/steps.ts';
 import { awaited, endReplicasAbove } from './scaling.ts';
 
 const COMMANDS: ReadonlySet<string> = new Set(['up', 'rollback', 'restart', 'restore', 'arrive']);
@@ -23,7 +23,7 @@ export const mayPauseReplicas = ({ request, state }: TransactionRecord): boolean
  * Removes the further replicas before an exclusive deployment, while the first still serves. Each drains and is locked
  * out. Its record goes too, so nothing can restart the old build on the migrated database.
  */
-export function* pauseReplicas(at: CandidateContext): Fallible {
+export function* pauseReplicas(at: CandidateContext): FallibleSteps {
   const { tx, e } = at;
   const further = e.replicas ?? [];
   if (further.length === 0) return;

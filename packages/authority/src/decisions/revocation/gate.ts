@@ -13,7 +13,7 @@ import { supersede } from '../recovery/supersede.ts';
 import { deadlineMs, isPast } from '../steps/deadline.ts';
 import { conclude, type Decision, persist, resultAbout } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
-import { decideBy, type Fallible, failOn, type Steps } from '../steps/steps.ts';
+import { decideBy, type FallibleSteps, failOn, type Steps } from '../steps/steps.ts';
 
 /**
  * The build that a transaction deploys, from its seal to its admission. During a rollback this is the incumbent's
@@ -39,7 +39,7 @@ export function barredBeforeFence(tx: TransactionRecord, e: DeployEvidence): Dec
   return next.kind === 'failure' ? giveUp(tx, e, next.why) : next;
 }
 
-function* permitted(tx: TransactionRecord, e: DeployEvidence): Fallible {
+function* permitted(tx: TransactionRecord, e: DeployEvidence): FallibleSteps {
   const { state, request } = tx;
   const subject = subjectOf(tx);
   // A further replica or an arrival only continues a build that already runs.

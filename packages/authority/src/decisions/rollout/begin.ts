@@ -12,7 +12,7 @@ import { isRegional } from '../region/home.ts';
 import { isPast, overdueIn } from '../steps/deadline.ts';
 import { type Persist, persist } from '../steps/decision.ts';
 import { planOf, type RolloutEvidence } from '../steps/evidence.ts';
-import { type Fallible, fail, type Steps } from '../steps/steps.ts';
+import { type FallibleSteps, fail, type Steps } from '../steps/steps.ts';
 import { atStage, paused } from './changes.ts';
 import { incumbentState, passChecks, type RolloutContext } from './checks.ts';
 import { NO_LIVE_VERSION, NOT_ALIKE, noSplit, splitTerms } from './split.ts';
@@ -23,7 +23,7 @@ const NO_SHARE = 'the new version cannot answer beside the old version, as its s
 type Terms = Pick<RolloutRecord, 'policy' | 'rules' | 'isSplit'>;
 
 /** Records the rollout once its candidate may have traffic. Returns if the deployment has no stages and no split. */
-export function* beginRollout(at: RolloutContext, { policy, canShare }: RolloutEvidence): Fallible {
+export function* beginRollout(at: RolloutContext, { policy, canShare }: RolloutEvidence): FallibleSteps {
   const { tx, e } = at;
   const terms = termsOf(requestedSplit(tx), policy);
   if (terms === null && policy.kind !== 'unknown') return;
@@ -84,7 +84,7 @@ const notInRegionYet = (target: string, { revision }: Deployable): Refusal =>
   });
 
 /** The version that keeps the rest of the traffic. A split is never skipped, as the candidate would then get all. */
-function* incumbentOfSplit(at: RolloutContext): Fallible<Deployable> {
+function* incumbentOfSplit(at: RolloutContext): FallibleSteps<Deployable> {
   const { admitted } = at.e.target;
   if (admitted === null || isOutOfService(at, admitted)) return yield fail(noSplit(at.tx.target, NO_LIVE_VERSION));
   if (admitted.incarnation !== at.subject.incarnation) return admitted;

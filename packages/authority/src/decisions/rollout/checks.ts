@@ -8,20 +8,20 @@ import { keepsUnchanged } from '../handover/kept.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import type { Persist } from '../steps/decision.ts';
 import { slotOf } from '../steps/evidence.ts';
-import { type Fallible, type Steps, together } from '../steps/steps.ts';
+import { type FallibleSteps, type Steps, together } from '../steps/steps.ts';
 
 /** Context for the steps of a rollout. */
 export interface RolloutContext extends CandidateContext {
   /** A migration's candidate is launched only inside its handover, so its rollout waits before the launch. */
   readonly phase: 'warming' | 'activation-issued';
-  readonly checkCandidate?: () => Fallible;
+  readonly checkCandidate?: () => FallibleSteps;
 }
 
 /** What a stage change records about the checks that it passed. */
 export type PassedChecks = Pick<Persist, 'freeze'>;
 
 /** Everything that must hold before a share is given or raised, and before the promotion. */
-export function* passChecks(at: RolloutContext, shareOf: RolloutRecord['shareOf']): Fallible<PassedChecks> {
+export function* passChecks(at: RolloutContext, shareOf: RolloutRecord['shareOf']): FallibleSteps<PassedChecks> {
   const [freeze] = yield* together([
     passFreeze(at.tx, at.e, at.phase),
     awaitObserver(at),
@@ -34,7 +34,7 @@ export function* passChecks(at: RolloutContext, shareOf: RolloutRecord['shareOf'
   return { freeze };
 }
 
-function* checkCandidate(at: RolloutContext): Fallible {
+function* checkCandidate(at: RolloutContext): FallibleSteps {
   if (at.checkCandidate !== undefined) yield* at.checkCandidate();
 }
 

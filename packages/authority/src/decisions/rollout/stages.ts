@@ -7,7 +7,7 @@ import { keepsUnchanged } from '../handover/kept.ts';
 import { abort } from '../recovery/failing.ts';
 import { isPast, nextLookMs, spanEndMs } from '../steps/deadline.ts';
 import { act, type Persist, persist, selfEndingWait, type Wait, wait } from '../steps/decision.ts';
-import { type Fallible, fail, type Steps } from '../steps/steps.ts';
+import { type FallibleSteps, fail, type Steps } from '../steps/steps.ts';
 import { beginRollout } from './begin.ts';
 import { atStage, countsIn, decided, type NewDecision, paused, stageNote } from './changes.ts';
 import { incumbentState, type PassedChecks, passChecks, type RolloutContext, readiness } from './checks.ts';
@@ -25,7 +25,7 @@ interface Stage extends RolloutContext {
 }
 
 /** Keeps a deployment in the stages of its policy. Returns if it has none, or once its promotion is recorded. */
-export function* passStages(at: RolloutContext): Fallible {
+export function* passStages(at: RolloutContext): FallibleSteps {
   const { rollout } = at.e;
   if (rollout === undefined) return;
   const { record } = rollout;
@@ -44,7 +44,7 @@ export function* passStages(at: RolloutContext): Fallible {
   if (record.state !== 'promoting') yield* runStage(stage);
 }
 
-function* runStage(at: Stage): Fallible {
+function* runStage(at: Stage): FallibleSteps {
   const { e, record, poll } = at;
   if (e.target.admitted === null || isRevoked(e, record.base.build)) {
     yield fail(

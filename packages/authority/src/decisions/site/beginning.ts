@@ -12,7 +12,7 @@ import { moved, whyNotMoved, whyNotThere } from '../machine/moving.ts';
 import { isPast, outOfPlanningTime, plannedUntilMs } from '../steps/deadline.ts';
 import { conclude, type Decision, enter, resultAbout } from '../steps/decision.ts';
 import { type DeployEvidence, NOT_READ } from '../steps/evidence.ts';
-import { attempt, bestEffort, type Fallible, fail, failOn, type Steps } from '../steps/steps.ts';
+import { attempt, bestEffort, type FallibleSteps, fail, failOn, type Steps } from '../steps/steps.ts';
 import { chooseFlip, kindChanged, whyLinkBarsRollback, whyMoved } from './flips.ts';
 import { readLink } from './sealing.ts';
 import { CHECK, checkOf, linked, siteOf, sitePlan } from './site-steps.ts';
@@ -22,7 +22,7 @@ export function* beginSiteUp(
   tx: TransactionRecord,
   e: DeployEvidence,
   { plan, warnings }: Pick<Planned<StaticPlan>, 'plan' | 'warnings'>,
-): Fallible<Decision> {
+): FallibleSteps<Decision> {
   if (asksForLook(tx)) yield fail(noLook(tx.target, 'it is a static site'));
   yield* versionToGoLive(tx, e);
   yield* recordPlanWarnings(tx, warnings);
@@ -44,7 +44,7 @@ export function* beginSiteArrival(
   tx: TransactionRecord,
   e: DeployEvidence,
   { subject }: ArriveRequest,
-): Fallible<Decision> {
+): FallibleSteps<Decision> {
   if (onDuty(e.target) !== null) yield fail(kindChanged(tx.target, 'a service', 'a static release'));
   const served = servedSite(e.target);
   if (served?.release === subject.release) yield* endIfServed(tx, e, served);
@@ -62,7 +62,11 @@ function* endIfServed(tx: TransactionRecord, e: DeployEvidence, flip: SiteFlip):
 }
 
 /** `idunn rollback`: verifies that a retained directory is present and intact (F13), and enters `sealing` with it. */
-export function* beginSiteRollback(tx: TransactionRecord, e: DeployEvidence, to: string | null): Fallible<Decision> {
+export function* beginSiteRollback(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  to: string | null,
+): FallibleSteps<Decision> {
   const chosen = chooseFlip(e.target, to, e.site?.plans);
   if (!chosen.ok) return yield fail(chosen.refusal);
   const site = siteOf(chosen.value.directory, chosen.value);

@@ -8,7 +8,7 @@ import { orReject } from '../recovery/failing.ts';
 import { whyNoSplit } from '../rollout/split.ts';
 import { conclude, type Decision, enter, persist, resultAbout } from '../steps/decision.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
-import { bestEffort, decideBy, type Fallible, repeat, retryForever, type Steps } from '../steps/steps.ts';
+import { bestEffort, decideBy, type FallibleSteps, repeat, retryForever, type Steps } from '../steps/steps.ts';
 import { beginSiteArrival, beginSiteRollback, beginSiteUp } from './beginning.ts';
 import { flip } from './flipping.ts';
 import { hasNoProcess, OF_PROCESS } from './flips.ts';
@@ -63,7 +63,7 @@ function begin(tx: TransactionRecord, e: DeployEvidence): Decision | null {
   return conclude(tx.state, 'rejected', resultAbout(null, hasNoProcess(tx.target, `idunn ${request.kind}`)));
 }
 
-function orAbort(state: StateOf<'sealing' | 'flipping'>, steps: Fallible<Decision>): Decision {
+function orAbort(state: StateOf<'sealing' | 'flipping'>, steps: FallibleSteps<Decision>): Decision {
   const next = decideBy(steps);
   return next.kind === 'failure' ? abort(state, next.why) : next;
 }

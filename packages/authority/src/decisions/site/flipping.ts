@@ -10,7 +10,7 @@ import {
   attempt,
   bestEffort,
   decideBy,
-  type Fallible,
+  type FallibleSteps,
   fail,
   repeat,
   retryForever,
@@ -27,7 +27,7 @@ const LOOK_MS = { least: 50, most: 5_000 };
 type Flipping = StateOf<'flipping'>;
 
 /** `flipping`: the intent is durable. A failure aborts only while the link is confirmed unchanged. */
-export function* flip(tx: TransactionRecord, e: DeployEvidence, state: Flipping): Fallible<Decision> {
+export function* flip(tx: TransactionRecord, e: DeployEvidence, state: Flipping): FallibleSteps<Decision> {
   if (state.step === 'observed') return yield* complete(e, state);
   // After the link's rename it is too late to refuse. Idunn records the flip, and takes a revoked build down later.
   if (isUntouched(e, state)) yield* passPermit({ tx, e, subject: state.site }, 'restart');
@@ -47,7 +47,7 @@ function* renameAndObserve(
   e: DeployEvidence,
   state: Flipping,
   untilMs: number,
-): Fallible<Decision> {
+): FallibleSteps<Decision> {
   const { site } = state;
   yield* awaitOwnLink(tx, e, state, untilMs);
   const isLinked = linked(e) === site.directory;

@@ -10,12 +10,16 @@ import { isRegional, whyNotClaimed, whyNotHome } from '../region/home.ts';
 import { isPast, nextLookMs, outOfPlanningTime, outOfTime } from '../steps/deadline.ts';
 import { type Decision, enter, persist, selfEndingWait, wait } from '../steps/decision.ts';
 import { type DeployEvidence, NOT_READ } from '../steps/evidence.ts';
-import { attempt, type Fallible, fail, failOn } from '../steps/steps.ts';
+import { attempt, type FallibleSteps, fail, failOn } from '../steps/steps.ts';
 import { describeLink } from './flips.ts';
 import { CHECK, checkOf, siteOf, sitePlan } from './site-steps.ts';
 
 /** `sealing`: build, seal, install and check, then read the freeze (I8). Nothing here touches the link (I7). */
-export function* sealSite(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealing'>): Fallible<Decision> {
+export function* sealSite(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  state: StateOf<'sealing'>,
+): FallibleSteps<Decision> {
   const plan = sitePlan(e, state.plan);
   const { request, target } = tx;
   const isArrival = request.kind === 'arrive';
@@ -62,7 +66,7 @@ export function* sealSite(tx: TransactionRecord, e: DeployEvidence, state: State
  * The directory that the link points to before the intent, or `null` without a link. Anything else at that path is not
  * Idunn's.
  */
-export function* readLink(e: DeployEvidence, plan: StaticPlan, untilMs: number | null): Fallible<string | null> {
+export function* readLink(e: DeployEvidence, plan: StaticPlan, untilMs: number | null): FallibleSteps<string | null> {
   const link = e.site?.link ?? NOT_READ;
   if (link.kind === 'absent') return null;
   if (link.kind === 'seen') {

@@ -10,7 +10,7 @@ import { endProcess } from '../recovery/clearing.ts';
 import { giveUp } from '../recovery/failing.ts';
 import { type Decision, persist } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
-import { attempt, type Fallible, failOn, retryForever, type Steps } from '../steps/steps.ts';
+import { attempt, type FallibleSteps, failOn, retryForever, type Steps } from '../steps/steps.ts';
 
 type KnownState = Pick<TargetRecord, 'state'>;
 
@@ -47,7 +47,7 @@ export function withoutState(tx: TransactionRecord, e: DeployEvidence): Decision
 }
 
 /** `--new-state`: whatever the root holds becomes the target's state. Nothing in it is deleted. */
-export function* beginNewState(tx: TransactionRecord, e: DeployEvidence, { state }: Plan): Fallible {
+export function* beginNewState(tx: TransactionRecord, e: DeployEvidence, { state }: Plan): FallibleSteps {
   if (state === null || !asksForNewState(tx) || e.target.state?.begun?.transaction === tx.id) return;
   yield* failOn(whyNotElsewhere(e, state.root));
   const effect = { kind: 'mark-state', state, marking: 'anew' } as const;

@@ -5,13 +5,13 @@ import { refusedWith } from '../testing/follow.ts';
 import { act } from './decision.ts';
 import { effectKey } from './effect-keys.ts';
 import type { DeployEvidence } from './evidence.ts';
-import { attempt, bestEffort, decideBy, type Fallible, retryForever, together } from './steps.ts';
+import { attempt, bestEffort, decideBy, type FallibleSteps, retryForever, together } from './steps.ts';
 
 const one = { kind: 'retire', activation: 'one' } as const;
 const two = { kind: 'retire', activation: 'two' } as const;
 const options = { what: 'it', untilMs: null };
 const FINAL = 'foreign-claim';
-const kindOf = (steps: Fallible<unknown>): string => {
+const kindOf = (steps: FallibleSteps<unknown>): string => {
   const next = steps.next();
   return next.done === true ? 'done' : next.value.kind;
 };

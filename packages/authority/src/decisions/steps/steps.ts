@@ -17,7 +17,7 @@ export interface StepFailure {
   readonly why: Refusal;
 }
 
-export type Fallible<T = void> = Steps<T, Decision | StepFailure>;
+export type FallibleSteps<T = void> = Steps<T, Decision | StepFailure>;
 
 export const fail = (why: Refusal): StepFailure => ({ kind: 'failure', why });
 
@@ -25,7 +25,7 @@ export const fail = (why: Refusal): StepFailure => ({ kind: 'failure', why });
 export const decideBy = <T, D>(steps: Steps<T, D>): T | D => steps.next().value;
 
 /** Fails if a check returned a refusal. */
-export function* failOn(why: Refusal | null): Fallible {
+export function* failOn(why: Refusal | null): FallibleSteps {
   if (why !== null) yield fail(why);
 }
 
@@ -91,7 +91,7 @@ export function* attempt<K extends EffectKind>(
   e: CommonEvidence,
   effect: EffectOf<K>,
   options: RetryOptions,
-): Fallible<EffectResult<K>> {
+): FallibleSteps<EffectResult<K>> {
   const outcome = yield* outcomeOf<K>(e, effect, options);
   return outcome.ok ? outcome.value : yield fail(outcome.refusal);
 }
@@ -125,8 +125,8 @@ export function* bestEffort<K extends EffectKind>(
  * Runs independent steps concurrently and returns their results. A failure or a write takes priority over any effect.
  */
 export function* together<const T extends readonly unknown[]>(
-  all: { readonly [I in keyof T]: Fallible<T[I]> },
-): Fallible<T> {
+  all: { readonly [I in keyof T]: FallibleSteps<T[I]> },
+): FallibleSteps<T> {
   const results = all.map((steps) => steps.next());
   const pending = results.flatMap((result) => (result.done === true ? [] : [result.value]));
   const urgent = pending.find(({ kind }) => kind === 'failure' || kind === 'persist');
