@@ -7,7 +7,7 @@ import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import type { ReleaseProgress } from '@idunn/release';
 import type { CopyEntrance, CopyVisit } from './entrance.ts';
 import { markScript, markStyle, OWN_PATH } from './mark.ts';
-import { type CopyPassage, proxyRequest, proxyUpgrade, sendNotice } from './proxy.ts';
+import { type CopyConnection, proxyRequest, proxyUpgrade, sendNotice } from './proxy.ts';
 import { destinationOf } from './sites.ts';
 
 export const IDLE_MS = 30 * 60_000;
@@ -116,22 +116,22 @@ export class OpenLook {
     if (path === `${OWN_PATH}mark.js`) return send('text/javascript', markScript(visit.addresses.origins));
     if (path === `${OWN_PATH}active`) return send('text/plain', '');
 
-    const passage = await this.#passageFor(visit, url);
-    if (passage === null)
+    const connection = await this.#connectionFor(visit, url);
+    if (connection === null)
       return sendNotice(response, 502, 'Not on the copy', 'This page belongs to something that the copy does not run.');
-    if (response.destroyed) passage.socket.destroy();
-    else proxyRequest(request, response, passage);
+    if (response.destroyed) connection.socket.destroy();
+    else proxyRequest(request, response, connection);
   }
 
   async upgrade(visit: CopyVisit, request: IncomingMessage, browser: Duplex, head: Buffer): Promise<void> {
     const isAdmitted = this.entrance.admits(visit, request.headers);
-    const passage = isAdmitted ? await this.#passageFor(visit, request.url ?? '/') : null;
-    if (passage !== null && !browser.destroyed) return proxyUpgrade(request, browser, head, passage);
-    passage?.socket.destroy();
+    const connection = isAdmitted ? await this.#connectionFor(visit, request.url ?? '/') : null;
+    if (connection !== null && !browser.destroyed) return proxyUpgrade(request, browser, head, connection);
+    connection?.socket.destroy();
     browser.destroy();
   }
 
-  async #passageFor(visit: CopyVisit, url: string): Promise<CopyPassage | null> {
+  async #connectionFor(visit: CopyVisit, url: string): Promise<CopyConnection | null> {
     const destination = destinationOf(visit.site, url);
     const socket = destination && (await this.#copy?.connect(destination.website));
     return destination && socket ? { ...visit, destination, socket: socket.on('error', () => {}) } : null;

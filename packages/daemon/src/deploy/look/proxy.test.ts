@@ -27,8 +27,8 @@ async function connectTo(t: TestContext, server: Server) {
 async function openWebSocket(t: TestContext): Promise<Record<'browser' | 'app', Duplex>> {
   const [appServer, proxy] = [createServer(), createServer()];
   const destination = { url: '/', strippedPrefix: '' } as CopyDestination;
-  const passage = { ...exchange, destination, socket: await connectTo(t, appServer) };
-  proxy.on('upgrade', (request, socket, head) => proxyUpgrade(request, socket, head, passage));
+  const connection = { ...exchange, destination, socket: await connectTo(t, appServer) };
+  proxy.on('upgrade', (request, socket, head) => proxyUpgrade(request, socket, head, connection));
   const browser = await connectTo(t, proxy);
   browser.allowHalfOpen = true;
   browser.write(`GET / HTTP/1.1\r\nhost: copy.localhost\r\n${UPGRADE}`);

@@ -19,7 +19,7 @@ const DECODERS: Readonly<Record<string, () => Duplex>> = {
   br: createBrotliDecompress,
 };
 
-export interface CopyPassage extends CopyExchange {
+export interface CopyConnection extends CopyExchange {
   readonly destination: CopyDestination;
   readonly socket: Duplex;
 }
@@ -29,21 +29,21 @@ export function sendNotice(response: ServerResponse, status: number, ...page: Pa
   response.writeHead(status, headers).end(noticePage(...page));
 }
 
-function ask({ method, headers }: IncomingMessage, passage: CopyPassage, more: object = {}): ClientRequest {
-  const { destination, socket, addresses } = passage;
+function ask({ method, headers }: IncomingMessage, connection: CopyConnection, more: object = {}): ClientRequest {
+  const { destination, socket, addresses } = connection;
   const path = addresses.toLive(destination.url);
-  const sent = { ...requestHeaders(headers, passage, destination), ...more };
+  const sent = { ...requestHeaders(headers, connection, destination), ...more };
   return send({ createConnection: () => socket, method, path, headers: sent });
 }
 
-export function proxyRequest(request: IncomingMessage, response: ServerResponse, passage: CopyPassage): void {
+export function proxyRequest(request: IncomingMessage, response: ServerResponse, connection: CopyConnection): void {
   const fail = (error: Error): void => {
     if (response.headersSent) response.destroy();
     else sendNotice(response, 502, 'The copy did not answer', `The new version dropped the request: ${error.message}.`);
   };
-  const outgoing = ask(request, passage).on('error', fail);
-  outgoing.on('response', (answer) => void relay(request, answer, response, passage).catch(fail));
-  response.on('close', () => passage.socket.destroy());
+  const outgoing = ask(request, connection).on('error', fail);
+  outgoing.on('response', (answer) => void relay(request, answer, response, connection).catch(fail));
+  response.on('close', () => connection.socket.destroy());
   pipeline(request, outgoing, () => {});
 }
 
@@ -51,12 +51,12 @@ async function relay(
   request: IncomingMessage,
   answer: IncomingMessage,
   response: ServerResponse,
-  passage: CopyPassage,
+  connection: CopyConnection,
 ) {
-  const { origins, toCopy } = passage.addresses;
+  const { origins, toCopy } = connection.addresses;
   const status = answer.statusCode ?? 502;
-  const { 'content-security-policy': appPolicy = '', ...headers } = responseHeaders(answer.headers, passage);
-  const next = status >= 300 && status < 400 ? URL.parse(headers.location ?? '', passage.origin) : null;
+  const { 'content-security-policy': appPolicy = '', ...headers } = responseHeaders(answer.headers, connection);
+  const next = status >= 300 && status < 400 ? URL.parse(headers.location ?? '', connection.origin) : null;
   if (next !== null && /^https?:$/.test(next.protocol) && !origins.includes(next.origin)) {
     const text = `The app sends you to ${next.host}, which is not part of the copy. What you do there is real.`;
     return sendNotice(response, 409, 'This leaves the copy', text, next.href);
@@ -97,16 +97,21 @@ async function readBeginning(body: Readable): Promise<Buffer> {
 }
 
 /** Carries a WebSocket. Its messages pass unchanged. */
-export function proxyUpgrade(request: IncomingMessage, browser: Duplex, head: Buffer, passage: CopyPassage): void {
-  const outgoing = ask(request, passage, { connection: 'Upgrade', upgrade: request.headers.upgrade });
-  const abandon = (): void => void passage.socket.destroy();
+export function proxyUpgrade(
+  request: IncomingMessage,
+  browser: Duplex,
+  head: Buffer,
+  connection: CopyConnection,
+): void {
+  const outgoing = ask(request, connection, { connection: 'Upgrade', upgrade: request.headers.upgrade });
+  const abandon = (): void => void connection.socket.destroy();
   browser.on('close', abandon);
   outgoing.on('error', () => browser.destroy());
   outgoing.on('response', ({ statusCode }) =>
     browser.end(`HTTP/1.1 ${statusCode} Refused\r\nconnection: close\r\n\r\n`),
   );
   outgoing.on('upgrade', ({ headers }, app, appHead) => {
-    const all = { ...responseHeaders(headers, passage), connection: 'Upgrade', upgrade: headers.upgrade };
+    const all = { ...responseHeaders(headers, connection), connection: 'Upgrade', upgrade: headers.upgrade };
     const lines = Object.entries(all).flatMap(([name, value = []]) => [value].flat().map((one) => `${name}: ${one}`));
     browser.write(['HTTP/1.1 101 Switching Protocols', ...lines, '', ''].join('\r\n'), 'latin1');
     if (appHead.length > 0) browser.write(appHead);
