@@ -12,7 +12,7 @@ import { lastGoodFor } from './versions.ts';
 import { inState, type TrialDemands, type Watched, watchMsOf } from './watched.ts';
 
 /** What is wrong with the watched version, and the last version that did not have it. */
-export interface Charge extends TrialDemands {
+export interface Regression extends TrialDemands {
   readonly says: string;
   readonly good: ServedVersion | null;
   readonly risen: readonly RisenGroup[];
@@ -21,7 +21,7 @@ export interface Charge extends TrialDemands {
   readonly whyOnlyReported?: string | undefined;
 }
 
-export const chargeOfRise = (watch: Watch, log: FollowedLog, { says, isOneClient }: Rise): Charge => ({
+export const regressionOfRise = (watch: Watch, log: FollowedLog, { says, isOneClient }: Rise): Regression => ({
   says,
   isOneClient,
   good: lastGoodOf(watch, log),
@@ -55,8 +55,13 @@ export async function pagesToExcuse(
 }
 
 /** Returns the watch in the state `rolling-back`, or else in `errors` with advice. */
-export async function blameVersion(world: Watched, watch: Watch, charge: Charge, signal: AbortSignal): Promise<Watch> {
-  const { says, good, risen, isOneClient = false, whyOnlyReported } = charge;
+export async function blameVersion(
+  world: Watched,
+  watch: Watch,
+  regression: Regression,
+  signal: AbortSignal,
+): Promise<Watch> {
+  const { says, good, risen, isOneClient = false, whyOnlyReported } = regression;
   const withoutRollback = (why: string): Watch =>
     inState(watch, 'errors', `${says}. Idunn did not roll back, because ${why}`);
   if (good === null)
@@ -64,7 +69,7 @@ export async function blameVersion(world: Watched, watch: Watch, charge: Charge,
 
   const wayBeforeTrial = await world.wayBack(good, signal);
   // The advice depends on how the old version does on a copy, so try it even if automatic rollback is off.
-  const trial = needsTrial(wayBeforeTrial) ? await world.tryOldVersion(good, charge, signal) : PASSED;
+  const trial = needsTrial(wayBeforeTrial) ? await world.tryOldVersion(good, regression, signal) : PASSED;
   // Trying the old version takes a while, so read the way back again afterwards.
   const way = await world.wayBack(good, signal);
 

@@ -82,7 +82,7 @@ export async function* reviewRollback(world: Watched, watch: Watch, signal: Abor
   const failsAlike = async (): Promise<boolean> => {
     if (symptoms === null) return log?.comparison.failsLike(blame.risen) === true;
     await symptoms.read();
-    const { risen = [] } = (await symptoms.charge()) ?? {};
+    const { risen = [] } = (await symptoms.regression()) ?? {};
     return risen.some(({ group }) => blame.risen.some((one) => one.group === group));
   };
   const canTell = (): boolean => symptoms !== null || log?.lost === null;

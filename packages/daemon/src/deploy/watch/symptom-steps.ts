@@ -18,11 +18,12 @@ export async function afterSymptoms(
   const mayAct = watch.operationId === null && (state === 'watching' || world.clock.wallMs() < Date.parse(until));
   // An incident may stay open for days, and only one about a symptom needs the readings to end.
   if (mayAct || isOfSymptom(watch.blame)) await symptoms.read();
-  const charge = mayAct ? await symptoms.charge() : null;
-  if (charge === null) return null;
+  const regression = mayAct ? await symptoms.regression() : null;
+  if (regression === null) return null;
   const cause = otherCause(await world.circumstances());
-  if (cause !== null) return state === 'errors' ? null : inState(watch, 'not-judged', `${charge.says}, while ${cause}`);
-  const next = await blameVersion(world, watch, charge, signal);
+  if (cause !== null)
+    return state === 'errors' ? null : inState(watch, 'not-judged', `${regression.says}, while ${cause}`);
+  const next = await blameVersion(world, watch, regression, signal);
   const hasNewAdvice = isOfSymptom(watch.blame) && !isDeepStrictEqual(next.advice, watch.advice);
   return state !== 'errors' || next.shown.state !== 'errors' || hasNewAdvice ? next : null;
 }

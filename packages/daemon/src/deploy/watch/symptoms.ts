@@ -2,7 +2,7 @@
 import { codeVersionOf } from '@idunn/config';
 import { requestText } from '../replay/mask.ts';
 import { listOf } from '../replay/rules/rule.ts';
-import { type Charge, lastGoodOf } from './blame.ts';
+import { lastGoodOf, type Regression } from './blame.ts';
 import { lastVersionWithout, type SeenVersion, seenVersions } from './crash-blame.ts';
 import { CrashCount, describeCrash } from './crashes.ts';
 import { pageOf } from './pages.ts';
@@ -69,7 +69,7 @@ export class Symptoms {
   }
 
   /** The symptom that has lasted long enough to act on, or `null`. */
-  async charge(): Promise<Charge | null> {
+  async regression(): Promise<Regression | null> {
     return (await this.#ofCrash()) ?? this.#ofPages();
   }
 
@@ -81,7 +81,7 @@ export class Symptoms {
     return subjectsOf(blame, 'crash').some(isCalm) || subjectsOf(blame, 'vanished').some(answers);
   }
 
-  async #ofCrash(): Promise<Charge | null> {
+  async #ofCrash(): Promise<Regression | null> {
     const times = { switchMs: this.#watch.versions[1]?.untilMs ?? 0, watchMs: watchMsOf(this.#watch) };
     for (const crash of this.#crashes.crashes(this.#world.clock.wallMs())) {
       const good = lastVersionWithout(crash, this.#seen, times);
@@ -100,7 +100,7 @@ export class Symptoms {
     return null;
   }
 
-  async #ofPages(): Promise<Charge | null> {
+  async #ofPages(): Promise<Regression | null> {
     if (this.#log === null) return null;
     const [comparison, nowMs] = [await this.#world.symptomSettings(), this.#world.clock.wallMs()];
     const vanished = comparison.isForced ? null : this.#log.vanished.judge(comparison);

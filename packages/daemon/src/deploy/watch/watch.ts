@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { pause } from '@idunn/kernel';
-import { afterSameErrors, blameVersion, chargeOfRise, pagesToExcuse } from './blame.ts';
+import { afterSameErrors, blameVersion, pagesToExcuse, regressionOfRise } from './blame.ts';
 import type { Rise } from './comparison.ts';
 import { otherCause } from './obstacles.ts';
 import { type FollowedLog, readLog } from './read-log.ts';
@@ -136,7 +136,7 @@ async function afterConfirmedRise(
   }
   const mayAsk = shown.state === 'watching' && excused.length < EXCUSED_LIMIT;
   const pages = mayAsk ? await pagesToExcuse(world, watch, log, signal) : [];
-  if (pages.length === 0) return blameVersion(world, watch, chargeOfRise(watch, log, rise), signal);
+  if (pages.length === 0) return blameVersion(world, watch, regressionOfRise(watch, log, rise), signal);
   log.comparison.excuse(pages);
   return withOwnVersion(watch, { excused: [...excused, ...pages] });
 }
