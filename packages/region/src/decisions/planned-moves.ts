@@ -5,7 +5,7 @@ import type { PlannedMove } from '../ports/region.ts';
 import type { SeenMember } from '../ports/roster.ts';
 import { choose, hasGroup, shareOfSet } from './choose.ts';
 import { FULLNESS_STEP, fullness, isActive, usedShare } from './room.ts';
-import { isHeld, leaderOf, matesOf, setOf, whyKept } from './sets.ts';
+import { isHeld, leaderOf, setOf, siblingsOf, whyKept } from './sets.ts';
 
 /** `rebalance = "auto"` moves services while two machines differ by more than this fraction of their memory. */
 export const AUTO_REBALANCE_GAP = 0.25;
@@ -75,7 +75,7 @@ function bestMove(
   const options = claims.flatMap((claim) => {
     const from = usageByMember.get(claim.home?.member ?? '');
     if (from === undefined || claim.wanted !== 'running' || !claim.settled || claim.next !== null) return [];
-    const isGathered = matesOf(claim, claims).every(({ home, settled }) => settled && isSameRun(home, claim.home));
+    const isGathered = siblingsOf(claim, claims).every(({ home, settled }) => settled && isSameRun(home, claim.home));
     if (leaderOf(claim, claims) !== claim || !isGathered || whyKept(claim, claims) !== null) return [];
     const shareOn = (peer: SeenMember): number => shareOfSet(claim, peer, claims);
     return choose(claim, active, claims).flatMap((name) => {

@@ -55,7 +55,7 @@ export function setOf(claim: Claim, claims: readonly Claim[]): readonly Claim[] 
 export const leaderOf = (claim: Claim, claims: readonly Claim[]): Claim => setOf(claim, claims)[0] ?? claim;
 
 /** The other services of the set. */
-export const matesOf = (claim: Claim, claims: readonly Claim[]): readonly Claim[] =>
+export const siblingsOf = (claim: Claim, claims: readonly Claim[]): readonly Claim[] =>
   setOf(claim, claims).filter((one) => one !== claim);
 
 /** The services that start before this one, and stop after it. */
@@ -93,7 +93,7 @@ export const whyKept = (claim: Claim, claims: readonly Claim[]): string | null =
 
 /** What the whole set asks of a machine. */
 export function needsOfSet(claim: Claim, claims: readonly Claim[]): Needs {
-  return matesOf(claim, claims).reduce(
+  return siblingsOf(claim, claims).reduce(
     (all, { needs, wanted }) => ({
       ...all,
       memoryBytes: all.memoryBytes + (wanted === 'down' ? 0 : needs.memoryBytes),

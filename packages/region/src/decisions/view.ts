@@ -9,7 +9,7 @@ import { requestedMoveOf } from './planned-moves.ts';
 import { possibleLossOf, worstLoss } from './possible-loss.ts';
 import { FRESH_BEAT_MS, freeBytes, isAlive } from './room.ts';
 import { whyRolloutEnded } from './service/rollout.ts';
-import { isHeld, leaderOf, matesOf, serversOf, setOf, whyHeld } from './sets.ts';
+import { isHeld, leaderOf, serversOf, setOf, siblingsOf, whyHeld } from './sets.ts';
 import { endOf, type KnownEnd } from './silence.ts';
 
 export interface ViewFacts {
@@ -75,7 +75,7 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
       ? null
       : [...facts.routerStamps].filter(([, stamps]) => (stamps?.[service] ?? 0) < stamp).map(([name]) => name);
 
-  const [leader, mates] = [leaderOf(claim, facts.claims), matesOf(claim, facts.claims)];
+  const [leader, siblings] = [leaderOf(claim, facts.claims), siblingsOf(claim, facts.claims)];
   const requested = requestedMoveOf(leader, facts.peers)?.to ?? null;
   // Both times come from the home's clock, so clock skew has no effect.
   const agoMs = (atMs: number): number => Math.max(0, Math.round((beat?.atMs ?? 0) - atMs + (home?.silentMs ?? 0)));
@@ -94,7 +94,7 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
     state,
     ...(state === hosted?.state && hosted.asleep && { asleep: true }),
     settled: claim.settled,
-    ...(mates.length > 0 && { movesWith: mates.map((mate) => mate.service) }),
+    ...(siblings.length > 0 && { movesWith: siblings.map((sibling) => sibling.service) }),
     ...(endedRollout !== null && { endedRollout }),
     stays: whyItStays(leader, state, home, facts),
     copiedAgoMs: untilMs === null ? null : agoMs(untilMs),
@@ -134,7 +134,7 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
     moved:
       (state === 'serving' || state === 'down') &&
       claim.settled &&
-      mates.every((mate) => mate.settled && mate.home?.member === claim.home?.member) &&
+      siblings.every((sibling) => sibling.settled && sibling.home?.member === claim.home?.member) &&
       sending?.whole !== false &&
       routersBehind?.length === 0,
   };

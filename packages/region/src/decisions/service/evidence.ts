@@ -35,8 +35,8 @@ export interface ServiceEvidence {
   readonly claims: readonly Claim[];
   /** The daemon has just started, and may not have read the claims that tie this service to others. */
   readonly isSetUnknown?: boolean;
-  /** The evidence for each other service of its set, without their own `mates`. */
-  readonly mates?: readonly ServiceEvidence[];
+  /** The evidence for each other service of its set, without their own `siblings`. */
+  readonly siblings?: readonly ServiceEvidence[];
 
   readonly tenure: Tenure | null;
   readonly local: Evidence<LocalService>;

@@ -3,7 +3,7 @@ import type { FollowPace } from '../../ports/copies.ts';
 import { choose } from '../choose.ts';
 import { IDLE, type ServiceDecision } from './action.ts';
 import { copyOn, failuresOf, isUnable, type ServiceEvidence } from './evidence.ts';
-import { isHere, ledBy, matesIn, prepare } from './together.ts';
+import { isHere, ledBy, prepare, siblingsIn } from './together.ts';
 
 /**
  * Another member is the home. This member keeps a copy if it is `next`, or if it is chosen for one of the service's
@@ -34,7 +34,7 @@ export function paceOf(e: ServiceEvidence, claim: Claim): FollowPace | null {
   const me = e.me.member;
   if (claim.next === me) return 'close';
   // The copies of a set lie on the members that have its leader, or a copy of that.
-  const leader = matesIn(e).find((mate) => mate.claim.service === ledBy(e, claim)?.service);
+  const leader = siblingsIn(e).find((sibling) => sibling.claim.service === ledBy(e, claim)?.service);
   if (leader !== undefined) return isHere(e, leader.claim) || paceOf(leader.e, leader.claim) !== null ? 'warm' : null;
 
   const stateOn = (name: string): string | undefined => copyOn(e, name, claim)?.state;

@@ -14,8 +14,8 @@ import {
   isStuck,
   isUnstarted,
   ledBy,
-  type Mate,
-  matesIn,
+  type Sibling,
+  siblingsIn,
 } from './together.ts';
 
 /** How many services leave one machine at a time. */
@@ -33,7 +33,7 @@ export function nameNext(e: ServiceEvidence, claim: Claim): Partial<Claim> | nul
     const to = claim.wanted === 'held' ? null : destinationOf(e, leader);
     return to === next ? null : { next: to };
   }
-  const stuck = matesIn(e).find(isStuck);
+  const stuck = siblingsIn(e).find(isStuck);
   const candidates = candidatesFor(e, claim, stuck);
   const able = candidates.filter((name) => !isUnable(e, name, claim));
   if (next !== null && candidates.includes(next)) {
@@ -49,7 +49,7 @@ export function nameNext(e: ServiceEvidence, claim: Claim): Partial<Claim> | nul
 }
 
 /** `stuck` is a service of the set that cannot run here. The leader then goes to where that one is, or came from. */
-function candidatesFor(e: ServiceEvidence, claim: Claim, stuck: Mate | undefined): readonly string[] {
+function candidatesFor(e: ServiceEvidence, claim: Claim, stuck: Sibling | undefined): readonly string[] {
   const me = peerOf(e, e.me.member);
   if (me === undefined || me.beat?.offer.updating === true || isHeld(claim, e.claims)) return [];
   const move = me.member.moves.find(({ service, stamp }) => service === claim.service && stamp === claim.stamp);
@@ -75,12 +75,12 @@ export function mayLeave(e: ServiceEvidence, claim: Claim): boolean {
     return isDue && (isUrgent ? mayRelease(e) : isReadyToGo(e, claim));
   }
   // If one service is stuck, those that wait for it never come to rest here.
-  const isFleeing = matesIn(e).some(isStuck);
-  const canFollow = (mate: Mate): boolean =>
-    isStuck(mate) ||
-    (isFleeing && isUnstarted(mate)) ||
-    (isAtRest(mate) && mate.claim.next === claim.next && isReadyToGo(mate.e, mate.claim));
-  return isReadyToGo(e, claim) && matesIn(e).every((mate) => !isHere(e, mate.claim) || canFollow(mate));
+  const isFleeing = siblingsIn(e).some(isStuck);
+  const canFollow = (sibling: Sibling): boolean =>
+    isStuck(sibling) ||
+    (isFleeing && isUnstarted(sibling)) ||
+    (isAtRest(sibling) && sibling.claim.next === claim.next && isReadyToGo(sibling.e, sibling.claim));
+  return isReadyToGo(e, claim) && siblingsIn(e).every((sibling) => !isHere(e, sibling.claim) || canFollow(sibling));
 }
 
 const isReadyToGo = (e: ServiceEvidence, claim: Claim): boolean =>

@@ -26,8 +26,8 @@ test('the last beat of a home that has ended counts before the way in which the 
 test('a server may arrive asleep only if its app has', () => {
   const [app, server] = [aClaim('shop', 'a', { needs: { beside: ['db'] } }), aClaim('db', 'a')];
   const isNeeded = (more: { asleep?: true }): boolean => {
-    const mates = [evidence(app, { floor, tenure: aTenure('arriving', app, more) })];
-    return hasAwakeClient(evidence(server, { claims: [app, server], mates }), server);
+    const siblings = [evidence(app, { floor, tenure: aTenure('arriving', app, more) })];
+    return hasAwakeClient(evidence(server, { claims: [app, server], siblings }), server);
   };
   assert.deepEqual([isNeeded({}), isNeeded(ASLEEP)], [true, false]);
 });

@@ -5,7 +5,7 @@ import type { Claim, Source } from '../../model/claim.ts';
 import { FORMAT_4 } from '../../model/member.ts';
 import { clientsOf } from '../sets.ts';
 import { known, peerOf, type ServiceEvidence } from './evidence.ts';
-import { isHere, matesIn } from './together.ts';
+import { isHere, siblingsIn } from './together.ts';
 
 type Asleep = Pick<Source, 'asleep'>;
 
@@ -32,7 +32,7 @@ export function asleepOnLastHome(e: ServiceEvidence, claim: Claim): Asleep {
 /** Whether a service here is awake and needs this one. A server falls asleep as soon as its app has left before it. */
 export function hasAwakeClient(e: ServiceEvidence, claim: Claim): boolean {
   const clients = clientsOf(claim, e.claims).map(({ service }) => service);
-  return matesIn(e).some(
+  return siblingsIn(e).some(
     ({ claim: client, e: its }) =>
       clients.includes(client.service) &&
       isHere(e, client) &&

@@ -5,7 +5,7 @@ import { type Copy, isSameRun, type Run } from '../../model/field-schemas.ts';
 import type { RestrictedStep } from '../../ports/restrictions.ts';
 import type { EndProof } from '../../ports/roster.ts';
 import { choose } from '../choose.ts';
-import { isHeld, matesOf } from '../sets.ts';
+import { isHeld, siblingsOf } from '../sets.ts';
 import { IDLE, type ServiceAction, type ServiceDecision, troubled, writeClaim } from './action.ts';
 import { copyOn, known, peerOf, type ServiceEvidence } from './evidence.ts';
 import { ownJobs, survivingJobs } from './jobs.ts';
@@ -62,7 +62,8 @@ export function decideTaking(e: ServiceEvidence, claim: Claim): ServiceDecision 
 export function mayTakeFromSilent(e: ServiceEvidence, claim: Claim): boolean {
   const { homeMissedForMs = 0, isAskedFor = false } = e;
   const { needs, wanted } = claim;
-  if (isPinned(claim) || (!claim.settled && claim.source === null) || matesOf(claim, e.claims).length > 0) return false;
+  if (isPinned(claim) || (!claim.settled && claim.source === null) || siblingsOf(claim, e.claims).length > 0)
+    return false;
   if (needs.isSite && isAskedFor) return wanted !== 'removed' && homeMissedForMs >= TAKE_SILENT_MS;
   const afterMs = needs.failsOverOnSilence ? TAKE_SILENT_MS : needs.isSite ? TAKE_SITE_MS : Number.POSITIVE_INFINITY;
   return wanted === 'running' && homeMissedForMs >= afterMs;

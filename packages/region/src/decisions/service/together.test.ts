@@ -18,7 +18,7 @@ test('a server follows only once its leader and every other client have left', (
 test('a client waits for a server that is away or about to leave, and not for one that is down', () => {
   const shop = aClaim('shop', 'a', { needs });
   const awaited = (db: Claim, its = evidence(db)) =>
-    awaitedServers(evidence(shop, { claims: [shop, db], mates: [its] }), shop).join();
+    awaitedServers(evidence(shop, { claims: [shop, db], siblings: [its] }), shop).join();
   const [here, leaving] = [aClaim('db', 'a'), aClaim('db', 'a', { next: 'b' })];
   assert.deepEqual([awaited(aClaim('db', 'b')), awaited(leaving, atHome(leaving))], ['db', 'db']);
   assert.deepEqual([awaited(here, atHome(here)), awaited(aClaim('db', 'b', { wanted: 'down' }))], ['', '']);

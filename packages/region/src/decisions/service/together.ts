@@ -16,13 +16,13 @@ export const INSTALL_ATTEMPTS = 3;
 const TAKE_ATTEMPTS = 20;
 
 /** Another service of the set, with what this machine knows of it. */
-export interface Mate {
+export interface Sibling {
   readonly claim: Claim;
   readonly e: ServiceEvidence;
 }
 
-export const matesIn = ({ mates = [] }: ServiceEvidence): readonly Mate[] =>
-  mates.flatMap((e) => (e.claim.kind === 'seen' ? { claim: e.claim.value, e } : []));
+export const siblingsIn = ({ siblings = [] }: ServiceEvidence): readonly Sibling[] =>
+  siblings.flatMap((e) => (e.claim.kind === 'seen' ? { claim: e.claim.value, e } : []));
 
 export const isHere = (e: ServiceEvidence, { home }: Claim): boolean => home?.member === e.me.member;
 
@@ -52,18 +52,18 @@ export function awaitedServers(e: ServiceEvidence, claim: Claim): readonly strin
     const isWake = e.claim.kind === 'unknown' && known(e.local)?.hasArrivedAsleep === true;
     return isWake ? [] : (claim.needs.beside ?? []);
   }
-  const isReady = ({ claim: server, e: its }: Mate): boolean =>
+  const isReady = ({ claim: server, e: its }: Sibling): boolean =>
     liveTenure(its)?.phase === 'serving' &&
     isUp(known(its.local)) &&
     // A server that is still bound for another member may be about to stop.
     (server.next === null || server.next === claim.next);
-  const up = matesIn(e).flatMap((mate) => (isReady(mate) ? mate.claim.service : []));
+  const up = siblingsIn(e).flatMap((sibling) => (isReady(sibling) ? sibling.claim.service : []));
   const wanted = serversOf(claim, e.claims).flatMap((server) => (server.wanted === 'down' ? [] : server.service));
   return wanted.filter((server) => !up.includes(server));
 }
 
 /** Whether a service of the set has failed to come to this machine, or to start on it. */
-export function isStuck({ claim, e }: Mate): boolean {
+export function isStuck({ claim, e }: Sibling): boolean {
   if (isSameRun(claim.home, e.me) && (claim.settled || known(e.local)?.state === 'admitted')) return false;
   const refusals = failuresOf(e, 'prepare') + failuresOf(e, 'install') + failuresOf(e, 'follow');
   const hasFailed = claim.wanted === 'running' && failuresOf(e, 'arrive') > 0;
@@ -78,23 +78,23 @@ export function isStranded(e: ServiceEvidence, claim: Claim): boolean {
   const staysBehind = (server: string): boolean =>
     hosted.some(({ service, state }) => service === server && state !== 'leaving');
   const awaited = awaitedServers(e, claim);
-  return awaited.length > 0 && (matesIn(e).some(isStuck) || (isOverdue(e) && awaited.some(staysBehind)));
+  return awaited.length > 0 && (siblingsIn(e).some(isStuck) || (isOverdue(e) && awaited.some(staysBehind)));
 }
 
 export const isOverdue = (e: ServiceEvidence): boolean => e.isSetUnknown !== true && e.claimKnownForMs >= STRAGGLER_MS;
 
 /** Whether no deployment, migration or installation is under way for a service of the set. */
-function isIdle({ claim, e }: Mate): boolean {
+function isIdle({ claim, e }: Sibling): boolean {
   const local = known(e.local);
   return local?.busy !== true && local?.isMigrating !== true && !isPinned(claim) && liveTenure(e)?.phase === 'serving';
 }
 
 /** Whether no deployment, migration or arrival keeps a service of the set from leaving with its leader. */
-export const isAtRest = (mate: Mate): boolean => isIdle(mate) && mate.claim.settled;
+export const isAtRest = (sibling: Sibling): boolean => isIdle(sibling) && sibling.claim.settled;
 
 /** Whether a service of the set should run here, and has not started yet. */
-export const isUnstarted = (mate: Mate): boolean =>
-  isIdle(mate) && mate.claim.wanted === 'running' && !isUp(known(mate.e.local));
+export const isUnstarted = (sibling: Sibling): boolean =>
+  isIdle(sibling) && sibling.claim.wanted === 'running' && !isUp(known(sibling.e.local));
 
 /** A service's plan may need the bindings and secrets of its servers, so their packages are installed first. */
 export function prepare(e: ServiceEvidence, claim: Claim): ServiceAction {
@@ -114,7 +114,7 @@ export const serverToFlush = (e: ServiceEvidence, { storeIn }: Needs): string | 
 /** A flush would only time out during the server's first copy. */
 export const mayFlush = (e: ServiceEvidence, server: string): boolean =>
   !e.resting.includes('flush-server') &&
-  !matesIn(e).some((mate) => mate.claim.service === server && mate.e.sending?.whole === false);
+  !siblingsIn(e).some((sibling) => sibling.claim.service === server && sibling.e.sending?.whole === false);
 
 /**
  * Refuses a release that would tie its service to one on another member. It also refuses a migration while its server

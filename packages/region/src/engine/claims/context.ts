@@ -15,7 +15,7 @@ export interface ClaimsPorts extends Omit<RegionPorts, 'machine' | 'restrictions
 }
 
 /** What the actors of one set may do with each other. */
-export interface SetMate {
+export interface SetSibling {
   evidence(): ServiceEvidence;
   wake(): void;
 }
@@ -28,7 +28,7 @@ export interface ClaimsContext {
   /** Whether this daemon has yet to read all claims for the first time. */
   isReadingClaims(): boolean;
   /** The actors of the other services of a claim's set. */
-  matesOf(claim: Claim): readonly SetMate[];
+  siblingsOf(claim: Claim): readonly SetSibling[];
   /** Called when a new version of a claim was read. */
   claimChanged(): void;
   /** Called when the beat's report on a service may have changed. */

@@ -4,7 +4,7 @@ import { standingOf } from '../../decisions/service/may-run.ts';
 import { isInCut } from '../../decisions/service/reading.ts';
 import { followedOf, hostedOf, troublesOf } from '../../decisions/service/report.ts';
 import { servedSiteOf } from '../../decisions/service/site.ts';
-import { matesOf } from '../../decisions/sets.ts';
+import { siblingsOf } from '../../decisions/sets.ts';
 import type { BeatReport } from '../../model/beat.ts';
 import type { Claim } from '../../model/claim.ts';
 import { KEYS } from '../../model/keys.ts';
@@ -44,8 +44,8 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
     isStopped: () => lifecycle !== 'running',
     claims: () => claims,
     isReadingClaims: () => clock.monotonicMs() < firstReadEndsMs,
-    matesOf: (claim) =>
-      matesOf(claim, claims).map(({ service }) => {
+    siblingsOf: (claim) =>
+      siblingsOf(claim, claims).map(({ service }) => {
         const actor = actorOf(service);
         return { evidence: () => actor.state.ownEvidence(), wake: () => actor.wake() };
       }),

@@ -113,15 +113,15 @@ export class ServiceActor {
     if (claim !== null) void this.#timeCut(claim);
     this.#schedule(evidence);
     this.#context.reportChanged();
-    if (claim !== null && evidence.mates !== undefined) this.#wakeMates(evidence, claim);
+    if (claim !== null && evidence.siblings !== undefined) this.#wakeSiblings(evidence, claim);
   }
 
   /** The services of a set wait for each other while requests are held, so each step wakes the others at once. */
-  #wakeMates({ tenure, local, memory }: ServiceEvidence, claim: Claim): void {
+  #wakeSiblings({ tenure, local, memory }: ServiceEvidence, claim: Claim): void {
     const progress = [claim.write, tenure?.phase, known(local)?.state, Object.keys(memory.failed)].join();
     if (progress === this.#progress) return;
     this.#progress = progress;
-    for (const mate of this.#context.matesOf(claim)) mate.wake();
+    for (const sibling of this.#context.siblingsOf(claim)) sibling.wake();
   }
 
   /** A home that lost its claim stops its program at once, before any queued action or record write. */

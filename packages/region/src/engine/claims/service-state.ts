@@ -54,8 +54,8 @@ export class ServiceState {
 
   evidence(): ServiceEvidence {
     const claim = known(this.view.claim);
-    const mates = claim === null ? [] : this.#context.matesOf(claim).map((mate) => mate.evidence());
-    return { ...this.ownEvidence(), ...(mates.length > 0 && { mates }) };
+    const siblings = claim === null ? [] : this.#context.siblingsOf(claim).map((sibling) => sibling.evidence());
+    return { ...this.ownEvidence(), ...(siblings.length > 0 && { siblings }) };
   }
 
   /** The evidence without that of the other services of the set. */
