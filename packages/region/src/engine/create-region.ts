@@ -36,7 +36,7 @@ export function createRegion(given: RegionPorts, options: RegionOptions): Region
   const upkeepLoop = regionLoop(ports.timers, () => upkeep.round().then(() => UPKEEP_EVERY_MS));
 
   function view(routerStamps?: ViewFacts['routerStamps']): RegionView {
-    const { reader, beater } = members;
+    const { reader, heartbeatSender } = members;
     const facts: ViewFacts = {
       peers: members.peers(),
       claims: claims.all().toSorted((a, b) => (a.service < b.service ? -1 : 1)),
@@ -60,7 +60,7 @@ export function createRegion(given: RegionPorts, options: RegionOptions): Region
     };
     const troubles = memberTroubles({
       view: seen,
-      displaced: beater.displaced,
+      displaced: heartbeatSender.displaced,
       refusals: [
         members.refusal(),
         members.group?.refusal ?? upkeep.scaleRefusal,
@@ -96,7 +96,7 @@ export function createRegion(given: RegionPorts, options: RegionOptions): Region
     syncRestrictions: () => restrictions.sync(),
     noteOperation: (service, id) => operations.note(service, id),
     async start(): Promise<void> {
-      await members.beater.recall();
+      await members.heartbeatSender.recall();
       await claims.start();
       members.start();
       ends.start();
@@ -121,7 +121,7 @@ export function createRegion(given: RegionPorts, options: RegionOptions): Region
     watch: (listener) => members.subscribe(listener),
     async dismiss(service) {
       const dismissed = await ports.copies.dismiss(service);
-      members.report({ ...members.beater.report, kept: ports.copies.kept() }, true);
+      members.report({ ...members.heartbeatSender.report, kept: ports.copies.kept() }, true);
       return dismissed;
     },
   };

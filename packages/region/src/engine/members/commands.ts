@@ -208,7 +208,7 @@ export function regionCommands(parts: CommandParts): Commands {
       // flag first.
       const moving = claims.moving();
       if (moving.length > 0) return refuse('move-open', `${moving.join(', ')} is moving to or from ${members.self}.`);
-      members.beater.isUpdating = true;
+      members.heartbeatSender.isUpdating = true;
       void members.beatNow();
       return ok('begun');
     },

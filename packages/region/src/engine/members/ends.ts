@@ -137,7 +137,7 @@ export class EndAsker {
     const mayCall = (name: string): boolean => nowMs - (this.failures.get(name)?.atMs ?? -Infinity) >= CALL_AGAIN_MS;
     return questionToAsk({
       self: members.self,
-      steadyMs: members.beater.steadyMs(),
+      steadyMs: members.heartbeatSender.steadyMs(),
       peers: members.peers().filter(({ member }) => !members.reader.isUnread(member.name) && mayCall(member.name)),
       claims: members.claims,
       ends: members.reader.ends(),

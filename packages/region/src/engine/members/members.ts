@@ -6,20 +6,20 @@ import type { Needs, Run } from '../../model/field-schemas.ts';
 import type { RegionMember } from '../../model/member.ts';
 import type { MemberEvent, RegionOptions } from '../../ports/region.ts';
 import type { EndProof, Roster, SeenMember } from '../../ports/roster.ts';
-import { BEAT_EVERY_MS, Beater, type BeaterPorts } from './beater.ts';
 import { GroupWatch } from './group-watch.ts';
+import { BEAT_EVERY_MS, type HeartbeatPorts, HeartbeatSender } from './heartbeat-sender.ts';
 import { type RegionLoop, regionLoop } from './loop.ts';
 import { RegionReader } from './reader.ts';
 import type { TimedBucket } from './timed-bucket.ts';
 
 const READ_EVERY_MS = 1_000;
 
-export type MembersPorts = BeaterPorts & { readonly bucket: TimedBucket };
+export type MembersPorts = HeartbeatPorts & { readonly bucket: TimedBucket };
 
 /** The members' engine: it reads which members are present, and reports this boot's own presence. */
 export class Members implements Roster {
   readonly reader: RegionReader;
-  readonly beater: Beater;
+  readonly heartbeatSender: HeartbeatSender;
   readonly group: GroupWatch | undefined;
   readonly self: string;
   claims: readonly Claim[] = [];
@@ -43,7 +43,7 @@ export class Members implements Roster {
     this.#emit = emit;
     this.self = self.name;
     this.reader = new RegionReader(ports.bucket, ports.clock);
-    this.beater = new Beater(ports, self);
+    this.heartbeatSender = new HeartbeatSender(ports, self);
     this.#reading = regionLoop(ports.timers, () => this.#read());
     this.#beating = regionLoop(ports.timers, () => this.#beat());
     const watch = group && new GroupWatch(group, ports.clock);
@@ -82,7 +82,7 @@ export class Members implements Roster {
 
   /** Why this daemon does not act. */
   refusal(): Refusal | null {
-    return this.reader.refusal ?? this.beater.refusal;
+    return this.reader.refusal ?? this.heartbeatSender.refusal;
   }
 
   own(): RegionMember | undefined {
@@ -95,11 +95,13 @@ export class Members implements Roster {
   unread(): ReadonlySet<string> {
     const names = this.reader.members().flatMap((member) => (this.#isWatched(member) ? [member.name] : []));
     const unread = names.filter((name) => this.reader.isUnread(name));
-    return new Set(this.beater.steadyMs() > 0 || this.#ports.bucket.isQuick() ? unread : [...unread, this.self]);
+    return new Set(
+      this.heartbeatSender.steadyMs() > 0 || this.#ports.bucket.isQuick() ? unread : [...unread, this.self],
+    );
   }
 
   peers(): readonly SeenMember[] {
-    const { accepted, report, isUpdating } = this.beater;
+    const { accepted, report, isUpdating } = this.heartbeatSender;
     return this.reader.members().map((member) => {
       const seen = { ...this.reader.seen(member), doubt: this.group?.doubtOf(member) };
       if (member.name !== this.self || accepted === null) return seen;
@@ -121,12 +123,12 @@ export class Members implements Roster {
   missedForMs(name: string): number {
     const member = this.reader.members().find((candidate) => candidate.name === name);
     if (member === undefined || name === this.self || this.reader.isUnread(name)) return 0;
-    return Math.min(this.reader.seen(member).silentMs, this.beater.steadyMs());
+    return Math.min(this.reader.seen(member).silentMs, this.heartbeatSender.steadyMs());
   }
 
   standing(): 'present' | 'displaced' | 'unknown' {
-    if (this.beater.displaced !== null || this.proofOf(this.#ownRun()) !== null) return 'displaced';
-    return this.beater.accepted === null || this.refusal() !== null ? 'unknown' : 'present';
+    if (this.heartbeatSender.displaced !== null || this.proofOf(this.#ownRun()) !== null) return 'displaced';
+    return this.heartbeatSender.accepted === null || this.refusal() !== null ? 'unknown' : 'present';
   }
 
   isBucketQuick(): boolean {
@@ -134,7 +136,7 @@ export class Members implements Roster {
   }
 
   report(report: BeatReport, urgent: boolean): void {
-    this.beater.report = report;
+    this.heartbeatSender.report = report;
     if (urgent) void this.beatNow();
   }
 
@@ -181,7 +183,8 @@ export class Members implements Roster {
     if (allAnswered && mustList) this.#lastFullRound = round;
 
     const ended = this.reader.end(this.#ownRun())?.record.ended;
-    if (ended) await this.beater.displace(`This boot of ${this.self} was declared ended by ${ended.by}, but it runs.`);
+    if (ended)
+      await this.heartbeatSender.displace(`This boot of ${this.self} was declared ended by ${ended.by}, but it runs.`);
     if (!wasRead && this.reader.isRead) void this.beatNow();
     if (this.reader.isRead) void this.#tellRouter();
     this.#notify();
@@ -192,7 +195,7 @@ export class Members implements Roster {
     const standingBefore = this.standing();
     // A run counts as present only after checking that there is no end proof for it.
     if (!this.reader.isRead || this.reader.refusal !== null || standingBefore === 'displaced') return BEAT_EVERY_MS;
-    const pauseMs = await this.beater.beat(this.#claimedNeeds());
+    const pauseMs = await this.heartbeatSender.beat(this.#claimedNeeds());
     if (this.standing() === 'displaced') this.#notify();
     else if (this.standing() !== standingBefore) void this.refresh();
     return pauseMs;

@@ -64,7 +64,7 @@ export class Upkeep {
   async round(): Promise<void> {
     const { members } = this.#parts;
     [this.#lastRoundSince, this.#thisRoundSince] = [this.#thisRoundSince, new Map()];
-    if (members.standing() !== 'present' || members.unread().size > 0 || members.beater.isUpdating) return;
+    if (members.standing() !== 'present' || members.unread().size > 0 || members.heartbeatSender.isUpdating) return;
     await this.#dropMoves();
     if (this.#options.rebalance === 'auto') await this.#rebalance();
     await this.#drainOutsiders();

@@ -173,7 +173,7 @@ export class MembersBench {
     const ends = new EndAsker(ports, members, options, emit);
     const upkeep = new Upkeep(parts, options, emit);
     const loop = regionLoop(this.time, () => upkeep.round().then(() => UPKEEP_EVERY_MS));
-    await members.beater.recall();
+    await members.heartbeatSender.recall();
     members.start();
     ends.start();
     void loop.run();

@@ -20,12 +20,12 @@ const REFUSED_RETRY_MS = 2_000;
 /** Two accepted beats further apart than this count as a gap. */
 const STEADY_GAP_MS = 8_000;
 
-export type BeaterPorts = Pick<RegionPorts, 'clock' | 'timers' | 'ids' | 'store' | 'bucket' | 'traffic' | 'machine'>;
+export type HeartbeatPorts = Pick<RegionPorts, 'clock' | 'timers' | 'ids' | 'store' | 'bucket' | 'traffic' | 'machine'>;
 
 /**
  * Enrols this boot in the member record, sends its beats, and detects another machine that beats under the same name.
  */
-export class Beater {
+export class HeartbeatSender {
   report: BeatReport = { services: [], copies: [], cuts: [], kept: [] };
   isUpdating = false;
   /** Why this boot no longer takes any service. Only a reboot clears it. */
@@ -34,7 +34,7 @@ export class Beater {
   refusal: Refusal | null = null;
   /** The last beat of this daemon that the bucket accepted. */
   accepted: { readonly beat: Beat; readonly atMs: number; readonly steadySinceMs: number } | null = null;
-  readonly #ports: BeaterPorts;
+  readonly #ports: HeartbeatPorts;
   readonly #self: Applicant;
   readonly #key: RecordKey;
   /** Whether this boot has sent a beat, perhaps from an earlier daemon. */
@@ -46,7 +46,7 @@ export class Beater {
   /** A beat whose reply was lost. It is resent unchanged, so that it is recognized if it lands late. */
   #pending: RecordWrite<Beat> | null = null;
 
-  constructor(ports: BeaterPorts, self: Applicant) {
+  constructor(ports: HeartbeatPorts, self: Applicant) {
     this.#ports = ports;
     this.#self = self;
     this.#key = { space: OWN_RUN_KIND.space, kind: OWN_RUN_KIND.kind, id: self.name };
