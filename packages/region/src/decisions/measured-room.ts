@@ -15,7 +15,7 @@ const TO_GROW: Reserve = { memoryShare: 0.1, diskBytes: 2 * 1024 ** 3 };
 /** Larger than `TO_GROW`, so that a small change in use does not add and remove a machine in turn. */
 const TO_SHRINK: Reserve = { memoryShare: 0.2, diskBytes: 4 * 1024 ** 3 };
 
-interface Gauged extends Measured {
+interface MeasuredMachine extends Measured {
   readonly peer: SeenMember;
   readonly memoryBytes: number;
   readonly hasServices: boolean;
@@ -24,9 +24,9 @@ interface Gauged extends Measured {
 }
 
 /** The live members with their measurements. `null` if one reports none, as in a region of format 1. */
-function gauge(peers: readonly SeenMember[], claims: readonly Claim[]): readonly Gauged[] | null {
+function gauge(peers: readonly SeenMember[], claims: readonly Claim[]): readonly MeasuredMachine[] | null {
   const living = peers.filter((peer) => isAlive(peer) && peer.member.wanted !== 'left');
-  const gauged = living.flatMap((peer) => {
+  const measuredMachines = living.flatMap((peer) => {
     const { measured, memoryBytes = 0 } = peer.beat?.offer ?? {};
     if (measured === undefined) return [];
     const hasServices = placedOn(peer.member.name, claims).length > 0;
@@ -36,20 +36,25 @@ function gauge(peers: readonly SeenMember[], claims: readonly Claim[]): readonly
     // A service's measurement includes the files that it keeps cached, which the machine counts as free.
     return { ...measured, peer, memoryBytes, hasServices, usedBytes: Math.min(servicesBytes, inUseBytes) };
   });
-  return gauged.length < living.length ? null : gauged;
+  return measuredMachines.length < living.length ? null : measuredMachines;
 }
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
-const hasDisk = ({ freeDiskBytes }: Gauged, { diskBytes }: Reserve): boolean =>
+const hasDisk = ({ freeDiskBytes }: MeasuredMachine, { diskBytes }: Reserve): boolean =>
   freeDiskBytes === null || freeDiskBytes >= diskBytes;
 
 /** The memory that a member has for the region's services, including what they use now. */
-const roomBytes = ({ freeMemoryBytes, usedBytes, memoryBytes }: Gauged, { memoryShare }: Reserve): number =>
+const roomBytes = ({ freeMemoryBytes, usedBytes, memoryBytes }: MeasuredMachine, { memoryShare }: Reserve): number =>
   Math.max(0, freeMemoryBytes + usedBytes - memoryShare * memoryBytes);
 
 /** The memory that would be left if `takers` ran the services of `all`. A `least` above 1 allows for losing one. */
-function surplusBytes(all: readonly Gauged[], takers: readonly Gauged[], least: number, reserve: Reserve): number {
+function surplusBytes(
+  all: readonly MeasuredMachine[],
+  takers: readonly MeasuredMachine[],
+  least: number,
+  reserve: Reserve,
+): number {
   const rooms = takers.map((one) => roomBytes(one, reserve));
   return sum(rooms) - (least > 1 ? Math.max(0, ...rooms) : 0) - sum(all.map(({ usedBytes }) => usedBytes));
 }
