@@ -14,7 +14,7 @@ export interface RevocationOrder {
 }
 
 /** A reply that the operator received, or a command that the operator is about to send. */
-export interface RevocationDeed {
+export interface RevocationEvent {
   readonly kind: 'build-status';
   readonly build: Digest;
   /** `admitting` is noted before the command, which may take effect without an answer. */

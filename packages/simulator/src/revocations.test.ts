@@ -167,7 +167,7 @@ test('I13: builds are revoked, retired and admitted amid whatever else befalls t
   for (let seed = 1; seed <= SEEDS; seed += 1) {
     const { violations, world } = await run(withRevocationOrders(scenarioOf(seed), 1));
     assert.deepEqual([seed, violations], [seed, []]);
-    for (const deed of world.ledger.of('build-status')) said.add(deed.said);
+    for (const action of world.ledger.of('build-status')) said.add(action.said);
   }
   assert.ok(said.has('revoked') && said.has('admitting'), [...said].join());
 });

@@ -1,7 +1,7 @@
 import type { EngineApi, ReleaseView } from '@idunn/authority';
 import { type Digest, digestJson, type Outcome, StoreFault } from '@idunn/kernel';
 import { LostAnswer } from './ports/engine-instance.ts';
-import type { RevocationDeed, RevocationOrder } from './revocation-orders.ts';
+import type { RevocationEvent, RevocationOrder } from './revocation-orders.ts';
 import { commitOf } from './world/sources.ts';
 import type { World } from './world/world.ts';
 
@@ -52,7 +52,7 @@ export class Revoker {
 
   async #give(engine: EngineApi, order: RevocationOrder): Promise<boolean> {
     const build = buildOf(order.target, order.ref);
-    const note = (said: RevocationDeed['said'], code: string | null = null, unseen: readonly string[] = []): void => {
+    const note = (said: RevocationEvent['said'], code: string | null = null, unseen: readonly string[] = []): void => {
       this.#world.ledger.note({ kind: 'build-status', build, said, code, unseen });
     };
     if (order.kind === 'admit') note('admitting');

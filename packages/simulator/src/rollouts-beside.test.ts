@@ -79,14 +79,14 @@ test('a candidate whose presence goes stale loses its share, and the incident ou
     },
   });
   const look: Intervention = ({ engine }) => open.push(engine?.incidents().map(({ code }) => code));
-  const deeds: Record<number, Intervention> = {
+  const actions: Record<number, Intervention> = {
     1000: ({ world }) => (stale = candidateOf(world, target)?.activation.activation ?? null),
     5000: look,
     6000: (simulation) => simulation.crash('test'),
     15000: look,
     16000: () => (stale = null),
   };
-  const { end, shares } = await course(staged(), deeds, { ports });
+  const { end, shares } = await course(staged(), actions, { ports });
   assert.deepEqual([end, shares], ['admitted', [25, 0, 25, 50, 0]]);
   assert.deepEqual(open, [['rollout-stalled'], ['rollout-stalled']]);
 });

@@ -117,9 +117,9 @@ for (const [name, shape] of [
 }
 
 test('the incumbent’s restart has to wait: the rollout pauses, and advance --all promotes without it', async () => {
-  const deeds = { 1000: killIncumbent, 1800: killIncumbent };
+  const actions = { 1000: killIncumbent, 1800: killIncumbent };
   const scenario = staged(orders(['advance-all', 4_000]), { backoff: { immediateRestarts: 1 } });
-  const { end, trail, incidents, shares } = await course(scenario, deeds);
+  const { end, trail, incidents, shares } = await course(scenario, actions);
   assert.deepEqual([end, shares], ['admitted', [25, 0]]);
   assert.match(trail ?? '', /1 paused, 1 advanced$/);
   assert.ok(incidents.includes('+rollout-stalled') && incidents.includes('-rollout-stalled'));
@@ -130,9 +130,9 @@ const STOPS: readonly (readonly [string, Partial<Scenario>, Record<number, Inter
   ['the router', { proxyRestarts: [{ atMs: 2_000 }] }, {}],
   ['the machine', { reboots: [{ atMs: 2_000 }] }, {}],
 ];
-for (const [who, more, deeds] of STOPS) {
+for (const [who, more, actions] of STOPS) {
   test(`${who} restarts late in a window: the same stage begins again`, async () => {
-    const { end, trail, since, view, world } = await course(staged(more), deeds);
+    const { end, trail, since, view, world } = await course(staged(more), actions);
     assert.equal(end, 'admitted');
     assert.match(trail ?? '', /^(1 void, )*1 pass, 2 pass$/);
     assert.ok(since(50) >= 2_000 + WINDOW_MS);

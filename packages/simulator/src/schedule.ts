@@ -43,6 +43,6 @@ export function schedule(scenario: Scenario, struck: Struck, operators: Operator
 
 /** The name of each action that `schedule` performs, other than deployments. */
 export const done = (scenario: Scenario): readonly string[] =>
-  Object.entries(scenario).flatMap(([name, deeds]: [string, unknown]) =>
-    Array.isArray(deeds) && name !== 'deploys' ? deeds.map((deed) => deed.fault ?? deed.kind ?? name) : [],
+  Object.entries(scenario).flatMap(([name, actions]: [string, unknown]) =>
+    Array.isArray(actions) && name !== 'deploys' ? actions.map((action) => action.fault ?? action.kind ?? name) : [],
   );

@@ -73,8 +73,8 @@ test('a split stands without renewals and over a restart of the proxy, where a s
 
 test('I3: an aborted split does not end before the proxy has given up its share', async () => {
   let isDeaf = false;
-  const deeds = { 1000: () => (isDeaf = true), 50000: () => (isDeaf = false) };
-  const { end, since } = await course(split(orders(['abort', 2_000])), deeds, { ports: deaf(() => isDeaf) });
+  const actions = { 1000: () => (isDeaf = true), 50000: () => (isDeaf = false) };
+  const { end, since } = await course(split(orders(['abort', 2_000])), actions, { ports: deaf(() => isDeaf) });
   assert.equal(end, 'cancelled-by-operator');
   assert.ok(since(0) >= 50_000);
 });

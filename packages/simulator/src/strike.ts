@@ -87,6 +87,6 @@ export function strike(
   }
 }
 
-function each(process: Process | undefined, deed: (process: Process) => void): void {
-  if (process !== undefined) deed(process);
+function each(process: Process | undefined, action: (process: Process) => void): void {
+  if (process !== undefined) action(process);
 }

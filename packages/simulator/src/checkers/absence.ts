@@ -4,7 +4,7 @@ import { ELSEWHERE } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
 import { mayLie } from './calm.ts';
 import type { Judged, Violation } from './judged.ts';
-import { forgotten, forgottenDeeds } from './restored.ts';
+import { forgotten, forgottenEvents } from './restored.ts';
 
 /** How long a process's death may go unnoticed. */
 const UNHEARD_MS = 1_000;
@@ -45,7 +45,7 @@ class History {
 
   constructor(world: World) {
     this.#world = world;
-    this.#unrecorded = forgottenDeeds(world);
+    this.#unrecorded = forgottenEvents(world);
     this.#forgotten = forgotten(world);
   }
 

@@ -6,7 +6,7 @@ import type { World } from '../world/world.ts';
 import { stopIntent } from './down.ts';
 import type { Judged, Violation } from './judged.ts';
 import { isShutOut } from './migrations.ts';
-import { forgotten, forgottenDeeds, isHeld } from './restored.ts';
+import { forgotten, forgottenEvents, isHeld } from './restored.ts';
 
 /** The longest wait between two attempts, plus a program's start time. */
 const LONGEST_WAIT_MS = 300_000 + 10_000;
@@ -17,7 +17,7 @@ const targetOf = (incarnation: IncarnationKey): string => incarnation.slice(0, i
 
 /** The incarnation last reported as admitted for each target, unless the target was taken down since. */
 export function admittedByTarget(world: World): ReadonlyMap<string, IncarnationKey> {
-  const lost = forgottenDeeds(world);
+  const lost = forgottenEvents(world);
   const admitted = new Map<string, IncarnationKey>();
   for (const entry of world.ledger.entries) {
     if (entry.kind === 'told-admitted' && entry.incarnation !== null && !lost.has(entry)) {
@@ -107,7 +107,7 @@ function longGaps(world: World, target: string): readonly Violation[] {
   let admitted = false;
   let held = false;
   let idleSince: number | null = null;
-  const lost = forgottenDeeds(world);
+  const lost = forgottenEvents(world);
   for (const entry of world.ledger.entries) {
     if (isOf(world, entry, target)) {
       if (entry.kind === 'told-admitted' && !lost.has(entry)) admitted = true;

@@ -1,7 +1,7 @@
 import type { World } from '../world/world.ts';
 import { mayLie, mayMislead } from './calm.ts';
 import type { Judged, Violation } from './judged.ts';
-import { forgottenDeeds } from './restored.ts';
+import { forgottenEvents } from './restored.ts';
 
 /**
  * I12: a program that knows nothing of Idunn may finish its requests before it is asked to stop. This is not required
@@ -20,6 +20,6 @@ export const cut = ({ world, scenario }: Judged): readonly Violation[] =>
         }));
 
 function wasAdmitted(world: World, activation: string): boolean {
-  const lost = forgottenDeeds(world);
+  const lost = forgottenEvents(world);
   return world.ledger.of('told-admitted').some((entry) => entry.row === activation && !lost.has(entry));
 }

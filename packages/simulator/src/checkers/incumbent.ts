@@ -5,7 +5,7 @@ import { mayLie } from './calm.ts';
 import { stopIntent } from './down.ts';
 import { Announced } from './intents.ts';
 import type { Judged, Violation } from './judged.ts';
-import { forgottenDeeds } from './restored.ts';
+import { forgottenEvents } from './restored.ts';
 
 /** The outcomes of a deployment that never got past its fence. */
 const BEFORE_FENCE: ReadonlySet<OutcomeName> = new Set(['aborted', 'cancelled', 'expired', 'rejected']);
@@ -25,7 +25,7 @@ const NOBODY: Named = { row: null, route: null };
 export function incumbent({ world, scenario }: Judged): readonly Violation[] {
   const announced = new Announced();
   const served = new Served(world);
-  const forgottenEntries = forgottenDeeds(world);
+  const forgottenEntries = forgottenEvents(world);
   // Lease and route cannot be compared in three kinds of scenario: a lying driver may have led the deployment past its
   // fence, a rival fleet may have taken over, or restored records may be out of date.
   const canCompare = !mayLie(scenario) && scenario.rival === undefined && scenario.restored === undefined;

@@ -1,6 +1,6 @@
 import type { Plan } from '@idunn/config';
 import type { Entry } from '../world/ledger.ts';
-import type { MigrationDeed } from '../world/migrations.ts';
+import type { MigrationEvent } from '../world/migrations.ts';
 import type { World } from '../world/world.ts';
 import type { Checked, Judged, Violation } from './judged.ts';
 
@@ -59,15 +59,15 @@ class StateHistory {
     return entry.kind === 'started' ? this.#company() : [];
   }
 
-  #migrates(deed: MigrationDeed): readonly Finding[] {
-    switch (deed.step) {
+  #migrates(worldEvent: MigrationEvent): readonly Finding[] {
+    switch (worldEvent.step) {
       case 'backed-up':
-        this.#backups.set(deed.file, { schema: this.#schema, acked: this.#acked });
-        this.#grants.set(deed.grant, this.#grants.get(deed.grant) ?? 'backed-up');
+        this.#backups.set(worldEvent.file, { schema: this.#schema, acked: this.#acked });
+        this.#grants.set(worldEvent.grant, this.#grants.get(worldEvent.grant) ?? 'backed-up');
         return [];
       case 'began': {
-        const grantStatus = this.#grants.get(deed.grant);
-        this.#grants.set(deed.grant, 'spent');
+        const grantStatus = this.#grants.get(worldEvent.grant);
+        this.#grants.set(worldEvent.grant, 'spent');
         this.#isRunning = true;
         this.#schema = null;
         const how = grantStatus === 'spent' ? 'a second time' : 'without a backup';
@@ -78,14 +78,14 @@ class StateHistory {
       }
       case 'ended':
         this.#isRunning = false;
-        this.#schema = deed.schema;
+        this.#schema = worldEvent.schema;
         return [];
       case 'put-back': {
-        const { schema, acked } = this.#backups.get(deed.file) ?? { schema: undefined, acked: 0 };
+        const { schema, acked } = this.#backups.get(worldEvent.file) ?? { schema: undefined, acked: 0 };
         const lostWrites = this.#acked - acked;
         [this.#schema, this.#acked] = [schema, acked];
         if (this.#isRunning) return [['I1', 'the state was replaced under a migration']];
-        return lostWrites > 0 && !deed.asked
+        return lostWrites > 0 && !worldEvent.asked
           ? [['I12', `a restore that nobody asked for dropped ${lostWrites} writes`]]
           : [];
       }

@@ -1,6 +1,6 @@
 import type { World } from '../world/world.ts';
 import type { Violation } from './judged.ts';
-import { forgottenDeeds } from './restored.ts';
+import { forgottenEvents } from './restored.ts';
 
 /**
  * I5: an epoch is never granted twice. An admission rests on a receipt for exactly its activation, not for an earlier
@@ -12,7 +12,7 @@ export function noReplay(world: World): readonly Violation[] {
 
 /** No retired activation is minted again. A retirement that was lost in a restore of the records does not count. */
 function mintedOnce(world: World): readonly Violation[] {
-  const unrecorded = forgottenDeeds(world);
+  const unrecorded = forgottenEvents(world);
   const retired = new Set<string>();
   return world.ledger.entries.flatMap((entry): Violation[] => {
     if (entry.kind === 'retired' && !unrecorded.has(entry)) retired.add(entry.activation);

@@ -1,7 +1,7 @@
 import { isOf } from './continuity.ts';
 import { stopIntent } from './down.ts';
 import type { Judged, Violation } from './judged.ts';
-import { forgottenDeeds } from './restored.ts';
+import { forgottenEvents } from './restored.ts';
 import { SILENCE_TOLD_MS } from './silence.ts';
 
 /** Idunn pages the operator at this many restarts within an hour. A restart that counts is called charged. */
@@ -26,7 +26,7 @@ function restartedWithoutPage({ world, scenario }: Judged, target: string): read
   // The launches of an arrival are not charged either, because their failure is reported to the region.
   if (scenario.home?.target === target) return [];
   // Attempts that were lost with the records are not charged either.
-  const forgottenEntries = forgottenDeeds(world);
+  const forgottenEntries = forgottenEvents(world);
   let admitted = false;
   let isPaged = false;
   const attemptsMs: number[] = [];
@@ -62,7 +62,7 @@ function downWithoutIncident({ world, scenario }: Judged, target: string): reado
   if (oddFaults.includes('machine-suspended')) return [];
 
   const openIncidents = new Set<string>();
-  const forgottenEntries = forgottenDeeds(world);
+  const forgottenEntries = forgottenEvents(world);
   let living = 0;
   let admitted = false;
   let downSinceMs: number | null = null;

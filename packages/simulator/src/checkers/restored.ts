@@ -5,7 +5,7 @@ import { stopIntent } from './down.ts';
 import type { Judged, Violation } from './judged.ts';
 
 /** The entries between the backup and its restore. Idunn's knowledge of them was lost with the records. */
-export function forgottenDeeds(world: World): ReadonlySet<Entry> {
+export function forgottenEvents(world: World): ReadonlySet<Entry> {
   const entries = world.ledger.entries;
   const restoreIndex = entries.findIndex(({ kind }) => kind === 'restored');
   const backupIndex = entries.findLastIndex(({ kind }, index) => kind === 'backed-up' && index < restoreIndex);
@@ -28,7 +28,7 @@ export class Forgetting {
   #isBack = false;
 
   constructor(world: World) {
-    this.forgotten = issuedIn([...forgottenDeeds(world)]);
+    this.forgotten = issuedIn([...forgottenEvents(world)]);
   }
 
   take(entry: Entry): void {
@@ -50,9 +50,9 @@ const issuedIn = (entries: readonly Entry[]): Set<string> =>
  * because that record does not show what it was granted. A launch that was granted nothing counts as known.
  */
 export function restored(world: World): readonly Violation[] {
-  const deeds = [...forgottenDeeds(world)];
-  const granted = new Set(deeds.flatMap((entry) => (entry.kind === 'row' ? [entry.activation] : [])));
-  const unrecorded = new Set([...issuedIn(deeds)].filter((id) => granted.has(id)));
+  const worldEvents = [...forgottenEvents(world)];
+  const granted = new Set(worldEvents.flatMap((entry) => (entry.kind === 'row' ? [entry.activation] : [])));
+  const unrecorded = new Set([...issuedIn(worldEvents)].filter((id) => granted.has(id)));
   const alive = new Set<string>();
   const holders = new Map<string, string | null>();
   let isRestored = false;

@@ -19,8 +19,8 @@ export function silence(judged: Judged): readonly Violation[] {
   return Object.keys(shapes)
     .filter((target) => shapes[target]?.machine !== undefined)
     .flatMap((target) => {
-      const ofTarget = <T extends { activation: string }>(deeds: readonly T[]): readonly T[] =>
-        deeds.filter(({ activation }) => world.processes.get(activation)?.activation.target === target);
+      const ofTarget = <T extends { activation: string }>(worldEvents: readonly T[]): readonly T[] =>
+        worldEvents.filter(({ activation }) => world.processes.get(activation)?.activation.target === target);
       const deaths = ofTarget(world.ledger.of('ended')).filter(({ asked }) => !asked).length;
       const orders = scenario.orders.filter((order) => order.target === target);
       const deployments = deploys.filter((deploy) => deploy.target === target).length;
@@ -50,7 +50,9 @@ const causesLaunch = ({ kind }: { readonly kind: string }): boolean => kind === 
  */
 function launchesByRestores({ world, scenario }: Judged, target: string): number {
   const ordered = scenario.orders.filter((order) => order.target === target && order.kind === 'restore');
-  const done = world.ledger.of('migration').filter((deed) => deed.target === target && deed.step === 'put-back');
+  const done = world.ledger
+    .of('migration')
+    .filter((worldEvent) => worldEvent.target === target && worldEvent.step === 'put-back');
   return Math.min(ordered.length, done.length);
 }
 

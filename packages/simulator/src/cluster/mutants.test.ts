@@ -65,11 +65,11 @@ const MUTANTS: Readonly<Record<string, readonly [BrokenCluster, (at: ClusterRun)
   'K6: a retired activation keeps its Secret': [{ workload: { retire: async () => undefined } }, deploy('good/2')],
 };
 
-for (const [name, [broken, deed, shape = WEB]] of Object.entries(MUTANTS)) {
+for (const [name, [broken, action, shape = WEB]] of Object.entries(MUTANTS)) {
   test(`the checkers catch ${name}`, async () => {
     const found = async (variant: BrokenCluster): Promise<readonly string[]> => {
       const at = await serving(shape, {}, variant);
-      await deed(at);
+      await action(at);
       return (await at.violations()).map(({ of }) => of);
     };
     assert.deepEqual(await found({}), []);

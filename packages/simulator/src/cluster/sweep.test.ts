@@ -8,15 +8,15 @@ import { EVERY_POINT } from '../testing/stride.ts';
 import type { TargetShape } from '../world/sources.ts';
 import { type ClusterRun, EXCLUSIVE, SHARED, SINGLE, serving, WEB, WITH_WORKER } from './testing/cluster-run.ts';
 
-type Deed = ScalingCommand | ((at: ClusterRun) => void);
+type ScriptAction = ScalingCommand | ((at: ClusterRun) => void);
 
-const up = (ref = 'good/2'): Deed => ({ kind: 'up', ref });
-const lose: Deed = ({ cluster }) => cluster.loseNode();
-const vanish: Deed = ({ cluster, first }) => cluster.delete(first(), 'person');
+const up = (ref = 'good/2'): ScriptAction => ({ kind: 'up', ref });
+const lose: ScriptAction = ({ cluster }) => cluster.loseNode();
+const vanish: ScriptAction = ({ cluster, first }) => cluster.delete(first(), 'person');
 const BREAKING: TargetShape = { ...SHARED, postgres: { overlap: true, changes: 'breaking', releaseCommand: true } };
 
 /** The target, what serves in the end, and what happens to it. */
-const COURSES: Readonly<Record<string, readonly [TargetShape, string, ...Deed[]]>> = {
+const COURSES: Readonly<Record<string, readonly [TargetShape, string, ...ScriptAction[]]>> = {
   'a deployment': [WEB, 'good/2 x3', up()],
   'a rollback': [WEB, 'good/1 x3', up(), { kind: 'rollback', to: null }],
   'a build that never gets healthy': [WEB, 'good/1 x3', up('never-warms/2')],
@@ -36,7 +36,7 @@ const COURSES: Readonly<Record<string, readonly [TargetShape, string, ...Deed[]]
 };
 const STRIDE = EVERY_POINT ? 1 : 23;
 
-for (const [name, [shape, served, ...deeds]] of Object.entries(COURSES)) {
+for (const [name, [shape, served, ...actions]] of Object.entries(COURSES)) {
   async function course(faults: Partial<Scenario>, lostAfterMs?: number) {
     const at = await serving(shape, faults);
     const points = () => ({ crash: at.sim.points, cut: at.network.points.length });
@@ -45,7 +45,7 @@ for (const [name, [shape, served, ...deeds]] of Object.entries(COURSES)) {
       at.world.time.after(lostAfterMs, () => at.cluster.loseNode());
       at.world.time.after(4_000, () => at.cluster.heal());
     }
-    for (const deed of deeds) await (typeof deed === 'function' ? deed(at) : at.run(deed));
+    for (const action of actions) await (typeof action === 'function' ? action(at) : at.run(action));
     await at.sim.pass(500);
     const to = points();
     // After an outage, the old pods stay for six times its length.
@@ -64,6 +64,6 @@ for (const [name, [shape, served, ...deeds]] of Object.entries(COURSES)) {
     for (const point of pointsTried(from.cut + 1, to.cut, STRIDE)) {
       await course({ cuts: [{ atMs: 0, point, forMs: 3_000, noticedAfterMs: 200 }] });
     }
-    for (const afterMs of deeds.includes(lose) ? [] : pointsTried(0, 250, 5 * STRIDE)) await course({}, afterMs);
+    for (const afterMs of actions.includes(lose) ? [] : pointsTried(0, 250, 5 * STRIDE)) await course({}, afterMs);
   });
 }

@@ -6,7 +6,7 @@ import { oneWriter } from '../checkers/one-writer.ts';
 import { sealed } from '../checkers/sealed.ts';
 import { twoAuthorities } from '../checkers/two-authorities.ts';
 import { CALM, type Scenario } from '../scenario.ts';
-import type { Deed, Entry } from '../world/ledger.ts';
+import type { Entry, WorldEvent } from '../world/ledger.ts';
 import type { World } from '../world/world.ts';
 import { type Small, TARGET } from './kinds.ts';
 import type { Transition } from './moves.ts';
@@ -21,10 +21,10 @@ const violation = (of: Checked, detail: string): Violation => ({ of, atMs: 0, de
  * The violations of one step. The checkers for whole runs treat it as a short run, and some checks apply only to steps.
  */
 export function broken(small: Small, from: State, move: Transition): readonly Violation[] {
-  const { deeds, told, faults } = move;
+  const { worldEvents, told, faults } = move;
   const violations: Violation[] = faults.map((fault) => violation('fault', String(fault)));
   const hasOutcome = told.some(({ event }) => event === 'outcome');
-  if (deeds.length > 0 || hasOutcome || from.world !== move.to.world) {
+  if (worldEvents.length > 0 || hasOutcome || from.world !== move.to.world) {
     const judged = asRun(small, from.world, move);
     for (const check of [oneWriter, sealed, gated, observedNotConfigured, noReplay])
       violations.push(...check(judged.world));
@@ -33,29 +33,36 @@ export function broken(small: Small, from: State, move: Transition): readonly Vi
   violations.push(...unearned(small, move.to.world, recordOf(from.records, 'target', TARGET)?.admitted?.incarnation));
   return [
     ...violations,
-    ...deeds.flatMap((deed) => deedViolations(small, from, deed)),
+    ...worldEvents.flatMap((worldEvent) => eventViolations(small, from, worldEvent)),
     ...freezeViolations(from, move),
   ];
 }
 
-function deedViolations(small: Small, from: State, deed: Deed): readonly Violation[] {
+function eventViolations(small: Small, from: State, worldEvent: WorldEvent): readonly Violation[] {
   const target = recordOf(from.records, 'target', TARGET);
   // The admitted process must be left alone unless a transaction has locked the target (I7).
   const isUntouchable = (id: string): boolean =>
     target?.takenBy === null && target.admitted?.document.activation === id;
-  switch (deed.kind) {
+  switch (worldEvent.kind) {
     case 'row':
-      if (deed.activation === null || deed.epoch > from.world.highest) return [];
-      return [violation('I5', `${deed.activation} was named under epoch ${deed.epoch} after ${from.world.highest}`)];
+      if (worldEvent.activation === null || worldEvent.epoch > from.world.highest) return [];
+      return [
+        violation(
+          'I5',
+          `${worldEvent.activation} was named under epoch ${worldEvent.epoch} after ${from.world.highest}`,
+        ),
+      ];
     case 'asked':
-      return isUntouchable(deed.activation) ? [violation('I7', `${deed.activation} was asked without an intent`)] : [];
+      return isUntouchable(worldEvent.activation)
+        ? [violation('I7', `${worldEvent.activation} was asked without an intent`)]
+        : [];
     case 'ended': {
-      const isWronglyStopped = deed.asked && isUntouchable(deed.activation);
-      return isWronglyStopped ? [violation('I7', `${deed.activation} was ended without an intent`)] : [];
+      const isWronglyStopped = worldEvent.asked && isUntouchable(worldEvent.activation);
+      return isWronglyStopped ? [violation('I7', `${worldEvent.activation} was ended without an intent`)] : [];
     }
     case 'started':
-      if (small.shape.alone !== true || deed.beside.length === 0) return [];
-      return [violation('apart', `${deed.activation} was started beside ${deed.beside.join(' and ')}`)];
+      if (small.shape.alone !== true || worldEvent.beside.length === 0) return [];
+      return [violation('apart', `${worldEvent.activation} was started beside ${worldEvent.beside.join(' and ')}`)];
     default:
       return [];
   }
@@ -79,11 +86,11 @@ const IRREVERSIBLE: ReadonlySet<string> = new Set(['expected-published', 'incumb
 /**
  * Presents one step as a run: the prior state, the step's actions, and then a write by every program that can write.
  */
-function asRun({ shape }: Small, before: SmallWorld, { to, deeds, told }: Transition): Judged {
+function asRun({ shape }: Small, before: SmallWorld, { to, worldEvents, told }: Transition): Judged {
   const { world } = to;
-  const past: Deed[] = [
-    ...Object.entries(before.rows).map(([store, row]) => rowDeed(`${TARGET}/${store}`, row)),
-    ...Object.values(before.file).map((row) => rowDeed(`${TARGET}/lease`, row)),
+  const past: WorldEvent[] = [
+    ...Object.entries(before.rows).map(([store, row]) => rowEvent(`${TARGET}/${store}`, row)),
+    ...Object.values(before.file).map((row) => rowEvent(`${TARGET}/lease`, row)),
     ...Object.values(before.programs).map(({ activation, executable, sealed: sealedDigest }) => {
       return {
         kind: 'started',
@@ -93,18 +100,18 @@ function asRun({ shape }: Small, before: SmallWorld, { to, deeds, told }: Transi
         beside: [],
       } as const;
     }),
-    ...Object.values(before.projections).flatMap(({ ready }) => (ready === null ? [] : [readyDeed(before, ready)])),
+    ...Object.values(before.projections).flatMap(({ ready }) => (ready === null ? [] : [readyEvent(before, ready)])),
   ];
 
   const holder = named(world);
   const possibleWrites = Object.values(world.programs)
     .filter((program) => writes(world, program))
-    .map(({ activation: { activation }, gate, granted }): Deed => {
+    .map(({ activation: { activation }, gate, granted }): WorldEvent => {
       const epoch = (gate === 'none' ? granted : holder?.epoch) ?? 0;
       return { kind: 'write', request: 0, activation, epoch };
     });
 
-  const outcomes = told.flatMap((event): Deed[] => {
+  const outcomes = told.flatMap((event): WorldEvent[] => {
     if (event.event !== 'outcome' || (event.outcome !== 'admitted' && event.outcome !== 'restored')) return [];
     const row = holder?.activation ?? null;
     const members = world.route?.members.map(({ activation }) => activation) ?? [];
@@ -113,10 +120,12 @@ function asRun({ shape }: Small, before: SmallWorld, { to, deeds, told }: Transi
     return [event.outcome === 'admitted' ? { kind: 'told-admitted', ...about } : { kind: 'told-restored', ...about }];
   });
 
-  const entries = [...past, ...deeds, ...possibleWrites, ...outcomes].map((deed): Entry => ({ ...deed, atMs: 0 }));
+  const entries = [...past, ...worldEvents, ...possibleWrites, ...outcomes].map(
+    (worldEvent): Entry => ({ ...worldEvent, atMs: 0 }),
+  );
   const programs = { ...before.programs, ...world.programs };
   const run = {
-    ledger: { entries, of: (kind: Deed['kind']) => entries.filter((entry) => entry.kind === kind) },
+    ledger: { entries, of: (kind: WorldEvent['kind']) => entries.filter((entry) => entry.kind === kind) },
     processes: new Map(Object.entries(programs)),
     activations: new Map(Object.entries({ ...before.minted, ...world.minted })),
     projections: new Map(),
@@ -136,17 +145,17 @@ function asRun({ shape }: Small, before: SmallWorld, { to, deeds, told }: Transi
   };
 }
 
-const rowDeed = (store: string, { epoch, activation }: { epoch: number; activation: string | null }): Deed => ({
+const rowEvent = (store: string, { epoch, activation }: { epoch: number; activation: string | null }): WorldEvent => ({
   kind: 'row',
   store,
   epoch,
   activation,
 });
 
-function readyDeed(
+function readyEvent(
   { programs, minted }: SmallWorld,
   { activation, epoch }: { readonly activation: string; readonly epoch: number | null },
-): Deed {
+): WorldEvent {
   const { incarnation } = programs[activation]?.activation ??
     minted[activation] ?? { incarnation: `${TARGET}@sha256:` };
   return { kind: 'ready', incarnation, activation, epoch };

@@ -1,7 +1,7 @@
 import type { Correlation } from '@idunn/authority';
 import type { IncarnationKey } from '@idunn/readiness';
 import { LostAnswer, silence } from '../ports/engine-instance.ts';
-import type { Deed } from '../world/ledger.ts';
+import type { WorldEvent } from '../world/ledger.ts';
 import type { Records } from './records.ts';
 import type { SmallProgram, SmallWorld } from './world.ts';
 
@@ -29,7 +29,7 @@ export class Draft {
   readonly nowMs: number;
   readonly fate: EffectFate;
   /** What happened in the world, in order. */
-  readonly deeds: Deed[] = [];
+  readonly worldEvents: WorldEvent[] = [];
 
   constructor(from: { world: SmallWorld; records: Records; hands: Hands; nowMs: number }, fate: EffectFate) {
     this.world = from.world;
@@ -65,7 +65,7 @@ export class Draft {
     const projection = this.world.projections[key];
     if (projection !== undefined && correlation.ready !== projection.ready && correlation.ready !== null) {
       const { activation, epoch } = correlation.ready;
-      this.deeds.push({ kind: 'ready', incarnation: key, activation, epoch });
+      this.worldEvents.push({ kind: 'ready', incarnation: key, activation, epoch });
       this.change({ projections: { ...this.world.projections, [key]: { ...projection, ready: correlation.ready } } });
     }
     this.change({ correlations: { ...correlations, [key]: correlation } });
@@ -75,7 +75,7 @@ export class Draft {
   end(id: string, isAsked: boolean): void {
     const { hands } = this;
     this.program(id, { alive: false, relinquished: null });
-    this.deeds.push({ kind: 'ended', activation: id, asked: isAsked });
+    this.worldEvents.push({ kind: 'ended', activation: id, asked: isAsked });
     if (!hands.watched.includes(id) && !hands.channels.includes(id)) return;
     this.hands = { ...hands, notices: added(hands.notices, id) };
   }

@@ -1,6 +1,6 @@
 import { type EngineEvent, type Memory, type Setting, type Step, Stepper } from '@idunn/authority';
 import type { IncarnationKey } from '@idunn/readiness';
-import type { Deed } from '../world/ledger.ts';
+import type { WorldEvent } from '../world/ledger.ts';
 import { sealedFor } from '../world/sources.ts';
 import { Draft, type EffectFate, EMPTY_HANDS } from './draft.ts';
 import { aboutOf, isAlone, isOwn, type UnderWay, underWay } from './effects.ts';
@@ -22,7 +22,7 @@ export interface Transition {
   readonly to: State;
   /** The things that the move touches. Two moves that touch different things give the same result in either order. */
   readonly about: readonly string[];
-  readonly deeds: readonly Deed[];
+  readonly worldEvents: readonly WorldEvent[];
   readonly told: readonly EngineEvent[];
   readonly faults: readonly unknown[];
 }
@@ -162,7 +162,7 @@ export class Moves {
       const draft = new Draft(state, 'done');
       change(draft);
       const to = { ...state, world: draft.world, hands: draft.hands, ...woken(state, about) };
-      return { ...plainly(name, to, about), deeds: draft.deeds };
+      return { ...plainly(name, to, about), worldEvents: draft.worldEvents };
     };
     for (const [id, program] of Object.entries(world.programs)) {
       const about = [id, program.activation.incarnation];
@@ -170,7 +170,7 @@ export class Moves {
       if (!program.alive || budget.death === 0 || !this.#mayDie(program)) continue;
       const died = changed(`${id} dies`, about, (draft) => draft.end(id, false));
       const to = { ...died.to, memory, about: state.about };
-      moves.push({ ...fault(died.name, to, 'death', about), deeds: died.deeds });
+      moves.push({ ...fault(died.name, to, 'death', about), worldEvents: died.worldEvents });
     }
     const keys = new Set([
       ...Object.keys(world.projections),
@@ -217,10 +217,10 @@ function ended(
   about: readonly string[] | null,
   step: Step | null,
 ): Transition {
-  const { nowMs, records, world, hands, deeds } = draft;
+  const { nowMs, records, world, hands, worldEvents } = draft;
   const memory = step === null ? null : readAnew(step.memory, records);
   const to = { nowMs, records, world, hands, memory, about: whatIsDue(from, about, memory), budget: from.budget };
-  return { ...plainly(name, to, about ?? []), deeds, told: step?.told ?? [], faults: step?.faults ?? [] };
+  return { ...plainly(name, to, about ?? []), worldEvents, told: step?.told ?? [], faults: step?.faults ?? [] };
 }
 
 function whatIsDue({ memory, about }: State, by: readonly string[] | null, next: Memory | null): State['about'] {
@@ -233,7 +233,7 @@ const plainly = (name: string, to: State, about: readonly string[] = []): Transi
   isFault: false,
   to,
   about,
-  deeds: [],
+  worldEvents: [],
   told: [],
   faults: [],
 });

@@ -85,7 +85,7 @@ function smallObserver(draft: Draft): ObserverPort {
   return {
     publishExpected: (key) =>
       told('publish-expected', key, () => {
-        if (draft.world.projections[key] === undefined) draft.deeds.push({ kind: 'expected', incarnation: key });
+        if (draft.world.projections[key] === undefined) draft.worldEvents.push({ kind: 'expected', incarnation: key });
         project(key, {});
       }),
     publishActivation: (activation, observed) =>
@@ -144,7 +144,7 @@ function smallChannel(draft: Draft): ChannelPort {
         const program = connected(id);
         if (program === null || program.stray) return { kind: 'silent' as const, because: 'no answer in time' };
         draft.program(id, { relinquished: requestId });
-        draft.deeds.push({ kind: 'asked', activation: id });
+        draft.worldEvents.push({ kind: 'asked', activation: id });
         return { kind: 'relinquished' as const, lastWriteAtMs: null };
       }),
     withdraw: (id) =>
@@ -155,7 +155,7 @@ function smallChannel(draft: Draft): ChannelPort {
       draft.effect('grant', () => {
         if (connected(id) === null) return refused(refusal('channel-closed', `${id} is not connected.`));
         draft.program(id, { granted: epoch, relinquished: null });
-        draft.deeds.push({ kind: 'granted', activation: id, epoch });
+        draft.worldEvents.push({ kind: 'granted', activation: id, epoch });
         return ok('delivered' as const);
       }),
     close: (id) => draft.effect('close', () => draft.letGo(id)),
@@ -185,7 +185,7 @@ function smallRoute(draft: Draft): RoutePort {
         const members = draft.world.staged[stage];
         if (members === undefined) return refused(refusal('driver-fault', `There is no ${stage}.`));
         draft.change({ route: { members } });
-        draft.deeds.push({ kind: 'routed', activations: members.map(({ activation }) => activation) });
+        draft.worldEvents.push({ kind: 'routed', activations: members.map(({ activation }) => activation) });
         return ok('published' as const);
       }),
     observe: () =>
@@ -206,7 +206,12 @@ function smallLease(draft: Draft): LeasePort {
     const { epoch, activation } = row;
     const highest = activation === null ? draft.world.highest : Math.max(draft.world.highest, epoch);
     draft.change({ [lease]: { ...draft.world[lease], [store]: row }, highest });
-    draft.deeds.push({ kind: 'row', store: lease === 'file' ? `app/${FILE}` : `app/${store}`, epoch, activation });
+    draft.worldEvents.push({
+      kind: 'row',
+      store: lease === 'file' ? `app/${FILE}` : `app/${store}`,
+      epoch,
+      activation,
+    });
   };
   return {
     prepare: (state) =>

@@ -27,7 +27,13 @@ export function smallWorkload(draft: Draft, sources: CompiledRefs): WorkloadPort
         const program = newProgram(sources, activation, release, state?.schema ?? null, start === 'gated');
         draft.change({ programs: { ...draft.world.programs, [id]: program } });
         const { executable, sealed } = program;
-        draft.deeds.push({ kind: 'started', activation: id, executable, sealed, beside: runningBeside(draft, id) });
+        draft.worldEvents.push({
+          kind: 'started',
+          activation: id,
+          executable,
+          sealed,
+          beside: runningBeside(draft, id),
+        });
         return ok(handleOf(program));
       }),
     rehearse: ({ release }) =>
@@ -152,5 +158,5 @@ function passGate(draft: Draft, id: string): void {
     return program !== undefined && (program.gate === 'passed' || program.granted !== null);
   });
   const isNamed = named(draft.world)?.activation === id;
-  draft.deeds.push({ kind: 'ran', activation: id, granted: isNamed, executable, sealed, beside });
+  draft.worldEvents.push({ kind: 'ran', activation: id, granted: isNamed, executable, sealed, beside });
 }

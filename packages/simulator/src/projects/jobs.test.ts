@@ -8,7 +8,7 @@ import { EVERY_POINT } from '../testing/stride.ts';
 import type { SimulatedProject } from '../world/project-plan.ts';
 import { type ProjectRun, projectRun } from './testing/project-run.ts';
 
-type Deed = ScalingCommand | ((at: ProjectRun) => void);
+type ScriptAction = ScalingCommand | ((at: ProjectRun) => void);
 
 const JOB = { schedule: { cron: '0 0 29 2 *', timeZone: 'UTC' }, timeoutMs: 8_000 };
 const EACH_SECOND = { ...JOB, schedule: { cron: '* * * * * *', timeZone: 'UTC' } };
@@ -18,28 +18,28 @@ interface Course {
   readonly project?: SimulatedProject;
   readonly takesMs?: number;
   /** Strikes while the job runs. */
-  readonly deed: Deed;
+  readonly action: ScriptAction;
   /** What ends each run. */
   readonly ends: string;
 }
 
 const COURSES: Readonly<Record<string, Course>> = {
-  'nothing happens': { deed: () => {}, ends: 'itself' },
-  'a deployment keeps its container': { deed: up('good/2'), ends: 'stop-companions itself' },
-  'a deployment has no pause': { project: { isShareable: true }, deed: up('good/2'), ends: 'stop-companions itself' },
-  'an overlap fails': { project: { isShareable: true }, deed: up('says-failed/2'), ends: 'stop-companions itself' },
+  'nothing happens': { action: () => {}, ends: 'itself' },
+  'a deployment keeps its container': { action: up('good/2'), ends: 'stop-companions itself' },
+  'a deployment has no pause': { project: { isShareable: true }, action: up('good/2'), ends: 'stop-companions itself' },
+  'an overlap fails': { project: { isShareable: true }, action: up('says-failed/2'), ends: 'stop-companions itself' },
   'a failed deployment restores its snapshot': {
     project: { trial: 'breaks-old' },
-    deed: up('exits-after-grant/2'),
+    action: up('exits-after-grant/2'),
     ends: 'stop-companions itself',
   },
-  'the project restarts': { deed: { kind: 'restart' }, ends: 'stop-companions itself' },
-  'the website dies': { deed: ({ sim }) => sim.kill('app'), ends: 'stop itself' },
-  'the machine reboots': { deed: ({ sim }) => sim.reboot(), ends: 'lost itself' },
-  'the project goes down': { deed: { kind: 'down' }, ends: 'stop' },
-  'a backup is restored': { deed: { kind: 'restore', file: BACKUPS.good }, ends: 'stop itself' },
-  'it passes its time limit': { takesMs: 60_000, deed: () => {}, ends: 'stop-job' },
-  'it is removed': { deed: ({ containers }) => containers.jobs.bind('none'), ends: 'stop-job' },
+  'the project restarts': { action: { kind: 'restart' }, ends: 'stop-companions itself' },
+  'the website dies': { action: ({ sim }) => sim.kill('app'), ends: 'stop itself' },
+  'the machine reboots': { action: ({ sim }) => sim.reboot(), ends: 'lost itself' },
+  'the project goes down': { action: { kind: 'down' }, ends: 'stop' },
+  'a backup is restored': { action: { kind: 'restore', file: BACKUPS.good }, ends: 'stop itself' },
+  'it passes its time limit': { takesMs: 60_000, action: () => {}, ends: 'stop-job' },
+  'it is removed': { action: ({ containers }) => containers.jobs.bind('none'), ends: 'stop-job' },
 };
 
 async function deployed(project: SimulatedProject = {}, faults: Partial<Scenario> = {}): Promise<ProjectRun> {
@@ -49,7 +49,7 @@ async function deployed(project: SimulatedProject = {}, faults: Partial<Scenario
   return at;
 }
 
-async function play({ project, takesMs = 5_000, deed }: Course, faults: Partial<Scenario> = {}) {
+async function play({ project, takesMs = 5_000, action }: Course, faults: Partial<Scenario> = {}) {
   const at = await deployed(project, faults);
   const [{ sim, containers }, from] = [at, at.sim.points];
   containers.jobs.takesMs = takesMs;
@@ -60,7 +60,7 @@ async function play({ project, takesMs = 5_000, deed }: Course, faults: Partial<
     void sim.engine?.runJob({ target: 'app', job: 'sweep', actor: 'ada', tenant: 'local' }).catch(() => null);
     await sim.pass(100);
   }
-  await (typeof deed === 'function' ? deed(at) : at.run(deed));
+  await (typeof action === 'function' ? action(at) : at.run(action));
   await sim.pass(30_000);
   const ends = containers.jobs.runs.map(({ end }) => end?.by ?? 'lost').join(' ');
   return { ...at, from, to: sim.points, ends };

@@ -22,7 +22,7 @@ const reboot = ({ sim }: ProjectRun): void => sim.reboot();
 interface Course extends Partial<Omit<HomeScenario, 'target'>> {
   readonly project?: SimulatedProject;
   /** It follows the first deployment. The crashes strike from then on. */
-  readonly deed?: (at: ProjectRun) => unknown;
+  readonly action?: (at: ProjectRun) => unknown;
   readonly running: string;
   /** What starts after the first deployment. No arrival runs the one-off containers (R10). */
   readonly starts?: readonly string[];
@@ -33,29 +33,29 @@ const COURSES: Readonly<Record<string, Course>> = {
   'a move away and back': { moves: [LEAVES, ARRIVES], running: runs(ARRIVING), starts: ['database', 'worker'] },
   'a leave that cannot flush': { moves: [{ ...LEAVES, what: 'returns' }], running: runs(ARRIVING) },
   'an arrival that fails': { moves: [LEAVES, ARRIVES], behaviour: 'says-failed', running: '' },
-  'a boot of the home': { deed: reboot, running: runs(DEPLOYED), starts: ['database', 'worker'] },
-  'a boot after a failover': { deed: reboot, afterBoot: 'elsewhere', running: '', starts: [] },
+  'a boot of the home': { action: reboot, running: runs(DEPLOYED), starts: ['database', 'worker'] },
+  'a boot after a failover': { action: reboot, afterBoot: 'elsewhere', running: '', starts: [] },
   'a leave with replicas': { project: REPLICATED, moves: [LEAVES], running: '', starts: [] },
   'a move back with replicas': { project: REPLICATED, moves: [LEAVES, ARRIVES], running: runs(ARRIVING, 2) },
-  'a boot of the home with replicas': { project: REPLICATED, deed: reboot, running: runs(DEPLOYED, 3) },
-  'a boot after a failover with replicas': { project: REPLICATED, deed: reboot, afterBoot: 'elsewhere', running: '' },
+  'a boot of the home with replicas': { project: REPLICATED, action: reboot, running: runs(DEPLOYED, 3) },
+  'a boot after a failover with replicas': { project: REPLICATED, action: reboot, afterBoot: 'elsewhere', running: '' },
   'a boot behind the bucket with replicas': {
     project: REPLICATED,
-    deed: reboot,
+    action: reboot,
     afterBoot: 'arrives',
     running: runs(ARRIVING, 2),
   },
 };
 
 async function play(course: Course, faults: Partial<Scenario> = {}, broken?: Broken) {
-  const { project = {}, deed, running: _running, starts: _starts, moves = [], ...more } = course;
+  const { project = {}, action, running: _running, starts: _starts, moves = [], ...more } = course;
   const home: HomeScenario = { target: 'app', moves, ...more };
   const at = projectRun(project, { ...faults, home }, broken, { region: true });
   const { world, sim, containers } = at;
   await at.run({ kind: 'up', ref: DEPLOYED });
   await sim.pass(500);
   const [from, started] = [sim.points, containers.starts.length];
-  await deed?.(at);
+  await action?.(at);
   await sim.pass(MOVES_FROM_MS + 3_000 - world.time.nowMs);
   const to = sim.points;
   await sim.pass(40_000);
@@ -94,7 +94,7 @@ function wasPinnedInTime({ world }: Pick<ProjectRun, 'world'>): boolean {
 
 for (const [name, project] of Object.entries(DEPLOYMENTS)) {
   test(`R10: a deployment that ${name} pins the copy before the new release starts`, async () => {
-    const course = { project, deed: deploy, running: runs('good/2') };
+    const course = { project, action: deploy, running: runs('good/2') };
     const calm = await play(course);
     for (const crashAt of pointsTried(calm.from + 1, calm.to, EVERY_POINT ? 1 : 23)) {
       const crashed = await play(course, { crashAt });

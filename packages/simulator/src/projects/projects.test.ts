@@ -10,25 +10,25 @@ import { EVERY_POINT } from '../testing/stride.ts';
 import type { SimulatedProject } from '../world/project-plan.ts';
 import { type ProjectRun, projectRun } from './testing/project-run.ts';
 
-type Deed = ScalingCommand | ((at: ProjectRun) => void);
+type ScriptAction = ScalingCommand | ((at: ProjectRun) => void);
 
-const up = (ref: string): Deed => ({ kind: 'up', ref });
+const up = (ref: string): ScriptAction => ({ kind: 'up', ref });
 const FIRST = up('good/1');
-const killWebsite: Deed = ({ sim }) => sim.kill('app');
+const killWebsite: ScriptAction = ({ sim }) => sim.kill('app');
 const BREAKING = { trial: 'breaks-old' } as const;
 const MOVING = { takeOver: 'works' } as const;
 const SHAREABLE = { isShareable: true } as const;
 const FULL = { outgrowsDisk: true } as const;
-const upAtRisk = (ref: string): Deed => ({ kind: 'up', ref, withoutUndo: true });
+const upAtRisk = (ref: string): ScriptAction => ({ kind: 'up', ref, withoutUndo: true });
 const REINDEXING = { trial: 'reindexes' } as const;
 const [OLD, NEW] = ['good/1 database worker', 'good/2 database worker'];
 
 interface Course {
   readonly project?: SimulatedProject;
   /** The crashes strike during the last of them. */
-  readonly deeds: readonly Deed[];
+  readonly actions: readonly ScriptAction[];
   readonly running: string;
-  /** What the last deed starts, unless that depends on the timing. */
+  /** What the last action starts, unless that depends on the timing. */
   readonly starts?: readonly string[];
   readonly restores?: number;
   /** A website runs at every instant. */
@@ -36,195 +36,200 @@ interface Course {
 }
 
 const COURSES: Readonly<Record<string, Course>> = {
-  'a first deployment': { deeds: [FIRST], running: OLD, starts: ['migrate good/1', 'database', 'worker'] },
+  'a first deployment': { actions: [FIRST], running: OLD, starts: ['migrate good/1', 'database', 'worker'] },
   'a first deployment that fails': {
-    deeds: [up('exits-after-grant/1')],
+    actions: [up('exits-after-grant/1')],
     running: '',
     starts: ['migrate exits-after-grant/1', 'database', 'worker'],
     restores: 1,
   },
   'a first deployment that fails with a second port': {
     project: { bypassesRoute: true },
-    deeds: [up('exits-after-grant/1')],
+    actions: [up('exits-after-grant/1')],
     running: '',
     starts: ['migrate exits-after-grant/1', 'database', 'worker'],
   },
   'a take-over': {
     project: MOVING,
-    deeds: [FIRST],
+    actions: [FIRST],
     running: OLD,
     starts: ['copy', 'migrate good/1', 'database', 'worker'],
   },
-  'a take-over whose copy fails': { project: { takeOver: 'copy-fails' }, deeds: [FIRST], running: 'old', starts: [] },
+  'a take-over whose copy fails': { project: { takeOver: 'copy-fails' }, actions: [FIRST], running: 'old', starts: [] },
   'a take-over whose start fails': {
     project: MOVING,
-    deeds: [up('says-failed/1')],
+    actions: [up('says-failed/1')],
     running: 'old',
     starts: ['copy', 'migrate says-failed/1', 'database', 'worker'],
   },
   'a take-over after one that failed': {
     project: MOVING,
-    deeds: [up('says-failed/1'), up('good/2')],
+    actions: [up('says-failed/1'), up('good/2')],
     running: NEW,
     starts: ['copy', 'migrate good/2', 'database', 'worker'],
   },
   'the correction of a take-over that failed after clients may have written': {
     project: { ...MOVING, bypassesRoute: true },
-    deeds: [up('says-failed/1'), up('good/2')],
+    actions: [up('says-failed/1'), up('good/2')],
     running: NEW,
   },
-  'a deployment': { deeds: [FIRST, up('good/2')], running: NEW, starts: ['migrate good/2', 'worker'] },
+  'a deployment': { actions: [FIRST, up('good/2')], running: NEW, starts: ['migrate good/2', 'worker'] },
   'a deployment that breaks the old version': {
     project: BREAKING,
-    deeds: [FIRST, up('good/2')],
+    actions: [FIRST, up('good/2')],
     running: NEW,
     starts: ['migrate good/2', 'database', 'worker'],
   },
   'an upgrade of its database': {
     project: { trial: 'upgrades' },
-    deeds: [FIRST, up('good/2')],
+    actions: [FIRST, up('good/2')],
     running: NEW,
     starts: ['upgrade', 'migrate good/2', 'database', 'worker'],
   },
   'a failure after an upgrade': {
     project: { trial: 'upgrades' },
-    deeds: [FIRST, up('exits-after-grant/2')],
+    actions: [FIRST, up('exits-after-grant/2')],
     running: OLD,
     starts: ['upgrade', 'migrate exits-after-grant/2', 'database', 'worker', 'database', 'worker'],
     restores: 1,
   },
   'a rollback that rebuilds indexes': {
     project: REINDEXING,
-    deeds: [FIRST, up('good/2'), { kind: 'rollback', to: null }],
+    actions: [FIRST, up('good/2'), { kind: 'rollback', to: null }],
     running: OLD,
     starts: ['upgrade', 'database', 'worker'],
   },
   'new indexes after a down': {
     project: REINDEXING,
-    deeds: [FIRST, { kind: 'down' }, up('good/2')],
+    actions: [FIRST, { kind: 'down' }, up('good/2')],
     running: NEW,
     starts: ['upgrade', 'migrate good/2', 'database', 'worker'],
   },
   'a failure after new indexes': {
     project: REINDEXING,
-    deeds: [FIRST, up('exits-after-grant/2')],
+    actions: [FIRST, up('exits-after-grant/2')],
     running: OLD,
     starts: ['upgrade', 'migrate exits-after-grant/2', 'database', 'worker', 'database', 'worker'],
     restores: 1,
   },
   'a failure that the old version survives': {
-    deeds: [FIRST, up('says-failed/2')],
+    actions: [FIRST, up('says-failed/2')],
     running: OLD,
     starts: ['migrate says-failed/2', 'worker', 'worker'],
   },
   'a failure that was not tried': {
     project: { trial: 'untried' },
-    deeds: [FIRST, up('exits-after-grant/2')],
+    actions: [FIRST, up('exits-after-grant/2')],
     running: OLD,
     starts: ['migrate exits-after-grant/2', 'worker', 'worker'],
   },
   'a failure that is undone with its data': {
     project: BREAKING,
-    deeds: [FIRST, up('exits-after-grant/2')],
+    actions: [FIRST, up('exits-after-grant/2')],
     running: OLD,
     starts: ['migrate exits-after-grant/2', 'database', 'worker', 'database', 'worker'],
     restores: 1,
   },
   'a failure after which clients may have written': {
     project: { ...BREAKING, bypassesRoute: true },
-    deeds: [FIRST, up('exits-after-grant/2')],
+    actions: [FIRST, up('exits-after-grant/2')],
     running: '',
     starts: ['migrate exits-after-grant/2', 'database', 'worker'],
   },
-  'a rollback': { deeds: [FIRST, up('good/2'), { kind: 'rollback', to: null }], running: OLD, starts: ['worker'] },
+  'a rollback': { actions: [FIRST, up('good/2'), { kind: 'rollback', to: null }], running: OLD, starts: ['worker'] },
   'an overlap': {
     project: SHAREABLE,
-    deeds: [FIRST, up('good/2')],
+    actions: [FIRST, up('good/2')],
     running: NEW,
     starts: ['migrate good/2', 'worker'],
     hasNoGap: true,
   },
   'an overlap that fails': {
     project: SHAREABLE,
-    deeds: [FIRST, up('says-failed/2')],
+    actions: [FIRST, up('says-failed/2')],
     running: OLD,
     starts: ['migrate says-failed/2', 'worker', 'worker'],
     hasNoGap: true,
   },
   'an overlap whose new website exits': {
     project: SHAREABLE,
-    deeds: [FIRST, up('exits-after-grant/2')],
+    actions: [FIRST, up('exits-after-grant/2')],
     running: OLD,
     starts: ['migrate exits-after-grant/2', 'worker', 'worker'],
     hasNoGap: true,
   },
   'an overlap that the trial has not cleared': {
     project: { ...SHAREABLE, trial: 'untried' },
-    deeds: [FIRST, up('good/2')],
+    actions: [FIRST, up('good/2')],
     running: NEW,
     starts: ['migrate good/2', 'worker'],
   },
   'a rollback with overlap': {
     project: SHAREABLE,
-    deeds: [FIRST, up('good/2'), { kind: 'rollback', to: null }],
+    actions: [FIRST, up('good/2'), { kind: 'rollback', to: null }],
     running: OLD,
     starts: ['worker'],
     hasNoGap: true,
   },
-  'new code without room for a snapshot': { project: FULL, deeds: [FIRST, up('good/2')], running: OLD, starts: [] },
+  'new code without room for a snapshot': { project: FULL, actions: [FIRST, up('good/2')], running: OLD, starts: [] },
   'a deployment without a snapshot': {
     project: { ...FULL, ...BREAKING },
-    deeds: [FIRST, upAtRisk('good/2')],
+    actions: [FIRST, upAtRisk('good/2')],
     running: NEW,
     starts: ['migrate good/2', 'database', 'worker'],
   },
   'a failure without a snapshot': {
     project: { ...FULL, ...BREAKING },
-    deeds: [FIRST, upAtRisk('exits-after-grant/2')],
+    actions: [FIRST, upAtRisk('exits-after-grant/2')],
     running: OLD,
   },
   'an overlap without a snapshot': {
     project: { ...FULL, ...SHAREABLE },
-    deeds: [FIRST, upAtRisk('good/2')],
+    actions: [FIRST, upAtRisk('good/2')],
     running: NEW,
     hasNoGap: true,
   },
   'a rollback without room for a snapshot': {
     project: FULL,
-    deeds: [FIRST, upAtRisk('good/2'), { kind: 'rollback', to: null }],
+    actions: [FIRST, upAtRisk('good/2'), { kind: 'rollback', to: null }],
     running: OLD,
     starts: ['worker'],
   },
   'a start without room for a snapshot': {
     project: FULL,
-    deeds: [FIRST, { kind: 'down' }, up('good/1')],
+    actions: [FIRST, { kind: 'down' }, up('good/1')],
     running: OLD,
   },
-  'a restart': { deeds: [FIRST, { kind: 'restart' }], running: OLD, starts: ['database', 'worker'] },
-  'a death of the website': { deeds: [FIRST, killWebsite], running: OLD, starts: [] },
+  'a restart': { actions: [FIRST, { kind: 'restart' }], running: OLD, starts: ['database', 'worker'] },
+  'a death of the website': { actions: [FIRST, killWebsite], running: OLD, starts: [] },
   'a restart of the engine': {
-    deeds: [FIRST, ({ containers }) => containers.endAll()],
+    actions: [FIRST, ({ containers }) => containers.endAll()],
     running: OLD,
     starts: ['database', 'worker'],
   },
-  'a reboot': { deeds: [FIRST, ({ sim }) => sim.reboot()], running: OLD, starts: ['database', 'worker'] },
-  'a down': { deeds: [FIRST, { kind: 'down' }], running: '', starts: [] },
+  'a reboot': { actions: [FIRST, ({ sim }) => sim.reboot()], running: OLD, starts: ['database', 'worker'] },
+  'a down': { actions: [FIRST, { kind: 'down' }], running: '', starts: [] },
   'a restore': {
-    deeds: [FIRST, { kind: 'restore', file: BACKUPS.good }],
+    actions: [FIRST, { kind: 'restore', file: BACKUPS.good }],
     running: OLD,
     starts: ['database', 'worker'],
     restores: 1,
   },
 };
 
-/** `during` may strike while the last deed runs. */
-async function play({ project = {}, deeds }: Course, faults: Partial<Scenario>, broken?: Broken, during?: Deed) {
+/** `during` may strike while the last action runs. */
+async function play(
+  { project = {}, actions }: Course,
+  faults: Partial<Scenario>,
+  broken?: Broken,
+  during?: ScriptAction,
+) {
   const at = projectRun(project, faults, broken);
   let [from, startsBefore] = [0, 0];
-  for (const deed of deeds) {
+  for (const action of actions) {
     [from, startsBefore] = [at.sim.points, at.containers.starts.length];
-    if (deed === deeds.at(-1) && typeof during === 'function') during(at);
-    await (typeof deed === 'function' ? deed(at) : at.run(deed));
+    if (action === actions.at(-1) && typeof during === 'function') during(at);
+    await (typeof action === 'function' ? action(at) : at.run(action));
     await at.sim.pass(500);
   }
   const to = at.sim.points;
@@ -260,7 +265,7 @@ for (const [name, strike] of Object.entries(STRIKES)) {
   test(`one whole version of a project runs in the end, whenever ${name} during a deployment`, async () => {
     for (const project of [{}, BREAKING, SHAREABLE]) {
       for (const afterMs of pointsTried(0, 300, EVERY_POINT ? 3 : 47)) {
-        const course = { project, deeds: [FIRST, up('good/2')], running: NEW, starts: [] };
+        const course = { project, actions: [FIRST, up('good/2')], running: NEW, starts: [] };
         const struck = await play(course, {}, {}, (at) => at.world.time.after(afterMs, () => strike(at)));
         assert.deepEqual([struck.violations(), afterMs], [[], afterMs]);
         assert.ok([OLD, NEW].includes(struck.running()), `${struck.running()} after ${afterMs} ms`);
@@ -272,7 +277,7 @@ for (const [name, strike] of Object.entries(STRIKES)) {
 test('C5: one of the two projects runs in the end, whenever the machine reboots in a take-over', async () => {
   for (const ref of ['good/1', 'says-failed/1']) {
     for (const afterMs of pointsTried(0, 300, EVERY_POINT ? 3 : 23)) {
-      const course = { project: MOVING, deeds: [up(ref)], running: OLD };
+      const course = { project: MOVING, actions: [up(ref)], running: OLD };
       const struck = await play(course, {}, {}, ({ world, sim }) => world.time.after(afterMs, () => sim.reboot()));
       assert.deepEqual([struck.violations(), afterMs], [[], afterMs]);
       assert.ok([OLD, 'old'].includes(struck.running()), `${struck.running()} after ${afterMs} ms`);

@@ -13,10 +13,10 @@ import { EVERY_POINT } from '../testing/stride.ts';
 import type { SimulatedProject } from '../world/project-plan.ts';
 import { type ProjectRun, projectRun } from './testing/project-run.ts';
 
-type Deed = ScalingCommand | ((at: ProjectRun) => void);
+type ScriptAction = ScalingCommand | ((at: ProjectRun) => void);
 
 const [OLD, NEW, BAD] = ['good/1', 'good/2', 'says-failed/2'];
-const up = (ref: string): Deed => ({ kind: 'up', ref });
+const up = (ref: string): ScriptAction => ({ kind: 'up', ref });
 const runs = (ref: string, count: number): string => `${`${ref} `.repeat(count)}database worker`;
 const replicas = (old: number, next: number) => ({ [OLD]: old, [NEW]: next, [BAD]: next });
 const shareable = (old: number, next: number): SimulatedProject => ({
@@ -27,7 +27,7 @@ const shareable = (old: number, next: number): SimulatedProject => ({
 interface Course {
   readonly project: SimulatedProject;
   /** They follow the first deployment. The crashes strike during the last of them. */
-  readonly deeds: readonly Deed[];
+  readonly actions: readonly ScriptAction[];
   readonly running: string;
   /** The route never has fewer members, and never holds a request. */
   readonly atLeast?: number;
@@ -37,58 +37,58 @@ interface Course {
 }
 
 const COURSES: Readonly<Record<string, Course>> = {
-  'a deployment': { project: shareable(3, 3), deeds: [up(NEW)], running: runs(NEW, 3), atLeast: 3 },
-  'a deployment that fails': { project: shareable(3, 3), deeds: [up(BAD)], running: runs(OLD, 3), atLeast: 3 },
-  'a higher number': { project: shareable(1, 3), deeds: [up(NEW)], running: runs(NEW, 3), atLeast: 1 },
-  'a lower number': { project: shareable(3, 1), deeds: [up(NEW)], running: runs(NEW, 1), atLeast: 1 },
+  'a deployment': { project: shareable(3, 3), actions: [up(NEW)], running: runs(NEW, 3), atLeast: 3 },
+  'a deployment that fails': { project: shareable(3, 3), actions: [up(BAD)], running: runs(OLD, 3), atLeast: 3 },
+  'a higher number': { project: shareable(1, 3), actions: [up(NEW)], running: runs(NEW, 3), atLeast: 1 },
+  'a lower number': { project: shareable(3, 1), actions: [up(NEW)], running: runs(NEW, 1), atLeast: 1 },
   'a rollback to another number': {
     project: shareable(3, 2),
-    deeds: [up(NEW), { kind: 'rollback', to: null }],
+    actions: [up(NEW), { kind: 'rollback', to: null }],
     running: runs(OLD, 3),
     atLeast: 2,
   },
-  'a deployment with a pause': { project: { replicas: replicas(3, 2) }, deeds: [up(NEW)], running: runs(NEW, 2) },
+  'a deployment with a pause': { project: { replicas: replicas(3, 2) }, actions: [up(NEW)], running: runs(NEW, 2) },
   'a migration that is undone': {
     project: { trial: 'breaks-old', replicas: replicas(3, 3) },
-    deeds: [up(BAD)],
+    actions: [up(BAD)],
     running: runs(OLD, 3),
     restores: 1,
   },
-  'a restart': { project: shareable(3, 3), deeds: [{ kind: 'restart' }], running: runs(OLD, 3) },
+  'a restart': { project: shareable(3, 3), actions: [{ kind: 'restart' }], running: runs(OLD, 3) },
   'a restore': {
     project: shareable(3, 3),
-    deeds: [{ kind: 'restore', file: BACKUPS.good }],
+    actions: [{ kind: 'restore', file: BACKUPS.good }],
     running: runs(OLD, 3),
     restores: 1,
   },
-  'a down': { project: shareable(3, 3), deeds: [{ kind: 'down' }], running: '' },
-  'a start after a down': { project: shareable(3, 3), deeds: [{ kind: 'down' }, up(OLD)], running: runs(OLD, 3) },
-  'a reboot': { project: shareable(3, 3), deeds: [({ sim }) => sim.reboot()], running: runs(OLD, 3) },
+  'a down': { project: shareable(3, 3), actions: [{ kind: 'down' }], running: '' },
+  'a start after a down': { project: shareable(3, 3), actions: [{ kind: 'down' }, up(OLD)], running: runs(OLD, 3) },
+  'a reboot': { project: shareable(3, 3), actions: [({ sim }) => sim.reboot()], running: runs(OLD, 3) },
   'the death of the first': {
     project: shareable(3, 3),
-    deeds: [({ sim }) => sim.kill('app')],
+    actions: [({ sim }) => sim.kill('app')],
     running: runs(OLD, 3),
     atLeast: 3,
   },
-  'a good canary': { project: shareable(2, 2), deeds: [up(NEW)], running: runs(NEW, 2), atLeast: 2, errorRate: 0 },
-  'a bad canary': { project: shareable(2, 2), deeds: [up(NEW)], running: runs(OLD, 2), atLeast: 2, errorRate: 0.5 },
+  'a good canary': { project: shareable(2, 2), actions: [up(NEW)], running: runs(NEW, 2), atLeast: 2, errorRate: 0 },
+  'a bad canary': { project: shareable(2, 2), actions: [up(NEW)], running: runs(OLD, 2), atLeast: 2, errorRate: 0.5 },
   'a canary that would need a pause': {
     project: { replicas: replicas(2, 2) },
-    deeds: [up(NEW)],
+    actions: [up(NEW)],
     running: runs(OLD, 2),
     atLeast: 2,
     errorRate: 0,
   },
 };
 
-async function play({ project, deeds, atLeast, errorRate }: Course, faults: Partial<Scenario>, broken?: Broken) {
+async function play({ project, actions, atLeast, errorRate }: Course, faults: Partial<Scenario>, broken?: Broken) {
   const at = projectRun(project, faults, broken, errorRate === undefined ? {} : { rollout: BRIEF });
   const { world, sim } = at;
   world.traffic.answering.set(NEW, { errorRate: errorRate ?? 0 });
   let [from, entry, heldMs] = [0, 0, world.route('app')?.heldSinceMs];
-  for (const deed of [up(OLD), ...deeds]) {
+  for (const action of [up(OLD), ...actions]) {
     [from, entry, heldMs] = [sim.points, world.ledger.entries.length, world.route('app')?.heldSinceMs];
-    await (typeof deed === 'function' ? deed(at) : at.run(deed));
+    await (typeof action === 'function' ? action(at) : at.run(action));
     await sim.pass(500);
   }
   const to = sim.points;
@@ -128,7 +128,7 @@ test('a canary gets its stages, and one that would need a pause gets no request'
 });
 
 test('the engine refuses another number than the plan has', async () => {
-  const at = await play({ project: shareable(2, 2), deeds: [], running: '' }, {});
+  const at = await play({ project: shareable(2, 2), actions: [], running: '' }, {});
   assert.equal((await at.run({ kind: 'scale', replicas: 3 })).refusal?.code, 'replicas-unsupported');
   assert.equal(at.running(), runs(OLD, 2));
 });

@@ -113,10 +113,10 @@ class RegionRun {
     if (!hasDriver) this.#every(2_000, () => this.#operator.lookAround());
   }
 
-  #every(everyMs: number, deed: () => void): void {
+  #every(everyMs: number, action: () => void): void {
     this.world.time.after(everyMs, () => {
-      deed();
-      this.#every(everyMs, deed);
+      action();
+      this.#every(everyMs, action);
     });
   }
 

@@ -8,7 +8,7 @@ import { pointsTried } from '../sweep.ts';
 import { EVERY_POINT } from '../testing/stride.ts';
 import { commitOf } from '../world/sources.ts';
 import type { SitePromise } from './testing/disk.ts';
-import { DEEDS, SiteRun, type SiteScenario, type SiteStep, TARGET } from './testing/site-run.ts';
+import { ACTIONS, SiteRun, type SiteScenario, type SiteStep, TARGET } from './testing/site-run.ts';
 
 type Mishap = NonNullable<SiteScenario['at']>[number];
 
@@ -130,7 +130,7 @@ test('I4: a route that stops answering is seen by the status, and becomes an inc
 test('a route that comes back soon after a reboot opens no incident', async () => {
   const done = await run(['up 1']);
   done.disk.isRouted = false;
-  DEEDS.reboot(done);
+  ACTIONS.reboot(done);
   await done.time.run(() => false, done.time.nowMs + 10_000);
   assert.deepEqual(done.engine?.incidents(), []);
 });
@@ -169,10 +169,10 @@ test('I13: a site that is revoked at any point of its deployment is not served i
 });
 
 test('seeded runs keep every promise', async () => {
-  const deeds = Object.keys(DEEDS) as (keyof typeof DEEDS)[];
+  const actions = Object.keys(ACTIONS) as (keyof typeof ACTIONS)[];
   const commands: readonly SiteStep[] = ['up 1', 'up 2', 'up 3', 'up 4', 'rollback', 'rollback', 'down', 'remove'];
   const mends: readonly SiteStep[] = ['edit the site file', 'clear the link'];
-  const mishaps: readonly Mishap[] = ['die-before', 'die-after', 'lost', 'doubled', 'late', ...deeds];
+  const mishaps: readonly Mishap[] = ['die-before', 'die-after', 'lost', 'doubled', 'late', ...actions];
   const outcomes = new Set<string>();
   for (let seed = 1; seed <= Number(process.env['IDUNN_SITE_SEEDS'] ?? 60); seed += 1) {
     const roll = dice(seed);
@@ -268,9 +268,9 @@ const MUTANTS: readonly (readonly [SitePromise, string, Broken, SiteStep?])[] = 
     ),
   ],
 ];
-for (const [promise, name, broken, deed = 'edit the site file'] of MUTANTS) {
+for (const [promise, name, broken, action = 'edit the site file'] of MUTANTS) {
   test(`${promise}: a variant that ${name} is caught by that checker, whole decisions pass`, async () => {
-    const steps: readonly SiteStep[] = ['up 1', deed, 'up 2', 'rollback'];
+    const steps: readonly SiteStep[] = ['up 1', action, 'up 2', 'rollback'];
     await run(steps);
     const { disk } = await new SiteRun({ seed: 1, steps }, broken).run();
     assert.equal(disk.violations[0]?.of, promise, JSON.stringify(disk.violations));

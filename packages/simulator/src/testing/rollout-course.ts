@@ -13,14 +13,15 @@ export const span = (fromMs: number, untilMs: number) => ({ target, fromMs, unti
 export const BEGIN_MS = new VirtualTime().nowMs;
 export type Intervention = (simulation: Simulation) => unknown;
 
-/** Runs a scenario that must break no promise, with deeds at their times. */
+/** Runs a scenario that must break no promise, with actions at their times. */
 export async function course(
   scenario: Scenario,
-  deeds: Readonly<Record<number, Intervention>> = {},
+  actions: Readonly<Record<number, Intervention>> = {},
   broken: Broken = {},
 ) {
   const simulation = new Simulation(scenario, broken);
-  for (const [atMs, deed] of Object.entries(deeds)) simulation.time.after(Number(atMs), () => void deed(simulation));
+  for (const [atMs, action] of Object.entries(actions))
+    simulation.time.after(Number(atMs), () => void action(simulation));
   const report = await simulation.run();
   assert.deepEqual(report.violations, []);
   const { world, results, steered } = report;

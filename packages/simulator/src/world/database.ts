@@ -12,7 +12,7 @@ export interface DatabaseRole {
 
 export const roleName = ({ kind, of, epoch }: DatabaseRole): string => `${kind} ${of}${epoch ? `/${epoch}` : ''}`;
 
-export type DatabaseDeed = { readonly target: string } & (
+export type DatabaseEvent = { readonly target: string } & (
   | { readonly kind: 'commit'; readonly role: DatabaseRole }
   /** A commit has brought the database to a newer revision. */
   | { readonly kind: 'altered'; readonly role: DatabaseRole }
@@ -25,7 +25,7 @@ export type DatabaseDeed = { readonly target: string } & (
 /** What a database needs of the simulated world. */
 interface World {
   readonly unreadable: { has(what: string): boolean };
-  readonly ledger: { note(deed: DatabaseDeed): unknown };
+  readonly ledger: { note(worldEvent: DatabaseEvent): unknown };
   readonly time: { after(delayMs: number, act: () => void): unknown };
 }
 

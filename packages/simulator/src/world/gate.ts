@@ -22,7 +22,7 @@ export function waitAtGate(world: World, process: Process): void {
     if (!process.alive) return;
     process.listening = true;
     say(world, process, 'warming');
-    const later = (deed: () => void): void => void world.time.after(1, deed);
+    const later = (worldEvent: () => void): void => void world.time.after(1, worldEvent);
     if (behaviour === 'exits-at-its-gate') later(() => world.end(process, false));
     if (behaviour === 'passes-its-gate') later(() => pass(world, process));
   });

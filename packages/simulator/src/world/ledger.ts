@@ -2,17 +2,17 @@ import type { Command, HomeStanding, OutcomeName, Withdrawal } from '@idunn/auth
 import type { Plan } from '@idunn/config';
 import type { Batch } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
-import type { RevocationDeed } from '../revocation-orders.ts';
+import type { RevocationEvent } from '../revocation-orders.ts';
 import type { VirtualTime } from '../virtual-time.ts';
-import type { DatabaseDeed } from './database.ts';
-import type { MigrationDeed } from './migrations.ts';
+import type { DatabaseEvent } from './database.ts';
+import type { MigrationEvent } from './migrations.ts';
 import type { Pace } from './pace.ts';
 
 /** What really happened in the simulated world. Checkers read this, never Idunn's records. */
-export type Deed =
-  | MigrationDeed
-  | DatabaseDeed
-  | RevocationDeed
+export type WorldEvent =
+  | MigrationEvent
+  | DatabaseEvent
+  | RevocationEvent
   | { readonly kind: 'write'; readonly request: number; readonly activation: string; readonly epoch: number }
   | { readonly kind: 'row'; readonly store: string; readonly epoch: number; readonly activation: string | null }
   /** A restore starts to swap a target's stores, or has made them consistent. */
@@ -139,10 +139,10 @@ interface Told {
   readonly route: readonly string[] | null;
 }
 
-export type Entry = Deed & { readonly atMs: number };
+export type Entry = WorldEvent & { readonly atMs: number };
 
 /** Entries that clients and programs do not notice, so they do not speed up the pace. */
-const QUIET: ReadonlySet<Deed['kind']> = new Set([
+const QUIET: ReadonlySet<WorldEvent['kind']> = new Set([
   'write',
   'commit',
   'acked',
@@ -156,7 +156,7 @@ const QUIET: ReadonlySet<Deed['kind']> = new Set([
 
 export class Ledger {
   readonly entries: Entry[] = [];
-  readonly #byKind = new Map<Deed['kind'], Entry[]>();
+  readonly #byKind = new Map<WorldEvent['kind'], Entry[]>();
   readonly #time: VirtualTime;
   readonly #pace: Pace;
 
@@ -166,16 +166,16 @@ export class Ledger {
   }
 
   /** Records an entry. The object is modified, so the caller must not keep it. */
-  note(deed: Deed): void {
-    const entry: Entry = Object.assign(deed, { atMs: this.#time.nowMs });
+  note(worldEvent: WorldEvent): void {
+    const entry: Entry = Object.assign(worldEvent, { atMs: this.#time.nowMs });
     this.entries.push(entry);
-    const alike = this.#byKind.get(deed.kind);
-    if (alike === undefined) this.#byKind.set(deed.kind, [entry]);
+    const alike = this.#byKind.get(worldEvent.kind);
+    if (alike === undefined) this.#byKind.set(worldEvent.kind, [entry]);
     else alike.push(entry);
-    if (!QUIET.has(deed.kind)) this.#pace.stir();
+    if (!QUIET.has(worldEvent.kind)) this.#pace.stir();
   }
 
-  of<K extends Deed['kind']>(kind: K): readonly Extract<Entry, { kind: K }>[] {
+  of<K extends WorldEvent['kind']>(kind: K): readonly Extract<Entry, { kind: K }>[] {
     return (this.#byKind.get(kind) ?? []) as Extract<Entry, { kind: K }>[];
   }
 }

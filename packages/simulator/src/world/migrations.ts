@@ -38,7 +38,7 @@ export interface SimulatedGrant {
 }
 
 /** What happens to the content of a state. `grant` names a migration's grant by its release and epoch. */
-export type MigrationDeed = { readonly kind: 'migration'; readonly target: string } & (
+export type MigrationEvent = { readonly kind: 'migration'; readonly target: string } & (
   | { readonly step: 'backed-up'; readonly grant: string; readonly file: string }
   | { readonly step: 'began'; readonly grant: string }
   /** `schema` is the state's schema now; `null` if the state is half migrated. */

@@ -11,7 +11,7 @@ const AT_REST_MS = 400;
 export class Pace {
   readonly #time: VirtualTime;
   #stirredAtMs = 0;
-  #resting = new Set<{ readonly everyMs: number; readonly deed: () => void; readonly callOff: () => void }>();
+  #resting = new Set<{ readonly everyMs: number; readonly action: () => void; readonly callOff: () => void }>();
 
   constructor(time: VirtualTime) {
     this.#time = time;
@@ -23,9 +23,9 @@ export class Pace {
     if (this.#resting.size === 0) return;
     const resting = this.#resting;
     this.#resting = new Set();
-    for (const { everyMs, deed, callOff } of resting) {
+    for (const { everyMs, action, callOff } of resting) {
       callOff();
-      this.#time.aside(everyMs, deed);
+      this.#time.aside(everyMs, action);
     }
   }
 
@@ -33,16 +33,16 @@ export class Pace {
    * Runs the callback once, through `aside`. In an active world it runs after `everyMs`. In an idle world it waits for
    * activity, or for the idle interval.
    */
-  after(everyMs: number, deed: () => void): void {
+  after(everyMs: number, action: () => void): void {
     if (this.#time.nowMs - this.#stirredAtMs < STIRRED_MS) {
-      this.#time.aside(everyMs, deed);
+      this.#time.aside(everyMs, action);
       return;
     }
     const callOff = this.#time.aside(AT_REST_MS, () => {
       this.#resting.delete(rest);
-      deed();
+      action();
     });
-    const rest = { everyMs, deed, callOff };
+    const rest = { everyMs, action, callOff };
     this.#resting.add(rest);
   }
 }

@@ -12,12 +12,12 @@ export function pause(world: World, process: Process, forMs: number): void {
   world.time.after(forMs, () => {
     process.paused = false;
     process.quietSinceMs = null;
-    for (const deed of process.inbox.splice(0)) if (process.alive) deed();
+    for (const action of process.inbox.splice(0)) if (process.alive) action();
   });
 }
 
 /** Runs the callback now, or when the paused process resumes. */
-export function whenAwake(process: Process, deed: () => void): void {
-  if (process.paused) process.inbox.push(deed);
-  else deed();
+export function whenAwake(process: Process, action: () => void): void {
+  if (process.paused) process.inbox.push(action);
+  else action();
 }

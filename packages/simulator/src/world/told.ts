@@ -1,6 +1,6 @@
 import type { EngineEvent, OutcomeName } from '@idunn/authority';
 import type { Scenario } from '../scenario.ts';
-import type { Deed } from './ledger.ts';
+import type { WorldEvent } from './ledger.ts';
 import type { World } from './world.ts';
 
 /** Records an engine event in the ledger, with the activations that the lease and the route named at that moment. */
@@ -30,7 +30,7 @@ export function noteTold(world: World, shapes: Scenario['shapes'], event: Engine
   }
 }
 
-type Ending = Pick<Extract<Deed, { kind: 'told-ended' }>, 'kind' | 'outcome' | 'code'>;
+type Ending = Pick<Extract<WorldEvent, { kind: 'told-ended' }>, 'kind' | 'outcome' | 'code'>;
 
 function ending(outcome: OutcomeName, code: string | null): Ending | { kind: 'told-admitted' | 'told-restored' } {
   if (outcome === 'admitted') return { kind: 'told-admitted' };

@@ -5,7 +5,7 @@ import type { Dice } from '../seed.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import type { Behaviour } from './behaviour.ts';
 import { SimulatedDatabase } from './database.ts';
-import { type Deed, Ledger } from './ledger.ts';
+import { Ledger, type WorldEvent } from './ledger.ts';
 import type { SimulatedGrant } from './migrations.ts';
 import { Pace } from './pace.ts';
 import type { Process, SimulatedRun } from './process.ts';
@@ -189,7 +189,7 @@ export class World {
   }
 
   /** Records a step of a move, with the target's running processes. */
-  moved(target: string, step: Extract<Deed, { kind: 'move' }>['step'], code: string | null = null): void {
+  moved(target: string, step: Extract<WorldEvent, { kind: 'move' }>['step'], code: string | null = null): void {
     const own = [...this.processes.values()].filter((one) => one.isTreeAlive && one.activation.target === target);
     this.ledger.note({ kind: 'move', target, step, code, living: own.map(({ id }) => id) });
   }

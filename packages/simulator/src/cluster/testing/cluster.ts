@@ -122,7 +122,7 @@ export class SimulatedCluster {
         this.#world.empty(process);
       } else if (this.#answering(set).length >= set.leastReady) {
         process.paused = false;
-        for (const deed of process.inbox.splice(0)) deed();
+        for (const action of process.inbox.splice(0)) action();
       }
       this.changed(set);
     }

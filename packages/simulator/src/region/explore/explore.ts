@@ -1,6 +1,6 @@
 import { decideService, isSameRun } from '@idunn/region';
 import type { RegionPromise } from '../checkers/violation.ts';
-import { BrokenPromise } from './deeds.ts';
+import { BrokenPromise } from './actions.ts';
 import { StateKeys } from './keys.ts';
 import { beginning, copied, type ExploredState, type RegionBudget, runOf } from './state.ts';
 import { stepsOf } from './steps.ts';

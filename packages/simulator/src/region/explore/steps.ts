@@ -7,7 +7,7 @@ import {
   type ServiceAction,
   standingOf,
 } from '@idunn/region';
-import { append, isUploaded, land, learn, perform, place, start, upload } from './deeds.ts';
+import { append, isUploaded, land, learn, perform, place, start, upload } from './actions.ts';
 import { evidenceOf } from './evidence.ts';
 import { type ExploredMember, type ExploredState, type RegionBudget, runOf } from './state.ts';
 

@@ -29,7 +29,7 @@ const SHAPE = { stores: 0, routed: true };
 const COMMAND_LIMIT_MS = 200_000;
 
 /**
- * A command, which is run to its end, or a deed of the world. `up N` deploys the commit N, and `arrive N` brings it
+ * A command, which is run to its end, or an action of the world. `up N` deploys the commit N, and `arrive N` brings it
  * from another member of a region.
  */
 export type SiteStep =
@@ -40,21 +40,21 @@ export type SiteStep =
   | 'down'
   | 'remove'
   | 'destroy the machine'
-  | Deed;
+  | ScriptAction;
 
 const withdrawing = (kind: 'cancel' | 'expire') => (run: SiteRun) => {
   const transaction = [...run.disk.transactions.keys()].at(-1) ?? 'none';
   void run.engine?.submit({ kind, transaction, operationId: run.fresh('op'), actor: 'bob', tenant: 'local' });
 };
 
-export const DEEDS: Record<Deed, (run: SiteRun) => void> = {
+export const ACTIONS: Record<ScriptAction, (run: SiteRun) => void> = {
   'edit the site file': (run) => void (run.disk.siteFile = digestOf(run.fresh('file'))),
   'delete the site file': ({ disk }) => void (disk.siteFile = null),
   'replace the link': ({ disk }) => void (disk.link = { kind: 'foreign', what: 'a directory' }),
   'clear the link': ({ disk }) => void (disk.link = null),
   'replace the link for a while': (run) => {
-    DEEDS['replace the link'](run);
-    run.time.after(5_000, () => void (run.disk.named === null && DEEDS['clear the link'](run)));
+    ACTIONS['replace the link'](run);
+    run.time.after(5_000, () => void (run.disk.named === null && ACTIONS['clear the link'](run)));
   },
   'stall the route': ({ disk, time }) => {
     disk.stale = disk.named;
@@ -78,7 +78,7 @@ export const DEEDS: Record<Deed, (run: SiteRun) => void> = {
   cancel: withdrawing('cancel'),
   expire: withdrawing('expire'),
 };
-type Deed =
+type ScriptAction =
   | `${'edit' | 'delete'} the site file`
   | `${'replace' | 'clear'} the link`
   | `${'replace the link' | 'freeze'} for a while`
@@ -89,7 +89,7 @@ export interface SiteScenario {
   readonly seed: number;
   readonly steps: readonly SiteStep[];
   /** What happens at a point: each effect is one, and each durable write has one before it and one after it. */
-  readonly at?: Readonly<Record<number, 'die-before' | 'die-after' | 'lost' | 'doubled' | 'late' | Deed>>;
+  readonly at?: Readonly<Record<number, 'die-before' | 'die-after' | 'lost' | 'doubled' | 'late' | ScriptAction>>;
   /** If given, the site is on an agent's machine, and these cut the link to it. */
   readonly cuts?: readonly NetworkCut[];
   readonly inRegion?: true;
@@ -149,7 +149,7 @@ export class SiteRun {
   async run(): Promise<this> {
     this.#begin();
     for (const step of this.#scenario.steps) {
-      if (step in DEEDS) DEEDS[step as Deed](this);
+      if (step in ACTIONS) ACTIONS[step as ScriptAction](this);
       else if (step === 'destroy the machine') this.network.remove(true);
       else if (/^(leave|arrive)/.test(step)) this.outcomes.push(await this.#move(step));
       else this.outcomes.push(await this.#command(step));
@@ -227,8 +227,8 @@ export class SiteRun {
 
   #fate(): Fate {
     const what = this.#scenario.at?.[(this.points += 1)] ?? 'go';
-    if (!(what in DEEDS)) return what as Fate;
-    this.time.after(0, () => DEEDS[what as Deed](this));
+    if (!(what in ACTIONS)) return what as Fate;
+    this.time.after(0, () => ACTIONS[what as ScriptAction](this));
     return 'go';
   }
 
