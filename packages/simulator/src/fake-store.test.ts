@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { type Batch, openRecordStore, type RecordKey, type RecordKind, StoreFault, systemClock } from '@idunn/kernel';
 import { CONTRACT_KINDS, recordStoreContract } from '@idunn/kernel/testing';
 import * as fc from 'fast-check';
-import { type FakeStoreHook, fakeStore, type WriteFate } from './fake-store.ts';
+import { type FakeStoreHook, fakeStore, type WriteInjection } from './fake-store.ts';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -96,7 +96,7 @@ for (const [where, survives] of [
   ['beforeWrite', false],
   ['afterWrite', true],
 ] as const) {
-  const breaking = (fate: WriteFate): FakeStoreHook => ({ [where]: () => fate });
+  const breaking = (injection: WriteInjection): FakeStoreHook => ({ [where]: () => injection });
 
   test(`I6: a crash ${where} ends the process and ${survives ? 'keeps' : 'loses'} the write`, async () => {
     const disk = fakeStore(CONTRACT_KINDS, breaking('die'));

@@ -28,12 +28,12 @@ import {
  * What happens to one durable write. `die` kills the calling process, so this call and all later calls on its handle
  * never return. `unknown` is returned as the result: before the write nothing is written, and after it everything is.
  */
-export type WriteFate = 'go' | 'die' | 'unknown' | 'full';
+export type WriteInjection = 'go' | 'die' | 'unknown' | 'full';
 
 /** Called before and after each durable write, so that the simulator can inject faults. */
 export interface FakeStoreHook {
-  beforeWrite?(batch: Batch): WriteFate;
-  afterWrite?(batch: Batch): Exclude<WriteFate, 'full'>;
+  beforeWrite?(batch: Batch): WriteInjection;
+  afterWrite?(batch: Batch): Exclude<WriteInjection, 'full'>;
 }
 
 /** The disk under the record store of one simulated machine. It outlives every process that opens it. */

@@ -1,5 +1,5 @@
 export type { Checked, Violation } from './checkers/judged.ts';
-export { type FakeStore, type FakeStoreHook, fakeStore, type WriteFate } from './fake-store.ts';
+export { type FakeStore, type FakeStoreHook, fakeStore, type WriteInjection } from './fake-store.ts';
 // These exports keep the names under which they were first released.
 export { MUTANTS as TEETH } from './mutants/all.ts';
 export type { Mutant as Tooth } from './mutants/mutant.ts';

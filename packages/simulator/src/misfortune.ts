@@ -5,7 +5,7 @@ import type { World } from './world/world.ts';
 const OBSERVER_AWAY_MS = 30_000;
 
 /** What the simulation can do to its engine and world. */
-export interface Fates {
+export interface FaultTarget {
   readonly world: World;
   crash(at: string): void;
   reboot(): void;
@@ -13,14 +13,14 @@ export interface Fates {
 }
 
 /** Injects a misfortune now. Returns whether it kills the engine. */
-export function befall(fates: Fates, what: Misfortune): boolean {
-  const { world } = fates;
+export function befall(faultTarget: FaultTarget, what: Misfortune): boolean {
+  const { world } = faultTarget;
   switch (what) {
     case 'death':
-      fates.crash('a misfortune');
+      faultTarget.crash('a misfortune');
       return true;
     case 'reboot':
-      fates.reboot();
+      faultTarget.reboot();
       return true;
     case 'incumbent':
     case 'candidate': {
@@ -33,8 +33,8 @@ export function befall(fates: Fates, what: Misfortune): boolean {
       return false;
     }
     case 'observer':
-      fates.observer(false);
-      world.time.after(OBSERVER_AWAY_MS, () => fates.observer(true));
+      faultTarget.observer(false);
+      world.time.after(OBSERVER_AWAY_MS, () => faultTarget.observer(true));
       return false;
   }
 }

@@ -87,7 +87,7 @@ export class Rival {
     world.listeners = silent();
     const instance = new EngineInstance(
       world,
-      { fate: () => (this.#dies() ? 'die-before' : this.#dies() ? 'die-after' : 'go'), garbles: () => false },
+      { injection: () => (this.#dies() ? 'die-before' : this.#dies() ? 'die-after' : 'go'), garbles: () => false },
       () => this.#died(),
     );
     const ports = fakePorts(world, instance, {

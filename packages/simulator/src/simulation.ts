@@ -16,7 +16,7 @@ import { check } from './checkers/check.ts';
 import { admittedByTarget, unsettled } from './checkers/continuity.ts';
 import type { Violation } from './checkers/judged.ts';
 import { type Backup, type FakeStore, type FakeStoreHook, fakeStore } from './fake-store.ts';
-import { Fortune } from './fortune.ts';
+import { FaultInjector } from './fault-injector.ts';
 import { StandInHome } from './home.ts';
 import { Operators } from './operators.ts';
 import { fakePorts } from './ports/all.ts';
@@ -87,7 +87,7 @@ export class Simulation implements Struck {
   readonly #broken: Broken;
   readonly time = new VirtualTime();
   readonly world: World;
-  readonly #fortune: Fortune;
+  readonly #injector: FaultInjector;
   readonly #operators: Operators;
   readonly #revoker: Revoker;
   readonly #store: FakeStore;
@@ -114,7 +114,7 @@ export class Simulation implements Struck {
     this.#broken = broken;
     const roll = dice(scenario.seed + 7);
     this.world = new World(this.time, roll);
-    this.#fortune = new Fortune(scenario, roll, this);
+    this.#injector = new FaultInjector(scenario, roll, this);
     this.#operators = new Operators(scenario, this.time, () => this.engine);
     this.#revoker = new Revoker(this.world, () => this.engine);
     this.#rival = this.#rivalOf(scenario);
@@ -122,10 +122,10 @@ export class Simulation implements Struck {
     const shape = shapes[home?.target ?? ''];
     this.#home = home === undefined || shape === undefined ? null : new StandInHome(home, shape, this.world);
     const hook: FakeStoreHook = {
-      beforeWrite: () => this.#fortune.beforeWrite(),
+      beforeWrite: () => this.#injector.beforeWrite(),
       afterWrite: ({ mutations }) => {
         this.world.ledger.note({ kind: 'durable', mutations });
-        return this.#fortune.afterWrite();
+        return this.#injector.afterWrite();
       },
     };
     this.#store = fakeStore(broken.kinds ?? RECORD_KINDS, hook, { encodesEvery: ENCODES_EVERY, from: scenario.seed });
@@ -150,7 +150,7 @@ export class Simulation implements Struck {
 
   /** Crash points that were passed so far. */
   get points(): number {
-    return this.#fortune.points;
+    return this.#injector.points;
   }
 
   get shapes(): Scenario['shapes'] {
@@ -208,7 +208,7 @@ export class Simulation implements Struck {
     const incidents = this.engine?.incidents() ?? [];
     await this.#over(askAgain(this.world, this.engine));
     const { results } = this.#operators;
-    const { points, struckIn, crashes } = this.#fortune;
+    const { points, struckIn, crashes } = this.#injector;
     return {
       violations: check({
         world: this.world,
@@ -229,7 +229,7 @@ export class Simulation implements Struck {
       world: this.world,
       crashes,
       acked: this.world.ledger.of('acked').length,
-      befell: [...done(this.#scenario), ...this.#fortune.met],
+      befell: [...done(this.#scenario), ...this.#injector.met],
       transactions: this.#operators.kinds(this.world.ledger.of('told-phase')),
       faults: this.faults,
     };
@@ -303,14 +303,14 @@ export class Simulation implements Struck {
   }
 
   meets(fault: FaultName): void {
-    this.#fortune.next = fault;
+    this.#injector.next = fault;
   }
 
   /** Starts a new engine on the durable state. Nothing else survives. */
   begin(): void {
     const world = this.world;
     world.listeners = silent();
-    const instance = new EngineInstance(world, this.#fortune, (at) => this.#died(at));
+    const instance = new EngineInstance(world, this.#injector, (at) => this.#died(at));
     const local = fakePorts(world, instance, {
       flaw: this.#scenario.flaw,
       shapes: this.#scenario.shapes,
@@ -334,8 +334,8 @@ export class Simulation implements Struck {
     this.#instance = instance;
     this.engine = engine;
     engine.subscribe((event) => {
-      if (event.event === 'queued') this.#begun.push(this.#fortune.points);
-      if (event.event === 'phase' && event.tookMs === null) this.#fortune.phase = event.phase;
+      if (event.event === 'queued') this.#begun.push(this.#injector.points);
+      if (event.event === 'phase' && event.tookMs === null) this.#injector.phase = event.phase;
       if (!instance.alive) return;
       this.told.push(event);
       if (event.event === 'phase' && event.tookMs === null) this.#enter(event);
@@ -381,7 +381,7 @@ export class Simulation implements Struck {
   }
 
   #died(at: string): void {
-    this.#fortune.crashes += 1;
+    this.#injector.crashes += 1;
     // A program that was being spawned dies with the daemon, because its launcher never let it run.
     if (at === 'after start') this.#tearSpawn();
     this.world.ledger.note({ kind: 'crash', at });

@@ -1,5 +1,5 @@
 import type { EngineApi } from '@idunn/authority';
-import type { Fates } from './misfortune.ts';
+import type { FaultTarget } from './misfortune.ts';
 import type { FaultName, Strike } from './strikes.ts';
 import { flap, replay } from './world/faulty-presence.ts';
 import { pause } from './world/pause.ts';
@@ -13,7 +13,7 @@ const STRIKE_MS = 400;
 const SUSPENDED_MS = 20_000;
 
 /** What a strike can act on, besides the world. */
-export interface Struck extends Fates {
+export interface Struck extends FaultTarget {
   readonly engine: EngineApi | null;
   kill(target: string): void;
   /** Backs up the records, for a later `restore`. */

@@ -19,7 +19,7 @@ export const EMPTY_HANDS: Hands = { channels: [], watched: [], notices: [] };
  * What happens to the effects that an engine requests. `asked`: still in progress. `lost`: done, but the reply is lost.
  * `failed`: not done, and the driver reports that.
  */
-export type EffectFate = 'asked' | 'done' | 'lost' | 'failed';
+export type EffectStatus = 'asked' | 'done' | 'lost' | 'failed';
 
 /** A mutable copy of the state, which the ports read and change during one step. */
 export class Draft {
@@ -27,24 +27,24 @@ export class Draft {
   records: Records;
   hands: Hands;
   readonly nowMs: number;
-  readonly fate: EffectFate;
+  readonly status: EffectStatus;
   /** What happened in the world, in order. */
   readonly worldEvents: WorldEvent[] = [];
 
-  constructor(from: { world: SmallWorld; records: Records; hands: Hands; nowMs: number }, fate: EffectFate) {
+  constructor(from: { world: SmallWorld; records: Records; hands: Hands; nowMs: number }, status: EffectStatus) {
     this.world = from.world;
     this.records = from.records;
     this.hands = from.hands;
     this.nowMs = from.nowMs;
-    this.fate = fate;
+    this.status = status;
   }
 
   /** An effect of the engine. It either stays in progress or happens in this step. */
   async effect<T>(name: string, work: () => T): Promise<T> {
-    if (this.fate === 'asked') return silence();
-    if (this.fate === 'failed') throw new LostAnswer(name);
+    if (this.status === 'asked') return silence();
+    if (this.status === 'failed') throw new LostAnswer(name);
     const answer = work();
-    if (this.fate === 'lost') throw new LostAnswer(name);
+    if (this.status === 'lost') throw new LostAnswer(name);
     return answer;
   }
 

@@ -2,7 +2,7 @@ import { type EngineEvent, type Memory, type Setting, type Step, Stepper } from 
 import type { IncarnationKey } from '@idunn/readiness';
 import type { WorldEvent } from '../world/ledger.ts';
 import { sealedFor } from '../world/sources.ts';
-import { Draft, type EffectFate, EMPTY_HANDS } from './draft.ts';
+import { Draft, type EffectStatus, EMPTY_HANDS } from './draft.ts';
 import { aboutOf, isAlone, isOwn, type UnderWay, underWay } from './effects.ts';
 import { type CompiledRefs, refs, type Small, sourcesOf, TARGET } from './kinds.ts';
 import { readAnew } from './memory.ts';
@@ -89,8 +89,8 @@ export class Moves {
     return { ...from.state, records: draft.records, memory: memory === null ? null : { ...memory, due: true } };
   }
 
-  #stepping({ state, unused }: Sealed, fate: EffectFate): Stepping {
-    const draft = new Draft({ ...state, nowMs: state.nowMs + INSTANT_MS }, fate);
+  #stepping({ state, unused }: Sealed, status: EffectStatus): Stepping {
+    const draft = new Draft({ ...state, nowMs: state.nowMs + INSTANT_MS }, status);
     const { decide, decideContinuity } = this.#small;
     const ports = withShares(smallPorts(draft, this.#sources, unused), draft, this.#small);
     return { draft, setting: { ports, options, target: TARGET, decide, decideContinuity } };
@@ -106,10 +106,10 @@ export class Moves {
     const { budget } = from.state;
     const moves = [await this.#carriesOut(from, memory, run, key, 'done')];
     if (budget.miss === 0) return moves;
-    for (const fate of ['lost', 'failed'] as const) {
-      const missed = await this.#carriesOut(from, memory, run, key, fate);
+    for (const status of ['lost', 'failed'] as const) {
+      const missed = await this.#carriesOut(from, memory, run, key, status);
       const to = { ...missed.to, budget: { ...budget, miss: budget.miss - 1 } };
-      moves.push({ ...missed, name: `${key} is ${fate}`, isFault: true, to });
+      moves.push({ ...missed, name: `${key} is ${status}`, isFault: true, to });
     }
     return moves;
   }
@@ -124,9 +124,9 @@ export class Moves {
     memory: Memory,
     run: string | null,
     key: string,
-    fate: EffectFate,
+    status: EffectStatus,
   ): Promise<Transition> {
-    const { draft, setting } = this.#stepping(from, fate);
+    const { draft, setting } = this.#stepping(from, status);
     return ended(key, from.state, draft, aboutOf(from.state, key), await Stepper.carryOut(setting, memory, run, key));
   }
 

@@ -52,7 +52,7 @@ const twice =
 function simulated(t: TestContext, stores: number) {
   const time = new VirtualTime();
   const world = new World(time, dice(1));
-  const instance = new EngineInstance(world, { fate: () => 'go', garbles: () => false }, () => {});
+  const instance = new EngineInstance(world, { injection: () => 'go', garbles: () => false }, () => {});
   const over = new AbortController();
   t.after(() => over.abort());
   void (async () => {

@@ -6,22 +6,22 @@ import type { Lie, Lies } from './lies.ts';
  * `doubled`: it runs twice. `overtaken`: later requests run before it, and its reply is lost. The other values are
  * false replies.
  */
-export type Fate = 'go' | 'die-before' | 'die-after' | 'lost' | 'late' | 'doubled' | 'overtaken' | Lie;
+export type Injection = 'go' | 'die-before' | 'die-after' | 'lost' | 'late' | 'doubled' | 'overtaken' | Lie;
 
 /** The faults that an effect may meet in addition to the common ones. */
-export interface Prospects {
+export interface PossibleFaults {
   readonly lies: readonly Lie[];
   /** The effect is a request to another process, so it may arrive after its caller has moved on or died. */
   readonly far: boolean;
 }
 
 /** Decides the fault for each effect and each reading of an engine instance. */
-interface Fortunes {
-  fate(name: string, prospects: Prospects): Fate;
+interface FaultSource {
+  injection(name: string, possibleFaults: PossibleFaults): Injection;
   garbles(): boolean;
 }
 
-interface Manner<T> {
+interface EffectOptions<T> {
   readonly lies?: Lies<T>;
   readonly far?: boolean;
 }
@@ -31,13 +31,13 @@ const LATE_MS = 300;
 /** One engine, from its start to its death. After its death, its calls are never answered and its timers never fire. */
 export class EngineInstance {
   readonly #world: World;
-  readonly #fortunes: Fortunes;
+  readonly #faultSource: FaultSource;
   readonly #onDeath: (at: string) => void;
   alive = true;
 
-  constructor(world: World, fortunes: Fortunes, onDeath: (at: string) => void) {
+  constructor(world: World, faultSource: FaultSource, onDeath: (at: string) => void) {
     this.#world = world;
-    this.#fortunes = fortunes;
+    this.#faultSource = faultSource;
     this.#onDeath = onDeath;
   }
 
@@ -48,36 +48,36 @@ export class EngineInstance {
   }
 
   /** An effect: crash points before and after it, a latency, and perhaps a lost or false answer. */
-  async effect<T>(name: string, work: () => T, { lies = {}, far = false }: Manner<T> = {}): Promise<T> {
+  async effect<T>(name: string, work: () => T, { lies = {}, far = false }: EffectOptions<T> = {}): Promise<T> {
     if (!this.alive) return silence();
-    const fate = this.#fortunes.fate(name, { lies: Object.keys(lies) as Lie[], far });
-    if (fate === 'die-before') {
+    const injection = this.#faultSource.injection(name, { lies: Object.keys(lies) as Lie[], far });
+    if (injection === 'die-before') {
       this.die(`before ${name}`);
       return silence();
     }
     await this.#world.time.sleep(this.#world.dice.between(0, 2));
     if (!this.alive) return silence();
     this.#world.pace.stir();
-    if (fate === 'overtaken') {
+    if (injection === 'overtaken') {
       const { bootId } = this.#world.time;
       // The request is in flight to a process on this machine, so a reboot drops it.
       this.#world.time.after(LATE_MS, () => void (bootId === this.#world.time.bootId && work()));
       throw new LostAnswer(name);
     }
-    if (fate === 'claimed' && lies.claimed !== undefined) return lies.claimed();
+    if (injection === 'claimed' && lies.claimed !== undefined) return lies.claimed();
     const first = work();
-    if (fate === 'denied' && lies.denied !== undefined) return lies.denied();
-    if (fate === 'garbled' && lies.garbled !== undefined) return lies.garbled();
-    const answer = fate === 'doubled' ? work() : first;
-    if (fate === 'late') {
+    if (injection === 'denied' && lies.denied !== undefined) return lies.denied();
+    if (injection === 'garbled' && lies.garbled !== undefined) return lies.garbled();
+    const answer = injection === 'doubled' ? work() : first;
+    if (injection === 'late') {
       await this.#world.time.sleep(LATE_MS);
       if (!this.alive) return silence();
     }
-    if (fate === 'die-after') {
+    if (injection === 'die-after') {
       this.die(`after ${name}`);
       return silence();
     }
-    if (fate === 'lost') throw new LostAnswer(name);
+    if (injection === 'lost') throw new LostAnswer(name);
     return answer;
   }
 
@@ -96,7 +96,7 @@ export class EngineInstance {
 
   /** A reading that may return data about something other than what was requested. */
   look<T>(work: () => T, garbled: (seen: T) => T): Promise<T> {
-    return this.read(() => (this.#fortunes.garbles() ? garbled(work()) : work()));
+    return this.read(() => (this.#faultSource.garbles() ? garbled(work()) : work()));
   }
 
   /** Runs a callback into the engine, unless the engine has died. */

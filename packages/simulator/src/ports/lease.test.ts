@@ -37,7 +37,7 @@ for (const [suite, ids] of suites.flatMap((one) => [['db'], ['one', 'two']].map(
   suite(`the simulator’s fake with ${ids.length} rows`, () => {
     const time = new VirtualTime();
     const world = new World(time, dice(1));
-    const instance = new EngineInstance(world, { fate: () => 'go', garbles: () => false }, () => {});
+    const instance = new EngineInstance(world, { injection: () => 'go', garbles: () => false }, () => {});
     const state = {
       stateId: 'game',
       schema: 'v1',

@@ -116,7 +116,7 @@ export class ProtocolRun {
 
   #startAgent(given: EnginePorts): void {
     const { world, shapes, time, clients } = this.sim;
-    const instance = new EngineInstance(world, { fate: () => 'go', garbles: () => false }, () => {});
+    const instance = new EngineInstance(world, { injection: () => 'go', garbles: () => false }, () => {});
     const ids = { fresh: (prefix: string) => `${prefix}-agent-${(this.#ids += 1)}` };
     const own = fakePorts(world, instance, { shapes, clients, store: given.store, ids });
     const { removal: _, ...drivers } = twoMachines(world, own).raven;

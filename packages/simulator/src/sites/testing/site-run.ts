@@ -14,7 +14,7 @@ import { fakeStore } from '../../fake-store.ts';
 import { RAVEN, RavenNetwork } from '../../machines/testing/link.ts';
 import { behindNetwork } from '../../machines/testing/raven.ts';
 import { fakePorts } from '../../ports/all.ts';
-import { EngineInstance, type Fate, LostAnswer } from '../../ports/engine-instance.ts';
+import { EngineInstance, type Injection, LostAnswer } from '../../ports/engine-instance.ts';
 import type { NetworkCut } from '../../scenario.ts';
 import { dice } from '../../seed.ts';
 import type { Broken } from '../../simulation.ts';
@@ -225,26 +225,30 @@ export class SiteRun {
     return sealed;
   }
 
-  #fate(): Fate {
+  #injection(): Injection {
     const what = this.#scenario.at?.[(this.points += 1)] ?? 'go';
-    if (!(what in ACTIONS)) return what as Fate;
+    if (!(what in ACTIONS)) return what as Injection;
     this.time.after(0, () => ACTIONS[what as ScriptAction](this));
     return 'go';
   }
 
   #atWrite(): 'go' | 'die' | 'unknown' {
-    const fate = this.#fate();
-    if (!fate.startsWith('die')) return fate === 'lost' ? 'unknown' : 'go';
+    const injection = this.#injection();
+    if (!injection.startsWith('die')) return injection === 'lost' ? 'unknown' : 'go';
     this.instance?.die('at a write');
     return 'die';
   }
 
   #begin(): void {
-    const instance = new EngineInstance(this.world, { fate: () => this.#fate(), garbles: () => false }, () => {
-      this.#store.crash();
-      this.engine = null;
-      this.time.after(25, () => this.#begin());
-    });
+    const instance = new EngineInstance(
+      this.world,
+      { injection: () => this.#injection(), garbles: () => false },
+      () => {
+        this.#store.crash();
+        this.engine = null;
+        this.time.after(25, () => this.#begin());
+      },
+    );
     const deps = { shapes: { [TARGET]: this.#shape }, clients: new Map(), store: this.#store.open(), ids: this };
     const base = fakePorts(this.world, instance, deps);
     const ports: EnginePorts = {

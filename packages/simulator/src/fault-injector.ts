@@ -1,11 +1,11 @@
-import type { WriteFate } from './fake-store.ts';
-import { befall, type Fates } from './misfortune.ts';
-import type { Fate, Prospects } from './ports/engine-instance.ts';
+import type { WriteInjection } from './fake-store.ts';
+import { befall, type FaultTarget } from './misfortune.ts';
+import type { Injection, PossibleFaults } from './ports/engine-instance.ts';
 import type { Scenario } from './scenario.ts';
 import type { Dice } from './seed.ts';
 import type { FaultName } from './strikes.ts';
 
-const FATES: Partial<Record<FaultName, Fate>> = {
+const INJECTIONS: Partial<Record<FaultName, Injection>> = {
   'answer-lost': 'lost',
   'answer-late': 'late',
   'effect-doubled': 'doubled',
@@ -18,10 +18,10 @@ const FATES: Partial<Record<FaultName, Fate>> = {
 /**
  * Decides the fault for each effect and durable write: by crash point, by strike, or by the scenario's probabilities.
  */
-export class Fortune {
+export class FaultInjector {
   readonly #scenario: Scenario;
   readonly #dice: Dice;
-  readonly #fates: Fates;
+  readonly #faultTarget: FaultTarget;
   /** Crash points that were passed: one before and one after each effect and durable write. */
   points = 0;
   crashes = 0;
@@ -33,45 +33,45 @@ export class Fortune {
   phase: string | null = null;
   struckIn: string | null = null;
 
-  constructor(scenario: Scenario, dice: Dice, fates: Fates) {
+  constructor(scenario: Scenario, dice: Dice, faultTarget: FaultTarget) {
     this.#scenario = scenario;
     this.#dice = dice;
-    this.#fates = fates;
+    this.#faultTarget = faultTarget;
   }
 
-  beforeWrite(): WriteFate {
+  beforeWrite(): WriteInjection {
     return this.#meeting('write-', this.#dies('before a durable write') ? 'die' : this.#uncertain());
   }
 
-  afterWrite(): Exclude<WriteFate, 'full'> {
-    const fate = this.#dies('after a durable write') ? 'die' : this.#uncertain();
-    return this.#meeting('write-', fate === 'full' ? 'go' : fate);
+  afterWrite(): Exclude<WriteInjection, 'full'> {
+    const injection = this.#dies('after a durable write') ? 'die' : this.#uncertain();
+    return this.#meeting('write-', injection === 'full' ? 'go' : injection);
   }
 
-  fate(name: string, prospects: Prospects): Fate {
-    return this.#meeting('effect-', this.#fated(name, prospects));
+  injection(name: string, possibleFaults: PossibleFaults): Injection {
+    return this.#meeting('effect-', this.#chooseInjection(name, possibleFaults));
   }
 
-  /** Returns the fate, and records it in `met` if it is a fault. */
-  #meeting<F extends string>(prefix: string, fate: F): F {
-    if (fate !== 'go') this.met.push(`${prefix}${fate}`);
-    return fate;
+  /** Returns the injection, and records it in `met` if it is a fault. */
+  #meeting<F extends string>(prefix: string, injection: F): F {
+    if (injection !== 'go') this.met.push(`${prefix}${injection}`);
+    return injection;
   }
 
-  #fated(name: string, prospects: Prospects): Fate {
+  #chooseInjection(name: string, possibleFaults: PossibleFaults): Injection {
     if (this.#dies(`before ${name}`)) return 'die-before';
     const { lostChance, lateChance = 0, doubledChance = 0 } = this.#scenario;
-    const queuedFate = this.next === null ? undefined : FATES[this.next];
-    if (queuedFate !== undefined && fits(queuedFate, prospects)) {
+    const queuedInjection = this.next === null ? undefined : INJECTIONS[this.next];
+    if (queuedInjection !== undefined && fits(queuedInjection, possibleFaults)) {
       this.next = null;
-      return queuedFate;
+      return queuedInjection;
     }
 
     if (lostChance > 0 && this.#dice.hits(lostChance)) return 'lost';
     if (lateChance > 0 && this.#dice.hits(lateChance)) return 'late';
     if (doubledChance > 0 && this.#dice.hits(doubledChance)) return 'doubled';
-    const rareFate = this.#odd(prospects);
-    if (rareFate !== null) return rareFate;
+    const rareInjection = this.#odd(possibleFaults);
+    if (rareInjection !== null) return rareInjection;
     this.points += 1;
     return this.#befalls() || this.points === this.#scenario.crashAt ? 'die-after' : 'go';
   }
@@ -86,7 +86,7 @@ export class Fortune {
     return wrongChance > 0 && this.#dice.hits(wrongChance);
   }
 
-  #odd({ lies, far }: Prospects): Fate | null {
+  #odd({ lies, far }: PossibleFaults): Injection | null {
     const { wrongChance = 0, overtakenChance = 0 } = this.#scenario;
     if (far && overtakenChance > 0 && this.#dice.hits(overtakenChance)) return 'overtaken';
     if (lies.length > 0 && wrongChance > 0 && this.#dice.hits(wrongChance)) return this.#dice.pick(lies);
@@ -100,15 +100,15 @@ export class Fortune {
     const scheduled = this.points === this.#scenario.crashAt;
     const rolled = this.crashes < 4 && this.#scenario.crashChance > 0 && this.#dice.hits(this.#scenario.crashChance);
     if (!scheduled && !rolled) return false;
-    this.#fates.crash(at);
+    this.#faultTarget.crash(at);
     return true;
   }
 
-  #uncertain(): WriteFate {
+  #uncertain(): WriteInjection {
     if (this.next === 'write-unknown' || this.next === 'disk-full') {
-      const fate = this.next === 'disk-full' ? 'full' : 'unknown';
+      const injection = this.next === 'disk-full' ? 'full' : 'unknown';
       this.next = null;
-      return fate;
+      return injection;
     }
     const { uncertainChance, fullChance = 0 } = this.#scenario;
     if (fullChance > 0 && this.#dice.hits(fullChance)) return 'full';
@@ -121,12 +121,12 @@ export class Fortune {
     if (meets?.at === this.points) this.next = meets.fault;
     if (misfortune?.at !== this.points) return false;
     this.struckIn = this.phase;
-    return befall(this.#fates, misfortune.what);
+    return befall(this.#faultTarget, misfortune.what);
   }
 }
 
-/** Whether an effect with these prospects may meet the fate. */
-function fits(fate: Fate, { lies, far }: Prospects): boolean {
-  if (fate === 'claimed' || fate === 'denied' || fate === 'garbled') return lies.includes(fate);
-  return fate !== 'overtaken' || far;
+/** Whether an effect with these possible faults may get the injection. */
+function fits(injection: Injection, { lies, far }: PossibleFaults): boolean {
+  if (injection === 'claimed' || injection === 'denied' || injection === 'garbled') return lies.includes(injection);
+  return injection !== 'overtaken' || far;
 }
