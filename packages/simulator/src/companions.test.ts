@@ -71,7 +71,7 @@ test('I7: a candidate that dies anywhere leaves one worker running', async () =>
   const scenario = twoDeploys('good', { ...WITH_WORKER, worker: 'restart-target' });
   const calm = await run(scenario);
   for (let at = calm.begun.at(-1) ?? 1; at <= calm.points; at += 7) {
-    assertOneWorker(await run({ ...scenario, misfortune: { at, what: 'candidate' } }), at);
+    assertOneWorker(await run({ ...scenario, disruption: { at, what: 'candidate' } }), at);
   }
 });
 

@@ -6,7 +6,7 @@ import { buildOf } from './revoking.ts';
 import { run } from './run.ts';
 import type { Scenario } from './scenario.ts';
 import { Simulation } from './simulation.ts';
-import { misfortunes } from './sweep.ts';
+import { disruptions } from './sweep.ts';
 import { STRIDE } from './testing/stride.ts';
 
 /** How each deployment ended, in a run that breaks nothing. */
@@ -93,7 +93,7 @@ test('I6: wherever the daemon dies, a break is refused, and an allowed one admit
     [4, 'aborted'],
     [{ revision: 4, allows: [1, 4] }, 'admitted'],
   ] as const) {
-    const struck = await misfortunes(contracting(1, last), 'death', outcome === 'aborted' ? 1 : STRIDE);
+    const struck = await disruptions(contracting(1, last), 'death', outcome === 'aborted' ? 1 : STRIDE);
     assert.deepEqual(
       struck.flatMap(({ violations }) => violations),
       [],

@@ -1,5 +1,5 @@
+import { disrupt, type FaultTarget } from './disruption.ts';
 import type { WriteInjection } from './fake-store.ts';
-import { befall, type FaultTarget } from './misfortune.ts';
 import type { Injection, PossibleFaults } from './ports/engine-instance.ts';
 import type { Scenario } from './scenario.ts';
 import type { Dice } from './seed.ts';
@@ -73,7 +73,7 @@ export class FaultInjector {
     const rareInjection = this.#odd(possibleFaults);
     if (rareInjection !== null) return rareInjection;
     this.points += 1;
-    return this.#befalls() || this.points === this.#scenario.crashAt ? 'die-after' : 'go';
+    return this.#disrupts() || this.points === this.#scenario.crashAt ? 'die-after' : 'go';
   }
 
   /** Whether a reading that can be garbled returns data about something else. */
@@ -96,7 +96,7 @@ export class FaultInjector {
   /** Passes one crash point. Returns whether the engine dies there. */
   #dies(at: string): boolean {
     this.points += 1;
-    if (this.#befalls()) return true;
+    if (this.#disrupts()) return true;
     const scheduled = this.points === this.#scenario.crashAt;
     const rolled = this.crashes < 4 && this.#scenario.crashChance > 0 && this.#dice.hits(this.#scenario.crashChance);
     if (!scheduled && !rolled) return false;
@@ -116,12 +116,12 @@ export class FaultInjector {
   }
 
   /** Applies the scenario's fault for this point. Returns whether it kills the engine. */
-  #befalls(): boolean {
-    const { misfortune, meets } = this.#scenario;
+  #disrupts(): boolean {
+    const { disruption, meets } = this.#scenario;
     if (meets?.at === this.points) this.next = meets.fault;
-    if (misfortune?.at !== this.points) return false;
+    if (disruption?.at !== this.points) return false;
     this.struckIn = this.phase;
-    return befall(this.#faultTarget, misfortune.what);
+    return disrupt(this.#faultTarget, disruption.what);
   }
 }
 

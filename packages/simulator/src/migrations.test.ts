@@ -5,7 +5,7 @@ import { type Report, run } from './run.ts';
 import { GATED, type Scenario, scenarioOf } from './scenario.ts';
 import { dice } from './seed.ts';
 import { Simulation } from './simulation.ts';
-import { misfortunes } from './sweep.ts';
+import { disruptions } from './sweep.ts';
 import { MENDED, NEW_SCHEMA, OLD_SCHEMA, type SimulatedMigration } from './world/migrations.ts';
 import type { TargetShape } from './world/sources.ts';
 
@@ -113,7 +113,7 @@ test('I6: a death at any point changes nothing about the end of a migration', as
     [HALTS, 'operator-required'],
     [first({}, { stores: 1, routed: false }), 'admitted'],
   ] as const) {
-    const struck = await misfortunes(scenario, 'death');
+    const struck = await disruptions(scenario, 'death');
     assert.ok(struck.length > 30, `${struck.length} points`);
     assert.deepEqual(
       struck.filter((one) => one.outcome !== outcome || one.violations.length > 0),

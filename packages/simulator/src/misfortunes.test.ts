@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ALONE, GATED, type Misfortune, twoDeploys } from './scenario.ts';
-import { misfortunes, type StrikeResult } from './sweep.ts';
+import { ALONE, type Disruption, GATED, twoDeploys } from './scenario.ts';
+import { disruptions, type StrikeResult } from './sweep.ts';
 import type { TargetShape } from './world/sources.ts';
 
 /** The rows of the table of what befalls a deployment, by the phases that each is about. */
@@ -39,7 +39,7 @@ const SHAPES: Readonly<Record<string, TargetShape>> = {
  * inside it; everybody else's death ends nothing. Without the observer it ends before its fence, returns after it, and
  * goes on only where the receipt was held.
  */
-const ENDS: Readonly<Record<Misfortune, Readonly<Record<Row, readonly string[]>>>> = {
+const ENDS: Readonly<Record<Disruption, Readonly<Record<Row, readonly string[]>>>> = {
   death: always(['admitted']),
   reboot: always(['admitted']),
   incumbent: always(['admitted']),
@@ -61,7 +61,7 @@ function always(outcomes: readonly string[]): Readonly<Record<Row, readonly stri
 
 /** The engine's own death has sweeps of its own for each kind. */
 const MISFORTUNES = ['reboot', 'incumbent', 'candidate', 'observer'] as const;
-const TOLD: Readonly<Record<Misfortune, string>> = {
+const TOLD: Readonly<Record<Disruption, string>> = {
   death: 'Idunn dies',
   reboot: 'the machine reboots',
   incumbent: 'the incumbent dies',
@@ -73,7 +73,7 @@ for (const [kind, shape] of Object.entries(SHAPES)) {
   for (const what of MISFORTUNES) {
     test(`I1, I6, I7, I9: ${kind}, whenever ${TOLD[what]}`, async (t) => {
       // Points come in pairs, before and after; an odd stride meets both.
-      const struck = await misfortunes(twoDeploys('good', shape), what, kind === 'embedded' ? 1 : 3);
+      const struck = await disruptions(twoDeploys('good', shape), what, kind === 'embedded' ? 1 : 3);
       assert.deepEqual(
         struck.filter(({ violations }) => violations.length > 0),
         [],
@@ -92,7 +92,7 @@ for (const [kind, shape] of Object.entries(SHAPES)) {
   }
 }
 
-const CODES: Readonly<Record<Misfortune, string | null>> = {
+const CODES: Readonly<Record<Disruption, string | null>> = {
   death: null,
   reboot: null,
   incumbent: null,
@@ -104,7 +104,7 @@ const odd = (struck: readonly StrikeResult[], ends: readonly string[]): readonly
   struck.filter(({ outcome }) => !ends.includes(outcome));
 
 test('I6: every phase that has an effect or a write of its own is one in which Idunn died and went on', async () => {
-  const struck = await misfortunes(twoDeploys('good', SHAPES['embedded']), 'death');
+  const struck = await disruptions(twoDeploys('good', SHAPES['embedded']), 'death');
   const died = new Set(struck.map(({ phase }) => phase));
   // The others begin and end in one commit, or are only seen to hold.
   const instant = ['ready-observed', 'fence-cleared'];
@@ -117,20 +117,20 @@ test('I6: every phase that has an effect or a write of its own is one in which I
 });
 
 test('I4, I7: past its fence, without the observer, it goes on with the receipt it holds or gives back', async () => {
-  const struck = await misfortunes(twoDeploys('good', SHAPES['embedded']), 'observer');
+  const struck = await disruptions(twoDeploys('good', SHAPES['embedded']), 'observer');
   const of = (phase: string) => new Set(struck.filter((one) => one.phase === phase).map(({ outcome }) => outcome));
   assert.deepEqual([...of('incumbent-fenced')], ['rolled-back']);
   assert.deepEqual([...of('route-observed')], ['admitted']);
 });
 
-test('I6, F16: the way back goes on from every misfortune as well', async () => {
+test('I6, F16: the way back goes on from every disruption as well', async () => {
   for (const [behaviour, shape] of [
     ['says-failed', SHAPES['embedded']],
     ['exits-after-grant', GATED],
     ['never-warms', ALONE],
   ] as const) {
     for (const what of MISFORTUNES) {
-      const struck = await misfortunes(twoDeploys(behaviour, shape), what, 5);
+      const struck = await disruptions(twoDeploys(behaviour, shape), what, 5);
       assert.deepEqual(
         struck.filter(
           ({ violations, outcome }) => violations.length > 0 || !['rolled-back', 'aborted'].includes(outcome),

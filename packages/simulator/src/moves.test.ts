@@ -88,7 +88,7 @@ test('I6: a leave and an arrival go on from a death at every write and effect', 
 test('R1: after a reboot at every point of a move, the service runs only where its claim says', async () => {
   for (const at of await pointsOf(moving(ROWS, ROUND))) {
     const afterBoot = at % 2 === 0 ? 'arrives' : 'elsewhere';
-    await ran({ ...moving(at % 4 < 2 ? ROWS : GATED, ROUND, { afterBoot }), misfortune: { at, what: 'reboot' } });
+    await ran({ ...moving(at % 4 < 2 ? ROWS : GATED, ROUND, { afterBoot }), disruption: { at, what: 'reboot' } });
   }
 });
 
@@ -306,7 +306,7 @@ test('R10: after a reboot at every point of a migration and its undo, the claim 
       const afterBoot = (['here', 'arrives', 'elsewhere'] as const)[at % 3] ?? 'here';
       const simulation = await ran({
         ...migratingAtHome(how, shape, { afterBoot }),
-        misfortune: { at, what: 'reboot' },
+        disruption: { at, what: 'reboot' },
       });
       const [read, { world }] = [await readOf(simulation), simulation];
       const found = [read.kind === 'seen' && read.value.isMigrating, runsIn(world) <= 1, remains(world).living];

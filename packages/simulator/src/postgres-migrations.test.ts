@@ -7,7 +7,7 @@ import { inPostgres } from './postgres-seeds.ts';
 import { type Report, run } from './run.ts';
 import { type Scenario, scenarioOf } from './scenario.ts';
 import { Simulation } from './simulation.ts';
-import { misfortunes } from './sweep.ts';
+import { disruptions } from './sweep.ts';
 import { EVERY_POINT } from './testing/stride.ts';
 
 /** The last deployment's outcome and way, the build that serves, and what was done to the database meanwhile. */
@@ -189,7 +189,7 @@ const SWEPT = [
 for (const [name, scenario, outcome] of SWEPT) {
   for (const what of ['death', 'incumbent', 'reboot'] as const) {
     test(`P1 to P6: ${name}, with the misfortune "${what}" at each step`, async () => {
-      const struck = await misfortunes(scenario, what, EVERY_POINT ? 1 : what === 'death' ? 7 : 19);
+      const struck = await disruptions(scenario, what, EVERY_POINT ? 1 : what === 'death' ? 7 : 19);
       assert.ok(struck.length > 0);
       // A reboot interrupts the run, and a dead incumbent makes a deployment exclusive.
       const isFixed = what === 'death' || (what === 'incumbent' && outcome === 'admitted');

@@ -70,7 +70,7 @@ for (const [name, code] of Object.entries({ 'its live code': {}, 'its backup’s
     assert.ok(stopped.includes('started queue') && stopped.includes('started cache'));
     for (const at of pointsTried(from + 1, to, EVERY_POINT ? 1 : 23)) {
       await restoreAll(code, { crashAt: at });
-      await restoreAll(code, { misfortune: { at, what: 'reboot' } });
+      await restoreAll(code, { disruption: { at, what: 'reboot' } });
     }
   });
 }

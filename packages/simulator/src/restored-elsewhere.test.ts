@@ -34,7 +34,7 @@ async function staysDown(scenario: Scenario): Promise<number> {
   assert.deepEqual(
     [world.processes.size, view?.admitted, view?.transaction, view?.away, faults, violations],
     [startedBefore, null, null, restored, [], []],
-    JSON.stringify([scenario.misfortune, scenario.crashAt, violations, view?.transaction]),
+    JSON.stringify([scenario.disruption, scenario.crashAt, violations, view?.transaction]),
   );
   return points;
 }
@@ -44,12 +44,12 @@ for (const [name, shape] of Object.entries({ gated: GATED, managed: { stores: 1,
     const scenario = twoDeploys('good', shape);
     const { begun, points } = await run(scenario);
     for (const at of pointsTried((begun.at(-1) ?? 0) + 1, points, 3))
-      await staysDown({ ...scenario, misfortune: { at, what: 'reboot' } });
+      await staysDown({ ...scenario, disruption: { at, what: 'reboot' } });
   });
 }
 
 test('I6: the service is taken down through a death at every write and effect', async () => {
   const { points: at } = await run(twoDeploys('good', GATED));
-  const scenario: Scenario = { ...twoDeploys('good', GATED), misfortune: { at, what: 'reboot' } };
+  const scenario: Scenario = { ...twoDeploys('good', GATED), disruption: { at, what: 'reboot' } };
   for (const crashAt of pointsTried(at + 1, await staysDown(scenario), 1)) await staysDown({ ...scenario, crashAt });
 });

@@ -52,7 +52,7 @@ async function rollsBack(shape: TargetShape, faults: Partial<Scenario> = {}): Pr
   const view = await simulation.ask((engine) => engine.target('app'));
   assert.deepEqual(
     [faults, view?.admitted?.release, view?.incidents, violations, crashes],
-    [faults, release.release, [], [], (faults.crashAt ?? faults.misfortune) ? 1 : 0],
+    [faults, release.release, [], [], (faults.crashAt ?? faults.disruption) ? 1 : 0],
   );
   return points;
 }

@@ -4,7 +4,7 @@ import type { Command } from '@idunn/authority';
 import { run } from './run.ts';
 import { ALONE, CALM, GATED, type Scenario, twoDeploys } from './scenario.ts';
 import { Simulation } from './simulation.ts';
-import { misfortunes } from './sweep.ts';
+import { disruptions } from './sweep.ts';
 import { commitOf, refOf, type TargetShape } from './world/sources.ts';
 
 /** Two good deployments, and back to the first. */
@@ -22,7 +22,7 @@ test('I6: a rollback goes on from a death at every write and around every effect
     [GATED, 3],
     [ALONE, 3],
   ] as const) {
-    const struck = await misfortunes(thereAndBack(shape), 'death', every);
+    const struck = await disruptions(thereAndBack(shape), 'death', every);
     assert.ok(struck.length > 20, `${struck.length} crash points`);
     assert.deepEqual(
       struck.filter(({ outcome, violations }) => outcome !== 'admitted' || violations.length > 0),
@@ -33,7 +33,7 @@ test('I6: a rollback goes on from a death at every write and around every effect
 
 test('a rollback breaks no invariant when the machine reboots, or either process dies', async () => {
   for (const what of ['reboot', 'incumbent', 'candidate'] as const) {
-    const struck = await misfortunes(thereAndBack(), what, 5);
+    const struck = await disruptions(thereAndBack(), what, 5);
     assert.deepEqual(
       struck.flatMap(({ violations }) => violations),
       [],

@@ -52,7 +52,7 @@ for (const [name, shape] of [
     const whats = ['reboot', 'incumbent', 'candidate', 'observer'] as const;
     for (const [index, at] of (await pointsOf(scenario, 5)).entries()) {
       for (const what of whats.filter((_, place) => EVERY_POINT || place === index % whats.length)) {
-        const report = await run({ ...scenario, misfortune: { at, what } });
+        const report = await run({ ...scenario, disruption: { at, what } });
         assert.deepEqual(report.violations, [], `${what} at point ${at}`);
         ends.add(endOf(report));
       }

@@ -83,9 +83,9 @@ for (const [errorRate, end, shares] of [
 test('I9, I14: a reboot or a killed replica at any point of a rollout over replicas breaks no promise', async () => {
   const ends = new Set<string>();
   for (const at of await pointsOfRollout(37)) {
-    // With replicas, the misfortune `candidate` kills the oldest process that is not the last one admitted.
+    // With replicas, the disruption `candidate` kills the oldest process that is not the last one admitted.
     for (const what of ['reboot', 'incumbent', 'candidate'] as const) {
-      ends.add(await (await threeReplicas({ misfortune: { at, what } })).up());
+      ends.add(await (await threeReplicas({ disruption: { at, what } })).up());
     }
   }
   assert.ok(ends.has('admitted'), [...ends].join());

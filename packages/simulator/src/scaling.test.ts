@@ -69,7 +69,7 @@ test('I6: wherever the engine dies, each command ends as it would have', async (
 test('I9: a reboot, a killed replica, or lost and late answers leave nobody out of the route', async () => {
   for (const at of pointsEvery(EVERY_POINT ? 7 : 89)) {
     const unsure = { seed: at, lostChance: 0.03, lateChance: 0.03, doubledChance: 0.05, uncertainChance: 0.03 };
-    const struck = (['reboot', 'incumbent', 'candidate'] as const).map((what) => ({ misfortune: { at, what } }));
+    const struck = (['reboot', 'incumbent', 'candidate'] as const).map((what) => ({ disruption: { at, what } }));
     for (const scenario of [...struck, unsure]) {
       assert.deepEqual((await instance(scenario)).fleet.violations, [], JSON.stringify(scenario));
     }

@@ -15,7 +15,7 @@ import type { Unreadable } from './world/world.ts';
  * In order: the engine dies, the machine reboots, the serving process dies, the candidate dies, or the observer goes
  * away until every deadline of a deployment has passed.
  */
-export type Misfortune = 'death' | 'reboot' | 'incumbent' | 'candidate' | 'observer';
+export type Disruption = 'death' | 'reboot' | 'incumbent' | 'candidate' | 'observer';
 
 export type RolloutVerb = 'pause' | 'resume' | 'advance' | 'advance-all' | 'abort';
 
@@ -58,7 +58,7 @@ export interface Scenario {
   /** The crash point at which the engine first dies, or `null`. */
   readonly crashAt: number | null;
   /** A fault that strikes at a crash point, in addition to the engine's own death. */
-  readonly misfortune?: { readonly at: number; readonly what: Misfortune };
+  readonly disruption?: { readonly at: number; readonly what: Disruption };
   /** A fault for the first effect, reading or durable write after a crash point that it can apply to. */
   readonly meets?: { readonly at: number; readonly fault: FaultName };
   /** Chance of death at each later crash point, and of a lost answer at each effect. */

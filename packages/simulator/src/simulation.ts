@@ -53,7 +53,7 @@ export interface Report {
   readonly world: World;
   /** For each command, the number of crash points that were passed when it was accepted. */
   readonly begun: readonly number[];
-  /** The last reported phase when the scenario’s misfortune struck. */
+  /** The last reported phase when the scenario’s disruption struck. */
   readonly struckIn: string | null;
   /** For each order index: the code with which a rollout command was refused, or `null`. */
   readonly steered: ReadonlyMap<number, string | null>;

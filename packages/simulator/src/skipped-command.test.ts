@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { migrating } from './mutants/migrations.ts';
 import { type Report, run } from './run.ts';
 import { GATED, type Scenario } from './scenario.ts';
-import { misfortunes } from './sweep.ts';
+import { disruptions } from './sweep.ts';
 import type { Behaviour } from './world/behaviour.ts';
 import type { TargetShape } from './world/sources.ts';
 
@@ -36,7 +36,7 @@ for (const [name, scenario, expected] of [
 }
 
 test('I6: a death at any point changes nothing about a deployment that skips its command', async () => {
-  const struck = await misfortunes(releases([]), 'death');
+  const struck = await disruptions(releases([]), 'death');
   assert.ok(struck.length > 30, `${struck.length} points`);
   assert.deepEqual(
     struck.filter((one) => one.outcome !== 'admitted' || one.violations.length > 0),

@@ -1,5 +1,5 @@
 import type { EngineApi } from '@idunn/authority';
-import type { FaultTarget } from './misfortune.ts';
+import type { FaultTarget } from './disruption.ts';
 import type { FaultName, Strike } from './strikes.ts';
 import { flap, replay } from './world/faulty-presence.ts';
 import { pause } from './world/pause.ts';

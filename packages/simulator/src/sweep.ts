@@ -1,5 +1,5 @@
 import { type Report, run } from './run.ts';
-import type { Misfortune, Scenario } from './scenario.ts';
+import type { Disruption, Scenario } from './scenario.ts';
 import type { Broken } from './simulation.ts';
 import type { FaultName } from './strikes.ts';
 
@@ -35,7 +35,7 @@ export async function sweep(scenario: Scenario, broken?: Broken, stride = 1): Pr
   return { points: baseline.points, outcomes, failing };
 }
 
-/** The result of one misfortune: the phase in which it struck, and how the last command ended. */
+/** The result of one disruption: the phase in which it struck, and how the last command ended. */
 export interface StrikeResult {
   readonly at: number;
   readonly phase: string;
@@ -44,12 +44,12 @@ export interface StrikeResult {
   readonly violations: Report['violations'];
 }
 
-/** Runs a scenario once for each crash point of its last command, or every so many, with the same misfortune there. */
-export async function misfortunes(scenario: Scenario, what: Misfortune, every = 1): Promise<readonly StrikeResult[]> {
+/** Runs a scenario once for each crash point of its last command, or every so many, with the same disruption there. */
+export async function disruptions(scenario: Scenario, what: Disruption, every = 1): Promise<readonly StrikeResult[]> {
   const baseline = await run(scenario);
   const struck: StrikeResult[] = [];
   for (let at = (baseline.begun.at(-1) ?? 0) + 1; at <= baseline.points; at += every) {
-    const { struckIn, results, violations } = await run({ ...scenario, misfortune: { at, what } });
+    const { struckIn, results, violations } = await run({ ...scenario, disruption: { at, what } });
     const result = results.at(-1);
     struck.push({
       at,

@@ -1,17 +1,17 @@
 // Tells the checkers which faults a scenario may contain, so that each applies only where its promise holds.
 
-import type { Misfortune, Scenario } from '../scenario.ts';
+import type { Disruption, Scenario } from '../scenario.ts';
 import type { FaultName } from '../strikes.ts';
 
 /** The faults that a scenario may contain, by their field names in the scenario. */
 export interface Allowed {
   readonly spans?: readonly (keyof Scenario)[];
   readonly strikes?: readonly FaultName[];
-  readonly misfortune?: Misfortune;
+  readonly disruption?: Disruption;
 }
 
 /** Whether the scenario has no faults except the allowed ones and Idunn's crashes at its crash points. */
-export function isCalmBut(scenario: Scenario, { spans = [], strikes = [], misfortune }: Allowed): boolean {
+export function isCalmBut(scenario: Scenario, { spans = [], strikes = [], disruption }: Allowed): boolean {
   const ignoredFields: readonly string[] = ['deploys', 'strikes', ...spans];
   const faults = Object.entries(scenario).filter(([name, value]) => {
     if (name.endsWith('Chance') && name !== 'crashChance') return value > 0;
@@ -23,7 +23,7 @@ export function isCalmBut(scenario: Scenario, { spans = [], strikes = [], misfor
     scenario.rival === undefined &&
     scenario.home === undefined &&
     scenario.restored === undefined &&
-    (scenario.misfortune === undefined || scenario.misfortune.what === misfortune) &&
+    (scenario.disruption === undefined || scenario.disruption.what === disruption) &&
     (scenario.strikes ?? []).every(({ fault }) => strikes.includes(fault))
   );
 }

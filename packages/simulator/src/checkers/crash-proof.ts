@@ -18,7 +18,7 @@ export const crashProof = (judged: Judged): readonly Violation[] => [
 /** If there was no other fault, a good deployment must end as it does without a crash. */
 function notResumed({ world, results, deploys, scenario }: Judged): readonly Violation[] {
   const deaths = world.ledger.of('crash').length;
-  const calm = isCalmBut(scenario, { strikes: ['daemon-killed'], misfortune: 'death' });
+  const calm = isCalmBut(scenario, { strikes: ['daemon-killed'], disruption: 'death' });
   if (deaths === 0 || !calm || !isEveryBuildGood(scenario)) return [];
   return results.flatMap((result, index): Violation[] => {
     if (result === null || result.outcome === 'admitted' || result.outcome === 'unchanged') return [];

@@ -27,7 +27,7 @@ for (const [name, shape] of Object.entries(SHAPES)) {
     assert.deepEqual(end, END);
     assert.ok(to > from + 50);
     for (const at of pointsTried(from + 1, to, EVERY_POINT ? 1 : 11)) {
-      for (const faults of [{ crashAt: at }, { misfortune: { at, what: 'reboot' } }] as const) {
+      for (const faults of [{ crashAt: at }, { disruption: { at, what: 'reboot' } }] as const) {
         assert.deepEqual([faults, (await restoreWithCode(shape, faults)).end], [faults, END]);
       }
     }

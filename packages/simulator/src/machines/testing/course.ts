@@ -43,7 +43,7 @@ export function apart(scenario: Scenario, broken: Broken = {}): { sim: Simulatio
   };
   const sim: Simulation = new Simulation(scenario, { ...broken, ports });
   const network: RavenNetwork = new RavenNetwork(sim.world, scenario.cuts ?? []);
-  network.befalls = (what) => {
+  network.disrupts = (what) => {
     if (what === 'death') return sim.crash('in a silence');
     if (what === 'reboot') return sim.reboot();
     network.session?.lose();

@@ -45,7 +45,7 @@ export class RavenNetwork {
     const lose = (): void => void (this.isCut && this.session?.lose());
     if (noticedAfterMs === 0) lose();
     else time.after(noticedAfterMs, lose);
-    if (meanwhile !== undefined) time.after(forMs / 2, () => this.befalls(meanwhile));
+    if (meanwhile !== undefined) time.after(forMs / 2, () => this.disrupts(meanwhile));
     time.after(forMs, () => {
       this.isCut = false;
       ledger.note({ kind: 'link', machine: RAVEN, up: true });
@@ -53,7 +53,7 @@ export class RavenNetwork {
     });
   }
 
-  befalls: (what: NonNullable<NetworkCut['meanwhile']>) => void = () => undefined;
+  disrupts: (what: NonNullable<NetworkCut['meanwhile']>) => void = () => undefined;
 
   remove(destroyed: boolean): void {
     this.removed = { destroyed };

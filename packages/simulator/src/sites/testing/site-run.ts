@@ -141,7 +141,7 @@ export class SiteRun {
     this.#shape = scenario.cuts === undefined ? shape : { ...shape, machine: RAVEN };
     if (scenario.inRegion) this.disk.announced = new Set();
     this.network = new RavenNetwork(this.world, scenario.cuts ?? []);
-    this.network.befalls = () => this.instance?.die('while the link is cut');
+    this.network.disrupts = () => this.instance?.die('while the link is cut');
   }
 
   readonly fresh = (prefix: string): string => `${prefix}-${(this.#ids += 1)}`;

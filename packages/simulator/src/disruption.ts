@@ -1,7 +1,7 @@
-import type { Misfortune } from './scenario.ts';
+import type { Disruption } from './scenario.ts';
 import type { World } from './world/world.ts';
 
-/** How long the misfortune `observer` keeps the observer down. This is longer than a deployment may take. */
+/** How long the disruption `observer` keeps the observer down. This is longer than a deployment may take. */
 const OBSERVER_AWAY_MS = 30_000;
 
 /** What the simulation can do to its engine and world. */
@@ -12,12 +12,12 @@ export interface FaultTarget {
   observer(up: boolean): void;
 }
 
-/** Injects a misfortune now. Returns whether it kills the engine. */
-export function befall(faultTarget: FaultTarget, what: Misfortune): boolean {
+/** Injects a disruption now. Returns whether it kills the engine. */
+export function disrupt(faultTarget: FaultTarget, what: Disruption): boolean {
   const { world } = faultTarget;
   switch (what) {
     case 'death':
-      faultTarget.crash('a misfortune');
+      faultTarget.crash('a disruption');
       return true;
     case 'reboot':
       faultTarget.reboot();
