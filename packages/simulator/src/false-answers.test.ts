@@ -92,7 +92,7 @@ function twiceToldDead(): NonNullable<Broken['ports']> {
 const TOLD_DEAD: Scenario = {
   ...restarting({ stores: 1, routed: true }),
   kills: [],
-  oddities: [{ target: 'app', atMs: 900, fault: 'death-feigned' }],
+  timedFaults: [{ target: 'app', atMs: 900, fault: 'death-feigned' }],
   wrongChance: Number.MIN_VALUE,
 };
 

@@ -76,8 +76,8 @@ test('F3, F15, F25: a healthy incumbent that stops at once costs no grace; the g
 
 test('F25, I12: while the clock that they share stands still, the proxy holds on, and nothing is cut', async () => {
   for (let atMs = 273; atMs < 300; atMs += 3) {
-    const oddities = [{ target: 'app', atMs, fault: 'clock-stood-still' as const }];
-    const { violations, results } = await run({ ...twoDeploys('good', GATED), oddities });
+    const timedFaults = [{ target: 'app', atMs, fault: 'clock-stood-still' as const }];
+    const { violations, results } = await run({ ...twoDeploys('good', GATED), timedFaults });
     assert.deepEqual([atMs, violations, results[1]?.outcome], [atMs, [], 'admitted']);
   }
 });

@@ -2,7 +2,7 @@ import { createEngine, type EngineApi, QUEUE_LIMIT, RECORD_KINDS, type Transacti
 import { type FakeStore, fakeStore } from './fake-store.ts';
 import { fakePorts } from './ports/all.ts';
 import { EngineInstance } from './ports/engine-instance.ts';
-import type { RivalScenario } from './rarer.ts';
+import type { RivalScenario } from './rare-faults.ts';
 import { refOf, type TargetShape } from './world/sources.ts';
 import { silent, type World } from './world/world.ts';
 

@@ -66,7 +66,7 @@ for (const [name, shape] of [
         (_, place, all) => EVERY_POINT || place === (index * 7) % all.length,
       );
       for (const atMs of moments) {
-        const report = await run({ ...scenario, oddities: [{ atMs, target: 'app', fault }] });
+        const report = await run({ ...scenario, timedFaults: [{ atMs, target: 'app', fault }] });
         assert.deepEqual(report.violations, [], `${fault} at ${atMs} ms`);
       }
     }

@@ -1,6 +1,6 @@
-import { withAdversity } from './adversity.ts';
+import { withExtraFaults } from './extra-faults.ts';
 import type { HomeScenario } from './home.ts';
-import { type Restoration, type RivalScenario, withRarer } from './rarer.ts';
+import { type Restoration, type RivalScenario, withRareFaults } from './rare-faults.ts';
 import { type RevocationOrder, withRevocationOrders } from './revocation-orders.ts';
 import { type Dice, dice } from './seed.ts';
 import type { FaultName, Strike } from './strikes.ts';
@@ -74,7 +74,7 @@ export interface Scenario {
   readonly overtakenChance?: number;
   readonly fullChance?: number;
   /** Faults that strike at a fixed time, whatever is in progress. */
-  readonly oddities?: readonly { readonly atMs: number; readonly target: string; readonly fault: FaultName }[];
+  readonly timedFaults?: readonly { readonly atMs: number; readonly target: string; readonly fault: FaultName }[];
   /** Faults at the moment at which a transaction enters a phase, once each. */
   readonly strikes?: readonly Strike[];
   /** Chance of an uncertain answer of the record store at each write. */
@@ -152,7 +152,7 @@ export const lastFaultMs = (scenario: Scenario): number =>
       ...scenario.wallSteps,
       ...(scenario.proxyRestarts ?? []),
       ...(scenario.home?.moves ?? []),
-      ...(scenario.oddities ?? []),
+      ...(scenario.timedFaults ?? []),
     ].map(({ atMs }) => atMs),
     ...[...scenario.freezes, ...scenario.holds, ...scenario.observerDown, ...(scenario.unreadable ?? [])].map(
       ({ untilMs }) => untilMs,
@@ -238,8 +238,8 @@ function drawn(seed: number): Scenario {
     return { fromMs, untilMs: fromMs + roll.between(50, 2_000) };
   };
   const several = <T>(chance: number, make: () => T): T[] => (roll.hits(chance) ? [make()] : []);
-  return withAdversity(
-    withRarer({
+  return withExtraFaults(
+    withRareFaults({
       seed,
       shapes,
       deploys,

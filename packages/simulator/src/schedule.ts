@@ -28,7 +28,7 @@ export function schedule(scenario: Scenario, struck: Struck, operators: Operator
     time.after(fromMs, () => world.unreadable.add(`${what} ${target}`));
     time.after(untilMs, () => world.unreadable.delete(`${what} ${target}`));
   }
-  for (const { target, atMs, fault } of scenario.oddities ?? []) {
+  for (const { target, atMs, fault } of scenario.timedFaults ?? []) {
     time.after(atMs, () => strike(struck, { fault }, target, 'none'));
   }
   const { restored } = scenario;

@@ -58,7 +58,7 @@ const UNREPORTED_LIMIT_MS = 12_000;
 
 function downWithoutIncident({ world, scenario }: Judged, target: string): readonly Violation[] {
   // Nothing can be reported while the whole machine is suspended.
-  const oddFaults = [...(scenario.oddities ?? []), ...(scenario.strikes ?? [])].map(({ fault }) => fault);
+  const oddFaults = [...(scenario.timedFaults ?? []), ...(scenario.strikes ?? [])].map(({ fault }) => fault);
   if (oddFaults.includes('machine-suspended')) return [];
 
   const openIncidents = new Set<string>();

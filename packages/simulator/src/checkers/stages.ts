@@ -45,7 +45,7 @@ export function stages({
   scenario,
 }: Pick<Judged, 'world' | 'shapes' | 'scenario'>): readonly Violation[] {
   if (world.traffic.changes.length === 0) return [];
-  const isOvertaken = mayOvertake(scenario) || scenario.oddities?.some(({ fault }) => fault === 'effect-overtaken');
+  const isOvertaken = mayOvertake(scenario) || scenario.timedFaults?.some(({ fault }) => fault === 'effect-overtaken');
   const ordered = world.traffic.changes.filter((change): change is Ordered => change.order !== null);
   return [...Map.groupBy(ordered, ({ order }) => order.rollout)].flatMap(([id, orders]) => {
     const target = world.activations.get(orders[0]?.order.candidate.activation ?? '')?.target ?? '';

@@ -52,7 +52,7 @@ export const STAGES_MUTANTS: readonly Mutant[] = [
   {
     name: 'keeps a window over a restart of the incumbent',
     breaks: 'I14',
-    scenario: staged({ oddities: [{ atMs: 1_000, target: 'app', fault: 'holder-killed' }] }, READS),
+    scenario: staged({ timedFaults: [{ atMs: 1_000, target: 'app', fault: 'holder-killed' }] }, READS),
     ports: told((tally) => ({ ...tally, voidBecause: null })),
     decide(tx, e) {
       const poll = e.answers['share'];
@@ -64,7 +64,7 @@ export const STAGES_MUTANTS: readonly Mutant[] = [
   {
     name: 'moves on to the next stage at a restart',
     breaks: 'I14',
-    scenario: staged({ oddities: [{ atMs: 1_500, target: 'app', fault: 'daemon-killed' }] }),
+    scenario: staged({ timedFaults: [{ atMs: 1_500, target: 'app', fault: 'daemon-killed' }] }),
     decide(tx, e) {
       const record = e.rollout?.record;
       const isBack = record?.stage === 1 && e.now.monotonicMs > record.begunAt.monotonicMs + 500 && !e.answers['share'];

@@ -24,14 +24,14 @@ export const BEHAVIOURS = [
   'degrades-when-active',
 ] as const;
 
-/** Drawn from a separate random stream (`rarer.ts`), so they do not change the rest of a seed's scenario. */
+/** Drawn from a separate random stream (`rare-faults.ts`), so they do not change the rest of a seed's scenario. */
 export const RARER = [
   /** Its launcher is paused for a while before it reads the row, and again before it starts the program. */
   'lingers-at-its-gate',
   /** It leaves a child process that keeps writing after the program has exited. */
   'forks-a-writer',
 ] as const;
-/** Drawn from another separate random stream (`adversity.ts`). */
+/** Drawn from another separate random stream (`extra-faults.ts`). */
 export const ODD = [
   /** Active, warming, degraded, and active again. */
   'flaps-when-active',

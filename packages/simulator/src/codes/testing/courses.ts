@@ -50,7 +50,7 @@ const killed = (...atMs: readonly number[]): Scenario => ({
 const atItsGate = Array.from({ length: 24 }, (_, index) => 270 + 2 * index).flatMap((fromMs): Scenario[] => [
   {
     ...twoDeploys('lingers-at-its-gate', GATED),
-    oddities: [{ atMs: fromMs, target: 'app', fault: 'candidate-killed' }],
+    timedFaults: [{ atMs: fromMs, target: 'app', fault: 'candidate-killed' }],
   },
   { ...twoDeploys('good', GATED), unreadable: [{ what: 'process', target: 'app', fromMs, untilMs: fromMs + 300 }] },
 ]);

@@ -17,7 +17,7 @@ const TIMED: readonly FaultName[] = [
   'death-feigned',
 ];
 
-export interface Adversity {
+export interface ExtraFaults {
   readonly wrongChance: number;
   readonly overtakenChance: number;
   readonly fullChance: number;
@@ -27,7 +27,7 @@ export interface Adversity {
     readonly fromMs: number;
     readonly untilMs: number;
   }[];
-  readonly oddities: readonly { readonly atMs: number; readonly target: string; readonly fault: FaultName }[];
+  readonly timedFaults: readonly { readonly atMs: number; readonly target: string; readonly fault: FaultName }[];
 }
 
 interface Adverse {
@@ -40,7 +40,7 @@ interface Adverse {
  * Adds false replies, overtaken replies, full disks, unreadable state, clock faults, pauses, and stale or changing
  * presences. They use a separate random stream, so that the rest of the scenario stays as it was drawn.
  */
-export function withAdversity<T extends Adverse>(scenario: T): T & Adversity {
+export function withExtraFaults<T extends Adverse>(scenario: T): T & ExtraFaults {
   const roll = dice(scenario.seed ^ APART);
   const chances = {
     wrongChance: roll.hits(0.25) ? 0.03 : 0,
@@ -56,7 +56,7 @@ export function withAdversity<T extends Adverse>(scenario: T): T & Adversity {
     ...chances,
     unreadable: roll.hits(0.2) ? [unseen] : [],
     deploys: scenario.deploys.map((deploy) => (roll.hits(0.12) ? { ...deploy, behaviour: roll.pick(ODD) } : deploy)),
-    oddities: Array.from({ length: roll.hits(0.4) ? roll.between(1, 4) : 0 }, () => ({
+    timedFaults: Array.from({ length: roll.hits(0.4) ? roll.between(1, 4) : 0 }, () => ({
       atMs: roll.between(20, 10_000),
       target: roll.pick(targets),
       fault: roll.pick(TIMED),

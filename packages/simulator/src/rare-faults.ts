@@ -29,7 +29,7 @@ interface Drawn {
 }
 
 /** Adds rare faults from a separate random stream, so that the rest of the scenario stays as it was drawn. */
-export function withRarer<T extends Drawn>(scenario: T): T {
+export function withRareFaults<T extends Drawn>(scenario: T): T {
   const roll = dice(scenario.seed ^ APART);
   const deploys = scenario.deploys.map((deploy) =>
     roll.hits(0.08) ? { ...deploy, behaviour: roll.pick(RARER) } : deploy,
