@@ -9,7 +9,7 @@ const create = (write: string) => ({ key: 'key', schema, record: { write }, over
 
 test('a write whose answer is lost is known by its id; that of another writer is a loss', async () => {
   const bucket = new MemoryBucket();
-  bucket.mishaps.set('key', ['lost', 'lost']);
+  bucket.injectedFaults.set('key', ['lost', 'lost']);
   assert.deepEqual(await attemptWrite(bucket, create('a')), { kind: 'won', version: 'v1' });
   const found = { record: { write: 'a' }, version: 'v1' };
   assert.deepEqual(await attemptWrite(bucket, create('b')), { kind: 'lost', found });
@@ -17,21 +17,21 @@ test('a write whose answer is lost is known by its id; that of another writer is
 
 test('the old record proves nothing, and a refusal may be due to the same write', async () => {
   const bucket = new MemoryBucket();
-  bucket.mishaps.set('key', ['late']);
+  bucket.injectedFaults.set('key', ['late']);
   assert.equal((await attemptWrite(bucket, create('a'))).kind, 'unsettled');
   bucket.landLate();
   assert.equal((await attemptWrite(bucket, create('a'))).kind, 'won');
 });
 
 test('a write is repeated until the object has changed, or its time is up', async () => {
-  for (const [mishaps, kind] of [
+  for (const [injectedFaults, kind] of [
     [3, 'won'],
     [100, 'unsettled'],
   ] as const) {
     const bench = new MembersBench();
-    bench.bucket.mishaps.set(
+    bench.bucket.injectedFaults.set(
       'key',
-      Array.from({ length: mishaps }, () => 'late'),
+      Array.from({ length: injectedFaults }, () => 'late'),
     );
     const result = settleWrite(bench.portsOf(bench.machine('web1')), create('a'), 5_000);
     await bench.pass(6_000);

@@ -11,7 +11,7 @@ import type { SimulatedMigration } from '../world/migrations.ts';
 import type { TargetShape } from '../world/sources.ts';
 import { apart, COMMAND_MS, courseOf, cutEverywhere, runApart, THERE } from './testing/course.ts';
 import { EPOCH_MS, RAVEN } from './testing/link.ts';
-import { MISHAPS, ProtocolRun } from './testing/protocol.ts';
+import { INJECTED_FAULTS, ProtocolRun } from './testing/protocol.ts';
 
 function migrating(migration: SimulatedMigration, behaviour: Behaviour = 'good', shape: TargetShape = THERE): Scenario {
   const serving = courseOf('none', { ...shape, migration });
@@ -45,8 +45,11 @@ function endOf(report: Report): string {
   return [...broken, results.at(-1)?.outcome, ...running(report), ...steps].join(' ');
 }
 
-async function overProtocol(scenario: Scenario, mishaps: ConstructorParameters<typeof ProtocolRun>[0]['mishaps']) {
-  const run = new ProtocolRun({ scenario, mishaps });
+async function overProtocol(
+  scenario: Scenario,
+  injectedFaults: ConstructorParameters<typeof ProtocolRun>[0]['injectedFaults'],
+) {
+  const run = new ProtocolRun({ scenario, injectedFaults });
   const end = endOf(await run.sim.run());
   return { run, end: [...run.broken, end].join(' ') };
 }
@@ -62,7 +65,7 @@ for (const [index, [name, scenario, expected]] of COURSES.slice(0, EVERY_POINT ?
     assert.equal(calm.end, expected);
     const wrong: string[] = [];
     let struck = 0;
-    for (const what of MISHAPS) {
+    for (const what of INJECTED_FAULTS) {
       for (const [at, call] of calm.run.points.entries()) {
         if (!(EVERY_POINT ? STEPS.test(call) : NARROW[index] === `${what} ${call}`)) continue;
         const { run, end } = await overProtocol(scenario, [{ what, point: at + 1 }]);

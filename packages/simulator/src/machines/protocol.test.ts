@@ -6,7 +6,7 @@ import { pointsTried } from '../sweep.ts';
 import { running } from '../testing/revocations.ts';
 import { EVERY_POINT } from '../testing/stride.ts';
 import { courseOf, THERE } from './testing/course.ts';
-import { MISHAPS, type ProtocolCourse, ProtocolRun } from './testing/protocol.ts';
+import { INJECTED_FAULTS, type ProtocolCourse, ProtocolRun } from './testing/protocol.ts';
 
 const LEFT = { up: ['good/2'], death: ['good/1'], rollback: ['good/1'], down: [] };
 const SHAPES = {
@@ -21,8 +21,8 @@ async function judged(course: ProtocolCourse) {
   return { run, report, said: [...run.broken, ...report.violations.map(({ of, detail }) => `${of}: ${detail}`)] };
 }
 
-/** What shows that a mishap has met the protocol. */
-const SIGNS: Record<(typeof MISHAPS)[number], (run: ProtocolRun) => readonly number[]> = {
+/** What shows that a fault has met the protocol. */
+const SIGNS: Record<(typeof INJECTED_FAULTS)[number], (run: ProtocolRun) => readonly number[]> = {
   storm: (run) => [run.network.counts.lost, run.dropped('out-of-order'), run.dropped('other-session')],
   reset: ({ counts }) => [counts.sessions - 1],
   delay: ({ counts }) => [counts.late],
@@ -36,15 +36,15 @@ for (const [kind, shape] of Object.entries(SHAPES).slice(0, EVERY_POINT ? undefi
   for (const command of EVERY_POINT ? (['up', 'death', 'rollback', 'down'] as const) : (['up'] as const)) {
     const scenario = courseOf(command, shape);
     let calm: ReturnType<typeof judged> | undefined;
-    for (const what of EVERY_POINT ? MISHAPS : (['storm', 'delay', 'hub-crash', 'agent-restart'] as const)) {
+    for (const what of EVERY_POINT ? INJECTED_FAULTS : (['storm', 'delay', 'hub-crash', 'agent-restart'] as const)) {
       test(`I1, I9: ${command} of a target ${kind} comes to its end over the real protocol: ${what}`, async () => {
-        const { run: whole, said: amiss } = await (calm ??= judged({ scenario, mishaps: [] }));
+        const { run: whole, said: amiss } = await (calm ??= judged({ scenario, injectedFaults: [] }));
         assert.deepEqual([amiss, whole.network.counts.dials], [[], 1]);
-        // In the narrow form a mishap meets only the move of the lease.
+        // In the narrow form a fault meets only the move of the lease.
         const swap = whole.points.indexOf(what === 'agent-restart' ? 'after lease.swap' : 'before lease.swap') + 1;
         const signs: (readonly number[])[] = [];
         for (const point of EVERY_POINT ? pointsTried(1, whole.points.length, 1) : [swap]) {
-          const { run, report, said } = await judged({ scenario, mishaps: [{ what, point }] });
+          const { run, report, said } = await judged({ scenario, injectedFaults: [{ what, point }] });
           const at = `at ${point} (${whole.points[point - 1]})`;
           assert.deepEqual([said, run.counts.struck, running(report)], [[], 1, LEFT[command]], at);
           signs.push(SIGNS[what](run));
@@ -61,7 +61,7 @@ for (const [kind, shape] of Object.entries(SHAPES).slice(0, EVERY_POINT ? undefi
 test('an agent that lets no call expire is caught', async () => {
   const { said } = await judged({
     scenario: courseOf('up'),
-    mishaps: [{ what: 'half-close', point: 1 }],
+    injectedFaults: [{ what: 'half-close', point: 1 }],
     responderClock: (clock) => ({ ...clock, monotonicMs: () => 0, wallMs: () => 0 }),
   });
   assert.match(said.join('\n'), /was begun after the hub gave it up/);
@@ -81,6 +81,6 @@ test('I1: a hub that takes the answer of an earlier session for that to its stop
     return { ...caller, call };
   };
   const scenario = courseOf('rollback', SHAPES.gated);
-  const { said } = await judged({ scenario, mishaps: [{ what: 'reset', point: 1 }], caller: credulous });
+  const { said } = await judged({ scenario, injectedFaults: [{ what: 'reset', point: 1 }], caller: credulous });
   assert.match(said.join('\n'), /^I1: /m);
 });

@@ -48,11 +48,11 @@ test('the incumbent serves again while the link that asked for a hold stays sile
 for (const what of ['reset', 'agent-restart'] as const) {
   test(`I3: a routed handover ends well over the real protocol: ${what}`, async () => {
     const scenario = courseOf('up', ROUTED);
-    const calm = new ProtocolRun({ scenario, mishaps: [] });
+    const calm = new ProtocolRun({ scenario, injectedFaults: [] });
     assert.deepEqual(said(await calm.sim.run()), []);
     const publish = calm.points.indexOf('after route.publish') + 1;
     for (const point of EVERY_POINT ? pointsTried(1, calm.points.length, 1) : [publish]) {
-      const run = new ProtocolRun({ scenario, mishaps: [{ what, point }] });
+      const run = new ProtocolRun({ scenario, injectedFaults: [{ what, point }] });
       const report = await run.sim.run();
       const found = [run.broken, said(report), run.counts.struck, running(report)];
       assert.deepEqual(found, [[], [], 1, ['good/2']], `at ${calm.points[point - 1]}`);

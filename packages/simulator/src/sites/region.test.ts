@@ -16,12 +16,12 @@ const servedBy = ({ disk, world }: SiteRun): string | undefined =>
     ? world.releases.get(disk.directories.get(disk.named ?? '')?.release ?? 'sha256:')?.revision
     : undefined;
 
-for (const mishap of ['die-before', 'die-after', 'lost', 'reboot'] as const) {
-  test(`I6: a site enters a region, leaves and arrives through ${mishap} at each point`, async () => {
+for (const injectedFault of ['die-before', 'die-after', 'lost', 'reboot'] as const) {
+  test(`I6: a site enters a region, leaves and arrives through ${injectedFault} at each point`, async () => {
     const steps = ['up 1', 'leave', 'arrive 2'] as const;
     const { points } = await run(steps);
     for (let point = 1; point <= points; point += 1) {
-      const done = await run(steps, { [point]: mishap });
+      const done = await run(steps, { [point]: injectedFault });
       assert.deepEqual(
         [point, done.outcomes.join(), servedBy(done)],
         [point, 'admitted,moved,moved', commitOf(TARGET, refOf('good', 2))],

@@ -10,7 +10,7 @@ import { commitOf } from '../world/sources.ts';
 import type { SitePromise } from './testing/disk.ts';
 import { ACTIONS, SiteRun, type SiteScenario, type SiteStep, TARGET } from './testing/site-run.ts';
 
-type Mishap = NonNullable<SiteScenario['at']>[number];
+type InjectedFault = NonNullable<SiteScenario['at']>[number];
 
 async function run(steps: readonly SiteStep[], at: SiteScenario['at'] = {}, seed = 1): Promise<SiteRun> {
   const done = await new SiteRun({ seed, steps, at }).run();
@@ -18,11 +18,15 @@ async function run(steps: readonly SiteStep[], at: SiteScenario['at'] = {}, seed
   return done;
 }
 
-/** The steps once for each point of the last `struck` of them, with the mishap there. */
-async function* sweep(steps: readonly SiteStep[], struck: number, mishap: Mishap): AsyncGenerator<SiteRun> {
+/** The steps once for each point of the last `struck` of them, with the fault there. */
+async function* sweep(
+  steps: readonly SiteStep[],
+  struck: number,
+  injectedFault: InjectedFault,
+): AsyncGenerator<SiteRun> {
   const [from, to] = [(await run(steps.slice(0, -struck))).points, (await run(steps)).points];
   assert.ok(to - from > 10);
-  for (let point = from + 1; point <= to; point += 1) yield run(steps, { [point]: mishap });
+  for (let point = from + 1; point <= to; point += 1) yield run(steps, { [point]: injectedFault });
 }
 
 async function statusOf(done: SiteRun) {
@@ -34,9 +38,9 @@ async function statusOf(done: SiteRun) {
 
 const LIFECYCLE: readonly SiteStep[] = ['up 1', 'up 2', 'up 2', 'down', 'rollback'];
 
-for (const mishap of ['die-before', 'die-after', 'lost', 'reboot'] as const) {
-  test(`I6: ${mishap} at each point of a site's life changes no outcome`, async () => {
-    for await (const { outcomes, disk } of sweep([...LIFECYCLE, 'remove'], LIFECYCLE.length + 1, mishap)) {
+for (const injectedFault of ['die-before', 'die-after', 'lost', 'reboot'] as const) {
+  test(`I6: ${injectedFault} at each point of a site's life changes no outcome`, async () => {
+    for await (const { outcomes, disk } of sweep([...LIFECYCLE, 'remove'], LIFECYCLE.length + 1, injectedFault)) {
       assert.equal(outcomes.join(), 'admitted,admitted,unchanged,done,admitted,done');
       assert.deepEqual([disk.link, disk.directories.size, disk.isRouted], [null, 0, false]);
     }
@@ -79,17 +83,17 @@ test('a site goes down by itself when its machine is destroyed, and can be remov
   assert.deepEqual([outcomes, engine?.incidents()], [['admitted', 'unchanged', 'done'], []]);
 });
 
-const ENDS: readonly (readonly [Mishap, readonly string[]])[] = [
+const ENDS: readonly (readonly [InjectedFault, readonly string[]])[] = [
   ['cancel', ['admitted', 'cancelled: cancelled-by-operator']],
   ['delete the site file', ['aborted: site-carry-unusable', 'admitted']],
   ['freeze for a while', ['admitted']],
   ['stall the route', ['admitted']],
   ['replace the link for a while', ['aborted: site-link-unexpected', 'admitted', 'rejected: site-link-unexpected']],
 ];
-for (const [mishap, expected] of ENDS) {
-  test(`${mishap} at each point of a deployment: it ends whole, or leaves no directory`, async () => {
+for (const [injectedFault, expected] of ENDS) {
+  test(`${injectedFault} at each point of a deployment: it ends whole, or leaves no directory`, async () => {
     const seen = new Set<string>();
-    for await (const { outcomes, disk } of sweep(['up 1', 'up 2'], 1, mishap)) {
+    for await (const { outcomes, disk } of sweep(['up 1', 'up 2'], 1, injectedFault)) {
       seen.add(outcomes[1] ?? '');
       assert.equal(disk.directories.size, outcomes[1] === 'admitted' ? 2 : 1);
     }
@@ -172,12 +176,12 @@ test('seeded runs keep every promise', async () => {
   const actions = Object.keys(ACTIONS) as (keyof typeof ACTIONS)[];
   const commands: readonly SiteStep[] = ['up 1', 'up 2', 'up 3', 'up 4', 'rollback', 'rollback', 'down', 'remove'];
   const mends: readonly SiteStep[] = ['edit the site file', 'clear the link'];
-  const mishaps: readonly Mishap[] = ['die-before', 'die-after', 'lost', 'doubled', 'late', ...actions];
+  const injectedFaults: readonly InjectedFault[] = ['die-before', 'die-after', 'lost', 'doubled', 'late', ...actions];
   const outcomes = new Set<string>();
   for (let seed = 1; seed <= Number(process.env['IDUNN_SITE_SEEDS'] ?? 60); seed += 1) {
     const roll = dice(seed);
     const steps = Array.from({ length: 10 }, () => roll.pick(roll.hits(0.8) ? commands : mends));
-    const at = Object.fromEntries(Array.from({ length: 10 }, () => [roll.between(1, 180), roll.pick(mishaps)]));
+    const at = Object.fromEntries(Array.from({ length: 10 }, () => [roll.between(1, 180), roll.pick(injectedFaults)]));
     for (const one of (await run(steps, at, seed)).outcomes) outcomes.add(one.split(':')[0] ?? '');
   }
   assert.equal(

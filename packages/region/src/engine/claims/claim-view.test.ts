@@ -40,7 +40,7 @@ test('the loser of a race learns the claim of the winner', async () => {
 
 test('a write without an answer is unsure until the claim has changed', async () => {
   const { view, bucket } = bench();
-  bucket.mishaps.set(KEY, ['late']);
+  bucket.injectedFaults.set(KEY, ['late']);
   assert.equal((await view.write(FIRST, null)).ok, false);
   await view.read();
   assert.deepEqual([view.claim, view.isUnsure], [absent, true]);

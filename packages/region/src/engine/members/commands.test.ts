@@ -19,7 +19,7 @@ async function region(options: Omit<RegionOptions, 'self'> = {}) {
 
 test('the home reads a drain, and its end, within a second, also after a lost answer', async () => {
   const { bench, one, home } = await region();
-  bench.bucket.mishaps.set('members/web2', ['lost']);
+  bench.bucket.injectedFaults.set('members/web2', ['lost']);
   const moves = ['shop', 'wiki'].map((service) => ({ service, stamp: 1, from: 'web2', to: 'web1' }));
   assert.deepEqual(await one.drain('web2'), ok(moves));
   await bench.pass(1_000);
@@ -32,7 +32,7 @@ test('the home reads a drain, and its end, within a second, also after a lost an
 
 test('a change whose announcement is lost is found by the next listing', async () => {
   const { bench, one, home } = await region();
-  bench.bucket.mishaps.set('region', ['late']);
+  bench.bucket.injectedFaults.set('region', ['late']);
   await one.drain('web2');
   await bench.pass(60_000);
   assert.equal(home()?.wanted, 'draining');

@@ -172,7 +172,7 @@ test('a machine that has left the region turns none off', async () => {
 test('a machine counts as ended only once every run that a claim names has its proof', async () => {
   const { bench, one } = await silence();
   bench.claims = [aClaim('shop', 'web3', { home: { member: 'web3', run: 'web3-0' } })];
-  bench.bucket.mishaps.set('ended/web3/web3-0', Array(100).fill('late'));
+  bench.bucket.injectedFaults.set('ended/web3/web3-0', Array(100).fill('late'));
   await bench.pass(32_000);
   await one.members.refresh();
   assert.equal(one.members.peers()[2]?.ended, false);

@@ -54,18 +54,18 @@ test('without the bucket the standing is unknown, until it answers', async () =>
 
 test('beats whose answers are lost, or which land late, displace nobody', async () => {
   const { bench, one } = await two();
-  bench.bucket.mishaps.set('beats/web1', ['lost', 'late', 'late', 'lost', 'late']);
+  bench.bucket.injectedFaults.set('beats/web1', ['lost', 'late', 'late', 'lost', 'late']);
   for (let round = 0; round < 20; round += 1) {
     await bench.pass(1_250);
     bench.bucket.landLate();
   }
-  assert.deepEqual(bench.bucket.mishaps.get('beats/web1'), []);
+  assert.deepEqual(bench.bucket.injectedFaults.get('beats/web1'), []);
   assert.equal(one.members.standing(), 'present');
 });
 
 test("a restarted daemon goes on, also when its predecessor's last beat lands after it has read", async () => {
   const { bench, web1, one } = await two();
-  bench.bucket.mishaps.set('beats/web1', ['late', 'late']);
+  bench.bucket.injectedFaults.set('beats/web1', ['late', 'late']);
   await one.members.beatNow();
   one.stop();
   const again = await bench.start(web1);

@@ -24,13 +24,13 @@ import { timedBucket } from '../members/timed-bucket.ts';
 import { UPKEEP_EVERY_MS, Upkeep } from '../members/upkeep.ts';
 
 /** `lost`: the write lands, its answer does not. `late`: it lands when `landLate` is called. */
-type Mishap = 'lost' | 'late';
+type InjectedFault = 'lost' | 'late';
 
 export class MemoryBucket implements Bucket {
   readonly objects = new Map<string, BucketObject>();
   readonly requests: string[] = [];
   /** For the next writes of a key, in order. */
-  readonly mishaps = new Map<string, Mishap[]>();
+  readonly injectedFaults = new Map<string, InjectedFault[]>();
   /** Answers whether the store refuses this write for its rate. */
   throttles: (key: string) => boolean = () => false;
   #late: (() => unknown)[] = [];
@@ -53,9 +53,9 @@ export class MemoryBucket implements Bucket {
       this.objects.set(key, { bytes, version });
       return { kind: 'written', version };
     };
-    const mishap = this.mishaps.get(key)?.shift();
-    if (mishap === undefined) return land();
-    if (mishap === 'lost') land();
+    const injectedFault = this.injectedFaults.get(key)?.shift();
+    if (injectedFault === undefined) return land();
+    if (injectedFault === 'lost') land();
     else this.#late.push(land);
     return { kind: 'unknown', because: 'reset' };
   }

@@ -34,12 +34,12 @@ const AGENT_AHEAD_MS = 9_000_000;
 const AGENT_DOWN_MS = 300;
 const STORM_MS = 15_000;
 
-export const MISHAPS = ['storm', 'reset', 'delay', 'cut', 'half-close', 'hub-crash', 'agent-restart'] as const;
+export const INJECTED_FAULTS = ['storm', 'reset', 'delay', 'cut', 'half-close', 'hub-crash', 'agent-restart'] as const;
 
 export interface ProtocolCourse {
   readonly scenario: Scenario;
   /** There is a point before each call of the command leaves the hub, and one after the agent has carried it out. */
-  readonly mishaps: readonly { readonly what: (typeof MISHAPS)[number]; readonly point: number }[];
+  readonly injectedFaults: readonly { readonly what: (typeof INJECTED_FAULTS)[number]; readonly point: number }[];
   /** Variants that break the protocol. */
   readonly caller?: (caller: Caller) => Caller;
   readonly responderClock?: (clock: Clock) => Clock;
@@ -159,10 +159,10 @@ export class ProtocolRun {
     if (method === 'agent.roundTrip' || this.sim.time.nowMs < EPOCH_MS + COMMAND_MS) return;
     // A call that a stopped service waits for has a prefix, and is the same point.
     const passed = this.points.push(`${when} ${method.replace(/^\w+:/, '')}`);
-    for (const { what, point } of this.#course.mishaps) if (point === passed) this.#strike(what);
+    for (const { what, point } of this.#course.injectedFaults) if (point === passed) this.#strike(what);
   }
 
-  #strike(what: (typeof MISHAPS)[number]): void {
+  #strike(what: (typeof INJECTED_FAULTS)[number]): void {
     const { network, sim } = this;
     const during = (ms: number, mend = (): void => {}): void => {
       sim.world.ledger.note({ kind: 'link', machine: RAVEN, up: false });
