@@ -53,7 +53,7 @@ export const MUTANTS: readonly RegionMutant[] = [
   {
     name: 'reads a lost answer as refused',
     breaks: 'somewhere',
-    scenario: plain({ weather: { ...FAIR, lost: 0.3 }, calmFromMs: 60_000 }),
+    scenario: plain({ backgroundFaults: { ...FAIR, lost: 0.3 }, calmFromMs: 60_000 }),
     tampering: takesOwnWritesForOthers,
   },
   {

@@ -7,14 +7,14 @@ import { at, FAIR, FOR_EVER_MS, plain, type RegionScenario, scenarioOf } from '.
 const SEEDS = Number(process.env['IDUNN_TEST_RUNS'] ?? 8);
 const ROUND_MS = 60_000;
 const ROUNDS = { roundMs: ROUND_MS, copiersOutlive: false };
-const weather = { ...FAIR, ...ROUNDS };
+const backgroundFaults = { ...FAIR, ...ROUNDS };
 
 /** Each deployment of a project takes a snapshot, and so pins the copy like a migration. */
 function inRounds(scenario: RegionScenario): RegionScenario {
   const pinning = <Event extends { what: string }>(event: Event): Event =>
     event.what === 'deploy' ? { ...event, what: 'migrate' } : event;
   const [happenings, strikes] = [scenario.happenings.map(pinning), scenario.strikes.map(pinning)];
-  return { ...scenario, weather: { ...scenario.weather, ...ROUNDS }, happenings, strikes };
+  return { ...scenario, backgroundFaults: { ...scenario.backgroundFaults, ...ROUNDS }, happenings, strikes };
 }
 
 test('R1 to R11 hold through moves, failovers and losses', async () => {
@@ -28,14 +28,19 @@ test('R1 to R11 hold through moves, failovers and losses', async () => {
 });
 
 test('a move does not wait for the next round, and loses nothing', async () => {
-  const { violations, world, losses } = await runRegion(plain({ weather, happenings: [at(10_000, 'move')] }));
+  const { violations, world, losses } = await runRegion(plain({ backgroundFaults, happenings: [at(10_000, 'move')] }));
   const released = world.ledger.facts.find((fact) => fact.kind === 'claim' && fact.claim.home === null);
   assert.deepEqual([violations, losses], [[], 0]);
   assert.ok((released?.atMs ?? Infinity) < ROUND_MS / 2, `released at ${released?.atMs} ms`);
 });
 
 test('a failover loses what was written since the last round, and the claim says so', async () => {
-  const scenario = plain({ weather, happenings: [at(100_000, 'power-cut')], hasDriver: true, calmFromMs: 145_000 });
+  const scenario = plain({
+    backgroundFaults,
+    happenings: [at(100_000, 'power-cut')],
+    hasDriver: true,
+    calmFromMs: 145_000,
+  });
   const { violations, world } = await runRegion(scenario);
   const fromMs = world.store.claims.get('shop')?.losses[0]?.fromMs ?? 0;
   const lastWrite = world.ledger.facts.findLast((fact) => fact.kind === 'wrote' && fact.atMs <= 100_000);
@@ -49,7 +54,7 @@ for (const [command, from] of [
   ['migrate', 'before pin shop'],
 ] as const)
   test(`${command}: every promise is kept after a death or a power cut at each point`, async () => {
-    const scenario = plain({ weather, happenings: [at(5_000, command)], calmFromMs: 20_000 });
+    const scenario = plain({ backgroundFaults, happenings: [at(5_000, command)], calmFromMs: 20_000 });
     const { points } = await runRegion(scenario);
     assert.ok(points.includes(from));
     for (let point = points.indexOf(from) + 1; point <= points.length; point += 1)

@@ -78,21 +78,21 @@ class RegionRun {
     this.#begin();
     await world.time.run(() => false, this.#scenario.calmFromMs);
     world.ledger.say(() => '== the faults stop');
-    world.weather = this.#calm();
+    world.backgroundFaults = this.#calm();
     world.atPoint = () => {};
     this.#machines.endFaults();
     const left = await this.#untilWell(() => []);
     return left.length > 0 ? left : this.#lastMove();
   }
 
-  #calm(): RegionScenario['weather'] {
-    return { ...this.#scenario.weather, lost: 0, late: 0, slow: 0, refused: 0 };
+  #calm(): RegionScenario['backgroundFaults'] {
+    return { ...this.#scenario.backgroundFaults, lost: 0, late: 0, slow: 0, refused: 0 };
   }
 
   #begin(): void {
     const { world } = this;
-    const { services, happenings, strikes, weather, hasDriver } = this.#scenario;
-    world.weather = weather;
+    const { services, happenings, strikes, backgroundFaults, hasDriver } = this.#scenario;
+    world.backgroundFaults = backgroundFaults;
     world.atPoint = (machine, name) => {
       const number = this.points.push(name);
       const isHere = ({ point }: RegionStrike): boolean =>
@@ -131,7 +131,7 @@ class RegionRun {
   async #untilWell(more: () => readonly RegionViolation[]): Promise<readonly RegionViolation[]> {
     const { time } = this.world;
     const limitMs = time.nowMs + CALM_LIMIT_MS;
-    const quietMs = this.#scenario.calmFromMs + (this.#scenario.weather.late > 0 ? LATEST_MS : 0);
+    const quietMs = this.#scenario.calmFromMs + (this.#scenario.backgroundFaults.late > 0 ? LATEST_MS : 0);
     for (;;) {
       this.#operator.tidy(this.#services);
       const untilMs = time.nowMs + TIDY_EVERY_MS;

@@ -1,6 +1,6 @@
 import { type Dice, dice } from '../seed.ts';
+import type { BackgroundFaults } from './world/background-faults.ts';
 import type { GroupScenario } from './world/group.ts';
-import type { Weather } from './world/weather.ts';
 
 /** What can strike a machine at any instant, and at any point of its daemon. */
 export const FAULTS = [
@@ -95,7 +95,7 @@ export interface RegionScenario {
   readonly storeIn?: Readonly<Record<string, string>>;
   /** With `foreign`: every service is a static site, so each member serves a copy of it. */
   readonly areSites?: boolean;
-  readonly weather: Weather;
+  readonly backgroundFaults: BackgroundFaults;
   readonly happenings: readonly RegionHappening[];
   readonly strikes: readonly RegionStrike[];
   readonly calmFromMs: number;
@@ -104,7 +104,7 @@ export interface RegionScenario {
 /** The members join before this time. The first deployments start at it. */
 export const FIRST_FAULT_MS = 3_000;
 export const FOR_EVER_MS = 3_600_000;
-export const FAIR: Weather = {
+export const FAIR: BackgroundFaults = {
   lost: 0,
   late: 0,
   slow: 0,
@@ -121,7 +121,7 @@ export const plain = (more: Partial<RegionScenario>): RegionScenario => ({
   services: { shop: [1] },
   warmCopies: 1,
   hasDriver: false,
-  weather: FAIR,
+  backgroundFaults: FAIR,
   happenings: [],
   strikes: [],
   calmFromMs: 30_000,
@@ -175,7 +175,7 @@ export function scenarioOf(seed: number): RegionScenario {
     services: Object.fromEntries(names.map((name) => [name, roll.hits(0.15) ? [1, 2] : [machine()]])),
     warmCopies: roll.pick([0, 1, 1, 2]),
     hasDriver: roll.hits(0.5),
-    weather: {
+    backgroundFaults: {
       lost: roll.pick([0, 0, 0.02, 0.15]),
       late: roll.pick([0, 0, 0.02, 0.1]),
       slow: roll.pick([0, 0, 0.02, 0.1]),

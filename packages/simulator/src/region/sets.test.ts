@@ -115,7 +115,7 @@ test('a service that is entering the region does not keep the others of its set 
   const scenario = plain({
     services: { blog: [], db: [1], shop: [1] },
     beside: { blog: ['db'], shop: ['db'] },
-    weather: { ...FAIR, firstCopyMs: 2_000 },
+    backgroundFaults: { ...FAIR, firstCopyMs: 2_000 },
     happenings: [{ ...at(10_000, 'deploy', 1), service: 'blog' }],
     strikes: [{ point: 'launched blog', what: 'power-cut', forMs: FOR_EVER_MS }],
     calmFromMs: 60_000,

@@ -49,7 +49,7 @@ export function* check(world: RegionWorld, { services, server }: RegionScenario)
       operatorRequests(serviceFacts),
       revocations(serviceFacts),
       onePath(serviceFacts),
-      ...(server === undefined ? [sources(serviceFacts), losses(serviceFacts, world.weather.skewMs)] : []),
+      ...(server === undefined ? [sources(serviceFacts), losses(serviceFacts, world.backgroundFaults.skewMs)] : []),
     ];
     for (const violation of violationsByChecker.flatMap((violations) => [...violations])) {
       yield { ...violation, detail: `${service}: ${violation.detail}` };

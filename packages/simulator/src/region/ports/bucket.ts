@@ -10,8 +10,8 @@ export const LATEST_MS = 40_000;
 const NO_ANSWER = 'The bucket did not answer.';
 
 /** The one-way latency of a request. */
-export const wayMs = ({ dice, weather }: MachineWorld): number =>
-  dice.hits(weather.slow) ? dice.between(200, 1_500) : dice.between(2, 20);
+export const wayMs = ({ dice, backgroundFaults }: MachineWorld): number =>
+  dice.hits(backgroundFaults.slow) ? dice.between(200, 1_500) : dice.between(2, 20);
 
 /** How long a request takes to fail. A connection reset comes quickly, and a timeout comes at the deadline. */
 const failureMs = ({ dice }: MachineWorld): number => (dice.hits(0.7) ? dice.between(5, 50) : DEADLINE_MS);
@@ -20,7 +20,7 @@ const failureMs = ({ dice }: MachineWorld): number => (dice.hits(0.7) ? dice.bet
 export function readBucket<T>(daemon: DaemonInstance, read: () => Evidence<T>): Promise<Evidence<T>> {
   const { world } = daemon.machine;
   return new Promise((resolve) => {
-    if (!world.reachesBucket(daemon.machine) || world.dice.hits(world.weather.lost / 2)) {
+    if (!world.reachesBucket(daemon.machine) || world.dice.hits(world.backgroundFaults.lost / 2)) {
       daemon.after(failureMs(world), () => resolve(unknown(NO_ANSWER)));
       return;
     }
@@ -43,11 +43,11 @@ export function fakeBucket(daemon: DaemonInstance): Bucket {
       const giveUp = (): void =>
         void daemon.after(failureMs(world), () => resolve({ kind: 'unknown', because: NO_ANSWER }));
       if (!world.reachesBucket(machine)) return giveUp();
-      if (dice.hits(world.weather.late)) {
+      if (dice.hits(world.backgroundFaults.late)) {
         time.after(dice.between(20, dice.pick([500, LATEST_MS])), land);
         return giveUp();
       }
-      const isLost = dice.hits(world.weather.lost);
+      const isLost = dice.hits(world.backgroundFaults.lost);
       if (isLost && dice.hits(0.3)) return giveUp();
       time.after(wayMs(world), () => {
         const version = land();

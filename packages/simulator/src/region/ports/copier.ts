@@ -12,7 +12,7 @@ const SETTLE_MS = 100;
 export function startCopier(machine: SimulatedMachine, service: string, stamp: number, tell: () => void): void {
   const { world, run } = machine;
   const copier: Copier = { stamp, sent: null, isFlushing: false, dueMs: 0, isAwaited: false };
-  const { roundMs } = world.weather;
+  const { roundMs } = world.backgroundFaults;
   const isListed = (): boolean => machine.copiers.get(service) === copier;
   const scheduleNext = (): void => void machine.after(copier.isFlushing ? SETTLE_MS : COPY_EVERY_MS, uploadIfChanged);
 
@@ -34,7 +34,7 @@ export function startCopier(machine: SimulatedMachine, service: string, stamp: n
     }
 
     const upload = { position: world.nextPosition(), data, untilMs };
-    const usualMs = world.dice.hits(world.weather.late) ? world.dice.between(500, LATEST_MS) : wayMs(world);
+    const usualMs = world.dice.hits(world.backgroundFaults.late) ? world.dice.between(500, LATEST_MS) : wayMs(world);
     world.time.after(machine.faults['late-uploads'] > 0 ? LATEST_MS : usualMs, () => {
       world.store.upload(run, service, stamp, upload);
       if (!isListed()) return;
@@ -47,7 +47,7 @@ export function startCopier(machine: SimulatedMachine, service: string, stamp: n
 
   machine.copiers.set(service, copier);
   machine.after(
-    world.store.uploads(service, stamp).length === 0 ? world.weather.firstCopyMs : SETTLE_MS,
+    world.store.uploads(service, stamp).length === 0 ? world.backgroundFaults.firstCopyMs : SETTLE_MS,
     uploadIfChanged,
   );
 }

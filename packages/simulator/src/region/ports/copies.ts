@@ -23,7 +23,7 @@ export function fakeCopies(daemon: DaemonInstance): Copies {
   const { world, run, disk } = machine;
   const followers = new Map<string, Following>();
   const sent = new Set<string>();
-  const { roundMs } = world.weather;
+  const { roundMs } = world.backgroundFaults;
   const listeners: ((service: string) => void)[] = [];
   const tell = (service: string): void => void daemon.after(0, () => listeners.forEach((told) => told(service)));
   const write = (service: string, mark: Mark): void => machine.place(service, committed(machine.dataOf(service), mark));

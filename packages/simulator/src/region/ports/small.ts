@@ -83,7 +83,7 @@ export function fakeSiteCopies(daemon: DaemonInstance): SiteCopies {
 
 /** A power switch. `turnOff` decides whether and when the machine comes back. */
 export function fakeMachineEnd(daemon: DaemonInstance, turnOff: (machine: string) => void): MachineEnd {
-  const { dice, weather } = daemon.machine.world;
+  const { dice, backgroundFaults } = daemon.machine.world;
   return {
     how: 'program',
     prove: ({ name }) =>
@@ -91,7 +91,7 @@ export function fakeMachineEnd(daemon: DaemonInstance, turnOff: (machine: string
         await daemon.sleep(dice.between(100, 2_000));
         turnOff(name);
         await daemon.sleep(dice.between(100, 2_000));
-        return dice.hits(weather.lost) ? unknown('The program did not answer.') : seen('off');
+        return dice.hits(backgroundFaults.lost) ? unknown('The program did not answer.') : seen('off');
       }),
   };
 }

@@ -17,7 +17,7 @@ export class DaemonInstance {
     this.isAlive = false;
     this.machine.daemon = null;
     this.machine.disk.store.crash();
-    if (!this.machine.world.weather.copiersOutlive) this.machine.copiers.clear();
+    if (!this.machine.world.backgroundFaults.copiersOutlive) this.machine.copiers.clear();
   }
 
   after(delayMs: number, fire: () => void): () => void {
@@ -49,9 +49,9 @@ export class DaemonInstance {
 
   /** A call that may be refused at random, before or after its effect. */
   attempt<T>(name: string, work: () => Outcome<T> | Promise<Outcome<T>>): Promise<Outcome<T>> {
-    const { dice, weather } = this.machine.world;
+    const { dice, backgroundFaults } = this.machine.world;
     return this.call(name, async () => {
-      if (!dice.hits(weather.refused)) return work();
+      if (!dice.hits(backgroundFaults.refused)) return work();
       if (dice.hits(0.5)) await work();
       return no('The machine had a bad moment.');
     });
@@ -59,8 +59,8 @@ export class DaemonInstance {
 
   /** A read that may fail at random. */
   read<T>(read: () => Evidence<T>): Promise<Evidence<T>> {
-    const { dice, weather } = this.machine.world;
-    return this.look(() => (dice.hits(weather.refused) ? unknown('the machine had a bad moment') : read()));
+    const { dice, backgroundFaults } = this.machine.world;
+    return this.look(() => (dice.hits(backgroundFaults.refused) ? unknown('the machine had a bad moment') : read()));
   }
 
   /** A read-only call. Its reply takes a while, and may be stale when it arrives. */

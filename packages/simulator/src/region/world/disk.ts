@@ -2,8 +2,8 @@ import type { Digest } from '@idunn/kernel';
 import { type Kept, REGION_RECORD_KINDS, type SealedRef, type SentSecrets, type SiteCopy } from '@idunn/region';
 import { type FakeStore, fakeStore } from '../../fake-store.ts';
 import type { Dice } from '../../seed.ts';
+import type { BackgroundFaults } from './background-faults.ts';
 import type { Commit } from './data.ts';
-import type { Weather } from './weather.ts';
 
 /** A transaction of the authority. It is durable, so the next daemon resumes it. */
 export type Work =
@@ -54,10 +54,11 @@ export interface Disk {
   kept: readonly Kept[];
 }
 
-export const emptyDisk = (world: { readonly dice: Dice; readonly weather: Weather }): Disk => ({
+export const emptyDisk = (world: { readonly dice: Dice; readonly backgroundFaults: BackgroundFaults }): Disk => ({
   store: fakeStore(REGION_RECORD_KINDS, {
-    beforeWrite: () => (world.dice.hits(world.weather.refused / 2) ? world.dice.pick(['unknown', 'full']) : 'go'),
-    afterWrite: () => (world.dice.hits(world.weather.refused / 2) ? 'unknown' : 'go'),
+    beforeWrite: () =>
+      world.dice.hits(world.backgroundFaults.refused / 2) ? world.dice.pick(['unknown', 'full']) : 'go',
+    afterWrite: () => (world.dice.hits(world.backgroundFaults.refused / 2) ? 'unknown' : 'go'),
   }),
   databases: new Map(),
   targets: new Map(),

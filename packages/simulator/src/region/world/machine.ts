@@ -2,13 +2,13 @@ import type { Clock, Ids } from '@idunn/kernel';
 import type { Run } from '@idunn/region';
 import type { Dice } from '../../seed.ts';
 import type { VirtualTime } from '../../virtual-time.ts';
+import type { BackgroundFaults } from './background-faults.ts';
 import { asOf, type Commit, committed } from './data.ts';
 import { type Disk, emptyDisk } from './disk.ts';
 import type { RegionLedger } from './ledger.ts';
 import { SimulatedRouter } from './router.ts';
 import type { SimulatedServer } from './server.ts';
 import type { ObjectStore } from './store.ts';
-import type { Weather } from './weather.ts';
 
 /** The world as a machine and its ports see it. */
 export interface MachineWorld {
@@ -22,7 +22,7 @@ export interface MachineWorld {
   readonly server: SimulatedServer | null;
   readonly machines: readonly SimulatedMachine[];
   readonly ids: Ids;
-  readonly weather: Weather;
+  readonly backgroundFaults: BackgroundFaults;
   atPoint(machine: SimulatedMachine, name: string): void;
   reachesBucket(machine: SimulatedMachine): boolean;
   nextPosition(): number;

@@ -1,11 +1,11 @@
 import type { Ids } from '@idunn/kernel';
 import { type Dice, dice } from '../../seed.ts';
 import { VirtualTime } from '../../virtual-time.ts';
+import type { BackgroundFaults } from './background-faults.ts';
 import { RegionLedger } from './ledger.ts';
 import { type MachineWorld, SimulatedMachine } from './machine.ts';
 import type { SimulatedServer } from './server.ts';
 import { ObjectStore } from './store.ts';
-import type { Weather } from './weather.ts';
 
 /** The machines of a region, and the bucket between them. */
 export class RegionWorld implements MachineWorld {
@@ -23,7 +23,7 @@ export class RegionWorld implements MachineWorld {
   server: SimulatedServer | null = null;
   /** By service, the server in the region whose data has the service's schema. */
   storeIn: ReadonlyMap<string, string> = new Map();
-  weather: Weather;
+  backgroundFaults: BackgroundFaults;
   /** The number of active bucket outages. */
   outages = 0;
   /** Called at every crash point that a daemon passes. */
@@ -31,14 +31,14 @@ export class RegionWorld implements MachineWorld {
   #ids = 0;
   #positions = 0;
 
-  constructor(seed: number, members: number, weather: Weather, trace?: (line: string) => void) {
+  constructor(seed: number, members: number, backgroundFaults: BackgroundFaults, trace?: (line: string) => void) {
     this.dice = dice(seed);
-    this.weather = weather;
+    this.backgroundFaults = backgroundFaults;
     this.ledger = new RegionLedger(() => this.time.nowMs, trace);
     this.store = new ObjectStore(this.ledger);
     this.machines = Array.from(
       { length: members },
-      (_, index) => new SimulatedMachine(this, index + 1, this.dice.between(0, weather.skewMs)),
+      (_, index) => new SimulatedMachine(this, index + 1, this.dice.between(0, backgroundFaults.skewMs)),
     );
   }
 

@@ -1,5 +1,5 @@
 /** Random background faults, which last until the faults stop. Probabilities are per request. */
-export interface Weather {
+export interface BackgroundFaults {
   /** The answer of the bucket is lost. */
   readonly lost: number;
   /** A write lands after its writer has given up on it, or has died. */
