@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CALM, diesOnce, type Scenario } from './scenario.ts';
+import { diesOnce, NO_FAULTS, type Scenario } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { sweep } from './sweep.ts';
 import { STRIDE } from './testing/stride.ts';
@@ -10,7 +10,7 @@ const TARGETS = 100;
 
 test('I6: a look that does not come back holds up only the target that it is about', async () => {
   const shape = { stores: 1, routed: false };
-  const simulation = new Simulation({ ...CALM, seed: 5, shapes: { app: shape, other: shape }, deploys: [] });
+  const simulation = new Simulation({ ...NO_FAULTS, seed: 5, shapes: { app: shape, other: shape }, deploys: [] });
   simulation.begin();
   for (const target of ['app', 'other']) {
     const order = {
@@ -36,7 +36,7 @@ test('I6: a look that does not come back holds up only the target that it is abo
 test('I6: running targets are taken up by identity, each with one look and two readings of its own', async () => {
   const names = Array.from({ length: TARGETS }, (_, index) => `app-${index}`);
   const simulation = new Simulation({
-    ...CALM,
+    ...NO_FAULTS,
     seed: 5,
     shapes: Object.fromEntries(names.map((name) => [name, { stores: 1, routed: false }])),
     deploys: [],

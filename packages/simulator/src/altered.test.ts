@@ -32,11 +32,11 @@ async function runAltered(scenario: Scenario, how: Alteration, mendedMs = MENDED
   return { ...report, ...seen, startsMs, serves, results: results as unknown[], result: results.at(-1) as unknown };
 }
 
-/** The calm run, and one with a crash at each point after the alteration. */
+/** The faultless run, and one with a crash at each point after the alteration. */
 async function* withCrashes(scenario: Scenario, how: Alteration) {
-  const calm = await runAltered(scenario, how);
-  yield calm;
-  for (const crashAt of pointsTried(calm.pointsBefore + 1, calm.points, STRIDE)) {
+  const faultless = await runAltered(scenario, how);
+  yield faultless;
+  for (const crashAt of pointsTried(faultless.pointsBefore + 1, faultless.points, STRIDE)) {
     yield await runAltered({ ...scenario, crashAt }, how);
   }
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type BatchDecision, type BatchOrder, type BatchRecord, decideBatch, type EngineApi } from '@idunn/authority';
 import type { Outcome } from '@idunn/kernel';
-import { CALM, type Scenario } from './scenario.ts';
+import { NO_FAULTS, type Scenario } from './scenario.ts';
 import { type Broken, type Report, Simulation } from './simulation.ts';
 import { pointsTried } from './sweep.ts';
 import { STRIDE } from './testing/stride.ts';
@@ -33,7 +33,7 @@ async function run(course: Course, more: Partial<Scenario> = {}, broken: Broken 
     return { ...given, store: { ...given.store, list } };
   };
   const simulation = new Simulation(
-    { ...CALM, seed: 1, shapes, deploys: [], ...course.world, ...more },
+    { ...NO_FAULTS, seed: 1, shapes, deploys: [], ...course.world, ...more },
     { ports, ...broken },
   );
   const { time } = simulation;
@@ -144,7 +144,7 @@ test('a batch keeps its promises under crashes, lost answers and an uncertain st
 });
 
 test('batches are limited, a target has one schedule, and an operation id means one request', async () => {
-  const simulation = new Simulation({ ...CALM, seed: 1, shapes: {}, deploys: [] });
+  const simulation = new Simulation({ ...NO_FAULTS, seed: 1, shapes: {}, deploys: [] });
   simulation.begin();
   const submit = async (operationId: string, target: string, isScheduled: boolean): Promise<string> => {
     const schedule = { dueMs: simulation.time.clock.wallMs() + 3_600_000, timeZone: 'UTC', latenessMs: 1 };

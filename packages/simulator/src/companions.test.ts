@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Report, run } from './run.ts';
-import { CALM, diesOnce, GATED, type Scenario, twoDeploys } from './scenario.ts';
+import { diesOnce, GATED, NO_FAULTS, type Scenario, twoDeploys } from './scenario.ts';
 import type { Behaviour } from './world/behaviour.ts';
 import type { TargetShape } from './world/sources.ts';
 
 const WITH_WORKER: TargetShape = { ...GATED, worker: 'restart-process' };
 
 const once = (behaviour: Behaviour, shape = WITH_WORKER): Scenario => ({
-  ...CALM,
+  ...NO_FAULTS,
   seed: 1,
   shapes: { app: shape },
   deploys: [{ target: 'app', atMs: 10, behaviour, revision: 1 }],
@@ -17,7 +17,7 @@ const once = (behaviour: Behaviour, shape = WITH_WORKER): Scenario => ({
 });
 
 /** No violation, never two workers, none before its grant, and at the end one, beside the program that serves. */
-function assertOneWorker({ violations, world }: Report, at: unknown = 'calm'): void {
+function assertOneWorker({ violations, world }: Report, at: unknown = 'faultless'): void {
   assert.deepEqual([at, violations], [at, []]);
   const granted = new Set<string>();
   const holder = world.named('app')?.activation;
@@ -35,10 +35,10 @@ function assertOneWorker({ violations, world }: Report, at: unknown = 'calm'): v
 
 /** Runs a scenario with a death at each of its last crash points; answers how that command ended. */
 async function outcomesOf(scenario: Scenario, last: number): Promise<readonly unknown[]> {
-  const calm = await run(scenario);
+  const faultless = await run(scenario);
   const outcomes = new Set<unknown>();
   const deaths = new Set<string | undefined>();
-  for (let crashAt = calm.points - last; crashAt <= calm.points; crashAt += 1) {
+  for (let crashAt = faultless.points - last; crashAt <= faultless.points; crashAt += 1) {
     const report = await run({ ...scenario, crashAt });
     assertOneWorker(report, crashAt);
     deaths.add(report.world.ledger.of('crash')[0]?.at);
@@ -69,8 +69,8 @@ test('without state too, and where builds cannot overlap, the old worker ends be
 
 test('I7: a candidate that dies anywhere leaves one worker running', async () => {
   const scenario = twoDeploys('good', { ...WITH_WORKER, worker: 'restart-target' });
-  const calm = await run(scenario);
-  for (let at = calm.begun.at(-1) ?? 1; at <= calm.points; at += 7) {
+  const faultless = await run(scenario);
+  for (let at = faultless.begun.at(-1) ?? 1; at <= faultless.points; at += 7) {
     assertOneWorker(await run({ ...scenario, disruption: { at, what: 'candidate' } }), at);
   }
 });

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { run } from './run.ts';
-import { CALM, diesOnce, type Scenario } from './scenario.ts';
+import { diesOnce, NO_FAULTS, type Scenario } from './scenario.ts';
 import { sweep } from './sweep.ts';
 import { admitted, ROUTED } from './testing/admitted.ts';
 import { STRIDE } from './testing/stride.ts';
 import { refOf } from './world/sources.ts';
 
 const killed: Scenario = {
-  ...CALM,
+  ...NO_FAULTS,
   seed: 1,
   shapes: { app: ROUTED },
   deploys: [{ target: 'app', atMs: 10, behaviour: 'good', revision: 1 }],

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CALM } from './scenario.ts';
+import { NO_FAULTS } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { admitted, ROUTED } from './testing/admitted.ts';
 import { say } from './world/say.ts';
@@ -226,7 +226,7 @@ test('without the observer a restart goes on, and what it published is told late
 });
 
 test('an operator restarts what lives by a handover to the same release; of nothing it is refused', async () => {
-  const simulation = new Simulation({ ...CALM, seed: 5, shapes: { app: ROUTED }, deploys: [] });
+  const simulation = new Simulation({ ...NO_FAULTS, seed: 5, shapes: { app: ROUTED }, deploys: [] });
   simulation.begin();
   const restart = (operationId: string) =>
     simulation.ask((engine) =>

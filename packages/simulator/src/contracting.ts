@@ -1,14 +1,14 @@
 // Scenarios that deploy revisions with different API contracts.
 import type { Digest } from '@idunn/kernel';
 import { contractChanges, pairOf } from '@idunn/release';
-import { CALM, type Scenario } from './scenario.ts';
+import { NO_FAULTS, type Scenario } from './scenario.ts';
 import { planFor, refOf, sealedFor, type TargetShape } from './world/sources.ts';
 
 const SHAPE: TargetShape = { stores: 1, routed: true, contract: true };
 
 /** Deploys these revisions one after the other; `world/contracts.ts` says what each offers. */
 export const contracting = (...deploys: readonly (number | Partial<Scenario['deploys'][number]>)[]): Scenario => ({
-  ...CALM,
+  ...NO_FAULTS,
   seed: 1,
   shapes: { app: SHAPE },
   deploys: deploys.map((one, index) => ({

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CALM } from './scenario.ts';
+import { NO_FAULTS } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { refOf } from './world/sources.ts';
 
@@ -8,7 +8,12 @@ const OPENED = 'opened restarted-too-often';
 
 /** An app that crashes after each of these runs. The daemon dies in every second run, and after every third crash. */
 async function afterRuns(runsS: readonly number[]) {
-  const simulation = new Simulation({ ...CALM, seed: 5, shapes: { app: { stores: 0, routed: false } }, deploys: [] });
+  const simulation = new Simulation({
+    ...NO_FAULTS,
+    seed: 5,
+    shapes: { app: { stores: 0, routed: false } },
+    deploys: [],
+  });
   simulation.begin();
   const up = {
     kind: 'up',

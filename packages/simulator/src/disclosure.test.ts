@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DISAGREES_MEANWHILE } from './mutants/disclosure.ts';
 import { run } from './run.ts';
-import { CALM, type Scenario } from './scenario.ts';
+import { NO_FAULTS, type Scenario } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { pause } from './world/pause.ts';
 import { refOf, type TargetShape } from './world/sources.ts';
@@ -11,7 +11,7 @@ const ROUTED: TargetShape = { stores: 1, routed: true };
 
 function fleet() {
   const shapes = { app: ROUTED, other: ROUTED };
-  const simulation = new Simulation({ ...CALM, seed: 5, shapes, deploys: [] });
+  const simulation = new Simulation({ ...NO_FAULTS, seed: 5, shapes, deploys: [] });
   simulation.begin();
   const up = async (operationId: string, ref: string, target = 'app'): Promise<string> => {
     const taken = await simulation.ask((engine) =>
@@ -84,7 +84,7 @@ test('I4: what first speaks to an observer that is back is judged by it, and hol
   // It is started while the observer is away, published to the next one, and sends its first presence later still.
   for (let atMs = 990; atMs < 998; atMs += 1) {
     const scenario: Scenario = {
-      ...CALM,
+      ...NO_FAULTS,
       seed: 21,
       shapes: { app: ROUTED },
       deploys: [

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { EnginePorts } from '@idunn/authority';
 import { seen, unknown } from '@idunn/kernel';
 import { run } from './run.ts';
-import { ALONE, CALM, GATED, type Scenario, scenarioOf } from './scenario.ts';
+import { ALONE, GATED, NO_FAULTS, type Scenario, scenarioOf } from './scenario.ts';
 import { dice } from './seed.ts';
 import { Simulation } from './simulation.ts';
 import type { TargetShape } from './world/sources.ts';
@@ -13,7 +13,7 @@ const ROWS: TargetShape = { stores: 1, routed: true };
 const JOB = { cron: '* * * * * *', takesMs: 1_000, overlap: 'skip', timeoutMs: 5_000 } as const;
 
 const ordered = (kind: Scenario['orders'][number]['kind'], shape: TargetShape = ROWS): Scenario => ({
-  ...CALM,
+  ...NO_FAULTS,
   seed: 1,
   shapes: { app: shape },
   deploys: [{ target: 'app', atMs: 10, behaviour: 'good', revision: 1 }],
@@ -41,8 +41,8 @@ function recordKinds({ ledger }: World): readonly string[] {
 
 /** The scenario once for each crash point from its order on. */
 async function* withEachDeath(scenario: Scenario): AsyncGenerator<readonly [number, Simulation]> {
-  const calm = await run(scenario);
-  for (let crashAt = calm.begun[1] ?? 0; crashAt <= calm.points; crashAt += 1) {
+  const faultless = await run(scenario);
+  for (let crashAt = faultless.begun[1] ?? 0; crashAt <= faultless.points; crashAt += 1) {
     yield [crashAt, new Simulation({ ...scenario, crashAt })];
   }
 }

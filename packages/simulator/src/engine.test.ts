@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Command, type EnginePorts, QUEUE_LIMIT, RECEIPT_LIMIT } from '@idunn/authority';
-import { CALM } from './scenario.ts';
+import { NO_FAULTS } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { refOf } from './world/sources.ts';
 
@@ -13,7 +13,7 @@ function fleet(
   more: { queueDepth?: number } = {},
   broken: ConstructorParameters<typeof Simulation>[1] = {},
 ): Simulation {
-  const simulation = new Simulation({ ...CALM, seed: 5, shapes, deploys: [], ...more }, broken);
+  const simulation = new Simulation({ ...NO_FAULTS, seed: 5, shapes, deploys: [], ...more }, broken);
   simulation.begin();
   return simulation;
 }
@@ -276,7 +276,7 @@ test('targets are independent: a build that takes its time delays no other targe
 });
 
 test('dependents are built, and begin nothing that changes the graph before the observer is admitted', async () => {
-  const simulation = new Simulation({ ...CALM, seed: 5, observerTarget: 'other', shapes: SHAPES, deploys: [] });
+  const simulation = new Simulation({ ...NO_FAULTS, seed: 5, observerTarget: 'other', shapes: SHAPES, deploys: [] });
   simulation.begin();
   const taken = await simulation.ask((engine) => engine.submit(up('op', refOf('good', 1))));
   assert.ok(taken.ok);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { absent } from '@idunn/kernel';
-import { CALM, type Scenario, twoDeploys } from './scenario.ts';
+import { NO_FAULTS, type Scenario, twoDeploys } from './scenario.ts';
 import { type Broken, Simulation } from './simulation.ts';
 import type { FaultName } from './strikes.ts';
 import { meeting } from './sweep.ts';
@@ -25,7 +25,7 @@ const TOLD: Partial<Record<FaultName, string>> = {
 };
 
 const restarting = (shape: TargetShape): Scenario => ({
-  ...CALM,
+  ...NO_FAULTS,
   seed: 1,
   shapes: { app: shape },
   deploys: [{ target: 'app', atMs: 10, behaviour: 'good', revision: 1 }],

@@ -36,11 +36,11 @@ test('I1, I6, I9: whatever befalls programs that fork, and whenever Idunn dies, 
   for (let seed = 1; seed <= 30; seed++) {
     const roll = dice(seed);
     const [, shape] = roll.pick(SHAPES);
-    const calm = twoDeploys(roll.pick(['forks-a-writer', 'good', 'exits-after-grant', 'never-active']), shape);
+    const faultless = twoDeploys(roll.pick(['forks-a-writer', 'good', 'exits-after-grant', 'never-active']), shape);
     const { violations, world } = await run({
-      ...calm,
+      ...faultless,
       seed,
-      deploys: calm.deploys.map((one, at) =>
+      deploys: faultless.deploys.map((one, at) =>
         at === 0 ? { ...one, behaviour: 'forks-a-writer' } : { ...one, atMs: roll.between(200, 3_000) },
       ),
       kills: Array.from({ length: roll.between(1, 3) }, () => ({ target: 'app', atMs: roll.between(150, 4_000) })),

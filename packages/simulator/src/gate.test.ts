@@ -9,10 +9,10 @@ test('I1: a launcher that was granted and is kept at its gate is seen gone befor
   const outcomes = new Set<string | undefined>();
   const roll = dice(1);
   for (let seed = 1; seed <= 16; seed++) {
-    const calm = { ...twoDeploys('lingers-at-its-gate', { ...GATED, alone: seed % 3 === 0 }), seed };
+    const faultless = { ...twoDeploys('lingers-at-its-gate', { ...GATED, alone: seed % 3 === 0 }), seed };
     const order = { target: 'app', atMs: roll.between(250, 2_500), kind: 'expire' as const };
     const { results, violations } = await run({
-      ...calm,
+      ...faultless,
       orders: seed % 2 === 0 ? [order] : [],
       crashChance: seed % 4 === 0 ? 0.03 : 0,
       kills: seed % 5 === 0 ? [{ target: 'app', atMs: roll.between(300, 2_500) }] : [],

@@ -38,8 +38,8 @@ for (const [name, shape, behaviour, outcome] of [
 
 test('the next daemon reports the requests of a hold that the dead one began', async () => {
   const scenario = twoDeploys('good', GATED);
-  const calm = await run(scenario);
-  for (let crashAt = (calm.begun.at(-1) ?? 0) + 1; crashAt <= calm.points; crashAt += 2) {
+  const faultless = await run(scenario);
+  for (let crashAt = (faultless.begun.at(-1) ?? 0) + 1; crashAt <= faultless.points; crashAt += 2) {
     const result = (await run({ ...scenario, crashAt })).results.at(-1);
     assert.deepEqual([crashAt, result?.requests.measured, result?.pause?.holdMs], [crashAt, undefined, 400]);
   }

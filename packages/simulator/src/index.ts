@@ -5,7 +5,7 @@ export { MUTANTS as TEETH } from './mutants/all.ts';
 export type { Mutant as Tooth } from './mutants/mutant.ts';
 export { type Report, run } from './run.ts';
 export { Scaling } from './scaling.ts';
-export { CALM, type Scenario, scenarioOf, twoDeploys } from './scenario.ts';
+export { NO_FAULTS, type Scenario, scenarioOf, twoDeploys } from './scenario.ts';
 export { type Dice, dice } from './seed.ts';
 export { Simulation } from './simulation.ts';
 export { type Sweep, sweep } from './sweep.ts';

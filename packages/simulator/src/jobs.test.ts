@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RecordOf } from '@idunn/authority';
 import { BACKUPS } from './ports/restore.ts';
-import { CALM, GATED, type Scenario, scenarioOf } from './scenario.ts';
+import { GATED, NO_FAULTS, type Scenario, scenarioOf } from './scenario.ts';
 import { type Report, Simulation } from './simulation.ts';
 import type { SimulatedRun } from './world/process.ts';
 import type { SimulatedJob, TargetShape } from './world/sources.ts';
@@ -13,7 +13,7 @@ const EMBEDDED: TargetShape = { stores: 1, routed: true };
 const ONCE: SimulatedJob = { cron: '3 0 * * * *', takesMs: 1_000, overlap: 'skip', timeoutMs: 5_000 };
 
 const deployed = (job: Partial<SimulatedJob>, more: Partial<Scenario> = {}, shape = EMBEDDED): Scenario => ({
-  ...CALM,
+  ...NO_FAULTS,
   seed: 1,
   shapes: { app: { ...shape, job: { ...ONCE, ...job } } },
   deploys: [{ target: 'app', atMs: 10, behaviour: 'good', revision: 1 }],

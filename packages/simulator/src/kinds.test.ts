@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { endsSlowly, lyingRestart } from './mutants/kinds.ts';
 import { run } from './run.ts';
-import { ALONE, CALM, GATED, type Scenario, twoDeploys } from './scenario.ts';
+import { ALONE, GATED, NO_FAULTS, type Scenario, twoDeploys } from './scenario.ts';
 import { sweep } from './sweep.ts';
 import { STRIDE } from './testing/stride.ts';
 import type { Behaviour } from './world/behaviour.ts';
@@ -91,8 +91,11 @@ test('I1: what cannot overlap is launched once a restart that was given up is go
 
 /** A target whose build begins, or ceases, to know Idunn: its row moves to another place, with the end of the other. */
 const changing = (shape: TargetShape, second: Behaviour): Scenario => {
-  const calm = twoDeploys(second, shape);
-  return { ...calm, deploys: calm.deploys.map((one, index) => (index === 1 ? { ...one, otherKind: true } : one)) };
+  const faultless = twoDeploys(second, shape);
+  return {
+    ...faultless,
+    deploys: faultless.deploys.map((one, index) => (index === 1 ? { ...one, otherKind: true } : one)),
+  };
 };
 
 for (const [what, shape, behaviour, outcome] of [
@@ -110,7 +113,7 @@ for (const [what, shape, behaviour, outcome] of [
 test('I9: the way back to a build of the other kind passes over a row that its last launch left behind', async () => {
   const shape: TargetShape = { stores: 1, routed: true };
   const { violations, results, world } = await run({
-    ...CALM,
+    ...NO_FAULTS,
     seed: 1,
     shapes: { app: shape },
     deploys: [

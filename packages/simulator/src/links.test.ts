@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LinkStanding } from '@idunn/authority';
-import { CALM } from './scenario.ts';
+import { NO_FAULTS } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { refOf } from './world/sources.ts';
 
@@ -19,7 +19,7 @@ test('I6: a lost helper is an incident of the fleet over every instance of the e
     told();
   };
   const shapes = { app: { stores: 1, routed: true } };
-  const scenario = { ...CALM, seed: 3, shapes, deploys: [] };
+  const scenario = { ...NO_FAULTS, seed: 3, shapes, deploys: [] };
   const simulation = new Simulation(scenario, { ports: (ports) => ({ ...ports, links: { router } }) });
   simulation.begin();
   const up = await simulation.ask((engine) =>

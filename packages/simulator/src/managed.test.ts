@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
 import { run } from './run.ts';
-import { CALM, GATED, twoDeploys } from './scenario.ts';
+import { GATED, NO_FAULTS, twoDeploys } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { refOf, type TargetShape } from './world/sources.ts';
 
@@ -34,7 +34,7 @@ for (const [kind, shape] of Object.entries({ embedded: EMBEDDED, gated: GATED })
 test('I4, I10: status shows how a manager disagrees, and that it is away', async () => {
   let answer: Evidence<string> = absent;
   const simulation = new Simulation(
-    { ...CALM, seed: 5, shapes: { app: EMBEDDED }, deploys: [] },
+    { ...NO_FAULTS, seed: 5, shapes: { app: EMBEDDED }, deploys: [] },
     { ports: (ports) => ({ ...ports, workload: { ...ports.workload, disagreement: async () => answer } }) },
   );
   simulation.begin();

@@ -104,9 +104,13 @@ test('R1: a leave, or a reboot that loses the claim, at any moment of a deployme
   const second = { target: 'app', atMs: 500, behaviour: 'good', revision: 2 } as const;
   const codes = new Set<string>();
   for (let atMs = 495; atMs < 680; atMs += 5) {
-    const calm = moving(atMs % 2 === 0 ? ROWS : GATED, [{ atMs, what: 'leaves' }], { afterBoot: 'elsewhere' });
-    const deploying = { ...calm, deploys: [...calm.deploys, second] };
-    for (const scenario of [deploying, { ...calm, kills: [second] }, { ...deploying, reboots: [{ atMs: atMs - 1 }] }]) {
+    const faultless = moving(atMs % 2 === 0 ? ROWS : GATED, [{ atMs, what: 'leaves' }], { afterBoot: 'elsewhere' });
+    const deploying = { ...faultless, deploys: [...faultless.deploys, second] };
+    for (const scenario of [
+      deploying,
+      { ...faultless, kills: [second] },
+      { ...deploying, reboots: [{ atMs: atMs - 1 }] },
+    ]) {
       const { world } = await ran(scenario);
       assert.deepEqual([atMs, steps(world), remains(world).living], [atMs, 'left', 0]);
       for (const { code } of world.ledger.of('told-ended')) codes.add(code ?? '');
@@ -237,10 +241,10 @@ test('an arrival ends at its deadline and for a leave, and a repeat joins it', a
 });
 
 test('I8: no freeze stops a move, and a frozen deployment gives way to it', async () => {
-  const calm = moving(ROWS, ROUND);
+  const faultless = moving(ROWS, ROUND);
   const { world } = await ran({
-    ...calm,
-    deploys: [...calm.deploys, { target: 'app', atMs: 400, behaviour: 'good', revision: 2 }],
+    ...faultless,
+    deploys: [...faultless.deploys, { target: 'app', atMs: 400, behaviour: 'good', revision: 2 }],
     freezes: [{ target: 'app', fromMs: 300, untilMs: 9_000, unreadable: false }],
   });
   assert.equal(world.ledger.of('told-ended')[0]?.code, 'service-moving');
@@ -248,9 +252,9 @@ test('I8: no freeze stops a move, and a frozen deployment gives way to it', asyn
 });
 
 test('a command that comes during a move waits, and runs if the service is back', async () => {
-  const calm = moving(ROWS, [{ atMs: 600, what: 'returns' }]);
-  const deploys = [...calm.deploys, { target: 'app', atMs: 601, behaviour: 'good', revision: 2 } as const];
-  const { violations, results } = await run({ ...calm, deploys });
+  const faultless = moving(ROWS, [{ atMs: 600, what: 'returns' }]);
+  const deploys = [...faultless.deploys, { target: 'app', atMs: 601, behaviour: 'good', revision: 2 } as const];
+  const { violations, results } = await run({ ...faultless, deploys });
   assert.deepEqual([violations, results[1]?.outcome], [[], 'admitted']);
 });
 
@@ -299,8 +303,8 @@ test('R10: after a reboot at every point of a migration and its undo, the claim 
     [{}, GATED],
     [{ fails: 'run' }, ROWS],
   ] as const) {
-    const calm = migratingAtHome(how, shape);
-    const [before, whole] = [await run({ ...calm, deploys: calm.deploys.slice(0, 1) }), await run(calm)];
+    const faultless = migratingAtHome(how, shape);
+    const [before, whole] = [await run({ ...faultless, deploys: faultless.deploys.slice(0, 1) }), await run(faultless)];
     assert.deepEqual([whole.violations, runsIn(whole.world)], [[], 1]);
     for (let at = before.points + 1; at <= whole.points; at += 1) {
       const afterBoot = (['here', 'arrives', 'elsewhere'] as const)[at % 3] ?? 'here';

@@ -1,5 +1,5 @@
 import type { HomeScenario } from './home.ts';
-import { CALM, type Scenario, scenarioOf } from './scenario.ts';
+import { NO_FAULTS, type Scenario, scenarioOf } from './scenario.ts';
 import { dice } from './seed.ts';
 import { BEHAVIOURS } from './world/behaviour.ts';
 import type { TargetShape } from './world/sources.ts';
@@ -10,7 +10,7 @@ export const moving = (
   moves: HomeScenario['moves'],
   more: Omit<HomeScenario, 'target' | 'moves'> = {},
 ): Scenario => ({
-  ...CALM,
+  ...NO_FAULTS,
   seed: 1,
   shapes: { app: { ...shape, region: true } },
   deploys: [{ target: 'app', atMs: 10, behaviour: 'good', revision: 1 }],

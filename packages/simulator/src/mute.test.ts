@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { mute } from './mutants/continuity.ts';
-import { CALM, type Scenario } from './scenario.ts';
+import { NO_FAULTS, type Scenario } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 
 /** How often an engine dies: sooner than a launch may be without its first presence. */
@@ -41,7 +41,7 @@ test('I7, F2: past its fence a launch that hangs is given up, and the incumbent 
 
 test('I9, F2: on the way back one launch after the other of the incumbent that hangs is ended', async () => {
   const { outcomes, hung, world } = await dying({
-    ...CALM,
+    ...NO_FAULTS,
     seed: 1,
     shapes: { app: { stores: 1, routed: true } },
     deploys: [

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Command, type Preconditions, RECEIPT_LIMIT, type Withdrawal } from '@idunn/authority';
 import { OVERTAKEN, RACING, slowToAccept } from './mutants/commands.ts';
-import { CALM } from './scenario.ts';
+import { NO_FAULTS } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { sweep } from './sweep.ts';
 import { STRIDE } from './testing/stride.ts';
@@ -13,7 +13,7 @@ const UP = { ...BY, kind: 'up', target: 'app', ref: refOf('good', 1) } as const;
 
 function fleet() {
   const shapes = { app: { stores: 0, routed: false }, other: { stores: 0, routed: false } };
-  const simulation = new Simulation({ ...CALM, seed: 5, shapes, deploys: [] });
+  const simulation = new Simulation({ ...NO_FAULTS, seed: 5, shapes, deploys: [] });
   simulation.begin();
   const submit = (command: Command | Withdrawal) => simulation.ask((engine) => engine.submit(command));
   return {

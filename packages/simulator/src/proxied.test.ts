@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { RouteCapabilities, RoutePort, RouteState } from '@idunn/authority';
 import { refusal, refused, seen, unknown } from '@idunn/kernel';
 import { run } from './run.ts';
-import { ALONE, CALM, GATED, twoDeploys } from './scenario.ts';
+import { ALONE, GATED, NO_FAULTS, twoDeploys } from './scenario.ts';
 import { type Broken, Simulation } from './simulation.ts';
 import { sweep } from './sweep.ts';
 import { STRIDE } from './testing/stride.ts';
@@ -95,7 +95,7 @@ test('a proxy that is down, lags or was edited is an incident until it is over, 
         : seen({ ...served.value, amiss: { kind: trouble, because: '' } });
     },
   });
-  const scenario = { ...CALM, seed: 3, shapes: { app: { ...EMBEDDED, proxied: true } }, deploys: [] } as const;
+  const scenario = { ...NO_FAULTS, seed: 3, shapes: { app: { ...EMBEDDED, proxied: true } }, deploys: [] } as const;
   const simulation = new Simulation(scenario, { ports: (ports) => ({ ...ports, route: over(ports.route) }) });
   simulation.begin();
   const command = { kind: 'up', target: 'app', ref: refOf('good', 1), operationId: 'o', actor: 'ada' } as const;

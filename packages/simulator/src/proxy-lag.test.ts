@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CALM } from './scenario.ts';
+import { NO_FAULTS } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { refOf } from './world/sources.ts';
 
 /** A second deployment whose proxy takes so long to serve what it has accepted. */
 async function lagging(proxyLagMs: number) {
   const shapes = { app: { stores: 1, routed: true } };
-  const simulation = new Simulation({ ...CALM, seed: 5, shapes, deploys: [] });
+  const simulation = new Simulation({ ...NO_FAULTS, seed: 5, shapes, deploys: [] });
   simulation.begin();
   const up = async (n: number): Promise<string> => {
     const command = { kind: 'up', target: 'app', ref: refOf('good', n), operationId: `op-${n}` } as const;

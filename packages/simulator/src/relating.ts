@@ -1,6 +1,6 @@
 // Scenarios with targets that depend on each other or conflict.
 import type { PlannedDependency } from '@idunn/config';
-import { CALM, type Scenario } from './scenario.ts';
+import { NO_FAULTS, type Scenario } from './scenario.ts';
 import type { TargetShape } from './world/sources.ts';
 
 const PLAIN: TargetShape = { stores: 1, routed: true };
@@ -16,12 +16,12 @@ export function depending(kind: PlannedDependency['kind'], times: Record<string,
     app: { ...shape, graph: { ...UNRELATED, dependencies } },
     db: { ...PLAIN, provides: true as const },
   };
-  return { ...CALM, seed: 1, shapes, deploys: deploys(times) };
+  return { ...NO_FAULTS, seed: 1, shapes, deploys: deploys(times) };
 }
 
 /** Only the recipe of `app` says that it conflicts with `other`. */
 export const conflicting = (times: Record<string, number>): Scenario => ({
-  ...CALM,
+  ...NO_FAULTS,
   seed: 1,
   shapes: { app: { ...PLAIN, graph: { ...UNRELATED, conflicts: ['other'] } }, other: PLAIN },
   deploys: deploys(times),

@@ -4,7 +4,7 @@ import { fileWithPath } from '@idunn/kernel';
 import { BACKUP_EPOCH, BACKUPS } from './ports/restore.ts';
 import { run } from './run.ts';
 import { Scaling } from './scaling.ts';
-import { CALM, GATED, POSTGRES, type Scenario, scenarioOf } from './scenario.ts';
+import { GATED, NO_FAULTS, POSTGRES, type Scenario, scenarioOf } from './scenario.ts';
 import { dice } from './seed.ts';
 import type { TargetShape } from './world/sources.ts';
 import type { World } from './world/world.ts';
@@ -12,7 +12,7 @@ import type { World } from './world/world.ts';
 const ROWS: TargetShape = { stores: 1, routed: true };
 
 const restoring = (shape: TargetShape = ROWS, file: string = BACKUPS.good): Scenario => ({
-  ...CALM,
+  ...NO_FAULTS,
   seed: 1,
   shapes: { app: shape },
   deploys: [{ target: 'app', atMs: 10, behaviour: 'good', revision: 1 }],
@@ -32,9 +32,9 @@ function standing(world: World): readonly [isRestored: boolean, serves: boolean]
 
 test('I1, I6: two stores are restored through a death at every write and effect, and are served again', async () => {
   const scenario = restoring({ stores: 2, routed: true });
-  const calm = await run(scenario);
+  const faultless = await run(scenario);
   let deaths = 0;
-  for (let crashAt = calm.begun[1] ?? 0; crashAt <= calm.points; crashAt += 1) {
+  for (let crashAt = faultless.begun[1] ?? 0; crashAt <= faultless.points; crashAt += 1) {
     const { violations, world, crashes } = await run({ ...scenario, crashAt });
     deaths += crashes;
     assert.deepEqual([crashAt, violations, standing(world)], [crashAt, [], [true, true]]);
@@ -44,9 +44,9 @@ test('I1, I6: two stores are restored through a death at every write and effect,
 
 test('I1, I6: one path is restored through a death at every write and effect, and keeps the lease rows', async () => {
   const scenario = restoring(GATED, fileWithPath(BACKUPS.good, 'uploads/a.jpg'));
-  const calm = await run(scenario);
+  const faultless = await run(scenario);
   let deaths = 0;
-  for (let crashAt = calm.begun[1] ?? 0; crashAt <= calm.points; crashAt += 1) {
+  for (let crashAt = faultless.begun[1] ?? 0; crashAt <= faultless.points; crashAt += 1) {
     const { violations, world, crashes } = await run({ ...scenario, crashAt });
     deaths += crashes;
     const [isWhole, [, serves]] = [world.stateOf('app').restore?.isWhole, standing(world)];

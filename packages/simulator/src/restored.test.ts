@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { putBackElsewhere, putBackWithin } from './mutants/restored.ts';
 import { run } from './run.ts';
-import { ALONE, CALM, diesOnce, GATED, type Scenario, scenarioOf, twoDeploys } from './scenario.ts';
+import { ALONE, diesOnce, GATED, NO_FAULTS, type Scenario, scenarioOf, twoDeploys } from './scenario.ts';
 import { dice } from './seed.ts';
 import { Simulation } from './simulation.ts';
 import type { TargetShape } from './world/sources.ts';
@@ -89,7 +89,7 @@ test('I1: a first deployment that is given back takes the lease from nobody whom
   let stuck = 0;
   for (let takenAtMs = 70; takenAtMs <= 120; takenAtMs += 5) {
     const scenario: Scenario = {
-      ...CALM,
+      ...NO_FAULTS,
       seed: 1,
       shapes: { app: GATED },
       deploys: [{ target: 'app', atMs: 10, behaviour: 'good', revision: 1 }],
@@ -247,12 +247,12 @@ test('I1, I5: whenever records are put back, and whatever befalls the programs, 
   for (let seed = 1; seed <= 40; seed++) {
     const roll = dice(seed);
     const shape = roll.pick([GATED, ROWS, ALONE, { ...ROWS, stores: 2 }, { ...ROWS, stores: 2, mixed: true }]);
-    const calm = twoDeploys(roll.pick(['good', 'good', 'exits-after-grant', 'never-active']), shape);
+    const faultless = twoDeploys(roll.pick(['good', 'good', 'exits-after-grant', 'never-active']), shape);
     const takenAtMs = roll.between(5, 1_200);
     const simulation = new Simulation({
-      ...calm,
+      ...faultless,
       seed,
-      deploys: calm.deploys.map((one, at) => (at === 0 ? one : { ...one, atMs: roll.between(200, 1_500) })),
+      deploys: faultless.deploys.map((one, at) => (at === 0 ? one : { ...one, atMs: roll.between(200, 1_500) })),
       kills: Array.from({ length: roll.between(0, 3) }, () => ({ target: 'app', atMs: roll.between(150, 6_000) })),
       restored: { takenAtMs, atMs: takenAtMs + roll.between(5, 2_000) },
     });

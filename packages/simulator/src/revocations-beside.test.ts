@@ -103,11 +103,11 @@ test('I13: either build is revoked at each moment of a migration', async () => {
 test('I13: no job of a revoked build starts', async () => {
   const job = { cron: '* * * * * *', takesMs: 100, overlap: 'skip', timeoutMs: 5_000 } as const;
   const scenario = twoDeploys('good', { stores: 1, routed: true, job });
-  const [calm, revoked] = [
+  const [faultless, revoked] = [
     await sound(scenario),
     await sound({ ...scenario, revocationOrders: [about(2, 'stop', 2_500)] }),
   ];
-  assert.deepEqual([calm.world.jobRuns.length > 10, revoked.world.jobRuns.length], [true, 2]);
+  assert.deepEqual([faultless.world.jobRuns.length > 10, revoked.world.jobRuns.length], [true, 2]);
 });
 
 test('I13: a service does not come back to a machine that has revoked its build', async () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Command } from '@idunn/authority';
 import { run } from './run.ts';
-import { ALONE, CALM, GATED, type Scenario, twoDeploys } from './scenario.ts';
+import { ALONE, GATED, NO_FAULTS, type Scenario, twoDeploys } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { disruptions } from './sweep.ts';
 import { commitOf, refOf, type TargetShape } from './world/sources.ts';
@@ -55,7 +55,12 @@ type Asked =
   | { readonly kind: 'rollback'; readonly to: string | null };
 
 function operator() {
-  const simulation = new Simulation({ ...CALM, seed: 5, shapes: { app: { stores: 1, routed: true } }, deploys: [] });
+  const simulation = new Simulation({
+    ...NO_FAULTS,
+    seed: 5,
+    shapes: { app: { stores: 1, routed: true } },
+    deploys: [],
+  });
   simulation.begin();
   let next = 1_000;
   const submit = (asked: Asked) => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stages } from './checkers/stages.ts';
 import { Scaling } from './scaling.ts';
-import { CALM, type Scenario } from './scenario.ts';
+import { NO_FAULTS, type Scenario } from './scenario.ts';
 import { TWO_STAGES } from './staging.ts';
 import { BRIEF } from './staging-seeds.ts';
 import { pointsTried } from './sweep.ts';
@@ -35,7 +35,7 @@ async function threeReplicas(scenario: Partial<Scenario> = {}, rollout = BRIEF) 
     /** Deploys the new build, checks every invariant of replicas and stages, and returns how it ended. */
     up: async (): Promise<string> => {
       const { outcome, refusal } = await fleet.run({ kind: 'up', ref: NEW }, 3, all(NEW));
-      const unearned = stages({ world, shapes, scenario: { ...CALM, seed: 1, deploys: [], shapes, ...scenario } });
+      const unearned = stages({ world, shapes, scenario: { ...NO_FAULTS, seed: 1, deploys: [], shapes, ...scenario } });
       assert.deepEqual([...fleet.violations, ...unearned], [], JSON.stringify(scenario));
       assert.equal(world.traffic.tally(target), null, 'the share has ended');
       return refusal?.code ?? outcome;
@@ -47,10 +47,10 @@ const trailOf = ({ decisions }: { decisions: readonly { stage: number; verdict: 
   decisions.map(({ stage, verdict }) => `${stage} ${verdict}`).join(', ');
 
 async function pointsOfRollout(stride: number, errorRate = 0): Promise<readonly number[]> {
-  const calm = await threeReplicas();
-  calm.world.traffic.answering.set(NEW, { errorRate });
-  await calm.up();
-  return pointsTried(calm.points + 1, calm.simulation.points, EVERY_POINT ? 1 : stride);
+  const faultless = await threeReplicas();
+  faultless.world.traffic.answering.set(NEW, { errorRate });
+  await faultless.up();
+  return pointsTried(faultless.points + 1, faultless.simulation.points, EVERY_POINT ? 1 : stride);
 }
 
 test('I14: the candidate is judged against all replicas, replaces the first, and the others follow', async () => {

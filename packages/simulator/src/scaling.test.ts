@@ -40,19 +40,19 @@ async function instance(scenario: Partial<Scenario>, broken: Broken = {}) {
   return { fleet, points, outcomes: results.map(({ outcome }) => outcome) };
 }
 
-const calm = await instance({});
+const faultless = await instance({});
 const WELL = ['done', 'admitted', 'done', 'done'];
 const pointsEvery = (step: number): number[] =>
   Array.from(
-    { length: (calm.fleet.simulation.points - calm.points) / step },
-    (_, index) => calm.points + 1 + index * step,
+    { length: (faultless.fleet.simulation.points - faultless.points) / step },
+    (_, index) => faultless.points + 1 + index * step,
   );
 
 test('a target scales out, rolls, scales in and goes down, with one build for each release', () => {
-  assert.deepEqual([calm.outcomes, calm.fleet.violations], [WELL, []]);
-  const built = calm.fleet.simulation.told.filter((one) => one.event === 'phase' && one.phase === 'materialized');
+  assert.deepEqual([faultless.outcomes, faultless.fleet.violations], [WELL, []]);
+  const built = faultless.fleet.simulation.told.filter((one) => one.event === 'phase' && one.phase === 'materialized');
   assert.equal(new Set(built.map(({ transaction }) => transaction)).size, 2);
-  assert.deepEqual([...new Set(calm.fleet.simulation.told.map(({ target }) => target))], ['app']);
+  assert.deepEqual([...new Set(faultless.fleet.simulation.told.map(({ target }) => target))], ['app']);
 });
 
 test('I6: wherever the engine dies, each command ends as it would have', async (t) => {

@@ -2,7 +2,7 @@ import type { Command, TransactionResult } from '@idunn/authority';
 import { ownFaults } from './checkers/check.ts';
 import type { Violation } from './checkers/judged.ts';
 import { converged, keptServing, type Promised } from './checkers/replicas.ts';
-import { CALM, type Scenario } from './scenario.ts';
+import { NO_FAULTS, type Scenario } from './scenario.ts';
 import { type Broken, Simulation } from './simulation.ts';
 import type { TargetShape } from './world/sources.ts';
 
@@ -24,7 +24,7 @@ export class Scaling {
 
   constructor(scenario: Partial<Scenario> = {}, broken: Broken = {}, shape: Partial<TargetShape> = {}) {
     const shapes = { [TARGET]: { stores: 0, routed: true, ...shape } };
-    this.simulation = new Simulation({ ...CALM, seed: 1, deploys: [], shapes, ...scenario }, broken);
+    this.simulation = new Simulation({ ...NO_FAULTS, seed: 1, deploys: [], shapes, ...scenario }, broken);
     this.simulation.begin();
   }
 

@@ -124,7 +124,7 @@ export interface Scenario {
   readonly cuts?: readonly NetworkCut[];
 }
 
-export const CALM: Omit<Scenario, 'seed' | 'shapes' | 'deploys'> = {
+export const NO_FAULTS: Omit<Scenario, 'seed' | 'shapes' | 'deploys'> = {
   crashAt: null,
   crashChance: 0,
   lostChance: 0,
@@ -174,7 +174,7 @@ export const ALONE: TargetShape = { stores: 1, routed: true, alone: true };
 
 /** One target, two deployments: the second meets an incumbent. */
 export const twoDeploys = (second: Behaviour, shape: TargetShape = { stores: 1, routed: true }): Scenario => ({
-  ...CALM,
+  ...NO_FAULTS,
   seed: 1,
   shapes: { app: shape },
   deploys: [
@@ -185,7 +185,7 @@ export const twoDeploys = (second: Behaviour, shape: TargetShape = { stores: 1, 
 
 /** A scenario with one deployment, whose admitted process is killed once. */
 export const diesOnce = (behaviour: Behaviour, shape: TargetShape): Scenario => ({
-  ...CALM,
+  ...NO_FAULTS,
   seed: 1,
   shapes: { app: shape },
   deploys: [{ target: 'app', atMs: 10, behaviour, revision: 1 }],

@@ -78,12 +78,12 @@ test('I1, I9: whenever records are put back, whoever holds the target up is set 
     const roll = dice(seed);
     const several = { ...ROWS, stores: 2 };
     const shape = roll.pick([GATED, ROWS, ALONE, { ...ALONE, stores: 0 }, several, { ...several, mixed: true }]);
-    const calm = twoDeploys(roll.pick(['good', 'good', 'exits-once-after-grant', 'forks-a-writer']), shape);
+    const faultless = twoDeploys(roll.pick(['good', 'good', 'exits-once-after-grant', 'forks-a-writer']), shape);
     const takenAtMs = roll.between(100, 1_200);
     const simulation = new Simulation({
-      ...calm,
+      ...faultless,
       seed,
-      deploys: calm.deploys.map((one, at) => (at === 0 ? one : { ...one, atMs: roll.between(200, 1_500) })),
+      deploys: faultless.deploys.map((one, at) => (at === 0 ? one : { ...one, atMs: roll.between(200, 1_500) })),
       kills: Array.from({ length: roll.between(0, 2) }, () => ({ target: 'app', atMs: roll.between(150, 6_000) })),
       restored: { takenAtMs, atMs: takenAtMs + roll.between(5, 2_000) },
     });

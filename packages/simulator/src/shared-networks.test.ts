@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { run } from './run.ts';
-import { CALM, type Scenario } from './scenario.ts';
+import { NO_FAULTS, type Scenario } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { pointsTried } from './sweep.ts';
 import { STRIDE } from './testing/stride.ts';
@@ -16,7 +16,7 @@ function sharing(...deploys: Scenario['deploys']): Scenario {
     app: { stores: 1, routed: true, graph: { dependencies, after: [], before: [], conflicts: [] } },
     db: { stores: 1, routed: true, sharesAt: [2, 3] },
   };
-  return { ...CALM, seed: 1, shapes, deploys };
+  return { ...NO_FAULTS, seed: 1, shapes, deploys };
 }
 
 async function ends(scenario: Scenario): Promise<string[]> {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SleepOrder, SleepPort } from '@idunn/authority';
-import { ALONE, CALM, GATED, OVERLAPPING } from './scenario.ts';
+import { ALONE, GATED, NO_FAULTS, OVERLAPPING } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import type { TargetShape } from './world/sources.ts';
 
@@ -18,8 +18,8 @@ async function sleepAndWake(shape: TargetShape, wakeAfterMs: number, crashAt: nu
     subscribe: (listener) => void listeners.push(listener),
   };
   const deploys = [{ target: 'app', atMs: 10, behaviour: 'good', revision: 1 }] as const;
-  // With one seed, each run is the calm one until its crash, and so reaches its crash point.
-  const scenario = { ...CALM, seed: 1, shapes: { app: shape }, deploys, crashAt };
+  // With one seed, each run is the faultless one until its crash, and so reaches its crash point.
+  const scenario = { ...NO_FAULTS, seed: 1, shapes: { app: shape }, deploys, crashAt };
   const simulation = new Simulation(scenario, { ports: (ports) => ({ ...ports, sleep }) });
   const { time, world } = simulation;
   const alive = () => [...world.processes.values()].filter((one) => one.alive).length;
@@ -52,9 +52,9 @@ const SHAPES = { embedded: { stores: 1, routed: true }, gated: GATED, alone: ALO
 for (const [name, shape] of Object.entries(SHAPES)) {
   for (const wakeAfterMs of [1, 2_500]) {
     test(`I6: ${name} sleeps for ${wakeAfterMs} ms and wakes, wherever the engine dies`, async () => {
-      const calm = await sleepAndWake(shape, wakeAfterMs, null);
-      assert.ok(calm.lastPoint > calm.firstPoint + 10);
-      for (let crashAt = calm.firstPoint + 1; crashAt <= calm.lastPoint; crashAt += 3) {
+      const faultless = await sleepAndWake(shape, wakeAfterMs, null);
+      assert.ok(faultless.lastPoint > faultless.firstPoint + 10);
+      for (let crashAt = faultless.firstPoint + 1; crashAt <= faultless.lastPoint; crashAt += 3) {
         const expected = { violations: [], crashes: 1, aliveAfter: 1, incidents: 0, streak: 0 };
         const inSleep = wakeAfterMs > 1 && { aliveInSleep: 0 };
         const { firstPoint: _first, lastPoint: _last, ...found } = await sleepAndWake(shape, wakeAfterMs, crashAt);

@@ -1,6 +1,6 @@
 // Policies and scenarios for rollouts in stages.
 import type { RolloutPolicy } from '@idunn/config';
-import { CALM, type Scenario } from './scenario.ts';
+import { NO_FAULTS, type Scenario } from './scenario.ts';
 import type { TargetShape } from './world/sources.ts';
 
 /** Each window is longer than the deadline of `warming`. */
@@ -27,7 +27,7 @@ export const CANDIDATE = 'good/2';
 
 /** A first deployment, and a second one that meets the stages of its policy. */
 export const staged = (more: Partial<Scenario> = {}, shape: Partial<TargetShape> = {}): Scenario => ({
-  ...CALM,
+  ...NO_FAULTS,
   seed: 1,
   shapes: { app: { stores: 0, routed: true, rollout: TWO_STAGES, ...shape } },
   deploys: [

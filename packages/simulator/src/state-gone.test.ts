@@ -5,7 +5,7 @@ import { seen, unknown } from '@idunn/kernel';
 import { oneWriter } from './checkers/one-writer.ts';
 import { sameState } from './checkers/same-state.ts';
 import { BACKUPS } from './ports/restore.ts';
-import { ALONE, CALM, GATED, type Scenario } from './scenario.ts';
+import { ALONE, GATED, NO_FAULTS, type Scenario } from './scenario.ts';
 import { type Broken, Simulation } from './simulation.ts';
 import { refOf, type TargetShape } from './world/sources.ts';
 
@@ -20,7 +20,7 @@ const NEW_STATE = { ...UP, newState: true } as const;
 const RESTORE = { kind: 'restore', file: BACKUPS.good } as const;
 
 async function serving(shape: TargetShape, more: Partial<Scenario> = {}, broken: Broken = {}) {
-  const sim = new Simulation({ ...CALM, seed: 5, shapes: { app: shape }, deploys: [], ...more }, broken);
+  const sim = new Simulation({ ...NO_FAULTS, seed: 5, shapes: { app: shape }, deploys: [], ...more }, broken);
   const { world } = sim;
   sim.begin();
   let asked = 0;
@@ -117,10 +117,10 @@ for (const [what, shape] of [
     ['--new-state', NEW_STATE, 'admitted'],
   ] as const) {
     test(`I6: ${way} gives a program ${what} its known state, wherever the daemon dies`, async () => {
-      const calm = await bootedWithoutDisk(shape);
-      const first = calm.sim.points;
-      await calm.run(request);
-      for (let crashAt = first + 1; crashAt <= Math.min(calm.sim.points, first + 16); crashAt++) {
+      const faultless = await bootedWithoutDisk(shape);
+      const first = faultless.sim.points;
+      await faultless.run(request);
+      for (let crashAt = first + 1; crashAt <= Math.min(faultless.sim.points, first + 16); crashAt++) {
         const { sim, run, attach, serves, incidents, violations } = await bootedWithoutDisk(shape, { crashAt });
         assert.equal(await run(request, 6_000), outcome, `at ${crashAt}`);
         assert.deepEqual([serves(), await incidents(), violations()], [true, [], []], `at ${crashAt}`);
@@ -132,10 +132,10 @@ for (const [what, shape] of [
   }
 
   test(`I15, I9: a program ${what} serves its own state again, whenever in a deployment the disk went`, async () => {
-    const calm = await serving(shape);
-    const first = calm.sim.points;
-    await calm.run(UP);
-    for (let point = first + 4; point <= calm.sim.points; point += 5) {
+    const faultless = await serving(shape);
+    const first = faultless.sim.points;
+    await faultless.run(UP);
+    for (let point = first + 4; point <= faultless.sim.points; point += 5) {
       const { sim, world, submit, serves, violations } = await serving(shape);
       await submit(UP);
       await sim.time.run(() => sim.points >= point, sim.time.nowMs + 5_000);

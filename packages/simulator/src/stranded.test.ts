@@ -5,12 +5,12 @@ import { absent } from '@idunn/kernel';
 import { gaveWay, publishesNothing } from './mutants/continuity.ts';
 import { LostAnswer } from './ports/engine-instance.ts';
 import { run } from './run.ts';
-import { ALONE, CALM, diesOnce, type Scenario } from './scenario.ts';
+import { ALONE, diesOnce, NO_FAULTS, type Scenario } from './scenario.ts';
 import { sweep } from './sweep.ts';
 
 /** Its schema bars the way back, it ends whenever it is granted, and the next command waits behind it. */
 const stuckBeforeAnother = (behaviour: 'exits-at-start' | 'good'): Scenario => ({
-  ...CALM,
+  ...NO_FAULTS,
   seed: 3,
   shapes: { app: { stores: 1, routed: true } },
   deploys: [
@@ -33,7 +33,7 @@ test('I9, F22: what holds the lease is launched for ever though a deployment rep
 
 test('I6, I9: whenever Idunn dies, one that is stuck is told as such, and keeps what it launched', async () => {
   const { failing, outcomes } = await sweep({
-    ...CALM,
+    ...NO_FAULTS,
     seed: 1,
     shapes: { app: { stores: 1, routed: true } },
     deploys: [
@@ -131,7 +131,7 @@ function toldGoneOnce({ store, workload, ...ports }: EnginePorts): EnginePorts {
 test('F16, F22: who was stranded is ended, though a restart of what was seen gone by mistake gave way', async () => {
   const next = { target: 'app', revision: 2, newSchema: true } as const;
   const scenario: Scenario = {
-    ...CALM,
+    ...NO_FAULTS,
     seed: 1,
     shapes: { app: { stores: 1, routed: true } },
     deploys: [

@@ -28,11 +28,11 @@ test('I6: a return after the fence goes on from a death at every step', async ()
 });
 
 test('I6: an incumbent that only its end can fence, and a target without state or route', async () => {
-  const calm = twoDeploys('good');
-  const stray = calm.deploys.map((deploy, index) =>
+  const faultless = twoDeploys('good');
+  const stray = faultless.deploys.map((deploy, index) =>
     index === 0 ? { ...deploy, behaviour: 'own-database' as const } : deploy,
   );
-  assert.deepEqual(told(await sweep({ ...calm, deploys: stray }, {}, STRIDE)), []);
+  assert.deepEqual(told(await sweep({ ...faultless, deploys: stray }, {}, STRIDE)), []);
   assert.deepEqual(told(await sweep(twoDeploys('good', { stores: 0, routed: false }), {}, STRIDE)), []);
 });
 
@@ -58,12 +58,14 @@ const OUTCOMES: readonly [Behaviour, string, string | null][] = [
 ];
 
 test('I1: an incumbent that says it gave its lease up and writes on is fenced by the row', async () => {
-  const calm = twoDeploys('good');
-  const deploys = calm.deploys.map((one, at) => (at === 0 ? { ...one, behaviour: 'feigns-relinquish' as const } : one));
+  const faultless = twoDeploys('good');
+  const deploys = faultless.deploys.map((one, at) =>
+    at === 0 ? { ...one, behaviour: 'feigns-relinquish' as const } : one,
+  );
   let wroteOn = 0;
   // A write seldom falls between the question and the move of the row: about once in sixteen runs.
   for (let seed = 1; seed <= 20 || (wroteOn === 0 && seed <= 400); seed += 1) {
-    const { results, violations, world } = await run({ ...calm, seed, deploys });
+    const { results, violations, world } = await run({ ...faultless, seed, deploys });
     assert.deepEqual(violations, []);
     assert.equal(results[1]?.outcome, 'admitted');
     const [asked] = world.ledger.of('asked');

@@ -1,5 +1,5 @@
 import type { Violation } from './checkers/judged.ts';
-import { CALM, type Scenario } from './scenario.ts';
+import { NO_FAULTS, type Scenario } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import {
   FAULTS,
@@ -40,14 +40,14 @@ function scenarioFor(strike: Strike, seed = 1): Scenario {
       ? { kind, phase: 'candidate-started', fault: 'cancelled' }
       : { kind, phase: 'activation-observed', fault: 'candidate-killed' };
   const strikes = phase === 'aborting' && kind !== 'deploy' ? [abortCause, strike] : [strike];
-  const calm = { ...CALM, seed, shapes: { app: { stores: 1, routed: true } }, strikes };
+  const faultless = { ...NO_FAULTS, seed, shapes: { app: { stores: 1, routed: true } }, strikes };
   switch (kind) {
     case 'deploy':
-      return { ...calm, deploys: [first, { target: 'app', atMs: 900, behaviour: secondBehaviour, revision: 2 }] };
+      return { ...faultless, deploys: [first, { target: 'app', atMs: 900, behaviour: secondBehaviour, revision: 2 }] };
     case 'continuity':
-      return { ...calm, deploys: [first], kills: [{ target: 'app', atMs: 900 }] };
+      return { ...faultless, deploys: [first], kills: [{ target: 'app', atMs: 900 }] };
     case 'restart':
-      return { ...calm, deploys: [first], orders: [{ target: 'app', atMs: 900, kind: 'restart' }] };
+      return { ...faultless, deploys: [first], orders: [{ target: 'app', atMs: 900, kind: 'restart' }] };
   }
 }
 

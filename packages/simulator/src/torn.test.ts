@@ -7,10 +7,10 @@ import type { World } from './world/world.ts';
 test('I6, I9: a deployment that is expired in the middle of a move between stores makes it whole first', async () => {
   let torn = 0;
   for (let seed = 1; seed <= 60; seed++) {
-    const calm = twoDeploys('good', { stores: 3, routed: true });
-    const atMs = (calm.deploys[1]?.atMs ?? 0) + 60 + seed * 5;
+    const faultless = twoDeploys('good', { stores: 3, routed: true });
+    const atMs = (faultless.deploys[1]?.atMs ?? 0) + 60 + seed * 5;
     const orders = [{ kind: 'expire', target: 'app', atMs }] as const;
-    const simulation = new Simulation({ ...calm, seed, lostChance: 0.2, orders });
+    const simulation = new Simulation({ ...faultless, seed, lostChance: 0.2, orders });
     const { violations, world } = await simulation.run();
     assert.deepEqual([seed, violations], [seed, []]);
     if (isTornAt(world, expiredAtMs(world))) torn += 1;

@@ -7,12 +7,12 @@ import type { World } from './world/world.ts';
 test('I1: a deployment that goes back before it ended what compares no row lets that one write on, alone', async () => {
   let written = 0;
   for (let seed = 1; seed <= 30; seed++) {
-    const { deploys, ...calm } = twoDeploys('good', { stores: 2, routed: true, mixed: true });
+    const { deploys, ...faultless } = twoDeploys('good', { stores: 2, routed: true, mixed: true });
     const [first, second] = deploys;
     assert.ok(first && second);
     const orders = [{ kind: 'expire', target: 'app', atMs: second.atMs + 70 + seed }] as const;
     const unfenced = [{ ...first, behaviour: 'own-database' as const }, second];
-    const simulation = new Simulation({ ...calm, deploys: unfenced, seed, orders });
+    const simulation = new Simulation({ ...faultless, deploys: unfenced, seed, orders });
     const { violations, world } = await simulation.run();
     assert.deepEqual([seed, violations], [seed, []]);
     if (wroteUnnamed(world)) written += 1;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Command, EngineEvent, EnginePorts } from '@idunn/authority';
 import { StoreFault } from '@idunn/kernel';
-import { CALM } from './scenario.ts';
+import { NO_FAULTS } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { refOf } from './world/sources.ts';
 
@@ -57,7 +57,7 @@ test('F27, I12: whichever answer of the store is lost, what was taken is begun a
     const store = unheard(at);
     const shapes = { app: { stores: 1, routed: true } };
     const simulation = new Simulation(
-      { ...CALM, seed: 11, shapes, deploys: [] },
+      { ...NO_FAULTS, seed: 11, shapes, deploys: [] },
       { ports: (ports) => store.ports(ports) },
     );
     simulation.begin();

@@ -2,7 +2,7 @@ import type { TargetRecord } from '@idunn/authority';
 import type { Entry } from '../world/ledger.ts';
 import { ELSEWHERE } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
-import { mayLie } from './calm.ts';
+import { mayLie } from './allowed-faults.ts';
 import type { Judged, Violation } from './judged.ts';
 import { forgotten, forgottenEvents } from './restored.ts';
 

@@ -1,5 +1,5 @@
 import type { World } from '../world/world.ts';
-import { isCalmBut, isEveryBuildGood, isEveryBuildOnce } from './calm.ts';
+import { hasNoFaultsBut, isEveryBuildGood, isEveryBuildOnce } from './allowed-faults.ts';
 import { intents } from './intents.ts';
 import type { Judged, Violation } from './judged.ts';
 import { Forgetting, forgotten } from './restored.ts';
@@ -18,8 +18,8 @@ export const crashProof = (judged: Judged): readonly Violation[] => [
 /** If there was no other fault, a good deployment must end as it does without a crash. */
 function notResumed({ world, results, deploys, scenario }: Judged): readonly Violation[] {
   const deaths = world.ledger.of('crash').length;
-  const calm = isCalmBut(scenario, { strikes: ['daemon-killed'], disruption: 'death' });
-  if (deaths === 0 || !calm || !isEveryBuildGood(scenario)) return [];
+  const faultless = hasNoFaultsBut(scenario, { strikes: ['daemon-killed'], disruption: 'death' });
+  if (deaths === 0 || !faultless || !isEveryBuildGood(scenario)) return [];
   return results.flatMap((result, index): Violation[] => {
     if (result === null || result.outcome === 'admitted' || result.outcome === 'unchanged') return [];
     // One of two conflicting deployments ends this way without a crash too.

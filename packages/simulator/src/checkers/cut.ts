@@ -1,5 +1,5 @@
 import type { World } from '../world/world.ts';
-import { mayLie, mayMislead } from './calm.ts';
+import { mayLie, mayMislead } from './allowed-faults.ts';
 import type { Judged, Violation } from './judged.ts';
 import { forgottenEvents } from './restored.ts';
 

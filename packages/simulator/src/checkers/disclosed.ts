@@ -1,7 +1,7 @@
 import type { TargetRecord } from '@idunn/authority';
 import { startsWithMark } from '@idunn/kernel/messages';
 import type { Entry } from '../world/ledger.ts';
-import { mayLie } from './calm.ts';
+import { mayLie } from './allowed-faults.ts';
 import type { Judged, Violation } from './judged.ts';
 
 /** How long a deployment may wait for a missing verdict of the observer. */

@@ -1,7 +1,7 @@
 import type { TargetRecord, TransactionRecord } from '@idunn/authority';
 import type { Entry } from '../world/ledger.ts';
 import type { World } from '../world/world.ts';
-import { mayLie, mayOvertake } from './calm.ts';
+import { mayLie, mayOvertake } from './allowed-faults.ts';
 import type { Judged, Violation } from './judged.ts';
 
 /**

@@ -1,5 +1,5 @@
 import type { Entry } from '../world/ledger.ts';
-import { isCalmBut, isEveryBuildGood, isEveryBuildOnce } from './calm.ts';
+import { hasNoFaultsBut, isEveryBuildGood, isEveryBuildOnce } from './allowed-faults.ts';
 import { Announced } from './intents.ts';
 import type { Judged, Violation } from './judged.ts';
 
@@ -38,7 +38,7 @@ export function freezes({ world, scenario }: Judged): readonly Violation[] {
     Object.keys(scenario.shapes).every((name) => isEveryBuildOnce(scenario, name));
   // Good builds that only a freeze or hold delays never miss a deadline.
   const allowedFaults = { spans: ['freezes', 'holds'], strikes: ['frozen', 'held', 'observer-gone'] } as const;
-  const unhurried = isCalmBut(scenario, allowedFaults) && isEveryBuildGood(scenario);
+  const unhurried = hasNoFaultsBut(scenario, allowedFaults) && isEveryBuildGood(scenario);
 
   for (const entry of world.ledger.entries) {
     switch (entry.kind) {

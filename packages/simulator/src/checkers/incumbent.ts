@@ -1,7 +1,7 @@
 import type { OutcomeName, TargetRecord } from '@idunn/authority';
 import type { Entry } from '../world/ledger.ts';
 import type { World } from '../world/world.ts';
-import { mayLie } from './calm.ts';
+import { mayLie } from './allowed-faults.ts';
 import { stopIntent } from './down.ts';
 import { Announced } from './intents.ts';
 import type { Judged, Violation } from './judged.ts';

@@ -2,7 +2,7 @@ import type { RecordOf } from '@idunn/authority';
 import type { Entry } from '../world/ledger.ts';
 import { OUR_FLEET } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
-import { mayLie, mayOvertake } from './calm.ts';
+import { mayLie, mayOvertake } from './allowed-faults.ts';
 import type { Judged, Violation } from './judged.ts';
 import { forgotten } from './restored.ts';
 

@@ -1,5 +1,5 @@
 import type { World } from '../world/world.ts';
-import { isCalmBut, isEveryBuildGood } from './calm.ts';
+import { hasNoFaultsBut, isEveryBuildGood } from './allowed-faults.ts';
 import type { Judged, Violation } from './judged.ts';
 
 /** A machine's silence may open an incident only after this long. */
@@ -13,7 +13,8 @@ export const SILENCE_TOLD_MS = 75_000;
  */
 export function silence(judged: Judged): readonly Violation[] {
   const { world, scenario, shapes, deploys, results } = judged;
-  const isJudged = isEveryBuildGood(scenario) && isCalmBut(scenario, { spans: ['cuts', 'kills', 'orders', 'reboots'] });
+  const isJudged =
+    isEveryBuildGood(scenario) && hasNoFaultsBut(scenario, { spans: ['cuts', 'kills', 'orders', 'reboots'] });
   if (world.ledger.of('link').length === 0 || !isJudged) return [];
 
   return Object.keys(shapes)

@@ -3,7 +3,7 @@ import type { RolloutPolicy } from '@idunn/config';
 import type { Entry } from '../world/ledger.ts';
 import type { ShareChange, SharedRequest } from '../world/traffic.ts';
 import type { World } from '../world/world.ts';
-import { mayOvertake } from './calm.ts';
+import { mayOvertake } from './allowed-faults.ts';
 import type { Judged, Violation } from './judged.ts';
 
 type Ordered = ShareChange & { readonly order: NonNullable<ShareChange['order']> };

@@ -1,5 +1,5 @@
 import type { World } from '../world/world.ts';
-import { mayLie, mayOvertake } from './calm.ts';
+import { mayLie, mayOvertake } from './allowed-faults.ts';
 import type { Judged, Violation } from './judged.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { EMPTY_HANDS } from './draft.ts';
-import { CALM, refs, type Small } from './kinds.ts';
+import { NO_FAULTS, refs, type Small } from './kinds.ts';
 import { Moves } from './moves.ts';
 import { type Sealed, type State, seal } from './state.ts';
 import { EMPTY } from './world.ts';
@@ -19,7 +19,7 @@ export async function beginning(small: Small): Promise<Sealed> {
     memory: null,
     hands: EMPTY_HANDS,
     about: null,
-    budget: CALM,
+    budget: NO_FAULTS,
   };
   const submit = async (current: State, ref: string): Promise<State> => moves.submit(seal(current), ref);
   const served = small.incumbent === null ? empty : await runUntilRest(moves, await submit(empty, incumbent));

@@ -5,7 +5,7 @@ import { observedNotConfigured } from '../checkers/observed.ts';
 import { oneWriter } from '../checkers/one-writer.ts';
 import { sealed } from '../checkers/sealed.ts';
 import { twoAuthorities } from '../checkers/two-authorities.ts';
-import { CALM, type Scenario } from '../scenario.ts';
+import { NO_FAULTS, type Scenario } from '../scenario.ts';
 import type { Entry, WorldEvent } from '../world/ledger.ts';
 import type { World } from '../world/world.ts';
 import { type Small, TARGET } from './kinds.ts';
@@ -131,7 +131,7 @@ function asRun({ shape }: Small, before: SmallWorld, { to, worldEvents, told }: 
     projections: new Map(),
     plans: new Map(),
   };
-  const scenario: Scenario = { ...CALM, seed: 0, shapes: { [TARGET]: shape }, deploys: [] };
+  const scenario: Scenario = { ...NO_FAULTS, seed: 0, shapes: { [TARGET]: shape }, deploys: [] };
   return {
     world: run as unknown as World,
     scenario,

@@ -49,7 +49,7 @@ interface Node {
   readonly from: number;
   readonly by: string;
   /** States that follow without anything going wrong. */
-  readonly calm: number[];
+  readonly faultless: number[];
   readonly isSettled: boolean;
 }
 
@@ -101,7 +101,7 @@ class Graph {
     for (const { to, by, isFault } of await this.#stepsFrom(sealed, at)) {
       const knownNumber = this.#numbers.get(to.print);
       const number = knownNumber ?? this.#number(to, at, by);
-      if (!isFault) this.#nodes[at]?.calm.push(number);
+      if (!isFault) this.#nodes[at]?.faultless.push(number);
       if (knownNumber === undefined || verifyEvery === 0 || knownNumber >= at) continue;
       this.#again += 1;
       if (this.#again % verifyEvery === 0) await this.#verify(knownNumber, to);
@@ -110,7 +110,7 @@ class Graph {
 
   /** Checks that a revisited state has the same successors as the first time. */
   async #verify(knownNumber: number, revisited: Sealed): Promise<void> {
-    const firstSuccessors = new Set(this.#nodes[knownNumber]?.calm);
+    const firstSuccessors = new Set(this.#nodes[knownNumber]?.faultless);
     const faultlessSteps = (await this.#stepsFrom(revisited, knownNumber)).filter(({ isFault }) => !isFault);
     const newStep = faultlessSteps.find(({ to }) => !firstSuccessors.has(this.#numbers.get(to.print) ?? -1));
     if (newStep !== undefined)
@@ -160,7 +160,7 @@ class Graph {
   #number(sealed: Sealed, from: number, by: string): number {
     const number = this.#nodes.length;
     this.#numbers.set(sealed.print, number);
-    this.#nodes.push({ from, by, calm: [], isSettled: settled(this.#small, sealed.state) });
+    this.#nodes.push({ from, by, faultless: [], isSettled: settled(this.#small, sealed.state) });
     this.#next.push({ at: number, sealed });
     return number;
   }
@@ -169,7 +169,7 @@ class Graph {
   #liveness(): void {
     // Walk backwards from the settled states, along the steps without a fault.
     const predecessors: number[][] = this.#nodes.map(() => []);
-    this.#nodes.forEach(({ calm }, at) => calm.forEach((to) => predecessors[to]?.push(at)));
+    this.#nodes.forEach(({ faultless }, at) => faultless.forEach((to) => predecessors[to]?.push(at)));
     const canSettle = new Set<number>();
     const pending = this.#nodes.flatMap(({ isSettled }, at) => (isSettled ? [at] : []));
     for (let at = pending.pop(); at !== undefined; at = pending.pop()) {

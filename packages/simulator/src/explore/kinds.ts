@@ -43,7 +43,7 @@ export const sourcesOf = (small: Small): CompiledRefs => ({
   plans: new Map(refs(small).map((ref) => [ref, planFor(TARGET, ref, small.shape, 'events-v1')])),
 });
 
-export const CALM: FaultBudget = { crash: 0, death: 0, freeze: 0, late: 0, miss: 0 };
+export const NO_FAULTS: FaultBudget = { crash: 0, death: 0, freeze: 0, late: 0, miss: 0 };
 
 /** Every kind of target that has its own form of handover. */
 export const SHAPES = {
@@ -64,7 +64,7 @@ export const deployment = (
   shape: SHAPES[shape],
   incumbent: 'good',
   candidate: 'good',
-  budget: { ...CALM, ...wrong },
+  budget: { ...NO_FAULTS, ...wrong },
   mortal: 'anyone',
   fine: false,
   ...more,

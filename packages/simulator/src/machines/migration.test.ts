@@ -61,12 +61,12 @@ const STEPS = / (?:migration\.|restore\.|lease\.swap|workload\.(?:start|stop)|ch
 
 for (const [index, [name, scenario, expected]] of COURSES.slice(0, EVERY_POINT ? undefined : NARROW.length).entries()) {
   test(`I1, I6: over the real protocol, ${name} ends the same way whatever happens at any step`, async () => {
-    const calm = await overProtocol(scenario, []);
-    assert.equal(calm.end, expected);
+    const faultless = await overProtocol(scenario, []);
+    assert.equal(faultless.end, expected);
     const wrong: string[] = [];
     let struck = 0;
     for (const what of INJECTED_FAULTS) {
-      for (const [at, call] of calm.run.points.entries()) {
+      for (const [at, call] of faultless.run.points.entries()) {
         if (!(EVERY_POINT ? STEPS.test(call) : NARROW[index] === `${what} ${call}`)) continue;
         const { run, end } = await overProtocol(scenario, [{ what, point: at + 1 }]);
         struck += run.counts.struck;

@@ -35,10 +35,10 @@ const SIGNS: Record<(typeof INJECTED_FAULTS)[number], (run: ProtocolRun) => read
 for (const [kind, shape] of Object.entries(SHAPES).slice(0, EVERY_POINT ? undefined : 1)) {
   for (const command of EVERY_POINT ? (['up', 'death', 'rollback', 'down'] as const) : (['up'] as const)) {
     const scenario = courseOf(command, shape);
-    let calm: ReturnType<typeof judged> | undefined;
+    let faultless: ReturnType<typeof judged> | undefined;
     for (const what of EVERY_POINT ? INJECTED_FAULTS : (['storm', 'delay', 'hub-crash', 'agent-restart'] as const)) {
       test(`I1, I9: ${command} of a target ${kind} comes to its end over the real protocol: ${what}`, async () => {
-        const { run: whole, said: amiss } = await (calm ??= judged({ scenario, injectedFaults: [] }));
+        const { run: whole, said: amiss } = await (faultless ??= judged({ scenario, injectedFaults: [] }));
         assert.deepEqual([amiss, whole.network.counts.dials], [[], 1]);
         // In the narrow form a fault meets only the move of the lease.
         const swap = whole.points.indexOf(what === 'agent-restart' ? 'after lease.swap' : 'before lease.swap') + 1;

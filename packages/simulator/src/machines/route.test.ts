@@ -32,9 +32,9 @@ for (const [name, cut] of Object.entries(CUTS)) {
 }
 
 test('the incumbent serves again while the link that asked for a hold stays silent', async () => {
-  const calm = apart(courseOf('up', ROUTED));
-  await calm.sim.run();
-  const points = calm.network.points.filter(({ atMs }) => atMs >= EPOCH_MS + COMMAND_MS);
+  const faultless = apart(courseOf('up', ROUTED));
+  await faultless.sim.run();
+  const points = faultless.network.points.filter(({ atMs }) => atMs >= EPOCH_MS + COMMAND_MS);
   const point = points.findIndex(({ name }) => name === 'after hold') + 1;
   assert.ok(point > 0);
   const cuts = [{ atMs: COMMAND_MS, point, forMs: 20_000, noticedAfterMs: 8_000 }];
@@ -48,14 +48,14 @@ test('the incumbent serves again while the link that asked for a hold stays sile
 for (const what of ['reset', 'agent-restart'] as const) {
   test(`I3: a routed handover ends well over the real protocol: ${what}`, async () => {
     const scenario = courseOf('up', ROUTED);
-    const calm = new ProtocolRun({ scenario, injectedFaults: [] });
-    assert.deepEqual(said(await calm.sim.run()), []);
-    const publish = calm.points.indexOf('after route.publish') + 1;
-    for (const point of EVERY_POINT ? pointsTried(1, calm.points.length, 1) : [publish]) {
+    const faultless = new ProtocolRun({ scenario, injectedFaults: [] });
+    assert.deepEqual(said(await faultless.sim.run()), []);
+    const publish = faultless.points.indexOf('after route.publish') + 1;
+    for (const point of EVERY_POINT ? pointsTried(1, faultless.points.length, 1) : [publish]) {
       const run = new ProtocolRun({ scenario, injectedFaults: [{ what, point }] });
       const report = await run.sim.run();
       const found = [run.broken, said(report), run.counts.struck, running(report)];
-      assert.deepEqual(found, [[], [], 1, ['good/2']], `at ${calm.points[point - 1]}`);
+      assert.deepEqual(found, [[], [], 1, ['good/2']], `at ${faultless.points[point - 1]}`);
     }
   });
 }

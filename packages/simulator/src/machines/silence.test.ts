@@ -61,8 +61,8 @@ for (const [kind, shape] of Object.entries(SHAPES).slice(0, EVERY_POINT ? undefi
 
 test('I6: a deployment that a cut holds up survives the death of the daemon at any point', async () => {
   const scenario = { ...courseOf('up'), cuts: [{ atMs: COMMAND_MS, point: 30, forMs: 5_000, noticedAfterMs: 0 }] };
-  const calm = await runApart(scenario);
-  for (const crashAt of pointsTried(calm.begun.at(-1) ?? 1, calm.points, EVERY_POINT ? 1 : 23)) {
+  const faultless = await runApart(scenario);
+  for (const crashAt of pointsTried(faultless.begun.at(-1) ?? 1, faultless.points, EVERY_POINT ? 1 : 23)) {
     const report = await runApart({ ...scenario, crashAt });
     assert.deepEqual([said(report), report.crashes, running(report)], [[], 1, ['good/2']], `at ${crashAt}`);
   }

@@ -8,7 +8,7 @@ import {
   type TransactionRecord,
 } from '@idunn/authority';
 import { absent, type Evidence } from '@idunn/kernel';
-import { CALM, type Scenario } from '../scenario.ts';
+import { NO_FAULTS, type Scenario } from '../scenario.ts';
 import type { Behaviour } from '../world/behaviour.ts';
 import { type Mutant, mapSlots } from './mutant.ts';
 
@@ -40,7 +40,7 @@ function withoutWord(tx: TransactionRecord, e: DeployEvidence): Decision {
 const SILENT_MS = 1_000;
 
 const first = (behaviour: Behaviour): Scenario => ({
-  ...CALM,
+  ...NO_FAULTS,
   seed: 1,
   shapes: { app: { stores: 1, routed: true } },
   deploys: [{ target: 'app', atMs: 10, behaviour, revision: 1 }],

@@ -1,5 +1,5 @@
 import { type Decision, type DeployEvidence, decide, type TransactionRecord } from '@idunn/authority';
-import { CALM, type Scenario } from '../scenario.ts';
+import { NO_FAULTS, type Scenario } from '../scenario.ts';
 import type { Mutant } from './mutant.ts';
 
 /** I4: continues as soon as the observer is back, without waiting for its pending verdicts. */
@@ -7,7 +7,7 @@ const withoutVerdict = (tx: TransactionRecord, e: DeployEvidence): Decision => d
 
 /** The program dies while the observer is down and restarts with a different identity. A deployment waits meanwhile. */
 export const DISAGREES_MEANWHILE: Scenario = {
-  ...CALM,
+  ...NO_FAULTS,
   seed: 1,
   shapes: { app: { stores: 1, routed: true } },
   deploys: [

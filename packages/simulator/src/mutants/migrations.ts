@@ -1,6 +1,6 @@
 import { decide, decideContinuity, type EnginePorts, type MigrationPort } from '@idunn/authority';
 import { ok } from '@idunn/kernel';
-import { CALM, GATED, type Scenario } from '../scenario.ts';
+import { GATED, NO_FAULTS, type Scenario } from '../scenario.ts';
 import type { Behaviour } from '../world/behaviour.ts';
 import type { SimulatedMigration } from '../world/migrations.ts';
 import type { TargetShape } from '../world/sources.ts';
@@ -12,7 +12,7 @@ export const migrating = (
   behaviour: Behaviour = 'good',
   shape: TargetShape = { stores: 1, routed: true },
 ): Scenario => ({
-  ...CALM,
+  ...NO_FAULTS,
   seed: 1,
   shapes: { app: { ...shape, migration } },
   deploys: [

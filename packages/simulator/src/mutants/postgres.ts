@@ -1,6 +1,6 @@
 import { type DatabaseFindings, decide, type EnginePorts, type LeasePort } from '@idunn/authority';
 import { absent, ok } from '@idunn/kernel';
-import { CALM, POSTGRES, type Scenario } from '../scenario.ts';
+import { NO_FAULTS, POSTGRES, type Scenario } from '../scenario.ts';
 import type { Behaviour } from '../world/behaviour.ts';
 import type { SimulatedPostgres } from '../world/postgres-plan.ts';
 import { ELSEWHERE, type TargetShape } from '../world/sources.ts';
@@ -13,7 +13,7 @@ export const onPostgres = (
   shape: Partial<TargetShape> = {},
   [first, second]: readonly [Behaviour, Behaviour] = ['good', 'good'],
 ): Scenario => ({
-  ...CALM,
+  ...NO_FAULTS,
   seed: 1,
   shapes: { app: { ...POSTGRES, ...shape, postgres } },
   deploys: [

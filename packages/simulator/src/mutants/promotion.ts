@@ -6,7 +6,7 @@ import {
   type Staged,
   type TransactionRecord,
 } from '@idunn/authority';
-import { CALM, type Scenario, twoDeploys } from '../scenario.ts';
+import { NO_FAULTS, type Scenario, twoDeploys } from '../scenario.ts';
 import type { FaultName } from '../strikes.ts';
 import { held } from './continuity.ts';
 import { agreeing, type Mutant, mapSlots } from './mutant.ts';
@@ -130,7 +130,7 @@ const redeployAfterKill = (
   second: Scenario['deploys'][number]['behaviour'],
   observerDown: Scenario['observerDown'],
 ): Scenario => ({
-  ...CALM,
+  ...NO_FAULTS,
   seed: 1,
   shapes: { app: { stores: 1, routed: true } },
   deploys: [

@@ -8,7 +8,7 @@ import {
   type TransactionRecord,
 } from '@idunn/authority';
 import { type Evidence, seen } from '@idunn/kernel';
-import { CALM, diesOnce, type Scenario } from '../scenario.ts';
+import { diesOnce, NO_FAULTS, type Scenario } from '../scenario.ts';
 import type { TargetShape } from '../world/sources.ts';
 import type { Mutant } from './mutant.ts';
 
@@ -64,7 +64,7 @@ const unreadable: Scenario = {
 
 /** A build is replaced by another, then deployed again under a restarted engine that has lost its memory. */
 const thereAndBack: Scenario = {
-  ...CALM,
+  ...NO_FAULTS,
   seed: 1,
   shapes: { app: ROWS },
   deploys: [1, 2, 1].map((revision, at) => ({ target: 'app', atMs: 10 + at * 300, behaviour: 'good', revision })),
@@ -73,7 +73,7 @@ const thereAndBack: Scenario = {
 
 /** The spare was removed after the records were backed up. No process is running when they are restored. */
 const clearedSince: Scenario = {
-  ...CALM,
+  ...NO_FAULTS,
   seed: 1,
   shapes: { app: { stores: 0, routed: true, alone: true } },
   deploys: [

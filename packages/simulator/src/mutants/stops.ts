@@ -46,8 +46,8 @@ function withRunningClock(tx: TransactionRecord, e: DeployEvidence): Decision {
 }
 
 /** A freeze begins in the middle of a deployment, and the observer is down for the first part of the freeze. */
-const frozenIn = (phase: Phase, calm: Scenario): Scenario => ({
-  ...calm,
+const frozenIn = (phase: Phase, faultless: Scenario): Scenario => ({
+  ...faultless,
   strikes: [
     { kind: 'deploy', phase, fault: 'frozen', lastsMs: 4_000 },
     { kind: 'deploy', phase, fault: 'observer-gone', lastsMs: 700 },

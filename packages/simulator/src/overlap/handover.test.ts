@@ -71,13 +71,13 @@ function assertSound({ violations, world }: Report, serving: number, where: stri
 
 for (const [name, [scenario, outcome, overlaps, serving = 1]] of Object.entries(COURSES)) {
   test(`P2: after ${name} only what serves can write, wherever the engine dies`, async () => {
-    const calm = await run(scenario);
-    assertSound(calm, serving, 'without a crash');
+    const faultless = await run(scenario);
+    assertSound(faultless, serving, 'without a crash');
     assert.deepEqual(
-      [calm.results[scenario.deploys.length - 1]?.outcome, haveOverlapped(calm.world)],
+      [faultless.results[scenario.deploys.length - 1]?.outcome, haveOverlapped(faultless.world)],
       [outcome, overlaps],
     );
-    for (const crashAt of pointsTried(calm.begun[1] ?? 1, calm.points, EVERY_POINT ? 1 : 23)) {
+    for (const crashAt of pointsTried(faultless.begun[1] ?? 1, faultless.points, EVERY_POINT ? 1 : 23)) {
       const crashed = await run({ ...scenario, crashAt });
       assertSound(crashed, serving, `at point ${crashAt}`);
       assert.ok(overlaps || !haveOverlapped(crashed.world), `at point ${crashAt}`);

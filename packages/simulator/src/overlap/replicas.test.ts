@@ -58,9 +58,9 @@ for (const [name, shape, asked, end] of [
   ['go down', {}, { kind: 'down' }, ['done', [], 0, false]],
 ] as const) {
   test(`three replicas ${name}, wherever the engine dies`, async () => {
-    const calm = await course(shape, asked);
-    assert.deepEqual(calm.end, end);
-    for (const crashAt of pointsTried(calm.from + 1, calm.to, EVERY_POINT ? 1 : 83)) {
+    const faultless = await course(shape, asked);
+    assert.deepEqual(faultless.end, end);
+    for (const crashAt of pointsTried(faultless.from + 1, faultless.to, EVERY_POINT ? 1 : 83)) {
       const crashed = await course(shape, asked, { crashAt });
       assert.deepEqual(crashed.end, end, `at point ${crashAt}`);
     }

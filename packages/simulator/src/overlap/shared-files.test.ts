@@ -80,10 +80,13 @@ function assertSound({ violations, world }: Report, where: string): void {
 
 for (const [name, [scenario, outcome, overlaps]] of Object.entries(COURSES)) {
   test(`I1: after ${name} only what serves is left, wherever the engine dies`, async () => {
-    const calm = await run(scenario);
-    assertSound(calm, 'without a crash');
-    assert.deepEqual([calm.results[scenario.deploys.length - 1]?.outcome, haveOverlapped(calm)], [outcome, overlaps]);
-    for (const crashAt of pointsTried(calm.begun[1] ?? 1, calm.points, EVERY_POINT ? 1 : 41)) {
+    const faultless = await run(scenario);
+    assertSound(faultless, 'without a crash');
+    assert.deepEqual(
+      [faultless.results[scenario.deploys.length - 1]?.outcome, haveOverlapped(faultless)],
+      [outcome, overlaps],
+    );
+    for (const crashAt of pointsTried(faultless.begun[1] ?? 1, faultless.points, EVERY_POINT ? 1 : 41)) {
       const crashed = await run({ ...scenario, crashAt });
       assertSound(crashed, `at point ${crashAt}`);
       assert.ok(overlaps || !haveOverlapped(crashed), `at point ${crashAt}`);

@@ -107,9 +107,9 @@ const COURSES: Readonly<Record<string, readonly [Partial<TargetShape>, Action, E
 
 for (const [name, [shape, act, end]] of Object.entries(COURSES)) {
   test(`I1: of three replicas with uploads, only what serves can write after ${name}`, async () => {
-    const calm = await threeReplicas(shape);
-    assert.deepEqual([await act(calm), ...(await calm.settle())], end);
-    for (const crashAt of pointsTried(calm.from + 1, calm.fleet.simulation.points, EVERY_POINT ? 1 : 61)) {
+    const faultless = await threeReplicas(shape);
+    assert.deepEqual([await act(faultless), ...(await faultless.settle())], end);
+    for (const crashAt of pointsTried(faultless.from + 1, faultless.fleet.simulation.points, EVERY_POINT ? 1 : 61)) {
       const crashed = await threeReplicas(shape, { crashAt });
       assert.deepEqual([await act(crashed), ...(await crashed.settle())], end, `at point ${crashAt}`);
     }

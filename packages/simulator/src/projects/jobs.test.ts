@@ -76,10 +76,10 @@ async function falseSuccesses({ sim, containers }: ProjectRun): Promise<readonly
 
 for (const [name, course] of Object.entries(COURSES)) {
   test(`no run of a project’s job outlives a fence or overlaps if ${name}, wherever the engine dies`, async () => {
-    const calm = await play(course);
-    assert.deepEqual([calm.violations(), await falseSuccesses(calm), calm.ends], [[], [], course.ends]);
-    const stride = EVERY_POINT || calm.to - calm.from < 20 ? 1 : 11;
-    for (const crashAt of pointsTried(calm.from + 1, calm.to, stride)) {
+    const faultless = await play(course);
+    assert.deepEqual([faultless.violations(), await falseSuccesses(faultless), faultless.ends], [[], [], course.ends]);
+    const stride = EVERY_POINT || faultless.to - faultless.from < 20 ? 1 : 11;
+    for (const crashAt of pointsTried(faultless.from + 1, faultless.to, stride)) {
       const crashed = await play(course, { crashAt });
       assert.deepEqual([crashed.violations(), await falseSuccesses(crashed), crashAt], [[], [], crashAt]);
       assert.equal(crashed.ends.split(' ').at(-1), course.ends.split(' ').at(-1), `${crashed.ends} at ${crashAt}`);

@@ -30,12 +30,12 @@ async function withWaiting(faults: Partial<Scenario> = {}) {
 }
 
 test('a look leaves the live version alone and its own waiting, wherever the daemon dies', async () => {
-  const calm = await withWaiting();
-  assert.ok(calm.to > calm.from + 4);
-  for (const crashAt of [undefined, ...pointsTried(calm.from + 1, calm.to, EVERY_POINT ? 1 : 3)]) {
+  const faultless = await withWaiting();
+  assert.ok(faultless.to > faultless.from + 4);
+  for (const crashAt of [undefined, ...pointsTried(faultless.from + 1, faultless.to, EVERY_POINT ? 1 : 3)]) {
     const { at, result, release } = await withWaiting(crashAt === undefined ? {} : { crashAt });
     const found = [result.outcome, release, at.running(), at.gaps(), at.violations()];
-    assert.deepEqual([...found, crashAt], ['done', calm.release, OLD, 0, [], crashAt]);
+    assert.deepEqual([...found, crashAt], ['done', faultless.release, OLD, 0, [], crashAt]);
   }
 });
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { decide } from '@idunn/authority';
 import { claimed } from '../checkers/claimed.ts';
 import type { HomeScenario } from '../home.ts';
-import { CALM, type Scenario } from '../scenario.ts';
+import { NO_FAULTS, type Scenario } from '../scenario.ts';
 import type { Broken } from '../simulation.ts';
 import { pointsTried } from '../sweep.ts';
 import { EVERY_POINT } from '../testing/stride.ts';
@@ -59,7 +59,7 @@ async function play(course: Course, faults: Partial<Scenario> = {}, broken?: Bro
   await sim.pass(MOVES_FROM_MS + 3_000 - world.time.nowMs);
   const to = sim.points;
   await sim.pass(40_000);
-  const scenario = { ...CALM, seed: 2, deploys: [], shapes: sim.shapes, home };
+  const scenario = { ...NO_FAULTS, seed: 2, deploys: [], shapes: sim.shapes, home };
   const unclaimed = claimed({ world, scenario, ended: true });
   const violations = [...at.violations(), ...unclaimed.map(({ detail }) => detail)];
   return { ...at, from, to, violations, starts: containers.starts.slice(started) };
@@ -67,10 +67,10 @@ async function play(course: Course, faults: Partial<Scenario> = {}, broken?: Bro
 
 for (const [name, course] of Object.entries(COURSES)) {
   test(`R1 and C1 hold for a project in ${name}, wherever the engine dies`, async () => {
-    const calm = await play(course);
-    assert.deepEqual([calm.violations, calm.running()], [[], course.running]);
-    if (course.starts !== undefined) assert.deepEqual(calm.starts, course.starts);
-    for (const crashAt of pointsTried(calm.from + 1, calm.to, EVERY_POINT ? 1 : 23)) {
+    const faultless = await play(course);
+    assert.deepEqual([faultless.violations, faultless.running()], [[], course.running]);
+    if (course.starts !== undefined) assert.deepEqual(faultless.starts, course.starts);
+    for (const crashAt of pointsTried(faultless.from + 1, faultless.to, EVERY_POINT ? 1 : 23)) {
       const crashed = await play(course, { crashAt });
       assert.deepEqual([crashed.violations, crashed.running(), crashAt], [[], course.running, crashAt]);
     }
@@ -95,13 +95,16 @@ function wasPinnedInTime({ world }: Pick<ProjectRun, 'world'>): boolean {
 for (const [name, project] of Object.entries(DEPLOYMENTS)) {
   test(`R10: a deployment that ${name} pins the copy before the new release starts`, async () => {
     const course = { project, action: deploy, running: runs('good/2') };
-    const calm = await play(course);
-    for (const crashAt of pointsTried(calm.from + 1, calm.to, EVERY_POINT ? 1 : 23)) {
+    const faultless = await play(course);
+    for (const crashAt of pointsTried(faultless.from + 1, faultless.to, EVERY_POINT ? 1 : 23)) {
       const crashed = await play(course, { crashAt });
       const seen = [crashed.violations, crashed.running(), wasPinnedInTime(crashed), crashAt];
       assert.deepEqual(seen, [[], course.running, true, crashAt]);
     }
-    assert.deepEqual([calm.violations, calm.running(), wasPinnedInTime(calm)], [[], course.running, true]);
+    assert.deepEqual(
+      [faultless.violations, faultless.running(), wasPinnedInTime(faultless)],
+      [[], course.running, true],
+    );
   });
 }
 

@@ -240,14 +240,14 @@ async function play(
 for (const [name, course] of Object.entries(COURSES)) {
   test(`C1 and P6 hold for a project in ${name}, wherever the engine dies`, async () => {
     const { running, starts, restores = 0 } = course;
-    const calm = await play(course, {});
+    const faultless = await play(course, {});
     assert.deepEqual(
-      [calm.violations(), calm.running(), calm.starts, calm.containers.restores],
-      [[], running, starts ?? calm.starts, restores],
+      [faultless.violations(), faultless.running(), faultless.starts, faultless.containers.restores],
+      [[], running, starts ?? faultless.starts, restores],
     );
-    if (course.hasNoGap) assert.equal(calm.gaps(), 0);
-    assert.ok(calm.to > calm.from + 4);
-    for (const crashAt of pointsTried(calm.from + 1, calm.to, EVERY_POINT ? 1 : 13)) {
+    if (course.hasNoGap) assert.equal(faultless.gaps(), 0);
+    assert.ok(faultless.to > faultless.from + 4);
+    for (const crashAt of pointsTried(faultless.from + 1, faultless.to, EVERY_POINT ? 1 : 13)) {
       const crashed = await play(course, { crashAt });
       assert.deepEqual([crashed.violations(), crashed.running(), crashAt], [[], running, crashAt]);
       if (course.hasNoGap) assert.deepEqual([crashed.gaps(), crashAt], [0, crashAt]);

@@ -5,7 +5,7 @@ import { keptServing } from '../checkers/replicas.ts';
 import { stages } from '../checkers/stages.ts';
 import { BACKUPS } from '../ports/restore.ts';
 import type { ScalingCommand } from '../scaling.ts';
-import { CALM, type Scenario } from '../scenario.ts';
+import { NO_FAULTS, type Scenario } from '../scenario.ts';
 import type { Broken } from '../simulation.ts';
 import { BRIEF } from '../staging-seeds.ts';
 import { pointsTried } from '../sweep.ts';
@@ -93,7 +93,7 @@ async function play({ project, actions, atLeast, errorRate }: Course, faults: Pa
   }
   const to = sim.points;
   await sim.pass(20_000);
-  const scenario = { ...CALM, seed: 2, deploys: [], shapes: sim.shapes, ...faults };
+  const scenario = { ...NO_FAULTS, seed: 2, deploys: [], shapes: sim.shapes, ...faults };
   const violations = [
     ...at.violations(),
     ...stages({ world, shapes: sim.shapes, scenario }).map(({ detail }) => detail),
@@ -108,9 +108,12 @@ async function play({ project, actions, atLeast, errorRate }: Course, faults: Pa
 for (const [name, course] of Object.entries(COURSES)) {
   test(`C1 holds for a project’s replicas in ${name}, wherever the engine dies`, async () => {
     const { running, restores = 0 } = course;
-    const calm = await play(course, {});
-    assert.deepEqual([calm.violations, calm.running(), calm.containers.restores], [[], running, restores]);
-    for (const crashAt of pointsTried(calm.from + 1, calm.to, EVERY_POINT ? 1 : 29)) {
+    const faultless = await play(course, {});
+    assert.deepEqual(
+      [faultless.violations, faultless.running(), faultless.containers.restores],
+      [[], running, restores],
+    );
+    for (const crashAt of pointsTried(faultless.from + 1, faultless.to, EVERY_POINT ? 1 : 29)) {
       const crashed = await play(course, { crashAt });
       assert.deepEqual([crashed.violations, crashed.running(), crashAt], [[], running, crashAt]);
     }

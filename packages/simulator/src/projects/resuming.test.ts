@@ -33,10 +33,10 @@ for (const [name, ref, running] of [
   ['fails, and leaves nothing running', 'exits-after-grant/2', ''],
 ] as const)
   test(`a project that a move resumes ${name}, wherever the engine dies`, async () => {
-    const calm = await resume(ref);
-    assert.deepEqual(calm.seen, [[], running, 0, 0]);
-    for (const crashAt of pointsTried(calm.from + 1, calm.to, EVERY_POINT ? 1 : 7))
-      assert.deepEqual([(await resume(ref, { crashAt })).seen, crashAt], [calm.seen, crashAt]);
+    const faultless = await resume(ref);
+    assert.deepEqual(faultless.seen, [[], running, 0, 0]);
+    for (const crashAt of pointsTried(faultless.from + 1, faultless.to, EVERY_POINT ? 1 : 7))
+      assert.deepEqual([(await resume(ref, { crashAt })).seen, crashAt], [faultless.seen, crashAt]);
   });
 
 test('the same start is rehearsed outside a move, and while a version still runs', async () => {

@@ -22,20 +22,20 @@ const programs = ({ world }: RegionRunReport, fromMs: number, untilMs: number): 
 test('R1: without the bucket a service runs on, and a new daemon brings back its program', async () => {
   const report = await kept(
     [at(5_000, 'outage'), at(6_000, 'move'), at(40_000, 'kill-daemon', 1, 2_000), at(41_000, 'kill-programs')],
-    { hasDriver: true, calmFromMs: 60_000 },
+    { hasDriver: true, faultsEndMs: 60_000 },
   );
   assert.deepEqual(programs(report, 5_000, 60_000), ['m1 stopped', 'm1 started']);
 });
 
 test('R4: no power switch is used on a machine whose router answers', async () => {
   for (const what of ['no-bucket', 'kill-daemon'] as const) {
-    const report = await kept([at(5_000, what)], { hasDriver: true, calmFromMs: 60_000 });
+    const report = await kept([at(5_000, what)], { hasDriver: true, faultsEndMs: 60_000 });
     assert.deepEqual(programs(report, 5_000, 60_000), [], what);
   }
 });
 
 test('a machine that is cut off from everything is turned off, and its loss is said', async () => {
-  const report = await kept([at(5_000, 'isolated')], { hasDriver: true, calmFromMs: 60_000 });
+  const report = await kept([at(5_000, 'isolated')], { hasDriver: true, faultsEndMs: 60_000 });
   assert.deepEqual(programs(report, 5_000, 60_000).slice(0, 2), ['m1 stopped', 'm2 started']);
   assert.deepEqual([report.failovers, report.losses], [1, 1]);
 });
@@ -47,18 +47,18 @@ test('a drain takes every service away', async () => {
 });
 
 test('a program that does not get ready on its new home goes back to the old one', async () => {
-  const report = await kept([at(4_000, 'never-ready', 2), at(5_000, 'move')], { calmFromMs: 80_000 });
+  const report = await kept([at(4_000, 'never-ready', 2), at(5_000, 'move')], { faultsEndMs: 80_000 });
   assert.deepEqual(programs(report, 5_000, 80_000), ['m1 stopped', 'm2 started', 'm2 stopped', 'm1 started']);
 });
 
 test('a home that cannot flush serves on', async () => {
   const strikes = [{ point: 'before leave shop', what: 'no-flush', forMs: 60_000 }] as const;
-  const report = await kept([at(5_000, 'move')], { strikes, calmFromMs: 40_000 });
+  const report = await kept([at(5_000, 'move')], { strikes, faultsEndMs: 40_000 });
   assert.deepEqual(programs(report, 5_000, 40_000), ['m1 stopped', 'm1 started']);
 });
 
 test('a first copy that lands long after its machine has died is found', async () => {
-  const report = await kept([at(3_000, 'late-uploads', 1), at(5_000, 'power-cut')], { calmFromMs: 50_000 });
+  const report = await kept([at(3_000, 'late-uploads', 1), at(5_000, 'power-cut')], { faultsEndMs: 50_000 });
   assert.equal(report.failovers, 1);
 });
 
@@ -68,7 +68,9 @@ for (const [first, last] of [
 ] as const) {
   test(`R8: a home that was wrongly declared off stops once ${first} ends, and keeps its data`, async () => {
     const happenings = [at(5_000, first, 1, 45_000), at(5_000, last, 1), at(25_000, 'declare-off', 1)];
-    const report = await runRegion(plain({ happenings: [...happenings, at(80_000, 'reboot', 1)], calmFromMs: 85_000 }));
+    const report = await runRegion(
+      plain({ happenings: [...happenings, at(80_000, 'reboot', 1)], faultsEndMs: 85_000 }),
+    );
     assert.deepEqual(programs(report, 5_000, 50_000), ['m2 started']);
     assert.deepEqual(programs(report, 50_000, 57_000), ['m1 stopped']);
     assert.deepEqual(

@@ -9,7 +9,7 @@ const floorOf = ({ world }: RegionRunReport): number =>
 
 test('the floor rises during a move, also if a daemon dies at a write of its record', async () => {
   const happenings = [at(5_000, 'move'), at(5_000, 'raise-floor', 1), at(12_000, 'raise-floor', 2)];
-  const scenario = plain({ floor: 1, happenings, calmFromMs: 15_000 });
+  const scenario = plain({ floor: 1, happenings, faultsEndMs: 15_000 });
   const points = (await runRegion(scenario)).points.flatMap((name, at) => (name.endsWith('put region') ? at + 1 : []));
   assert.ok(points.length >= 4);
   for (const point of points) {

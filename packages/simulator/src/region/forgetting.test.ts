@@ -4,7 +4,7 @@ import { type RegionRunReport, runRegion } from './run.ts';
 import { at, plain, type RegionHappening, type RegionScenario } from './scenario.ts';
 
 async function kept(happenings: readonly RegionHappening[], more: Partial<RegionScenario> = {}) {
-  const report = await runRegion(plain({ happenings, calmFromMs: 60_000, ...more }));
+  const report = await runRegion(plain({ happenings, faultsEndMs: 60_000, ...more }));
   assert.deepEqual(report.violations, []);
   return report;
 }
@@ -16,7 +16,7 @@ test('a removed secret stays removed, also on a machine that was off until after
   const [set, remove] = [at(5_000, 'set-secret'), at(10_000, 'remove-secret')];
   assert.deepEqual(secretsOf(await kept([set, remove, at(12_000, 'move')])), [0, 0]);
   const away = [set, at(8_000, 'power-cut', 3, 40_000), remove, at(30_000, 'drain', 1), at(55_000, 'drain', 2)];
-  assert.deepEqual(secretsOf(await kept(away, { members: 3, calmFromMs: 70_000 })), [0, 0, 0]);
+  assert.deepEqual(secretsOf(await kept(away, { members: 3, faultsEndMs: 70_000 })), [0, 0, 0]);
   assert.deepEqual(secretsOf(await kept([set, remove, at(12_000, 'move'), at(25_000, 'set-secret')])), [1, 1]);
 });
 
@@ -49,9 +49,9 @@ test('I12: a command whose daemon dies while it is noted runs once when it is re
 const lastIncidents = ({ world }: RegionRunReport): string =>
   world.ledger.facts.flatMap((fact) => (fact.kind === 'incidents' ? fact.details : [])).join();
 
-const migrating = (what: 'no-flush' | 'late-uploads', calmFromMs: number): Partial<RegionScenario> => ({
-  strikes: [{ point: 'migrated 1 of shop', what, forMs: calmFromMs }],
-  calmFromMs,
+const migrating = (what: 'no-flush' | 'late-uploads', faultsEndMs: number): Partial<RegionScenario> => ({
+  strikes: [{ point: 'migrated 1 of shop', what, forMs: faultsEndMs }],
+  faultsEndMs,
 });
 
 test('R10: a pin that a stalled copy keeps is an incident within seconds, also for the next daemon', async () => {

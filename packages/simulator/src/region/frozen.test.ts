@@ -7,11 +7,11 @@ const FROZEN = [at(6_000, 'freeze'), at(6_500, 'deploy')];
 
 /** The members on which `shop` arrived while the faults lasted. The frozen release must never be deployed. */
 async function arrivals(more: Partial<RegionScenario>): Promise<readonly string[]> {
-  const scenario = plain({ calmFromMs: 40_000, ...more });
+  const scenario = plain({ faultsEndMs: 40_000, ...more });
   const { violations, losses, points, world } = await runRegion(scenario);
   assert.deepEqual([violations, losses], [[], 0]);
   for (const { point } of scenario.strikes) assert.ok(points.includes(String(point)), String(point));
-  const facts = world.ledger.facts.filter(({ atMs }) => atMs > 6_000 && atMs < scenario.calmFromMs);
+  const facts = world.ledger.facts.filter(({ atMs }) => atMs > 6_000 && atMs < scenario.faultsEndMs);
   assert.ok(!facts.some(({ kind }) => kind === 'handover'));
   return facts.flatMap((fact) => (fact.kind === 'arrived' && fact.service === 'shop' ? fact.run.member : []));
 }
@@ -31,6 +31,6 @@ test('a frozen deployment of a server does not keep its app on a drained machine
 
 test('a machine with a frozen deployment is empty before its lifecycle hook runs out', async () => {
   const group = { launched: 2, least: 2, events: [{ atMs: 20_000, what: 'retire', machine: 'm1' }] } as const;
-  const scenario = { members: 3, happenings: FROZEN, group, hasDriver: true, calmFromMs: 150_000 };
+  const scenario = { members: 3, happenings: FROZEN, group, hasDriver: true, faultsEndMs: 150_000 };
   assert.deepEqual(await arrivals(scenario), ['m2']);
 });

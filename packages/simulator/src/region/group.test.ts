@@ -7,8 +7,8 @@ import { at, plain, type RegionScenario } from './scenario.ts';
 async function withCrashes(calls: readonly string[], minutes: number, scenario: Partial<RegionScenario>) {
   const points = calls.flatMap((call) => [`before ${call}`, `after ${call}`]);
   const strikes = points.map((point) => ({ point, what: 'kill-daemon', forMs: 500 }) as const);
-  const calmFromMs = minutes * 60_000;
-  const report = await runRegion(plain({ members: 3, hasDriver: true, strikes, calmFromMs, ...scenario }));
+  const faultsEndMs = minutes * 60_000;
+  const report = await runRegion(plain({ members: 3, hasDriver: true, strikes, faultsEndMs, ...scenario }));
   assert.deepEqual(report.violations, []);
   for (const point of points) assert.ok(report.points.includes(point), point);
   const { machines, store } = report.world;

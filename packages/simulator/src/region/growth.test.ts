@@ -21,7 +21,7 @@ async function machinesAfter(first: Partial<Measured>, forMs = Number.POSITIVE_I
     },
   });
   const group = { launched: 1, least: 1 };
-  const scenario = plain({ members: 3, hasDriver: true, group, calmFromMs: 17 * MINUTE_MS });
+  const scenario = plain({ members: 3, hasDriver: true, group, faultsEndMs: 17 * MINUTE_MS });
   const { violations, world } = await runRegion(scenario, { tampering });
   const machines = world.machines.filter(({ name }) => world.store.memberOf(name) !== undefined).length;
   // Every run ends with a move, which one machine cannot make.

@@ -85,7 +85,7 @@ export class RegionMachines {
         return;
       }
       case 'pause':
-        return machine.pause(Math.min(forMs, Math.max(1_000, this.#scenario.calmFromMs - world.time.nowMs)));
+        return machine.pause(Math.min(forMs, Math.max(1_000, this.#scenario.faultsEndMs - world.time.nowMs)));
       case 'outage':
         world.outages += 1;
         return this.lasting(forMs, () => (world.outages -= 1));

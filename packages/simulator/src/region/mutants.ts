@@ -26,7 +26,7 @@ export const MUTANTS: readonly RegionMutant[] = [
   {
     name: 'takes on silence',
     breaks: 'take',
-    scenario: plain({ happenings: [at(10_000, 'isolated')], calmFromMs: 60_000 }),
+    scenario: plain({ happenings: [at(10_000, 'isolated')], faultsEndMs: 60_000 }),
     tampering: inventsProofs(() => true),
   },
   {
@@ -34,7 +34,7 @@ export const MUTANTS: readonly RegionMutant[] = [
     breaks: 'take',
     scenario: plain({
       happenings: [at(10_000, 'power-cut', 1, 35_000), at(55_000, 'move'), at(70_000, 'isolated', 1)],
-      calmFromMs: 120_000,
+      faultsEndMs: 120_000,
     }),
     tampering: inventsProofs(({ name, world }) =>
       world.ledger.facts.some((fact) => fact.kind === 'proof' && fact.of.member === name),
@@ -46,14 +46,14 @@ export const MUTANTS: readonly RegionMutant[] = [
     scenario: plain({
       happenings: [at(10_000, 'migrate')],
       strikes: [{ point: 'migrated 1 of shop', what: 'power-cut', forMs: 60_000 }],
-      calmFromMs: 60_000,
+      faultsEndMs: 60_000,
     }),
     tampering: overlooksMigrations,
   },
   {
     name: 'reads a lost answer as refused',
     breaks: 'somewhere',
-    scenario: plain({ backgroundFaults: { ...FAIR, lost: 0.3 }, calmFromMs: 60_000 }),
+    scenario: plain({ backgroundFaults: { ...FAIR, lost: 0.3 }, faultsEndMs: 60_000 }),
     tampering: takesOwnWritesForOthers,
   },
   {
@@ -104,7 +104,7 @@ export const MUTANTS: readonly RegionMutant[] = [
     scenario: plain({
       happenings: [at(10_000, 'late-uploads'), at(12_000, 'power-cut')],
       strikes: [{ point: 'before install shop', what: 'pause', forMs: 20_000 }],
-      calmFromMs: 90_000,
+      faultsEndMs: 90_000,
     }),
     tampering: withCopies((copies, daemon) => ({
       async install(service, request) {

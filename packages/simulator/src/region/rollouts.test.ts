@@ -8,11 +8,11 @@ const SPLIT = at(6_000, 'split');
 
 /** Where `shop` arrived, how often the split's release took over, and the claim at the end. */
 async function course(more: Partial<RegionScenario>) {
-  const scenario = plain({ calmFromMs: 40_000, ...more });
+  const scenario = plain({ faultsEndMs: 40_000, ...more });
   const { violations, points, world } = await runRegion(scenario);
   assert.deepEqual(violations, []);
   for (const { point } of scenario.strikes) assert.ok(points.includes(String(point)), String(point));
-  const facts = world.ledger.facts.filter(({ atMs }) => atMs > SPLIT.atMs && atMs < scenario.calmFromMs);
+  const facts = world.ledger.facts.filter(({ atMs }) => atMs > SPLIT.atMs && atMs < scenario.faultsEndMs);
   const claim = world.store.claims.get('shop') ?? assert.fail('no claim');
   const launches = facts.flatMap((fact) => (fact.kind === 'launched' && fact.service === 'shop' ? [fact] : []));
   const promotions = facts.filter(({ kind }) => kind === 'handover').length;
@@ -38,7 +38,7 @@ test('a split that has outlasted a reboot does not keep a drain waiting', async 
 
 test('I14: a taker starts the old release, and the claim says what became of the split', async () => {
   const happenings = [SPLIT, at(12_000, 'power-cut', 1)];
-  const { arrivals, promotions, endedBy } = await course({ happenings, hasDriver: true, calmFromMs: 120_000 });
+  const { arrivals, promotions, endedBy } = await course({ happenings, hasDriver: true, faultsEndMs: 120_000 });
   assert.deepEqual([arrivals, promotions, endedBy], [['m2'], 0, 'failover']);
 });
 

@@ -39,7 +39,7 @@ test('a failover loses what was written since the last round, and the claim says
     backgroundFaults,
     happenings: [at(100_000, 'power-cut')],
     hasDriver: true,
-    calmFromMs: 145_000,
+    faultsEndMs: 145_000,
   });
   const { violations, world } = await runRegion(scenario);
   const fromMs = world.store.claims.get('shop')?.losses[0]?.fromMs ?? 0;
@@ -54,7 +54,7 @@ for (const [command, from] of [
   ['migrate', 'before pin shop'],
 ] as const)
   test(`${command}: every promise is kept after a death or a power cut at each point`, async () => {
-    const scenario = plain({ backgroundFaults, happenings: [at(5_000, command)], calmFromMs: 20_000 });
+    const scenario = plain({ backgroundFaults, happenings: [at(5_000, command)], faultsEndMs: 20_000 });
     const { points } = await runRegion(scenario);
     assert.ok(points.includes(from));
     for (let point = points.indexOf(from) + 1; point <= points.length; point += 1)

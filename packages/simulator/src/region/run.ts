@@ -62,7 +62,7 @@ class RegionRun {
   constructor(scenario: RegionScenario, { tampering = (ports) => ports, trace }: RegionRunOptions) {
     this.#scenario = scenario;
     this.#services = Object.keys(scenario.services);
-    this.world = new RegionWorld(scenario.seed, scenario.members, this.#calm(), trace);
+    this.world = new RegionWorld(scenario.seed, scenario.members, this.#faultless(), trace);
     const { server } = scenario;
     if (server !== undefined) this.world.server = new SimulatedServer(this.world.ledger, server !== 'foreign');
     this.world.storeIn = new Map(Object.entries(scenario.storeIn ?? {}));
@@ -76,16 +76,16 @@ class RegionRun {
     void this.#machines.found();
     await world.time.run(() => false, FIRST_FAULT_MS);
     this.#begin();
-    await world.time.run(() => false, this.#scenario.calmFromMs);
+    await world.time.run(() => false, this.#scenario.faultsEndMs);
     world.ledger.say(() => '== the faults stop');
-    world.backgroundFaults = this.#calm();
+    world.backgroundFaults = this.#faultless();
     world.atPoint = () => {};
     this.#machines.endFaults();
     const left = await this.#untilWell(() => []);
     return left.length > 0 ? left : this.#lastMove();
   }
 
-  #calm(): RegionScenario['backgroundFaults'] {
+  #faultless(): RegionScenario['backgroundFaults'] {
     return { ...this.#scenario.backgroundFaults, lost: 0, late: 0, slow: 0, refused: 0 };
   }
 
@@ -131,7 +131,7 @@ class RegionRun {
   async #untilWell(more: () => readonly RegionViolation[]): Promise<readonly RegionViolation[]> {
     const { time } = this.world;
     const limitMs = time.nowMs + CALM_LIMIT_MS;
-    const quietMs = this.#scenario.calmFromMs + (this.#scenario.backgroundFaults.late > 0 ? LATEST_MS : 0);
+    const quietMs = this.#scenario.faultsEndMs + (this.#scenario.backgroundFaults.late > 0 ? LATEST_MS : 0);
     for (;;) {
       this.#operator.tidy(this.#services);
       const untilMs = time.nowMs + TIDY_EVERY_MS;

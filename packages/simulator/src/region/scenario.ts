@@ -98,7 +98,7 @@ export interface RegionScenario {
   readonly backgroundFaults: BackgroundFaults;
   readonly happenings: readonly RegionHappening[];
   readonly strikes: readonly RegionStrike[];
-  readonly calmFromMs: number;
+  readonly faultsEndMs: number;
 }
 
 /** The members join before this time. The first deployments start at it. */
@@ -124,7 +124,7 @@ export const plain = (more: Partial<RegionScenario>): RegionScenario => ({
   backgroundFaults: FAIR,
   happenings: [],
   strikes: [],
-  calmFromMs: 30_000,
+  faultsEndMs: 30_000,
   ...more,
 });
 
@@ -145,7 +145,7 @@ export const REVOKED_UNHEARD: RegionScenario = plain({
     at(10_000, 'power-cut', 1),
     at(10_000, 'power-cut', 3),
   ],
-  calmFromMs: 55_000,
+  faultsEndMs: 55_000,
 });
 
 /** Draws a seed's scenario. Each seed uses only a few kinds of faults and commands, so that they often coincide. */
@@ -153,7 +153,7 @@ export function scenarioOf(seed: number): RegionScenario {
   const roll = dice(seed * 7_919 + 13);
   const members = roll.pick([2, 2, 2, 3, 3, 3, 4, 5]);
   const names = ['shop', 'wiki', 'forum'].slice(0, roll.pick([1, 1, 2, 3]));
-  const calmFromMs = roll.between(40_000, 150_000);
+  const faultsEndMs = roll.between(40_000, 150_000);
   const faults: readonly MachineFault[] = [
     roll.pick(FAULTS),
     roll.pick([...FAULTS, 'never-ready', 'never-ready']),
@@ -162,7 +162,7 @@ export function scenarioOf(seed: number): RegionScenario {
   const commands: readonly OperatorCommand[] = ['move', 'move', ...COMMANDS.filter(() => roll.hits(0.4))];
   const machine = (): number => roll.between(1, members);
   const happening = (what: RegionHappening['what']): RegionHappening => ({
-    atMs: roll.between(FIRST_FAULT_MS, calmFromMs),
+    atMs: roll.between(FIRST_FAULT_MS, faultsEndMs),
     what,
     service: roll.pick(names),
     on: roll.hits(0.6) ? 'home' : machine(),
@@ -195,7 +195,7 @@ export function scenarioOf(seed: number): RegionScenario {
       what: roll.pick(['kill-daemon', 'kill-daemon', 'reboot', 'power-cut', roll.pick(faults), roll.pick(commands)]),
       forMs: spanOf(roll),
     })),
-    calmFromMs,
+    faultsEndMs,
   };
 }
 

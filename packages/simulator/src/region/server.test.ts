@@ -8,7 +8,7 @@ import { at, FOR_EVER_MS, type MachineFault, plain, type RegionScenario, scenari
 const CUT_OFF = plain({
   server: 'silence',
   happenings: [at(6_000, 'isolated', 1), at(35_000, 'kill-programs', 1)],
-  calmFromMs: 40_000,
+  faultsEndMs: 40_000,
 });
 
 const countOf = ({ world }: RegionRunReport, kind: string): number =>
@@ -54,7 +54,7 @@ test('R4: without the operator’s choice, silence moves nothing', async () => {
 });
 
 test('R2: no write is late, whatever strikes the taker at each point of the failover', async () => {
-  const scenario = { ...CUT_OFF, members: 3, calmFromMs: 65_000 };
+  const scenario = { ...CUT_OFF, members: 3, faultsEndMs: 65_000 };
   const { points } = await runRegion(scenario);
   const take = points.lastIndexOf('amid put claims/shop', points.indexOf('before arrive shop'));
   const struck = points.slice(take - 1, points.indexOf('after arrive shop') + 1);
@@ -74,11 +74,11 @@ test('R2: no write is late, whatever strikes the taker at each point of the fail
 
 test('R10: a database that may be half migrated needs an end proof, and then an operator', async () => {
   const happenings = [at(5_000, 'migrate')];
-  const scenario = plain({ server: 'silence', happenings, calmFromMs: 45_000 });
+  const scenario = plain({ server: 'silence', happenings, faultsEndMs: 45_000 });
   const span = ['before pin shop', 'migrated 1 of shop'] as const;
   const cut = await sweep(scenario, 'isolated', FOR_EVER_MS, ...span);
   // Once the home is back and has unpinned its claim, another member may still find it silent.
-  const whileCut = (cut.at(-1) ?? assert.fail()).world.ledger.facts.filter(({ atMs }) => atMs < scenario.calmFromMs);
+  const whileCut = (cut.at(-1) ?? assert.fail()).world.ledger.facts.filter(({ atMs }) => atMs < scenario.faultsEndMs);
   assert.ok(whileCut.every((fact) => fact.kind !== 'claim' || fact.claim.stamp === 1));
   const [ended] = (await sweep(scenario, 'power-cut', FOR_EVER_MS, ...span)).slice(-1).map(claimsOf);
   assert.equal(ended?.find(({ halfMigrated }) => halfMigrated)?.wanted, 'down');

@@ -12,12 +12,12 @@ const both = (atMs: number, what: 'sleep' | 'wake'): readonly RegionHappening[] 
   ['db', 'shop'].map((service) => ({ ...at(atMs, what), service }));
 
 /** An app and its server fall asleep on the first member, and are moved to the second. */
-const movedAsleep = (calmFromMs: number, ...later: readonly RegionHappening[]): RegionScenario =>
+const movedAsleep = (faultsEndMs: number, ...later: readonly RegionHappening[]): RegionScenario =>
   plain({
     services: { db: [1], shop: [1] },
     beside: { shop: ['db'] },
     happenings: [...both(9_000, 'sleep'), at(MOVE_MS, 'move'), ...later],
-    calmFromMs,
+    faultsEndMs,
   });
 
 /** The members on which the app started between its move and the end of the faults. */
@@ -25,7 +25,7 @@ async function startsOfApp(scenario: RegionScenario, tampering: Tampering = (por
   const { violations, world } = await runRegion(scenario, { tampering });
   assert.deepEqual(violations, []);
   return world.ledger.facts
-    .filter(({ atMs }) => atMs > MOVE_MS && atMs < scenario.calmFromMs)
+    .filter(({ atMs }) => atMs > MOVE_MS && atMs < scenario.faultsEndMs)
     .flatMap((fact) => (fact.kind === 'arrived' && fact.service === 'shop' ? fact.run.member : []));
 }
 
@@ -33,7 +33,7 @@ test('an app that arrived asleep goes back if its server does not wake there', a
   const scenario = movedAsleep(60_000, ...both(25_000, 'wake'));
   const tampering: Tampering = (ports, { machine }) => {
     const arrive: typeof ports.services.arrive = async (service, request) =>
-      service === 'db' && !request.asleep && machine.name === 'm2' && machine.world.time.nowMs < scenario.calmFromMs
+      service === 'db' && !request.asleep && machine.name === 'm2' && machine.world.time.nowMs < scenario.faultsEndMs
         ? refused(refusal('arrival-failed', 'It does not start.'))
         : ports.services.arrive(service, request);
     return { ...ports, services: { ...ports.services, arrive } };
@@ -45,7 +45,7 @@ test('an app that arrived asleep goes back to a server whose last copy fails', a
   const scenario = movedAsleep(150_000, ...both(25_000, 'wake'));
   const tampering: Tampering = (ports, { machine }) => {
     const finish: typeof ports.copies.finish = async (service, ...rest) =>
-      service === 'db' && machine.world.time.nowMs < scenario.calmFromMs
+      service === 'db' && machine.world.time.nowMs < scenario.faultsEndMs
         ? refused(refusal('copy-unfinished', 'The upload is slow.'))
         : ports.copies.finish(service, ...rest);
     return { ...ports, copies: { ...ports.copies, finish } };
@@ -66,7 +66,7 @@ test('the first seeds keep every promise while the services of a set fall asleep
   for (let seed = from; seed <= to; seed += 1) {
     const [scenario, roll] = [scenarioOf(seed), dice(seed)];
     const naps = Array.from({ length: 24 }, () => ({
-      ...at(roll.between(FIRST_FAULT_MS + 4_000, scenario.calmFromMs), roll.pick(['sleep', 'sleep', 'wake'] as const)),
+      ...at(roll.between(FIRST_FAULT_MS + 4_000, scenario.faultsEndMs), roll.pick(['sleep', 'sleep', 'wake'] as const)),
       service: roll.pick(Object.keys(services)),
     }));
     const happenings = [...scenario.happenings, ...naps];

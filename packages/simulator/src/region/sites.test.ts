@@ -5,8 +5,8 @@ import { at, plain, type RegionHappening, type RegionScenario, scenarioOf } from
 
 const SITES = { server: 'foreign', areSites: true } as const;
 
-const site = (calmFromMs: number, ...happenings: readonly RegionHappening[]): RegionScenario =>
-  plain({ ...SITES, members: 3, warmCopies: 0, happenings, calmFromMs });
+const site = (faultsEndMs: number, ...happenings: readonly RegionHappening[]): RegionScenario =>
+  plain({ ...SITES, members: 3, warmCopies: 0, happenings, faultsEndMs });
 
 /** Who first took the site from a silent home, and in which second. */
 function takeOf({ world }: RegionRunReport): readonly [member: string | undefined, second: number] | null {

@@ -6,12 +6,12 @@ import { at, FIRST_FAULT_MS, plain, type RegionHappening, type RegionScenario, s
 
 const ASLEEP_MS = 9_000;
 
-const asleepDuring = (calmFromMs: number, ...happenings: readonly RegionHappening[]): RegionScenario =>
-  plain({ members: 3, happenings: [at(ASLEEP_MS, 'sleep'), ...happenings], calmFromMs });
+const asleepDuring = (faultsEndMs: number, ...happenings: readonly RegionHappening[]): RegionScenario =>
+  plain({ members: 3, happenings: [at(ASLEEP_MS, 'sleep'), ...happenings], faultsEndMs });
 
 /** What happened from the sleep until the faults stopped. After that, a request wakes the service. */
-function whileAsleep({ violations, world }: RegionRunReport, { calmFromMs }: RegionScenario) {
-  const facts = world.ledger.facts.filter(({ atMs }) => atMs > ASLEEP_MS && atMs < calmFromMs);
+function whileAsleep({ violations, world }: RegionRunReport, { faultsEndMs }: RegionScenario) {
+  const facts = world.ledger.facts.filter(({ atMs }) => atMs > ASLEEP_MS && atMs < faultsEndMs);
   const claim = facts.findLast((fact) => fact.kind === 'claim')?.claim;
   const starts = facts.filter(({ kind }) => kind === 'launched').length;
   return { violations, starts, hasMoved: claim?.settled === true && claim.stamp > 1 };
@@ -51,7 +51,7 @@ test('a new home on which the wake fails gives the service back', async () => {
     members: 2,
   };
   const { violations, world } = await runRegion(scenario);
-  const arrivals = world.ledger.facts.filter((fact) => fact.kind === 'arrived' && fact.atMs < scenario.calmFromMs);
+  const arrivals = world.ledger.facts.filter((fact) => fact.kind === 'arrived' && fact.atMs < scenario.faultsEndMs);
   assert.deepEqual(
     [violations, arrivals.map((fact) => 'run' in fact && fact.run.member)],
     [[], [world.machines[0]?.name]],
@@ -76,7 +76,7 @@ test('the first seeds keep every promise while services fall asleep and wake', a
   for (let seed = 1; seed <= Number(process.env['IDUNN_SLEEP_SEEDS'] ?? 6); seed += 1) {
     const [scenario, roll] = [scenarioOf(seed), dice(seed)];
     const naps = Array.from({ length: 12 }, () => ({
-      ...at(roll.between(FIRST_FAULT_MS + 4_000, scenario.calmFromMs), roll.pick(['sleep', 'sleep', 'wake'] as const)),
+      ...at(roll.between(FIRST_FAULT_MS + 4_000, scenario.faultsEndMs), roll.pick(['sleep', 'sleep', 'wake'] as const)),
       service: roll.pick(Object.keys(scenario.services)),
     }));
     const server = seed % 3 === 0 && ({ server: 'silence' } as const);

@@ -6,14 +6,14 @@ import { runRegion } from './run.ts';
 import { at, FOR_EVER_MS, plain, type RegionHappening, scenarioOf } from './scenario.ts';
 
 const storeless = (...happenings: readonly RegionHappening[]) =>
-  plain({ server: 'foreign', happenings, calmFromMs: 35_000 });
+  plain({ server: 'foreign', happenings, faultsEndMs: 35_000 });
 
 test('R2: a service without stores is taken from a home that is cut off, where it runs on meanwhile', async () => {
   const scenario = storeless(at(6_000, 'isolated', 1));
   const { violations, failovers, world } = await runRegion(scenario);
   const stop = world.ledger.facts.findLast((fact) => fact.kind === 'stopped' && fact.atMs < 40_000);
   assert.deepEqual([violations, failovers], [[], 1]);
-  assert.ok(stop !== undefined && stop.atMs > scenario.calmFromMs, 'the old home stops once it is back');
+  assert.ok(stop !== undefined && stop.atMs > scenario.faultsEndMs, 'the old home stops once it is back');
 });
 
 test('R2: a release that adds a store is never left unfenced, wherever its home is cut off', async () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { CALM } from '../scenario.ts';
+import { NO_FAULTS } from '../scenario.ts';
 import { Simulation } from '../simulation.ts';
 import { refOf, type TargetShape } from '../world/sources.ts';
 
@@ -7,7 +7,7 @@ export const ROUTED: TargetShape = { stores: 1, routed: true };
 
 /** A fleet of one target that has admitted a build, and the ways to look at it. */
 export async function admitted(behaviour: Parameters<typeof refOf>[0] = 'good', shape = ROUTED) {
-  const simulation = new Simulation({ ...CALM, seed: 5, shapes: { app: shape }, deploys: [] });
+  const simulation = new Simulation({ ...NO_FAULTS, seed: 5, shapes: { app: shape }, deploys: [] });
   simulation.begin();
   const up = (operationId: string, ref: string) =>
     simulation.ask((engine) =>

@@ -44,9 +44,9 @@ test('I10: what cannot be read grants nothing and stops nothing', async () => {
 test('a lapsed build that must stop stays down, wherever the daemon dies', async () => {
   for (const scenario of [SERVING, { ...KILLED, reboots: [{ atMs: 2_000 }] }]) {
     const edits = [lapse('stop', 900, 'good/1')];
-    const [deployed, calm] = [await runTrust(SERVING, []), await runTrust(scenario, edits)];
-    assert.ok(calm.points - deployed.points > 8);
-    for (const crashAt of pointsTried(deployed.points - 6, calm.points, STRIDE)) {
+    const [deployed, faultless] = [await runTrust(SERVING, []), await runTrust(scenario, edits)];
+    assert.ok(faultless.points - deployed.points > 8);
+    for (const crashAt of pointsTried(deployed.points - 6, faultless.points, STRIDE)) {
       const { broken, living, incidents } = await runTrust({ ...scenario, crashAt }, edits);
       assert.deepEqual([crashAt, broken, living, incidents], [crashAt, [], [], ['trust-lapsed']]);
     }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { EngineApi, EnginePorts } from '@idunn/authority';
 import { ALL_KINDS, type WatchingDaemon, watchingDaemon } from '@idunn/daemon/testing';
 import { ok } from '@idunn/kernel';
-import { CALM, type Dice, dice, Simulation } from '@idunn/simulator';
+import { type Dice, dice, NO_FAULTS, Simulation } from '@idunn/simulator';
 import { type EngineInstance, oneWriter, ownFaults } from '@idunn/simulator/testing';
 import { Ledger, type ListedBackup } from '../ledger.ts';
 import { type Log, play } from '../operator.ts';
@@ -61,7 +61,12 @@ class SimulatedServer implements Server {
 
   constructor(sequence: Sequence, mutation: Mutation) {
     // With an even seed, no launch dies with the daemon that has just made it, so a sound commit must go live.
-    const scenario = { ...CALM, seed: sequence.seed * 2, shapes: { [SERVICE]: SHAPES[sequence.store] }, deploys: [] };
+    const scenario = {
+      ...NO_FAULTS,
+      seed: sequence.seed * 2,
+      shapes: { [SERVICE]: SHAPES[sequence.store] },
+      deploys: [],
+    };
     this.#scenario = scenario;
     this.#dice = dice(sequence.seed);
     this.simulation = new Simulation(scenario, {

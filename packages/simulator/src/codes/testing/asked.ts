@@ -1,5 +1,5 @@
 import { type Command, RECEIPT_LIMIT, type Withdrawal } from '@idunn/authority';
-import { CALM } from '../../scenario.ts';
+import { NO_FAULTS } from '../../scenario.ts';
 import type { Simulation } from '../../simulation.ts';
 import { pause } from '../../world/pause.ts';
 import { refOf } from '../../world/sources.ts';
@@ -36,7 +36,7 @@ export async function askAll(hearing: Hearing): Promise<void> {
 
 function begun(hearing: Hearing, uncertainChance: number): Asking {
   const shapes = { app: { stores: 1, routed: true } };
-  const simulation = hearing.simulation({ ...CALM, seed: 5, shapes, deploys: [], queueDepth: 1, uncertainChance });
+  const simulation = hearing.simulation({ ...NO_FAULTS, seed: 5, shapes, deploys: [], queueDepth: 1, uncertainChance });
   simulation.begin();
   const submit = async (command: Asked): Promise<string> => {
     const whole = { actor: 'ada', tenant: 'local', target: 'app', ref: null, ...command } as Command | Withdrawal;

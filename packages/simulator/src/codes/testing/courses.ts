@@ -1,4 +1,4 @@
-import { CALM, type Scenario, scenarioOf, twoDeploys } from '../../scenario.ts';
+import { NO_FAULTS, type Scenario, scenarioOf, twoDeploys } from '../../scenario.ts';
 import type { FaultName, Strike } from '../../strikes.ts';
 import { BEHAVIOURS, type Behaviour, ODD, RARER } from '../../world/behaviour.ts';
 import type { TargetShape } from '../../world/sources.ts';
@@ -13,7 +13,7 @@ const builds = [...BEHAVIOURS, ...RARER, ...ODD].flatMap((behaviour) =>
 );
 
 const first = (behaviour: Behaviour = 'good', shape = EMBEDDED): Scenario => ({
-  ...CALM,
+  ...NO_FAULTS,
   seed: 1,
   shapes: { app: shape },
   deploys: [{ target: 'app', atMs: 10, behaviour, revision: 1 }],

@@ -1,5 +1,5 @@
 import type { EngineApi, TransactionResult } from '@idunn/authority';
-import { CALM, GATED } from '../../scenario.ts';
+import { GATED, NO_FAULTS } from '../../scenario.ts';
 import { Simulation } from '../../simulation.ts';
 import type { TargetShape } from '../../world/sources.ts';
 import { LAST_LEVEL, NUMBERED, planOf, refOf, type SchemaBuild, WORDS } from './builds.ts';
@@ -53,7 +53,7 @@ class Operator {
   constructor({ gated, numbered }: Course) {
     this.#shape = gated ? GATED : { stores: 1, routed: true };
     this.#schemas = numbered ? NUMBERED : WORDS;
-    const scenario = { ...CALM, seed: 2, shapes: { app: this.#shape }, deploys: [] };
+    const scenario = { ...NO_FAULTS, seed: 2, shapes: { app: this.#shape }, deploys: [] };
     this.#simulation = new Simulation(scenario, { ports: (ports) => this.data.around(ports) });
     this.data = new TrueData(this.#simulation.world, this.#schemas);
     this.#simulation.begin();

@@ -1,4 +1,4 @@
-import { CALM, type NetworkCut, type Scenario } from '../../scenario.ts';
+import { type NetworkCut, NO_FAULTS, type Scenario } from '../../scenario.ts';
 import { type Broken, type Report, Simulation } from '../../simulation.ts';
 import { pointsTried } from '../../sweep.ts';
 import type { TargetShape } from '../../world/sources.ts';
@@ -17,7 +17,7 @@ export function courseOf(
   shape: TargetShape = THERE,
 ): Scenario {
   // An even seed: no program goes down with the daemon that has just started it.
-  const serving = { ...CALM, seed: 2, shapes: { app: shape }, deploys: [deploy(100, 1)] };
+  const serving = { ...NO_FAULTS, seed: 2, shapes: { app: shape }, deploys: [deploy(100, 1)] };
   const order = { atMs: COMMAND_MS, target: 'app' };
   switch (command) {
     case 'none':

@@ -64,7 +64,7 @@ export class ProtocolRun {
 
   constructor(course: ProtocolCourse) {
     this.#course = course;
-    // This only tells the checkers that the run is not calm.
+    // This only tells the checkers that the run is not faultless.
     const cuts = [{ atMs: COMMAND_MS, forMs: 0, noticedAfterMs: 0 }];
     this.sim = new Simulation({ ...course.scenario, cuts }, { ports: (given) => this.#startHub(given) });
     this.network = new FaultyNetwork(this.sim.time.timers);

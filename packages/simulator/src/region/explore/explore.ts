@@ -27,7 +27,7 @@ export interface Explored {
 interface Node {
   readonly parent: Node | null;
   readonly step: string;
-  readonly calmFrom: Node[];
+  readonly faultlessFrom: Node[];
   /** The service is served in this state, or a path without faults leads to a state in which it is. */
   isWell: boolean;
 }
@@ -36,7 +36,7 @@ interface Node {
 export function exploreRegion(budget: RegionBudget, decide: typeof decideService = decideService): Explored {
   const keys = new StateKeys();
   const first = beginning(budget);
-  const root: Node = { parent: null, step: '', calmFrom: [], isWell: true };
+  const root: Node = { parent: null, step: '', faultlessFrom: [], isWell: true };
   const nodes = new Map([[keys.of(first), root]]);
   const counts = { steps: 0, highestStamp: 1 };
   const ended = (finding: RegionFinding | null): Explored => ({ states: nodes.size, ...counts, finding });
@@ -44,13 +44,13 @@ export function exploreRegion(budget: RegionBudget, decide: typeof decideService
   while (frontier.length > 0) {
     const next: typeof frontier = [];
     for (const { state, node } of frontier) {
-      for (const { name, isCalm, after } of successorsOf(state, decide, `#${counts.steps + 1}`)) {
+      for (const { name, isFaultless, after } of successorsOf(state, decide, `#${counts.steps + 1}`)) {
         counts.steps += 1;
         if (after instanceof BrokenPromise)
           return ended({ of: after.of, detail: after.message, course: [...to(node), name] });
         const key = keys.of(after);
-        const reached = nodes.get(key) ?? { parent: node, step: name, calmFrom: [], isWell: isServed(after) };
-        if (isCalm) reached.calmFrom.push(node);
+        const reached = nodes.get(key) ?? { parent: node, step: name, faultlessFrom: [], isWell: isServed(after) };
+        if (isFaultless) reached.faultlessFrom.push(node);
         if (nodes.has(key)) continue;
         nodes.set(key, reached);
         next.push({ state: after, node: reached });
@@ -68,13 +68,13 @@ function* successorsOf(
   state: ExploredState,
   decide: typeof decideService,
   freshId: string,
-): Iterable<{ readonly name: string; readonly isCalm: boolean; readonly after: ExploredState | BrokenPromise }> {
+): Iterable<{ readonly name: string; readonly isFaultless: boolean; readonly after: ExploredState | BrokenPromise }> {
   for (const [index, member] of state.members.entries()) {
     for (const { name, spends, take } of stepsOf(state, member, decide, freshId)) {
       if (spends !== undefined && state.budget[spends] === 0) continue;
       const after = copied(state);
       if (spends !== undefined) after.budget = { ...state.budget, [spends]: state.budget[spends] - 1 };
-      const step = { name: `${member.name}: ${name}`, isCalm: spends === undefined };
+      const step = { name: `${member.name}: ${name}`, isFaultless: spends === undefined };
       try {
         take(after, after.members[index] ?? member);
         yield { ...step, after };
@@ -95,7 +95,7 @@ const isServed = ({ claim, members, late, moveOf }: ExploredState): boolean =>
 function firstStuck(nodes: readonly Node[]): Node | undefined {
   const well = nodes.filter(({ isWell }) => isWell);
   for (const node of well) {
-    for (const before of node.calmFrom) {
+    for (const before of node.faultlessFrom) {
       if (!before.isWell) well.push(before);
       before.isWell = true;
     }

@@ -11,7 +11,7 @@ export interface Allowed {
 }
 
 /** Whether the scenario has no faults except the allowed ones and Idunn's crashes at its crash points. */
-export function isCalmBut(scenario: Scenario, { spans = [], strikes = [], disruption }: Allowed): boolean {
+export function hasNoFaultsBut(scenario: Scenario, { spans = [], strikes = [], disruption }: Allowed): boolean {
   const ignoredFields: readonly string[] = ['deploys', 'strikes', ...spans];
   const faults = Object.entries(scenario).filter(([name, value]) => {
     if (name.endsWith('Chance') && name !== 'crashChance') return value > 0;
