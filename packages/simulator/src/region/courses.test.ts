@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type RegionRunReport, runRegion } from './run.ts';
-import { at, plain, type RegionHappening, type RegionScenario } from './scenario.ts';
+import { at, plain, type RegionScenario, type RegionTimedEvent } from './scenario.ts';
 
 /** Runs a scenario that must keep every promise. */
 async function kept(
-  happenings: readonly RegionHappening[],
+  timeline: readonly RegionTimedEvent[],
   more: Partial<RegionScenario> = {},
 ): Promise<RegionRunReport> {
-  const report = await runRegion(plain({ happenings, ...more }));
+  const report = await runRegion(plain({ timeline, ...more }));
   assert.deepEqual(report.violations, []);
   return report;
 }
@@ -67,10 +67,8 @@ for (const [first, last] of [
   ['no-bucket', 'no-peers'],
 ] as const) {
   test(`R8: a home that was wrongly declared off stops once ${first} ends, and keeps its data`, async () => {
-    const happenings = [at(5_000, first, 1, 45_000), at(5_000, last, 1), at(25_000, 'declare-off', 1)];
-    const report = await runRegion(
-      plain({ happenings: [...happenings, at(80_000, 'reboot', 1)], faultsEndMs: 85_000 }),
-    );
+    const timeline = [at(5_000, first, 1, 45_000), at(5_000, last, 1), at(25_000, 'declare-off', 1)];
+    const report = await runRegion(plain({ timeline: [...timeline, at(80_000, 'reboot', 1)], faultsEndMs: 85_000 }));
     assert.deepEqual(programs(report, 5_000, 50_000), ['m2 started']);
     assert.deepEqual(programs(report, 50_000, 57_000), ['m1 stopped']);
     assert.deepEqual(

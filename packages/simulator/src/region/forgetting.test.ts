@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type RegionRunReport, runRegion } from './run.ts';
-import { at, plain, type RegionHappening, type RegionScenario } from './scenario.ts';
+import { at, plain, type RegionScenario, type RegionTimedEvent } from './scenario.ts';
 
-async function kept(happenings: readonly RegionHappening[], more: Partial<RegionScenario> = {}) {
-  const report = await runRegion(plain({ happenings, faultsEndMs: 60_000, ...more }));
+async function kept(timeline: readonly RegionTimedEvent[], more: Partial<RegionScenario> = {}) {
+  const report = await runRegion(plain({ timeline, faultsEndMs: 60_000, ...more }));
   assert.deepEqual(report.violations, []);
   return report;
 }

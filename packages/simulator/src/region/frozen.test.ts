@@ -17,20 +17,20 @@ async function arrivals(more: Partial<RegionScenario>): Promise<readonly string[
 }
 
 test('a drain does not wait behind a frozen deployment, also if the daemon dies around the cancellation', async () => {
-  const happenings = [...FROZEN, at(8_000, 'drain', 1)];
-  assert.deepEqual(await arrivals({ happenings }), ['m2']);
+  const timeline = [...FROZEN, at(8_000, 'drain', 1)];
+  assert.deepEqual(await arrivals({ timeline }), ['m2']);
   for (const point of ['before cancel for drain shop', 'after cancel for drain shop', 'before leave shop']) {
-    assert.deepEqual(await arrivals({ happenings, strikes: [{ point, what: 'kill-daemon', forMs: 500 }] }), ['m2']);
+    assert.deepEqual(await arrivals({ timeline, strikes: [{ point, what: 'kill-daemon', forMs: 500 }] }), ['m2']);
   }
 });
 
 test('a frozen deployment of a server does not keep its app on a drained machine', async () => {
-  const happenings = [...FROZEN.map((one) => ({ ...one, service: 'db' })), at(8_000, 'drain', 1)];
-  assert.deepEqual(await arrivals({ happenings, services: { db: [1], shop: [1] }, beside: { shop: ['db'] } }), ['m2']);
+  const timeline = [...FROZEN.map((one) => ({ ...one, service: 'db' })), at(8_000, 'drain', 1)];
+  assert.deepEqual(await arrivals({ timeline, services: { db: [1], shop: [1] }, beside: { shop: ['db'] } }), ['m2']);
 });
 
 test('a machine with a frozen deployment is empty before its lifecycle hook runs out', async () => {
   const group = { launched: 2, least: 2, events: [{ atMs: 20_000, what: 'retire', machine: 'm1' }] } as const;
-  const scenario = { members: 3, happenings: FROZEN, group, hasDriver: true, faultsEndMs: 150_000 };
+  const scenario = { members: 3, timeline: FROZEN, group, hasDriver: true, faultsEndMs: 150_000 };
   assert.deepEqual(await arrivals(scenario), ['m2']);
 });

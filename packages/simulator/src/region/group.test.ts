@@ -27,7 +27,7 @@ test('a spare machine is drained, terminated and forgotten, and no record of it 
     group: { launched: 3, least: 2 },
     services: { shop: [1], wiki: [2], forum: [3] },
     // Skips most of the hour for which the records are kept.
-    happenings: [1, 2].map((on) => at(28 * 60_000, 'pause', on, 50 * 60_000)),
+    timeline: [1, 2].map((on) => at(28 * 60_000, 'pause', on, 50 * 60_000)),
   });
   assert.deepEqual([members, failovers], [['on active', 'on active', 'off -'], 0]);
   assert.doesNotMatch(keys.join(), /m3/);
@@ -69,8 +69,8 @@ test('if every machine has been on standby, the one that decides can give itself
 
 test('a machine on standby is drained, and takes services again when it is back', async () => {
   const group = { launched: 3, least: 3, events: [{ atMs: 20_000, what: 'standby', machine: 'm1' }] } as const;
-  const happenings = [2, 3].map((on) => at(240_000, 'drain', on, 30_000));
-  const { members, world } = await withCrashes(['put members/m1'], 5, { group, happenings });
+  const timeline = [2, 3].map((on) => at(240_000, 'drain', on, 30_000));
+  const { members, world } = await withCrashes(['put members/m1'], 5, { group, timeline });
   assert.deepEqual(members, ['on active', 'on active', 'on active']);
   assert.ok(world.ledger.facts.some((fact) => fact.kind === 'arrived' && fact.run.member === 'm1'));
 });

@@ -20,20 +20,20 @@ export interface RegionMutant {
   readonly tampering: Tampering;
 }
 
-const ONE_MOVE = plain({ happenings: [at(10_000, 'move')] });
+const ONE_MOVE = plain({ timeline: [at(10_000, 'move')] });
 
 export const MUTANTS: readonly RegionMutant[] = [
   {
     name: 'takes on silence',
     breaks: 'take',
-    scenario: plain({ happenings: [at(10_000, 'isolated')], faultsEndMs: 60_000 }),
+    scenario: plain({ timeline: [at(10_000, 'isolated')], faultsEndMs: 60_000 }),
     tampering: inventsProofs(() => true),
   },
   {
     name: 'accepts the proof of another run',
     breaks: 'take',
     scenario: plain({
-      happenings: [at(10_000, 'power-cut', 1, 35_000), at(55_000, 'move'), at(70_000, 'isolated', 1)],
+      timeline: [at(10_000, 'power-cut', 1, 35_000), at(55_000, 'move'), at(70_000, 'isolated', 1)],
       faultsEndMs: 120_000,
     }),
     tampering: inventsProofs(({ name, world }) =>
@@ -44,7 +44,7 @@ export const MUTANTS: readonly RegionMutant[] = [
     name: 'unpins the copy in the middle of a migration',
     breaks: 'fits',
     scenario: plain({
-      happenings: [at(10_000, 'migrate')],
+      timeline: [at(10_000, 'migrate')],
       strikes: [{ point: 'migrated 1 of shop', what: 'power-cut', forMs: 60_000 }],
       faultsEndMs: 60_000,
     }),
@@ -102,7 +102,7 @@ export const MUTANTS: readonly RegionMutant[] = [
     name: 'reads the newest instead of the named position',
     breaks: 'exact-source',
     scenario: plain({
-      happenings: [at(10_000, 'late-uploads'), at(12_000, 'power-cut')],
+      timeline: [at(10_000, 'late-uploads'), at(12_000, 'power-cut')],
       strikes: [{ point: 'before install shop', what: 'pause', forMs: 20_000 }],
       faultsEndMs: 90_000,
     }),
@@ -117,7 +117,7 @@ export const MUTANTS: readonly RegionMutant[] = [
   {
     name: 'trusts a stale database',
     breaks: 'no-stale-data',
-    scenario: plain({ happenings: [at(10_000, 'move'), at(20_000, 'move')] }),
+    scenario: plain({ timeline: [at(10_000, 'move'), at(20_000, 'move')] }),
     tampering: withCopies((copies) => ({
       setAside: () => Promise.resolve(ok('set-aside')),
       async install(service, request) {
@@ -143,7 +143,7 @@ export const MUTANTS: readonly RegionMutant[] = [
   {
     name: 'sends traffic to an old stamp',
     breaks: 'newest-served',
-    scenario: plain({ members: 3, happenings: [at(10_000, 'move')] }),
+    scenario: plain({ members: 3, timeline: [at(10_000, 'move')] }),
     tampering: (ports) => {
       const { traffic } = ports;
       const setEdge: typeof traffic.setEdge = (edge) =>

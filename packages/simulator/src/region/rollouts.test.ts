@@ -22,29 +22,29 @@ async function course(more: Partial<RegionScenario>) {
 }
 
 test('a drain aborts a split and says so, also if the daemon dies around that', async () => {
-  const happenings = [SPLIT, at(9_000, 'drain', 1)];
+  const timeline = [SPLIT, at(9_000, 'drain', 1)];
   const points = ['before cancel for drain shop', 'after cancel for drain shop', 'before leave shop'];
   for (const strikes of [[], ...points.map((point) => [{ point, what: 'kill-daemon', forMs: 500 } as const])]) {
-    const { arrivals, promotions, endedBy } = await course({ happenings, strikes });
+    const { arrivals, promotions, endedBy } = await course({ timeline, strikes });
     assert.deepEqual([arrivals, promotions, endedBy], [['m2'], 0, 'drain']);
   }
 });
 
 test('a split that has outlasted a reboot does not keep a drain waiting', async () => {
-  const happenings = [SPLIT, at(9_000, 'reboot', 1, 1_000), at(20_000, 'drain', 1)];
-  const { arrivals, endedBy } = await course({ happenings });
+  const timeline = [SPLIT, at(9_000, 'reboot', 1, 1_000), at(20_000, 'drain', 1)];
+  const { arrivals, endedBy } = await course({ timeline });
   assert.deepEqual([arrivals, endedBy], [['m2'], 'drain']);
 });
 
 test('I14: a taker starts the old release, and the claim says what became of the split', async () => {
-  const happenings = [SPLIT, at(12_000, 'power-cut', 1)];
-  const { arrivals, promotions, endedBy } = await course({ happenings, hasDriver: true, faultsEndMs: 120_000 });
+  const timeline = [SPLIT, at(12_000, 'power-cut', 1)];
+  const { arrivals, promotions, endedBy } = await course({ timeline, hasDriver: true, faultsEndMs: 120_000 });
   assert.deepEqual([arrivals, promotions, endedBy], [['m2'], 0, 'failover']);
 });
 
 test('a move leaves a split alone, and a promotion takes it out of the claim', async () => {
   const { arrivals, promotions, claim } = await course({
-    happenings: [SPLIT, at(9_000, 'move'), at(20_000, 'promote')],
+    timeline: [SPLIT, at(9_000, 'move'), at(20_000, 'promote')],
   });
   assert.deepEqual([arrivals, promotions, claim.rollout], [[], 1, undefined]);
 });
@@ -52,13 +52,13 @@ test('a move leaves a split alone, and a promotion takes it out of the claim', a
 test('a promotion that races with a drain breaks no promise', async () => {
   for (let atMs = 9_000; atMs < 13_000; atMs += 500) {
     const { arrivals, promotions, endedBy } = await course({
-      happenings: [SPLIT, at(9_000, 'drain', 1), at(atMs, 'promote', 1)],
+      timeline: [SPLIT, at(9_000, 'drain', 1), at(atMs, 'promote', 1)],
     });
     assert.deepEqual([arrivals, endedBy], [['m2'], promotions === 0 ? 'drain' : undefined]);
   }
 });
 
 test('a region that allows an older member begins no split', async () => {
-  const { promotions, claim } = await course({ floor: 3, happenings: [SPLIT, at(9_000, 'promote')] });
+  const { promotions, claim } = await course({ floor: 3, timeline: [SPLIT, at(9_000, 'promote')] });
   assert.deepEqual([promotions, claim.rollout], [0, undefined]);
 });

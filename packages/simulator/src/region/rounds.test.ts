@@ -13,8 +13,8 @@ const backgroundFaults = { ...FAIR, ...ROUNDS };
 function inRounds(scenario: RegionScenario): RegionScenario {
   const pinning = <Event extends { what: string }>(event: Event): Event =>
     event.what === 'deploy' ? { ...event, what: 'migrate' } : event;
-  const [happenings, strikes] = [scenario.happenings.map(pinning), scenario.strikes.map(pinning)];
-  return { ...scenario, backgroundFaults: { ...scenario.backgroundFaults, ...ROUNDS }, happenings, strikes };
+  const [timeline, strikes] = [scenario.timeline.map(pinning), scenario.strikes.map(pinning)];
+  return { ...scenario, backgroundFaults: { ...scenario.backgroundFaults, ...ROUNDS }, timeline, strikes };
 }
 
 test('R1 to R11 hold through moves, failovers and losses', async () => {
@@ -28,7 +28,7 @@ test('R1 to R11 hold through moves, failovers and losses', async () => {
 });
 
 test('a move does not wait for the next round, and loses nothing', async () => {
-  const { violations, world, losses } = await runRegion(plain({ backgroundFaults, happenings: [at(10_000, 'move')] }));
+  const { violations, world, losses } = await runRegion(plain({ backgroundFaults, timeline: [at(10_000, 'move')] }));
   const released = world.ledger.facts.find((fact) => fact.kind === 'claim' && fact.claim.home === null);
   assert.deepEqual([violations, losses], [[], 0]);
   assert.ok((released?.atMs ?? Infinity) < ROUND_MS / 2, `released at ${released?.atMs} ms`);
@@ -37,7 +37,7 @@ test('a move does not wait for the next round, and loses nothing', async () => {
 test('a failover loses what was written since the last round, and the claim says so', async () => {
   const scenario = plain({
     backgroundFaults,
-    happenings: [at(100_000, 'power-cut')],
+    timeline: [at(100_000, 'power-cut')],
     hasDriver: true,
     faultsEndMs: 145_000,
   });
@@ -54,7 +54,7 @@ for (const [command, from] of [
   ['migrate', 'before pin shop'],
 ] as const)
   test(`${command}: every promise is kept after a death or a power cut at each point`, async () => {
-    const scenario = plain({ backgroundFaults, happenings: [at(5_000, command)], faultsEndMs: 20_000 });
+    const scenario = plain({ backgroundFaults, timeline: [at(5_000, command)], faultsEndMs: 20_000 });
     const { points } = await runRegion(scenario);
     assert.ok(points.includes(from));
     for (let point = points.indexOf(from) + 1; point <= points.length; point += 1)

@@ -10,9 +10,9 @@ import {
   FAULTS,
   FIRST_FAULT_MS,
   type OperatorCommand,
-  type RegionHappening,
   type RegionScenario,
   type RegionStrike,
+  type RegionTimedEvent,
 } from './scenario.ts';
 import { SimulatedServer } from './world/server.ts';
 import { RegionWorld } from './world/world.ts';
@@ -49,7 +49,7 @@ export async function runRegion(scenario: RegionScenario, options: RegionRunOpti
   }
 }
 
-const isCommand = (what: RegionHappening['what']): what is OperatorCommand => !FAULTS.some((fault) => fault === what);
+const isCommand = (what: RegionTimedEvent['what']): what is OperatorCommand => !FAULTS.some((fault) => fault === what);
 
 class RegionRun {
   readonly world: RegionWorld;
@@ -91,7 +91,7 @@ class RegionRun {
 
   #begin(): void {
     const { world } = this;
-    const { services, happenings, strikes, backgroundFaults, hasDriver } = this.#scenario;
+    const { services, timeline, strikes, backgroundFaults, hasDriver } = this.#scenario;
     world.backgroundFaults = backgroundFaults;
     world.atPoint = (machine, name) => {
       const number = this.points.push(name);
@@ -106,8 +106,8 @@ class RegionRun {
     for (const [service, numbers] of Object.entries(services)) {
       for (const on of numbers) this.#happen({ atMs: 0, what: 'deploy', service, on, forMs: 0 });
     }
-    for (const happening of happenings)
-      world.time.after(happening.atMs - world.time.nowMs, () => this.#happen(happening));
+    for (const timedEvent of timeline)
+      world.time.after(timedEvent.atMs - world.time.nowMs, () => this.#happen(timedEvent));
     this.#every(1_000, () => world.machines.forEach(({ router }) => router.exchange()));
     this.#every(170, () => world.dice.pick(world.machines).router.request(world.dice.pick(this.#services)));
     if (!hasDriver) this.#every(2_000, () => this.#operator.lookAround());
@@ -120,7 +120,7 @@ class RegionRun {
     });
   }
 
-  #happen({ what, service, on, forMs }: RegionHappening): void {
+  #happen({ what, service, on, forMs }: RegionTimedEvent): void {
     const machine = on === 'home' ? this.#operator.homeOf(service) : this.world.machines[on - 1];
     if (machine === undefined) return;
     if (isCommand(what)) this.#operator.give(what, service, machine, forMs);

@@ -54,7 +54,7 @@ export type OperatorCommand =
   | 'set-secret'
   | 'remove-secret';
 
-export interface RegionHappening {
+export interface RegionTimedEvent {
   readonly atMs: number;
   readonly what: MachineFault | OperatorCommand;
   readonly service: string;
@@ -96,7 +96,7 @@ export interface RegionScenario {
   /** With `foreign`: every service is a static site, so each member serves a copy of it. */
   readonly areSites?: boolean;
   readonly backgroundFaults: BackgroundFaults;
-  readonly happenings: readonly RegionHappening[];
+  readonly timeline: readonly RegionTimedEvent[];
   readonly strikes: readonly RegionStrike[];
   readonly faultsEndMs: number;
 }
@@ -122,7 +122,7 @@ export const plain = (more: Partial<RegionScenario>): RegionScenario => ({
   warmCopies: 1,
   hasDriver: false,
   backgroundFaults: FAIR,
-  happenings: [],
+  timeline: [],
   strikes: [],
   faultsEndMs: 30_000,
   ...more,
@@ -130,15 +130,15 @@ export const plain = (more: Partial<RegionScenario>): RegionScenario => ({
 
 export const at = (
   atMs: number,
-  what: RegionHappening['what'],
-  on: RegionHappening['on'] = 'home',
+  what: RegionTimedEvent['what'],
+  on: RegionTimedEvent['on'] = 'home',
   forMs: number = FOR_EVER_MS,
-): RegionHappening => ({ atMs, what, service: 'shop', on, forMs });
+): RegionTimedEvent => ({ atMs, what, service: 'shop', on, forMs });
 
 /** The home never hears of a revocation and dies. The only member left can read everything but the restrictions. */
 export const REVOKED_UNHEARD: RegionScenario = plain({
   members: 3,
-  happenings: [
+  timeline: [
     at(6_000, 'no-restrictions', 1),
     at(6_000, 'no-restrictions', 2, 40_000),
     at(7_000, 'revoke', 3),
@@ -161,7 +161,7 @@ export function scenarioOf(seed: number): RegionScenario {
   ];
   const commands: readonly OperatorCommand[] = ['move', 'move', ...COMMANDS.filter(() => roll.hits(0.4))];
   const machine = (): number => roll.between(1, members);
-  const happening = (what: RegionHappening['what']): RegionHappening => ({
+  const timedEvent = (what: RegionTimedEvent['what']): RegionTimedEvent => ({
     atMs: roll.between(FIRST_FAULT_MS, faultsEndMs),
     what,
     service: roll.pick(names),
@@ -184,11 +184,11 @@ export function scenarioOf(seed: number): RegionScenario {
       firstCopyMs: roll.pick([100, 100, 2_000, 15_000]),
       skewMs: roll.pick([0, 0, 0, 3_600_000]),
     },
-    happenings: [
-      ...some(10, () => happening(roll.pick(commands))),
-      ...some(10, () => happening('move')),
-      ...some(4, () => happening(roll.pick(faults))),
-      ...some(2, () => ({ ...happening('power-cut'), forMs: roll.pick([45_000, FOR_EVER_MS]) })),
+    timeline: [
+      ...some(10, () => timedEvent(roll.pick(commands))),
+      ...some(10, () => timedEvent('move')),
+      ...some(4, () => timedEvent(roll.pick(faults))),
+      ...some(2, () => ({ ...timedEvent('power-cut'), forMs: roll.pick([45_000, FOR_EVER_MS]) })),
     ],
     strikes: some(10, () => ({
       point: roll.between(1, roll.pick([200, 800])),

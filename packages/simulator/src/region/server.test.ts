@@ -7,7 +7,7 @@ import { at, FOR_EVER_MS, type MachineFault, plain, type RegionScenario, scenari
 /** The home loses the bucket and its peers, but not PostgreSQL. Its program dies after the failover. */
 const CUT_OFF = plain({
   server: 'silence',
-  happenings: [at(6_000, 'isolated', 1), at(35_000, 'kill-programs', 1)],
+  timeline: [at(6_000, 'isolated', 1), at(35_000, 'kill-programs', 1)],
   faultsEndMs: 40_000,
 });
 
@@ -73,8 +73,8 @@ test('R2: no write is late, whatever strikes the taker at each point of the fail
 });
 
 test('R10: a database that may be half migrated needs an end proof, and then an operator', async () => {
-  const happenings = [at(5_000, 'migrate')];
-  const scenario = plain({ server: 'silence', happenings, faultsEndMs: 45_000 });
+  const timeline = [at(5_000, 'migrate')];
+  const scenario = plain({ server: 'silence', timeline, faultsEndMs: 45_000 });
   const span = ['before pin shop', 'migrated 1 of shop'] as const;
   const cut = await sweep(scenario, 'isolated', FOR_EVER_MS, ...span);
   // Once the home is back and has unpinned its claim, another member may still find it silent.

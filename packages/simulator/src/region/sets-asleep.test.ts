@@ -4,19 +4,19 @@ import { refusal, refused } from '@idunn/kernel';
 import { dice } from '../seed.ts';
 import type { Tampering } from './daemon.ts';
 import { runRegion } from './run.ts';
-import { at, FIRST_FAULT_MS, plain, type RegionHappening, type RegionScenario, scenarioOf } from './scenario.ts';
+import { at, FIRST_FAULT_MS, plain, type RegionScenario, type RegionTimedEvent, scenarioOf } from './scenario.ts';
 
 const MOVE_MS = 10_000;
 
-const both = (atMs: number, what: 'sleep' | 'wake'): readonly RegionHappening[] =>
+const both = (atMs: number, what: 'sleep' | 'wake'): readonly RegionTimedEvent[] =>
   ['db', 'shop'].map((service) => ({ ...at(atMs, what), service }));
 
 /** An app and its server fall asleep on the first member, and are moved to the second. */
-const movedAsleep = (faultsEndMs: number, ...later: readonly RegionHappening[]): RegionScenario =>
+const movedAsleep = (faultsEndMs: number, ...later: readonly RegionTimedEvent[]): RegionScenario =>
   plain({
     services: { db: [1], shop: [1] },
     beside: { shop: ['db'] },
-    happenings: [...both(9_000, 'sleep'), at(MOVE_MS, 'move'), ...later],
+    timeline: [...both(9_000, 'sleep'), at(MOVE_MS, 'move'), ...later],
     faultsEndMs,
   });
 
@@ -69,8 +69,8 @@ test('the first seeds keep every promise while the services of a set fall asleep
       ...at(roll.between(FIRST_FAULT_MS + 4_000, scenario.faultsEndMs), roll.pick(['sleep', 'sleep', 'wake'] as const)),
       service: roll.pick(Object.keys(services)),
     }));
-    const happenings = [...scenario.happenings, ...naps];
-    const { violations } = await runRegion({ ...scenario, services, beside: roll.pick(sets), happenings });
+    const timeline = [...scenario.timeline, ...naps];
+    const { violations } = await runRegion({ ...scenario, services, beside: roll.pick(sets), timeline });
     assert.deepEqual(violations, [], `seed ${seed}`);
   }
 });

@@ -7,7 +7,7 @@ import { type RegionRunOptions, type RegionRunReport, runRegion } from './run.ts
 import { at, FAIR, FOR_EVER_MS, type MachineFault, plain, type RegionScenario, scenarioOf } from './scenario.ts';
 
 const APP = { services: { db: [1], cache: [1], shop: [1] }, beside: { shop: ['cache', 'db'] } };
-const MOVE = plain({ ...APP, members: 3, happenings: [at(6_000, 'move')], faultsEndMs: 12_000 });
+const MOVE = plain({ ...APP, members: 3, timeline: [at(6_000, 'move')], faultsEndMs: 12_000 });
 
 /** The sets that the seeds try: an app with two servers, two apps with one, a chain, and a shared network. */
 const SETS: readonly NonNullable<RegionScenario['beside']>[] = [
@@ -59,9 +59,9 @@ const failing =
   };
 
 test('a move of any service of a set, a drain and a failover each take the whole set along', async () => {
-  for (const happening of [{ ...at(6_000, 'move'), service: 'db' }, at(6_000, 'drain'), at(6_000, 'power-cut')]) {
-    const homes = await homesAfter(plain({ ...APP, happenings: [happening], faultsEndMs: 45_000 }));
-    assert.deepEqual(homes, ['m1 m2', 'm1 m2', 'm1 m2'], happening.what);
+  for (const timedEvent of [{ ...at(6_000, 'move'), service: 'db' }, at(6_000, 'drain'), at(6_000, 'power-cut')]) {
+    const homes = await homesAfter(plain({ ...APP, timeline: [timedEvent], faultsEndMs: 45_000 }));
+    assert.deepEqual(homes, ['m1 m2', 'm1 m2', 'm1 m2'], timedEvent.what);
   }
 });
 
@@ -80,7 +80,7 @@ test('the warm copies of a set lie on one member', async () => {
 });
 
 test('a failed arrival of the app or of a server sends all back', async () => {
-  const scenario = plain({ ...APP, happenings: [at(6_000, 'drain')], faultsEndMs: 20_000 });
+  const scenario = plain({ ...APP, timeline: [at(6_000, 'drain')], faultsEndMs: 20_000 });
   for (const service of ['shop', 'db']) {
     const homes = await homesAfter(scenario, { tampering: failing('arrive', service, scenario.faultsEndMs) });
     assert.deepEqual(homes, ['m1 m2 m1', 'm1 m2 m1', 'm1 m2 m1'], service);
@@ -89,8 +89,8 @@ test('a failed arrival of the app or of a server sends all back', async () => {
 
 test('a second app that fails on the new member brings the one that has started there back too', async () => {
   const services = { db: [1], shop: [1], wiki: [1] };
-  const happenings = [at(6_000, 'drain')];
-  const scenario = plain({ services, beside: { shop: ['db'], wiki: ['db'] }, happenings, faultsEndMs: 30_000 });
+  const timeline = [at(6_000, 'drain')];
+  const scenario = plain({ services, beside: { shop: ['db'], wiki: ['db'] }, timeline, faultsEndMs: 30_000 });
   const homes = await homesAfter(scenario, { tampering: failing('arrive', 'wiki', scenario.faultsEndMs) });
   assert.deepEqual(homes, ['m1 m2 m1', 'm1 m2 m1', 'm1 m2 m1']);
 });
@@ -98,7 +98,7 @@ test('a second app that fails on the new member brings the one that has started 
 test('a server that only a second app uses, and that fails on the new member, brings all back', async () => {
   const services = { cache: [1], db: [1], shop: [1], wiki: [1] };
   const beside = { shop: ['db'], wiki: ['cache', 'db'] };
-  const scenario = plain({ services, beside, happenings: [at(6_000, 'drain')], faultsEndMs: 40_000 });
+  const scenario = plain({ services, beside, timeline: [at(6_000, 'drain')], faultsEndMs: 40_000 });
   const tampering: Tampering = (ports, daemon) => {
     const broken = failing('arrive', 'cache', scenario.faultsEndMs)(ports, daemon);
     // The server fails only after the first app has started, as one does that never gets ready.
@@ -116,7 +116,7 @@ test('a service that is entering the region does not keep the others of its set 
     services: { blog: [], db: [1], shop: [1] },
     beside: { blog: ['db'], shop: ['db'] },
     backgroundFaults: { ...FAIR, firstCopyMs: 2_000 },
-    happenings: [{ ...at(10_000, 'deploy', 1), service: 'blog' }],
+    timeline: [{ ...at(10_000, 'deploy', 1), service: 'blog' }],
     strikes: [{ point: 'launched blog', what: 'power-cut', forMs: FOR_EVER_MS }],
     faultsEndMs: 60_000,
   });
@@ -124,15 +124,15 @@ test('a service that is entering the region does not keep the others of its set 
 });
 
 test('nothing stops for a member that cannot prepare a server, or while a server is on hold', async () => {
-  const scenario = plain({ ...APP, happenings: [at(6_000, 'drain')], faultsEndMs: 20_000 });
+  const scenario = plain({ ...APP, timeline: [at(6_000, 'drain')], faultsEndMs: 20_000 });
   const unprepared = await homesAfter(scenario, { tampering: failing('prepare', 'db', scenario.faultsEndMs) });
   assert.deepEqual(unprepared, ['m1', 'm1', 'm1']);
-  const happenings = [{ ...at(5_000, 'hold'), service: 'db' }, ...scenario.happenings];
-  assert.deepEqual(await homesAfter({ ...scenario, happenings }), ['m1', 'm1', 'm1']);
+  const timeline = [{ ...at(5_000, 'hold'), service: 'db' }, ...scenario.timeline];
+  assert.deepEqual(await homesAfter({ ...scenario, timeline }), ['m1', 'm1', 'm1']);
 });
 
 test('the app comes back to a server whose last copy fails', async () => {
-  const scenario = plain({ ...APP, happenings: [at(6_000, 'move')], faultsEndMs: 60_000 });
+  const scenario = plain({ ...APP, timeline: [at(6_000, 'move')], faultsEndMs: 60_000 });
   const tampering: Tampering = (ports, { machine }) => {
     const fails = (service: string): boolean => service === 'db' && machine.world.time.nowMs < 60_000;
     const no = refused(refusal('copy-unfinished', 'The upload is slow.'));
@@ -177,7 +177,7 @@ test('a failover of a set goes on after a death of the taker at its points', asy
   const scenario = plain({
     ...APP,
     members: 3,
-    happenings: [at(6_000, 'power-cut')],
+    timeline: [at(6_000, 'power-cut')],
     hasDriver: true,
     faultsEndMs: 45_000,
   });
@@ -189,8 +189,8 @@ test('a failover of a set goes on after a death of the taker at its points', asy
 });
 
 test('R10: no release starts on a copy of its server that it does not fit, although that copy lags', async () => {
-  const happenings = [at(6_000, 'migrate')];
-  const scenario = plain({ ...APP, storeIn: { shop: 'db' }, happenings, faultsEndMs: 12_000 });
+  const timeline = [at(6_000, 'migrate')];
+  const scenario = plain({ ...APP, storeIn: { shop: 'db' }, timeline, faultsEndMs: 12_000 });
   await sweep(scenario, 'power-cut', FOR_EVER_MS, 'before pin shop', 'after flush shop');
   const strikes = [{ point: 'migrated 0.5 of shop', what: 'power-cut', forMs: FOR_EVER_MS }] as const;
   const { facts } = (await runRegion({ ...scenario, strikes })).world.ledger;
@@ -215,7 +215,7 @@ test('R10: no release starts on a copy of its server that it does not fit, altho
         ports.copies.sending(service === 'db' && isPaused() ? 'cache' : service);
       return { ...ports, copies: { ...ports.copies, flush, send, sending } };
     };
-  const late = { ...scenario, happenings: [...happenings, at(11_000, 'power-cut')], faultsEndMs: 45_000 };
+  const late = { ...scenario, timeline: [...timeline, at(11_000, 'power-cut')], faultsEndMs: 45_000 };
   assert.deepEqual((await runRegion(late, { tampering: lagging(true) })).violations, []);
   assert.equal((await runRegion(late, { tampering: lagging(false) })).violations[0]?.of, 'fits');
 });

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type RegionRunReport, runRegion } from './run.ts';
-import { at, plain, type RegionHappening, type RegionScenario, scenarioOf } from './scenario.ts';
+import { at, plain, type RegionScenario, type RegionTimedEvent, scenarioOf } from './scenario.ts';
 
 const SITES = { server: 'foreign', areSites: true } as const;
 
-const site = (faultsEndMs: number, ...happenings: readonly RegionHappening[]): RegionScenario =>
-  plain({ ...SITES, members: 3, warmCopies: 0, happenings, faultsEndMs });
+const site = (faultsEndMs: number, ...timeline: readonly RegionTimedEvent[]): RegionScenario =>
+  plain({ ...SITES, members: 3, warmCopies: 0, timeline, faultsEndMs });
 
 /** Who first took the site from a silent home, and in which second. */
 function takeOf({ world }: RegionRunReport): readonly [member: string | undefined, second: number] | null {
@@ -38,8 +38,8 @@ test('R2: a site is taken from a silent home when an operator asks for it, or el
 });
 
 test('a site of an older region is served by its home alone, until the floor has risen', async () => {
-  const isCopied = async (...happenings: readonly RegionHappening[]): Promise<boolean> => {
-    const { violations, points } = await runRegion({ ...site(20_000, ...happenings), floor: 3 });
+  const isCopied = async (...timeline: readonly RegionTimedEvent[]): Promise<boolean> => {
+    const { violations, points } = await runRegion({ ...site(20_000, ...timeline), floor: 3 });
     assert.deepEqual(violations, []);
     return points.includes('after serve site shop');
   };
@@ -47,11 +47,11 @@ test('a site of an older region is served by its home alone, until the floor has
 });
 
 test('the first seeds keep every promise with sites, also with ones that become services with a store', async () => {
-  const instead = <T extends Pick<RegionHappening, 'what'>>(one: T): T =>
+  const instead = <T extends Pick<RegionTimedEvent, 'what'>>(one: T): T =>
     one.what.startsWith('migrate') ? { ...one, what: one.what === 'migrate' ? 'ask-for-site' : 'add-store' } : one;
   for (let seed = 1; seed <= Number(process.env['IDUNN_SERVER_SEEDS'] ?? 6); seed += 1) {
-    const { happenings, strikes, ...scenario } = scenarioOf(seed);
-    const changes = { ...SITES, happenings: happenings.map(instead), strikes: strikes.map(instead) };
+    const { timeline, strikes, ...scenario } = scenarioOf(seed);
+    const changes = { ...SITES, timeline: timeline.map(instead), strikes: strikes.map(instead) };
     assert.deepEqual((await runRegion({ ...scenario, ...changes })).violations, [], `seed ${seed}`);
   }
 });

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { dice } from '../seed.ts';
 import { type RegionRunReport, runRegion } from './run.ts';
-import { at, FIRST_FAULT_MS, plain, type RegionHappening, type RegionScenario, scenarioOf } from './scenario.ts';
+import { at, FIRST_FAULT_MS, plain, type RegionScenario, type RegionTimedEvent, scenarioOf } from './scenario.ts';
 
 const ASLEEP_MS = 9_000;
 
-const asleepDuring = (faultsEndMs: number, ...happenings: readonly RegionHappening[]): RegionScenario =>
-  plain({ members: 3, happenings: [at(ASLEEP_MS, 'sleep'), ...happenings], faultsEndMs });
+const asleepDuring = (faultsEndMs: number, ...timeline: readonly RegionTimedEvent[]): RegionScenario =>
+  plain({ members: 3, timeline: [at(ASLEEP_MS, 'sleep'), ...timeline], faultsEndMs });
 
 /** What happened from the sleep until the faults stopped. After that, a request wakes the service. */
 function whileAsleep({ violations, world }: RegionRunReport, { faultsEndMs }: RegionScenario) {
@@ -20,15 +20,15 @@ function whileAsleep({ violations, world }: RegionRunReport, { faultsEndMs }: Re
 const UNWOKEN = { violations: [], starts: 0, hasMoved: true };
 
 test('a service that sleeps moves twice, is drained, and fails over without a start', async () => {
-  for (const happenings of [
+  for (const timeline of [
     [at(10_000, 'move'), at(20_000, 'move')],
     [at(10_000, 'drain')],
     [at(12_000, 'power-cut')],
     [at(10_000, 'move'), at(18_000, 'reboot', 'home', 500), at(25_000, 'power-cut')],
     [at(10_000, 'no-flush', 'home', 8_000), at(10_000, 'move')],
   ]) {
-    const scenario = asleepDuring(70_000, ...happenings);
-    assert.deepEqual(whileAsleep(await runRegion(scenario), scenario), UNWOKEN, JSON.stringify(happenings));
+    const scenario = asleepDuring(70_000, ...timeline);
+    assert.deepEqual(whileAsleep(await runRegion(scenario), scenario), UNWOKEN, JSON.stringify(timeline));
   }
 });
 
@@ -63,7 +63,7 @@ test('an app and its server move asleep, and a server that fell asleep behind it
   const serverSleeps = { ...at(ASLEEP_MS, 'sleep'), service: 'db' };
   const both = { ...asleepDuring(30_000, serverSleeps, at(10_000, 'move')), ...set };
   assert.deepEqual(whileAsleep(await runRegion(both), both), UNWOKEN);
-  const onlyServer = { ...both, happenings: both.happenings.slice(1) };
+  const onlyServer = { ...both, timeline: both.timeline.slice(1) };
   assert.deepEqual(whileAsleep(await runRegion(onlyServer), onlyServer), { ...UNWOKEN, starts: 2 });
 });
 
@@ -80,7 +80,7 @@ test('the first seeds keep every promise while services fall asleep and wake', a
       service: roll.pick(Object.keys(scenario.services)),
     }));
     const server = seed % 3 === 0 && ({ server: 'silence' } as const);
-    const { violations } = await runRegion({ ...scenario, ...server, happenings: [...scenario.happenings, ...naps] });
+    const { violations } = await runRegion({ ...scenario, ...server, timeline: [...scenario.timeline, ...naps] });
     assert.deepEqual(violations, [], `seed ${seed}`);
   }
 });

@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import { ok } from '@idunn/kernel';
 import type { Tampering } from './daemon.ts';
 import { runRegion } from './run.ts';
-import { at, FOR_EVER_MS, plain, type RegionHappening, scenarioOf } from './scenario.ts';
+import { at, FOR_EVER_MS, plain, type RegionTimedEvent, scenarioOf } from './scenario.ts';
 
-const storeless = (...happenings: readonly RegionHappening[]) =>
-  plain({ server: 'foreign', happenings, faultsEndMs: 35_000 });
+const storeless = (...timeline: readonly RegionTimedEvent[]) =>
+  plain({ server: 'foreign', timeline, faultsEndMs: 35_000 });
 
 test('R2: a service without stores is taken from a home that is cut off, where it runs on meanwhile', async () => {
   const scenario = storeless(at(6_000, 'isolated', 1));
@@ -49,11 +49,11 @@ test('a home that keeps the permission beside a new store is seen by the checker
 
 test('the first seeds keep every promise without stores, and while releases add one', async () => {
   // Such a service has nothing to migrate.
-  const instead = <T extends Pick<RegionHappening, 'what'>>(one: T): T =>
+  const instead = <T extends Pick<RegionTimedEvent, 'what'>>(one: T): T =>
     one.what.startsWith('migrate') ? { ...one, what: one.what === 'migrate' ? 'add-store' : 'add-database' } : one;
   for (let seed = 1; seed <= Number(process.env['IDUNN_SERVER_SEEDS'] ?? 6); seed += 1) {
-    const { happenings, strikes, ...scenario } = scenarioOf(seed);
-    const changes = { server: 'foreign', happenings: happenings.map(instead), strikes: strikes.map(instead) } as const;
+    const { timeline, strikes, ...scenario } = scenarioOf(seed);
+    const changes = { server: 'foreign', timeline: timeline.map(instead), strikes: strikes.map(instead) } as const;
     assert.deepEqual((await runRegion({ ...scenario, ...changes })).violations, [], `seed ${seed}`);
   }
 });

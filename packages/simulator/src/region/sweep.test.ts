@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { runRegion } from './run.ts';
 import { at, FOR_EVER_MS, type MachineFault, plain, REVOKED_UNHEARD, type RegionScenario } from './scenario.ts';
 
-const MOVE = plain({ happenings: [at(5_000, 'move')], faultsEndMs: 10_000 });
-const FAILOVER = plain({ happenings: [at(5_000, 'power-cut')], hasDriver: true, faultsEndMs: 45_000 });
+const MOVE = plain({ timeline: [at(5_000, 'move')], faultsEndMs: 10_000 });
+const FAILOVER = plain({ timeline: [at(5_000, 'power-cut')], hasDriver: true, faultsEndMs: 45_000 });
 
 /** Lets a fault strike at each point of a scenario from the first one named `from` on, one run for each. */
 async function sweep(
@@ -52,7 +52,7 @@ for (const [command, last] of [
   ['migrate-badly', 'restored shop'],
 ] as const) {
   test(`R10, ${command}: release and data fit after a death, a reboot or a failover at each point`, async () => {
-    const scenario = plain({ happenings: [at(5_000, command)], faultsEndMs: 10_000 });
+    const scenario = plain({ timeline: [at(5_000, command)], faultsEndMs: 10_000 });
     for (const [what, forMs] of [
       ['kill-daemon', 500],
       ['power-cut', 500],
