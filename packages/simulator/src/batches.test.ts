@@ -12,7 +12,7 @@ const AFTER: Readonly<Record<string, readonly string[]>> = { db: [], api: ['db']
 const BY = { actor: 'ada', tenant: 'local' };
 const [DUE_MS, LATENESS_MS] = [2_000, 3_000];
 
-interface Course {
+interface Script {
   readonly targets?: readonly string[];
   readonly failing?: string;
   readonly isScheduled?: boolean;
@@ -22,8 +22,8 @@ interface Course {
   readonly world?: Partial<Scenario>;
 }
 
-async function run(course: Course, more: Partial<Scenario> = {}, broken: Broken = {}) {
-  const { targets = ['db', 'api'], failing, isScheduled, cancelAtMs, awayMs } = course;
+async function run(script: Script, more: Partial<Scenario> = {}, broken: Broken = {}) {
+  const { targets = ['db', 'api'], failing, isScheduled, cancelAtMs, awayMs } = script;
   const shapes = Object.fromEntries(targets.map((target) => [target, SHAPE]));
   const ports: Broken['ports'] = (given) => {
     const list: typeof given.store.list = async (...asked) => {
@@ -33,7 +33,7 @@ async function run(course: Course, more: Partial<Scenario> = {}, broken: Broken 
     return { ...given, store: { ...given.store, list } };
   };
   const simulation = new Simulation(
-    { ...NO_FAULTS, seed: 1, shapes, deploys: [], ...course.world, ...more },
+    { ...NO_FAULTS, seed: 1, shapes, deploys: [], ...script.world, ...more },
     { ports, ...broken },
   );
   const { time } = simulation;
@@ -82,7 +82,7 @@ async function run(course: Course, more: Partial<Scenario> = {}, broken: Broken 
 const faultsOf = ({ violations }: Report): readonly string[] => violations.map(({ of, detail }) => `${of}: ${detail}`);
 
 const ALL = Object.keys(AFTER);
-const scheduled = (world: Partial<Scenario> = {}, more: Course = {}): Course => ({ isScheduled: true, world, ...more });
+const scheduled = (world: Partial<Scenario> = {}, more: Script = {}): Script => ({ isScheduled: true, world, ...more });
 const frozen = (fromMs: number, untilMs: number) => ({
   freezes: [{ target: 'db', fromMs, untilMs, unreadable: false }],
 });
@@ -90,7 +90,7 @@ const byHand = (atMs: number, target = 'db') => ({
   deploys: [{ target, atMs, behaviour: 'good', revision: 3 } as const],
 });
 
-const COURSES = {
+const SCRIPTS = {
   'four targets': [{ targets: ALL }, 'admitted admitted admitted admitted'],
   'a provider fails': [{ targets: ['db', 'api', 'mail'], failing: 'db' }, 'aborted skipped admitted'],
   'a cancel under a freeze': [{ cancelAtMs: 900, world: frozen(0, 2_000) }, 'cancelled cancelled'],
@@ -114,22 +114,22 @@ const COURSES = {
   ],
   'a deployment meanwhile': [scheduled(byHand(900)), 'skipped! skipped!'],
   'a deployment that runs at the time': [scheduled(byHand(DUE_MS - 5)), 'skipped! skipped!'],
-} as const satisfies Record<string, readonly [Course, string]>;
+} as const satisfies Record<string, readonly [Script, string]>;
 
-for (const [name, [course, outcomes]] of Object.entries(COURSES)) {
+for (const [name, [script, outcomes]] of Object.entries(SCRIPTS)) {
   test(`a batch: ${name}`, async () => {
-    const report = await run(course);
+    const report = await run(script);
     assert.deepEqual([report.outcomes, report.faults], [outcomes, []]);
   });
 }
 
 for (const name of ['a provider fails', 'a cancel under a freeze', 'a schedule', 'a long freeze'] as const) {
   test(`I6, I12: a crash at any point changes nothing of: ${name}`, async () => {
-    const [course, outcomes] = COURSES[name];
-    const { points } = await run(course);
+    const [script, outcomes] = SCRIPTS[name];
+    const { points } = await run(script);
     assert.ok(points > 20);
     for (const crashAt of pointsTried(1, points, STRIDE)) {
-      const report = await run(course, { crashAt });
+      const report = await run(script, { crashAt });
       assert.deepEqual([crashAt, report.outcomes, report.faults], [crashAt, outcomes, []]);
     }
   });
@@ -137,8 +137,8 @@ for (const name of ['a provider fails', 'a cancel under a freeze', 'a schedule',
 
 test('a batch keeps its promises under crashes, lost answers and an uncertain store', async () => {
   for (let seed = 1; seed <= Number(process.env['IDUNN_BATCH_SEEDS'] ?? 20); seed += 1) {
-    const course = seed % 2 === 0 ? { targets: ALL } : { targets: ALL, cancelAtMs: 300 + (seed % 40) * 10 };
-    const { faults } = await run(course, { seed, crashChance: 0.01, lostChance: 0.02, uncertainChance: 0.1 });
+    const script = seed % 2 === 0 ? { targets: ALL } : { targets: ALL, cancelAtMs: 300 + (seed % 40) * 10 };
+    const { faults } = await run(script, { seed, crashChance: 0.01, lostChance: 0.02, uncertainChance: 0.1 });
     assert.deepEqual([seed, faults], [seed, []]);
   }
 });
@@ -199,7 +199,7 @@ function twice(): Decide {
   };
 }
 
-const MUTANTS: readonly (readonly [string, keyof typeof COURSES, Decide])[] = [
+const MUTANTS: readonly (readonly [string, keyof typeof SCRIPTS, Decide])[] = [
   ['api went before its providers', 'four targets', eachEntry({ after: [] })],
   ['db was submitted twice', 'four targets', twice()],
   ['blog went over the limit', 'four targets', believing((batch) => ({ ...batch, parallel: 3 }))],
@@ -232,7 +232,7 @@ const MUTANTS: readonly (readonly [string, keyof typeof COURSES, Decide])[] = [
 
 for (const [fault, name, broken] of MUTANTS) {
   test(`a broken batch is caught: ${fault}`, async () => {
-    const { faults } = await run(COURSES[name][0], {}, { decideBatch: broken });
+    const { faults } = await run(SCRIPTS[name][0], {}, { decideBatch: broken });
     assert.ok(faults.includes(`batch: ${fault}`), faults.join('; '));
   });
 }

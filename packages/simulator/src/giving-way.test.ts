@@ -24,7 +24,7 @@ interface Played {
   readonly facts: readonly unknown[];
 }
 
-/** Checks a course without a crash, and then with a crash at each point of its later command. */
+/** Checks a script without a crash, and then with a crash at each point of its later command. */
 async function sweep(play: (scenario: Partial<Scenario>) => Promise<Played>, expected: readonly unknown[]) {
   const check = async (scenario: Partial<Scenario>): Promise<Played['span']> => {
     const { operator, span, facts } = await play({ seed: 2, ...scenario });

@@ -36,7 +36,7 @@ function durable<K extends 'jobs' | 'target' | 'continuity'>(
   return (written.findLast(({ key }) => key.kind === kind && key.id === target)?.next ?? null) as RecordOf<K> | null;
 }
 
-/** What holds of every course: the intent first, only in what is admitted, and one run of a job at a time. */
+/** What holds of every script: the intent first, only in what is admitted, and one run of a job at a time. */
 function faultsOf({ world, violations }: Report): readonly string[] {
   const faults = world.jobRuns.flatMap((one, index) => {
     const before = world.jobRuns.slice(0, index).findLast(({ target }) => target === one.target);
@@ -49,13 +49,13 @@ function faultsOf({ world, violations }: Report): readonly string[] {
   return [...faults, ...violations.map(({ of, detail }) => `${of}: ${detail}`)];
 }
 
-const courseOf = ({ world }: Report): string =>
+const scriptOf = ({ world }: Report): string =>
   world.jobRuns.map(({ end }) => (end?.isCutOff === true ? 'cut' : String(end?.exit?.code ?? 'stopped'))).join(' ');
 
 const incidentsOf = ({ world }: Report): readonly boolean[] =>
   world.ledger.of('told-incident').flatMap(({ code, open }) => (code === 'job-failed' ? [open] : []));
 
-const COURSES: readonly (readonly [string, Scenario, string])[] = [
+const SCRIPTS: readonly (readonly [string, Scenario, string])[] = [
   ['it runs once at its time', deployed({}), '0'],
   ['a deployment cuts it off', deployed({}, againAt(2_200)), 'cut 0'],
   ['a gated deployment cuts it off', deployed({}, againAt(2_200), GATED), 'cut 0'],
@@ -67,25 +67,25 @@ const COURSES: readonly (readonly [string, Scenario, string])[] = [
   ['its target goes down meanwhile', deployed({}, { orders: [{ target: 'app', atMs: 2_200, kind: 'down' }] }), 'cut'],
 ];
 
-for (const [name, scenario, course] of COURSES) {
+for (const [name, scenario, script] of SCRIPTS) {
   test(`a job: ${name}`, async () => {
     const report = await run(scenario);
     assert.deepEqual(faultsOf(report), []);
-    assert.equal(courseOf(report), course);
+    assert.equal(scriptOf(report), script);
   });
 }
 
 test('I6: after a death around any write or effect, a due job ends, and is repeated at most once', async () => {
   const scenario = deployed({}, againAt(2_200));
   const { points, begun } = await run(scenario);
-  const courses = new Set<string>();
+  const scripts = new Set<string>();
   // The first deployment is swept without jobs elsewhere; its last steps are here, with the first write of the job.
   for (let crashAt = (begun[1] ?? 0) - 20; crashAt <= points; crashAt += 1) {
     const report = await run({ ...scenario, crashAt });
     assert.deepEqual([faultsOf(report), incidentsOf(report)], [[], []], `death at ${crashAt}`);
-    courses.add(courseOf(report));
+    scripts.add(scriptOf(report));
   }
-  assert.deepEqual([...courses].toSorted(), ['0', 'cut 0', 'cut 0 0']);
+  assert.deepEqual([...scripts].toSorted(), ['0', 'cut 0', 'cut 0 0']);
 });
 
 test('I6: the time limit holds through a death around any write or effect, and opens an incident', async () => {
@@ -93,7 +93,7 @@ test('I6: the time limit holds through a death around any write or effect, and o
   const { points } = await run(scenario);
   for (let crashAt = points - 16; crashAt <= points; crashAt += 1) {
     const report = await run({ ...scenario, crashAt });
-    assert.deepEqual([faultsOf(report), courseOf(report), incidentsOf(report)], [[], 'stopped', [true]], `${crashAt}`);
+    assert.deepEqual([faultsOf(report), scriptOf(report), incidentsOf(report)], [[], 'stopped', [true]], `${crashAt}`);
   }
 });
 
@@ -114,9 +114,9 @@ test('I10: a run that ended while the engine was away is unknown, also once its 
 test('a failing job is one incident, which its next success closes, and so does down', async () => {
   const failing = { cron: '3,7,11 0 * * * *', exits: [1, 1] };
   const mended = await run(deployed(failing));
-  assert.deepEqual([courseOf(mended), incidentsOf(mended)], ['1 1 0', [true, false]]);
+  assert.deepEqual([scriptOf(mended), incidentsOf(mended)], ['1 1 0', [true, false]]);
   const down = await run(deployed(failing, { orders: [{ target: 'app', atMs: 5_000, kind: 'down' }] }));
-  assert.deepEqual([courseOf(down), incidentsOf(down)], ['1', [true, false]]);
+  assert.deepEqual([scriptOf(down), incidentsOf(down)], ['1', [true, false]]);
 });
 
 test('a run that was asked for survives the engine; one beside it, of no job or of no service is refused', async () => {
@@ -156,7 +156,7 @@ test('a restore costs a job that is due meanwhile no attempt, and its service no
   const orders = [{ target: 'app', atMs: 1_995, kind: 'restore', file: BACKUPS.good }] as const;
   const report = await run(deployed({}, { orders }, GATED));
   const last = { target: 'app', ledgerAt: Number.POSITIVE_INFINITY };
-  assert.deepEqual([faultsOf(report), courseOf(report)], [[], '0']);
+  assert.deepEqual([faultsOf(report), scriptOf(report)], [[], '0']);
   const recent = durable(report.world, 'jobs', last)?.jobs[0]?.recent;
   assert.deepEqual([recent?.length, durable(report.world, 'continuity', last)?.streak], [1, 0]);
 });

@@ -150,7 +150,7 @@ async function exploreAll(): Promise<boolean> {
   for (const small of EXPLORATIONS) {
     const { findings, ...summary } = await explore(small);
     console.log(JSON.stringify({ ...summary, findings: findings.length }));
-    for (const { of, detail, course } of findings) console.error(`${of}: ${detail}\n  ${course.join('\n  ')}`);
+    for (const { of, detail, trace } of findings) console.error(`${of}: ${detail}\n  ${trace.join('\n  ')}`);
     isClean &&= summary.whole && findings.length === 0;
   }
   return isClean;

@@ -17,7 +17,7 @@ import type { TargetShape } from './world/sources.ts';
 const FIRST = { kind: 'up', ref: 'good/1' } as const;
 const SECOND = { kind: 'up', ref: 'good/2' } as const;
 
-interface Course {
+interface Script {
   readonly shape: TargetShape;
   /** Leaves a transaction that cannot succeed. */
   readonly jam: (operator: Scaling) => Promise<unknown>;
@@ -66,7 +66,7 @@ async function failReturn(operator: Scaling): Promise<void> {
 const stop = { mend: { kind: 'down' }, outcome: 'done', withinMs: 45_000 } as const;
 const replace = { shape: GATED, jam: hangRestart, outcome: 'admitted', withinMs: 45_000 } as const;
 
-const COURSES: Readonly<Record<string, Course>> = {
+const SCRIPTS: Readonly<Record<string, Script>> = {
   'up of the live version replaces a restart that hangs': { ...replace, mend: FIRST },
   'restart replaces a restart that hangs': { ...replace, mend: { kind: 'restart' } },
   'down ends a restart whose lease row is unreadable': { ...stop, shape: GATED, jam: loseRowInRestart },
@@ -80,7 +80,7 @@ const COURSES: Readonly<Record<string, Course>> = {
   },
 };
 
-async function play({ shape, jam, mend }: Course, scenario: Partial<Scenario>) {
+async function play({ shape, jam, mend }: Script, scenario: Partial<Scenario>) {
   const operator = new Scaling({ seed: 2, ...scenario }, {}, shape);
   const { simulation } = operator;
   const { world, time } = simulation;
@@ -100,20 +100,20 @@ async function play({ shape, jam, mend }: Course, scenario: Partial<Scenario>) {
   return { seen: { outcome, running, next: next.outcome, violations }, from, to, tookMs };
 }
 
-for (const [name, course] of Object.entries(COURSES)) {
+for (const [name, script] of Object.entries(SCRIPTS)) {
   test(`I1, I6: ${name}, wherever the engine dies`, async () => {
-    const { outcome, mend, withinMs } = course;
+    const { outcome, mend, withinMs } = script;
     const expected = { outcome, running: mend.kind === 'down' ? 0 : 1, next: 'admitted', violations: [] };
-    const { seen, from, to, tookMs } = await play(course, {});
+    const { seen, from, to, tookMs } = await play(script, {});
     assert.deepEqual(seen, expected);
     assert.ok(tookMs < withinMs, `${tookMs} ms`);
     for (const crashAt of pointsTried(from + 1, to, EVERY_POINT ? 1 : 23)) {
-      assert.deepEqual([crashAt, (await play(course, { crashAt })).seen], [crashAt, expected]);
+      assert.deepEqual([crashAt, (await play(script, { crashAt })).seen], [crashAt, expected]);
     }
   });
 }
 
-for (const [name, { shape, jam, mend, withinMs }] of Object.entries(COURSES)) {
+for (const [name, { shape, jam, mend, withinMs }] of Object.entries(SCRIPTS)) {
   if (mend.kind !== 'down') continue;
   test(`the batch of fleet ${name}, and leaves nothing queued`, async () => {
     let latest: EnginePorts | undefined;

@@ -36,7 +36,7 @@ function end({ violations, results, world }: Report): string {
   return [results.at(-1)?.outcome, holder?.alive === true ? holder.stateSchema : 'nobody', ...steps].join(' ');
 }
 
-const COURSES: readonly (readonly [string, Scenario, string])[] = [
+const SCRIPTS: readonly (readonly [string, Scenario, string])[] = [
   ['a program for every release on an empty state', first({}), `admitted ${OLD_SCHEMA} began`],
   ['a first deployment whose program fails', first({ fails: 'run' }), 'rolled-back nobody began put-back'],
   [
@@ -90,7 +90,7 @@ const COURSES: readonly (readonly [string, Scenario, string])[] = [
   ]),
 ];
 
-for (const [name, scenario, expected] of COURSES) {
+for (const [name, scenario, expected] of SCRIPTS) {
   test(`${name}: ${expected}`, async () => assert.equal(end(await run(scenario)), expected));
 }
 

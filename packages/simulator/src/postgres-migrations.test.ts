@@ -30,7 +30,7 @@ const HANGS = onPostgres(COMPATIBLE, { migration: { fails: 'hanging' } });
 const NAMED = onPostgres(COMPATIBLE, { migration: {} });
 const KEPT = /database keeps whatever this deployment has changed.*The backup from before is \/backups\//;
 
-const COURSES: readonly (readonly [string, Scenario, string, reason?: RegExp])[] = [
+const SCRIPTS: readonly (readonly [string, Scenario, string, reason?: RegExp])[] = [
   ['no change', onPostgres({}), 'admitted exclusive good/2'],
   ['no change, with overlap', onPostgres({ overlap: true }), 'admitted overlap good/2'],
   ['a release command that changes nothing', onPostgres({ releaseCommand: true }), 'admitted exclusive good/2 began'],
@@ -97,7 +97,7 @@ const COURSES: readonly (readonly [string, Scenario, string, reason?: RegExp])[]
   ],
 ];
 
-for (const [name, scenario, expected, reason] of COURSES) {
+for (const [name, scenario, expected, reason] of SCRIPTS) {
   test(`${name}: ${expected}`, async () => {
     const report = await run(scenario);
     const said = report.results.at(-1)?.refusal?.reason ?? '';

@@ -7,7 +7,7 @@ import { OVERLAPPING } from './scenario.ts';
 import type { Simulation } from './simulation.ts';
 import { BY_HAND, staged } from './staging.ts';
 import { sweep } from './sweep.ts';
-import { course, type Intervention, orders, target } from './testing/rollout-course.ts';
+import { type Intervention, orders, script, target } from './testing/rollout-script.ts';
 import { STRIDE } from './testing/stride.ts';
 import { refOf } from './world/sources.ts';
 
@@ -21,7 +21,7 @@ async function standing(simulation: Simulation) {
 
 test('a drain’s cancellation ends the share, and says why', async () => {
   const cancel: Intervention = ({ engine }) => engine?.moves.cancelForDrain(target);
-  const { shares, results } = await course(staged({ home }, IN_REGION), { 2000: cancel });
+  const { shares, results } = await script(staged({ home }, IN_REGION), { 2000: cancel });
   assert.deepEqual(shares, [25, 0]);
   assert.match(results[1]?.refusal?.reason ?? '', /The drain of its machine aborted the rollout/);
 });
@@ -45,7 +45,7 @@ test('I14: a canary that writes from its start is announced without a mark, unti
     { home, ...orders(['advance', 3_000], ['advance', 4_000]) },
     { ...IN_REGION, ...OVERLAPPING },
   );
-  assert.equal((await course(scenario, {}, { ports })).end, 'admitted');
+  assert.equal((await script(scenario, {}, { ports })).end, 'admitted');
   assert.deepEqual(calls, [false, true, false], 'the first deployment, the stages and the promotion');
 });
 

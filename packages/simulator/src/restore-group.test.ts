@@ -33,7 +33,7 @@ async function liveApp(faults: Partial<Scenario> = {}) {
   const before = world.ledger.entries.length;
 
   /** Checks that all serve again. Returns each replacement of data and each start, in their order. */
-  async function course(): Promise<string[]> {
+  async function script(): Promise<string[]> {
     await simulation.pass(8_000);
     assert.deepEqual(ownFaults({ world, faults: simulation.faults }), []);
     for (const target of Object.keys(SHAPES))
@@ -43,19 +43,19 @@ async function liveApp(faults: Partial<Scenario> = {}) {
       return entry.kind === 'started' ? `started ${world.processes.get(entry.activation)?.activation.target}` : [];
     });
   }
-  return { operator, simulation, course, backupOfFirst: second.migration?.backup ?? assert.fail() };
+  return { operator, simulation, script, backupOfFirst: second.migration?.backup ?? assert.fail() };
 }
 
-const restoredIn = (course: readonly string[]): string[] =>
-  course.filter((step) => step.startsWith('restored')).toSorted();
+const restoredIn = (script: readonly string[]): string[] =>
+  script.filter((step) => step.startsWith('restored')).toSorted();
 const ALL = ['restored app', 'restored cache', 'restored queue'];
 
 async function restoreAll(code: { withCode?: true }, faults: Partial<Scenario> = {}) {
-  const { operator, simulation, course, backupOfFirst } = await liveApp(faults);
+  const { operator, simulation, script, backupOfFirst } = await liveApp(faults);
   const from = simulation.points;
   const { outcome } = await operator.resultOf(await operator.give({ ...restoring({ app: backupOfFirst }), ...code }));
   const to = simulation.points;
-  const steps = await course();
+  const steps = await script();
   const stopped = steps.slice(
     steps.indexOf('restored app'),
     steps.indexOf('started app', steps.indexOf('restored app')),
@@ -81,22 +81,22 @@ test('I7: one damaged backup stops nothing, and a failed restore of the app leav
     [{ queue: BACKUPS.damaged }, 'backup-damaged', []],
     [{ app: BACKUPS.vanishing }, 'backup-unreadable', ['started app']],
   ] as const) {
-    const { operator, simulation, course } = await liveApp();
+    const { operator, simulation, script } = await liveApp();
     const { refusal } = await operator.resultOf(await operator.give(restoring(files)));
-    assert.deepEqual([refusal?.code, await course()], [code, steps]);
+    assert.deepEqual([refusal?.code, await script()], [code, steps]);
     assert.equal((await simulation.ask((engine) => engine.target('cache')))?.transaction, null);
   }
 });
 
 test('a part that fails after the app’s data is replaced is named, and everything starts again', async () => {
-  const { operator, course } = await liveApp();
+  const { operator, script } = await liveApp();
   const { warnings = [] } = await operator.resultOf(await operator.give(restoring({ queue: BACKUPS.vanishing })));
   assert.match(warnings.join(), /queue is NOT restored/);
-  assert.deepEqual(restoredIn(await course()), ['restored app', 'restored cache']);
+  assert.deepEqual(restoredIn(await script()), ['restored app', 'restored cache']);
 });
 
 test('I12: two commands run in turn, a repeat runs nothing, and one without the parts conflicts', async () => {
-  const { simulation, course } = await liveApp();
+  const { simulation, script } = await liveApp();
   const submit = async (operationId: string, more = {}): Promise<boolean | string> => {
     const command = { ...restoring(), target: 'app', operationId, ...BY, ...more };
     const taken = await simulation.ask((engine) => engine.submit(command));
@@ -104,5 +104,5 @@ test('I12: two commands run in turn, a repeat runs nothing, and one without the 
   };
   const answers = [await submit('r1'), await submit('r2'), await submit('r1'), await submit('r1', { parts: [] })];
   assert.deepEqual(answers, [false, false, true, 'operation-conflict']);
-  assert.deepEqual(restoredIn(await course()), [...ALL, ...ALL].toSorted());
+  assert.deepEqual(restoredIn(await script()), [...ALL, ...ALL].toSorted());
 });

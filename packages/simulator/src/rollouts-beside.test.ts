@@ -7,7 +7,7 @@ import { depending } from './relating.ts';
 import type { Scenario } from './scenario.ts';
 import type { Broken } from './simulation.ts';
 import { BY_HAND, READS, staged, TWO_STAGES, WINDOW_MS } from './staging.ts';
-import { BEGIN_MS, course, type Intervention, killIncumbent, orders, span, target } from './testing/rollout-course.ts';
+import { BEGIN_MS, type Intervention, killIncumbent, orders, script, span, target } from './testing/rollout-script.ts';
 import { candidateOf } from './world/who.ts';
 
 const BY = { actor: 'ada', tenant: 'local' };
@@ -17,7 +17,7 @@ for (const kind of ['down', 'remove'] as const) {
   test(`${kind} does not wait behind a paused rollout, nor behind the next one in the queue`, async () => {
     const scenario = byHand(orders(['pause', 1_000], [kind, 2_000]), READS);
     const deploys = [...scenario.deploys, { target, atMs: 1_500, behaviour: 'good', revision: 3 } as const];
-    const { results, shares, since, incidents, world } = await course({ ...scenario, deploys });
+    const { results, shares, since, incidents, world } = await script({ ...scenario, deploys });
     assert.deepEqual([shares, incidents, world.route(target)?.members ?? []], [[25, 0], [], []]);
     assert.ok(since(0) < 2_100);
     for (const result of results.slice(1))
@@ -28,7 +28,7 @@ for (const kind of ['down', 'remove'] as const) {
 test('down does not wait behind a migration that waits for its advance', async () => {
   const { shapes, ...base } = migrating({});
   const app = { stores: 1, routed: true, ...shapes[target], ...READS, rollout: TWO_STAGES };
-  const { end, world } = await course({ ...base, shapes: { app }, ...orders(['down', 8_000]) });
+  const { end, world } = await script({ ...base, shapes: { app }, ...orders(['down', 8_000]) });
   assert.deepEqual([end, world.ledger.of('migration')], ['cancelled-by-operator', []]);
 });
 
@@ -46,7 +46,7 @@ test('an operator’s promotion outlasts a reboot before its handover', async ()
     return { ...given, store: { ...given.store, commit } };
   };
   const arm: Intervention = (simulation) => (reboot = () => simulation.reboot());
-  const { end, trail } = await course(byHand(orders(['advance-all', 1_000])), { 900: arm }, { ports });
+  const { end, trail } = await script(byHand(orders(['advance-all', 1_000])), { 900: arm }, { ports });
   assert.deepEqual([reboot, end, trail], [null, 'admitted', '1 advanced']);
 });
 
@@ -57,7 +57,7 @@ test('I9: a long rollout keeps a spare for every restart of the incumbent', asyn
     const last = written.findLast(({ key }) => key.kind === 'continuity')?.next as { spare: unknown } | undefined;
     spares.push(last?.spare ?? null);
   };
-  const { end } = await course(byHand(orders(['advance-all', 5_000])), { 1000: killIncumbent, 4000: look });
+  const { end } = await script(byHand(orders(['advance-all', 5_000])), { 1000: killIncumbent, 4000: look });
   assert.equal(end, 'admitted');
   assert.notEqual(spares[0], null);
 });
@@ -86,15 +86,15 @@ test('a candidate whose presence goes stale loses its share, and the incident ou
     15000: look,
     16000: () => (stale = null),
   };
-  const { end, shares } = await course(staged(), actions, { ports });
+  const { end, shares } = await script(staged(), actions, { ports });
   assert.deepEqual([end, shares], ['admitted', [25, 0, 25, 50, 0]]);
   assert.deepEqual(open, [['rollout-stalled'], ['rollout-stalled']]);
 });
 
 test('a hold stops no stage; over a dead incumbent the rollout pauses until an operator resumes it', async () => {
   const holds = [span(500, 9_000)];
-  assert.ok((await course(staged({ holds }))).since(0) < 9_000);
-  const { end, trail, world } = await course(staged({ holds, ...orders(['resume', 12_000]) }, READS), {
+  assert.ok((await script(staged({ holds }))).since(0) < 9_000);
+  const { end, trail, world } = await script(staged({ holds, ...orders(['resume', 12_000]) }, READS), {
     1000: killIncumbent,
   });
   assert.deepEqual([end, world.ledger.of('told-restored').length], ['admitted', 1]);
@@ -103,20 +103,20 @@ test('a hold stops no stage; over a dead incumbent the rollout pauses until an o
 
 test('I9: neither a freeze nor a pause of the rollout keeps the incumbent down', async () => {
   const scenario = staged({ freezes: [span(800, 20_000)], ...orders(['pause', 600], ['resume', 21_000]) }, READS);
-  const { end, world } = await course(scenario, { 1000: killIncumbent, 3000: killIncumbent });
+  const { end, world } = await script(scenario, { 1000: killIncumbent, 3000: killIncumbent });
   const restored = world.ledger.of('told-restored').filter(({ atMs }) => atMs < BEGIN_MS + 20_000);
   assert.deepEqual([end, restored.length], ['admitted', 2]);
 });
 
 test('expire ends a stage like an abort', async () => {
-  const { end, shares, incidents } = await course(staged(orders(['expire', 1_000])));
+  const { end, shares, incidents } = await script(staged(orders(['expire', 1_000])));
   assert.deepEqual([end, shares, incidents], ['expired-by-operator', [25, 0], []]);
 });
 
 test('a provider that is down holds the stages, and the wait names it', async () => {
   const base = depending('required', { db: 5, app: 300 }, { stores: 0, routed: true, rollout: TWO_STAGES });
   const again = (name: string, atMs: number) => ({ target: name, atMs, behaviour: 'good', revision: 2 }) as const;
-  const { results, since, waits } = await course({
+  const { results, since, waits } = await script({
     ...base,
     deploys: [...base.deploys, again('app', 1_000), again('db', 9_000)],
     orders: [{ kind: 'down', target: 'db', atMs: 2_000 }],
@@ -144,7 +144,7 @@ for (const [latenessMs, outcome] of [
       const taken = await engine?.batches.submit({ ...BY, operationId: 'all', request: null }, order);
       id = taken?.ok === true ? taken.value.id : '';
     };
-    const { simulation, shares } = await course(
+    const { simulation, shares } = await script(
       { ...scenario, deploys: scenario.deploys.slice(0, 1) },
       { 300: submit },
     );
@@ -167,14 +167,14 @@ test('a daemon that is away for longer than the share lasts repeats the stage', 
     };
     return { ...given, store: { ...given.store, list } };
   };
-  const { end, shares, since } = await course(staged(), { 2000: away }, { ports });
+  const { end, shares, since } = await script(staged(), { 2000: away }, { ports });
   assert.deepEqual([end, shares], ['admitted', [25, 0, 25, 50, 0]]);
   assert.ok(since(50) >= 42_000 + WINDOW_MS);
 });
 
 test('a store that often answers unknown repeats no stage and skips none', async () => {
   for (const seed of [1, 2, 3]) {
-    const { end, shares, trail } = await course(staged({ seed, uncertainChance: 0.3 }, READS));
+    const { end, shares, trail } = await script(staged({ seed, uncertainChance: 0.3 }, READS));
     assert.deepEqual([end, shares], ['admitted', [25, 50, 0]]);
     assert.match(trail ?? '', /^(1 void, )*1 pass, (2 void, )*2 pass$/);
   }
@@ -186,7 +186,7 @@ for (const [name, takenAtMs, atMs, outcome] of [
   ['a stage are put back after the promotion', 1_000, 6_000, 'aborted'],
 ] as const) {
   test(`the records of ${name}: one writer, and no share is left`, async () => {
-    const { results, world } = await course(staged({ restored: { takenAtMs, atMs } }, READS));
+    const { results, world } = await script(staged({ restored: { takenAtMs, atMs } }, READS));
     assert.deepEqual([results[1]?.outcome, world.route(target)?.members.length], [outcome, 1]);
   });
 }

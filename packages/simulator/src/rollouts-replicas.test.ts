@@ -6,7 +6,7 @@ import { NO_FAULTS, type Scenario } from './scenario.ts';
 import { TWO_STAGES } from './staging.ts';
 import { BRIEF } from './staging-seeds.ts';
 import { pointsTried } from './sweep.ts';
-import { killCandidate } from './testing/rollout-course.ts';
+import { killCandidate } from './testing/rollout-script.ts';
 import { EVERY_POINT } from './testing/stride.ts';
 
 const target = 'app';

@@ -7,14 +7,14 @@ import { type Broken, Simulation } from './simulation.ts';
 import { BY_HAND, CANDIDATE, READS, staged, TWO_STAGES, WINDOW_MS } from './staging.ts';
 import {
   BEGIN_MS,
-  course,
   type Intervention,
   killCandidate,
   killIncumbent,
   orders,
+  script,
   span,
   target,
-} from './testing/rollout-course.ts';
+} from './testing/rollout-script.ts';
 
 for (const [name, shape] of [
   ['clients', {}],
@@ -22,7 +22,7 @@ for (const [name, shape] of [
   ['reads', READS],
 ] as const) {
   test(`a share of ${name}: each stage passes, and the very process that was judged is admitted`, async () => {
-    const { end, trail, shares, since, view, world, results } = await course(staged({}, shape));
+    const { end, trail, shares, since, view, world, results } = await script(staged({}, shape));
     assert.deepEqual([end, trail, shares, view?.state], ['admitted', '1 pass, 2 pass', [25, 50, 0], 'promoted']);
     assert.ok(since(50) - since(25) >= WINDOW_MS);
     assert.equal(world.route(target)?.members[0]?.activation, view?.candidate.activation);
@@ -31,7 +31,7 @@ for (const [name, shape] of [
 }
 
 test('bad news counts at once, and its incident stays until the next command', async () => {
-  const { end, trail, since, incidents, view } = await course(
+  const { end, trail, since, incidents, view } = await script(
     staged({ answering: { [CANDIDATE]: { errorRate: 0.5 } }, ...orders(['restart', 5_000]) }),
   );
   assert.deepEqual([end, trail, view?.state], ['rollout-broken', '1 broken', 'aborted']);
@@ -40,25 +40,25 @@ test('bad news counts at once, and its incident stays until the next command', a
 });
 
 test('requests that never answer break the rule once the window has drained', async () => {
-  const { end, since } = await course(staged({ answering: { [CANDIDATE]: { hangRate: 0.2 } } }));
+  const { end, since } = await script(staged({ answering: { [CANDIDATE]: { hangRate: 0.2 } } }));
   assert.equal(end, 'rollout-broken');
   assert.ok(since(0) - since(25) >= WINDOW_MS + TWO_STAGES.settleMs);
 });
 
 test('a pause keeps the share and moves nothing, and bad news still ends it', async () => {
-  const resumed = await course(
+  const resumed = await script(
     staged(orders(['pause', 1_000], ['pause', 2_000], ['resume', 9_000], ['resume', 9_500])),
   );
   assert.deepEqual([resumed.trail, resumed.shares], ['1 paused, 1 resumed, 1 pass, 2 pass', [25, 50, 0]]);
   assert.deepEqual(resumed.refused, [null, null, null, 'rollout-cannot-steer']);
   assert.ok(resumed.since(50) >= 9_000 + WINDOW_MS);
   const spoil: Intervention = ({ world }) => world.traffic.answering.set(CANDIDATE, { errorRate: 0.5 });
-  assert.equal((await course(staged(orders(['pause', 1_000])), { 6000: spoil })).trail, '1 paused, 1 broken');
+  assert.equal((await script(staged(orders(['pause', 1_000])), { 6000: spoil })).trail, '1 paused, 1 broken');
 });
 
 test('by hand: only an operator moves a stage, the record names them, and waiting writes nothing', async () => {
   const scenario = staged(orders(['advance', 100], ['advance', 60_000], ['advance', 61_000]), { rollout: BY_HAND });
-  const { end, shares, view, world, refused } = await course(scenario);
+  const { end, shares, view, world, refused } = await script(scenario);
   assert.deepEqual([end, shares, refused], ['admitted', [25, 50, 0], ['no-rollout', null, null]]);
   assert.deepEqual(
     view?.decisions.map(({ verdict, by, operation }) => `${verdict} ${by} ${operation}`),
@@ -79,13 +79,13 @@ test('a rollout command is accepted once, and only at the revision that it names
       answers.push(taken.ok ? taken.value.repeated : taken.refusal.code);
     }
   };
-  assert.equal((await course(staged(), { 1000: ask })).trail, '1 advanced, 2 pass');
+  assert.equal((await script(staged(), { 1000: ask })).trail, '1 advanced, 2 pass');
   assert.deepEqual(answers, [false, true, 'operation-conflict', 'state-changed']);
 });
 
 test('an abort ends the share first, and lets the open requests of the candidate finish', async () => {
   const slow = { answering: { [CANDIDATE]: { takesMs: 150 } }, ...orders(['abort', 1_000]) };
-  const { end, world, incidents } = await course(staged(slow, { rollout: BY_HAND }));
+  const { end, world, incidents } = await script(staged(slow, { rollout: BY_HAND }));
   assert.deepEqual([end, incidents], ['cancelled-by-operator', []]);
   const own = world.traffic.requests.filter(({ side }) => side === 'candidate');
   assert.deepEqual([...new Set(own.map(({ end }) => end?.as))], ['good']);
@@ -94,13 +94,13 @@ test('an abort ends the share first, and lets the open requests of the candidate
 
 test('too few requests never pass: after 24 windows the rollout pauses with an incident', async () => {
   const rollout = { ...TWO_STAGES, stages: [{ share: 25, windowMs: 100 }] };
-  const { trail, incidents, end } = await course(staged(orders(['advance', 10_000]), { rollout }));
+  const { trail, incidents, end } = await script(staged(orders(['advance', 10_000]), { rollout }));
   assert.equal(trail, `${'1 too-few, '.repeat(24)}1 advanced`);
   assert.deepEqual([end, incidents], ['admitted', ['+rollout-stalled', '-rollout-stalled']]);
 });
 
 test('the candidate exits: the deployment is aborted', async () => {
-  const { end, shares, incidents } = await course(staged(), { 1000: killCandidate });
+  const { end, shares, incidents } = await script(staged(), { 1000: killCandidate });
   assert.deepEqual([end, shares, incidents], ['candidate-exited', [25, 0], ['+rollout-aborted']]);
 });
 
@@ -109,7 +109,7 @@ for (const [name, shape] of [
   ['with its lease', READS],
 ] as const) {
   test(`the incumbent exits: it is restarted ${name}, the share stays, and the window is void`, async () => {
-    const { end, trail, shares, since, world } = await course(staged({}, shape), { 1500: killIncumbent });
+    const { end, trail, shares, since, world } = await script(staged({}, shape), { 1500: killIncumbent });
     assert.deepEqual([end, shares, world.ledger.of('told-restored').length], ['admitted', [25, 50, 0], 1]);
     assert.match(trail ?? '', /^(1 void, )+1 pass, 2 pass$/);
     assert.ok(since(50) >= 1_500 + WINDOW_MS);
@@ -119,7 +119,7 @@ for (const [name, shape] of [
 test('the incumbent’s restart has to wait: the rollout pauses, and advance --all promotes without it', async () => {
   const actions = { 1000: killIncumbent, 1800: killIncumbent };
   const scenario = staged(orders(['advance-all', 4_000]), { backoff: { immediateRestarts: 1 } });
-  const { end, trail, incidents, shares } = await course(scenario, actions);
+  const { end, trail, incidents, shares } = await script(scenario, actions);
   assert.deepEqual([end, shares], ['admitted', [25, 0]]);
   assert.match(trail ?? '', /1 paused, 1 advanced$/);
   assert.ok(incidents.includes('+rollout-stalled') && incidents.includes('-rollout-stalled'));
@@ -132,7 +132,7 @@ const STOPS: readonly (readonly [string, Partial<Scenario>, Record<number, Inter
 ];
 for (const [who, more, actions] of STOPS) {
   test(`${who} restarts late in a window: the same stage begins again`, async () => {
-    const { end, trail, since, view, world } = await course(staged(more), actions);
+    const { end, trail, since, view, world } = await script(staged(more), actions);
     assert.equal(end, 'admitted');
     assert.match(trail ?? '', /^(1 void, )*1 pass, 2 pass$/);
     assert.ok(since(50) >= 2_000 + WINDOW_MS);
@@ -148,21 +148,21 @@ const HOLDS: readonly (readonly [Partial<Scenario>, RegExp])[] = [
 ];
 for (const [more, why] of HOLDS) {
   test(`${why.source}: the share stays, the clock stops, and an advance waits`, async () => {
-    const { trail, shares, since, waits } = await course(staged(more));
+    const { trail, shares, since, waits } = await script(staged(more));
     assert.deepEqual([trail, shares], ['1 pass, 2 pass', [25, 50, 0]]);
     assert.ok(since(50) > 9_500 && since(50) < 9_000 + WINDOW_MS, `${since(50)}`);
     assert.ok(waits.some(({ what }) => why.test(what)));
-    assert.ok((await course(staged({ ...more, ...orders(['advance', 2_000]) }))).since(50) >= 9_000);
+    assert.ok((await script(staged({ ...more, ...orders(['advance', 2_000]) }))).since(50) >= 9_000);
   });
 }
 
 test('a policy that cannot be read gives no first share', async () => {
-  const { end, shares } = await course(staged({ unreadable: [{ what: 'policy', ...span(150, 9_000) }] }));
+  const { end, shares } = await script(staged({ unreadable: [{ what: 'policy', ...span(150, 9_000) }] }));
   assert.deepEqual([end, shares], ['phase-deadline', []]);
 });
 
 test('a command queues behind the rollout and names its abort; a rollback is refused', async () => {
-  const { end, waits, world } = await course(staged(orders(['restart', 1_000], ['rollback', 1_200])));
+  const { end, waits, world } = await script(staged(orders(['restart', 1_000], ['rollback', 1_200])));
   assert.equal(end, 'admitted');
   assert.ok(waits.some(({ what, remedy }) => what.includes('is ahead') && remedy.includes('rollout abort app')));
   assert.ok(world.ledger.of('answered').some(({ code }) => code === 'rollback-during-rollout'));
@@ -170,16 +170,16 @@ test('a command queues behind the rollout and names its abort; a rollback is ref
 });
 
 test('a first deployment, a rollback, a restart and one over a dead incumbent have no stages', async () => {
-  const after = await course(staged(orders(['rollback', 6_000], ['restart', 7_000])));
+  const after = await script(staged(orders(['rollback', 6_000], ['restart', 7_000])));
   assert.deepEqual([after.shares, after.world.ledger.of('told-admitted').length], [[25, 50, 0], 4]);
-  const dead = await course(staged({ holds: [span(100, 9_000)] }), { 150: killIncumbent });
+  const dead = await script(staged({ holds: [span(100, 9_000)] }), { 150: killIncumbent });
   assert.deepEqual([dead.end, dead.shares, dead.view], ['admitted', [], null]);
 });
 
 test('a migration gets no share, and is not launched before an operator advances it', async () => {
   const { shapes, ...base } = migrating({});
   const app = { stores: 1, routed: true, ...shapes[target], ...READS, rollout: TWO_STAGES };
-  const { end, shares, world, refused } = await course({
+  const { end, shares, world, refused } = await script({
     ...base,
     shapes: { app },
     ...orders(['resume', 8_000], ['advance', 9_000]),
@@ -191,7 +191,7 @@ test('a migration gets no share, and is not launched before an operator advances
 test('a handover that turns back ends the share, and opens an incident', async () => {
   const scenario = staged({}, READS);
   const deploys = scenario.deploys.map((one, index) => (index ? { ...one, behaviour: 'never-active' as const } : one));
-  const { results, shares, view, incidents } = await course({ ...scenario, deploys });
+  const { results, shares, view, incidents } = await script({ ...scenario, deploys });
   assert.deepEqual(incidents, ['+rollout-aborted']);
   assert.deepEqual([results[1]?.outcome, shares, view?.state], ['rolled-back', [25, 50, 0], 'aborted']);
 });
@@ -218,13 +218,13 @@ for (const [side, inUse, expected] of REVOKED) {
 }
 
 test('what cannot be shared is refused before any traffic moves', async () => {
-  assert.equal((await course(staged({}, { stores: 1 }))).end, 'rollout-one-writer');
-  assert.equal((await course(staged({}, { alone: true }))).end, 'rollout-cannot-overlap');
+  assert.equal((await script(staged({}, { stores: 1 }))).end, 'rollout-one-writer');
+  assert.equal((await script(staged({}, { alone: true }))).end, 'rollout-cannot-overlap');
   const ports: Broken['ports'] = (given) => {
     const { share: _share, ...route } = given.route;
     return { ...given, route };
   };
-  assert.equal((await course(staged(), {}, { ports })).end, 'route-cannot-share');
+  assert.equal((await script(staged(), {}, { ports })).end, 'route-cannot-share');
 });
 
 test('16 rollouts are kept, and they go with their target', async () => {
@@ -232,7 +232,7 @@ test('16 rollouts are kept, and they go with their target', async () => {
     return { target, atMs: 10 + 300 * index, behaviour: 'good', revision: index + 1 } as const;
   });
   const aborts = deploys.slice(1).map(({ atMs }) => ['abort', atMs + 150] as const);
-  const { world } = await course(staged({ deploys, ...orders(...aborts, ['remove', 7_000]) }));
+  const { world } = await script(staged({ deploys, ...orders(...aborts, ['remove', 7_000]) }));
   const kept = new Set<string>();
   let most = 0;
   for (const { mutations } of world.ledger.of('durable')) {

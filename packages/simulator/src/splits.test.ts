@@ -5,7 +5,7 @@ import { refusal, refused } from '@idunn/kernel';
 import type { Scenario } from './scenario.ts';
 import { BY_HAND, CANDIDATE, staged } from './staging.ts';
 import { sweep } from './sweep.ts';
-import { course, type Intervention, orders, span, target } from './testing/rollout-course.ts';
+import { type Intervention, orders, script, span, target } from './testing/rollout-script.ts';
 import { STRIDE } from './testing/stride.ts';
 import type { TargetShape } from './world/sources.ts';
 
@@ -28,14 +28,14 @@ const changeAndEnd = (atMs: number, kind: 'advance' | 'abort'): Pick<Scenario, '
 
 test('I14: a split keeps its share whatever the answers are, until an operator changes and ends it', async () => {
   const answering = { [CANDIDATE]: { errorRate: 0.5 } };
-  const promoted = await course(split({ ...changeAndEnd(3_000, 'advance'), answering }));
+  const promoted = await script(split({ ...changeAndEnd(3_000, 'advance'), answering }));
   assert.deepEqual([promoted.end, promoted.shares, promoted.view?.isSplit], ['admitted', [20, 70, 0], true]);
-  const aborted = await course(split(changeAndEnd(1_000, 'abort')));
+  const aborted = await script(split(changeAndEnd(1_000, 'abort')));
   assert.deepEqual([aborted.end, aborted.shares], ['cancelled-by-operator', [20, 70, 0]]);
 });
 
 test('a rollout in stages becomes a split, and no window moves it on', async () => {
-  const { end, shares, since } = await course(
+  const { end, shares, since } = await script(
     staged({
       orders: [
         { kind: 'advance', target, atMs: 1_000, split: 30 },
@@ -63,7 +63,7 @@ test('a split stands without renewals and over a restart of the proxy, where a s
     const look: Intervention = ({ world }) => {
       [isDeaf, percent] = [false, world.traffic.tally(target)?.percent ?? 0];
     };
-    await course(scenario, { 1000: () => (isDeaf = true), 50000: look }, { ports: deaf(() => isDeaf) });
+    await script(scenario, { 1000: () => (isDeaf = true), 50000: look }, { ports: deaf(() => isDeaf) });
     return percent;
   };
   const end = orders(['abort', 55_000]);
@@ -74,7 +74,7 @@ test('a split stands without renewals and over a restart of the proxy, where a s
 test('I3: an aborted split does not end before the proxy has given up its share', async () => {
   let isDeaf = false;
   const actions = { 1000: () => (isDeaf = true), 50000: () => (isDeaf = false) };
-  const { end, since } = await course(split(orders(['abort', 2_000])), actions, { ports: deaf(() => isDeaf) });
+  const { end, since } = await script(split(orders(['abort', 2_000])), actions, { ports: deaf(() => isDeaf) });
   assert.equal(end, 'cancelled-by-operator');
   assert.ok(since(0) >= 50_000);
 });
@@ -85,7 +85,7 @@ test('a daemon that starts under a freeze shows the split that the proxy has kep
     shown = (await engine?.rollouts.view(target))?.share;
   };
   const scenario = split({ freezes: [span(1_000, 9_000)], ...orders(['abort', 10_000]) });
-  const { shares } = await course(scenario, { 2000: (simulation) => simulation.crash('test'), 8000: look });
+  const { shares } = await script(scenario, { 2000: (simulation) => simulation.crash('test'), 8000: look });
   assert.deepEqual([shown, shares], [20, [20, 0]]);
 });
 
@@ -94,15 +94,15 @@ test('after a reboot the split is put up again, and the exit of its candidate en
     const candidate = world.traffic.changes.at(-1)?.order?.candidate.activation;
     world.end(world.processes.get(candidate ?? '') ?? assert.fail('no candidate'), false);
   };
-  const { end, shares } = await course(split({ reboots: [{ atMs: 2_000 }] }), { 9000: kill });
+  const { end, shares } = await script(split({ reboots: [{ atMs: 2_000 }] }), { 9000: kill });
   assert.deepEqual([end, shares], ['candidate-exited', [20, 0, 20, 0]]);
 });
 
 test('I1: a service with one writer, and one without a live version, are refused before anything starts', async () => {
-  const oneWriter = await course(split({}, { stores: 1 }));
+  const oneWriter = await script(split({}, { stores: 1 }));
   assert.deepEqual([oneWriter.end, oneWriter.world.processes.size], ['rollout-one-writer', 1]);
   assert.match(oneWriter.results[1]?.refusal?.remedy ?? '', /without --split/);
-  const first = await course(split({ deploys: [{ ...FIRST, split: 20 }] }));
+  const first = await script(split({ deploys: [{ ...FIRST, split: 20 }] }));
   assert.deepEqual([first.results[0]?.refusal?.code, first.world.processes.size], ['rollout-unsupported', 0]);
 });
 

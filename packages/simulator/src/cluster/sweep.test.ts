@@ -16,7 +16,7 @@ const vanish: ScriptAction = ({ cluster, first }) => cluster.delete(first(), 'pe
 const BREAKING: TargetShape = { ...SHARED, postgres: { overlap: true, changes: 'breaking', releaseCommand: true } };
 
 /** The target, what serves in the end, and what happens to it. */
-const COURSES: Readonly<Record<string, readonly [TargetShape, string, ...ScriptAction[]]>> = {
+const SCRIPTS: Readonly<Record<string, readonly [TargetShape, string, ...ScriptAction[]]>> = {
   'a deployment': [WEB, 'good/2 x3', up()],
   'a rollback': [WEB, 'good/1 x3', up(), { kind: 'rollback', to: null }],
   'a build that never gets healthy': [WEB, 'good/1 x3', up('never-warms/2')],
@@ -36,8 +36,8 @@ const COURSES: Readonly<Record<string, readonly [TargetShape, string, ...ScriptA
 };
 const STRIDE = EVERY_POINT ? 1 : 23;
 
-for (const [name, [shape, served, ...actions]] of Object.entries(COURSES)) {
-  async function course(faults: Partial<Scenario>, lostAfterMs?: number) {
+for (const [name, [shape, served, ...actions]] of Object.entries(SCRIPTS)) {
+  async function script(faults: Partial<Scenario>, lostAfterMs?: number) {
     const at = await serving(shape, faults);
     const points = () => ({ crash: at.sim.points, cut: at.network.points.length });
     const from = points();
@@ -59,11 +59,11 @@ for (const [name, [shape, served, ...actions]] of Object.entries(COURSES)) {
   }
 
   test(`K1 to K6 hold in ${name}, wherever the engine dies, the link fails or a node is lost`, async () => {
-    const { from, to } = await course({});
-    for (const crashAt of pointsTried(from.crash + 1, to.crash, STRIDE)) await course({ crashAt });
+    const { from, to } = await script({});
+    for (const crashAt of pointsTried(from.crash + 1, to.crash, STRIDE)) await script({ crashAt });
     for (const point of pointsTried(from.cut + 1, to.cut, STRIDE)) {
-      await course({ cuts: [{ atMs: 0, point, forMs: 3_000, noticedAfterMs: 200 }] });
+      await script({ cuts: [{ atMs: 0, point, forMs: 3_000, noticedAfterMs: 200 }] });
     }
-    for (const afterMs of actions.includes(lose) ? [] : pointsTried(0, 250, 5 * STRIDE)) await course({}, afterMs);
+    for (const afterMs of actions.includes(lose) ? [] : pointsTried(0, 250, 5 * STRIDE)) await script({}, afterMs);
   });
 }

@@ -7,7 +7,7 @@ import { type Sealed, type State, seal } from './state.ts';
 
 /** A violation, and the steps that led to it. */
 export interface Finding extends Violation {
-  readonly course: readonly string[];
+  readonly trace: readonly string[];
 }
 
 export interface Exploration {
@@ -190,9 +190,9 @@ class Graph {
 
   /** Records a violation with the steps that lead to it from the beginning. */
   #find(at: number, by: string, violation: Violation): void {
-    const course = by === '' ? [] : [by];
+    const trace = by === '' ? [] : [by];
     for (let number = at; number >= 0; number = this.#nodes[number]?.from ?? -1)
-      course.unshift(this.#nodes[number]?.by ?? '');
-    this.#findings.push({ ...violation, course });
+      trace.unshift(this.#nodes[number]?.by ?? '');
+    this.#findings.push({ ...violation, trace });
   }
 }

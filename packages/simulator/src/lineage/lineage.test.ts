@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import type { SchemaBuild } from './testing/builds.ts';
-import { type Course, type CourseAct, follow, GOOD } from './testing/course.ts';
-import { courses } from './testing/courses.ts';
+import { follow, GOOD, type Script, type ScriptAct } from './testing/script.ts';
+import { scripts } from './testing/scripts.ts';
 
-const up = (level: number, more: Partial<SchemaBuild> = {}): CourseAct => ({
+const up = (level: number, more: Partial<SchemaBuild> = {}): ScriptAct => ({
   kind: 'up',
   build: { ...GOOD, level, ...more },
 });
@@ -18,14 +18,14 @@ const FAILS_TO_MEND = up(3, { mends: true, atStart: true, irreversible: true, fa
 const COPY = { kind: 'copy-records' } as const;
 const FORGET = { kind: 'restore-records' } as const;
 
-async function holds(course: Course): Promise<readonly string[]> {
-  const { fault, told } = await follow(course);
+async function holds(script: Script): Promise<readonly string[]> {
+  const { fault, told } = await follow(script);
   assert.equal(fault, null, [fault, ...told].join('\n'));
   return told;
 }
 
 /** Each with what its last act ends in. All go on to a good build of the last schema. */
-const KNOWN: readonly (readonly [name: string, acts: readonly CourseAct[], last: string, numbered?: true])[] = [
+const KNOWN: readonly (readonly [name: string, acts: readonly ScriptAct[], last: string, numbered?: true])[] = [
   ['an older build after a first deployment', [up(3), up(1, TOLERANT)], 'admitted; row sharded'],
   [
     'an older build after a removal',
@@ -74,6 +74,6 @@ for (const [name, acts, last, numbered = false] of KNOWN) {
 
 test('in any order of commands, data is migrated once and opened only by builds that can', async () => {
   const [numRuns, seed] = [Number(process.env['LINEAGE_RUNS'] ?? 15), Number(process.env['LINEAGE_SEED'] ?? 1)];
-  const property = fc.asyncProperty(courses, async (course) => void (await holds(course)));
+  const property = fc.asyncProperty(scripts, async (script) => void (await holds(script)));
   await fc.assert(property, { numRuns, seed });
 });

@@ -9,23 +9,23 @@ import { EVERY_POINT } from '../testing/stride.ts';
 import type { Behaviour } from '../world/behaviour.ts';
 import type { SimulatedMigration } from '../world/migrations.ts';
 import type { TargetShape } from '../world/sources.ts';
-import { apart, COMMAND_MS, courseOf, cutEverywhere, runApart, THERE } from './testing/course.ts';
 import { EPOCH_MS, RAVEN } from './testing/link.ts';
 import { INJECTED_FAULTS, ProtocolRun } from './testing/protocol.ts';
+import { apart, COMMAND_MS, cutEverywhere, runApart, scriptOf, THERE } from './testing/script.ts';
 
 function migrating(migration: SimulatedMigration, behaviour: Behaviour = 'good', shape: TargetShape = THERE): Scenario {
-  const serving = courseOf('none', { ...shape, migration });
+  const serving = scriptOf('none', { ...shape, migration });
   const next = { target: 'app', atMs: COMMAND_MS, behaviour, revision: 2, newSchema: true } as const;
   return { ...serving, deploys: [...serving.deploys, next] };
 }
 
-const RESTORE: Scenario = { ...courseOf('none'), orders: [{ atMs: COMMAND_MS, kind: 'restore', target: 'app' }] };
+const RESTORE: Scenario = { ...scriptOf('none'), orders: [{ atMs: COMMAND_MS, kind: 'restore', target: 'app' }] };
 const ADMITTED = 'admitted good/2! backed-up began';
 const RESTORED = 'admitted good/1 put-back';
 const UNDONE = 'rolled-back good/1 backed-up began put-back';
 
-/** Each course, and how it must end whatever happens to the link. */
-const COURSES: readonly (readonly [name: string, Scenario, end: string])[] = [
+/** Each script, and how it must end whatever happens to the link. */
+const SCRIPTS: readonly (readonly [name: string, Scenario, end: string])[] = [
   ['a migration', migrating({}), ADMITTED],
   ['a failed migration', migrating({ fails: 'run' }), UNDONE],
   ['a restore', RESTORE, RESTORED],
@@ -59,7 +59,7 @@ const NARROW = ['cut after migration.run', 'hub-crash after restore.replace', 'a
 /** The wide form strikes before and after each of these. */
 const STEPS = / (?:migration\.|restore\.|lease\.swap|workload\.(?:start|stop)|channel\.grant)/;
 
-for (const [index, [name, scenario, expected]] of COURSES.slice(0, EVERY_POINT ? undefined : NARROW.length).entries()) {
+for (const [index, [name, scenario, expected]] of SCRIPTS.slice(0, EVERY_POINT ? undefined : NARROW.length).entries()) {
   test(`I1, I6: over the real protocol, ${name} ends the same way whatever happens at any step`, async () => {
     const faultless = await overProtocol(scenario, []);
     assert.equal(faultless.end, expected);
@@ -79,7 +79,7 @@ for (const [index, [name, scenario, expected]] of COURSES.slice(0, EVERY_POINT ?
 
 const LONG_CUT = { forMs: 130_000, noticedAfterMs: 8_000 };
 
-for (const [name, scenario, expected] of COURSES.slice(0, EVERY_POINT ? undefined : 1)) {
+for (const [name, scenario, expected] of SCRIPTS.slice(0, EVERY_POINT ? undefined : 1)) {
   test(`I10: no deadline of ${name} runs out in a long silence`, async () => {
     const runs = await cutEverywhere(scenario, LONG_CUT, { stride: EVERY_POINT ? 3 : 29 });
     const wrong = runs.flatMap(({ at, report }) => (endOf(report) === expected ? [] : `${at}: ${endOf(report)}`));
@@ -107,7 +107,7 @@ test('I6: a run that a reboot of its machine interrupts is undone, and is not st
 });
 
 test('I10: an agent that refuses the repeat of a restore has not said that the old state is whole', async () => {
-  for (const [, scenario, expected] of COURSES.slice(1, 3)) {
+  for (const [, scenario, expected] of SCRIPTS.slice(1, 3)) {
     const ports = (given: object): FleetPorts => {
       const fleet = given as FleetPorts;
       const raven = fleet.on(RAVEN);

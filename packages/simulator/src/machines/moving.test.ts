@@ -4,7 +4,7 @@ import { oneWriter } from '../checkers/one-writer.ts';
 import { BACKUPS } from '../ports/restore.ts';
 import { EVERY_POINT } from '../testing/stride.ts';
 import type { TargetShape } from '../world/sources.ts';
-import { apart, courseOf, THERE } from './testing/course.ts';
+import { apart, scriptOf, THERE } from './testing/script.ts';
 
 const STATELESS = { ...THERE, stores: 0 };
 const FOR_EVER = { forMs: 10_000_000, noticedAfterMs: 0 };
@@ -22,7 +22,7 @@ const ASKED = {
 /** A target that serves, and the hands of its operator. */
 async function serving(shape: TargetShape) {
   const shapes = { app: shape };
-  const { sim, network } = apart({ ...courseOf('none'), shapes });
+  const { sim, network } = apart({ ...scriptOf('none'), shapes });
   assert.deepEqual((await sim.run()).violations, []);
   let operations = 0;
   const submit = (name: keyof typeof ASKED) => {

@@ -5,8 +5,8 @@ import type { Caller } from '@idunn/machine';
 import { pointsTried } from '../sweep.ts';
 import { running } from '../testing/revocations.ts';
 import { EVERY_POINT } from '../testing/stride.ts';
-import { courseOf, THERE } from './testing/course.ts';
-import { INJECTED_FAULTS, type ProtocolCourse, ProtocolRun } from './testing/protocol.ts';
+import { INJECTED_FAULTS, ProtocolRun, type ProtocolScript } from './testing/protocol.ts';
+import { scriptOf, THERE } from './testing/script.ts';
 
 const LEFT = { up: ['good/2'], death: ['good/1'], rollback: ['good/1'], down: [] };
 const SHAPES = {
@@ -15,8 +15,8 @@ const SHAPES = {
   'stop-then-start': { ...THERE, alone: true },
 };
 
-async function judged(course: ProtocolCourse) {
-  const run = new ProtocolRun(course);
+async function judged(script: ProtocolScript) {
+  const run = new ProtocolRun(script);
   const report = await run.sim.run();
   return { run, report, said: [...run.broken, ...report.violations.map(({ of, detail }) => `${of}: ${detail}`)] };
 }
@@ -34,7 +34,7 @@ const SIGNS: Record<(typeof INJECTED_FAULTS)[number], (run: ProtocolRun) => read
 
 for (const [kind, shape] of Object.entries(SHAPES).slice(0, EVERY_POINT ? undefined : 1)) {
   for (const command of EVERY_POINT ? (['up', 'death', 'rollback', 'down'] as const) : (['up'] as const)) {
-    const scenario = courseOf(command, shape);
+    const scenario = scriptOf(command, shape);
     let faultless: ReturnType<typeof judged> | undefined;
     for (const what of EVERY_POINT ? INJECTED_FAULTS : (['storm', 'delay', 'hub-crash', 'agent-restart'] as const)) {
       test(`I1, I9: ${command} of a target ${kind} comes to its end over the real protocol: ${what}`, async () => {
@@ -60,7 +60,7 @@ for (const [kind, shape] of Object.entries(SHAPES).slice(0, EVERY_POINT ? undefi
 
 test('an agent that lets no call expire is caught', async () => {
   const { said } = await judged({
-    scenario: courseOf('up'),
+    scenario: scriptOf('up'),
     injectedFaults: [{ what: 'half-close', point: 1 }],
     responderClock: (clock) => ({ ...clock, monotonicMs: () => 0, wallMs: () => 0 }),
   });
@@ -80,7 +80,7 @@ test('I1: a hub that takes the answer of an earlier session for that to its stop
     }
     return { ...caller, call };
   };
-  const scenario = courseOf('rollback', SHAPES.gated);
+  const scenario = scriptOf('rollback', SHAPES.gated);
   const { said } = await judged({ scenario, injectedFaults: [{ what: 'reset', point: 1 }], caller: credulous });
   assert.match(said.join('\n'), /^I1: /m);
 });

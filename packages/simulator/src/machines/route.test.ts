@@ -4,9 +4,9 @@ import type { Report } from '../simulation.ts';
 import { pointsTried } from '../sweep.ts';
 import { running } from '../testing/revocations.ts';
 import { EVERY_POINT } from '../testing/stride.ts';
-import { apart, COMMAND_MS, courseOf, cutEverywhere, THERE } from './testing/course.ts';
 import { EPOCH_MS } from './testing/link.ts';
 import { ProtocolRun } from './testing/protocol.ts';
+import { apart, COMMAND_MS, cutEverywhere, scriptOf, THERE } from './testing/script.ts';
 
 const ROUTED = { ...THERE, routed: true };
 const CUTS = {
@@ -20,7 +20,7 @@ const said = ({ violations }: Report): string[] => violations.map(({ of, detail 
 for (const [name, cut] of Object.entries(CUTS)) {
   for (const command of EVERY_POINT ? (['up', 'first', 'remove'] as const) : (['up'] as const)) {
     test(`I3, I12: ${command} of a routed target on an agent ends well through ${name} at any call`, async () => {
-      const runs = await cutEverywhere(courseOf(command, ROUTED), cut, { stride: EVERY_POINT ? 1 : 29 });
+      const runs = await cutEverywhere(scriptOf(command, ROUTED), cut, { stride: EVERY_POINT ? 1 : 29 });
       assert.ok(runs.length >= 1);
       for (const { at, report } of runs) {
         const left = { up: ['good/2'], first: ['good/1'], remove: [] }[command];
@@ -32,13 +32,13 @@ for (const [name, cut] of Object.entries(CUTS)) {
 }
 
 test('the incumbent serves again while the link that asked for a hold stays silent', async () => {
-  const faultless = apart(courseOf('up', ROUTED));
+  const faultless = apart(scriptOf('up', ROUTED));
   await faultless.sim.run();
   const points = faultless.network.points.filter(({ atMs }) => atMs >= EPOCH_MS + COMMAND_MS);
   const point = points.findIndex(({ name }) => name === 'after hold') + 1;
   assert.ok(point > 0);
   const cuts = [{ atMs: COMMAND_MS, point, forMs: 20_000, noticedAfterMs: 8_000 }];
-  const report = await apart({ ...courseOf('up', ROUTED), cuts }).sim.run();
+  const report = await apart({ ...scriptOf('up', ROUTED), cuts }).sim.run();
   const [down, up] = report.world.ledger.of('link').map(({ atMs }) => atMs);
   const acked = report.world.ledger.of('acked').filter(({ atMs }) => atMs > (down ?? 0) + 1_000 && atMs < (up ?? 0));
   assert.ok(acked.length > 0);
@@ -47,7 +47,7 @@ test('the incumbent serves again while the link that asked for a hold stays sile
 
 for (const what of ['reset', 'agent-restart'] as const) {
   test(`I3: a routed handover ends well over the real protocol: ${what}`, async () => {
-    const scenario = courseOf('up', ROUTED);
+    const scenario = scriptOf('up', ROUTED);
     const faultless = new ProtocolRun({ scenario, injectedFaults: [] });
     assert.deepEqual(said(await faultless.sim.run()), []);
     const publish = faultless.points.indexOf('after route.publish') + 1;

@@ -8,8 +8,8 @@ import type { Broken, Report } from '../simulation.ts';
 import { pointsTried } from '../sweep.ts';
 import { running } from '../testing/revocations.ts';
 import { EVERY_POINT } from '../testing/stride.ts';
-import { apart, COMMAND_MS, courseOf, cutEverywhere, runApart, THERE } from './testing/course.ts';
 import { EPOCH_MS } from './testing/link.ts';
+import { apart, COMMAND_MS, cutEverywhere, runApart, scriptOf, THERE } from './testing/script.ts';
 
 const CUTS = {
   'a delay that the link does not notice': { forMs: 4_000, noticedAfterMs: 8_000 },
@@ -47,7 +47,7 @@ for (const [kind, shape] of Object.entries(SHAPES).slice(0, EVERY_POINT ? undefi
     // In the narrow form each kind of cut meets one command.
     for (const command of EVERY_POINT ? COMMANDS : COMMANDS.slice(index, index + 1)) {
       test(`I10: ${command} of a target ${kind} comes to its end through ${name} at any call`, async () => {
-        const runs = await cutEverywhere(courseOf(command, shape), cut, { stride: EVERY_POINT ? 1 : 17 });
+        const runs = await cutEverywhere(scriptOf(command, shape), cut, { stride: EVERY_POINT ? 1 : 17 });
         assert.ok(runs.length >= 1);
         for (const { at, report } of runs) {
           assert.equal(report.world.ledger.of('link').length, 2, `no cut at ${at}`);
@@ -60,7 +60,7 @@ for (const [kind, shape] of Object.entries(SHAPES).slice(0, EVERY_POINT ? undefi
 }
 
 test('I6: a deployment that a cut holds up survives the death of the daemon at any point', async () => {
-  const scenario = { ...courseOf('up'), cuts: [{ atMs: COMMAND_MS, point: 30, forMs: 5_000, noticedAfterMs: 0 }] };
+  const scenario = { ...scriptOf('up'), cuts: [{ atMs: COMMAND_MS, point: 30, forMs: 5_000, noticedAfterMs: 0 }] };
   const faultless = await runApart(scenario);
   for (const crashAt of pointsTried(faultless.begun.at(-1) ?? 1, faultless.points, EVERY_POINT ? 1 : 23)) {
     const report = await runApart({ ...scenario, crashAt });
@@ -70,20 +70,20 @@ test('I6: a deployment that a cut holds up survives the death of the daemon at a
 
 test('I9: a deployment whose machine boots at any call leaves one program that serves', async () => {
   const cut = { forMs: 10_000, noticedAfterMs: 2_000, meanwhile: 'reboot-there' } as const;
-  for (const { at, report } of await cutEverywhere(courseOf('up'), cut, { stride: EVERY_POINT ? 1 : 23 })) {
+  for (const { at, report } of await cutEverywhere(scriptOf('up'), cut, { stride: EVERY_POINT ? 1 : 23 })) {
     assert.deepEqual([said(report), running(report)], [[], ['good/2']], at);
   }
 });
 
 test('a boot of the daemon’s machine touches nothing there, and a boot there is charged to nobody', async () => {
-  const here = await runApart({ ...courseOf('none'), reboots: [{ atMs: COMMAND_MS }] });
+  const here = await runApart({ ...scriptOf('none'), reboots: [{ atMs: COMMAND_MS }] });
   assert.deepEqual([said(here), here.world.processes.size, here.world.ledger.of('minted').length], [[], 1, 2]);
-  const there = await runApart({ ...courseOf('none'), cuts: [{ ...LONG, forMs: 9_000, meanwhile: 'reboot-there' }] });
+  const there = await runApart({ ...scriptOf('none'), cuts: [{ ...LONG, forMs: 9_000, meanwhile: 'reboot-there' }] });
   assert.deepEqual([said(there), there.world.processes.size, running(there)], [[], 2, ['good/1']]);
   assert.equal(Math.max(...streaks(there)), 0);
 });
 
-/** Runs a course, and asks for the target's view on the way. */
+/** Runs a script, and asks for the target's view on the way. */
 async function viewedAt(scenario: Scenario, atMs: number) {
   const { sim, network } = apart(scenario);
   const seen = new Promise<Awaited<ReturnType<typeof look>>>((resolve) => sim.time.after(atMs, () => resolve(look())));
@@ -96,7 +96,7 @@ async function viewedAt(scenario: Scenario, atMs: number) {
 }
 
 test('the status of a target says that its machine is silent, before the link has noticed', async () => {
-  const { view, tookMs, network } = await viewedAt({ ...courseOf('none'), cuts: [LONG] }, LONG.atMs + 100);
+  const { view, tookMs, network } = await viewedAt({ ...scriptOf('none'), cuts: [LONG] }, LONG.atMs + 100);
   assert.ok(tookMs <= 1_500, `${tookMs} ms`);
   assert.deepEqual(
     view?.incidents.map(({ code }) => code),
@@ -107,7 +107,7 @@ test('the status of a target says that its machine is silent, before the link ha
 });
 
 test('a command says what it waits for, can be cancelled, and holds up no other target', async () => {
-  const up = courseOf('up');
+  const up = scriptOf('up');
   const { view, report } = await viewedAt(
     {
       ...up,
@@ -129,7 +129,7 @@ test('a command says what it waits for, can be cancelled, and holds up no other 
 test('I9: a restart that is due without an agent is charged, pages, and is made on its return', async () => {
   const kills = [1_500, 2_200, 3_000].map((atMs) => ({ target: 'app', atMs }));
   const cut = { atMs: 4_000, forMs: 330_000, noticedAfterMs: 0 };
-  const report = await runApart({ ...courseOf('none'), kills, cuts: [cut] });
+  const report = await runApart({ ...scriptOf('none'), kills, cuts: [cut] });
   const { ledger } = report.world;
   assert.deepEqual([...new Set(streaks(report))], [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
   assert.ok(ledger.of('told-incident').some(({ code, open }) => code === 'restarted-too-often' && open));
@@ -140,7 +140,7 @@ test('I9: a restart that is due without an agent is charged, pages, and is made 
 
 test('I13: a revocation on a silent machine is answered at once, and ends the build later', async () => {
   const revocationOrders = [{ atMs: 20_000, kind: 'stop', target: 'app', ref: 'good/1' }] as const;
-  const { view, report } = await viewedAt({ ...courseOf('none'), revocationOrders, cuts: [LONG] }, 25_000);
+  const { view, report } = await viewedAt({ ...scriptOf('none'), revocationOrders, cuts: [LONG] }, 25_000);
   const { ledger } = report.world;
   const [answer] = ledger.of('instance');
   assert.deepEqual([answer?.said, answer?.unseen], ['revoked', ['app']]);
@@ -155,7 +155,7 @@ test('a job that is due in a silence runs once afterwards, and one that runs thr
   const job = { cron: '4 0 * * * *', takesMs: 1_000, overlap: 'skip', timeoutMs: 5_000 } as const;
   for (const atMs of [1_500, 3_500]) {
     const cuts = [{ atMs, forMs: 20_000, noticedAfterMs: atMs === 1_500 ? 0 : 2_000 }];
-    const report = await runApart({ ...courseOf('none', { ...THERE, job }), cuts });
+    const report = await runApart({ ...scriptOf('none', { ...THERE, job }), cuts });
     assert.deepEqual([said(report), report.world.jobRuns.map(({ end }) => end?.exit?.code)], [[], [0]], `${atMs}`);
     assert.match(jobOutcomes(report).join(), atMs === 1_500 ? /^succeeded in \d+ ms$/ : /^succeeded in null ms$/);
   }
@@ -163,7 +163,7 @@ test('a job that is due in a silence runs once afterwards, and one that runs thr
 
 test('a job that ran on a destroyed machine is cut off', async () => {
   const job = { cron: '4 0 * * * *', takesMs: 100_000, overlap: 'skip', timeoutMs: 200_000 } as const;
-  const { sim, network } = apart(courseOf('none', { ...THERE, job }));
+  const { sim, network } = apart(scriptOf('none', { ...THERE, job }));
   const seen = new Promise((resolve) => sim.time.after(8_000, () => resolve(jobOutcomes(sim))));
   sim.time.after(5_000, () => network.remove(true));
   await sim.run();
@@ -173,7 +173,7 @@ test('a job that ran on a destroyed machine is cut off', async () => {
 test('a candidate that never warms fails in time on a machine that stands still again and again', async () => {
   const cuts = Array.from({ length: 20 }, (_, at) => ({ atMs: 2_100 + at * 3_000, forMs: 1_800, noticedAfterMs: 1e6 }));
   const deploys = [{ target: 'app', atMs: COMMAND_MS, behaviour: 'never-warms', revision: 1 }] as const;
-  const report = await runApart({ ...courseOf('first'), deploys, cuts });
+  const report = await runApart({ ...scriptOf('first'), deploys, cuts });
   const [result] = report.results;
   assert.deepEqual([said(report), result?.refusal?.code], [[], 'candidate-never-warming']);
   assert.ok((result?.durationMs ?? 0) < 10_000, `${result?.durationMs} ms`);
@@ -187,7 +187,7 @@ test('I10: a provider on a silent machine is not said to be gone', async () => {
 });
 
 test('the engine stops while a call waits for a machine that is cut off', async () => {
-  const { sim, network } = apart(courseOf('none'));
+  const { sim, network } = apart(scriptOf('none'));
   await sim.run();
   network.cut({ forMs: 60_000, noticedAfterMs: 30_000 });
   const by = { actor: 'ada', tenant: 'local', operationId: 'last' };
@@ -200,14 +200,14 @@ test('the engine stops while a call waits for a machine that is cut off', async 
 
 const forgetful = (e: DeployEvidence) => (e.machine ? { ...e, machine: { ...e.machine, silences: [] } } : e);
 const BROKEN: Readonly<Record<string, readonly [Scenario, Omit<NetworkCut, 'atMs'>, Broken]>> = {
-  'lets deadlines run in a silence': [courseOf('up'), LONG, { decide: (tx, e) => decide(tx, forgetful(e)) }],
+  'lets deadlines run in a silence': [scriptOf('up'), LONG, { decide: (tx, e) => decide(tx, forgetful(e)) }],
   'takes silence for death': [
-    courseOf('restart'),
+    scriptOf('restart'),
     LONG,
     { decideContinuity: (e) => decideContinuity(e.machine?.standing === 'silent' ? { ...e, process: absent } : e) },
   ],
   'waits for the link to notice a cut': [
-    courseOf('up'),
+    scriptOf('up'),
     { forMs: 7_000, noticedAfterMs: 8_000 },
     {
       ports(ports) {

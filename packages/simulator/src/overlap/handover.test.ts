@@ -28,7 +28,7 @@ const ordering = (kind: Scenario['orders'][number]['kind'], shape: TargetShape, 
 });
 
 /** The scenario, the outcome of its last deployment, whether two builds overlap, and how many services stay. */
-const COURSES: Readonly<Record<string, readonly [Scenario, string, boolean, number?]>> = {
+const SCRIPTS: Readonly<Record<string, readonly [Scenario, string, boolean, number?]>> = {
   'an overlapping deployment': [replacing('good', 'good', WITH_WORKER), 'admitted', true],
   'a candidate that fails beside the incumbent': [replacing('good', 'claims-early', OVERLAPPING), 'aborted', true],
   'a return to the running incumbent': [replacing('good', 'worker-exits-at-start', WITH_WORKER), 'rolled-back', true],
@@ -69,7 +69,7 @@ function assertSound({ violations, world }: Report, serving: number, where: stri
   assert.deepEqual([writing(world), routed(world).length], [routed(world), serving], where);
 }
 
-for (const [name, [scenario, outcome, overlaps, serving = 1]] of Object.entries(COURSES)) {
+for (const [name, [scenario, outcome, overlaps, serving = 1]] of Object.entries(SCRIPTS)) {
   test(`P2: after ${name} only what serves can write, wherever the engine dies`, async () => {
     const faultless = await run(scenario);
     assertSound(faultless, serving, 'without a crash');

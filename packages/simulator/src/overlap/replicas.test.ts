@@ -16,7 +16,7 @@ const migrating = (changes: 'compatible' | 'breaking'): Partial<TargetShape> => 
 type Asked = Parameters<Scaling['give']>[0];
 
 /** Gives a command to three replicas of the old build, and waits until the target is at rest. */
-async function course(shape: Partial<TargetShape>, asked: Asked, scenario: Partial<Scenario> = {}) {
+async function script(shape: Partial<TargetShape>, asked: Asked, scenario: Partial<Scenario> = {}) {
   const fleet = new Scaling(scenario, {}, { ...OVERLAPPING, replicas: 3, worker: 'restart-process', ...shape });
   const { simulation } = fleet;
   const { world } = simulation;
@@ -58,17 +58,17 @@ for (const [name, shape, asked, end] of [
   ['go down', {}, { kind: 'down' }, ['done', [], 0, false]],
 ] as const) {
   test(`three replicas ${name}, wherever the engine dies`, async () => {
-    const faultless = await course(shape, asked);
+    const faultless = await script(shape, asked);
     assert.deepEqual(faultless.end, end);
     for (const crashAt of pointsTried(faultless.from + 1, faultless.to, EVERY_POINT ? 1 : 83)) {
-      const crashed = await course(shape, asked, { crashAt });
+      const crashed = await script(shape, asked, { crashAt });
       assert.deepEqual(crashed.end, end, `at point ${crashAt}`);
     }
   });
 }
 
 test('stages refuse a breaking migration before anything is stopped or migrated', async () => {
-  const { end, refusal, world } = await course({ ...migrating('breaking'), rollout: BRIEF }, up(NEW));
+  const { end, refusal, world } = await script({ ...migrating('breaking'), rollout: BRIEF }, up(NEW));
   assert.deepEqual([end, refusal?.code], [['aborted', all(OLD), 3, false], 'rollout-cannot-overlap']);
   assert.match(refusal?.reason ?? '', /the old build would break/);
   assert.equal(world.databaseOf('app').revision, 1);

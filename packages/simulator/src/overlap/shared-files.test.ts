@@ -37,7 +37,7 @@ const failing = (shared: SimulatedSharing): Scenario =>
   upgrading(sharing(shared, { migration: { fails: 'run', everyRelease: true } }));
 
 /** The scenario, the outcome of its last deployment, and whether two processes run side by side. */
-const COURSES: Readonly<Record<string, readonly [Scenario, string, boolean]>> = {
+const SCRIPTS: Readonly<Record<string, readonly [Scenario, string, boolean]>> = {
   'a deployment with a worker': [upgrading(sharing({}, WORKER)), 'admitted', true],
   'a compatible release command': [upgrading(sharing(COMMAND)), 'admitted', true],
   'a breaking release command': [upgrading(sharing(BREAKING, WORKER)), 'admitted', false],
@@ -78,7 +78,7 @@ function assertSound({ violations, world }: Report, where: string): void {
   assert.deepEqual([living, living.length], [routed(world), 1], where);
 }
 
-for (const [name, [scenario, outcome, overlaps]] of Object.entries(COURSES)) {
+for (const [name, [scenario, outcome, overlaps]] of Object.entries(SCRIPTS)) {
   test(`I1: after ${name} only what serves is left, wherever the engine dies`, async () => {
     const faultless = await run(scenario);
     assertSound(faultless, 'without a crash');

@@ -86,7 +86,7 @@ const scalingInRestart: Action = async (service) => {
 
 type End = readonly [outcome: string | undefined, serving: string[], untouched: number];
 
-const COURSES: Readonly<Record<string, readonly [Partial<TargetShape>, Action, End]>> = {
+const SCRIPTS: Readonly<Record<string, readonly [Partial<TargetShape>, Action, End]>> = {
   'a compatible migration': [COMPATIBLE, up(NEW), ['admitted', all(NEW), 0]],
   'a breaking migration': [BREAKING, up(NEW), ['admitted', all(NEW), 0]],
   'a failed breaking migration': [BREAKING, up('says-failed/2'), ['rolled-back', all(OLD), 0]],
@@ -105,7 +105,7 @@ const COURSES: Readonly<Record<string, readonly [Partial<TargetShape>, Action, E
   'a death beside a canary': [STAGED, deathInStage, ['admitted', all(NEW), 0]],
 };
 
-for (const [name, [shape, act, end]] of Object.entries(COURSES)) {
+for (const [name, [shape, act, end]] of Object.entries(SCRIPTS)) {
   test(`I1: of three replicas with uploads, only what serves can write after ${name}`, async () => {
     const faultless = await threeReplicas(shape);
     assert.deepEqual([await act(faultless), ...(await faultless.settle())], end);

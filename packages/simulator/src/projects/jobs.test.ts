@@ -14,7 +14,7 @@ const JOB = { schedule: { cron: '0 0 29 2 *', timeZone: 'UTC' }, timeoutMs: 8_00
 const EACH_SECOND = { ...JOB, schedule: { cron: '* * * * * *', timeZone: 'UTC' } };
 const up = (ref: string): ScalingCommand => ({ kind: 'up', ref });
 
-interface Course {
+interface Script {
   readonly project?: SimulatedProject;
   readonly takesMs?: number;
   /** Strikes while the job runs. */
@@ -23,7 +23,7 @@ interface Course {
   readonly ends: string;
 }
 
-const COURSES: Readonly<Record<string, Course>> = {
+const SCRIPTS: Readonly<Record<string, Script>> = {
   'nothing happens': { action: () => {}, ends: 'itself' },
   'a deployment keeps its container': { action: up('good/2'), ends: 'stop-companions itself' },
   'a deployment has no pause': { project: { isShareable: true }, action: up('good/2'), ends: 'stop-companions itself' },
@@ -49,7 +49,7 @@ async function deployed(project: SimulatedProject = {}, faults: Partial<Scenario
   return at;
 }
 
-async function play({ project, takesMs = 5_000, action }: Course, faults: Partial<Scenario> = {}) {
+async function play({ project, takesMs = 5_000, action }: Script, faults: Partial<Scenario> = {}) {
   const at = await deployed(project, faults);
   const [{ sim, containers }, from] = [at, at.sim.points];
   containers.jobs.takesMs = takesMs;
@@ -74,15 +74,15 @@ async function falseSuccesses({ sim, containers }: ProjectRun): Promise<readonly
   return succeeded.map(({ run, attempt }) => `${run}.${attempt}`).filter((attempt) => !real.includes(attempt));
 }
 
-for (const [name, course] of Object.entries(COURSES)) {
+for (const [name, script] of Object.entries(SCRIPTS)) {
   test(`no run of a project’s job outlives a fence or overlaps if ${name}, wherever the engine dies`, async () => {
-    const faultless = await play(course);
-    assert.deepEqual([faultless.violations(), await falseSuccesses(faultless), faultless.ends], [[], [], course.ends]);
+    const faultless = await play(script);
+    assert.deepEqual([faultless.violations(), await falseSuccesses(faultless), faultless.ends], [[], [], script.ends]);
     const stride = EVERY_POINT || faultless.to - faultless.from < 20 ? 1 : 11;
     for (const crashAt of pointsTried(faultless.from + 1, faultless.to, stride)) {
-      const crashed = await play(course, { crashAt });
+      const crashed = await play(script, { crashAt });
       assert.deepEqual([crashed.violations(), await falseSuccesses(crashed), crashAt], [[], [], crashAt]);
-      assert.equal(crashed.ends.split(' ').at(-1), course.ends.split(' ').at(-1), `${crashed.ends} at ${crashAt}`);
+      assert.equal(crashed.ends.split(' ').at(-1), script.ends.split(' ').at(-1), `${crashed.ends} at ${crashAt}`);
     }
   });
 }

@@ -19,7 +19,7 @@ const REPLICATED: SimulatedProject = { isShareable: true, replicas: { [DEPLOYED]
 const runs = (ref: string, count = 1): string => `${`${ref} `.repeat(count)}database worker`;
 const reboot = ({ sim }: ProjectRun): void => sim.reboot();
 
-interface Course extends Partial<Omit<HomeScenario, 'target'>> {
+interface Script extends Partial<Omit<HomeScenario, 'target'>> {
   readonly project?: SimulatedProject;
   /** It follows the first deployment. The crashes strike from then on. */
   readonly action?: (at: ProjectRun) => unknown;
@@ -28,7 +28,7 @@ interface Course extends Partial<Omit<HomeScenario, 'target'>> {
   readonly starts?: readonly string[];
 }
 
-const COURSES: Readonly<Record<string, Course>> = {
+const SCRIPTS: Readonly<Record<string, Script>> = {
   'a leave': { moves: [LEAVES], running: '', starts: [] },
   'a move away and back': { moves: [LEAVES, ARRIVES], running: runs(ARRIVING), starts: ['database', 'worker'] },
   'a leave that cannot flush': { moves: [{ ...LEAVES, what: 'returns' }], running: runs(ARRIVING) },
@@ -47,8 +47,8 @@ const COURSES: Readonly<Record<string, Course>> = {
   },
 };
 
-async function play(course: Course, faults: Partial<Scenario> = {}, broken?: Broken) {
-  const { project = {}, action, running: _running, starts: _starts, moves = [], ...more } = course;
+async function play(script: Script, faults: Partial<Scenario> = {}, broken?: Broken) {
+  const { project = {}, action, running: _running, starts: _starts, moves = [], ...more } = script;
   const home: HomeScenario = { target: 'app', moves, ...more };
   const at = projectRun(project, { ...faults, home }, broken, { region: true });
   const { world, sim, containers } = at;
@@ -65,14 +65,14 @@ async function play(course: Course, faults: Partial<Scenario> = {}, broken?: Bro
   return { ...at, from, to, violations, starts: containers.starts.slice(started) };
 }
 
-for (const [name, course] of Object.entries(COURSES)) {
+for (const [name, script] of Object.entries(SCRIPTS)) {
   test(`R1 and C1 hold for a project in ${name}, wherever the engine dies`, async () => {
-    const faultless = await play(course);
-    assert.deepEqual([faultless.violations, faultless.running()], [[], course.running]);
-    if (course.starts !== undefined) assert.deepEqual(faultless.starts, course.starts);
+    const faultless = await play(script);
+    assert.deepEqual([faultless.violations, faultless.running()], [[], script.running]);
+    if (script.starts !== undefined) assert.deepEqual(faultless.starts, script.starts);
     for (const crashAt of pointsTried(faultless.from + 1, faultless.to, EVERY_POINT ? 1 : 23)) {
-      const crashed = await play(course, { crashAt });
-      assert.deepEqual([crashed.violations, crashed.running(), crashAt], [[], course.running, crashAt]);
+      const crashed = await play(script, { crashAt });
+      assert.deepEqual([crashed.violations, crashed.running(), crashAt], [[], script.running, crashAt]);
     }
   });
 }
@@ -94,16 +94,16 @@ function wasPinnedInTime({ world }: Pick<ProjectRun, 'world'>): boolean {
 
 for (const [name, project] of Object.entries(DEPLOYMENTS)) {
   test(`R10: a deployment that ${name} pins the copy before the new release starts`, async () => {
-    const course = { project, action: deploy, running: runs('good/2') };
-    const faultless = await play(course);
+    const script = { project, action: deploy, running: runs('good/2') };
+    const faultless = await play(script);
     for (const crashAt of pointsTried(faultless.from + 1, faultless.to, EVERY_POINT ? 1 : 23)) {
-      const crashed = await play(course, { crashAt });
+      const crashed = await play(script, { crashAt });
       const seen = [crashed.violations, crashed.running(), wasPinnedInTime(crashed), crashAt];
-      assert.deepEqual(seen, [[], course.running, true, crashAt]);
+      assert.deepEqual(seen, [[], script.running, true, crashAt]);
     }
     assert.deepEqual(
       [faultless.violations, faultless.running(), wasPinnedInTime(faultless)],
-      [[], course.running, true],
+      [[], script.running, true],
     );
   });
 }

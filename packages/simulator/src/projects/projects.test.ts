@@ -23,7 +23,7 @@ const upAtRisk = (ref: string): ScriptAction => ({ kind: 'up', ref, withoutUndo:
 const REINDEXING = { trial: 'reindexes' } as const;
 const [OLD, NEW] = ['good/1 database worker', 'good/2 database worker'];
 
-interface Course {
+interface Script {
   readonly project?: SimulatedProject;
   /** The crashes strike during the last of them. */
   readonly actions: readonly ScriptAction[];
@@ -35,7 +35,7 @@ interface Course {
   readonly hasNoGap?: true;
 }
 
-const COURSES: Readonly<Record<string, Course>> = {
+const SCRIPTS: Readonly<Record<string, Script>> = {
   'a first deployment': { actions: [FIRST], running: OLD, starts: ['migrate good/1', 'database', 'worker'] },
   'a first deployment that fails': {
     actions: [up('exits-after-grant/1')],
@@ -219,7 +219,7 @@ const COURSES: Readonly<Record<string, Course>> = {
 
 /** `during` may strike while the last action runs. */
 async function play(
-  { project = {}, actions }: Course,
+  { project = {}, actions }: Script,
   faults: Partial<Scenario>,
   broken?: Broken,
   during?: ScriptAction,
@@ -237,20 +237,20 @@ async function play(
   return { ...at, from, to, starts: at.containers.starts.slice(startsBefore) };
 }
 
-for (const [name, course] of Object.entries(COURSES)) {
+for (const [name, script] of Object.entries(SCRIPTS)) {
   test(`C1 and P6 hold for a project in ${name}, wherever the engine dies`, async () => {
-    const { running, starts, restores = 0 } = course;
-    const faultless = await play(course, {});
+    const { running, starts, restores = 0 } = script;
+    const faultless = await play(script, {});
     assert.deepEqual(
       [faultless.violations(), faultless.running(), faultless.starts, faultless.containers.restores],
       [[], running, starts ?? faultless.starts, restores],
     );
-    if (course.hasNoGap) assert.equal(faultless.gaps(), 0);
+    if (script.hasNoGap) assert.equal(faultless.gaps(), 0);
     assert.ok(faultless.to > faultless.from + 4);
     for (const crashAt of pointsTried(faultless.from + 1, faultless.to, EVERY_POINT ? 1 : 13)) {
-      const crashed = await play(course, { crashAt });
+      const crashed = await play(script, { crashAt });
       assert.deepEqual([crashed.violations(), crashed.running(), crashAt], [[], running, crashAt]);
-      if (course.hasNoGap) assert.deepEqual([crashed.gaps(), crashAt], [0, crashAt]);
+      if (script.hasNoGap) assert.deepEqual([crashed.gaps(), crashAt], [0, crashAt]);
     }
   });
 }
@@ -265,8 +265,8 @@ for (const [name, strike] of Object.entries(STRIKES)) {
   test(`one whole version of a project runs in the end, whenever ${name} during a deployment`, async () => {
     for (const project of [{}, BREAKING, SHAREABLE]) {
       for (const afterMs of pointsTried(0, 300, EVERY_POINT ? 3 : 47)) {
-        const course = { project, actions: [FIRST, up('good/2')], running: NEW, starts: [] };
-        const struck = await play(course, {}, {}, (at) => at.world.time.after(afterMs, () => strike(at)));
+        const script = { project, actions: [FIRST, up('good/2')], running: NEW, starts: [] };
+        const struck = await play(script, {}, {}, (at) => at.world.time.after(afterMs, () => strike(at)));
         assert.deepEqual([struck.violations(), afterMs], [[], afterMs]);
         assert.ok([OLD, NEW].includes(struck.running()), `${struck.running()} after ${afterMs} ms`);
       }
@@ -277,8 +277,8 @@ for (const [name, strike] of Object.entries(STRIKES)) {
 test('C5: one of the two projects runs in the end, whenever the machine reboots in a take-over', async () => {
   for (const ref of ['good/1', 'says-failed/1']) {
     for (const afterMs of pointsTried(0, 300, EVERY_POINT ? 3 : 23)) {
-      const course = { project: MOVING, actions: [up(ref)], running: OLD };
-      const struck = await play(course, {}, {}, ({ world, sim }) => world.time.after(afterMs, () => sim.reboot()));
+      const script = { project: MOVING, actions: [up(ref)], running: OLD };
+      const struck = await play(script, {}, {}, ({ world, sim }) => world.time.after(afterMs, () => sim.reboot()));
       assert.deepEqual([struck.violations(), afterMs], [[], afterMs]);
       assert.ok([OLD, 'old'].includes(struck.running()), `${struck.running()} after ${afterMs} ms`);
     }
@@ -290,7 +290,7 @@ test('the checkers catch a restore over what a kept container wrote, and a conta
     const { keepsUnchanged: _, ...migration } = tx.migration ?? assert.fail();
     return decide({ ...tx, migration }, e);
   };
-  const failing = COURSES['a failure that the old version survives'] ?? assert.fail();
+  const failing = SCRIPTS['a failure that the old version survives'] ?? assert.fail();
   const restoring = await play(
     failing,
     {},
@@ -306,7 +306,7 @@ test('the checkers catch a restore over what a kept container wrote, and a conta
     if (next.kind !== 'act' || !('next' in next.effect) || old === null) return next;
     return { ...next, effect: { ...next.effect, next: old } };
   };
-  const overlapping = await play(COURSES['a deployment'] ?? assert.fail(), {}, { decide: sparesOld });
+  const overlapping = await play(SCRIPTS['a deployment'] ?? assert.fail(), {}, { decide: sparesOld });
   assert.match(overlapping.violations().join(), /C1/);
   assert.equal(overlapping.gaps(), 1);
 });

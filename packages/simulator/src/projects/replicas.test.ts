@@ -24,7 +24,7 @@ const shareable = (old: number, next: number): SimulatedProject => ({
   replicas: replicas(old, next),
 });
 
-interface Course {
+interface Script {
   readonly project: SimulatedProject;
   /** They follow the first deployment. The crashes strike during the last of them. */
   readonly actions: readonly ScriptAction[];
@@ -36,7 +36,7 @@ interface Course {
   readonly errorRate?: number;
 }
 
-const COURSES: Readonly<Record<string, Course>> = {
+const SCRIPTS: Readonly<Record<string, Script>> = {
   'a deployment': { project: shareable(3, 3), actions: [up(NEW)], running: runs(NEW, 3), atLeast: 3 },
   'a deployment that fails': { project: shareable(3, 3), actions: [up(BAD)], running: runs(OLD, 3), atLeast: 3 },
   'a higher number': { project: shareable(1, 3), actions: [up(NEW)], running: runs(NEW, 3), atLeast: 1 },
@@ -81,7 +81,7 @@ const COURSES: Readonly<Record<string, Course>> = {
   },
 };
 
-async function play({ project, actions, atLeast, errorRate }: Course, faults: Partial<Scenario>, broken?: Broken) {
+async function play({ project, actions, atLeast, errorRate }: Script, faults: Partial<Scenario>, broken?: Broken) {
   const at = projectRun(project, faults, broken, errorRate === undefined ? {} : { rollout: BRIEF });
   const { world, sim } = at;
   world.traffic.answering.set(NEW, { errorRate: errorRate ?? 0 });
@@ -105,16 +105,16 @@ async function play({ project, actions, atLeast, errorRate }: Course, faults: Pa
   return { ...at, from, to, violations };
 }
 
-for (const [name, course] of Object.entries(COURSES)) {
+for (const [name, script] of Object.entries(SCRIPTS)) {
   test(`C1 holds for a project’s replicas in ${name}, wherever the engine dies`, async () => {
-    const { running, restores = 0 } = course;
-    const faultless = await play(course, {});
+    const { running, restores = 0 } = script;
+    const faultless = await play(script, {});
     assert.deepEqual(
       [faultless.violations, faultless.running(), faultless.containers.restores],
       [[], running, restores],
     );
     for (const crashAt of pointsTried(faultless.from + 1, faultless.to, EVERY_POINT ? 1 : 29)) {
-      const crashed = await play(course, { crashAt });
+      const crashed = await play(script, { crashAt });
       assert.deepEqual([crashed.violations, crashed.running(), crashAt], [[], running, crashAt]);
     }
   });
@@ -122,7 +122,7 @@ for (const [name, course] of Object.entries(COURSES)) {
 
 test('a canary gets its stages, and one that would need a pause gets no request', async () => {
   const sharesIn = async (name: string): Promise<readonly number[]> => {
-    const { world } = await play(COURSES[name] ?? assert.fail(), {});
+    const { world } = await play(SCRIPTS[name] ?? assert.fail(), {});
     return [...new Set(world.traffic.changes.flatMap(({ order }) => order?.percent ?? []))];
   };
   assert.deepEqual(await sharesIn('a good canary'), [30, 50]);
@@ -139,6 +139,6 @@ test('the engine refuses another number than the plan has', async () => {
 test('the checkers catch a restart that leaves the further replicas without their database', async () => {
   const forgetsReplicas: typeof decide = (tx, e) =>
     decide(tx, tx.state.phase === 'activation-issued' ? { ...e, replicas: [] } : e);
-  const { violations } = await play(COURSES['a restart'] ?? assert.fail(), {}, { decide: forgetsReplicas });
+  const { violations } = await play(SCRIPTS['a restart'] ?? assert.fail(), {}, { decide: forgetsReplicas });
   assert.ok(violations.includes('the database was stopped under a further replica'));
 });

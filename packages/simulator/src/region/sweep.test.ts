@@ -21,11 +21,11 @@ async function sweep(
   return points.slice(points.indexOf(from));
 }
 
-for (const [course, what, from] of [
+for (const [script, what, from] of [
   ['a first deployment and a move', 'kill-daemon', 'amid deploy shop'],
   ['the cut of a move', 'power-cut', 'before leave shop'],
 ] as const) {
-  test(`${course}: every promise is kept after a ${what} at each point`, async () => {
+  test(`${script}: every promise is kept after a ${what} at each point`, async () => {
     const struck = await sweep(MOVE, what, from);
     for (const point of ['amid finish shop', 'amid release claims/shop', 'amid install shop', 'after arrive shop']) {
       assert.ok(struck.includes(point), point);

@@ -27,9 +27,9 @@ type Asked =
 
 /** What only somebody who asks comes to, or a world in which a thing lasts for longer than a scenario. */
 export async function askAll(hearing: Hearing): Promise<void> {
-  for (const course of [refusals, uncertain, receipts, unread, lapsed, unjudged, foreign, overdue, yielded, barred]) {
-    const asking = begun(hearing, course === uncertain ? 1 : 0);
-    await course(asking);
+  for (const script of [refusals, uncertain, receipts, unread, lapsed, unjudged, foreign, overdue, yielded, barred]) {
+    const asking = begun(hearing, script === uncertain ? 1 : 0);
+    await script(asking);
     hearing.told(asking.simulation);
   }
 }

@@ -6,7 +6,7 @@ import { type Broken, Simulation } from '../../simulation.ts';
 /** Members of what is decided, told and answered under which a code of the catalogue stands. */
 const NAMES: ReadonlySet<string> = new Set(['code', 'incident', 'note']);
 
-/** The codes of the catalogue that a course of the simulated world came to, wherever Idunn met one. */
+/** The codes of the catalogue that a script of the simulated world came to, wherever Idunn met one. */
 export class Hearing {
   readonly codes = new Set<string>();
 

@@ -25,9 +25,9 @@ import type { Scenario } from '../../scenario.ts';
 import { dice } from '../../seed.ts';
 import { Simulation } from '../../simulation.ts';
 import type { World } from '../../world/world.ts';
-import { COMMAND_MS } from './course.ts';
 import { EPOCH_MS, RAVEN } from './link.ts';
 import { fleetOf, twoMachines } from './raven.ts';
+import { COMMAND_MS } from './script.ts';
 
 const [HUB_KEY, AGENT_KEY] = [testKey('hub'), testKey('agent')];
 const AGENT_AHEAD_MS = 9_000_000;
@@ -36,7 +36,7 @@ const STORM_MS = 15_000;
 
 export const INJECTED_FAULTS = ['storm', 'reset', 'delay', 'cut', 'half-close', 'hub-crash', 'agent-restart'] as const;
 
-export interface ProtocolCourse {
+export interface ProtocolScript {
   readonly scenario: Scenario;
   /** There is a point before each call of the command leaves the hub, and one after the agent has carried it out. */
   readonly injectedFaults: readonly { readonly what: (typeof INJECTED_FAULTS)[number]; readonly point: number }[];
@@ -53,7 +53,7 @@ export class ProtocolRun {
   readonly broken: string[] = [];
   readonly points: string[] = [];
   readonly counts = { struck: 0, sessions: 0, late: 0, givenUp: 0, neverBegun: 0 };
-  readonly #course: ProtocolCourse;
+  readonly #script: ProtocolScript;
   readonly #book = new MemoryRegistry();
   readonly #drops: Readonly<Record<DropReason, number>>[] = [];
   /** By the number that each call carries as its last argument here. */
@@ -62,11 +62,11 @@ export class ProtocolRun {
   #agent: { readonly listeners: World['listeners']; readonly kill: () => void } | null = null;
   #ids = 0;
 
-  constructor(course: ProtocolCourse) {
-    this.#course = course;
+  constructor(script: ProtocolScript) {
+    this.#script = script;
     // This only tells the checkers that the run is not faultless.
     const cuts = [{ atMs: COMMAND_MS, forMs: 0, noticedAfterMs: 0 }];
-    this.sim = new Simulation({ ...course.scenario, cuts }, { ports: (given) => this.#startHub(given) });
+    this.sim = new Simulation({ ...script.scenario, cuts }, { ports: (given) => this.#startHub(given) });
     this.network = new FaultyNetwork(this.sim.time.timers);
     this.#book.set(RAVEN, { publicKey: publicKeyOf(AGENT_KEY.privateKey) });
   }
@@ -102,7 +102,7 @@ export class ProtocolRun {
         throw fault;
       });
     };
-    const caller = this.#course.caller?.({ ...real, call }) ?? { ...real, call };
+    const caller = this.#script.caller?.({ ...real, call }) ?? { ...real, call };
     const remote = remotePorts(caller, { ...edges, machine: RAVEN, isHere: () => true });
     const { local, raven } = twoMachines(sim.world, given);
     // The world has one listener of each kind, and the agent outlives the daemon. The engine sets the observer's later.
@@ -138,7 +138,7 @@ export class ProtocolRun {
       timers: own.timers,
       dial: this.network.dial,
       log() {},
-      clock: this.#course.responderClock?.(clock) ?? clock,
+      clock: this.#script.responderClock?.(clock) ?? clock,
       joined: { fleet: 'simulated', machine: RAVEN, hubKey: publicKeyOf(HUB_KEY.privateKey) },
       callee: { ...served, answer },
       greeting: () => {
@@ -159,7 +159,7 @@ export class ProtocolRun {
     if (method === 'agent.roundTrip' || this.sim.time.nowMs < EPOCH_MS + COMMAND_MS) return;
     // A call that a stopped service waits for has a prefix, and is the same point.
     const passed = this.points.push(`${when} ${method.replace(/^\w+:/, '')}`);
-    for (const { what, point } of this.#course.injectedFaults) if (point === passed) this.#strike(what);
+    for (const { what, point } of this.#script.injectedFaults) if (point === passed) this.#strike(what);
   }
 
   #strike(what: (typeof INJECTED_FAULTS)[number]): void {

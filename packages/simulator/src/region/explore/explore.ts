@@ -12,7 +12,7 @@ export interface RegionFinding {
   readonly of: RegionPromise;
   readonly detail: string;
   /** The shortest path to the finding. */
-  readonly course: readonly string[];
+  readonly trace: readonly string[];
 }
 
 export interface Explored {
@@ -47,7 +47,7 @@ export function exploreRegion(budget: RegionBudget, decide: typeof decideService
       for (const { name, isFaultless, after } of successorsOf(state, decide, `#${counts.steps + 1}`)) {
         counts.steps += 1;
         if (after instanceof BrokenPromise)
-          return ended({ of: after.of, detail: after.message, course: [...to(node), name] });
+          return ended({ of: after.of, detail: after.message, trace: [...to(node), name] });
         const key = keys.of(after);
         const reached = nodes.get(key) ?? { parent: node, step: name, faultlessFrom: [], isWell: isServed(after) };
         if (isFaultless) reached.faultlessFrom.push(node);
@@ -56,12 +56,12 @@ export function exploreRegion(budget: RegionBudget, decide: typeof decideService
         next.push({ state: after, node: reached });
         counts.highestStamp = Math.max(counts.highestStamp, after.claim.stamp);
       }
-      if (nodes.size > STATES_LIMIT) return ended({ of: 'fault', detail: 'the states do not end', course: to(node) });
+      if (nodes.size > STATES_LIMIT) return ended({ of: 'fault', detail: 'the states do not end', trace: to(node) });
     }
     frontier = next;
   }
   const stuck = firstStuck([...nodes.values()]);
-  return ended(stuck === undefined ? null : { of: 'somewhere', detail: 'it is never served again', course: to(stuck) });
+  return ended(stuck === undefined ? null : { of: 'somewhere', detail: 'it is never served again', trace: to(stuck) });
 }
 
 function* successorsOf(

@@ -14,7 +14,7 @@ export const BEGIN_MS = new VirtualTime().nowMs;
 export type Intervention = (simulation: Simulation) => unknown;
 
 /** Runs a scenario that must break no promise, with actions at their times. */
-export async function course(
+export async function script(
   scenario: Scenario,
   actions: Readonly<Record<number, Intervention>> = {},
   broken: Broken = {},

@@ -6,13 +6,13 @@ import { EPOCH_MS, RAVEN, RavenNetwork } from './link.ts';
 import { behindNetwork } from './raven.ts';
 
 export const THERE: TargetShape = { stores: 1, routed: false, machine: RAVEN };
-/** When the command of a course is given; what precedes it is over by then. */
+/** When the command of a script is given; what precedes it is over by then. */
 export const COMMAND_MS = 2_000;
 
 const deploy = (atMs: number, revision: number) => ({ target: 'app', atMs, behaviour: 'good', revision }) as const;
 
 /** A target on raven that serves, and one command about it. */
-export function courseOf(
+export function scriptOf(
   command: 'first' | 'up' | 'restart' | 'rollback' | 'down' | 'remove' | 'death' | 'none',
   shape: TargetShape = THERE,
 ): Scenario {
@@ -54,7 +54,7 @@ export function apart(scenario: Scenario, broken: Broken = {}): { sim: Simulatio
 
 export const runApart = (scenario: Scenario, broken?: Broken): Promise<Report> => apart(scenario, broken).sim.run();
 
-/** Runs a course once for each point of its command, or every so many, with the same cut there. */
+/** Runs a script once for each point of its command, or every so many, with the same cut there. */
 export async function cutEverywhere(
   scenario: Scenario,
   cut: Omit<NetworkCut, 'atMs' | 'point'>,

@@ -56,7 +56,7 @@ const atItsGate = Array.from({ length: 24 }, (_, index) => 270 + 2 * index).flat
 ]);
 
 /** Courses of the world that between them come to every code; what no scenario can say is in the test. */
-export const COURSES: readonly Scenario[] = [
+export const SCRIPTS: readonly Scenario[] = [
   ...builds,
   twoDeploys('worker-exits-at-start', { ...GATED, worker: 'restart-process' }),
   first('worker-exits-twice', { ...GATED, worker: 'restart-process' }),

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import type { SchemaBuild } from './builds.ts';
-import type { Course, CourseAct } from './course.ts';
+import type { Script, ScriptAct } from './script.ts';
 
 const build: fc.Arbitrary<SchemaBuild> = fc.record({
   level: fc.constantFrom(1, 2, 3),
@@ -21,7 +21,7 @@ const build: fc.Arbitrary<SchemaBuild> = fc.record({
   mends: fc.constantFrom(false, false, true),
 });
 
-const act: fc.Arbitrary<CourseAct> = fc.oneof(
+const act: fc.Arbitrary<ScriptAct> = fc.oneof(
   { weight: 8, arbitrary: fc.record({ kind: fc.constant('up'), build }) },
   {
     weight: 6,
@@ -47,7 +47,7 @@ const blow = fc.oneof(
 );
 
 /** Most begin with a good build of the first schema, so that there is something to migrate. */
-export const courses: fc.Arbitrary<Course> = fc
+export const scripts: fc.Arbitrary<Script> = fc
   .record({
     gated: fc.boolean(),
     numbered: fc.boolean(),

@@ -6,18 +6,18 @@ import { LAST_LEVEL, NUMBERED, planOf, refOf, type SchemaBuild, WORDS } from './
 import { TrueData } from './data.ts';
 
 /** `back` counts from the newest build or backup. */
-export type CourseAct =
+export type ScriptAct =
   | { readonly kind: 'up'; readonly build: SchemaBuild }
   | { readonly kind: 'again' | 'rollback' | 'restore'; readonly back: number }
   | { readonly kind: 'remove'; readonly deleteState: boolean }
   | { readonly kind: 'empty-root' }
   | { readonly kind: 'down' | 'restart' | 'kill' | 'reboot' | 'backup' | 'copy-records' | 'restore-records' };
 
-export interface Course {
+export interface Script {
   readonly gated: boolean;
   readonly numbered: boolean;
   /** `blow` falls so long after the act has begun. */
-  readonly acts: readonly { act: CourseAct; blow: { kind: 'crash' | 'kill' | 'reboot'; afterMs: number } | null }[];
+  readonly acts: readonly { act: ScriptAct; blow: { kind: 'crash' | 'kill' | 'reboot'; afterMs: number } | null }[];
 }
 
 export const GOOD: SchemaBuild = {
@@ -50,7 +50,7 @@ class Operator {
   #orders = 0;
   #isEmptied = false;
 
-  constructor({ gated, numbered }: Course) {
+  constructor({ gated, numbered }: Script) {
     this.#shape = gated ? GATED : { stores: 1, routed: true };
     this.#schemas = numbered ? NUMBERED : WORDS;
     const scenario = { ...NO_FAULTS, seed: 2, shapes: { app: this.#shape }, deploys: [] };
@@ -59,7 +59,7 @@ class Operator {
     this.#simulation.begin();
   }
 
-  async take({ act, blow }: Course['acts'][number]): Promise<void> {
+  async take({ act, blow }: Script['acts'][number]): Promise<void> {
     const simulation = this.#simulation;
     const blows = {
       crash: () => simulation.crash('a blow'),
@@ -104,7 +104,7 @@ class Operator {
     this.data.faults.push(...this.#simulation.faults.map(String));
   }
 
-  async #do(act: CourseAct): Promise<TransactionResult | null> {
+  async #do(act: ScriptAct): Promise<TransactionResult | null> {
     const simulation = this.#simulation;
     const pick = <T>(all: readonly T[]): T | undefined =>
       'back' in act ? all.at(-1 - (act.back % all.length)) : undefined;
@@ -194,11 +194,11 @@ class Operator {
   }
 }
 
-/** The first promise that a course breaks, and what happened until then. */
-export async function follow(course: Course): Promise<{ fault: string | null; told: readonly string[] }> {
-  const operator = new Operator(course);
+/** The first promise that a script breaks, and what happened until then. */
+export async function follow(script: Script): Promise<{ fault: string | null; told: readonly string[] }> {
+  const operator = new Operator(script);
   const { data, told } = operator;
-  for (const one of course.acts) if (data.faults.length === 0) await operator.take(one);
+  for (const one of script.acts) if (data.faults.length === 0) await operator.take(one);
   if (data.faults.length === 0) await operator.recover();
   return { fault: data.faults[0] ?? null, told };
 }
