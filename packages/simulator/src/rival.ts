@@ -45,7 +45,7 @@ export class Rival {
     this.#scenario = scenario;
     this.#target = scenario.target;
     this.#shape = { ...shape, attended: scenario.attended ?? shape.attended ?? false, fleet: RIVAL_FLEET };
-    this.#world = hearing(world, this.#ears);
+    this.#world = collector(world, this.#ears);
     this.#fresh = more.fresh;
     this.#onFault = more.onFault;
     this.#store = fakeStore(RECORD_KINDS, {
@@ -158,7 +158,7 @@ interface Ears {
 }
 
 /** The same world, with a separate set of listeners. */
-const hearing = (world: World, ears: Ears): World =>
+const collector = (world: World, ears: Ears): World =>
   new Proxy(world, {
     get: (at, name) => (name === 'listeners' ? ears.listeners : Reflect.get(at, name)),
     set: (at, name, value) => Reflect.set(name === 'listeners' ? ears : at, name, value),

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { type Code, catalogue } from '@idunn/kernel';
 import { askAll } from './testing/asked.ts';
-import { Hearing } from './testing/hearing.ts';
+import { CodeCollector } from './testing/code-collector.ts';
 import { SCRIPTS } from './testing/scripts.ts';
 
 const PACKAGES = join(import.meta.dirname, '../../..');
@@ -163,12 +163,12 @@ function raisable(): ReadonlySet<string> {
 }
 
 test('every code that a deployment or a restart can reach is reached, and each other one says why not', async () => {
-  const hearing = new Hearing();
-  for (const scenario of SCRIPTS) await hearing.run(scenario);
-  await askAll(hearing);
+  const collector = new CodeCollector();
+  for (const scenario of SCRIPTS) await collector.run(scenario);
+  await askAll(collector);
   const all = raisable();
-  const missing = [...all].filter((code) => !hearing.codes.has(code) && UNREACHED[code as Code] === undefined);
+  const missing = [...all].filter((code) => !collector.codes.has(code) && UNREACHED[code as Code] === undefined);
   assert.deepEqual(missing.toSorted(), [], 'nothing comes to these');
-  const excused = Object.keys(UNREACHED).filter((code) => hearing.codes.has(code) || !all.has(code));
+  const excused = Object.keys(UNREACHED).filter((code) => collector.codes.has(code) || !all.has(code));
   assert.deepEqual(excused, [], 'these are reached, or are raised nowhere');
 });

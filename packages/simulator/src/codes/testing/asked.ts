@@ -4,7 +4,7 @@ import type { Simulation } from '../../simulation.ts';
 import { pause } from '../../world/pause.ts';
 import { refOf } from '../../world/sources.ts';
 import { holderOf } from '../../world/who.ts';
-import type { Hearing } from './hearing.ts';
+import type { CodeCollector } from './code-collector.ts';
 
 /** A world of one target, and somebody who asks it things. */
 interface Asking {
@@ -26,22 +26,29 @@ type Asked =
   | Pick<Withdrawal, 'kind' | 'operationId' | 'transaction'>;
 
 /** What only somebody who asks comes to, or a world in which a thing lasts for longer than a scenario. */
-export async function askAll(hearing: Hearing): Promise<void> {
+export async function askAll(collector: CodeCollector): Promise<void> {
   for (const script of [refusals, uncertain, receipts, unread, lapsed, unjudged, foreign, overdue, yielded, barred]) {
-    const asking = begun(hearing, script === uncertain ? 1 : 0);
+    const asking = begun(collector, script === uncertain ? 1 : 0);
     await script(asking);
-    hearing.told(asking.simulation);
+    collector.told(asking.simulation);
   }
 }
 
-function begun(hearing: Hearing, uncertainChance: number): Asking {
+function begun(collector: CodeCollector, uncertainChance: number): Asking {
   const shapes = { app: { stores: 1, routed: true } };
-  const simulation = hearing.simulation({ ...NO_FAULTS, seed: 5, shapes, deploys: [], queueDepth: 1, uncertainChance });
+  const simulation = collector.simulation({
+    ...NO_FAULTS,
+    seed: 5,
+    shapes,
+    deploys: [],
+    queueDepth: 1,
+    uncertainChance,
+  });
   simulation.begin();
   const submit = async (command: Asked): Promise<string> => {
     const whole = { actor: 'ada', tenant: 'local', target: 'app', ref: null, ...command } as Command | Withdrawal;
     const taken = await simulation.ask((engine) => engine.submit(whole));
-    hearing.hear(taken);
+    collector.hear(taken);
     return taken.ok ? taken.value.transaction : 'none';
   };
   return {
@@ -50,7 +57,7 @@ function begun(hearing: Hearing, uncertainChance: number): Asking {
     deploy: async (operationId, revision) => {
       await simulation.resultOf(await submit({ kind: 'up', operationId, ref: refOf('good', revision) }));
     },
-    look: async () => hearing.hear(await simulation.ask((engine) => engine.target('app'))),
+    look: async () => collector.hear(await simulation.ask((engine) => engine.target('app'))),
   };
 }
 

@@ -7,7 +7,7 @@ import { type Broken, Simulation } from '../../simulation.ts';
 const NAMES: ReadonlySet<string> = new Set(['code', 'incident', 'note']);
 
 /** The codes of the catalogue that a script of the simulated world came to, wherever Idunn met one. */
-export class Hearing {
+export class CodeCollector {
   readonly codes = new Set<string>();
 
   /** The real decisions: what they are shown and what they answer is heard. */
