@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HomeScenario } from './home.ts';
-import { moving } from './moving.ts';
+import { moving } from './move-scenarios.ts';
 import { run } from './run.ts';
 import { ALONE, GATED, type Scenario } from './scenario.ts';
 import { Simulation } from './simulation.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { NO_FAULTS } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { admitted, ROUTED } from './testing/admitted.ts';
-import { say } from './world/say.ts';
+import { say } from './world/send-presence.ts';
 import { refOf } from './world/sources.ts';
 
 test('I9: a killed process is replaced at once, under a new activation, epoch and port', async () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { contracting, pairBetween } from './contracting.ts';
+import { contracting, pairBetween } from './contract-scenarios.ts';
 import { about } from './mutants/revocations.ts';
-import { buildOf } from './revoking.ts';
+import { buildOf } from './revoker.ts';
 import { run } from './run.ts';
 import type { Scenario } from './scenario.ts';
 import { Simulation } from './simulation.ts';

@@ -1,7 +1,7 @@
 // The real engine's part in a drain that meets a frozen command. `region/frozen.test.ts` has the region's part.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { moving } from './moving.ts';
+import { moving } from './move-scenarios.ts';
 import { projectRun } from './projects/testing/project-run.ts';
 import { Simulation } from './simulation.ts';
 import { refOf } from './world/sources.ts';

@@ -1,4 +1,4 @@
-export type { Checked, Violation } from './checkers/judged.ts';
+export type { Checked, Violation } from './checkers/types.ts';
 export { type FakeStore, type FakeStoreHook, fakeStore, type WriteInjection } from './fake-store.ts';
 // These exports keep the names under which they were first released.
 export { MUTANTS as TEETH } from './mutants/all.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EngineApi, TransactionRecord } from '@idunn/authority';
 import { ARRIVAL_MS, type HomeScenario } from './home.ts';
-import { moving, movingSeed } from './moving.ts';
+import { moving, movingSeed } from './move-scenarios.ts';
 import { migrating } from './mutants/migrations.ts';
 import { run } from './run.ts';
 import { ALONE, GATED, type Scenario } from './scenario.ts';

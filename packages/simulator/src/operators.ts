@@ -1,6 +1,6 @@
 import type { EngineApi, Preconditions, TransactionResult } from '@idunn/authority';
 import { type Refusal, StoreFault } from '@idunn/kernel';
-import { pairBetween } from './contracting.ts';
+import { pairBetween } from './contract-scenarios.ts';
 import { BACKUPS } from './ports/restore.ts';
 import type { RolloutVerb, Scenario } from './scenario.ts';
 import type { Strike } from './strikes.ts';

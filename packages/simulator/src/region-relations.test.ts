@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ServiceRelations } from '@idunn/authority';
 import { ARRIVAL_MS, type HomeScenario } from './home.ts';
-import { moving } from './moving.ts';
+import { moving } from './move-scenarios.ts';
 import { run } from './run.ts';
 import type { Scenario } from './scenario.ts';
 import type { TargetShape } from './world/sources.ts';

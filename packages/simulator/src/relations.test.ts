@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { conflicting, depending } from './relating.ts';
+import { conflicting, depending } from './dependency-scenarios.ts';
 import { run } from './run.ts';
 import { ALONE, type Scenario } from './scenario.ts';
 import { Simulation } from './simulation.ts';

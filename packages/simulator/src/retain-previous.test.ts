@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EngineApi } from '@idunn/authority';
 import { type Digest, ok, StoreFault } from '@idunn/kernel';
-import { moving } from './moving.ts';
+import { moving } from './move-scenarios.ts';
 import { GATED, type Scenario } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { pointsTried } from './sweep.ts';

@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Deployable, EnginePorts } from '@idunn/authority';
-import { moving } from './moving.ts';
+import { moving } from './move-scenarios.ts';
 import { migrating } from './mutants/migrations.ts';
 import { about } from './mutants/revocations.ts';
-import { buildOf } from './revoking.ts';
+import { buildOf } from './revoker.ts';
+import { BY_HAND, staged } from './rollout-scenarios.ts';
 import { Scaling } from './scaling.ts';
 import { twoDeploys } from './scenario.ts';
 import { Simulation } from './simulation.ts';
-import { BY_HAND, staged } from './staging.ts';
 import { answers, endings, running, sound } from './testing/revocations.ts';
 import { STRIDE } from './testing/stride.ts';
 

@@ -4,7 +4,7 @@ import type { EnginePorts } from '@idunn/authority';
 import { pause } from '@idunn/kernel';
 import { about, REVOKED_ON_THE_WAY, slowToHear } from './mutants/revocations.ts';
 import { type RevocationOrder, withRevocationOrders } from './revocation-orders.ts';
-import { buildOf } from './revoking.ts';
+import { buildOf } from './revoker.ts';
 import { run } from './run.ts';
 import { ALONE, GATED, type Scenario, scenarioOf, twoDeploys } from './scenario.ts';
 import { Simulation } from './simulation.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { CANDIDATE, READS, staged } from './rollout-scenarios.ts';
 import { type Report, run } from './run.ts';
 import { type Scenario, scenarioOf } from './scenario.ts';
-import { CANDIDATE, READS, staged } from './staging.ts';
 import { BRIEF, lateOperator, withStages } from './staging-seeds.ts';
 import { FAULTS } from './strikes.ts';
 import { pointsTried } from './sweep.ts';

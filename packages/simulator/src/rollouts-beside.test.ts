@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { BatchOrder } from '@idunn/authority';
 import { seen } from '@idunn/kernel';
+import { depending } from './dependency-scenarios.ts';
 import { migrating } from './mutants/migrations.ts';
-import { depending } from './relating.ts';
+import { BY_HAND, READS, staged, TWO_STAGES, WINDOW_MS } from './rollout-scenarios.ts';
 import type { Scenario } from './scenario.ts';
 import type { Broken } from './simulation.ts';
-import { BY_HAND, READS, staged, TWO_STAGES, WINDOW_MS } from './staging.ts';
 import { BEGIN_MS, type Intervention, killIncumbent, orders, script, span, target } from './testing/rollout-script.ts';
-import { candidateOf } from './world/who.ts';
+import { candidateOf } from './world/find-process.ts';
 
 const BY = { actor: 'ada', tenant: 'local' };
 const byHand = (more: Partial<Scenario>, shape = {}): Scenario => staged(more, { rollout: BY_HAND, ...shape });

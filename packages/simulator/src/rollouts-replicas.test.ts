@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stages } from './checkers/stages.ts';
+import { TWO_STAGES } from './rollout-scenarios.ts';
 import { Scaling } from './scaling.ts';
 import { NO_FAULTS, type Scenario } from './scenario.ts';
-import { TWO_STAGES } from './staging.ts';
 import { BRIEF } from './staging-seeds.ts';
 import { pointsTried } from './sweep.ts';
 import { killCandidate } from './testing/rollout-script.ts';

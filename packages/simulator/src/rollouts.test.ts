@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Steering } from '@idunn/authority';
 import { migrating } from './mutants/migrations.ts';
+import { BY_HAND, CANDIDATE, READS, staged, TWO_STAGES, WINDOW_MS } from './rollout-scenarios.ts';
 import type { Scenario } from './scenario.ts';
 import { type Broken, Simulation } from './simulation.ts';
-import { BY_HAND, CANDIDATE, READS, staged, TWO_STAGES, WINDOW_MS } from './staging.ts';
 import {
   BEGIN_MS,
   type Intervention,

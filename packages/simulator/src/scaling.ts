@@ -1,7 +1,7 @@
 import type { Command, TransactionResult } from '@idunn/authority';
 import { ownFaults } from './checkers/check.ts';
-import type { Violation } from './checkers/judged.ts';
 import { converged, keptServing, type Promised } from './checkers/replicas.ts';
+import type { Violation } from './checkers/types.ts';
 import { NO_FAULTS, type Scenario } from './scenario.ts';
 import { type Broken, Simulation } from './simulation.ts';
 import type { TargetShape } from './world/sources.ts';

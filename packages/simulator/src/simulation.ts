@@ -14,14 +14,14 @@ import {
 import type { RecordStore } from '@idunn/kernel';
 import { check } from './checkers/check.ts';
 import { admittedByTarget, unsettled } from './checkers/continuity.ts';
-import type { Violation } from './checkers/judged.ts';
+import type { Violation } from './checkers/types.ts';
 import { type Backup, type FakeStore, type FakeStoreHook, fakeStore } from './fake-store.ts';
 import { FaultInjector } from './fault-injector.ts';
 import { StandInHome } from './home.ts';
 import { Operators } from './operators.ts';
 import { fakePorts } from './ports/all.ts';
 import { EngineInstance } from './ports/engine-instance.ts';
-import { Revoker } from './revoking.ts';
+import { Revoker } from './revoker.ts';
 import { Rival } from './rival.ts';
 import { lastFaultMs, type Scenario } from './scenario.ts';
 import { done, schedule } from './schedule.ts';
@@ -29,11 +29,11 @@ import { dice } from './seed.ts';
 import { type Struck, strike } from './strike.ts';
 import type { FaultName, Strike } from './strikes.ts';
 import { VirtualTime } from './virtual-time.ts';
-import { answering, askAgain } from './world/asked.ts';
 import { Clients } from './world/clients.ts';
+import { holderOf } from './world/find-process.ts';
 import { observerReturned } from './world/observer-returned.ts';
-import { noteTold } from './world/told.ts';
-import { holderOf } from './world/who.ts';
+import { answering, askAgain } from './world/record-commands.ts';
+import { noteTold } from './world/record-events.ts';
 import { silent, World } from './world/world.ts';
 
 /** How long a dead engine stays down, and the virtual time at which a run is abandoned. */

@@ -2,9 +2,9 @@ import type { EngineApi } from '@idunn/authority';
 import type { FaultTarget } from './disruption.ts';
 import type { FaultName, Strike } from './strikes.ts';
 import { flap, replay } from './world/faulty-presence.ts';
+import { candidateOf, holderOf } from './world/find-process.ts';
 import { pause } from './world/pause.ts';
 import type { Process } from './world/process.ts';
-import { candidateOf, holderOf } from './world/who.ts';
 
 /** The default duration of a freeze, a hold or an outage. */
 const STRIKE_MS = 400;

@@ -1,4 +1,4 @@
-import type { Violation } from './checkers/judged.ts';
+import type { Violation } from './checkers/types.ts';
 import { NO_FAULTS, type Scenario } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import {

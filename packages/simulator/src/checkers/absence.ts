@@ -3,8 +3,8 @@ import type { Entry } from '../world/ledger.ts';
 import { ELSEWHERE } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
 import { mayLie } from './allowed-faults.ts';
-import type { Judged, Violation } from './judged.ts';
 import { forgotten, forgottenEvents } from './restored.ts';
+import type { Judged, Violation } from './types.ts';
 
 /** How long a process's death may go unnoticed. */
 const UNHEARD_MS = 1_000;

@@ -1,6 +1,6 @@
 import type { BatchRecord, TransactionRecord } from '@idunn/authority';
 import type { World } from '../world/world.ts';
-import type { Violation } from './judged.ts';
+import type { Violation } from './types.ts';
 
 const SUCCESS: ReadonlySet<string | undefined> = new Set(['admitted', 'unchanged', 'done']);
 

@@ -1,7 +1,7 @@
 import type { HomeStanding } from '@idunn/authority';
 import type { Entry } from '../world/ledger.ts';
 import type { World } from '../world/world.ts';
-import type { Judged, Violation } from './judged.ts';
+import type { Judged, Violation } from './types.ts';
 
 /** The time allowed between reading the claim's standing and taking the action that the standing permitted. */
 const SLACK_MS = 5;

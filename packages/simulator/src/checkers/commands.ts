@@ -2,7 +2,7 @@ import type { TransactionRecord } from '@idunn/authority';
 import { canonicalJson } from '@idunn/kernel';
 import type { Entry } from '../world/ledger.ts';
 import type { World } from '../world/world.ts';
-import type { Violation } from './judged.ts';
+import type { Violation } from './types.ts';
 
 /** These refusals do not say whether the command was accepted, so they cannot contradict an earlier reply. */
 const UNTOLD: ReadonlySet<string | null> = new Set(['intake-uncertain', 'operation-unknown']);

@@ -4,9 +4,9 @@ import type { Entry } from '../world/ledger.ts';
 import type { TargetShape } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
 import { stopIntent } from './down.ts';
-import type { Judged, Violation } from './judged.ts';
 import { isShutOut } from './migrations.ts';
 import { forgotten, forgottenEvents, isHeld } from './restored.ts';
+import type { Judged, Violation } from './types.ts';
 
 /** The longest wait between two attempts, plus a program's start time. */
 const LONGEST_WAIT_MS = 300_000 + 10_000;

@@ -1,6 +1,6 @@
 import { keeps, operationsAt, revisionOf } from '../world/contracts.ts';
 import { commitOf, digestOf } from '../world/sources.ts';
-import type { Judged, Violation } from './judged.ts';
+import type { Judged, Violation } from './types.ts';
 
 /** Checks that no build starts which may lack an operation of the last admitted build, unless that pair was allowed. */
 export function contracts({ world, shapes, deploys }: Judged): readonly Violation[] {

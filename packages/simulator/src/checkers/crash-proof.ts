@@ -1,8 +1,8 @@
 import type { World } from '../world/world.ts';
 import { hasNoFaultsBut, isEveryBuildGood, isEveryBuildOnce } from './allowed-faults.ts';
 import { intents } from './intents.ts';
-import type { Judged, Violation } from './judged.ts';
 import { Forgetting, forgotten } from './restored.ts';
+import type { Judged, Violation } from './types.ts';
 
 /**
  * I6: after a crash, Idunn resumes the exact transaction. Intents are durable before effects, an interrupted

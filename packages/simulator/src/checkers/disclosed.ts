@@ -2,7 +2,7 @@ import type { TargetRecord } from '@idunn/authority';
 import { startsWithMark } from '@idunn/kernel/messages';
 import type { Entry } from '../world/ledger.ts';
 import { mayLie } from './allowed-faults.ts';
-import type { Judged, Violation } from './judged.ts';
+import type { Judged, Violation } from './types.ts';
 
 /** How long a deployment may wait for a missing verdict of the observer. */
 const PATIENCE_MS = 30_000;

@@ -2,7 +2,7 @@ import type { TargetRecord, TransactionRecord } from '@idunn/authority';
 import type { Entry } from '../world/ledger.ts';
 import type { World } from '../world/world.ts';
 import { mayLie, mayOvertake } from './allowed-faults.ts';
-import type { Judged, Violation } from './judged.ts';
+import type { Judged, Violation } from './types.ts';
 
 /**
  * The target record that a durable write stores together with an intent to stop everything. Returns `null` for any

@@ -1,5 +1,5 @@
-import type { Judged, Violation } from './judged.ts';
 import { forgotten, isHeld } from './restored.ts';
+import type { Judged, Violation } from './types.ts';
 
 /**
  * Every transaction ends, and no process is left running that neither the lease nor the route names (F16). A target is

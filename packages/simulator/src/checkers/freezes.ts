@@ -1,7 +1,7 @@
 import type { Entry } from '../world/ledger.ts';
 import { hasNoFaultsBut, isEveryBuildGood, isEveryBuildOnce } from './allowed-faults.ts';
 import { Announced } from './intents.ts';
-import type { Judged, Violation } from './judged.ts';
+import type { Judged, Violation } from './types.ts';
 
 /** The time allowed between reading a freeze or hold and the action that it permitted, if nothing intervened. */
 const SLACK_MS = 400;

@@ -1,6 +1,6 @@
 import { sealedFor } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
-import type { Violation } from './judged.ts';
+import type { Violation } from './types.ts';
 
 /**
  * Checks I1 and I7 for gated programs, which do not compare the lease row when they write. Such a program may run only

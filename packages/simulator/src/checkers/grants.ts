@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import type { Plan } from '@idunn/config';
 import { ONLY_PORT } from '../world/program.ts';
 import type { TargetShape } from '../world/sources.ts';
-import type { Judged, Violation } from './judged.ts';
+import type { Judged, Violation } from './types.ts';
 
 /**
  * I11: whatever a repository asks for, its programs and its route get only what their target's binding grants: no other

@@ -4,8 +4,8 @@ import type { World } from '../world/world.ts';
 import { mayLie } from './allowed-faults.ts';
 import { stopIntent } from './down.ts';
 import { Announced } from './intents.ts';
-import type { Judged, Violation } from './judged.ts';
 import { forgottenEvents } from './restored.ts';
+import type { Judged, Violation } from './types.ts';
 
 /** The outcomes of a deployment that never got past its fence. */
 const BEFORE_FENCE: ReadonlySet<OutcomeName> = new Set(['aborted', 'cancelled', 'expired', 'rejected']);

@@ -2,7 +2,7 @@ import type { RecordOf, TargetRecord, TransactionRecord } from '@idunn/authority
 import type { Entry } from '../world/ledger.ts';
 import type { World } from '../world/world.ts';
 import { RESTORES, stopIntent } from './down.ts';
-import type { Violation } from './judged.ts';
+import type { Violation } from './types.ts';
 
 /** The intents that were recorded before their effects. */
 export class Announced {

@@ -2,7 +2,7 @@ import type { Plan } from '@idunn/config';
 import type { Entry } from '../world/ledger.ts';
 import type { MigrationEvent } from '../world/migrations.ts';
 import type { World } from '../world/world.ts';
-import type { Checked, Judged, Violation } from './judged.ts';
+import type { Checked, Judged, Violation } from './types.ts';
 
 type Finding = readonly [of: Checked, detail: string];
 

@@ -1,6 +1,6 @@
 import type { World } from '../world/world.ts';
-import type { Violation } from './judged.ts';
 import { forgottenEvents } from './restored.ts';
+import type { Violation } from './types.ts';
 
 /**
  * I5: an epoch is never granted twice. An admission rests on a receipt for exactly its activation, not for an earlier

@@ -1,4 +1,4 @@
-import type { Judged, Violation } from './judged.ts';
+import type { Judged, Violation } from './types.ts';
 
 /** I12: every acknowledged write was made exactly once, and no request stays unanswered while a process may write. */
 export function nothingLost({ world, clients }: Judged): readonly Violation[] {

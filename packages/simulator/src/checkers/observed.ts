@@ -1,5 +1,5 @@
 import type { World } from '../world/world.ts';
-import type { Violation } from './judged.ts';
+import type { Violation } from './types.ts';
 
 /** I4: nothing is reported as admitted unless the observer signed Ready for it. */
 export function observedNotConfigured(world: World): readonly Violation[] {

@@ -1,5 +1,5 @@
 import type { World } from '../world/world.ts';
-import type { Violation } from './judged.ts';
+import type { Violation } from './types.ts';
 
 /**
  * I1 for two fleets on one state root: the claim next to the state names its owner. It never changes owner by itself,

@@ -1,6 +1,6 @@
 import type { Entry } from '../world/ledger.ts';
 import type { World } from '../world/world.ts';
-import type { Violation } from './judged.ts';
+import type { Violation } from './types.ts';
 
 /**
  * I1: at no instant can two activations commit a write to a target's state. Each write is checked against the rows at

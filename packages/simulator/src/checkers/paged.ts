@@ -1,8 +1,8 @@
 import { isOf } from './continuity.ts';
 import { stopIntent } from './down.ts';
-import type { Judged, Violation } from './judged.ts';
 import { forgottenEvents } from './restored.ts';
 import { SILENCE_TOLD_MS } from './silence.ts';
+import type { Judged, Violation } from './types.ts';
 
 /** Idunn pages the operator at this many restarts within an hour. A restart that counts is called charged. */
 const CHARGED_LIMIT = 6;

@@ -2,7 +2,7 @@ import { type DatabaseRole, roleName } from '../world/database.ts';
 import type { Entry } from '../world/ledger.ts';
 import type { TargetShape } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
-import type { Checked, Judged, Violation } from './judged.ts';
+import type { Checked, Judged, Violation } from './types.ts';
 
 /** One target's database, as it is just after an entry of the ledger. */
 interface Server {

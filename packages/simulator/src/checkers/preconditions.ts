@@ -1,7 +1,7 @@
 import type { Preconditions, TargetRecord, TransactionRecord } from '@idunn/authority';
 import type { Entry } from '../world/ledger.ts';
 import type { World } from '../world/world.ts';
-import type { Violation } from './judged.ts';
+import type { Violation } from './types.ts';
 
 /** The catalogue as the disk has it, counted from the durable writes alone. */
 interface Catalogue {

@@ -1,5 +1,5 @@
 import type { TargetShape } from '../world/sources.ts';
-import type { Judged, Violation } from './judged.ts';
+import type { Judged, Violation } from './types.ts';
 
 /**
  * Conflicting targets never run side by side. A new release starts only after its bootstrap providers were Ready, and

@@ -1,6 +1,6 @@
 import { commitOf } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
-import type { Violation } from './judged.ts';
+import type { Violation } from './types.ts';
 
 /** What is guaranteed from one ledger entry on: while a command is in progress, and once it has ended. */
 export interface Promised {

@@ -2,7 +2,7 @@ import { startsWithMark } from '@idunn/kernel/messages';
 import type { Entry } from '../world/ledger.ts';
 import type { World } from '../world/world.ts';
 import { stopIntent } from './down.ts';
-import type { Judged, Violation } from './judged.ts';
+import type { Judged, Violation } from './types.ts';
 
 /** The entries between the backup and its restore. Idunn's knowledge of them was lost with the records. */
 export function forgottenEvents(world: World): ReadonlySet<Entry> {

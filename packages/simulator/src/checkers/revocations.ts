@@ -3,8 +3,8 @@ import type { Entry } from '../world/ledger.ts';
 import { OUR_FLEET } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
 import { mayLie, mayOvertake } from './allowed-faults.ts';
-import type { Judged, Violation } from './judged.ts';
 import { forgotten } from './restored.ts';
+import type { Judged, Violation } from './types.ts';
 
 /**
  * I13: once `revoke` has returned, the build has no process, and gets no launch, lease, route or request on any target

@@ -1,5 +1,5 @@
 import type { World } from '../world/world.ts';
-import type { Violation } from './judged.ts';
+import type { Violation } from './types.ts';
 
 /** An effect that was in progress when the disk disappeared may still land. */
 const UNDER_WAY_MS = 3;

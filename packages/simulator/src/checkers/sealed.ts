@@ -1,5 +1,5 @@
 import type { World } from '../world/world.ts';
-import type { Violation } from './judged.ts';
+import type { Violation } from './types.ts';
 
 /** I2: only a program that matches its sealed release ever gets the lease or the route. */
 export function sealed(world: World): readonly Violation[] {

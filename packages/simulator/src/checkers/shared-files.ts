@@ -1,7 +1,7 @@
 import type { Entry } from '../world/ledger.ts';
 import { revisionOf, type TargetShape } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
-import type { Checked, Judged, Violation } from './judged.ts';
+import type { Checked, Judged, Violation } from './types.ts';
 
 /** A rule receives a target's ledger entries in order. For each entry it returns a violation's text, or `undefined`. */
 type Rule = (world: World, shape: TargetShape) => (entry: Entry) => string | undefined;

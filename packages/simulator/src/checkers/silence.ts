@@ -1,6 +1,6 @@
 import type { World } from '../world/world.ts';
 import { hasNoFaultsBut, isEveryBuildGood } from './allowed-faults.ts';
-import type { Judged, Violation } from './judged.ts';
+import type { Judged, Violation } from './types.ts';
 
 /** A machine's silence may open an incident only after this long. */
 const QUIET_MS = 60_000;

@@ -4,7 +4,7 @@ import type { Entry } from '../world/ledger.ts';
 import type { ShareChange, SharedRequest } from '../world/traffic.ts';
 import type { World } from '../world/world.ts';
 import { mayOvertake } from './allowed-faults.ts';
-import type { Judged, Violation } from './judged.ts';
+import type { Judged, Violation } from './types.ts';
 
 type Ordered = ShareChange & { readonly order: NonNullable<ShareChange['order']> };
 type Finding = Omit<Violation, 'of'>;

@@ -1,6 +1,6 @@
 import type { World } from '../world/world.ts';
 import { mayLie, mayOvertake } from './allowed-faults.ts';
-import type { Judged, Violation } from './judged.ts';
+import type { Judged, Violation } from './types.ts';
 
 /**
  * I3: an incarnation reported as admitted is named by both the real lease and the real route, and both name the same

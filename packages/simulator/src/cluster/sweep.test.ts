@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { TWO_STAGES } from '../rollout-scenarios.ts';
 import type { ScalingCommand } from '../scaling.ts';
 import type { Scenario } from '../scenario.ts';
-import { TWO_STAGES } from '../staging.ts';
 import { pointsTried } from '../sweep.ts';
 import { EVERY_POINT } from '../testing/stride.ts';
 import type { TargetShape } from '../world/sources.ts';

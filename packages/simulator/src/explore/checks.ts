@@ -1,10 +1,10 @@
 import { gated } from '../checkers/gated.ts';
-import type { Checked, Judged, Violation } from '../checkers/judged.ts';
 import { noReplay } from '../checkers/no-replay.ts';
 import { observedNotConfigured } from '../checkers/observed.ts';
 import { oneWriter } from '../checkers/one-writer.ts';
 import { sealed } from '../checkers/sealed.ts';
 import { twoAuthorities } from '../checkers/two-authorities.ts';
+import type { Checked, Judged, Violation } from '../checkers/types.ts';
 import { NO_FAULTS, type Scenario } from '../scenario.ts';
 import type { Entry, WorldEvent } from '../world/ledger.ts';
 import type { World } from '../world/world.ts';

@@ -1,4 +1,4 @@
-import type { Violation } from '../checkers/judged.ts';
+import type { Violation } from '../checkers/types.ts';
 import { beginning } from './beginning.ts';
 import { broken, settled } from './checks.ts';
 import type { Small } from './kinds.ts';

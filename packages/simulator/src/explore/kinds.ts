@@ -1,6 +1,6 @@
 import type { decide, decideContinuity } from '@idunn/authority';
 import type { Plan } from '@idunn/config';
-import { READS, TWO_STAGES } from '../staging.ts';
+import { READS, TWO_STAGES } from '../rollout-scenarios.ts';
 import type { Behaviour } from '../world/behaviour.ts';
 import { planFor, refOf, type TargetShape } from '../world/sources.ts';
 import type { FaultBudget } from './state.ts';

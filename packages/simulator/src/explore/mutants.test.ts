@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Checked } from '../checkers/judged.ts';
+import type { Checked } from '../checkers/types.ts';
 import { MUTANTS } from '../mutants/all.ts';
 import { explore } from './graph.ts';
 import { deployment, restart, type Small } from './kinds.ts';

@@ -1,6 +1,6 @@
 import type { EnginePorts, RoutePort, ShareOrder, SideTally } from '@idunn/authority';
 import { absent, digestJson, ok, seen } from '@idunn/kernel';
-import type { Violation } from '../checkers/judged.ts';
+import type { Violation } from '../checkers/types.ts';
 import type { Draft } from './draft.ts';
 import type { Small } from './kinds.ts';
 import type { SmallWorld } from './world.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type DeployEvidence, decide, decideContinuity, type FleetPorts, type RecordOf } from '@idunn/authority';
 import { absent } from '@idunn/kernel';
-import { depending } from '../relating.ts';
+import { depending } from '../dependency-scenarios.ts';
 import type { NetworkCut, Scenario } from '../scenario.ts';
 import type { Broken, Report } from '../simulation.ts';
 import { pointsTried } from '../sweep.ts';

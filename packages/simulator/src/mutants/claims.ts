@@ -1,5 +1,5 @@
 import { type DeployEvidence, decide, decideContinuity } from '@idunn/authority';
-import { moving } from '../moving.ts';
+import { moving } from '../move-scenarios.ts';
 import { GATED } from '../scenario.ts';
 import type { TargetShape } from '../world/sources.ts';
 import type { Mutant } from './mutant.ts';

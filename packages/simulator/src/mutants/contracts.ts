@@ -1,5 +1,5 @@
 import { decide } from '@idunn/authority';
-import { contracting, pairBetween } from '../contracting.ts';
+import { contracting, pairBetween } from '../contract-scenarios.ts';
 import type { Mutant } from './mutant.ts';
 
 export const CONTRACTS_MUTANTS: readonly Mutant[] = [

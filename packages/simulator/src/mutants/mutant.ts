@@ -1,5 +1,5 @@
 import type { DeployEvidence, decide, decideContinuity, EnginePorts } from '@idunn/authority';
-import type { Checked } from '../checkers/judged.ts';
+import type { Checked } from '../checkers/types.ts';
 import type { Scenario } from '../scenario.ts';
 import type { DriverFlaw } from '../world/postgres-plan.ts';
 

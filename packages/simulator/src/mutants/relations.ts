@@ -1,5 +1,5 @@
 import { decide } from '@idunn/authority';
-import { conflicting, depending } from '../relating.ts';
+import { conflicting, depending } from '../dependency-scenarios.ts';
 import type { Mutant } from './mutant.ts';
 
 const trusting: typeof decide = (tx, e) => decide(tx, { ...e, graph: { neighbours: [], providers: { events: null } } });

@@ -1,4 +1,4 @@
-import type { Checked } from '../checkers/judged.ts';
+import type { Checked } from '../checkers/types.ts';
 import { run } from '../run.ts';
 import type { Scenario } from '../scenario.ts';
 import type { Mutant } from './mutant.ts';

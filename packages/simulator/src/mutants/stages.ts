@@ -1,6 +1,6 @@
 import { decide, type EnginePorts, type ShareOrder, type Tally } from '@idunn/authority';
 import { absent, ok, seen } from '@idunn/kernel';
-import { CANDIDATE, READS, staged } from '../staging.ts';
+import { CANDIDATE, READS, staged } from '../rollout-scenarios.ts';
 import type { Mutant } from './mutant.ts';
 
 const told =

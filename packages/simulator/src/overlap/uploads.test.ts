@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { exchangedAlone } from '../checkers/exchange.ts';
+import { exchangedAlone } from '../checkers/restore-swap.ts';
 import { sharedFiles } from '../checkers/shared-files.ts';
 import { Scaling, type ScalingCommand } from '../scaling.ts';
 import { type Scenario, SHARING } from '../scenario.ts';

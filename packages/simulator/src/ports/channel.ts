@@ -5,7 +5,7 @@ import { whenAwake } from '../world/pause.ts';
 import { reconsider, takeGrant } from '../world/program.ts';
 import type { World } from '../world/world.ts';
 import type { EngineInstance } from './engine-instance.ts';
-import { denied } from './lies.ts';
+import { denied } from './false-replies.ts';
 
 const CLOSED = {
   gone: 'gate-process-gone',

@@ -1,5 +1,5 @@
 import type { World } from '../world/world.ts';
-import type { Lie, Lies } from './lies.ts';
+import type { Lie, Lies } from './false-replies.ts';
 
 /**
  * What may happen to an effect. `lost`: it is done, but the reply is lost. `late`: the reply arrives after later ones.

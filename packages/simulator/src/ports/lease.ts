@@ -6,7 +6,7 @@ import type { Process } from '../world/process.ts';
 import { ELSEWHERE } from '../world/sources.ts';
 import type { StateRoot, World } from '../world/world.ts';
 import { type EngineInstance, silence } from './engine-instance.ts';
-import { denied } from './lies.ts';
+import { denied } from './false-replies.ts';
 
 /** The one row of a lease that is kept in a file. */
 const FILE = 'lease';

@@ -10,7 +10,7 @@ import {
 import { correlationOf, noteJudged, noteReady } from '../world/observer.ts';
 import type { Projection, World } from '../world/world.ts';
 import type { EngineInstance } from './engine-instance.ts';
-import { denied } from './lies.ts';
+import { denied } from './false-replies.ts';
 
 const ACKNOWLEDGED = ok('acknowledged' as const);
 

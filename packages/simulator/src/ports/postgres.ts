@@ -6,8 +6,8 @@ import type { DatabaseRole } from '../world/database.ts';
 import { DATABASE } from '../world/postgres-plan.ts';
 import type { World } from '../world/world.ts';
 import type { EngineInstance } from './engine-instance.ts';
+import { denied } from './false-replies.ts';
 import { targetOf } from './lease.ts';
-import { denied } from './lies.ts';
 
 export const AWAY = 'The server does not answer.';
 export const serverAway = (): Outcome<never> => refused(refusal('postgres-unavailable', AWAY));

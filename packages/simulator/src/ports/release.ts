@@ -5,7 +5,7 @@ import { askedFor } from '../world/repository.ts';
 import { behaviourOf, digestOf, planFor, sealedFor, shapeAt, type TargetShape } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
 import { type EngineInstance, silence } from './engine-instance.ts';
-import { denied } from './lies.ts';
+import { denied } from './false-replies.ts';
 
 export interface Sources {
   readonly shapeOf: (target: string) => TargetShape;

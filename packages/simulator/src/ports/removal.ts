@@ -3,7 +3,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import { OUR_FLEET } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
 import type { EngineInstance } from './engine-instance.ts';
-import { denied } from './lies.ts';
+import { denied } from './false-replies.ts';
 
 /** The simulated removal port. The only target files that the world models are activation directories. */
 export function fakeRemoval(world: World, instance: EngineInstance): RemovalPort {

@@ -4,7 +4,7 @@ import type { Clients } from '../world/clients.ts';
 import { ELSEWHERE } from '../world/sources.ts';
 import type { Route, StagedRoute, World } from '../world/world.ts';
 import type { EngineInstance } from './engine-instance.ts';
-import { denied } from './lies.ts';
+import { denied } from './false-replies.ts';
 
 const LISTEN = { host: '127.0.0.1', port: 8_000 };
 

@@ -9,8 +9,8 @@ import { live } from '../world/program.ts';
 import { behaviourOf, digestOf, OUR_FLEET, sealedFor } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
 import { type EngineInstance, silence } from './engine-instance.ts';
+import { denied } from './false-replies.ts';
 import { targetOf } from './lease.ts';
-import { denied } from './lies.ts';
 
 /** Starts, finds, observes and stops simulated programs; one launch for each activation, ever. */
 export function fakeWorkload(

@@ -2,9 +2,9 @@ import { type Applicant, createRegion, type Needs, type Region, type RegionPorts
 import { FakeAuthority } from './ports/authority.ts';
 import { fakeBucket } from './ports/bucket.ts';
 import { fakeCopies } from './ports/copies.ts';
+import { fakeMachineEnd, fakePackages, fakeSiteCopies, fakeTraffic } from './ports/minor-fakes.ts';
 import { noCopies } from './ports/no-copies.ts';
 import { exchangeSecrets } from './ports/secrets.ts';
-import { fakeMachineEnd, fakePackages, fakeSiteCopies, fakeTraffic } from './ports/small.ts';
 import type { RegionScenario } from './scenario.ts';
 import { DaemonInstance } from './world/daemon-instance.ts';
 import type { SimulatedGroup } from './world/group.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { RolloutVerb, Scenario } from '../scenario.ts';
 import { type Broken, Simulation } from '../simulation.ts';
 import { VirtualTime } from '../virtual-time.ts';
-import { candidateOf } from '../world/who.ts';
+import { candidateOf } from '../world/find-process.ts';
 
 export const target = 'app';
 export const orders = (...all: readonly (readonly [RolloutVerb | Scenario['orders'][number]['kind'], number])[]) => ({

@@ -1,5 +1,5 @@
 import type { Process } from './process.ts';
-import { say } from './say.ts';
+import { say } from './send-presence.ts';
 import type { World } from './world.ts';
 
 /**

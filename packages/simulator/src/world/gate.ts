@@ -2,7 +2,7 @@ import type { EngineInstance } from '../ports/engine-instance.ts';
 import { whenAwake } from './pause.ts';
 import type { Process } from './process.ts';
 import { activate, besides, exitsNow, what, work } from './program.ts';
-import { say } from './say.ts';
+import { say } from './send-presence.ts';
 import type { World } from './world.ts';
 
 /** How long the driver waits for a launcher after notifying it of a grant, and how often it polls. */

@@ -4,7 +4,7 @@ import { flap, replay } from './faulty-presence.ts';
 import { fork, WORK_EVERY_MS } from './forks.ts';
 import { whenAwake } from './pause.ts';
 import type { Process } from './process.ts';
-import { say } from './say.ts';
+import { say } from './send-presence.ts';
 import { revisionOf } from './sources.ts';
 import type { World } from './world.ts';
 

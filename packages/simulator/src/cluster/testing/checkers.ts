@@ -1,7 +1,7 @@
 import type { EngineEvent } from '@idunn/authority';
-import type { Checked, Violation } from '../../checkers/judged.ts';
 import { postgres } from '../../checkers/postgres.ts';
 import { sealed } from '../../checkers/sealed.ts';
+import type { Checked, Violation } from '../../checkers/types.ts';
 import type { ClusterWorld } from './host.ts';
 
 type Rule = (at: ClusterWorld, told: readonly EngineEvent[]) => Iterable<string>;

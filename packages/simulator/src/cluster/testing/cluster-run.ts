@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { TransactionResult, WorkloadPort } from '@idunn/authority';
 import { ownFaults } from '../../checkers/check.ts';
-import type { Violation } from '../../checkers/judged.ts';
+import type { Violation } from '../../checkers/types.ts';
 import { RAVEN, RavenNetwork } from '../../machines/testing/link.ts';
 import { Scaling, type ScalingCommand } from '../../scaling.ts';
 import { OVERLAPPING, POSTGRES, type Scenario } from '../../scenario.ts';

@@ -1,6 +1,6 @@
 import type { LaunchRequest, PodSetReport } from '@idunn/authority';
 import type { Process } from '../../world/process.ts';
-import { say } from '../../world/say.ts';
+import { say } from '../../world/send-presence.ts';
 import type { World } from '../../world/world.ts';
 
 const NODES = ['a', 'b', 'c'] as const;

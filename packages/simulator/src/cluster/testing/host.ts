@@ -1,7 +1,7 @@
 import type { EnginePorts, FleetPorts, StopAnswer, WorkloadHandle, WorkloadPort } from '@idunn/authority';
 import { absent, ok, seen } from '@idunn/kernel';
 import { RAVEN, type RavenNetwork } from '../../machines/testing/link.ts';
-import { behindNetwork } from '../../machines/testing/raven.ts';
+import { behindNetwork } from '../../machines/testing/two-machines.ts';
 import type { EngineInstance } from '../../ports/engine-instance.ts';
 import { fakeWorkload } from '../../ports/workload.ts';
 import type { Scenario } from '../../scenario.ts';

@@ -1,9 +1,9 @@
 import { type Command, RECEIPT_LIMIT, type Withdrawal } from '@idunn/authority';
 import { NO_FAULTS } from '../../scenario.ts';
 import type { Simulation } from '../../simulation.ts';
+import { holderOf } from '../../world/find-process.ts';
 import { pause } from '../../world/pause.ts';
 import { refOf } from '../../world/sources.ts';
-import { holderOf } from '../../world/who.ts';
 import type { CodeCollector } from './code-collector.ts';
 
 /** A world of one target, and somebody who asks it things. */

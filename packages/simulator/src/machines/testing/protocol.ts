@@ -26,8 +26,8 @@ import { dice } from '../../seed.ts';
 import { Simulation } from '../../simulation.ts';
 import type { World } from '../../world/world.ts';
 import { EPOCH_MS, RAVEN } from './link.ts';
-import { fleetOf, twoMachines } from './raven.ts';
 import { COMMAND_MS } from './script.ts';
+import { fleetOf, twoMachines } from './two-machines.ts';
 
 const [HUB_KEY, AGENT_KEY] = [testKey('hub'), testKey('agent')];
 const AGENT_AHEAD_MS = 9_000_000;

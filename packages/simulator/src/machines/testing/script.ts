@@ -3,7 +3,7 @@ import { type Broken, type Report, Simulation } from '../../simulation.ts';
 import { pointsTried } from '../../sweep.ts';
 import type { TargetShape } from '../../world/sources.ts';
 import { EPOCH_MS, RAVEN, RavenNetwork } from './link.ts';
-import { behindNetwork } from './raven.ts';
+import { behindNetwork } from './two-machines.ts';
 
 export const THERE: TargetShape = { stores: 1, routed: false, machine: RAVEN };
 /** When the command of a script is given; what precedes it is over by then. */

@@ -2,7 +2,7 @@ import type { LaunchRequest } from '@idunn/authority';
 import type { Digest } from '@idunn/kernel';
 import type { Process } from '../../world/process.ts';
 import type { SimulatedProject } from '../../world/project-plan.ts';
-import { say } from '../../world/say.ts';
+import { say } from '../../world/send-presence.ts';
 import type { World } from '../../world/world.ts';
 import { SimulatedJobs } from './jobs.ts';
 

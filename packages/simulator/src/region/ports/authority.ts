@@ -4,7 +4,7 @@ import type { Arrived, LocalService, OwnRestrictions, Services } from '@idunn/re
 import type { DaemonInstance } from '../world/daemon-instance.ts';
 import { committed } from '../world/data.ts';
 import type { Target, Work } from '../world/disk.ts';
-import { no } from '../world/no.ts';
+import { no } from '../world/refusal.ts';
 import { fakeMaintenance } from './maintenance.ts';
 
 const RESTART_MS = 300;

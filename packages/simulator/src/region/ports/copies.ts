@@ -2,7 +2,7 @@ import { absent, type Evidence, type Outcome, ok, seen, unknown } from '@idunn/k
 import type { Copies, Copy, Following, Installed, InstallRequest, Mark } from '@idunn/region';
 import type { DaemonInstance } from '../world/daemon-instance.ts';
 import { type Commit, committed, holds } from '../world/data.ts';
-import { no } from '../world/no.ts';
+import { no } from '../world/refusal.ts';
 import type { StoredUpload } from '../world/store.ts';
 import { readBucket } from './bucket.ts';
 import { startCopier } from './copier.ts';

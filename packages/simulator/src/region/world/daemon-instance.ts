@@ -1,6 +1,6 @@
 import { type Evidence, type Outcome, type Timers, unknown } from '@idunn/kernel';
 import type { SimulatedMachine } from './machine.ts';
-import { no } from './no.ts';
+import { no } from './refusal.ts';
 
 /** One daemon, from its start to its death. After its death, nothing that it waits for ever resolves. */
 export class DaemonInstance {

@@ -2,7 +2,7 @@ import { ok, seen, unknown } from '@idunn/kernel';
 import type { GroupVerdict, MachineEnd, MachineGroup } from '@idunn/region';
 import type { DaemonInstance } from './daemon-instance.ts';
 import type { SimulatedMachine } from './machine.ts';
-import { no } from './no.ts';
+import { no } from './refusal.ts';
 import type { RegionWorld } from './world.ts';
 
 const LAUNCH_MS = 40_000;

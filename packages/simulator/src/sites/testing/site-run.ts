@@ -12,7 +12,7 @@ import { digestJson, ok, StoreFault } from '@idunn/kernel';
 import type { ReleasePort } from '@idunn/release';
 import { fakeStore } from '../../fake-store.ts';
 import { RAVEN, RavenNetwork } from '../../machines/testing/link.ts';
-import { behindNetwork } from '../../machines/testing/raven.ts';
+import { behindNetwork } from '../../machines/testing/two-machines.ts';
 import { fakePorts } from '../../ports/all.ts';
 import { EngineInstance, type Injection, LostAnswer } from '../../ports/engine-instance.ts';
 import type { NetworkCut } from '../../scenario.ts';

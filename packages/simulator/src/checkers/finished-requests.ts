@@ -1,7 +1,7 @@
 import type { World } from '../world/world.ts';
 import { mayLie, mayMislead } from './allowed-faults.ts';
-import type { Judged, Violation } from './judged.ts';
 import { forgottenEvents } from './restored.ts';
+import type { Judged, Violation } from './types.ts';
 
 /**
  * I12: a program that knows nothing of Idunn may finish its requests before it is asked to stop. This is not required

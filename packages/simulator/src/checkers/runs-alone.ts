@@ -1,4 +1,4 @@
-import type { Judged, Violation } from './judged.ts';
+import type { Judged, Violation } from './types.ts';
 
 /** For a target that must run alone, checks that no process starts while another of that target runs. */
 export function apart({ world, shapes }: Judged): readonly Violation[] {

@@ -1,4 +1,4 @@
-import type { Judged, Violation } from './judged.ts';
+import type { Judged, Violation } from './types.ts';
 
 /** I1: no process of a target is alive or starts while a restore swaps its stores, and every swap finishes. */
 export function exchangedAlone({ world, ended }: Pick<Judged, 'world' | 'ended'>): readonly Violation[] {

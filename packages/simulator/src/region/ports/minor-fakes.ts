@@ -2,7 +2,7 @@
 import { ok, seen, unknown } from '@idunn/kernel';
 import type { MachineEnd, Needs, Packages, SiteCopies, Traffic } from '@idunn/region';
 import type { DaemonInstance } from '../world/daemon-instance.ts';
-import { no } from '../world/no.ts';
+import { no } from '../world/refusal.ts';
 import { readBucket } from './bucket.ts';
 
 /** The simulated package store. A package is identified by the digest of its release. */
