@@ -6,7 +6,7 @@ import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { expectOf, type PreconditionOptions } from '../program/preconditions.ts';
 import { printJson, printLines } from '../render/print.ts';
-import { renderChange, renderLife, renderLives, unseenLines } from './render.ts';
+import { renderChange, renderBuildStatus, renderLives, unseenLines } from './render.ts';
 
 export interface BuildStatusOptions extends CommonOptions, PreconditionOptions {
   readonly reason: string;
@@ -40,7 +40,7 @@ export const listBuilds = (environment: Environment, options: CommonOptions): Pr
 /** `idunn release show BUILD`. */
 export const showBuild = (environment: Environment, build: string, options: CommonOptions): Promise<number> =>
   withContext(environment, options, (context) =>
-    show(context, context.client.status(build), (value) => renderLife(value, context.style)),
+    show(context, context.client.life(build), (value) => renderBuildStatus(value, context.style)),
   );
 
 /** `idunn release retire BUILD`. */
@@ -57,7 +57,7 @@ export const retire = (
 /** `idunn release admit BUILD --reason TEXT`. */
 export const admit = (environment: Environment, build: string, options: BuildStatusOptions): Promise<number> =>
   withContext(environment, options, async (context) => {
-    const current = await context.client.status(build);
+    const current = await context.client.life(build);
     if (!current.ok) return refuse(environment, context.json, current.refusal);
     const request = { reason: options.reason, generation: current.value.generation, ...expectOf(options) };
     const changed = context.client.changeLife(current.value.build, 'admit', request);
@@ -117,7 +117,7 @@ async function follow(context: Context, first: LifeAnswer, untilMs: number): Pro
     const newLines = lines.filter((line) => !printedLines.includes(line));
     if (!context.json) printLines(environment.err, newLines);
     printedLines = lines;
-    const next = await retryUntilAnswered(context, untilMs, () => client.status(first.build, LONG_POLL_MS));
+    const next = await retryUntilAnswered(context, untilMs, () => client.life(first.build, LONG_POLL_MS));
     if (!next.ok) return next;
     status = next.value;
   }

@@ -52,7 +52,7 @@ function trustRows({ target, trust }: BuildLife['uses'][number]): string[][] {
   return [[name, `passes the policy ${trust.policy}`], ...facts];
 }
 
-export function renderLife(status: LifeAnswer, style: Style): string[] {
+export function renderBuildStatus(status: LifeAnswer, style: Style): string[] {
   const { build, source, actor, reason, since, failure, sameSource } = status;
   const why = reason === null ? '' : `: ${reason}`;
   const rows = [

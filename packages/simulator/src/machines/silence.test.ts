@@ -142,7 +142,7 @@ test('I13: a revocation on a silent machine is answered at once, and ends the bu
   const revocationOrders = [{ atMs: 20_000, kind: 'stop', target: 'app', ref: 'good/1' }] as const;
   const { view, report } = await viewedAt({ ...scriptOf('none'), revocationOrders, cuts: [LONG] }, 25_000);
   const { ledger } = report.world;
-  const [answer] = ledger.of('instance');
+  const [answer] = ledger.of('build-status');
   assert.deepEqual([answer?.said, answer?.unseen], ['revoked', ['app']]);
   assert.ok((answer?.atMs ?? 0) < EPOCH_MS + 20_100);
   assert.match(view?.incidents.find(({ code }) => code === 'release-revoked')?.detail ?? '', /may still run on raven/);

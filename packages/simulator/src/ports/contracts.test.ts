@@ -96,7 +96,7 @@ twice(
   const { world, processOf, ...harness } = simulated(t, 0);
   return {
     ...harness,
-    revocationOrders: (handle) => processOf(handle).alive,
+    lives: (handle) => processOf(handle).alive,
     crash: (handle) => world.end(processOf(handle), false),
   };
 });

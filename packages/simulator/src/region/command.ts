@@ -82,7 +82,7 @@ function everyState(): Figures {
     states += explored.states;
     if (finding === null) continue;
     findings += 1;
-    console.error(`${finding.of}: ${finding.detail}\n  ${finding.script.join('\n  ')}`);
+    console.error(`${finding.of}: ${finding.detail}\n  ${finding.trace.join('\n  ')}`);
   }
   return { isWell: findings === 0, worlds: WHOLE.length, states, findings };
 }

@@ -9,7 +9,7 @@ import type { MemberRequest, MembershipSlot, RegionDeps, RegionMembership } from
 
 /** The region operations that the API exposes. */
 export type RegionParts = Pick<RegionSlot, 'view' | 'look' | 'act' | 'fetchPrevious' | 'doctor'> &
-  Partial<Pick<RegionSlot, 'forwarder' | 'lives' | 'setMaintenance'>>;
+  Partial<Pick<RegionSlot, 'forwarder' | 'buildStatusApi' | 'setMaintenance'>>;
 
 type Progress = Parameters<ReleaseService['seal']>[2];
 
@@ -57,8 +57,8 @@ export class RegionSlot implements MembershipSlot {
     return this.#membership?.forwarder;
   }
 
-  get lives(): RegionMembership['lives'] | undefined {
-    return this.#membership?.lives;
+  get buildStatusApi(): RegionMembership['buildStatusApi'] | undefined {
+    return this.#membership?.buildStatusApi;
   }
 
   get setMaintenance(): RegionMembership['setMaintenance'] | undefined {
