@@ -9,7 +9,8 @@ const pathsOf = (names) =>
 
 /** Below `packages/simulator`. CI always runs these, because any change to a decision can break them. */
 export const NARROW_SWEEPS = pathsOf({
-  src: `adopt altered companions continuity down fake-store hold jobs lives lives-beside migrations relations restore
+  src: `adopt altered companions continuity down fake-store hold jobs migrations relations restore
+    revocations revocations-beside
     restore-group rival rollback rollout-sweeps rollouts-replicas scaling set-aside sleep state-gone stranded
     restored-elsewhere arriving-asleep continuity-crashes continuity-holds splits`,
   'src/data-version': 'data-version with-code',

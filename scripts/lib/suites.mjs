@@ -79,7 +79,7 @@ const DATABASE_COPIES = [
 const SIMULATOR = 'packages/simulator';
 /** These try every state or every pair of fault and point, and take more than half of the simulator's time. */
 const WIDE_SWEEPS = [
-  ['codes/codes', 'explore/explore', 'explore/mutants', 'region/explore/explore', 'false-answers', 'misfortunes'],
+  ['codes/codes', 'explore/explore', 'explore/mutants', 'region/explore/explore', 'false-answers', 'disruptions'],
   ['table', 'moves', 'kinds', 'proxied', 'restored', 'run-seeds', 'postgres-migrations'],
   ['overlap/handover', 'overlap/replicas', 'cluster/sweep', 'region-relations', 'region/group', 'region/server'],
   ['region/sets'],

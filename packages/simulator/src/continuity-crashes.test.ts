@@ -79,7 +79,7 @@ test('an incident opens once it has lasted, survives the engine, closes by itsel
   assert.deepEqual(told, ['opened admitted-process-lost', 'closed admitted-process-lost']);
 });
 
-test('I9: what a daemon had opened and not told when it died, the next one tells', async () => {
+test('I9: the next daemon reports an incident that a dead one had opened but not reported', async () => {
   const once = diesOnce('lies-when-relaunched', ROUTED);
   const kills = [...once.kills, { target: 'app', atMs: 40_000 }];
   const { failing, points } = await sweep({ ...once, kills });

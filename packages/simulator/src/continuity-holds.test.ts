@@ -30,7 +30,7 @@ test('I8, I10: a hold that cannot be read suspends restarts as well', async () =
   assert.equal(started().length, 1);
 });
 
-test('I8: a hold overrides no freeze: what is frozen waits until the freeze is cleared', async () => {
+test('I8: a hold overrides no freeze: a frozen deployment waits until the freeze is cleared', async () => {
   const { simulation, up, view } = await admitted();
   for (const stop of ['freeze', 'hold'] as const) simulation.world.stop(stop, 'app', { by: 'ops', reason: 'audit' });
   const taken = await up('op-2', refOf('good', 2));

@@ -210,7 +210,7 @@ test('a degraded presence is no death', async () => {
   assert.deepEqual([first.alive, started().length], [true, 1]);
 });
 
-test('without the observer a restart goes on, and what it published is told later', async () => {
+test('a restart goes on without the observer, which gets its publications later', async () => {
   const { simulation, view } = await admitted();
   simulation.observer(false);
   await simulation.pass(100);
@@ -225,7 +225,7 @@ test('without the observer a restart goes on, and what it published is told late
   assert.equal(projection?.activation?.activation, alone.admitted?.activation);
 });
 
-test('an operator restarts what lives by a handover to the same release; of nothing it is refused', async () => {
+test('restart hands a running target over to the same release, and is refused if nothing runs', async () => {
   const simulation = new Simulation({ ...NO_FAULTS, seed: 5, shapes: { app: ROUTED }, deploys: [] });
   simulation.begin();
   const restart = (operationId: string) =>

@@ -50,7 +50,7 @@ test('I12: a repeated operation id answers the first receipt, another request un
   assert.equal(other.ok ? null : other.refusal.code, 'operation-conflict');
 });
 
-test('an operator may repeat, and so follow, what another one began; nobody else may', async () => {
+test('an operator may repeat and follow another operator’s command; nobody else may', async () => {
   const simulation = fleet();
   const by = (actor: string) => simulation.ask((engine) => engine.submit({ ...up('op-1', refOf('good', 1)), actor }));
   const first = await by('operator');
@@ -133,7 +133,7 @@ test('I1: up of what is admitted hands over to a new process where its secrets a
   assert.equal((await deploy(simulation, up('op-3', refOf('good', 1)))).result.outcome, 'unchanged');
 });
 
-test('up of what is admitted and alive is unchanged; what is dead and held is deployed anew', async () => {
+test('up of a running admitted release is unchanged; a dead one on hold is deployed anew', async () => {
   const simulation = fleet();
   await deploy(simulation, up('op-1', refOf('good', 1)));
   const first = await simulation.ask((engine) => engine.target('app'));
@@ -289,7 +289,7 @@ test('dependents are built, and begin nothing that changes the graph before the 
   assert.equal((await simulation.resultOf(taken.value.transaction)).outcome, 'admitted');
 });
 
-test('F14: the route follows the incarnation: what was relaunched inside a handover is what it names', async () => {
+test('F14: the route follows the incarnation, and names a process relaunched during the handover', async () => {
   const simulation = fleet();
   await deploy(simulation, up('op-1', refOf('good', 1)));
   assert.equal((await deploy(simulation, up('op-2', refOf('exits-once-after-grant', 2)))).result.outcome, 'admitted');

@@ -96,7 +96,7 @@ const TOLD_DEAD: Scenario = {
   wrongChance: Number.MIN_VALUE,
 };
 
-test('I9: what lives without its lease, which a restart took that is over, is replaced', async () => {
+test('I9: a running process that lost its lease to a finished restart is replaced', async () => {
   const { violations, world } = await new Simulation(TOLD_DEAD, { ports: twiceToldDead() }).run();
   assert.deepEqual(violations, []);
   const [first, second, third] = world.processes.values();

@@ -23,7 +23,7 @@ test('I1: a launcher that was granted and is kept at its gate is seen gone befor
   assert.ok(outcomes.has('rolled-back') && outcomes.has('admitted'), [...outcomes].join());
 });
 
-test('I2, F16: what was made pass its gate is granted nothing and ends, also beside a restart', async () => {
+test('I2, F16: a program that passes its gate early gets no grant and is ended, also beside a restart', async () => {
   for (let killMs = 212; killMs <= 290; killMs += 6) {
     const { results, violations, world } = await run({
       ...twoDeploys('passes-its-gate', GATED),

@@ -82,7 +82,7 @@ test('F25, I12: while the clock that they share stands still, the proxy holds on
   }
 });
 
-test('I1: what cannot overlap is launched once a restart that was given up is gone', async () => {
+test('I1: a target that cannot overlap is launched once an abandoned restart is gone', async () => {
   for (let atMs = 850; atMs <= 1_200; atMs += 10) {
     const { results, violations } = await run(lyingRestart(atMs), { ports: endsSlowly });
     assert.deepEqual([atMs, violations, results[1]?.outcome], [atMs, [], 'admitted']);

@@ -34,7 +34,7 @@ const steps = ({ ledger }: World): string =>
     .map(({ step, code }) => code ?? step)
     .join(' ');
 
-/** What lives of the target, and what was left of launches that do not. */
+/** Counts the target's running processes, and the launches that are still published. */
 function remains(world: World): { readonly living: number; readonly published: number } {
   const living = [...world.processes.values()].filter(({ isTreeAlive }) => isTreeAlive).length;
   return { living, published: world.projections.size };
@@ -122,7 +122,7 @@ test('R1: a leave, or a reboot that loses the claim, at any moment of a deployme
   );
 });
 
-test('what has left stays stopped over a reboot, is no incident, and names its home to every command', async () => {
+test('a target that has left stays stopped after a reboot, opens no incident, and names its home', async () => {
   const simulation = await ran({ ...moving(ROWS, [LEAVES]), reboots: [{ atMs: 2_000 }] });
   const view = await viewOf(simulation);
   assert.deepEqual([view?.down?.left, view?.away?.reason, view?.incidents], [true, 'app is on web2.', []]);

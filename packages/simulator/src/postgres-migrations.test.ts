@@ -188,7 +188,7 @@ const SWEPT = [
 
 for (const [name, scenario, outcome] of SWEPT) {
   for (const what of ['death', 'incumbent', 'reboot'] as const) {
-    test(`P1 to P6: ${name}, with the misfortune "${what}" at each step`, async () => {
+    test(`P1 to P6: ${name}, with the disruption "${what}" at each step`, async () => {
       const struck = await disruptions(scenario, what, EVERY_POINT ? 1 : what === 'death' ? 7 : 19);
       assert.ok(struck.length > 0);
       // A reboot interrupts the run, and a dead incumbent makes a deployment exclusive.

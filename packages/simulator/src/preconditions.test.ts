@@ -72,7 +72,7 @@ test('I12: a repeat gets its receipt though the state has changed, and only with
   assert.equal(await codeOf({ ...UP, operationId: 'op-1' }), 'operation-conflict');
 });
 
-test('I12: what lost its receipt is not told that it never ran', async () => {
+test('I12: a command whose receipt was evicted is not reported as never having run', async () => {
   const { look, done, codeOf } = fleet();
   const down = { ...BY, kind: 'down', target: 'app' } as const;
   const first = { ...down, operationId: 'op-0', expect: await look() };

@@ -45,7 +45,7 @@ test('I3: a proxy that lags is waited for by name, and nobody is admitted before
   assert.equal(later?.activation, (await view()).admitted?.activation);
 });
 
-test('I3, F8: a proxy that lags past the deadline is no route; what it accepted late is served to nobody', async () => {
+test('I3, F8: a proxy that lags past the deadline is no route, and its late route serves nobody', async () => {
   const { simulation, view, second } = await lagging(5_000);
   const result = await simulation.resultOf(second);
   assert.deepEqual([result.outcome, result.refusal?.code], ['rolled-back', 'route-not-observed']);

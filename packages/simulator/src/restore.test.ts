@@ -100,7 +100,7 @@ test('a target that is down gets its first database, under another plan than the
 
 const SEEDS = Number(process.env['RESTORE_SEEDS'] ?? 15);
 
-test('a target is restored amid whatever else befalls it, and no invariant is broken', async () => {
+test('a restore among other random faults breaks no invariant', async () => {
   for (let seed = 1; seed <= SEEDS; seed += 1) {
     const { restored: _restored, rival: _rival, ...scenario } = scenarioOf(seed);
     const order = { atMs: dice(seed).between(100, 9_000), kind: 'restore', target: 'app' } as const;

@@ -29,7 +29,7 @@ for (const [what, shape] of [
   });
 }
 
-test('I1, I4: what older records think admitted lives still, and its lease names another: that is told', async () => {
+test('I1, I4: an admitted process of older records that still runs without its lease is reported', async () => {
   const slow = { ...twoDeploys('good', ROWS), restored: { takenAtMs: 150, atMs: 0 } };
   for (let atMs = 270; atMs <= 300; atMs += 1) {
     const simulation = new Simulation({ ...slow, restored: { takenAtMs: 150, atMs } });
@@ -194,7 +194,7 @@ for (const stores of [0, 1]) {
   });
 }
 
-test('I1, I10: a spare that newer records launched lives on, whatever a driver misreads in its row', async () => {
+test('I1, I10: a spare activation that newer records launched keeps running, even if its row is misread', async () => {
   for (let seed = 1; seed <= 12; seed += 1) {
     const once = { ...diesOnce('good', ROWS), seed, restored: { takenAtMs: 600, atMs: 2_000 }, wrongChance: 0.1 };
     const { violations, world } = await new Simulation(once).run();

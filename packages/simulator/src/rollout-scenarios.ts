@@ -25,7 +25,7 @@ export const READS: Partial<TargetShape> = { stores: 1, reads: true };
 /** The ref of the candidate, whose first stage begins shortly after 200 ms. */
 export const CANDIDATE = 'good/2';
 
-/** A first deployment, and a second one that meets the stages of its policy. */
+/** A first deployment, and a second one that goes through the stages of its policy. */
 export const staged = (more: Partial<Scenario> = {}, shape: Partial<TargetShape> = {}): Scenario => ({
   ...NO_FAULTS,
   seed: 1,

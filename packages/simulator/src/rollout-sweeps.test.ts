@@ -47,7 +47,7 @@ for (const [name, shape] of [
 ] as const) {
   const scenario = brief({ orders: lateOperator('app', 1) }, shape);
 
-  test(`I14: a share of ${name} meets each misfortune at each point`, async () => {
+  test(`I14: a share of ${name} survives each disruption at each point`, async () => {
     const ends = new Set<string>();
     const whats = ['reboot', 'incumbent', 'candidate', 'observer'] as const;
     for (const [index, at] of (await pointsOf(scenario, 5)).entries()) {

@@ -172,7 +172,7 @@ export const SHARING: TargetShape = { ...GATED, shared: {} };
 /** A target whose incumbent and candidate cannot run side by side. */
 export const ALONE: TargetShape = { stores: 1, routed: true, alone: true };
 
-/** One target, two deployments: the second meets an incumbent. */
+/** One target, two deployments: the second has an incumbent. */
 export const twoDeploys = (second: Behaviour, shape: TargetShape = { stores: 1, routed: true }): Scenario => ({
   ...NO_FAULTS,
   seed: 1,

@@ -62,7 +62,7 @@ test('I1, I9: a spare that newer records launched is set aside as well, and is l
   assert.deepEqual(simulation.engine?.incidents(), []);
 });
 
-/** Incidents that a takeover ends, and how they name whom it sets aside. */
+/** The incidents that a takeover ends. Each names the process that it sets aside. */
 const HELD: ReadonlySet<string> = new Set(['lease-row-unexpected', 'unrecorded-process']);
 const WHO = /(?:names|waits on) (?<who>act-\d+)/;
 
@@ -72,7 +72,7 @@ const inTheWay = (simulation: Simulation): string | undefined =>
     .map(({ detail }) => WHO.exec(detail)?.groups?.['who'])
     .find((who) => who !== undefined);
 
-test('I1, I9: whenever records are put back, whoever holds the target up is set aside, and it is served', async () => {
+test('I1, I9: whenever records are restored, a process that blocks the target is set aside, and it serves', async () => {
   let held = 0;
   for (let seed = 1; seed <= 30; seed++) {
     const roll = dice(seed);

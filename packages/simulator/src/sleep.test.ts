@@ -5,7 +5,7 @@ import { ALONE, GATED, NO_FAULTS, OVERLAPPING } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import type { TargetShape } from './world/sources.ts';
 
-/** An engine that has died must hear nothing more. */
+/** A dead engine must get no more events, so its listeners must be removed. */
 const LISTENERS_PER_ENGINE = 2;
 
 /** A deployment, a sleep and a wake. The engine dies at the crash point `crashAt`. */

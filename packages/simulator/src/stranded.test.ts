@@ -102,7 +102,7 @@ for (const kind of ['up', 'down', 'remove'] as const) {
   });
 }
 
-/** Whoever is stranded is once told to be gone, while it lives. */
+/** Falsely reports the stranded process as gone, once. */
 function toldGoneOnce({ store, workload, ...ports }: EnginePorts): EnginePorts {
   let stranded: string | undefined;
   let isTold = false;
@@ -128,7 +128,7 @@ function toldGoneOnce({ store, workload, ...ports }: EnginePorts): EnginePorts {
   };
 }
 
-test('F16, F22: who was stranded is ended, though a restart of what was seen gone by mistake gave way', async () => {
+test('F16, F22: a stranded process is ended, even after a restart for a false death gave way', async () => {
   const next = { target: 'app', revision: 2, newSchema: true } as const;
   const scenario: Scenario = {
     ...NO_FAULTS,

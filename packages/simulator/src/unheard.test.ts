@@ -50,7 +50,7 @@ const ADA = { actor: 'ada', tenant: 'local' } as const;
 const outcomes = (told: readonly EngineEvent[]): readonly string[] =>
   told.flatMap((event) => (event.event === 'outcome' ? [event.transaction] : []));
 
-test('F27, I12: whichever answer of the store is lost, what was taken is begun and its outcome told', async () => {
+test('F27, I12: whichever answer of the store is lost, an accepted command runs and reports its outcome', async () => {
   let happened = true;
   let at = 1;
   for (; happened; at += 1) {

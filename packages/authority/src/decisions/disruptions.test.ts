@@ -135,7 +135,7 @@ test('I6: from the fence to route-observed, the incumbent dies: it is fenced alr
   assert.deepEqual(struck, calm);
 });
 
-test('I6: from the fence to route-observed, the machine reboots: whom the lease row names is relaunched', () => {
+test('I6: after a reboot from the fence to route-observed, the lease holder is relaunched', () => {
   const record = transaction(HANDOVER);
   const begun = step(record, { ...held, now: rebooted });
   assert.equal(begun.kind === 'persist' && begun.clock, 'restart');
@@ -202,7 +202,7 @@ test('I6: from fence-cleared on, the incumbent dies: its drain ends with it', ()
   assert.deepEqual(state.phase === 'draining' && state.leaving, []);
 });
 
-test('I9: from fence-cleared on, the machine reboots: what is admitted comes back without charge or wait', () => {
+test('I9: after a reboot from fence-cleared on, the admitted release restarts without a backoff', () => {
   const target = { ...TARGET, admitted, queue: [] };
   const now = { ...laterBy(1_000), bootId: 'boot-2' };
   assert.equal(cause({ target, plan: NEW.plan, now }), 'rebooted');

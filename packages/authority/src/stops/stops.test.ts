@@ -190,7 +190,7 @@ test('I8: a record can be read by a daemon that is another user, whatever the um
   assert.equal((await stat(about.file)).mode & 0o777, 0o644);
 });
 
-test('I8: who is not the owner of a record changes nothing, because their change would not count', async (t) => {
+test('I8: only the owner of a record can change it', async (t) => {
   const { about, stops } = await bench(t);
   await writeStop(about, change('engaged'));
   const cleared = await writeStop({ ...about, ownerUid: OTHER }, change('clear'));

@@ -8,7 +8,7 @@ import type { RouteHarness } from './route-port-contract.ts';
 export interface ShareHarness extends Pick<RouteHarness, 'route' | 'contracts' | 'members'> {
   /** One read of that client through the first route; resolves, once it is answered, with who served it. */
   readonly send: (client: number) => Promise<string>;
-  /** Resolves once somebody works on a read of that client. It is never answered. */
+  /** Resolves once a backend works on a read of that client. The read is never answered. */
   readonly sendEndless: (client: number) => Promise<void>;
   /** Lets time pass until it holds. */
   readonly until: (holds: () => Promise<boolean>) => Promise<void>;

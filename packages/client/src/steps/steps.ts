@@ -105,7 +105,7 @@ function requestFacts(target: string, result: NonNullable<TransactionAnswer['res
   return [result.requests.held > 0 ? waitedText(result.requests) : 'No request waited or failed.'];
 }
 
-/** Says how a failure affected visitors. `wereUnaffected` is true only if the records show that they were not affected. */
+/** Says how a failure affected visitors. `wereUnaffected` is true only if the records prove it. */
 export function visitorsOf(
   { target, result }: TransactionAnswer,
   steps: readonly DeploymentStep[],

@@ -8,7 +8,7 @@ import { aClaim } from './testing/peers.ts';
 
 const claim = aClaim('shop', 'a');
 
-test('a home fences itself when it reads another claim, hears a higher stamp, or was declared ended', () => {
+test('a home fences itself when it reads another claim, learns of a higher stamp, or was declared ended', () => {
   assert.equal(gist(decideService(atHome(claim))), 'idle');
   for (const more of [
     { claim: seen(aClaim('shop', 'b', { stamp: 2 })) },

@@ -20,7 +20,7 @@ test('the stricter of two independent changes wins, also on a machine that has j
   }
 });
 
-test('I10: what is missing on either side comes back', () => {
+test('I10: a restriction that is missing on either side is copied from the other', () => {
   assert.equal(mergeRestriction(null, REVOKED, digestBytes('revoked')), 'adopt');
   assert.equal(mergeRestriction(REVOKED, null, digestBytes('revoked')), 'send');
 });

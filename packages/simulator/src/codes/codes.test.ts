@@ -9,7 +9,7 @@ import { SCRIPTS } from './testing/scripts.ts';
 
 const PACKAGES = join(import.meta.dirname, '../../..');
 
-/** Where the codes stand that deployments and restarts of the simulated world can come to. */
+/** The sources of the error codes that simulated deployments and restarts can raise. */
 const RAISING: readonly string[] = [
   'authority/src',
   // What the observer finds to disagree.
@@ -149,7 +149,7 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'stop-not-written': 'the answer to those who write stops without the engine',
 };
 
-/** Every code of the catalogue that stands in a source, tests apart. */
+/** Every code of the catalogue that appears in a source file other than a test. */
 function raisable(): ReadonlySet<string> {
   const sources = RAISING.flatMap((folder) =>
     readdirSync(join(PACKAGES, folder), { recursive: true, encoding: 'utf8' })

@@ -8,7 +8,7 @@ import type { FaultBudget } from './state.ts';
 /** The one target of an exploration. */
 export const TARGET = 'app';
 
-/** What the refs of the target are compiled to. */
+/** The kinds of plan that the target's refs compile to. */
 export interface CompiledRefs {
   readonly plans: ReadonlyMap<string, Plan>;
 }

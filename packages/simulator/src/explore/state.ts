@@ -14,7 +14,7 @@ export interface FaultBudget {
   readonly freeze: number;
   /** Deadlines that pass before what they wait for has come. */
   readonly late: number;
-  /** Effects that fail, or whose answer is lost, while the engine lives. */
+  /** Effects that fail, or whose answer is lost, while the engine runs. */
   readonly miss: number;
 }
 

@@ -45,7 +45,7 @@ async function serving(shape: TargetShape) {
       const { machine: _, ...rest } = shapes.app;
       shapes.app = machine === null ? rest : { ...rest, machine };
     },
-    /** The machine of each process that lives. */
+    /** The machine of each running process. */
     living: () =>
       [...sim.world.processes.values()].filter(({ alive }) => alive).map(({ id }) => sim.world.machineOf(id)),
     incidents: async () => (await sim.ask((engine) => engine.target('app')))?.incidents.map(({ code }) => code),

@@ -21,7 +21,7 @@ async function judged(script: ProtocolScript) {
   return { run, report, said: [...run.broken, ...report.violations.map(({ of, detail }) => `${of}: ${detail}`)] };
 }
 
-/** What shows that a fault has met the protocol. */
+/** For each fault, the counts which show that it reached the protocol. */
 const SIGNS: Record<(typeof INJECTED_FAULTS)[number], (run: ProtocolRun) => readonly number[]> = {
   storm: (run) => [run.network.counts.lost, run.dropped('out-of-order'), run.dropped('other-session')],
   reset: ({ counts }) => [counts.sessions - 1],

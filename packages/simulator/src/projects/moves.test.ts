@@ -108,7 +108,7 @@ for (const [name, project] of Object.entries(DEPLOYMENTS)) {
   });
 }
 
-test('a leave that spared the database would be caught', async () => {
+test('a leave that kept the database running would be caught', async () => {
   const sparing: Broken = {
     decide(tx, e) {
       const next = decide(tx, e);

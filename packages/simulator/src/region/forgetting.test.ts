@@ -75,7 +75,7 @@ test('I12: a command does not run again on a service that was removed and deploy
 const inMaintenance = ({ world }: RegionRunReport): boolean[] =>
   world.machines.map(({ disk }) => disk.maintenance.has('shop'));
 
-test('R11: a taker starts in the maintenance that it heard of late, also if a daemon dies on the way', async () => {
+test('R11: a taker starts in a maintenance that it learnt of late, also if a daemon dies on the way', async () => {
   const unheard = [at(6_000, 'no-restrictions', 2, 40_000), at(7_000, 'maintenance-on'), at(15_000, 'power-cut')];
   for (const point of ['amid put restrictions', 'before adopt maintenance', 'after adopt maintenance']) {
     const { world, points } = await kept(unheard, { strikes: [{ point, what: 'kill-daemon', forMs: 500 }] });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { runRegion } from './run.ts';
 import { at, plain, type RegionScenario } from './scenario.ts';
 
-/** Kills a daemon before and after each of these calls. Every promise must hold. */
+/** Kills a daemon before and after each of these calls. Every invariant must hold. */
 async function withCrashes(calls: readonly string[], minutes: number, scenario: Partial<RegionScenario>) {
   const points = calls.flatMap((call) => [`before ${call}`, `after ${call}`]);
   const strikes = points.map((point) => ({ point, what: 'kill-daemon', forMs: 500 }) as const);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { type RegionRunReport, runRegion } from './run.ts';
 import { at, plain, type RegionScenario, type RegionTimedEvent } from './scenario.ts';
 
-/** Runs a scenario that must keep every promise. */
+/** Runs a scenario that must keep every invariant. */
 async function kept(
   timeline: readonly RegionTimedEvent[],
   more: Partial<RegionScenario> = {},
@@ -75,7 +75,7 @@ for (const [first, last] of [
       report.world.machines[0]?.disk.kept.map(({ stamp }) => stamp),
       [1],
     );
-    // The claim's loss ends with the person's confirmation. What the old home took after that is only in the data it keeps.
+    // The claim's loss ends with the person's confirmation. Later writes are only in the old home's data.
     const late = report.violations.filter(({ of, atMs }) => atMs > 57_000 && of !== 'loss-said');
     assert.deepEqual(late, []);
   });

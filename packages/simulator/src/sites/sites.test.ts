@@ -39,7 +39,7 @@ async function statusOf(done: SiteRun) {
 const LIFECYCLE: readonly SiteStep[] = ['up 1', 'up 2', 'up 2', 'down', 'rollback'];
 
 for (const injectedFault of ['die-before', 'die-after', 'lost', 'reboot'] as const) {
-  test(`I6: ${injectedFault} at each point of a site's life changes no outcome`, async () => {
+  test(`I6: ${injectedFault} at each point of a site's lifecycle changes no outcome`, async () => {
     for await (const { outcomes, disk } of sweep([...LIFECYCLE, 'remove'], LIFECYCLE.length + 1, injectedFault)) {
       assert.equal(outcomes.join(), 'admitted,admitted,unchanged,done,admitted,done');
       assert.deepEqual([disk.link, disk.directories.size, disk.isRouted], [null, 0, false]);

@@ -13,7 +13,7 @@ export const span = (fromMs: number, untilMs: number) => ({ target, fromMs, unti
 export const BEGIN_MS = new VirtualTime().nowMs;
 export type Intervention = (simulation: Simulation) => unknown;
 
-/** Runs a scenario that must break no promise, with actions at their times. */
+/** Runs a scenario that must break no invariant, with actions at their times. */
 export async function script(
   scenario: Scenario,
   actions: Readonly<Record<number, Intervention>> = {},

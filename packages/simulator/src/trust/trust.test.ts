@@ -91,7 +91,7 @@ test('I9: a policy that stops a build only while it is half saved ends nothing',
   }
 });
 
-test('a lapse in the stages of a rollout ends the build that it is about, and an unreadable policy none', async () => {
+test('lapsed trust during a rollout ends only that build, and an unreadable policy ends none', async () => {
   const [atMs, mended] = [WINDOW_MS / 2, lapse('stop', 4 * WINDOW_MS)];
   for (const [edits, living, incidents, last] of [
     [[lapse('keep', atMs, 'good/2')], ['good/1'], [], 'source-untrusted'],

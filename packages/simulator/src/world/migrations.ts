@@ -27,7 +27,7 @@ export interface SimulatedMigration {
   readonly tolerated?: true;
 }
 
-/** What a machine's disk knows of a grant. */
+/** What a machine's disk records about a grant. */
 export interface SimulatedGrant {
   isBackedUp?: true;
   isVoid?: true;

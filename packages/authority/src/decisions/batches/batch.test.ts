@@ -14,7 +14,7 @@ const inPhase = (phase: string, outcome?: string): TransactionRecord =>
     result: outcome === undefined ? null : { outcome, refusal: null },
   }) as unknown as TransactionRecord;
 
-/** Follows every `persist`; answers the record, each entry in a word, and what is decided then. */
+/** Follows every `persist`. Returns the record, a one-word summary of each entry, and the next decision. */
 function settle(batch: BatchRecord, nowMs: number, seen: Record<string, Partial<EntryEvidence>> = {}) {
   const entries = new Map(Object.entries(seen).map(([name, of]) => [name, { record: null, transaction: null, ...of }]));
   let decision: BatchDecision = { kind: 'persist', batch };
@@ -57,7 +57,7 @@ test('a cancel ends what has no command, cancels what it can, and waits for a ha
 const scheduled = batchOf([entry('web', { served: ['old'] })], { schedule: SCHEDULE });
 const web = { record: serving('old') };
 
-test('a schedule begins at its time, and behind nothing', () => {
+test('a scheduled deployment begins at its time, once nothing is queued ahead', () => {
   assert.equal(settle(scheduled, 99_999, { web }).words, '-');
   assert.equal(settle(scheduled, 100_000, { web }).decision.kind, 'submit');
   assert.equal(
@@ -66,7 +66,7 @@ test('a schedule begins at its time, and behind nothing', () => {
   );
 });
 
-test('what is late or superseded is missed, until the target is deployed or the batch cancelled', () => {
+test('a late or superseded scheduled deployment counts as missed, until a deployment or a cancel', () => {
   assert.equal(settle(scheduled, 100_000, { web: { record: serving('newer', 'old') } }).words, 'skipped!');
   const { record, words } = settle(scheduled, 160_000, { web });
   assert.equal(words, 'expired!');

@@ -51,7 +51,7 @@ test('F22, I7: an incumbent that hangs in a write is gone past; a stranger that 
   assert.equal(late.state.why.code, 'store-busy', 'F5: what it waited on is the reason');
 });
 
-test('I1: whoever was launched after the nonce was written is asked for a fresh one, of which it has no copy', () => {
+test('I1: a process launched after the nonce was written is asked for a fresh nonce', () => {
   const restarted = launchOf(OLD, 'act-again', 13);
   const admitted = {
     ...replicaOf(OLD.subject, restarted, 5, true),

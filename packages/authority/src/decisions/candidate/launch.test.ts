@@ -4,7 +4,7 @@ import { absent, digestJson, seen, unknown } from '@idunn/kernel';
 import { alive, CANDIDATE, NEW, transaction } from '../../testing/samples.ts';
 import { givenUp, old, step } from '../testing/before-fence.ts';
 
-test('I2: what runs must be what was sealed', () => {
+test('I2: the running program must be the sealed one', () => {
   const launch = { step: 'minted', id: 'act-new', document: CANDIDATE.document } as const;
   const record = transaction({ phase: 'candidate-started', subject: NEW.subject, launch });
   const other = alive(CANDIDATE, { process: seen({ ...CANDIDATE.observed, executable: digestJson('other') }) });

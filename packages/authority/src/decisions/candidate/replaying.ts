@@ -32,7 +32,7 @@ function versionToCompare(tx: TransactionRecord, e: DeployEvidence, subject: Dep
   const { admitted, down, restoredAt, cut } = e.target;
   if (admitted !== null || !down?.last || down.left || e.plans[down.last.plan] === undefined) return admitted;
   const isRestored = goesBack(tx, recordedVersion(e)) || (restoredAt?.wallMs ?? -Infinity) >= down.at.wallMs;
-  // A stranded build was never admitted. It is no standard, and no rollback could start it after a stop.
+  // A stranded build was never admitted. It is no baseline, and no rollback could start it after a stop.
   const wasAdmitted = admissionsOf(e.target).some(({ release }) => release === down.last?.release);
   return isRestored || !wasAdmitted || cut !== undefined || hasServed(e.target, subject) ? null : down.last;
 }

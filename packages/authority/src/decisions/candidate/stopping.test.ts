@@ -66,7 +66,7 @@ test('I7: an incumbent whose end nobody could prove is not asked to end', () => 
   assert.ok(autopsied.kind === 'act' && autopsied.effect.kind === 'diagnosis');
 });
 
-test('I1: what cannot overlap is not started beside a holder of the lease whom no record knows, and says so', () => {
+test('I1: a target that cannot overlap does not start beside an unrecorded lease holder, and says so', () => {
   const unknownHolder = {
     ...ready,
     target: { ...TARGET, admitted: null },
@@ -81,7 +81,7 @@ test('I1: what cannot overlap is not started beside a holder of the lease whom n
 
 const clearedAway = { ...TARGET, restart: 'tx-restart', takenBy: null };
 
-test('I1: what cannot overlap waits until a restart that was given up is cleared away, and is let in then', () => {
+test('I1: a target that cannot overlap waits until an abandoned restart is cleaned up', () => {
   const decision = step({ ...ready, target: clearedAway });
   assert.ok(decision.kind === 'persist' && decision.state.phase === 'activation-issued');
   assert.deepEqual(decision.target, { awaitedBy: 'tx-1' }, 'no restart begins once it is gone');
@@ -91,7 +91,7 @@ test('I1: what cannot overlap waits until a restart that was given up is cleared
   assert.ok(gone.kind === 'persist' && gone.target?.takenBy === 'tx-1');
 });
 
-test('I1: what only the end of every process fences waits for the same; what the epoch fences does not', () => {
+test('I1: a gated candidate also waits for that clean-up, and one fenced by its epoch does not', () => {
   const warming = transaction({ phase: 'warming', subject: NEW.subject, launch: CANDIDATE });
   const gatedAt = { ...CANDIDATE, observed: { ...CANDIDATE.observed, gate: 'waiting' as const } };
   const slots = {
@@ -126,7 +126,7 @@ test('I1, I7: nothing is stopped or launched beside a process that no record sta
   assert.equal(given.state.why.code, 'unrecorded-process');
 });
 
-test('I1: inside the handover it is waited for as well before the next launch', () => {
+test('I1: inside the handover, the next launch also waits for it', () => {
   const handover = {
     ...HANDOVER.passage,
     successor: { subject: NEW.subject, launch: { step: 'issued', id: 'act-next' } as const },
@@ -272,7 +272,7 @@ test('I7: a rehearsal is asked for once the build is sealed, before the freeze i
   assert.equal(passed.foreignMs, 40);
 });
 
-test('F2: who waits for a program that knows nothing of Idunn is told what is asked of it, and how long', () => {
+test('F2: the wait for an unmodified program says what it must do, and by when', () => {
   const slots = { 'act-new': alive(CANDIDATE) };
   const starting = transaction({
     phase: 'activation-observed',

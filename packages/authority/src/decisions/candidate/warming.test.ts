@@ -22,7 +22,7 @@ test('the phase table has every phase once, in order, and reads the freeze at ex
   assert.equal(PHASE_TABLE[lastCancellable]?.phase, 'warming');
 });
 
-test('what does not need one another is asked for side by side: first what stands, then what is proven by it', () => {
+test('independent effects run in parallel: first the preparations, then the checks that need them', () => {
   const asked = (answers: DeployEvidence['answers'], e: Partial<DeployEvidence> = {}): readonly string[] => {
     const decision = step({ ...e, answers });
     if (decision.kind !== 'act') return [decision.kind];

@@ -5,7 +5,7 @@ import { alive, CANDIDATE, correlation, NEW, rows } from '../../testing/samples.
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { givenUp, old, step } from '../testing/before-fence.ts';
 
-test('I7: what a candidate does before the fence ends it alone', () => {
+test('I7: a candidate that misbehaves before the fence is aborted, and nothing else stops', () => {
   const slot = (more: Partial<DeployEvidence['slots'][string]>) => ({
     'act-old': alive(old),
     'act-new': alive(CANDIDATE, more),

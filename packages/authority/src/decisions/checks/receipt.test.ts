@@ -153,7 +153,7 @@ test('I4, I6: the receipt that the route was published on is durable with it', (
   assert.equal(stepOf(transaction(recorded.state), next), 'confirm');
 });
 
-test('going back without state hears the incumbent on its own connection when the observer is away', () => {
+test('a rollback without state reads the incumbent’s presence directly if the observer is down', () => {
   const returning = transaction({
     phase: 'returning',
     why: { code: 'candidate-never-ready', reason: 'r', remedy: 'r', blame: 'user', retry: 'final' } as never,
@@ -177,7 +177,7 @@ test('going back without state hears the incumbent on its own connection when th
   assert.equal(stepOf(returning, e), 'open-channel');
 });
 
-test('I6, I9: a restart that another engine takes up as it warms hears it on its own connection, for ever', () => {
+test('I6, I9: a new engine that resumes a warming restart reads its presence directly, with no deadline', () => {
   const tx = transaction(
     { phase: 'warming', subject: OLD.subject, launch: old },
     { request: { kind: 'continuity', cause: 'rebooted' } },
@@ -197,7 +197,7 @@ test('I6, I9: a restart that another engine takes up as it warms hears it on its
   assert.equal(stepOf(tx, evidence({ slots, answers: refused, now: laterBy(200) })), 'open-channel');
 });
 
-test('F2: what waits for an observer that hangs is told the command that replaces it', () => {
+test('F2: the wait for a hung observer names the command that replaces it', () => {
   const sealed = transaction({ phase: 'sealed', plan: NEW.subject.plan, subject: NEW.subject });
   const waiting = decide(sealed, evidence({ observer: unknown('the observer has said nothing for 15000 ms') }));
   assert.ok(waiting.kind === 'wait');

@@ -14,7 +14,7 @@ const under = (origin: 'host' | 'input'): Plan => {
   return { ...OLD.plan, launch: { ...OLD.plan.launch, program } } as Plan;
 };
 
-test('I2, I9: only what is brought back may run under another interpreter, and only under the host’s own', () => {
+test('I2, I9: only a restarted release may run under another interpreter, and only under the host’s', () => {
   assert.ok(process.kind === 'seen');
   const { release } = OLD;
   const other = { ...process.value, executable: digestBytes('a later node') };
@@ -41,7 +41,7 @@ test('I2, I9: only what is brought back may run under another interpreter, and o
   assert.equal(interpreterChanged(script, { observed: process.value }), null);
 });
 
-test('I2, I4: what is observed of another process than was started is no proof, whatever its presence says', () => {
+test('I2, I4: an observation of another process proves nothing, whatever its presence says', () => {
   assert.ok(process.kind === 'seen');
   const { release, plan } = OLD;
   const judge = (change: { pid?: number; startTime?: string; bootId?: string }): string | null => {

@@ -32,7 +32,7 @@ test('I9: a deployment needs a pass, and a restart ends only under lapsed = "sto
   }
 });
 
-test('I10: what cannot be read holds a rollout, and a refusal ends it', () => {
+test('I10: unreadable trust evidence pauses a rollout, and a refusal ends it', () => {
   assert.equal(passing(UNREADABLE, 'deploy', { policy: seen(bare) }), 'wait');
   assert.equal(passing(UNREADABLE, 'deploy', { policy: unknown('line 3.') }), 'passes');
   assert.equal(passing(verdictOf(policy('keep'), refused(why)), 'deploy', { policy: seen(bare) }), 'failure');

@@ -89,7 +89,7 @@ test('F8, I9: a stage that the proxy does not know any more is staged anew', () 
   assert.equal(step({ ...upToPublication, ...no(publish, 'route-stage-unknown', 5) }), 'stage-route');
 });
 
-test('F8, I9: what is refused for good past the fence is asked again after a moment: its cause may end', () => {
+test('F8, I9: after the fence, even a finally refused effect is retried, because its cause may end', () => {
   const before = answered([open, 'open'], [grant, 'delivered']);
   assert.equal(step({ ...before, ...no(stage, 'router-protocol-differs', 990) }), 'wait');
   assert.equal(step({ ...before, ...no(stage, 'router-protocol-differs', 5) }), 'stage-route');

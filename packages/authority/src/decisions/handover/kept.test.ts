@@ -20,7 +20,7 @@ function context(more: Partial<TransactionRecord>, plan = PLAN): HandoverContext
   return handoverContext({ ...transaction(HANDOVER), ...more }, e, HANDOVER, HANDOVER.passage);
 }
 
-test('P6: a deployment spares unchanged processes only if its failure restores nothing', () => {
+test('P6: a deployment leaves unchanged processes running only if its failure restores nothing', () => {
   assert.deepEqual(keptInHandover(context({ migration: KEEPING })), KEPT);
   assert.deepEqual(keptInHandover(context({ migration: MIGRATION })), {});
   assert.deepEqual(keptInHandover({ ...context({ migration: MIGRATION }), kind: 'return' }), KEPT);

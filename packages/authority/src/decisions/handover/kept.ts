@@ -15,7 +15,7 @@ export const keepsUnchanged = (plan: Plan): boolean => traitsOf(plan.state).keep
 /** Whether companions or jobs may run beside the main process. Kept processes get their jobs from the binding. */
 export const mayHaveJoined = (plan: Plan): boolean => joinedNames(plan.launch).length > 0 || keepsUnchanged(plan);
 
-/** Tells a stop which build comes next, so that processes which that build does not change keep running. */
+/** Tells a stop which build comes next, so that the processes which it does not change keep running. */
 export const keptFor = (e: DeployEvidence, { plan, release }: Deployable): NextBuild =>
   keepsUnchanged(planOf(e, plan)) ? { next: { plan, release } } : {};
 

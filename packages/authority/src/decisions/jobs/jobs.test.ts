@@ -66,7 +66,7 @@ test('a run that was cut off is made up under its id after a pause', () => {
   assert.deepEqual([running?.run, running?.attempt], ['run-1', 2]);
 });
 
-test('a new schedule counts from its admission, and what the old one missed until then is made up', () => {
+test('a new schedule counts from its admission, and runs that the old one missed are made up', () => {
   const hourly = { schedule: { cron: '0 * * * *', timeZone: 'UTC' } };
   assert.equal(settle(IDLE, 2 * MINUTE_MS, hostWith(hourly, 2 * MINUTE_MS)).starts, 1);
   assert.equal(settle({ ...IDLE, ...hourly }, 9.5 * MINUTE_MS, hostWith({}, 9.2 * MINUTE_MS)).starts, 0);

@@ -36,7 +36,7 @@ test('a fresh root is cut only for a schema that the build does not accept', () 
   assert.deepEqual([chosen(plan, 1), chosen(accepting(plan, 'events-v1'), 1)], ['fresh-root', null]);
 });
 
-test('what runs at every release comes last, and not for the build that served', () => {
+test('a command for every release runs last, and not for the build that already served', () => {
   const plan = planWith([stepOf(2, 2), stepOf(1, 2)], { everyRelease: 0 });
   assert.deepEqual([chosen(plan, 1), chosen(plan, 2), chosen(plan, 2, false)], ['migrate 1,0', 'migrate 0', null]);
   assert.equal(chosen(planWith([stepOf(2, 2, { run: null })], { kind: 'none', everyRelease: 0 }), 1), 'migrate 0');
@@ -49,7 +49,7 @@ test('a step of the service itself is left for its start', () => {
   assert.deepEqual([schemaAfterRun(plan, both), limits], ['events-v1', [1_000, 7]]);
 });
 
-test('what an older build does for every release neither undoes a migration nor lets it onto the result', () => {
+test('an older build’s release command neither undoes a migration nor lets it run on migrated data', () => {
   const older = planWith([stepOf(2, 2, { run: null })], { kind: 'none', everyRelease: 0 });
   const to = (plan: Plan, from: string): string | undefined => {
     const choice = chooseMigration(plan, from, true, ['events-v1', 'events-v2']);

@@ -4,7 +4,7 @@ import { absent, seen, unknown } from '@idunn/kernel';
 import { alive, CANDIDATE, FREEZE, laterBy, NOW } from '../../testing/samples.ts';
 import { step, warming } from '../testing/before-fence.ts';
 
-test('I8: a freeze holds before the intent and stops the clock; what was read is kept', () => {
+test('I8: a freeze blocks before the intent and stops the clock, and the reading is recorded', () => {
   const held = step({ freeze: seen(FREEZE) });
   assert.ok(held.kind === 'persist' && held.state.phase === 'warming');
   assert.equal(held.clock, 'freeze');

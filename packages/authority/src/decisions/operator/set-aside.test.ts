@@ -55,7 +55,7 @@ test('I1: an unknown holder of the lease is set aside once every process of it w
   assert.equal(done.target, undefined, 'the row is moved by whoever takes it next');
 });
 
-test('I1, I10: what is not seen gone holds the lease on, and at the deadline nothing has changed', () => {
+test('I1, I10: a process not proven gone keeps the lease, and the deadline changes nothing', () => {
   for (const answer of [{ kind: 'parent-gone' }, { kind: 'unknown', because: 'no hierarchy' }] as const) {
     const waiting = takeover(stopped(answer));
     assert.ok(waiting.kind === 'wait' && waiting.incident === 'fence-not-proven');
@@ -82,7 +82,7 @@ test('F21: a takeover that names somebody else, or has nobody to set aside, is r
   assert.equal(refused(takeover({ answers: stateless })), 'nothing-to-take-over');
 });
 
-test('I1, I9: what runs and no record stands for is set aside by its name, with or without state', () => {
+test('I1, I9: an unrecorded running process is set aside by its name, with or without state', () => {
   const others = seen([{ activation: 'act-lost', pid: 7 }]);
   for (const { answers, read } of [
     { answers: answered(plan), read: seen(rows(4, 'act-old')) },

@@ -15,7 +15,7 @@ const aborting = (gone: boolean, more: Partial<TransactionRecord> = {}): Transac
 const named = { rows: seen(rows(7, 'act-new')) };
 const step = (e: Partial<DeployEvidence>, tx = aborting(true)) => decide(tx, evidence({ ...named, ...e }));
 
-test('I1, I9: a lease that nobody granted its holder goes back once that is gone, under the next epoch', () => {
+test('I1, I9: a lease that was never granted returns under the next epoch, once its holder is gone', () => {
   const ending = step({}, aborting(false));
   assert.equal(ending.kind === 'act' ? ending.effect.kind : ending.kind, 'end-process');
   const decision = step({});
@@ -37,7 +37,7 @@ const elsewhere = {
 };
 const APART = { [OLD.subject.plan]: OLD.plan, [NEW.subject.plan]: elsewhere };
 
-test('I5, I9: the way back to rows of another place is granted above the row that is left there', () => {
+test('I5, I9: a rollback to rows in another place gets an epoch above the row that is left there', () => {
   const decision = step({ plans: APART });
   assert.ok(decision.kind === 'persist' && decision.state.phase === 'returning', decision.kind);
   assert.deepEqual(decision.state.passage?.move, {
@@ -73,7 +73,7 @@ test('I10: nothing goes back where the row names another, or cannot be read; nor
   assert.equal(restart.kind === 'act' ? restart.effect.kind : restart.kind, 'demote', 'continuity launches anew');
 });
 
-test('I1: whoever has the target ends first', () => {
+test('I1: the transaction that has locked the target ends first', () => {
   for (const taken of [{ takenBy: 'tx-9' }, { restart: 'tx-9', takenBy: 'tx-9' }, { restart: 'tx-9' }]) {
     const decision = step({ target: { ...TARGET, ...taken } });
     assert.match(decision.kind === 'wait' ? decision.what : decision.kind, /^tx-9, /);

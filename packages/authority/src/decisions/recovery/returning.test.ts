@@ -52,7 +52,7 @@ test('I10: on the way back, launches that were ended for lying are not told to h
   assert.match(decision.state.stuck?.reason ?? '', /was started 4 times and never stayed up/);
 });
 
-/** What is seen of a first deployment that was granted and failed: its process is gone, an empty route is staged. */
+/** A first deployment that failed after its grant: its process is gone, and an empty route is staged. */
 const TO_NOBODY = {
   phase: 'returning',
   why: { code: 'candidate-failed', reason: 'It failed.', remedy: 'Look.' },
@@ -70,7 +70,7 @@ const answers = answered(goneAway, [emptied, { stage: 'empty', generation: 2 }])
 const routedTo = (activation: string): DeployEvidence['route'] => seen(routeTo(activation, 1));
 const step = (more: Partial<DeployEvidence>, record = first) => decide(record, evidence({ answers, ...more }));
 
-test('I3: what was published on the way forward and is still on its way finds its stage gone', () => {
+test('I3: a rollback replaces the staged route, so that a late publication cannot take effect', () => {
   const revoked = { rows: seen(rows(6, null)), route: absent };
   const replaced = step({ ...revoked, answers: answered(goneAway) });
   assert.deepEqual(replaced.kind === 'act' && replaced.effect, emptied, 'whatever the route names');

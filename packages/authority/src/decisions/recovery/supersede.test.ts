@@ -66,7 +66,7 @@ test('I9: a launch that ended while the row named it is remembered as its holder
   assert.deepEqual(granted.state.passage.held, HOLDER);
 });
 
-test('I9, F22: whom the row names is left stranded when a stuck handover is superseded between two launches', () => {
+test('I9, F22: superseding a stuck handover between two launches leaves the lease holder stranded', () => {
   const left = superseded({ spent: ['act-new'], held: HOLDER });
   assert.deepEqual(left, { stranded: HOLDER, takenBy: null });
   // The next deployment aborts: the holder is restarted, though what is admitted lives without the lease.
@@ -114,7 +114,7 @@ test('I1: a launch that gives way is spent, so that a start of it that is still 
   assert.ok(yielded.kind === 'persist' && yielded.result?.refusal?.code === 'restart-yielded');
 });
 
-test('I9: what was stranded before stays so where the handover that is superseded was never granted', () => {
+test('I9: a stranded replica stays stranded if the superseded handover was never granted', () => {
   const earlier = { ...INCUMBENT, epoch: 4 };
   assert.deepEqual(superseded({}, rows(4, 'act-old'), earlier), { stranded: earlier, takenBy: null });
   assert.deepEqual(superseded({}, rows(4, 'act-old')), { stranded: null, takenBy: null });

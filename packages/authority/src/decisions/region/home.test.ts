@@ -9,7 +9,7 @@ import { whyNotClaimed, whyNotHome } from './home.ts';
 const plan = REGIONAL[OLD.subject.plan] ?? OLD.plan;
 const standings = [HOMES.here, HOMES.unclaimed, HOMES.moving, HOMES.elsewhere, HOMES.unknown, undefined];
 
-test('R1: a command runs at the home or where there is none; what is unknown hinders only a plan with region', () => {
+test('R1: a command runs at the home or without one; an unknown home blocks only a regional plan', () => {
   const codes = (regional: boolean) => standings.map((home) => whyNotHome('app', home, regional)?.code ?? null);
   assert.deepEqual(codes(true), [null, null, 'service-moving', 'service-elsewhere', 'home-unknown', 'region-missing']);
   assert.deepEqual(codes(false), [null, null, 'service-moving', 'service-elsewhere', null, null]);

@@ -24,13 +24,13 @@ import { mintOf } from './spare-activation.ts';
 
 const HEAD = transaction({ phase: 'sealed', plan: NEW.subject.plan, subject: null });
 
-test('I10: what cannot be seen is neither dead nor restarted, and is told', () => {
+test('I10: a process that cannot be observed is reported, and is neither dead nor restarted', () => {
   const decision = decideContinuity(evidence({ process: unknown('no permission') }));
   assert.ok(decision.kind === 'rest');
   assert.equal(decision.concerns[0]?.code, 'admitted-unjudged');
 });
 
-test('I1, I3: what runs as admitted while its lease names another is told, and nothing is done about it', () => {
+test('I1, I3: an admitted process whose lease names another is reported, and left alone', () => {
   assert.deepEqual(decideContinuity(evidence({ rows: NOT_READ })), { kind: 'look', at: 'rows' });
   for (const astray of [seen(rows(7, 'act-newer')), seen(rows(7, null)), absent]) {
     const decision = decideContinuity(evidence({ rows: astray }));
@@ -42,7 +42,7 @@ test('I1, I3: what runs as admitted while its lease names another is told, and n
   }
 });
 
-test('I9: what lives while its lease went to a launch of ours that is gone is ended, and brought back', () => {
+test('I9: a process whose lease went to a dead launch of ours is ended and restarted', () => {
   const left = { rows: seen(rows(7, 'act-restart')), holder: { issued: true, found: absent } };
   const ending = decideContinuity(evidence(left));
   assert.ok(ending.kind === 'act' && ending.effect.kind === 'end-process', ending.kind);
@@ -94,7 +94,7 @@ function routed(activation: string): ContinuityEvidence['route'] {
   return seen({ ...about, members });
 }
 
-test('I9: who was left stranded, lives and is led to by no route is replaced; who is led to is kept', () => {
+test('I9: a running stranded replica is replaced if no route leads to it, and kept if one does', () => {
   const left = { ...TARGET, queue: [], stranded: INCUMBENT };
   const decided = (more: Partial<ContinuityEvidence>) => decideContinuity(evidence({ target: left, ...more }));
   assert.deepEqual(decided({}), { kind: 'look', at: 'route' });
@@ -159,7 +159,7 @@ test('nothing is begun while a transaction owns the target', () => {
   assert.equal(decideContinuity(dead({ target: owned })).kind, 'rest');
 });
 
-test('I4: what the observer lost is told while a deployment waits, and no more once that speaks itself', () => {
+test('I4: a lost Expected is published again while a deployment waits, until that publishes its own', () => {
   const waiting = transaction({ phase: 'sealed', plan: NEW.subject.plan, subject: NEW.subject });
   const free = { ...TARGET, takenBy: null, draining: [] };
   const told = decideContinuity(evidence({ correlation: absent, firstInQueue: waiting, target: free }));

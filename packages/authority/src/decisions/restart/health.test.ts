@@ -21,7 +21,7 @@ test('F11: a presence that lapsed is an incident; it is a death only as the bind
   assert.ok(failed.kind === 'act' && failed.effect.kind === 'end-process', 'ended and seen gone before the next one');
 });
 
-test('I10: what nobody listened to is no silence of the process; who speaks for it is listened for again', () => {
+test('I10: time without a listener does not count as silence, and the engine listens again', () => {
   const { freshnessMs } = OLD.plan.health;
   const plan = { ...OLD.plan, continuity: { failedAfterMs: 10_000 } };
   const now = laterBy(10 * freshnessMs + 10_000);

@@ -10,7 +10,7 @@ import { dead, evidence } from '../testing/continuity.ts';
 import { decideContinuity } from './continuity.ts';
 import type { ContinuityEvidence } from './restart-steps.ts';
 
-test('I9: what is dead is brought back by a transaction of its own, which takes the target', () => {
+test('I9: a dead replica is restarted by a transaction of its own, which locks the target', () => {
   const decision = decideContinuity(dead());
   assert.ok(decision.kind === 'persist' && decision.begin !== null);
   const { transaction, target } = decision.begin;
@@ -97,7 +97,7 @@ test('I5: an activation that none of its transactions issued is never adopted an
   assert.match(decision.wait?.remedy ?? '', /idunn takeover app --confirm act-foreign/);
 });
 
-test('I9: what a return of it had launched is demoted by its name, though continuity never began it', () => {
+test('I9: an activation that a rollback launched is demoted by name, though continuity never began it', () => {
   const told = seen(correlation(OLD, 'act-returned'));
   assert.deepEqual(decideContinuity(dead({ correlation: told })), { kind: 'look', at: 'projected' });
   const decision = decideContinuity(

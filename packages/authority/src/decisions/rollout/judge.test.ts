@@ -158,7 +158,7 @@ test('neither the rounding of buckets nor less than a millisecond breaks p95_rat
   fc.assert(property, { ...SEEDED, numRuns: 150 });
 });
 
-test('what is no evidence gets no verdict, and says why', () => {
+test('without evidence there is no verdict, and the answer says why', () => {
   const bad = tally({ failed: 500 });
   assert.deepEqual(judge(RULES, { ...bad, voidBecause: 'it lapsed' }, ENDED), {
     verdict: 'void',

@@ -28,7 +28,7 @@ const why = (sight: Partial<StateSight>, facts: Partial<StateFacts> = {}): strin
     ...facts,
   })?.reason ?? 'in place';
 
-test('I15: the reason names the path, what is there and what was expected', () => {
+test('I15: the reason names the path, its contents and the expected state', () => {
   assert.equal(why({}), 'in place');
   assert.match(why({}, { sight: null }), /\/srv does not exist/);
   assert.match(why(BARE), /\/srv holds no state, where state-1 was expected/);
@@ -79,7 +79,7 @@ test('a record that was restored without an id still expects a state', () => {
   assert.equal(why({}, { target }), 'in place');
 });
 
-test('what a region delivers under a new stamp needs no marker, but it needs its stores', () => {
+test('data that a region delivers under a new stamp needs no marker, but needs its stores', () => {
   const arriving = { target: { ...KNOWN, admitted: null }, home: { kind: 'moving', stamp: 2 } } as const;
   assert.equal(why({ ...BARE, hasStores: true }, arriving), 'in place');
   assert.match(why(BARE, arriving), /holds no state/);

@@ -33,7 +33,7 @@ export function follow(
   }
 }
 
-/** The write that a transaction comes to once its effects are answered. */
+/** The write that a transaction decides on once its effects are answered. */
 export function written(...given: Parameters<typeof follow>): Persist {
   const { decision } = follow(...given);
   assert.ok(decision.kind === 'persist', JSON.stringify(decision));

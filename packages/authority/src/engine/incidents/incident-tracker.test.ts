@@ -38,7 +38,7 @@ test('a daemon that dies at any step leaves no opening and no closing untold, an
   assert.equal(diesAt, 14);
 });
 
-test('what nobody took the next daemon tells in the same words, also where the cause came back meanwhile', async () => {
+test('the next daemon repeats an undelivered notice unchanged, even if its cause came back', async () => {
   const { daemon, pass, records, arrived, told } = incidentBench();
   const first = daemon({ takes: () => false });
   await first.begin();
@@ -63,7 +63,7 @@ test('what nobody took the next daemon tells in the same words, also where the c
   );
 });
 
-test('what is over before its opening was taken is open nowhere, and both are told in their order', async () => {
+test('an incident that ends before its opening is delivered is not open, and both notices keep their order', async () => {
   const { daemon, pass, records, arrived } = incidentBench();
   let away = true;
   const first = daemon({ takes: () => !away });
@@ -87,7 +87,7 @@ test('what is over before its opening was taken is open nowhere, and both are to
   assert.deepEqual(arrived, [], 'nobody is told again');
 });
 
-test('where nobody is told, what is over leaves no record', async () => {
+test('without notifiers, a closed incident leaves no record', async () => {
   const { daemon, pass, records, told } = incidentBench();
   const first = daemon({ takes: () => false, keepsEnds: false });
   await first.begin();
@@ -142,7 +142,7 @@ for (const how of LOST) {
   });
 }
 
-test('I10: what a part cannot say now neither opens nor closes anything, also not for the next daemon', async () => {
+test('I10: an unknown reading neither opens nor closes an incident, also for the next daemon', async () => {
   const { daemon, pass, told } = incidentBench();
   const code = 'route-certificate-unusable';
   const dropReadings = new Set<IncidentCode>([code]);

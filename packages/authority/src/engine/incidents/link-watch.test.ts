@@ -99,7 +99,7 @@ for (const helper of ['observer', 'router', 'attendant'] as const satisfies Help
   });
 }
 
-test('I10: what was not needed yet, and an observer that was never admitted, are no loss', async () => {
+test('I10: an untried link, and an observer that was never admitted, open no incident', async () => {
   const { daemon, pass, observe, told } = bench();
   observe(false);
   const { observer, attendant, watch, open } = await daemon();

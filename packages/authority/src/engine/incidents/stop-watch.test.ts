@@ -145,7 +145,7 @@ test('I8: each engaging and clearing is in the history with who, why and when, a
   assert.match(JSON.stringify(found[0]?.body), /"since":"2026-11-30T00:00:00.000Z"/);
 });
 
-test('what was written while no daemon ran is told once by the next, which counts what nobody saw', async (t) => {
+test('a stop written while no daemon ran is reported once by the next, which counts unseen changes', async (t) => {
   const { daemon, entries, write, until, reported } = await bench(t);
   for (const verb of ['engaged', 'clear', 'engaged'] as const) await write('freeze', 'app', verb, `the ${verb}`);
   await daemon().stop();
@@ -160,7 +160,7 @@ test('what was written while no daemon ran is told once by the next, which count
   assert.equal((await entries(1)).length, 1, 'what stands as it was seen is no news');
 });
 
-test('I8: a steward is named by the binding and the owner of the file, never by its words', async (t) => {
+test('I8: a steward is named by the binding and the owner of the file, never by its contents', async (t) => {
   const { daemon, entries, until, reported, steward } = await bench(t);
   daemon();
   const about = { schema: 'idunn.freeze/v1', target: 'app', state: 'engaged', since: '2026-11-30T00:00:00Z' } as const;

@@ -57,7 +57,7 @@ async function replaceOn(
 
   const actor = actors.get(target);
   if (actor === undefined || actor.record === null) return null;
-  // A queued transaction may replace the build, so wait. A transaction that already has a result is stuck, and yields to the
+  // A queued transaction may replace the build, so wait. One that already has a result is stuck, and yields to the
   // rollback.
   if (actor.record.value.queue.length > 0 && (actor.firstInQueue?.result ?? null) === null) {
     const { firstInQueue } = actor;

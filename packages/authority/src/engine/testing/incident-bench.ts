@@ -21,7 +21,7 @@ const never = (): Promise<never> => new Promise(() => undefined);
 export const LOST = ['written', 'not written', 'written, and not read back'] as const;
 type Lost = (typeof LOST)[number];
 
-/** What is durable, and what arrived at somebody who is told, as daemons come and go. */
+/** Keeps the durable records and the delivered notices across several daemons. */
 export function incidentBench() {
   const time = new FakeTime();
   const records = new Map<string, StoredRecord>();

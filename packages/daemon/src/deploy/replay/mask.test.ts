@@ -50,7 +50,7 @@ test('a suggested pattern covers all ids of a page, and shows no token', () => {
   assert.deepEqual(['/x7f3', '/2027/news'].map(patternFor), [null, null]);
 });
 
-test('a word in the path of another request stays in the error', () => {
+test('an ordinary word stays in the error, although another request’s path has it', () => {
   const mask = outputMask(['/cart'], ['/orders/total', '/s/x7f3']);
   assert.equal(mask('no column total, after /orders/total and x7f3'), 'no column total, after /orders/*** and ***');
 });

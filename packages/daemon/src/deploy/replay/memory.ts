@@ -1,4 +1,4 @@
-// Remembers what a version showed on its copy, for the time when it is the live one. The memory only saves starts of
+// Remembers what a version showed on its copy, for the time when it is the live one. The memory only avoids starts of
 // the live version, and never blames a new one. So it is harmless that a restart of the daemon loses it.
 import { isDeepStrictEqual } from 'node:util';
 import type { ReplayedBuild, ReplayedBuilds } from '@idunn/authority';

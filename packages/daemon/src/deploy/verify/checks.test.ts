@@ -71,7 +71,7 @@ const faults = (checks: readonly AuditCheck[]): string[] =>
 const runtime = (change: Partial<ObservedRuntime> = {}): string[] =>
   faults(runtimeChecks(dossier(), seen({ ...running, ...change }), PLACE));
 
-test('I2, F19: what runs is held against the seal: executable, argv and entry', () => {
+test('I2, F19: the running executable, argv and entry are compared with the seal', () => {
   assert.deepEqual(runtime(), []);
   assert.deepEqual(runtime({ executable: digest('9') }), ['executable differs']);
   assert.deepEqual(runtime({ argv: digest('9') }), ['argv differs']);
@@ -107,7 +107,7 @@ test('I3: lease and route must each name the admitted process', () => {
   assert.deepEqual(view({ route: null }), ['route unknown']);
 });
 
-test('I4: a disagreement differs, a stale word and an unseen readiness are unknown', () => {
+test('I4: a disagreement differs; a stale presence and a missing Ready are unknown', () => {
   const [shown] = admittedView.incarnations;
   assert.ok(shown?.present);
   const truths = (change: Partial<typeof shown>): string[] =>

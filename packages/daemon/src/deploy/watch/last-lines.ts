@@ -18,7 +18,7 @@ export async function lastLinesOf(
   const read: string[] = [];
   for await (const one of reader.read(target, request, signal))
     if (one !== 'end') read.push(stripVTControlCharacters(one.line).trimEnd());
-  // Each start prints the same again.
+  // Each start of the program prints the same lines again.
   const lastLines = read.filter((line, at) => line !== '' && read.lastIndexOf(line) === at);
   const error = errorLineOf({ reason: '', detail: { lastLines } });
   // Indented lines are mostly the frames of a stack trace.

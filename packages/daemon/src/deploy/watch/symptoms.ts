@@ -16,7 +16,7 @@ const READ_MS = 2_000;
 const VANISHED_MS = 10_000;
 const REPORTED_PAGES = 20;
 
-/** An earlier version rightly lacks pages, and whoever goes back has chosen it. */
+/** An earlier version rightly lacks pages, and the operator who rolls back has chosen it. */
 function isGoingBack({ isRollback, versions: [own, previous, ...earlier] }: Watch): boolean {
   if (own === undefined || previous === undefined) return false;
   if (isRollback || previous.isLeft) return true;

@@ -19,7 +19,7 @@ test('a sound version passes at the end, also after a burst of errors', async ()
   assert.equal(await pass(2, 5), 'passed');
 });
 
-test('without traffic before, after, or after a suspicion, the word is not judged', async () => {
+test('without traffic before, after, or after a suspicion, the verdict is not-judged', async () => {
   assert.equal(await bench({ before: 2 }).pass(1), 'not-judged');
   assert.equal(await bench().pass(61), 'not-judged');
   const { pass, because } = bench();

@@ -48,7 +48,7 @@ function secretsOf(live: PlannedRelease, old: PlannedRelease): Pick<WayBack, 'se
   return way === null ? {} : { secrets: { ...way, isOnlyChange: isSameVersion(live.stored, old.stored) } };
 }
 
-/** Returns the function that reads what a rollback from the watched version would meet. */
+/** Returns the function that reads the obstacles to a rollback from the watched version. */
 export function wayBackReader(context: DaemonContext, api: ApiParts, { target, versions }: Watch): Watched['wayBack'] {
   const { store, fleet } = context;
   let cached: { readonly key: string; readonly refusal: Refusal | null } | undefined;

@@ -51,7 +51,7 @@ test('after a reboot the last tenure goes on, unless it had ended', () => {
   assert.deepEqual(after('gone'), ['arriving', false]);
 });
 
-test('the release that wrote last starts first, then that of the claim; what is down does not start', () => {
+test('the release that wrote last starts first, then the claim’s; a service that is down does not start', () => {
   const newer = digestBytes('newer');
   const started = (tried: readonly (typeof newer)[], of = claim): unknown => {
     const e = atHome(of, { mark: seen({ stamp: 2, marker: null, release: newer }), memory: aMemory({ tried }) });

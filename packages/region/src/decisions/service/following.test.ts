@@ -13,7 +13,7 @@ test('the next home prepares, then follows closely, then rests', () => {
   assert.equal(gist(decideFollowing(evidence(claim, { following }), claim)), 'idle');
 });
 
-test('what was refused is repeated although all is in place, or the member would be unable for ever', () => {
+test('a refused action is repeated although all is in place, or the member would stay unable for ever', () => {
   for (const kind of ['prepare', 'follow'] as const) {
     assert.equal(gist(decideFollowing(evidence(claim, { following, memory: aMemory(failed(kind)) }), claim)), kind);
   }

@@ -13,7 +13,7 @@ test('failures are counted in a row, and a success forgets them', () => {
   assert.deepEqual(afterSuccess(twice, { kind: 'leave' }, {}), aMemory({ done: { left: true } }));
 });
 
-test('what was done belongs to one phase, and only packages outlast a stamp', () => {
+test('completed actions belong to one phase, and only packages outlast a stamp', () => {
   const left = aMemory({ done: { left: true }, tried: [RELEASE] });
   assert.deepEqual(
     afterSuccess(left, { kind: 'record', tenure: aTenure('arriving', aClaim('shop', 'a')) }, {}).done,

@@ -16,7 +16,7 @@ test('a drain names a next home for two services at a time, and its end takes th
   assert.deepEqual(nameNext(atHome(claim), { ...claim, next: 'b' }), { next: null });
 });
 
-test('a next home that is unable gives way to another', () => {
+test('a next home that cannot take the service is replaced by another', () => {
   const copies = [{ service: 'shop', stamp: 1, state: 'unable', release: RELEASE, problem: 'No room.' }] as const;
   const peers = [draining, aPeer('b', { beat: { copies } }), aPeer('c')];
   assert.deepEqual(nameNext(atHome(claim, { peers }), { ...claim, next: 'b' }), { next: 'c', avoid: ['b'] });

@@ -32,7 +32,7 @@ test('the copy goes when the site is down, removed or a service, and once its ne
   assert.equal(gist(decideSiteCopy(atHome(taken, CURRENT), taken)), 'drop-site');
 });
 
-test('a home says that its site is down before the bucket has heard of that', () => {
+test('a home reports its site as down before the bucket records that', () => {
   const claim = aClaim('docs', 'a', { needs: { isSite: true } });
   assert.equal(servedHere(atHome(claim), claim), RELEASE);
   assert.equal(servedHere(atHome(claim, { local: aLocal({ state: 'stopped', wanted: 'down' }) }), claim), null);

@@ -62,7 +62,7 @@ test('a read that a write overtook is made again', async () => {
   assert.deepEqual(view.claim, seen(released));
 });
 
-test('what was read stays when the bucket goes back, forgets or is away', async () => {
+test('earlier readings stay when the bucket goes back, forgets or is unreachable', async () => {
   const { view, bucket } = bench();
   await view.write(FIRST, null);
   const old = await bucket.get(KEY);

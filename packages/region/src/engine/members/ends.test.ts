@@ -109,7 +109,7 @@ test('of two silent machines the second is ended 10 min after the first', async 
   assert.deepEqual(calls.toSorted(), ['web1 web2', 'web1 web3']);
 });
 
-test('what the driver saw is written once the bucket is back', async () => {
+test('the driver’s end proof is written once the bucket is back', async () => {
   const region = await silence(() => {
     region.web1.isCutOff = true;
     return seen('off');

@@ -19,7 +19,7 @@ export interface SimulatedSet {
   readonly wasUnasked: boolean;
 }
 
-/** The controllers and nodes of a cluster. They work whether or not an engine lives. */
+/** The controllers and nodes of a cluster. They work whether or not an engine runs. */
 export class SimulatedCluster {
   readonly sets = new Map<string, SimulatedSet>();
   readonly #world: World;

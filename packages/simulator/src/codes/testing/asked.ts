@@ -6,7 +6,7 @@ import { pause } from '../../world/pause.ts';
 import { refOf } from '../../world/sources.ts';
 import type { CodeCollector } from './code-collector.ts';
 
-/** A world of one target, and somebody who asks it things. */
+/** A world of one target, and an operator who sends it commands. */
 interface Asking {
   readonly simulation: Simulation;
   readonly submit: (command: Asked) => Promise<string>;
@@ -25,7 +25,7 @@ type Asked =
     })
   | Pick<Withdrawal, 'kind' | 'operationId' | 'transaction'>;
 
-/** What only somebody who asks comes to, or a world in which a thing lasts for longer than a scenario. */
+/** Raises the codes that need a direct request, or a fault that lasts longer than a scenario. */
 export async function askAll(collector: CodeCollector): Promise<void> {
   for (const script of [refusals, uncertain, receipts, unread, lapsed, unjudged, foreign, overdue, yielded, barred]) {
     const asking = begun(collector, script === uncertain ? 1 : 0);

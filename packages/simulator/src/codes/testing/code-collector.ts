@@ -3,14 +3,14 @@ import { isCode, StoreFault } from '@idunn/kernel';
 import type { Scenario } from '../../scenario.ts';
 import { type Broken, Simulation } from '../../simulation.ts';
 
-/** Members of what is decided, told and answered under which a code of the catalogue stands. */
+/** The fields of decisions, events and answers that can hold an error code. */
 const NAMES: ReadonlySet<string> = new Set(['code', 'incident', 'note']);
 
-/** The codes of the catalogue that a script of the simulated world came to, wherever Idunn met one. */
+/** Collects the error codes that Idunn raises during simulated runs. */
 export class CodeCollector {
   readonly codes = new Set<string>();
 
-  /** The real decisions: what they are shown and what they answer is heard. */
+  /** The real decisions, wrapped to collect the codes in their inputs and results. */
   readonly #around: Broken = {
     decide: (tx, e) => {
       this.#refusalsIn(e.answers);

@@ -19,7 +19,7 @@ const first = (behaviour: Behaviour = 'good', shape = EMBEDDED): Scenario => ({
   deploys: [{ target: 'app', atMs: 10, behaviour, revision: 1 }],
 });
 
-/** The first answer, reading or write behind each of some crash points meets a fault. */
+/** Injects a fault into the first answer, reading or write after each of some crash points. */
 const meeting = (fault: FaultName, from: number, until: number, shape = EMBEDDED): readonly Scenario[] =>
   Array.from({ length: until - from }, (_, index) => ({
     ...twoDeploys('good', shape),
@@ -55,7 +55,7 @@ const atItsGate = Array.from({ length: 24 }, (_, index) => 270 + 2 * index).flat
   { ...twoDeploys('good', GATED), unreadable: [{ what: 'process', target: 'app', fromMs, untilMs: fromMs + 300 }] },
 ]);
 
-/** Courses of the world that between them come to every code; what no scenario can say is in the test. */
+/** Scenarios that together raise every code. The test itself covers those that no scenario can express. */
 export const SCRIPTS: readonly Scenario[] = [
   ...builds,
   twoDeploys('worker-exits-at-start', { ...GATED, worker: 'restart-process' }),

@@ -17,7 +17,7 @@ export interface SchemaBuild {
 
 export const LAST_LEVEL = 3;
 export const NUMBERED = ['events-v1', 'events-v2', 'events-v3'] as const;
-/** Nothing but Idunn's records says which of these is the earlier. */
+/** Only Idunn's records say which of these builds is the earlier one. */
 export const WORDS = ['plain', 'indexed', 'sharded'] as const;
 
 export const refOf = (build: SchemaBuild): string =>

@@ -58,7 +58,7 @@ export class TrueData {
     this.#schemas = schemas;
   }
 
-  /** The process that holds the lease lives, and the route leads to it. */
+  /** The process that holds the lease is running, and the route leads to it. */
   get serves(): boolean {
     const holder = this.#world.named('app')?.activation ?? '';
     const isRouted = this.#world.ledger.of('routed').at(-1)?.activations.includes(holder) === true;

@@ -16,7 +16,7 @@ export type ScriptAct =
 export interface Script {
   readonly gated: boolean;
   readonly numbered: boolean;
-  /** `blow` falls so long after the act has begun. */
+  /** `blow` is a fault that is injected `afterMs` after the act has begun. */
   readonly acts: readonly { act: ScriptAct; blow: { kind: 'crash' | 'kill' | 'reboot'; afterMs: number } | null }[];
 }
 
@@ -194,7 +194,7 @@ class Operator {
   }
 }
 
-/** The first promise that a script breaks, and what happened until then. */
+/** Runs a script. Returns the first invariant that it breaks, and what happened until then. */
 export async function follow(script: Script): Promise<{ fault: string | null; told: readonly string[] }> {
   const operator = new Operator(script);
   const { data, told } = operator;

@@ -71,7 +71,7 @@ export const EPOCH_MS = 1_000;
 export class CutLink implements MachineLink {
   readonly #world: World;
   readonly #network: RavenNetwork;
-  /** Only while its engine lives. */
+  /** A timer that fires only while its engine runs. */
   readonly #after: (ms: number, fire: () => void) => void;
   readonly #listeners: (() => void)[] = [];
   readonly #open = new Set<(silent: MachineSilent) => void>();
@@ -79,7 +79,7 @@ export class CutLink implements MachineLink {
   #bootId: string | null = null;
   #sinceMs: number;
   #losses = 0;
-  /** Told when the machine's words stop, when a session is lost, and when its words come again. */
+  /** Called when the machine stops answering, when a session is lost, and when it answers again. */
   on = { frozen: (): void => undefined, lost: (): void => undefined, heard: (): void => undefined };
 
   constructor(world: World, network: RavenNetwork, after: (ms: number, fire: () => void) => void) {

@@ -49,7 +49,7 @@ export interface ProtocolScript {
 export class ProtocolRun {
   readonly sim: Simulation;
   readonly network: FaultyNetwork;
-  /** The protocol's own promises that were broken. */
+  /** The guarantees of the protocol that were broken. */
   readonly broken: string[] = [];
   readonly points: string[] = [];
   readonly counts = { struck: 0, sessions: 0, late: 0, givenUp: 0, neverBegun: 0 };

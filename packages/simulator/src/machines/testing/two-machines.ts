@@ -93,7 +93,7 @@ export function behindNetwork(world: World, network: RavenNetwork, shapes: Scena
     const word = words.get(activation) ?? unknown('its machine is silent');
     return word.kind === 'seen' ? seen({ ...word.value, ageMs: world.time.monotonicMs - frozenAtMs }) : word;
   }
-  /** The observer hears a program only through its agent. */
+  /** The observer gets a program's presence only through its agent. */
   const read: ObserverPort['read'] = (key) => {
     const now = observer.read(key);
     if (session.isFlowing || now.kind !== 'seen' || !isThere(now.value.activation ?? '')) return now;

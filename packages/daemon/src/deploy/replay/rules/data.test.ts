@@ -134,7 +134,7 @@ test('it stops at a second folder, unless there is one for each user', () => {
   assert.equal(said(countsOf(places, { folders: [old, { ...old, path: 'ann' }, begun] })), '');
 });
 
-test('what the live version does too is no finding, and without it nothing stops', () => {
+test('behaviour that the live version shares is no finding, and without that version nothing stops', () => {
   for (const counts of [
     countsOf([rows(SITE, FRESH)]),
     countsOf([rows(SITE, SITE), rows(null, FRESH, { path: 'x' })]),

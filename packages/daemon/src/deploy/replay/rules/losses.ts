@@ -8,7 +8,7 @@ import type { CopyObservations, PageComparison } from './rule.ts';
 export const LEAST_PATTERNS = 3;
 /** A build puts its files there, under names that change with each version. */
 const BUILT = /\/(?:_next|_nuxt|_app|assets|static|build|dist|locales?)\/.*\.\w+$|\.wasm$/;
-/** These say that the visitor was too slow or too fast, and nothing about the page. */
+/** These statuses say that the visitor was too slow or too fast, and nothing about the page. */
 const ABOUT_THE_VISITOR = new Set([408, 429]);
 
 /** `way` is equal for pages that are answered alike. */

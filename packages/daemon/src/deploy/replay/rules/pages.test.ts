@@ -59,7 +59,7 @@ test('pages that were answered, but found no time to be followed, count as kept'
   assert.match(judged(pages, ...each(GONE), ...kept), /^warning/);
 });
 
-test('what a sound upgrade does is no finding', () => {
+test('a sound upgrade has no finding', () => {
   const sound = [
     each(leadsTo('/login'), leadsTo('/login')),
     each(GONE, GONE),

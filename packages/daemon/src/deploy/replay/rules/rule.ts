@@ -34,7 +34,7 @@ export interface CopyObservations {
   readonly remembered?: Remembered | undefined;
 }
 
-/** The orders beside the requests. */
+/** What the inspection must do besides replaying the requests. */
 export type Measures = Omit<InspectionOrders, 'requests' | 'repeated'>;
 
 /** What the live version must be tried for, before the new one can be blamed. */

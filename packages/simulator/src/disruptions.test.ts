@@ -60,7 +60,7 @@ function always(outcomes: readonly string[]): Readonly<Record<Row, readonly stri
 }
 
 /** The engine's own death has sweeps of its own for each kind. */
-const MISFORTUNES = ['reboot', 'incumbent', 'candidate', 'observer'] as const;
+const DISRUPTIONS = ['reboot', 'incumbent', 'candidate', 'observer'] as const;
 const TOLD: Readonly<Record<Disruption, string>> = {
   death: 'Idunn dies',
   reboot: 'the machine reboots',
@@ -70,7 +70,7 @@ const TOLD: Readonly<Record<Disruption, string>> = {
 };
 
 for (const [kind, shape] of Object.entries(SHAPES)) {
-  for (const what of MISFORTUNES) {
+  for (const what of DISRUPTIONS) {
     test(`I1, I6, I7, I9: ${kind}, whenever ${TOLD[what]}`, async (t) => {
       // Points come in pairs, before and after; an odd stride meets both.
       const struck = await disruptions(twoDeploys('good', shape), what, kind === 'embedded' ? 1 : 3);
@@ -129,7 +129,7 @@ test('I6, F16: the way back goes on from every disruption as well', async () => 
     ['exits-after-grant', GATED],
     ['never-warms', ALONE],
   ] as const) {
-    for (const what of MISFORTUNES) {
+    for (const what of DISRUPTIONS) {
       const struck = await disruptions(twoDeploys(behaviour, shape), what, 5);
       assert.deepEqual(
         struck.filter(
