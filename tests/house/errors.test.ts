@@ -58,7 +58,7 @@ test('codes are in kebab case, reasons and remedies are whole sentences', () => 
 });
 
 /** Where the commands are declared, and those of them that have commands of their own. */
-const PROGRAMS = /^packages\/cli\/src\/(?:program\/[a-z]+|[a-z]+\/(?:life-)?program)\.ts$/;
+const PROGRAMS = /^packages\/cli\/src\/(?:program\/[a-z]+|[a-z]+\/(?:build-status-)?program)\.ts$/;
 const GROUPS: ReadonlySet<string> = new Set(['key', 'secret', 'fleet', 'release', 'ladder', 'bundle']);
 
 test('F11: every command that a text of the product names is one that the program has', () => {

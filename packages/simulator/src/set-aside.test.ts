@@ -72,7 +72,7 @@ const inTheWay = (simulation: Simulation): string | undefined =>
     .map(({ detail }) => WHO.exec(detail)?.groups?.['who'])
     .find((who) => who !== undefined);
 
-test('I1, I9: whenever records are restored, a process that blocks the target is set aside, and it serves', async () => {
+test('I1, I9: after any restore of records, a blocking process is set aside and the target serves', async () => {
   let held = 0;
   for (let seed = 1; seed <= 30; seed++) {
     const roll = dice(seed);

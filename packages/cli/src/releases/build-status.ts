@@ -6,7 +6,7 @@ import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { expectOf, type PreconditionOptions } from '../program/preconditions.ts';
 import { printJson, printLines } from '../render/print.ts';
-import { renderChange, renderBuildStatus, renderLives, unseenLines } from './render.ts';
+import { renderBuildStatus, renderChange, renderLives, unseenLines } from './render.ts';
 
 export interface BuildStatusOptions extends CommonOptions, PreconditionOptions {
   readonly reason: string;

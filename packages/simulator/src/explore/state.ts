@@ -259,4 +259,4 @@ const COMPARED = /^(?:publish-route|hold-route|in-flight)/;
 const REPEATED = /^(?:observe|confirm|swap|end-process|in-flight|open-requests|hold-route|share)/;
 /** Effects whose answer carries a value beyond success. */
 const VALUED =
-  /^(?:observe|confirm|swap|relinquish|echo|end-process|in-flight|open-requests|mint|start|stage-route|diagnosis|share)/;
+  /^(?:observe|confirm|swap|relinquish|echo|end-process|in-flight|open-requests|mint|start|stage-route|diagnos|share)/;

@@ -51,7 +51,7 @@ const after = (ms: number, tx: TransactionRecord = barred, more: Partial<DeployE
 const doneBy = (decision: ReturnType<typeof decide>): string =>
   decision.kind === 'act' ? decision.effect.kind : decision.kind;
 
-test('F2, I9: past the fence with the way back barred, each launch has a time of its own for its first presence', () => {
+test('F2, I9: past the fence, if no rollback is possible, each launch has its own time for a first presence', () => {
   const waiting = after(limitMs - 1);
   assert.ok(waiting.kind === 'wait');
   assert.deepEqual([waiting.untilMs, waiting.wakeAtMs], [NOW.monotonicMs + limitMs, NOW.monotonicMs + limitMs]);

@@ -63,7 +63,7 @@ test('the next daemon repeats an undelivered notice unchanged, even if its cause
   );
 });
 
-test('an incident that ends before its opening is delivered is not open, and both notices keep their order', async () => {
+test('an incident that ends before its opening is delivered is closed, and both notices keep their order', async () => {
   const { daemon, pass, records, arrived } = incidentBench();
   let away = true;
   const first = daemon({ takes: () => !away });
