@@ -15,12 +15,6 @@ export const MEMBER_HEADER = 'idunn-member';
 /** The value of `MEMBER_HEADER` that means the machine which receives the request, whatever its name. */
 export const THIS_MEMBER = '.';
 
-/**
- * In a response, `stages` if the fleet has `progress = "stages"`. It is a header because a laptop, a tenant and a
- * deploy-only key cannot read `fleet.toml`.
- */
-export const PROGRESS_HEADER = 'idunn-progress';
-
 /** Where the relay of `idunn open` sends a browser's request; the header holds the relay's port and the real path. */
 export const PAGE_RELAY = { path: '/v1/page/relay', header: 'idunn-relayed' } as const;
 

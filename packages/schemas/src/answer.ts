@@ -47,3 +47,9 @@ export type AddedByDaemon =
   | 'attended'
   | 'dependencies'
   | 'runsAs';
+
+/**
+ * In a response, `stages` if the fleet has `progress = "stages"`. It is a header because a laptop, a tenant and a
+ * deploy-only key cannot read `fleet.toml`.
+ */
+export const PROGRESS_HEADER = 'idunn-progress';

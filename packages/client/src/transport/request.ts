@@ -1,8 +1,8 @@
 import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import { subcode } from '@idunn/kernel/messages';
 import type { RefusalAnswer } from '@idunn/schemas';
-import { type Answer, answered, declined } from '@idunn/schemas/answer';
-import { API_HEADER, API_VERSION, MEMBER_HEADER, PROGRESS_HEADER } from '../api.ts';
+import { type Answer, answered, declined, PROGRESS_HEADER } from '@idunn/schemas/answer';
+import { API_HEADER, API_VERSION, MEMBER_HEADER } from '../api.ts';
 import { type DaemonAddress, nameOfAddress, whyTunnelIsDown } from './tunnel.ts';
 import { whileAlive } from './while-alive.ts';
 

@@ -258,5 +258,7 @@ const COMPARED = /^(?:publish-route|hold-route|in-flight)/;
 /** Effects that are repeated after a moment even if they succeeded. */
 const REPEATED = /^(?:observe|confirm|swap|end-process|in-flight|open-requests|hold-route|share)/;
 /** Effects whose answer carries a value beyond success. */
-const VALUED =
-  /^(?:observe|confirm|swap|relinquish|echo|end-process|in-flight|open-requests|mint|start|stage-route|diagnos|share)/;
+const VALUED = new RegExp(
+  '^(?:observe|confirm|swap|relinquish|echo|end-process|in-flight|open-requests|' +
+    'mint|start|stage-route|diagnosis|share)',
+);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { EngineApi, EnginePorts } from '@idunn/authority';
 import { ALL_KINDS, type WatchingDaemon, watchingDaemon } from '@idunn/daemon/testing';
 import { ok } from '@idunn/kernel';
-import { type Dice, dice, NO_FAULTS, Simulation } from '@idunn/simulator';
+import { CALM, type Dice, dice, Simulation } from '@idunn/simulator';
 import { type EngineInstance, oneWriter, ownFaults } from '@idunn/simulator/testing';
 import { Ledger, type ListedBackup } from '../ledger.ts';
 import { type Log, play } from '../operator.ts';
@@ -62,7 +62,7 @@ class SimulatedServer implements Server {
   constructor(sequence: Sequence, mutation: Mutation) {
     // With an even seed, no launch dies with the daemon that has just made it, so a sound commit must go live.
     const scenario = {
-      ...NO_FAULTS,
+      ...CALM,
       seed: sequence.seed * 2,
       shapes: { [SERVICE]: SHAPES[sequence.store] },
       deploys: [],

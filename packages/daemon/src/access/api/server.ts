@@ -1,7 +1,8 @@
 import { hasNoProcess, WHOLE_FLEET } from '@idunn/authority';
-import { PROGRESS_HEADER, type Problem } from '@idunn/client';
+import type { Problem } from '@idunn/client';
 import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import { subcode } from '@idunn/kernel/messages';
+import { PROGRESS_HEADER } from '@idunn/schemas/answer';
 import { type FastifyBaseLogger, type FastifyInstance, fastify, LogController } from 'fastify';
 import { domainRoutes } from '../../apps/domains/routes.ts';
 import { execRoutes } from '../../apps/exec/routes.ts';
