@@ -38,6 +38,13 @@ function links(markdown) {
   markdown.renderer.rules.code_inline = (...given) => inlineCode(...given).replace('<code', '<code v-pre');
 }
 
+/** A forge hides the comments that enclose a benchmark's tables. Without HTML, the site would show them as text. */
+function hideBenchmarkMarks(markdown) {
+  markdown.core.ruler.before('block', 'marks', (state) => {
+    state.src = state.src.replaceAll(/^<!-- \/?bench [\w-]+ -->$/gm, '');
+  });
+}
+
 /** The browser gets these functions as text, so they may use nothing from outside. */
 const miniSearch = {
   // `hold_ms` and `source-shallow` are found whole, and by their parts.
@@ -77,7 +84,7 @@ export default {
     attrs: false,
     anchor: { slugify: anchorOf },
     languageAlias: { haproxy: 'ini', nft: 'ini' },
-    config: links,
+    config: (markdown) => markdown.use(hideBenchmarkMarks).use(links),
   },
   vite: {
     // The pages lie above site/node_modules.

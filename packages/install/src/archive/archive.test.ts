@@ -7,13 +7,13 @@ import { test } from 'node:test';
 import { installationAt } from '@idunn/kernel/helper';
 import { packageAt } from '../upgrade/package.ts';
 import { makeArchive } from './make.ts';
-import { Bench, OWN, write } from './testing/bench.ts';
+import { InstallerBench, OWN, write } from './testing/bench.ts';
 
 const OTHER = OWN === 'x64' ? 'arm64' : 'x64';
 const HOME = 'lib/node_modules/idunn';
 
 test('an archive installs readable for all, repeats, replaces the earlier version whole, and uninstalls', async (t) => {
-  const bench = new Bench(t);
+  const bench = new InstallerBench(t);
   const [one, two] = [await bench.archive('1.0.0'), await bench.archive('2.0.0')];
   assert.equal(basename(one.archive), `idunn-1.0.0-linux-${OWN}.tar.gz`);
   execFileSync('sha256sum', ['-c', one.checksum], { cwd: dirname(one.archive) });
@@ -34,7 +34,7 @@ test('an archive installs readable for all, repeats, replaces the earlier versio
 });
 
 test('the installer refuses bad input with a reason, and leaves the installed command alone', async (t) => {
-  const bench = new Bench(t);
+  const bench = new InstallerBench(t);
   const [good, next] = [await bench.archive('1.0.0'), await bench.archive('2.0.0')];
   bench.install(good);
   const refuses = (reason: RegExp, ...words: readonly string[]): void => {
@@ -67,7 +67,7 @@ test('the installer refuses bad input with a reason, and leaves the installed co
 });
 
 test('an installer that is killed at any move leaves a command that runs, and the next one clears up', async (t) => {
-  const bench = new Bench(t);
+  const bench = new InstallerBench(t);
   const [one, two] = [await bench.archive('1.0.0'), await bench.archive('2.0.0')];
   for (const move of [1, 2, 3, 4]) {
     assert.match(bench.install(one), /^0 /);
@@ -83,13 +83,13 @@ test('an installer that is killed at any move leaves a command that runs, and th
 });
 
 test('a missing libatomic is named, and the command is installed all the same', async (t) => {
-  const bench = new Bench(t);
+  const bench = new InstallerBench(t);
   const archive = await bench.archive('1.0.0', OWN, 'echo libatomic.so.1: cannot open >&2; exit 127');
   assert.match(bench.install(archive), /^0 [^]*libatomic[^]*Installed Idunn/);
 });
 
 test('the Node of another architecture comes from npm, and only if it is the pinned one', async (t) => {
-  const bench = new Bench(t);
+  const bench = new InstallerBench(t);
   const [root, into, name] = [bench.package('1.0.0'), join(bench.work, 'out'), `node-linux-${OTHER}`];
   write(bench.tools, { 'package/bin/node': '#!/bin/sh\n', 'package/package.json': '{}' });
   const served = execFileSync('tar', ['-cz', '-C', bench.tools, 'package']);

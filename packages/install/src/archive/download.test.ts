@@ -8,7 +8,7 @@ import type { AddressInfo } from 'node:net';
 import { basename, dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
-import { Bench, OWN, ROOT, write } from './testing/bench.ts';
+import { InstallerBench, OWN, ROOT, write } from './testing/bench.ts';
 
 const NAME = `idunn-2.0.0-linux-${OWN}.tar.gz`;
 const RELEASE_PATH = '/ada/idunn/releases/download/v2.0.0';
@@ -19,7 +19,7 @@ const PROGRAMS =
 
 /** Has version 1.0.0 installed, and serves 2.0.0. The installer finds only `PROGRAMS` and those that are `present`. */
 async function publish(t: TestContext, ...present: readonly string[]) {
-  const bench = new Bench(t);
+  const bench = new InstallerBench(t);
   const [old, next] = [await bench.archive('1.0.0'), await bench.archive('2.0.0')];
   bench.install(old);
   const served = dirname(next.archive);

@@ -17,7 +17,7 @@ export function write(root: string, files: Readonly<Record<string, string>>): vo
 }
 
 /** Packages with the real launcher and installer. Their Node and the machine's tools are scripts. */
-export class Bench {
+export class InstallerBench {
   readonly work: string = fs.mkdtempSync(join(tmpdir(), 'idunn archive-'));
   readonly prefix: string = join(this.work, 'my prefix');
   readonly tools: string = join(this.work, 'tools');
