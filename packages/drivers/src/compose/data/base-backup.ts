@@ -10,7 +10,7 @@ import { tarEntries } from '@idunn/release/tar';
 import { isInside } from '@idunn/stores';
 import { applyMetadata, type BlockWatch, metadataOf } from '@idunn/stores/exact';
 import { z } from 'zod';
-import { type Call, call, textOf } from '../../runtime/containers/http.ts';
+import { type Call, call, readJson } from '../../runtime/containers/http.ts';
 import { type Freezable, processesOf } from './freezer.ts';
 
 const COMMAND = ['pg_basebackup', '--pgdata=-', '--format=tar', '--wal-method=fetch', '--checkpoint=fast', '-w'];
@@ -40,7 +40,7 @@ export async function takeBaseBackup(orders: BaseBackupOrders): Promise<void> {
   const server = containers.find((one) => processesOf(one).some(worksIn));
   if (live === null || above === null || server === undefined) throw new Error('no container runs it');
   const ask = async <T>(request: Call, schema: z.ZodType<T>): Promise<T> =>
-    schema.parse(JSON.parse(orThrow(await call(socket, request, textOf))));
+    orThrow(await readJson({ socket }, request, schema));
   const { Env, User: own } = (await ask({ method: 'GET', path: `/containers/${server.id}/json` }, inspected)).Config;
   const { uid, gid } = live.status;
   // If root owns the directory, use the container's user: PostgreSQL never runs as root, and a preview must not gain

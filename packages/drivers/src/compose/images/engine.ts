@@ -2,10 +2,7 @@
 import type { Readable } from 'node:stream';
 import { type Digest, digestJson, isDigest, type Outcome, ok } from '@idunn/kernel';
 import { z } from 'zod';
-import type { ContainerEngine } from '../../runtime/containers/engine.ts';
-import { type Call, call, textOf } from '../../runtime/containers/http.ts';
-
-type Engine = Pick<ContainerEngine, 'socket'>;
+import { type EngineSocket, readJson, findJson, send } from '../../runtime/containers/http.ts';
 
 const idSchema = z.string().refine(isDigest);
 const namesSchema = z
@@ -28,44 +25,38 @@ const imageSchema = z.object({
 export type ListedImage = z.infer<typeof listedSchema>;
 export type EngineImage = z.infer<typeof imageSchema>;
 
-const read = <T>({ socket }: Engine, request: Call, schema: z.ZodType<T>): Promise<Outcome<T>> =>
-  call(socket, request, async (answer) => {
-    const text = await textOf(answer);
-    return schema.parse(answer.statusCode === 404 ? null : JSON.parse(text));
-  });
-
 /** With `repository`, lists only the images that have a name there. */
-export function listImages(engine: Engine, repository?: string): Promise<Outcome<readonly ListedImage[]>> {
+export function listImages(engine: EngineSocket, repository?: string): Promise<Outcome<readonly ListedImage[]>> {
   const query = repository === undefined ? { all: 'true' } : { filters: JSON.stringify({ reference: [repository] }) };
-  return read(engine, { method: 'GET', path: '/images/json', query }, z.array(listedSchema));
+  return readJson(engine, { method: 'GET', path: '/images/json', query }, z.array(listedSchema));
 }
 
 /** `null` if Docker has no image of this name or id. */
-export const inspectImage = (engine: Engine, name: string): Promise<Outcome<EngineImage | null>> =>
-  read(engine, { method: 'GET', path: `/images/${encodeURI(name)}/json`, allow: [404] }, imageSchema.nullable());
+export const inspectImage = (engine: EngineSocket, name: string): Promise<Outcome<EngineImage | null>> =>
+  findJson(engine, { method: 'GET', path: `/images/${encodeURI(name)}/json` }, imageSchema);
 
-export function tagImage({ socket }: Engine, imageId: Digest, name: string): Promise<Outcome<unknown>> {
+export function tagImage(engine: EngineSocket, imageId: Digest, name: string): Promise<Outcome<unknown>> {
   const colon = name.lastIndexOf(':');
   const query = { repo: name.slice(0, colon), tag: name.slice(colon + 1) };
-  return call(socket, { method: 'POST', path: `/images/${imageId}/tag`, query }, textOf);
+  return send(engine, { method: 'POST', path: `/images/${imageId}/tag`, query });
 }
 
 /** Removes a name. Docker deletes the image along with its last name. Never forces, and keeps the image's parents. */
-export const removeImage = ({ socket }: Engine, name: string): Promise<Outcome<unknown>> =>
-  call(socket, { method: 'DELETE', path: `/images/${name}`, query: { noprune: 'true' }, allow: [404] }, textOf);
+export const removeImage = (engine: EngineSocket, name: string): Promise<Outcome<unknown>> =>
+  send(engine, { method: 'DELETE', path: `/images/${name}`, query: { noprune: 'true' }, allow: [404] });
 
 /** Whether any Docker container, running or not, was made from this image or from one built on it. */
-export async function hasContainers(engine: Engine, imageId: Digest): Promise<Outcome<boolean>> {
+export async function hasContainers(engine: EngineSocket, imageId: Digest): Promise<Outcome<boolean>> {
   const query = { all: 'true', filters: JSON.stringify({ ancestor: [imageId] }) };
-  const containers = await read(engine, { method: 'GET', path: '/containers/json', query }, z.array(z.unknown()));
+  const containers = await readJson(engine, { method: 'GET', path: '/containers/json', query }, z.array(z.unknown()));
   return containers.ok ? ok(containers.value.length > 0) : containers;
 }
 
 /**
  * Loads an image archive. Returns Docker's output, because a load can fail even though the HTTP status is a success.
  */
-export const loadImage = ({ socket }: Engine, archive: Readable, signal: AbortSignal): Promise<Outcome<string>> =>
-  call(socket, { method: 'POST', path: '/images/load', query: { quiet: 'true' }, body: archive, signal }, textOf);
+export const loadImage = (engine: EngineSocket, archive: Readable, signal: AbortSignal): Promise<Outcome<string>> =>
+  send(engine, { method: 'POST', path: '/images/load', query: { quiet: 'true' }, body: archive, signal });
 
 /** Whether two images give identical containers. Their ids cannot tell: containerd's ids also cover attestations. */
 export function runsAlike(one: EngineImage, other: EngineImage): boolean {

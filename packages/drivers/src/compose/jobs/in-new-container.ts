@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { placePrivate, unlinkIfThere } from '@idunn/system/files';
 import { processIds, readArgv } from '@idunn/system/linux/proc';
-import { call } from '../../runtime/containers/http.ts';
+import { call, send } from '../../runtime/containers/http.ts';
 import { exitOf } from '../../runtime/containers/manager.ts';
 import type { ComposeContext } from '../context.ts';
 import { withAttachments } from '../links/attachments.ts';
@@ -12,7 +12,7 @@ import { joinAsExtra } from '../links/networks.ts';
 import { privateDirectory, projectName } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
 import { composeError, defaultLogging, modelForCompose, variablesForCompose } from '../run/compose-up.ts';
-import { inspectContainer, send } from '../run/engine-api.ts';
+import { inspectContainer } from '../run/engine-api.ts';
 import { checkMounts, mountsInData } from '../run/mounts.ts';
 import { guardNestedMounts } from '../run/nested-mounts.ts';
 import { isDeafTo } from '../run/signals.ts';
@@ -37,7 +37,7 @@ const modelFile = (context: ComposeContext, { target, job }: Named): string =>
   join(privateDirectory(context, projectName(context, target)), `job-${job}.json`);
 
 export const removeContainer = (context: ComposeContext, name: string): Promise<Outcome<unknown>> =>
-  send(context, { method: 'DELETE', path: `/containers/${name}`, query: { force: 'true', v: 'true' }, allow: [404] });
+  send(context.engine, { method: 'DELETE', path: `/containers/${name}`, query: { force: 'true', v: 'true' }, allow: [404] });
 
 /** Compose's arguments to start one more container of a service. The long form of `-T` varies with its version. */
 export function runArguments(project: string, file: string, container: string, service: string): readonly string[] {
@@ -118,7 +118,7 @@ function containerProcesses(
   const read = async () => answerOf(await Promise.resolve(settled).then(() => inspectContainer(context, name)));
   const signal = async (which: string): Promise<void> => {
     const path = `/containers/${name}/kill`;
-    answerOf(await send(context, { method: 'POST', path, query: { signal: which }, allow: [404, 409] }));
+    answerOf(await send(context.engine, { method: 'POST', path, query: { signal: which }, allow: [404, 409] }));
   };
   const since = sinceOf(nanosecondsOf(sinceMs));
   const query = { stdout: 'true', stderr: 'true', timestamps: 'true', follow: 'true', since };

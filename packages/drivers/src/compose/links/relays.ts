@@ -1,5 +1,6 @@
 // Lets a project's containers call other services, which mostly listen only on the machine's loopback. Each link gets a
 // small container under its name. That passes connections through a Unix socket to one on the machine's network.
+import { send } from '../../runtime/containers/http.ts';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { digestJson, type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
@@ -13,7 +14,7 @@ import { packageOf } from '../../runtime/process/managed/paths.ts';
 import type { ComposeContext } from '../context.ts';
 import { LABEL, privateDirectory, projectName } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
-import { lastLines, send } from '../run/engine-api.ts';
+import { lastLines } from '../run/engine-api.ts';
 import { RUN_LABEL } from '../run/services.ts';
 
 const innerFile = import.meta.url.endsWith('.ts')
@@ -153,7 +154,7 @@ async function startRelay(
   if (!created.ok) return created;
   for (const network of further) {
     const body = { Container: created.value, EndpointConfig: endpoint(network) };
-    const connected = await send(context, { method: 'POST', path: `/networks/${network.name}/connect`, body });
+    const connected = await send(context.engine, { method: 'POST', path: `/networks/${network.name}/connect`, body });
     if (!connected.ok) return connected;
   }
   const started = await engine.start(created.value);

@@ -1,5 +1,6 @@
 // Compares the old project with the one that is to take its place.
 
+import { inspect } from '../inspected.ts';
 import { projectOf } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
@@ -9,7 +10,6 @@ import type { RunnableProject } from '../ports.ts';
 import { dotEnvOf } from '../read/config.ts';
 import { itemsOf } from '../read/grants/findings.ts';
 import { below } from '../run/storage.ts';
-import { inspect } from '../watch/engine.ts';
 import { layersOf, writtenPlaces } from '../watch/layer.ts';
 import type { OldProject } from './sources.ts';
 
@@ -88,7 +88,7 @@ export async function differences(
     warnings.push(`A container mounts the folder of ${dotEnv}. Unless it is an env_file, backups hold it in clear.`);
   }
   for (const { id, service } of containers.filter(({ isOneOff }) => !isOneOff)) {
-    const found = await inspect(context, id);
+    const found = await inspect(context.engine, id);
     const written = found.ok && found.value ? await writtenPlaces(context, found.value, layersOf(found.value)) : null;
     const copied = unmounted.filter(({ container }) => container === id);
     const places = (written ?? []).filter((place) => copied.every((volume) => below(volume.target, place) === null));

@@ -1,7 +1,8 @@
 // Stops the old project's containers for good, and starts them again as they were.
+import { send } from '../../runtime/containers/http.ts';
 import { type Outcome, ok, pause } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
-import { inspectContainer, passesHealthCheck, send } from '../run/engine-api.ts';
+import { inspectContainer, passesHealthCheck } from '../run/engine-api.ts';
 import { DEFAULT_GRACE_MS } from '../run/services.ts';
 import { stopContainer } from '../run/stop.ts';
 import { readMoveNote, updateMoveNote } from './note.ts';
@@ -26,7 +27,7 @@ export function inStartOrder<T extends Pick<PlainContainer, 'service' | 'needs'>
 }
 
 const setPolicy = (context: ComposeContext, id: string, policy: PlainContainer['policy']): Promise<Outcome<unknown>> =>
-  send(context, { method: 'POST', path: `/containers/${id}/update`, body: { RestartPolicy: policy }, allow: [404] });
+  send(context.engine, { method: 'POST', path: `/containers/${id}/update`, body: { RestartPolicy: policy }, allow: [404] });
 
 /** Removes every container's restart policy, so that no boot brings it back, and stops the chosen ones. */
 export async function stopOld(
@@ -72,7 +73,7 @@ export async function restartOld({ context, target, from }: Move): Promise<Outco
       if (before === undefined || isOneOff) continue;
       const results = [await setPolicy(context, id, before.policy)];
       if (before.wasRunning)
-        results.push(await send(context, { method: 'POST', path: `/containers/${id}/start`, allow: [304] }));
+        results.push(await send(context.engine, { method: 'POST', path: `/containers/${id}/start`, allow: [304] }));
       const failed = results.find((result) => !result.ok);
       if (failed === undefined) continue;
       if (failed.refusal.code === 'container-engine-unreachable') return failed;

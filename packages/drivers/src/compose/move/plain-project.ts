@@ -1,8 +1,9 @@
 // Reads the projects that plain Compose runs in Docker.
+import { readJson } from '../../runtime/containers/http.ts';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { z } from 'zod';
 import { LABEL } from '../names.ts';
-import { readJson, type WithEngine } from '../run/engine-api.ts';
+import { type WithEngine } from '../run/engine-api.ts';
 
 export const PLAIN_LABEL = {
   /** This label proves that Compose made the container. The project label does not, as images pass it on. */
@@ -75,11 +76,11 @@ export interface PlainContainer {
 export type ListedContainer = z.infer<typeof listed>;
 
 export const allContainers = (context: WithEngine): Promise<Outcome<readonly ListedContainer[]>> =>
-  readJson(context, { method: 'GET', path: '/containers/json', query: { all: 'true' } }, z.array(listed));
+  readJson(context.engine, { method: 'GET', path: '/containers/json', query: { all: 'true' } }, z.array(listed));
 
 export async function allVolumes(context: WithEngine): Promise<Outcome<readonly z.infer<typeof volume>[]>> {
   const schema = z.object({ Volumes: z.array(volume).nullable() });
-  const read = await readJson(context, { method: 'GET', path: '/volumes' }, schema);
+  const read = await readJson(context.engine, { method: 'GET', path: '/volumes' }, schema);
   return read.ok ? ok(read.value.Volumes ?? []) : read;
 }
 
@@ -95,7 +96,7 @@ export async function plainContainers(context: WithEngine, name: string): Promis
   if (!all.ok) return all;
   const containers: PlainContainer[] = [];
   for (const { Id } of all.value.filter((one) => plainProjectOf(one) === name)) {
-    const read = await readJson(context, { method: 'GET', path: `/containers/${Id}/json` }, inspected);
+    const read = await readJson(context.engine, { method: 'GET', path: `/containers/${Id}/json` }, inspected);
     if (!read.ok) return read;
     containers.push(containerOf(read.value));
   }

@@ -1,4 +1,5 @@
 // The containers of an upgrade. They have no network, and run nothing but the commands that Idunn gives them.
+import { readJson } from '../../runtime/containers/http.ts';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
@@ -8,7 +9,7 @@ import { orThrow } from '../data/base-backup.ts';
 import type { ModelService } from '../model.ts';
 import type { RunnableProject } from '../ports.ts';
 import { composeUp, writeModel } from '../run/compose-up.ts';
-import { containersOf, readJson } from '../run/engine-api.ts';
+import { containersOf } from '../run/engine-api.ts';
 import { ensureResources } from '../run/resources.ts';
 import { mapValues, without } from '../run/services.ts';
 import { clearCopy, type IsolatedCopy, onCopy } from '../trial/copy.ts';
@@ -76,7 +77,7 @@ export async function runIn(
   const Env = Object.entries(variables).map(([name, value]) => `${name}=${value}`);
   const body = { Cmd: argv, User: user, Env, AttachStdin: input !== undefined, AttachStdout: true, AttachStderr: true };
   const request = { method: 'POST', path: `/containers/${id}/exec`, body, signal } as const;
-  const { Id: exec } = orThrow(await readJson(context, request, z.object({ Id: z.string() })));
+  const { Id: exec } = orThrow(await readJson(context.engine, request, z.object({ Id: z.string() })));
   const socket = orThrow(await attachTo(context.engine.socket, exec, false));
   const close = (): void => void socket.destroy();
   signal.addEventListener('abort', close);

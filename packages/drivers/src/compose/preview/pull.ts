@@ -1,5 +1,6 @@
 // I11: a branch gets only the images that anybody could pull, and those that the operator names.
 
+import { send } from '../../runtime/containers/http.ts';
 import { isPublicRegistry } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { type ImageName, isOfRegistries } from '@idunn/kernel/dockerfile';
@@ -7,7 +8,6 @@ import { type BaseImage, obtainBase, RELEASES } from '../../build/dockerfile/bas
 import type { ImageWork } from '../images/call.ts';
 import { inspectImage } from '../images/engine.ts';
 import { registryDigest } from '../images/list.ts';
-import { send } from '../run/engine-api.ts';
 
 /** The `REPOSITORY@DIGEST` of images that were served without a login. Docker Hub counts each question as a pull. */
 const knownPublic = new Set<string>();
@@ -46,7 +46,7 @@ export async function obtainForPreview(
   if (isNamed || knownPublic.has(pinned)) return base;
   // Docker may have pulled the image with root's login, so check that the registry also serves it without a login.
   const shown =
-    had.value === null ? base : await send(context, { method: 'GET', path: `/distribution/${pinned}/json`, signal });
+    had.value === null ? base : await send(context.engine, { method: 'GET', path: `/distribution/${pinned}/json`, signal });
   if (shown.ok) {
     if (knownPublic.size >= KNOWN_PUBLIC_LIMIT) knownPublic.clear();
     knownPublic.add(pinned);

@@ -1,4 +1,5 @@
 // Adds a layer that lets the preview's user run an image which expects root or its own user.
+import { readJson } from '../../runtime/containers/http.ts';
 import { createWriteStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join, posix } from 'node:path';
@@ -16,7 +17,6 @@ import { homeOf, openedEntry, RULES_VERSION } from '../../build/dockerfile/open-
 import { type EngineImage, inspectImage } from '../images/engine.ts';
 import { repositoryOf } from '../images/names.ts';
 import { textOf } from '../read/grants/findings.ts';
-import { readJson } from '../run/engine-api.ts';
 import { labelsOf } from '../run/rewrite.ts';
 import { below } from '../run/storage.ts';
 import type { PreviewBuild } from './build.ts';
@@ -71,7 +71,7 @@ async function writeLayer(work: PreviewBuild, Image: string, layer: UserLayer, f
   const Labels = { ...labelsOf(context.fleet, { target, isCopy: true }), ...NO_PROJECT };
   const body = { Image, Entrypoint: ['none'], Labels, HostConfig: { NetworkMode: 'none' } };
   const request = { method: 'POST', path: '/containers/create', body } as const;
-  const made = await readJson(context, request, z.object({ Id: z.string() }));
+  const made = await readJson(context.engine, request, z.object({ Id: z.string() }));
   if (!made.ok) return made;
   const written = await context.engine.download(`/containers/${made.value.Id}/export`, signal, (files) =>
     pipeline(

@@ -1,10 +1,10 @@
 // Makes the Redis and Valkey servers of a project save, so that a copy of its files holds their data.
+import { readJson } from '../../runtime/containers/http.ts';
 import { z } from 'zod';
 import type { ComposeContext } from '../context.ts';
 import { type Freezable, processesOf } from '../data/freezer.ts';
 import { runningContainers } from '../data/thaw.ts';
 import { type RunInContainer, runIn } from '../postgres/containers.ts';
-import { readJson } from '../run/engine-api.ts';
 import { directoryOfServer, type RedisProcess, redisProcesses } from './processes.ts';
 import { saveServer } from './save.ts';
 
@@ -47,7 +47,7 @@ async function whyUnsaved(
   const directory = await directoryOfServer(server.pid, from).catch(() => null);
   if (directory === null) return 'Idunn could not look at its directory';
   if (directory.kind === 'unused' || (directory.kind === 'layer' && !USUAL_DIRECTORY.test(directory.path))) return null;
-  const found = await readJson(context, { method: 'GET', path: `/containers/${container.id}/json` }, inspected);
+  const found = await readJson(context.engine, { method: 'GET', path: `/containers/${container.id}/json` }, inspected);
   if (!found.ok) return 'Docker did not describe its container';
   const ended = new AbortController();
   const signal = AbortSignal.any([outer, ended.signal]);

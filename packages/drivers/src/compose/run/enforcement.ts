@@ -1,13 +1,14 @@
 // Finds the limits that Docker cannot enforce. If a cgroup controller is missing, Docker usually drops the limit and
 // starts the container anyway.
 
+import { readJson } from '../../runtime/containers/http.ts';
 import type { ProjectContract, ProjectOutline } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import type { ProjectOrder } from '@idunn/release';
 import { z } from 'zod';
 import type { ComposeModel, ModelService } from '../model.ts';
-import { readJson, type WithEngine } from './engine-api.ts';
+import { type WithEngine } from './engine-api.ts';
 import { limitsOf } from './limits.ts';
 
 export type LimitKinds = NonNullable<ProjectContract['unenforcedLimits']>;
@@ -24,7 +25,7 @@ const ENABLE =
   'cmdline.txt and reboot. In LXC, the host must delegate them.';
 
 export async function unenforcedLimits(context: WithEngine): Promise<Outcome<LimitKinds>> {
-  const info = await readJson(context, { method: 'GET', path: '/info' }, z.record(z.string(), z.unknown()));
+  const info = await readJson(context.engine, { method: 'GET', path: '/info' }, z.record(z.string(), z.unknown()));
   return info.ok ? ok(KINDS.filter((kind) => info.value[NAMES[kind].info] === false)) : info;
 }
 

@@ -1,7 +1,8 @@
 // The calls of Docker's API about the containers of one placement: the live project, or a copy.
-import { type Outcome, ok, parseJsonOrNull } from '@idunn/kernel';
+import { type InspectedContainer, inspect, NUMBER_LABEL } from '../inspected.ts';
+import { type Outcome, ok } from '@idunn/kernel';
 import { z } from 'zod';
-import { type Call, call, readFrames, textOf } from '../../runtime/containers/http.ts';
+import { type Call, call, readFrames, textOf, readJson } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
 import { isOfBuild, isOfJob, LABEL, serviceIn } from '../names.ts';
 
@@ -9,36 +10,8 @@ export type WithEngine = Pick<ComposeContext, 'engine'>;
 
 /** The most characters that are kept of each line of a container's log. */
 const LINE_LIMIT = 1_000;
-const NUMBER_LABEL = 'com.docker.compose.container-number';
 
-const labelsSchema = z.record(z.string(), z.string());
 const listSchema = z.array(z.object({ Id: z.string(), Names: z.array(z.string()).nullish() }));
-const inspectedSchema = z.object({
-  Id: z.string(),
-  Image: z.string(),
-  State: z.object({
-    Status: z.string(),
-    Running: z.boolean(),
-    Pid: z.int(),
-    ExitCode: z.int(),
-    OOMKilled: z.boolean(),
-    StartedAt: z.string(),
-    FinishedAt: z.string(),
-    Health: z
-      .object({ Status: z.string(), FailingStreak: z.int(), Log: z.array(z.object({ Output: z.string() })).nullish() })
-      .nullish(),
-  }),
-  Config: z.object({
-    Labels: labelsSchema,
-    Tty: z.boolean(),
-    StopSignal: z.string().nullish(),
-    StopTimeout: z.int().nullish(),
-    Healthcheck: z.object({ Test: z.array(z.string()).nullish() }).nullish(),
-    Shell: z.array(z.string()).nullish(),
-  }),
-  HostConfig: z.object({ NetworkMode: z.string() }),
-  NetworkSettings: z.object({ Networks: z.record(z.string(), z.object({ IPAddress: z.string() })).nullable() }),
-});
 
 export interface ProjectContainer {
   readonly id: string;
@@ -65,12 +38,6 @@ export interface ProjectContainer {
   readonly addresses: Readonly<Record<string, string>>;
 }
 
-export const readJson = <T>({ engine }: WithEngine, request: Call, schema: z.ZodType<T>): Promise<Outcome<T>> =>
-  call(engine.socket, request, async (answer) => schema.parse(parseJsonOrNull(await textOf(answer))));
-
-export const send = ({ engine }: WithEngine, request: Call): Promise<Outcome<string>> =>
-  call(engine.socket, request, textOf);
-
 /** The labels in `present` may have any value. */
 export function labelFilter(
   wantedLabels: Readonly<Record<string, string>>,
@@ -81,11 +48,9 @@ export function labelFilter(
 }
 
 /** Reads one container. Returns `null` if it does not exist. */
-export function inspectContainer({ engine }: WithEngine, id: string): Promise<Outcome<ProjectContainer | null>> {
-  return call(engine.socket, { method: 'GET', path: `/containers/${id}/json`, allow: [404] }, async (answer) => {
-    const text = await textOf(answer);
-    return answer.statusCode === 404 ? null : containerOf(inspectedSchema.parse(parseJsonOrNull(text)));
-  });
+export async function inspectContainer({ engine }: WithEngine, id: string): Promise<Outcome<ProjectContainer | null>> {
+  const found = await inspect(engine, id);
+  return found.ok ? ok(found.value && containerOf(found.value)) : found;
 }
 
 /** Whether the container belongs to a further replica or a canary. */
@@ -110,7 +75,7 @@ export async function containersWith(
   present: readonly string[] = [],
 ): Promise<Outcome<readonly ProjectContainer[]>> {
   const query = { all: 'true', ...labelFilter(wantedLabels, present) };
-  const listed = await readJson(context, { method: 'GET', path: '/containers/json', query }, listSchema);
+  const listed = await readJson(context.engine, { method: 'GET', path: '/containers/json', query }, listSchema);
   if (!listed.ok) return listed;
 
   const containers: ProjectContainer[] = [];
@@ -124,11 +89,11 @@ export async function containersWith(
   return ok(containers.toSorted((one, other) => Number(one.labels[NUMBER_LABEL]) - Number(other.labels[NUMBER_LABEL])));
 }
 
-function containerOf(inspected: z.infer<typeof inspectedSchema>): ProjectContainer {
+function containerOf(inspected: InspectedContainer): ProjectContainer {
   const { Id, Image, State, Config, HostConfig, NetworkSettings } = inspected;
   const [form, ...words] = Config.Healthcheck?.Test ?? [];
   const argv = form === 'CMD-SHELL' ? [...(Config.Shell ?? ['/bin/sh', '-c']), ...words] : words;
-  const networks = Object.entries(NetworkSettings.Networks ?? {}).filter(([, { IPAddress }]) => IPAddress !== '');
+  const networks = Object.entries(NetworkSettings?.Networks ?? {}).filter(([, { IPAddress }]) => IPAddress !== '');
   // A pause leaves a container `unhealthy` until its next check, although none has failed.
   const isUnchecked = State.Health?.Status === 'unhealthy' && State.Health.FailingStreak === 0;
   const status = isUnchecked ? 'starting' : (State.Health?.Status ?? '');
@@ -136,7 +101,7 @@ function containerOf(inspected: z.infer<typeof inspectedSchema>): ProjectContain
     id: Id,
     service: serviceIn(Config.Labels).service,
     image: Image,
-    labels: Config.Labels,
+    labels: Config.Labels ?? {},
     isRunning: State.Running,
     isPaused: State.Status === 'paused',
     pid: State.Pid,
@@ -192,14 +157,14 @@ export async function succeedsIn(
 ): Promise<boolean> {
   const body = { ...command, AttachStdout: true, AttachStderr: true };
   const request: Call = { method: 'POST', path: `/containers/${id}/exec`, body, signal };
-  const created = await readJson(context, request, z.object({ Id: z.string() }));
+  const created = await readJson(context.engine, request, z.object({ Id: z.string() }));
   if (!created.ok) return false;
   const path = `/exec/${created.value.Id}`;
   await call(context.engine.socket, { method: 'POST', path: `${path}/start`, body: {}, signal }, async (answer) => {
     for await (const _ of answer);
   });
   const ended = await readJson(
-    context,
+    context.engine,
     { method: 'GET', path: `${path}/json`, signal },
     z.object({ Running: z.boolean(), ExitCode: z.int().nullable() }),
   );

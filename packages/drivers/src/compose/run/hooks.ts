@@ -1,5 +1,6 @@
 // Compose runs a container's `pre_start` and `post_start` hooks. Idunn stops containers itself, so it runs the
 // `pre_stop` hooks.
+import { readJson, send } from '../../runtime/containers/http.ts';
 import { join } from 'node:path';
 import { type Outcome, ok, parseJsonOrNull } from '@idunn/kernel';
 import { placePrivate, readIfThere } from '@idunn/system/files';
@@ -8,7 +9,7 @@ import type { ComposeContext } from '../context.ts';
 import { type ModelService, unescaped } from '../model.ts';
 import { isOfBuild, LABEL, privateDirectory } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
-import { type ExecCommand, labelFilter, type ProjectContainer, readJson, send, succeedsIn } from './engine-api.ts';
+import { type ExecCommand, labelFilter, type ProjectContainer, succeedsIn } from './engine-api.ts';
 import { RUN_LABEL } from './services.ts';
 
 const hookSchema = z.object({
@@ -94,14 +95,14 @@ export async function removePreStartContainers(
     all: 'true',
     ...labelFilter({ [LABEL.project]: labels[LABEL.project] ?? '', [LABEL.service]: service }),
   };
-  const listed = await readJson(context, { method: 'GET', path: '/containers/json', query }, listSchema);
+  const listed = await readJson(context.engine, { method: 'GET', path: '/containers/json', query }, listSchema);
   if (!listed.ok) return listed;
   for (const { Id } of listed.value.filter(({ Names }) => Names?.some(isOfBuild))) {
     const path = `/containers/${Id}`;
-    const read = await readJson(context, { method: 'GET', path: `${path}/json`, allow: [404] }, lenderSchema);
+    const read = await readJson(context.engine, { method: 'GET', path: `${path}/json`, allow: [404] }, lenderSchema);
     const isHook = read.ok && read.value.HostConfig?.VolumesFrom?.includes(id) === true;
     const removed = isHook
-      ? await send(context, { method: 'DELETE', path, query: { force: 'true' }, allow: [404, 409] })
+      ? await send(context.engine, { method: 'DELETE', path, query: { force: 'true' }, allow: [404, 409] })
       : read;
     if (!removed.ok) return removed;
   }

@@ -1,12 +1,12 @@
 // Protects mounts that lie inside another container's writable mount. That container could swap the directory for a
 // link after Idunn's check, and Docker would follow the link (I11). Docker does not follow it for a volume's subpath,
 // so such mounts become subpaths.
+import { readJson } from '../../runtime/containers/http.ts';
 import { join, posix } from 'node:path';
 import { z } from 'zod';
 import type { ComposeContext } from '../context.ts';
 import { type ComposeModel, escaped, type ModelMount, type ModelService, unescaped } from '../model.ts';
 import type { ProjectPlacement } from '../names.ts';
-import { readJson } from './engine-api.ts';
 import { labelsOf } from './rewrite.ts';
 import { countOf, lendersOf, mapValues } from './services.ts';
 import { below, bound, deviceOf, pathsOf } from './storage.ts';
@@ -83,7 +83,7 @@ const capable = new WeakSet<object>();
 export async function hasSubpaths(context: ComposeContext): Promise<boolean> {
   if (capable.has(context.compose)) return true;
   const [engine, compose] = await Promise.all([
-    readJson(context, { method: 'GET', path: '/version' }, z.object({ ApiVersion: z.string() })),
+    readJson(context.engine, { method: 'GET', path: '/version' }, z.object({ ApiVersion: z.string() })),
     context.compose.run({ args: ['version', '--short'], signal: AbortSignal.timeout(VERSION_MS) }),
   ]);
   if (!engine.ok || !isAtLeast(engine.value.ApiVersion, LEAST.api)) return false;

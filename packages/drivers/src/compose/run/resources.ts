@@ -1,4 +1,5 @@
 // Creates and removes the networks and volumes of a placement. Compose gets them as external ones.
+import { readJson, send } from '../../runtime/containers/http.ts';
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
@@ -8,7 +9,7 @@ import type { ComposeContext } from '../context.ts';
 import { type ComposeModel, unescaped } from '../model.ts';
 import { LABEL, type ProjectPlacement, projectDirectory } from '../names.ts';
 import { digestOf } from './digests.ts';
-import { labelFilter, readJson, send, type WithEngine } from './engine-api.ts';
+import { labelFilter, type WithEngine } from './engine-api.ts';
 import { mapValues, RUN_LABEL } from './services.ts';
 import type { Resource } from './storage.ts';
 import { readStored, updateStored } from './stored.ts';
@@ -94,7 +95,7 @@ export async function removeResources(
   const query = labelFilter(labels);
   const [networks, volumes] = await Promise.all([
     networksWith(context, labels),
-    readJson(context, { method: 'GET', path: '/volumes', query }, volumesSchema),
+    readJson(context.engine, { method: 'GET', path: '/volumes', query }, volumesSchema),
   ]);
   if (!networks.ok) return networks;
   if (!volumes.ok) return volumes;
@@ -110,18 +111,18 @@ export async function removeResources(
       .map(({ Id }) => removeNetwork(context, Id)),
     ...(volumes.value.Volumes ?? [])
       .filter((resource) => !keptVolumes.includes(resource))
-      .map(({ Name }) => send(context, { method: 'DELETE', path: `/volumes/${Name}`, allow: [404, 409] })),
+      .map(({ Name }) => send(context.engine, { method: 'DELETE', path: `/volumes/${Name}`, allow: [404, 409] })),
   ]);
   const failed = removed.find((result) => !result.ok);
   return failed?.ok === false ? failed : ok({ networks: keptNetworks, volumes: keptVolumes.map(({ Name }) => Name) });
 }
 
 export const networksWith = (context: WithEngine, labels: Readonly<Record<string, string>>) =>
-  readJson(context, { method: 'GET', path: '/networks', query: labelFilter(labels) }, networksSchema);
+  readJson(context.engine, { method: 'GET', path: '/networks', query: labelFilter(labels) }, networksSchema);
 
 /** As with `docker compose down`, a network stays while a container of somebody else is attached to it. */
 export const removeNetwork = (context: WithEngine, id: string): Promise<Outcome<unknown>> =>
-  send(context, { method: 'DELETE', path: `/networks/${id}`, allow: [403, 404, 409] });
+  send(context.engine, { method: 'DELETE', path: `/networks/${id}`, allow: [403, 404, 409] });
 
 /** Makes Docker have exactly the model's networks and volumes. The containers that differ must be gone. */
 export async function ensureResources(
@@ -166,7 +167,7 @@ async function createVolume(context: WithEngine, placement: ProjectPlacement, ke
     Labels,
   };
   const created = await readJson(
-    context,
+    context.engine,
     { method: 'POST', path: '/volumes/create', body },
     z.object({ Labels: labelsSchema }),
   );
@@ -218,7 +219,7 @@ async function createNetwork(
       IPAM: { Driver: ipam.driver ?? 'default', Options: ipam.options, Config: [...subnets.map(ipamOf), ...written] },
       Labels: labelsFor(network, placement, 'network', key),
     };
-    const created = await send(context, { method: 'POST', path: '/networks/create', body });
+    const created = await send(context.engine, { method: 'POST', path: '/networks/create', body });
     return created.ok ? ok(subnets) : created;
   };
 
@@ -243,8 +244,8 @@ async function candidateSubnets(
 ): Promise<Outcome<readonly string[]>> {
   const projects = dirname(projectDirectory(context, 'any'));
   const [networks, info, routes, reserved] = await Promise.all([
-    readJson(context, { method: 'GET', path: '/networks' }, networksSchema),
-    readJson(context, { method: 'GET', path: '/info' }, poolsSchema),
+    readJson(context.engine, { method: 'GET', path: '/networks' }, networksSchema),
+    readJson(context.engine, { method: 'GET', path: '/info' }, poolsSchema),
     readFile('/proc/net/route', 'utf8').then(routedSubnets),
     namesIn(projects).then((names) =>
       Promise.all(

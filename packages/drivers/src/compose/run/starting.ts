@@ -1,9 +1,10 @@
 // Tracks each container while its project starts: checks its health, and decides whether to restart it after an exit.
+import { send } from '../../runtime/containers/http.ts';
 import { constants } from 'node:os';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
 import type { ProjectPlacement } from '../names.ts';
-import { type ProjectContainer, passesHealthCheck, send } from './engine-api.ts';
+import { type ProjectContainer, passesHealthCheck } from './engine-api.ts';
 import { afterExit, awaitedOf, backOffMs, type ServiceProgress, START_LIMITS, type StartupExit } from './judge.ts';
 import { listensOutward } from './listeners.ts';
 import { checkMounts } from './mounts.ts';
@@ -40,7 +41,7 @@ export async function restartContainer(
   id: string,
 ): Promise<Outcome<unknown>> {
   const safe = await checkMounts(placement, service.mounts);
-  return safe.ok ? send(context, { method: 'POST', path: `/containers/${id}/start`, allow: [304] }) : safe;
+  return safe.ok ? send(context.engine, { method: 'POST', path: `/containers/${id}/start`, allow: [304] }) : safe;
 }
 
 /** One container during a start. */

@@ -1,5 +1,6 @@
 // Stops and removes a project's containers, each after those that depend on it.
 
+import { send } from '../../runtime/containers/http.ts';
 import { type Outcome, ok, within } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { ComposeContext } from '../context.ts';
@@ -8,7 +9,7 @@ import { LABEL, type ProjectPlacement, privateDirectory } from '../names.ts';
 import type { StopProject } from '../ports.ts';
 import { beforeRemoval } from '../watch/removal.ts';
 import { stayingContainers } from './digests.ts';
-import { containersWith, type ProjectContainer, send } from './engine-api.ts';
+import { containersWith, type ProjectContainer } from './engine-api.ts';
 import { removePreStartContainers, runPreStopHooks } from './hooks.ts';
 import { listensOutward } from './listeners.ts';
 import { removeResources } from './resources.ts';
@@ -69,9 +70,9 @@ export async function removeContainers(
       await beforeRemoval(context, { target, service, id });
     }
     const path = `/containers/${id}`;
-    const removed = await send(context, { method: 'DELETE', path, query: { force: 'true', v: 'true' }, allow: [404] });
+    const removed = await send(context.engine, { method: 'DELETE', path, query: { force: 'true', v: 'true' }, allow: [404] });
     if (removed.ok || !removed.refusal.reason.includes('already in progress')) return removed;
-    return send(context, { method: 'POST', path: `${path}/wait`, query: { condition: 'removed' }, allow: [404] });
+    return send(context.engine, { method: 'POST', path: `${path}/wait`, query: { condition: 'removed' }, allow: [404] });
   };
 
   const failed = (await Promise.all(containers.map(remove))).find((one) => !one.ok);
@@ -87,16 +88,16 @@ export async function stopContainer(
   const { id, pid, stopSignal, isRunning, isPaused } = container;
   if (!isRunning) return ok('stopped');
   const path = `/containers/${id}`;
-  if (isPaused) await send(context, { method: 'POST', path: `${path}/unpause` });
+  if (isPaused) await send(context.engine, { method: 'POST', path: `${path}/unpause` });
   const graceMs = container.graceMs ?? Math.min(longestMs, DEFAULT_GRACE_MS);
   await runPreStopHooks(context, container, graceMs);
 
-  const kill = () => send(context, { method: 'POST', path: `${path}/kill` });
+  const kill = () => send(context.engine, { method: 'POST', path: `${path}/kill` });
   const hadHandler = await hasHandler(pid, stopSignal);
   if (!hadHandler && (await isDeafTo(pid, stopSignal))) await kill();
   const query = { t: String(Math.ceil(graceMs / 1_000)) };
   const signal = AbortSignal.timeout(graceMs + KILL_MS);
-  const stopping = send(context, { method: 'POST', path: `${path}/stop`, query, allow: [304, 404], signal });
+  const stopping = send(context.engine, { method: 'POST', path: `${path}/stop`, query, allow: [304, 404], signal });
 
   for (;;) {
     const ended = await within(context.timers, LOOK_MS, stopping);

@@ -1,4 +1,5 @@
 // Runs a project's own checks on its copy, each as `docker compose run --rm --no-deps` would.
+import { send } from '../../runtime/containers/http.ts';
 import { join } from 'node:path';
 import type { CheckResult, InspectionOrders } from '@idunn/authority';
 import { checksOf } from '@idunn/config';
@@ -12,7 +13,7 @@ import { withAttachments } from '../links/attachments.ts';
 import { joinSharedNetworks } from '../links/networks.ts';
 import type { RunnableProject } from '../ports.ts';
 import { composeError, modelForCompose, variablesForCompose } from '../run/compose-up.ts';
-import { inspectContainer, lastLines, send } from '../run/engine-api.ts';
+import { inspectContainer, lastLines } from '../run/engine-api.ts';
 import { checkMounts, mountsInData } from '../run/mounts.ts';
 import { guardNestedMounts } from '../run/nested-mounts.ts';
 import { hidingCredentials } from './credentials.ts';
@@ -69,7 +70,7 @@ async function runCheck(
   try {
     const failure = await startCheck(context, project, name, id);
     if (failure !== null) return failure;
-    const waited = await send(context, { method: 'POST', path: `/containers/${id}/wait`, signal });
+    const waited = await send(context.engine, { method: 'POST', path: `/containers/${id}/wait`, signal });
     const found = await inspectContainer(context, id);
     if (!found.ok) return unseen(found.refusal.reason);
     if (found.value === null) return unseen('its container was removed');

@@ -1,12 +1,13 @@
 // Measures the memory and CPU time of a project's containers. The memory estimates what a copy will need, and the CPU
 // time tells whether a copy is still busy.
+import { readJson } from '../../runtime/containers/http.ts';
 import { pause } from '@idunn/kernel';
 import { workTimers } from '@idunn/kernel/helper';
 import { availableMemory, figureOf, kernelFile, processesOfContainer } from '@idunn/system';
 import { z } from 'zod';
 import type { ComposeContext } from '../context.ts';
 import { LABEL, projectName } from '../names.ts';
-import { inspectContainer, readJson } from '../run/engine-api.ts';
+import { inspectContainer } from '../run/engine-api.ts';
 import { usageOfProcesses } from '../watch/process-usage.ts';
 import { watchCrashLoops } from './crash-loops.ts';
 
@@ -37,7 +38,7 @@ export async function usageOf(context: ComposeContext, project: string): Promise
   const running = listed.ok ? listed.value.filter(({ State }) => State === 'running') : [];
   const query = { stream: 'false', 'one-shot': 'true' };
   const reads = running.map(async ({ Id: id, Labels: { [LABEL.service]: service = '' } }) => {
-    const read = await readJson(context, { method: 'GET', path: `/containers/${id}/stats`, query }, statsSchema);
+    const read = await readJson(context.engine, { method: 'GET', path: `/containers/${id}/stats`, query }, statsSchema);
     if (!read.ok) return { id, service, memoryBytes: null, cpuMs: 0 };
     // The names differ between the two versions of control groups.
     const {

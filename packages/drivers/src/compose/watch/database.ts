@@ -1,9 +1,10 @@
 // Describes a database container from what Docker and the disk show. Nothing is run in the container.
+import { findJson } from '../../runtime/containers/http.ts';
 import { type DatabaseProduct, type Outcome, ok, SERVERS } from '@idunn/kernel';
 import { diskUsage } from '@idunn/system';
 import { z } from 'zod';
 import { type DatabaseSettings, databaseSettings } from './database-settings.ts';
-import { type Engine, liveContainers, readJson, serviceOf } from './engine.ts';
+import { type Engine, liveContainers, serviceOf } from './containers.ts';
 
 const DATA_PATHS = [...Object.values(SERVERS).map(({ dataPath }) => dataPath), '/home/postgres/pgdata', '/bitnami'];
 const DATA_PATH = new RegExp(`^(?:${DATA_PATHS.join('|')})(?:/|$)`);
@@ -26,9 +27,9 @@ export async function containerDatabase(
   const live = all.value.find((one) => serviceOf(one) === service);
   if (live === undefined) return ok(null);
 
-  const container = await readJson(context, { method: 'GET', path: `/containers/${live.Id}/json` }, mounted);
+  const container = await findJson(context.engine, { method: 'GET', path: `/containers/${live.Id}/json` }, mounted);
   if (!container.ok) return container;
-  const image = await readJson(context, { method: 'GET', path: `/images/${live.Image}/json` }, configured);
+  const image = await findJson(context.engine, { method: 'GET', path: `/images/${live.Image}/json` }, configured);
   if (!image.ok) return image;
   if (container.value === null) return ok(null);
 
@@ -49,7 +50,7 @@ async function bytesIn(
 ): Promise<number | null> {
   let total: number | null = null;
   for (const { Name, Source } of mounts) {
-    const named = Name ? await readJson(context, { method: 'GET', path: `/volumes/${Name}` }, volume) : ok(null);
+    const named = Name ? await findJson(context.engine, { method: 'GET', path: `/volumes/${Name}` }, volume) : ok(null);
     // Docker's own directory for a bound volume is empty while no container runs, so measure the bound path.
     const bytes = named.ok ? await diskUsage(named.value?.Options?.device ?? Source, signal) : null;
     if (bytes === null) return null;

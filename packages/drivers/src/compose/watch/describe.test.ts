@@ -1,9 +1,9 @@
+import { type InspectedContainer } from '../inspected.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LABEL } from '../names.ts';
 import { chooseContainer } from './choose.ts';
 import { describeContainers } from './describe.ts';
-import type { InspectedContainer } from './engine.ts';
 import { noteAfter } from './events.ts';
 import { type ContainerNote, FIRST_NOTE } from './notes.ts';
 
@@ -23,11 +23,11 @@ const container = (
   Name: service,
   Created: AT,
   Image: 'sha256:0',
-  State: { Status: 'running', Pid: 9, ExitCode: 0, OOMKilled: false, StartedAt: AT, FinishedAt: AT, ...state },
+  State: { Status: 'running', Running: true, Pid: 9, ExitCode: 0, OOMKilled: false, StartedAt: AT, FinishedAt: AT, ...state },
   Config: { Tty: false, Labels: { [LABEL.service]: service, 'com.docker.compose.container-number': `${number}` } },
-  HostConfig: {},
+  HostConfig: { NetworkMode: 'default' },
 });
-const exited = (ExitCode: number) => ({ Status: 'exited', Pid: 0, ExitCode });
+const exited = (ExitCode: number) => ({ Status: 'exited', Running: false, Pid: 0, ExitCode });
 
 function described(
   all: readonly InspectedContainer[] | null,

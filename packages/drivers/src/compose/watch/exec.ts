@@ -1,18 +1,19 @@
 // Runs `idunn exec` in a container of a project, as `docker compose exec` would. The difference is that processes
 // started in a terminal end with that terminal, as they do for any other service.
+import { inspect } from '../inspected.ts';
 import { join } from 'node:path';
 import { projectOf } from '@idunn/config';
 import { isErrno, type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
 import { kernelFile } from '@idunn/system';
 import { makeDirectory, placePrivate, readOwnIfThere, unlinkIfThere } from '@idunn/system/files';
 import { z } from 'zod';
-import { call, textOf } from '../../runtime/containers/http.ts';
+import { call, textOf, findJson } from '../../runtime/containers/http.ts';
 import type { ExecCause, ExecEnd, ExecOrders, RunningExec, WindowSize } from '../../runtime/supervisor/executing.ts';
 import { storedNote, websiteContainerOf } from '../activation/notes.ts';
 import type { ComposeContext } from '../context.ts';
 import { betweenFreezes } from '../data/thaw.ts';
 import { chooseContainer } from './choose.ts';
-import { inspect, liveContainers, readJson } from './engine.ts';
+import { liveContainers } from './containers.ts';
 import { killLeftovers, TERMINAL_VARIABLE } from './exec-leftovers.ts';
 import { attachTo, outputsOf } from './exec-streams.ts';
 
@@ -62,7 +63,7 @@ async function startExec(context: ComposeContext, orders: ExecOrders): Promise<O
     }),
   };
   const path = `/containers/${chosen.value.Id}/exec`;
-  const created = await readJson(context, { method: 'POST', path, body }, z.object({ Id: z.string() }));
+  const created = await findJson(context.engine, { method: 'POST', path, body }, z.object({ Id: z.string() }));
   if (!created.ok) return created;
   if (created.value === null)
     return refused(refusal('exec-not-serving', `The container of ${target} was just removed.`));
@@ -148,7 +149,7 @@ export const exitCodeOf = async (context: ComposeContext, exec: string): Promise
 /** Polls the command's state until `isWanted` accepts it. Returns `null` if Docker reports no such state in time. */
 export async function pollState(context: ComposeContext, exec: string, isWanted: (state: ExecState) => boolean) {
   for (let attemptsLeft = POLLING.times; attemptsLeft > 0; attemptsLeft -= 1) {
-    const state = await readJson(context, { method: 'GET', path: `/exec/${exec}/json` }, execState);
+    const state = await findJson(context.engine, { method: 'GET', path: `/exec/${exec}/json` }, execState);
     if (!state.ok || state.value === null) return null;
     if (isWanted(state.value)) return state.value;
     await pause(context.timers, POLLING.ms);
@@ -173,7 +174,7 @@ async function signalExec(context: ComposeContext, exec: string, name: NodeJS.Si
 
 /** Docker reports a command's end before that of its container, so this also looks at the container's process. */
 export async function hasStopped(context: ComposeContext, id: string): Promise<boolean> {
-  const inspected = await inspect(context, id);
+  const inspected = await inspect(context.engine, id);
   if (!inspected.ok) return false;
   return inspected.value === null || kernelFile(`/proc/${inspected.value.State.Pid}/cmdline`) === '';
 }

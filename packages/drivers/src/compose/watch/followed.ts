@@ -1,8 +1,9 @@
+import { type InspectedContainer, inspect } from '../inspected.ts';
 import type { IncomingMessage } from 'node:http';
 import { messageOf, pause, within } from '@idunn/kernel';
 import { call } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
-import { type InspectedContainer, inspect, serviceOf } from './engine.ts';
+import { serviceOf } from './containers.ts';
 import { type ContainerEvent, noteAfter } from './events.ts';
 import { layersOf } from './layer.ts';
 import { appendLines, logFileOf } from './log-file.ts';

@@ -1,5 +1,6 @@
 // Saves what a container wrote outside its volumes. The container itself cannot be kept: Compose would find it by its
 // labels.
+import { type InspectedContainer } from '../inspected.ts';
 import { readdirSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -11,7 +12,7 @@ import { z } from 'zod';
 import type { ComposeContext } from '../context.ts';
 import { projectDirectory } from '../names.ts';
 import { runInGroup } from '../program.ts';
-import { type InspectedContainer, serviceOf } from './engine.ts';
+import { serviceOf } from './containers.ts';
 
 /**
  * For each service, the files of this many newest containers are kept. So are those of one older container, the one

@@ -1,3 +1,4 @@
+import { type InspectedContainer, inspect } from '../inspected.ts';
 import { appendFileSync, mkdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type LogLimits, rotateIfLarge } from '../../runtime/activations/log-file.ts';
@@ -5,7 +6,7 @@ import { containerLaunch } from '../../runtime/activations/log-names.ts';
 import { appendSpans, type LogSpan, notedSpans, writeSpans } from '../../runtime/activations/log-times.ts';
 import type { ComposeContext } from '../context.ts';
 import { RUN_LABEL } from '../run/services.ts';
-import { type InspectedContainer, inspect, numberOf, ownerOf, serviceOf } from './engine.ts';
+import { numberOf, ownerOf, serviceOf } from './containers.ts';
 import { type ContainerLine, millisecondsOf } from './log-lines.ts';
 
 /** The path of a container's log, among the target's other logs. The service's name serves as the process name. */
@@ -21,7 +22,7 @@ export function logFileOf(logs: string, target: string, container: InspectedCont
  * Makes a container's log the newest again after it has outlived its successor, because `idunn logs` shows the newest.
  */
 export async function renewLog(context: ComposeContext, target: string, id: string): Promise<void> {
-  const inspected = await inspect(context, id);
+  const inspected = await inspect(context.engine, id);
   if (!inspected.ok || inspected.value === null) return;
   const file = logFileOf(context.directories.logs, target, inspected.value);
   const [first, ...rest] = notedSpans(file);

@@ -1,9 +1,9 @@
 // Saves a container's log, and the files that it wrote outside its volumes, before the container is removed.
+import { inspect } from '../inspected.ts';
 import { messageOf } from '@idunn/kernel';
 import { isDirectory } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import type { BeforeRemoval } from '../ports.ts';
-import { inspect } from './engine.ts';
 import { keepFiles } from './kept.ts';
 import { layersOf, writtenPlaces } from './layer.ts';
 import { watcherOf } from './watcher.ts';
@@ -24,7 +24,7 @@ export const beforeRemoval: BeforeRemoval = async (context, { target, service, i
 };
 
 async function saveWrites(context: ComposeContext, target: string, id: string, noted: readonly string[]) {
-  const found = await inspect(context, id);
+  const found = await inspect(context.engine, id);
   if (!found.ok) throw new Error(found.refusal.reason);
   if (found.value === null || found.value.State.Status === 'created') return;
   const layers = [layersOf(found.value), noted].find(([upper]) => upper !== undefined && isDirectory(upper)) ?? [];

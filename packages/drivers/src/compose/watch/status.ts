@@ -1,5 +1,6 @@
 // Reads a project's containers for the status: their state, their usage, and their writes outside volumes.
 
+import { findJson } from '../../runtime/containers/http.ts';
 import { type Plan, projectOf } from '@idunn/config';
 import { within } from '@idunn/kernel';
 import type { ProjectStatus } from '@idunn/release';
@@ -13,7 +14,7 @@ import { imageStatus } from '../images/status.ts';
 import { livePlacement } from '../names.ts';
 import { readLedger } from '../run/stored.ts';
 import { type ContainerCircumstances, describeContainers, nameAmong } from './describe.ts';
-import { readJson, serviceOf } from './engine.ts';
+import { serviceOf } from './containers.ts';
 import { keptFiles } from './kept.ts';
 import { writtenPlaces } from './layer.ts';
 import { readLaunch } from './notes.ts';
@@ -117,7 +118,7 @@ export async function projectUsage(context: ComposeContext, target: string): Pro
   const running = (listed.ok ? listed.value : []).filter(({ State }) => State.Pid > 0);
   const query = { stream: 'false', 'one-shot': 'true' };
   const read = await Promise.all(
-    running.map(({ Id }) => readJson(context, { method: 'GET', path: `/containers/${Id}/stats`, query }, stats)),
+    running.map(({ Id }) => findJson(context.engine, { method: 'GET', path: `/containers/${Id}/stats`, query }, stats)),
   );
   if (read.some((one) => !one.ok)) return [];
   return running.flatMap(({ Id, State }, index) => {

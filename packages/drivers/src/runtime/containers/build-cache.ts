@@ -1,12 +1,11 @@
 // Keeps Docker's build cache to a limit. Docker before 28 lets it grow for ever, and later ones to 80 % of the disk.
 import { readFile } from 'node:fs/promises';
-import { json } from 'node:stream/consumers';
 import { type Outcome, ok, parseJsonOrNull } from '@idunn/kernel';
 import { measureHeadroom } from '@idunn/system';
 import { z } from 'zod';
 import { type BuildCache, cacheRecordSchema, excessOf, judgeCache } from './cache-records.ts';
 import { ContainerEngine } from './engine.ts';
-import { call, textOf } from './http.ts';
+import { call, textOf, readJson } from './http.ts';
 
 const GIB = 1_024 ** 3;
 /** The default limit is a share of the disk. The least holds one build of a usual app. */
@@ -50,7 +49,7 @@ export async function buildCacheLimit(socket: string, setting: BuildCacheSetting
 
 export async function readBuildCache(socket: string, signal: AbortSignal): Promise<Outcome<BuildCache>> {
   const read = <T>(path: string, query: Record<string, string>, schema: z.ZodType<T>): Promise<Outcome<T>> =>
-    call(socket, { method: 'GET', path, query, signal }, async (answer) => schema.parse(await json(answer)));
+    readJson({ socket }, { method: 'GET', path, query, signal }, schema);
   const info = await read('/info', {}, infoSchema);
   if (!info.ok) return info;
   // Podman keeps the steps of a build as images, and would walk every volume for the next call.

@@ -1,10 +1,9 @@
-import { json } from 'node:stream/consumers';
 import { type DiskPlace, NOT_MEASURED } from '@idunn/system';
 import { z } from 'zod';
 import { type BuildCacheSetting, buildCacheLimit, readBuildCache } from './build-cache.ts';
 import { sizeOfRecords } from './cache-records.ts';
 import { ContainerEngine } from './engine.ts';
-import { call } from './http.ts';
+import { readJson } from './http.ts';
 
 const imagesSchema = z.object({ LayersSize: z.number().default(0), Images: z.array(z.unknown()).nullish() });
 
@@ -31,7 +30,7 @@ export async function enginePlaces(
 async function imageSpace(socket: string, signal: AbortSignal): Promise<Reported> {
   // Without a type, the container engine would also walk every volume and container.
   const request = { method: 'GET', path: '/system/df', query: { type: 'image' }, signal } as const;
-  const usage = await call(socket, request, async (body) => imagesSchema.parse(await json(body)));
+  const usage = await readJson({ socket }, request, imagesSchema);
   // Some versions of Podman list images, and report no size of their layers.
   if (!usage.ok || (usage.value.LayersSize === 0 && usage.value.Images?.length)) return NOT_MEASURED;
   return { bytes: usage.value.LayersSize, ownBytes: null, isPartial: false, isPrunable: false };

@@ -1,9 +1,8 @@
 import { statSync } from 'node:fs';
-import type { IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { z } from 'zod';
-import { type Call, call, readFrames, textOf } from './http.ts';
+import { type Call, call, readFrames, textOf, readJson, findJson } from './http.ts';
 import {
   type Container,
   type ContainerImage,
@@ -44,7 +43,7 @@ export class ContainerEngine {
   }
 
   security(): Promise<Outcome<EngineSecurity>> {
-    return this.#read({ method: 'GET', path: '/info' }, securitySchema);
+    return readJson(this, { method: 'GET', path: '/info' }, securitySchema);
   }
 
   async knownSecurity(): Promise<Outcome<EngineSecurity>> {
@@ -66,7 +65,7 @@ export class ContainerEngine {
     // The cache key includes the socket's change time: moving the directory takes a restart, which recreates the
     // socket.
     const cacheKey = `${this.socket} ${statSync(this.socket, { throwIfNoEntry: false })?.ctimeMs}`;
-    const info = this.#stores.has(cacheKey) ? null : await this.#read({ method: 'GET', path: '/info' }, storeSchema);
+    const info = this.#stores.has(cacheKey) ? null : await readJson(this, { method: 'GET', path: '/info' }, storeSchema);
     if (info?.ok) this.#stores.set(cacheKey, info.value.DockerRootDir);
     return this.#stores.get(cacheKey) ?? null;
   }
@@ -81,7 +80,7 @@ export class ContainerEngine {
 
   /** Finds an image by `NAME@sha256:…` or by its id. The value is `null` if the container engine does not have it. */
   image(reference: string): Promise<Outcome<ContainerImage | null>> {
-    return this.#find(`/images/${reference}/json`, imageSchema);
+    return findJson(this, { method: 'GET', path: `/images/${reference}/json` }, imageSchema);
   }
 
   /** Like `image`, but pulls a missing image that is named by `NAME@sha256:…`. `login` gives `USER:PASSWORD`. */
@@ -121,7 +120,7 @@ export class ContainerEngine {
   /** The ids of the images with a label, `NAME=VALUE`, that have no name and that no other image is built on. */
   async unnamedImages(label: string): Promise<Outcome<readonly string[]>> {
     const query = { filters: JSON.stringify({ label: [label], dangling: ['true'] }) };
-    const listed = await this.#read({ method: 'GET', path: '/images/json', query }, imageListSchema);
+    const listed = await readJson(this, { method: 'GET', path: '/images/json', query }, imageListSchema);
     return listed.ok ? ok(listed.value.map(({ Id }) => Id)) : listed;
   }
 
@@ -159,7 +158,7 @@ export class ContainerEngine {
     const SecurityOpt = [...spec.HostConfig.SecurityOpt, ...(hasApparmorConflict ? ['apparmor=unconfined'] : [])];
     const body = { ...spec, HostConfig: { ...spec.HostConfig, SecurityOpt, Tmpfs: ownedTmpfs(spec, security.value) } };
     const request: Call = { method: 'POST', path: '/containers/create', query: { name }, body };
-    const created = await this.#read(request, z.object({ Id: z.string() }));
+    const created = await readJson(this, request, z.object({ Id: z.string() }));
     return created.ok ? ok(created.value.Id) : created;
   }
 
@@ -169,19 +168,19 @@ export class ContainerEngine {
 
   /** Returns `null` if the container does not exist. */
   inspect(container: string): Promise<Outcome<Container | null>> {
-    return this.#find(`/containers/${container}/json`, containerSchema);
+    return findJson(this, { method: 'GET', path: `/containers/${container}/json` }, containerSchema);
   }
 
   /** Lists the containers, running or not, that have all the labels. */
   list(labels: Readonly<Record<string, string>>): Promise<Outcome<z.infer<typeof listSchema>>> {
     const filters = JSON.stringify({ label: Object.entries(labels).map(([name, value]) => `${name}=${value}`) });
-    return this.#read({ method: 'GET', path: '/containers/json', query: { all: 'true', filters } }, listSchema);
+    return readJson(this, { method: 'GET', path: '/containers/json', query: { all: 'true', filters } }, listSchema);
   }
 
   /** Waits for a started container to exit, and returns its exit code. */
   async wait(container: string, signal: AbortSignal): Promise<Outcome<number>> {
     const request: Call = { method: 'POST', path: `/containers/${container}/wait`, signal };
-    const ended = await this.#read(request, z.object({ StatusCode: z.int() }));
+    const ended = await readJson(this, request, z.object({ StatusCode: z.int() }));
     return ended.ok ? ok(ended.value.StatusCode) : ended;
   }
 
@@ -201,7 +200,7 @@ export class ContainerEngine {
 
   /** The paths at which a container differs from its image. */
   changes(container: string): Promise<Outcome<z.infer<typeof changesSchema>>> {
-    return this.#read({ method: 'GET', path: `/containers/${container}/changes` }, changesSchema);
+    return readJson(this, { method: 'GET', path: `/containers/${container}/changes` }, changesSchema);
   }
 
   /** Gives `read` the tar stream of a path in a container, unless nothing is there. */
@@ -241,16 +240,6 @@ export class ContainerEngine {
     if (!response.ok) return unavailable(reference, response.refusal.reason);
     return unavailable(reference, errorIn(response.value) ?? 'the engine did not get it');
   }
-
-  #read<T>(request: Call, schema: z.ZodType<T>): Promise<Outcome<T>> {
-    return call(this.socket, request, (answer) => parse(answer, schema));
-  }
-
-  #find<T>(path: string, schema: z.ZodType<T>): Promise<Outcome<T | null>> {
-    return call(this.socket, { method: 'GET', path, allow: [404] }, (answer) =>
-      answer.statusCode === 404 ? textOf(answer).then(() => null) : parse(answer, schema),
-    );
-  }
 }
 
 /** Encodes a registry login. Docker and Podman both need URL-safe base64, with its padding. */
@@ -275,9 +264,6 @@ function ownedTmpfs({ User, HostConfig: { Tmpfs } }: ContainerSpec, { isPodman }
 }
 
 const errorIn = (response: string): string | undefined => /"error":"((?:[^"\\]|\\.)*)"/.exec(response)?.[1];
-
-const parse = async <T>(answer: IncomingMessage, schema: z.ZodType<T>): Promise<T> =>
-  schema.parse(JSON.parse(await textOf(answer)));
 
 const unavailable = (reference: string, because: string): Outcome<never> =>
   refused(refusal('image-unavailable', `The image ${reference} cannot be had: ${because}`));

@@ -1,6 +1,7 @@
 import { type IncomingMessage, request } from 'node:http';
 import { pipeline, Readable } from 'node:stream';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { z } from 'zod';
 
 /**
  * Docker 20.10 and Podman 4 speak 1.41 at most, and Docker 29.0 to 29.2 speaks 1.44 at least. For Idunn's calls the two
@@ -48,12 +49,31 @@ export async function call<T>(
   }
 }
 
+export interface EngineSocket {
+  readonly socket: string;
+}
+
+/** Makes a call, and returns the answer as text. */
+export const send = ({ socket }: EngineSocket, apiCall: Call): Promise<Outcome<string>> =>
+  call(socket, apiCall, textOf);
+
+export const readJson = <T>({ socket }: EngineSocket, apiCall: Call, schema: z.ZodType<T>): Promise<Outcome<T>> =>
+  call(socket, apiCall, async (answer) => schema.parse(JSON.parse(await textOf(answer))));
+
+/** Like `readJson`, but the value is `null` if the engine answers 404. */
+export function findJson<T>({ socket }: EngineSocket, apiCall: Call, schema: z.ZodType<T>): Promise<Outcome<T | null>> {
+  return call(socket, { ...apiCall, allow: [404] }, async (answer) => {
+    const text = await textOf(answer);
+    return answer.statusCode === 404 ? null : schema.parse(JSON.parse(text));
+  });
+}
+
 /**
  * A package upgrade can replace the container engine at any time. So each call that changes something negotiates the
  * API version first. A read means the same in both versions and can be sent again, so it first tries the last one.
  */
 async function sendWithVersion(socket: string, apiCall: Call): Promise<IncomingMessage> {
-  const sendAs = (version: string) => send(socket, { ...apiCall, path: `/v${version}${apiCall.path}` });
+  const sendAs = (version: string) => sendRequest(socket, { ...apiCall, path: `/v${version}${apiCall.path}` });
   if (apiCall.method === 'GET' && lastNegotiated?.socket === socket) {
     const answer = await sendAs(lastNegotiated.version);
     if (answer.statusCode !== BAD_REQUEST) return answer;
@@ -65,7 +85,7 @@ async function sendWithVersion(socket: string, apiCall: Call): Promise<IncomingM
 }
 
 async function versionFor(socket: string, { signal }: Call): Promise<string> {
-  const { headers } = (await send(socket, { method: 'GET', path: '/_ping', ...(signal && { signal }) })).resume();
+  const { headers } = (await sendRequest(socket, { method: 'GET', path: '/_ping', ...(signal && { signal }) })).resume();
   const [major = 0, minor = 0] = String(headers['api-version']).split('.').map(Number);
   return `1.${major > 1 || minor >= API_MINOR.newer ? API_MINOR.newer : API_MINOR.older}`;
 }
@@ -80,7 +100,7 @@ function versionRemedy(why: string): { readonly remedy?: string } {
 export const textOf = async (answer: IncomingMessage): Promise<string> =>
   Buffer.concat(await answer.toArray()).toString();
 
-function send(socketPath: string, { method, path, query, headers, body, signal }: Call): Promise<IncomingMessage> {
+function sendRequest(socketPath: string, { method, path, query, headers, body, signal }: Call): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const outgoing = request({
       socketPath,

@@ -1,7 +1,6 @@
-import { json } from 'node:stream/consumers';
 import { pause, type Timers } from '@idunn/kernel';
 import { z } from 'zod';
-import { call, textOf } from '../../../runtime/containers/http.ts';
+import { call, textOf, readJson } from '../../../runtime/containers/http.ts';
 
 /** The waits before each attempt to prune. BuildKit releases a cancelled build's cache late, and without an event. */
 const WAITS_MS = [0, 500, 2_000, 5_000];
@@ -16,8 +15,8 @@ export async function pruneCacheSince(socket: string, sinceMs: number, timers: T
   for (const waitMs of WAITS_MS) {
     await pause(timers, waitMs);
     const listing = { method: 'GET', path: '/system/df', query: { type: 'build-cache' } } as const;
-    const usage = await call(socket, listing, async (answer) => usageSchema.parse(await json(answer)).BuildCache);
-    const made = ((usage.ok && usage.value) || []).filter(({ CreatedAt }) => Date.parse(CreatedAt) >= sinceMs);
+    const usage = await readJson({ socket }, listing, usageSchema);
+    const made = ((usage.ok && usage.value.BuildCache) || []).filter(({ CreatedAt }) => Date.parse(CreatedAt) >= sinceMs);
     if (made.length === 0) return;
     // Docker accepts only one id filter, but reads it as a regular expression.
     const filters = JSON.stringify({ id: [made.map(({ ID }) => ID).join('|')] });
