@@ -87,6 +87,7 @@ export { ANY_ANSWER, SUCCESS_OR_REDIRECT } from './health-statuses.ts';
 export { type Json, type JsonObject, parseJsonOrNull } from './json.ts';
 export { LETS_ENCRYPT } from './lets-encrypt.ts';
 export { Loop } from './loop.ts';
+export { megabytes } from './megabytes.ts';
 export { isWithin } from './paths.ts';
 export { isPrivateAddress } from './private-address.ts';
 export { type Outcome, ok, type Refusal, refusal, refused } from './refusal.ts';

@@ -2,6 +2,7 @@
 // package's main entry takes several times as long to load.
 export { isErrno, messageOf } from '../errors.ts';
 export { copyMeter } from '../helper/copy-meter.ts';
+export { megabytes } from '../megabytes.ts';
 export { openLibc } from '../ownership/libc.ts';
 export { pinSync, type SyncPinned } from '../ownership/pin.ts';
 export { SQLITE_HEADER } from '../ownership/sqlite-header.ts';

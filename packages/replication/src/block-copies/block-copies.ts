@@ -1,11 +1,11 @@
-import { once } from 'node:events';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { ok, within } from '@idunn/kernel';
+import { ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere } from '@idunn/kernel/state-files';
 import { catalogIn, inboxIn, treeIn } from '@idunn/stores/changes';
 import { evidenceOf, outcomeOf } from '../copies/attempt.ts';
+import { finishInTime, flushInTime } from '../copies/in-time.ts';
 import type { StoreCopier, StorePlace, StorePosition } from '../copies/store-copier.ts';
 import { readSent } from '../file-copies/sent.ts';
 import { BucketSeries, type BucketSeriesPorts } from './bucket-series.ts';
@@ -114,28 +114,14 @@ export function createBlockCopies(ports: BlockCopiesPorts): StoreCopier {
 
     hasten: (store) => works.get(store.work)?.sender?.hasten(),
 
-    flush(store, withinMs) {
-      const flushing = async (): Promise<number> => {
-        const { sender } = workOn(store);
-        if (sender === null) throw new Error('their copying has not begun');
-        const position = await within(timers, withinMs, sender.flush());
-        if (position === 'late') throw new Error(`it took more than ${withinMs} ms`);
-        return position;
-      };
-      return outcomeOf('files-not-stored', store, flushing());
-    },
+    flush: (store, withinMs) => flushInTime(timers, store, workOn(store).sender, withinMs),
 
     finish(store, stamp, withinMs) {
-      const late = new AbortController();
-      const withdraw = timers.after(withinMs, () => late.abort());
-      const signal = AbortSignal.any([late.signal, closing.signal]);
-      const tooLate = once(signal, 'abort').then(() => Promise.reject(new Error(`it took more than ${withinMs} ms`)));
-      const storing = storeAll(store, stamp, signal);
-      workOn(store).finishing = storing.catch(() => {});
-      return outcomeOf('files-not-stored', store, Promise.race([tooLate, storing])).finally(() => {
-        withdraw();
-        late.abort();
-      });
+      const { outcome, finishing } = finishInTime({ timers, closing: closing.signal }, store, withinMs, (signal) =>
+        storeAll(store, stamp, signal),
+      );
+      workOn(store).finishing = finishing;
+      return outcome;
     },
 
     async halt(store) {

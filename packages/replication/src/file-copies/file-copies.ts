@@ -1,8 +1,8 @@
-import { once } from 'node:events';
-import { type Clock, ok, type Timers, within } from '@idunn/kernel';
+import { type Clock, ok, type Timers } from '@idunn/kernel';
 import { pinDirectory } from '@idunn/kernel/state-files';
 import type { BlobBucket } from '@idunn/region';
 import { evidenceOf, outcomeOf } from '../copies/attempt.ts';
+import { finishInTime, flushInTime } from '../copies/in-time.ts';
 import type { StoreCopier, StorePlace } from '../copies/store-copier.ts';
 import { compare } from './compare.ts';
 import { Digests } from './digests.ts';
@@ -100,28 +100,14 @@ export function createFileCopies(ports: FileCopiesPorts): StoreCopier {
 
     hasten: (store) => works.get(store.work)?.sender?.hasten(),
 
-    flush(store, withinMs) {
-      const flushing = async (): Promise<number> => {
-        const { sender } = workOn(store);
-        if (sender === null) throw new Error('their copying has not begun');
-        const position = await within(timers, withinMs, sender.flush());
-        if (position === 'late') throw new Error(`it took more than ${withinMs} ms`);
-        return position;
-      };
-      return outcomeOf('files-not-stored', store, flushing());
-    },
+    flush: (store, withinMs) => flushInTime(timers, store, workOn(store).sender, withinMs),
 
-    async finish(store, stamp, withinMs) {
-      const late = new AbortController();
-      const withdraw = timers.after(withinMs, () => late.abort());
-      const signal = AbortSignal.any([late.signal, closing.signal]);
-      const tooLate = once(signal, 'abort').then(() => Promise.reject(new Error(`it took more than ${withinMs} ms`)));
-      const storing = storeAll(store, stamp, signal);
-      workOn(store).finishing = storing.catch(() => {});
-      return outcomeOf('files-not-stored', store, Promise.race([tooLate, storing])).finally(() => {
-        withdraw();
-        late.abort();
-      });
+    finish(store, stamp, withinMs) {
+      const { outcome, finishing } = finishInTime({ timers, closing: closing.signal }, store, withinMs, (signal) =>
+        storeAll(store, stamp, signal),
+      );
+      workOn(store).finishing = finishing;
+      return outcome;
     },
 
     async halt(store) {

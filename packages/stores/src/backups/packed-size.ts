@@ -1,14 +1,12 @@
 // Estimates an archive's size from samples, so that one which cannot fit is refused before it fills the disk.
 import { deflateRawSync } from 'node:zlib';
-import { freeBytesAtSync } from '@idunn/kernel/trees';
+import { freeBytesAtSync, megabytes } from '@idunn/kernel/trees';
 
 const SAMPLE = { bytes: 65_536, everyBytes: 4_194_304 } as const;
 /** Small files compress better together than their samples do, so only this share of the estimate must be free. */
 const CERTAIN_SHARE = 0.8;
 
 export class NoRoomForArchive extends Error {}
-
-const megabytes = (bytes: number): string => `${Math.ceil(bytes / 1e6)} MB`;
 
 export class PackedSize {
   #readBytes = 0;

@@ -1,10 +1,10 @@
-import { mkdir, realpath, rename, writeFile } from 'node:fs/promises';
+import { mkdir, realpath, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { OwnerClaim, Replaced, ReplaceRequest } from '@idunn/authority';
 import { hasOwnUser, PROJECT_STORE, traitsOf } from '@idunn/config';
-import { isErrno, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { outputOf } from '@idunn/kernel/programs';
+import { outputOf, renameOrCopy } from '@idunn/kernel/programs';
 import { isThere } from '@idunn/kernel/state-files';
 import { takeBack } from '@idunn/system';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
@@ -197,14 +197,7 @@ export const aboutOld = ({ id, plan, actor, askedAtMs, replaced }: ReplaceReques
 export async function carry(from: string, incoming: string, id: string): Promise<void> {
   await mkdir(incoming, { mode: 0o700 });
   await writeFile(join(incoming, 'id'), id, { mode: 0o600 });
-  await rename(from, join(incoming, 'new')).catch((error: unknown) => {
-    if (!isErrno(error, 'EXDEV')) throw error;
-    // Node's own copy keeps neither holes, hard links nor the times of directories.
-    return run('cp', '-a', '--', from, join(incoming, 'new'));
-  });
+  await renameOrCopy(from, join(incoming, 'new'));
   // One call for the whole file system is far quicker than one for each file.
-  await run('sync', '-f', incoming);
+  await outputOf('sync', ['-f', incoming], { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });
 }
-
-const run = (program: string, ...words: readonly string[]): Promise<unknown> =>
-  outputOf(program, words, { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });

@@ -1,5 +1,6 @@
 // One pass that makes a copy equal to a directory in use. Programs may plant links in the original at any time, so each
 // of its directories is entered by its descriptor. Nothing else may use the copy meanwhile.
+
 import {
   closeSync,
   constants,
@@ -11,13 +12,13 @@ import {
   readlinkSync,
   type Stats,
   symlinkSync,
-  unlinkSync,
 } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { MARKS } from '@idunn/kernel/messages';
-import { isErrno, pinSync, removeTree, type SyncPinned } from '@idunn/kernel/trees';
+import { isErrno, pinSync, type SyncPinned } from '@idunn/kernel/trees';
 import { ENTRIES_LIMIT } from '../copy/walk.ts';
 import { type BlockWatch, copyBlocks, hasSameBytes } from './blocks.ts';
+import { removeEntry, statusOf } from './entries.ts';
 import { Linker, type LinkOrders } from './links/linker.ts';
 import { applyMetadata, makeFifo, metadataOf, moveMicroseconds, shuffleMicroseconds } from './metadata.ts';
 import { type MirrorEntry, SETTLED_AFTER_MS, stampOf } from './mirror-index.ts';
@@ -86,8 +87,6 @@ interface ListedDirectory {
   readonly isTrusted: boolean;
   readonly isBelowLinks: boolean;
 }
-
-const statusOf = (path: Buffer): Stats | undefined => lstatSync(path, { throwIfNoEntry: false });
 
 const looksAlike = (one: Stats, other: Stats): boolean =>
   (['size', 'mode', 'uid', 'gid', 'mtimeMs'] as const).every((key) => Math.floor(one[key]) === Math.floor(other[key]));
@@ -356,9 +355,7 @@ class Pass {
 
   async #remove(copy: Buffer): Promise<void> {
     this.changes += 1;
-    const status = statusOf(copy);
-    if (status?.isDirectory() === true) await removeTree(copy);
-    else if (status !== undefined) unlinkSync(copy);
+    await removeEntry(copy);
   }
 
   #note(path: RawPath, text: string): void {

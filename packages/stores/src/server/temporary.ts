@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { freeBytesAt, Turns } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
-import { outputOf } from '@idunn/kernel/programs';
+import { copyTree } from '@idunn/kernel/programs';
 import { giveTo, letPass } from '@idunn/system';
 import { makeDirectory, namesIn } from '@idunn/system/files';
 import { killServer } from '@idunn/system/sandbox/server';
@@ -63,7 +63,7 @@ export class ServerPlaces {
     for (const directory of [data, scratch, sockets]) undo.defer(() => removeTree(directory));
     for (const directory of [scratch, sockets]) await makeDirectory(directory);
     if (user !== null) await giveTo(sockets, user);
-    await this.#turns.take('template', async () => outputOf('/bin/cp', ['-a', await templateIn(roots.data), data]));
+    await this.#turns.take('template', async () => copyTree(await templateIn(roots.data), data));
     return { data, scratch, sockets };
   }
 

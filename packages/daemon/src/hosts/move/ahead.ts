@@ -1,6 +1,6 @@
 // The steps of a move that send a Compose project's data while it serves, and its last changes after the stop.
 import type { ChangesPort, MovedData } from '@idunn/host';
-import { type Outcome, ok, refusal, refused, sideBySide } from '@idunn/kernel';
+import { megabytes, type Outcome, ok, refusal, refused, sideBySide } from '@idunn/kernel';
 import { readServicePlan } from '../../core/records.ts';
 import { BackupKeeper } from '../../data/backups/manager.ts';
 import { asRefused, notAttached } from '../machines/refusals.ts';
@@ -45,8 +45,6 @@ async function openTransfer(work: MoveWork): Promise<Outcome<Transfer>> {
   const received = await destination.received(data, signal);
   return received.ok ? ok({ work, data, source, destination, ...received.value, sentBytes: 0 }) : received;
 }
-
-const megabytes = (bytes: number): string => `${Math.ceil(bytes / 1e6)} MB`;
 
 async function sendFile(transfer: Transfer, fileName: string): Promise<Outcome<unknown>> {
   const { work, data, source, destination } = transfer;

@@ -1,5 +1,5 @@
 // The steps of a move that copy its data, and that clean up.
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { megabytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { backupOfServer, snapshotParts } from '../../core/fleet/apps.ts';
 import { BackupKeeper } from '../../data/backups/manager.ts';
 import { sendBackup } from '../../data/backups/send.ts';
@@ -44,7 +44,7 @@ export async function send(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
   const { context, drivers, step, signal, progress } = work;
   const { target, machine: to, source: from = '' } = step;
   const { location } = new BackupKeeper(context, drivers).settingsOf(target);
-  const onSent = (bytes: number): void => progress(`${Math.ceil(bytes / 1e6)} MB sent`);
+  const onSent = (bytes: number): void => progress(`${megabytes(bytes)} sent`);
   const sent = await sendBackup(
     drivers.hosts,
     { target, file: backupOn(work, from), from, to, location, onSent },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type ProjectContainer } from '../run/engine-api.ts';
+import type { ProjectContainer } from '../run/engine-api.ts';
 import type { ServiceOutline } from '../run/outline.ts';
 import { policyOf } from '../run/services.ts';
 import { type ExitVerdict, endingOf, type ObservedExit, verdictOn } from './exits.ts';

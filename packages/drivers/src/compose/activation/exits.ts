@@ -1,5 +1,5 @@
 // What the exit of a container means while its project serves. Pure.
-import { type ProjectContainer } from '../run/engine-api.ts';
+import type { ProjectContainer } from '../run/engine-api.ts';
 import { isFirstWebsite, type ServiceOutline } from '../run/outline.ts';
 import { closureOf, policyRestarts } from '../run/services.ts';
 import type { RunningProject } from './notes.ts';

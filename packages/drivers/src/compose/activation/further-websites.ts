@@ -5,7 +5,7 @@ import { healthOfWebsite, type ProjectWebsite, projectWebsites } from '@idunn/co
 import { pause } from '@idunn/kernel';
 import { livePlacement } from '../names.ts';
 import { linkTo } from '../preview/network.ts';
-import { type ProjectContainer } from '../run/engine-api.ts';
+import type { ProjectContainer } from '../run/engine-api.ts';
 import { isFirstWebsite } from '../run/outline.ts';
 import { closureOf, DEFAULT_GRACE_MS } from '../run/services.ts';
 import { stopContainer } from '../run/stop.ts';

@@ -1,7 +1,7 @@
 // Restarts the containers of a live project that exit unexpectedly.
 import type { ComposeContext } from '../context.ts';
 import type { ProjectPlacement } from '../names.ts';
-import { type ProjectContainer } from '../run/engine-api.ts';
+import type { ProjectContainer } from '../run/engine-api.ts';
 import type { ContainerFeed } from '../run/feed.ts';
 import { backOffMs } from '../run/judge.ts';
 import type { ServiceOutline } from '../run/outline.ts';

@@ -1,7 +1,7 @@
 // Decides which websites keep answering while other containers of their project are replaced.
 import { FIRST_WEBSITE, type LaunchContract, projectWebsites } from '@idunn/config';
 import type { ComposeModel, ModelService } from '../model.ts';
-import { type ProjectContainer } from '../run/engine-api.ts';
+import type { ProjectContainer } from '../run/engine-api.ts';
 import { listensOutward } from '../run/listeners.ts';
 import { closureOf, conditionsOf, isDeclaredOneOff } from '../run/services.ts';
 

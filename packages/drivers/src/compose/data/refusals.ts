@@ -1,11 +1,9 @@
 import { dirname } from 'node:path';
-import { type Outcome, type Refusal, refusal, refused } from '@idunn/kernel';
+import { megabytes, type Outcome, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { LargeFolder } from '@idunn/release';
 import type { CopierAnswer } from './orders.ts';
 
 const MORE_ROOM = 'Free space on that disk or enlarge it, and try again. idunn doctor --disk shows what can be freed.';
-const megabytes = (bytes: number): string => `${Math.ceil(bytes / 1e6)} MB`;
-
 export function notCopied({ target, to }: { target: string; to: string }, answer: CopierAnswer): Outcome<never> {
   if (answer.kind !== 'no-space') {
     const because = answer.kind === 'failed' ? answer.because : 'the copier gave another answer';

@@ -2,7 +2,7 @@
 import type { Readable } from 'node:stream';
 import { type Digest, digestJson, isDigest, type Outcome, ok } from '@idunn/kernel';
 import { z } from 'zod';
-import { type EngineSocket, readJson, findJson, send } from '../../runtime/containers/http.ts';
+import { type EngineSocket, findJson, readJson, send } from '../../runtime/containers/http.ts';
 
 const idSchema = z.string().refine(isDigest);
 const namesSchema = z

@@ -1,10 +1,10 @@
 // Runs a job in a service's running container. Docker cannot signal such a command, so the daemon does.
-import { findJson } from '../../runtime/containers/http.ts';
+
 import { type Outcome, ok } from '@idunn/kernel';
 import { z } from 'zod';
+import { findJson, readJson } from '../../runtime/containers/http.ts';
 import { exitOf } from '../../runtime/containers/manager.ts';
 import type { ComposeContext } from '../context.ts';
-import { readJson as readRequired } from '../run/engine-api.ts';
 import { execState, hasStopped, KILLED, pollState } from '../watch/exec.ts';
 import { type ExecProcesses, findLeftovers, killLeftovers, signalProcess } from '../watch/exec-leftovers.ts';
 import { attachTo, outputsOf } from '../watch/exec-streams.ts';
@@ -31,7 +31,7 @@ export async function createExec(
   const Env = [`IDUNN_JOB=${job}`, `${RUN_VARIABLE}=${attempt}`];
   const body = { Cmd: argv, Env, AttachStdout: true, AttachStderr: true };
   const request = { method: 'POST', path: `/containers/${container}/exec`, body } as const;
-  const created = await readRequired(context, request, z.object({ Id: z.string() }));
+  const created = await readJson(context.engine, request, z.object({ Id: z.string() }));
   return created.ok ? ok({ id: created.value.Id, container }) : created;
 }
 
@@ -70,7 +70,8 @@ function execProcesses(
   { output, isAttached }: { readonly output: Promise<unknown>; readonly isAttached: () => boolean },
 ): RunProcesses {
   /** `null` if Docker has forgotten the command. It does some minutes after the end, and at its own restart. */
-  const read = async () => answerOf(await findJson(context.engine, { method: 'GET', path: `/exec/${id}/json` }, execState));
+  const read = async () =>
+    answerOf(await findJson(context.engine, { method: 'GET', path: `/exec/${id}/json` }, execState));
   const found = new Map<number, string>();
 
   async function processes(): Promise<ExecProcesses> {

@@ -37,7 +37,12 @@ const modelFile = (context: ComposeContext, { target, job }: Named): string =>
   join(privateDirectory(context, projectName(context, target)), `job-${job}.json`);
 
 export const removeContainer = (context: ComposeContext, name: string): Promise<Outcome<unknown>> =>
-  send(context.engine, { method: 'DELETE', path: `/containers/${name}`, query: { force: 'true', v: 'true' }, allow: [404] });
+  send(context.engine, {
+    method: 'DELETE',
+    path: `/containers/${name}`,
+    query: { force: 'true', v: 'true' },
+    allow: [404],
+  });
 
 /** Compose's arguments to start one more container of a service. The long form of `-T` varies with its version. */
 export function runArguments(project: string, file: string, container: string, service: string): readonly string[] {

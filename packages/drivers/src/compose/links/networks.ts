@@ -1,14 +1,15 @@
 // Creates the networks that projects share, attaches containers to them, and removes each with its last project.
-import { send } from '../../runtime/containers/http.ts';
+
 import { dirname, join } from 'node:path';
 import { type Outcome, ok } from '@idunn/kernel';
 import { makeDirectory, namesIn } from '@idunn/system/files';
 import { z } from 'zod';
+import { send } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
 import { unescaped } from '../model.ts';
 import { LABEL, type ProjectPlacement, projectDirectory } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
-import { type ProjectContainer } from '../run/engine-api.ts';
+import type { ProjectContainer } from '../run/engine-api.ts';
 import { ensureNetwork, networkChanges, networksWith, removeNetwork } from '../run/resources.ts';
 import { labelsOf } from '../run/rewrite.ts';
 import { countOf } from '../run/services.ts';

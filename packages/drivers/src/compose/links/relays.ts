@@ -1,6 +1,6 @@
 // Lets a project's containers call other services, which mostly listen only on the machine's loopback. Each link gets a
 // small container under its name. That passes connections through a Unix socket to one on the machine's network.
-import { send } from '../../runtime/containers/http.ts';
+
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { digestJson, type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
@@ -8,6 +8,7 @@ import { removeTree } from '@idunn/kernel/ownership';
 import { gatherSecrets } from '@idunn/system';
 import { makeDirectory, placePrivate } from '@idunn/system/files';
 import { confined } from '../../runtime/containers/confined.ts';
+import { send } from '../../runtime/containers/http.ts';
 import { emptyImage, INSIDE, ownNode } from '../../runtime/containers/own-node.ts';
 import { linkSocket } from '../../runtime/process/database-relay/destinations.ts';
 import { packageOf } from '../../runtime/process/managed/paths.ts';

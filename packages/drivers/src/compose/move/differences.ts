@@ -1,10 +1,10 @@
 // Compares the old project with the one that is to take its place.
 
-import { inspect } from '../inspected.ts';
 import { projectOf } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
 import { inspectImage } from '../images/engine.ts';
+import { inspect } from '../inspected.ts';
 import { type ComposeModel, type ModelService, unescaped } from '../model.ts';
 import type { RunnableProject } from '../ports.ts';
 import { dotEnvOf } from '../read/config.ts';

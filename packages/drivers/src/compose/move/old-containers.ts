@@ -1,6 +1,7 @@
 // Stops the old project's containers for good, and starts them again as they were.
-import { send } from '../../runtime/containers/http.ts';
+
 import { type Outcome, ok, pause } from '@idunn/kernel';
+import { send } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
 import { inspectContainer, passesHealthCheck } from '../run/engine-api.ts';
 import { DEFAULT_GRACE_MS } from '../run/services.ts';
@@ -27,7 +28,12 @@ export function inStartOrder<T extends Pick<PlainContainer, 'service' | 'needs'>
 }
 
 const setPolicy = (context: ComposeContext, id: string, policy: PlainContainer['policy']): Promise<Outcome<unknown>> =>
-  send(context.engine, { method: 'POST', path: `/containers/${id}/update`, body: { RestartPolicy: policy }, allow: [404] });
+  send(context.engine, {
+    method: 'POST',
+    path: `/containers/${id}/update`,
+    body: { RestartPolicy: policy },
+    allow: [404],
+  });
 
 /** Removes every container's restart policy, so that no boot brings it back, and stops the chosen ones. */
 export async function stopOld(

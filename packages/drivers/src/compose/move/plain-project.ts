@@ -1,9 +1,10 @@
 // Reads the projects that plain Compose runs in Docker.
-import { readJson } from '../../runtime/containers/http.ts';
+
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { z } from 'zod';
+import { readJson } from '../../runtime/containers/http.ts';
 import { LABEL } from '../names.ts';
-import { type WithEngine } from '../run/engine-api.ts';
+import type { WithEngine } from '../run/engine-api.ts';
 
 export const PLAIN_LABEL = {
   /** This label proves that Compose made the container. The project label does not, as images pass it on. */

@@ -7,7 +7,7 @@ import { namesIn } from '@idunn/system/files';
 import { escaped } from '../model.ts';
 import { LABEL, placeOfPath, TREE_PATH, volumePath } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
-import { type WithEngine } from '../run/engine-api.ts';
+import type { WithEngine } from '../run/engine-api.ts';
 import { type ImplicitVolume, implicitVolumes, mountsInData } from '../run/mounts.ts';
 import { mapValues } from '../run/services.ts';
 import { below, deviceOf, pathsOf } from '../run/storage.ts';

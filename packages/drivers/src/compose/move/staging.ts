@@ -1,9 +1,11 @@
 // Copies the old project's data into a data directory that nothing uses yet. It only reads the old data (C5).
+
 import { rename, stat } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
 import { PROJECT_ARTIFACTS, projectOf } from '@idunn/config';
 import { digestBytes, freeBytesAtSync, type Outcome, ok, syncToDisk } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import { copyTree } from '@idunn/kernel/programs';
 import { loadUntar, type ReleaseProgress } from '@idunn/release';
 import { isDirectory, makeDirectory } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
@@ -16,7 +18,6 @@ import { saveBeforeCopy } from '../redis/before-copy.ts';
 import { makeOpenDirectory, walk } from '../run/pinned.ts';
 import { below } from '../run/storage.ts';
 import { updateLedger } from '../run/stored.ts';
-import { copyTree } from '../watch/kept.ts';
 import type { MountPair } from './pairing.ts';
 import { directoryOf } from './plain-project.ts';
 import type { OldProject, UnmountedData } from './sources.ts';

@@ -4,7 +4,7 @@
 import { type Plan, projectOf } from '@idunn/config';
 import { type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
 import type { ProjectPlacement } from '../names.ts';
-import { type WithEngine } from '../run/engine-api.ts';
+import type { WithEngine } from '../run/engine-api.ts';
 import { readLedger } from '../run/stored.ts';
 import { type PlainContainer, plainContainers } from './plain-project.ts';
 

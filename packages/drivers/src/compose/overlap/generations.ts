@@ -1,7 +1,7 @@
 // Decides which containers a start keeps, removes or spares while two versions of the websites overlap. Pure.
 import type { ComposeModel } from '../model.ts';
 import { stayingContainers } from '../run/digests.ts';
-import { type ProjectContainer } from '../run/engine-api.ts';
+import type { ProjectContainer } from '../run/engine-api.ts';
 import { countOf, mapValues, RUN_LABEL } from '../run/services.ts';
 
 /** The ids of the websites' containers that may be serving requests. */

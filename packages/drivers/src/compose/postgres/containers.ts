@@ -1,9 +1,10 @@
 // The containers of an upgrade. They have no network, and run nothing but the commands that Idunn gives them.
-import { readJson } from '../../runtime/containers/http.ts';
+
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { z } from 'zod';
+import { readJson } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
 import { orThrow } from '../data/base-backup.ts';
 import type { ModelService } from '../model.ts';

@@ -6,7 +6,7 @@ import type { FileOwner } from '@idunn/system/files';
 import type { ComposeModel, ModelService } from '../model.ts';
 import { itemsOf, tableOf } from '../read/grants/findings.ts';
 import { notEnforceable, unenforcedLimits } from '../run/enforcement.ts';
-import { type WithEngine } from '../run/engine-api.ts';
+import type { WithEngine } from '../run/engine-api.ts';
 import { limitsOf } from '../run/limits.ts';
 import { countOf, deployOf, mapValues, without } from '../run/services.ts';
 import { NO_WAY_OUT } from '../trial/isolate.ts';

@@ -1,13 +1,14 @@
 // Seals a preview's network off from the machine, which has no address in it. The router reaches the website over a
 // separate link, on which the container can answer but cannot open connections.
-import { readJson } from '../../runtime/containers/http.ts';
+
 import { existsSync } from 'node:fs';
 import { open, writeFile } from 'node:fs/promises';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { kernelFile } from '@idunn/system';
 import { z } from 'zod';
+import { readJson } from '../../runtime/containers/http.ts';
 import { runInGroup } from '../program.ts';
-import { type WithEngine } from '../run/engine-api.ts';
+import type { WithEngine } from '../run/engine-api.ts';
 import type { ContainerAddress } from '../run/website.ts';
 
 const DIRECTORIES = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'];
@@ -25,7 +26,11 @@ export async function closeBridge(context: WithEngine, network: string): Promise
     const remedy = `Run apt-get install ${name} on the server.`;
     return refused(refusal('isolation-unavailable', `The network of a preview needs ${program}.`, { remedy }));
   }
-  const found = await readJson(context.engine, { method: 'GET', path: `/networks/${network}` }, z.object({ Id: z.string() }));
+  const found = await readJson(
+    context.engine,
+    { method: 'GET', path: `/networks/${network}` },
+    z.object({ Id: z.string() }),
+  );
   if (!found.ok) return found;
   const bridge = `br-${found.value.Id.slice(0, 12)}`;
   // On an interface without an address, the reverse path filter lets nothing in, whether it is strict or loose.

@@ -1,10 +1,10 @@
 // I11: a branch gets only the images that anybody could pull, and those that the operator names.
 
-import { send } from '../../runtime/containers/http.ts';
 import { isPublicRegistry } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { type ImageName, isOfRegistries } from '@idunn/kernel/dockerfile';
 import { type BaseImage, obtainBase, RELEASES } from '../../build/dockerfile/base-images.ts';
+import { send } from '../../runtime/containers/http.ts';
 import type { ImageWork } from '../images/call.ts';
 import { inspectImage } from '../images/engine.ts';
 import { registryDigest } from '../images/list.ts';
@@ -46,7 +46,9 @@ export async function obtainForPreview(
   if (isNamed || knownPublic.has(pinned)) return base;
   // Docker may have pulled the image with root's login, so check that the registry also serves it without a login.
   const shown =
-    had.value === null ? base : await send(context.engine, { method: 'GET', path: `/distribution/${pinned}/json`, signal });
+    had.value === null
+      ? base
+      : await send(context.engine, { method: 'GET', path: `/distribution/${pinned}/json`, signal });
   if (shown.ok) {
     if (knownPublic.size >= KNOWN_PUBLIC_LIMIT) knownPublic.clear();
     knownPublic.add(pinned);

@@ -1,5 +1,5 @@
 // Adds a layer that lets the preview's user run an image which expects root or its own user.
-import { readJson } from '../../runtime/containers/http.ts';
+
 import { createWriteStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join, posix } from 'node:path';
@@ -14,6 +14,7 @@ import { addDockerfile } from '../../build/dockerfile/context.ts';
 import { engineBuild } from '../../build/dockerfile/engine-build.ts';
 import { BUILD_LABEL, NO_PROJECT } from '../../build/dockerfile/layers.ts';
 import { homeOf, openedEntry, RULES_VERSION } from '../../build/dockerfile/open-up.ts';
+import { readJson } from '../../runtime/containers/http.ts';
 import { type EngineImage, inspectImage } from '../images/engine.ts';
 import { repositoryOf } from '../images/names.ts';
 import { textOf } from '../read/grants/findings.ts';

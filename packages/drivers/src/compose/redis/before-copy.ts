@@ -1,6 +1,7 @@
 // Makes the Redis and Valkey servers of a project save, so that a copy of its files holds their data.
-import { readJson } from '../../runtime/containers/http.ts';
+
 import { z } from 'zod';
+import { readJson } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
 import { type Freezable, processesOf } from '../data/freezer.ts';
 import { runningContainers } from '../data/thaw.ts';

@@ -1,9 +1,10 @@
 // Lets Compose create and start some services of a project.
-import { readJson } from '../../runtime/containers/http.ts';
+
 import { join } from 'node:path';
 import { type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
 import { makeDirectory, placePrivate, unlinkIfThere } from '@idunn/system/files';
 import { z } from 'zod';
+import { readJson } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
 import { type ComposeModel, fileVariablesOf, type ModelFile, type ModelService } from '../model.ts';
 import type { RunnableProject } from '../ports.ts';
@@ -86,7 +87,11 @@ export async function writeModel(
 /** The `logging` of a service that has none. `null` leaves it to Docker. */
 export async function defaultLogging(context: ComposeContext, project: RunnableProject): Promise<object | null> {
   if (!logDrivers.has(context.engine)) {
-    const info = await readJson(context.engine, { method: 'GET', path: '/info' }, z.object({ LoggingDriver: z.string() }));
+    const info = await readJson(
+      context.engine,
+      { method: 'GET', path: '/info' },
+      z.object({ LoggingDriver: z.string() }),
+    );
     if (info.ok) logDrivers.set(context.engine, info.value.LoggingDriver);
   }
   const { logBytes, logFiles } = project.launch.limits;

@@ -2,7 +2,7 @@
 import { type Digest, digestJson } from '@idunn/kernel';
 import type { ComposeModel, ModelService } from '../model.ts';
 import { isImplicit } from '../redis/volume.ts';
-import { type ProjectContainer } from './engine-api.ts';
+import type { ProjectContainer } from './engine-api.ts';
 import { closureOf, countOf, joinedBy, lendersOf, mapValues, RUN_LABEL, without } from './services.ts';
 import { filesNamedBy, pathsOf } from './storage.ts';
 import { hasFixedAddress } from './subnets.ts';

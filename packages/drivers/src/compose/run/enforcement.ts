@@ -1,14 +1,14 @@
 // Finds the limits that Docker cannot enforce. If a cgroup controller is missing, Docker usually drops the limit and
 // starts the container anyway.
 
-import { readJson } from '../../runtime/containers/http.ts';
 import type { ProjectContract, ProjectOutline } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import type { ProjectOrder } from '@idunn/release';
 import { z } from 'zod';
+import { readJson } from '../../runtime/containers/http.ts';
 import type { ComposeModel, ModelService } from '../model.ts';
-import { type WithEngine } from './engine-api.ts';
+import type { WithEngine } from './engine-api.ts';
 import { limitsOf } from './limits.ts';
 
 export type LimitKinds = NonNullable<ProjectContract['unenforcedLimits']>;

@@ -1,9 +1,10 @@
 // The calls of Docker's API about the containers of one placement: the live project, or a copy.
-import { type InspectedContainer, inspect, NUMBER_LABEL } from '../inspected.ts';
+
 import { type Outcome, ok } from '@idunn/kernel';
 import { z } from 'zod';
-import { type Call, call, readFrames, textOf, readJson } from '../../runtime/containers/http.ts';
+import { type Call, call, readFrames, readJson, textOf } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
+import { type InspectedContainer, inspect, NUMBER_LABEL } from '../inspected.ts';
 import { isOfBuild, isOfJob, LABEL, serviceIn } from '../names.ts';
 
 export type WithEngine = Pick<ComposeContext, 'engine'>;

@@ -1,10 +1,11 @@
 // Compose runs a container's `pre_start` and `post_start` hooks. Idunn stops containers itself, so it runs the
 // `pre_stop` hooks.
-import { readJson, send } from '../../runtime/containers/http.ts';
+
 import { join } from 'node:path';
 import { type Outcome, ok, parseJsonOrNull } from '@idunn/kernel';
 import { placePrivate, readIfThere } from '@idunn/system/files';
 import { z } from 'zod';
+import { readJson, send } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
 import { type ModelService, unescaped } from '../model.ts';
 import { isOfBuild, LABEL, privateDirectory } from '../names.ts';

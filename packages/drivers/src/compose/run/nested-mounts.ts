@@ -1,9 +1,10 @@
 // Protects mounts that lie inside another container's writable mount. That container could swap the directory for a
 // link after Idunn's check, and Docker would follow the link (I11). Docker does not follow it for a volume's subpath,
 // so such mounts become subpaths.
-import { readJson } from '../../runtime/containers/http.ts';
+
 import { join, posix } from 'node:path';
 import { z } from 'zod';
+import { readJson } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
 import { type ComposeModel, escaped, type ModelMount, type ModelService, unescaped } from '../model.ts';
 import type { ProjectPlacement } from '../names.ts';

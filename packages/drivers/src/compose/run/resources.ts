@@ -1,10 +1,11 @@
 // Creates and removes the networks and volumes of a placement. Compose gets them as external ones.
-import { readJson, send } from '../../runtime/containers/http.ts';
+
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
 import { makeDirectory, namesIn } from '@idunn/system/files';
 import { z } from 'zod';
+import { readJson, send } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
 import { type ComposeModel, unescaped } from '../model.ts';
 import { LABEL, type ProjectPlacement, projectDirectory } from '../names.ts';

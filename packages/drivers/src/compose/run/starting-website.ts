@@ -2,7 +2,7 @@
 import type { ProjectWebsite } from '@idunn/config';
 import type { ComposeContext } from '../context.ts';
 import type { RunnableProject, StartOrders } from '../ports.ts';
-import { type ProjectContainer } from './engine-api.ts';
+import type { ProjectContainer } from './engine-api.ts';
 import { START_LIMITS } from './judge.ts';
 import type { ServiceFinding } from './starting.ts';
 import { type ContainerAddress, findAddress } from './website.ts';

@@ -1,7 +1,8 @@
 // Tracks each container while its project starts: checks its health, and decides whether to restart it after an exit.
-import { send } from '../../runtime/containers/http.ts';
+
 import { constants } from 'node:os';
 import { type Outcome, ok } from '@idunn/kernel';
+import { send } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
 import type { ProjectPlacement } from '../names.ts';
 import { type ProjectContainer, passesHealthCheck } from './engine-api.ts';

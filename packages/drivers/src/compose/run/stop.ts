@@ -1,8 +1,8 @@
 // Stops and removes a project's containers, each after those that depend on it.
 
-import { send } from '../../runtime/containers/http.ts';
 import { type Outcome, ok, within } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import { send } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
 import { disconnectProject } from '../links/connect.ts';
 import { LABEL, type ProjectPlacement, privateDirectory } from '../names.ts';
@@ -70,9 +70,19 @@ export async function removeContainers(
       await beforeRemoval(context, { target, service, id });
     }
     const path = `/containers/${id}`;
-    const removed = await send(context.engine, { method: 'DELETE', path, query: { force: 'true', v: 'true' }, allow: [404] });
+    const removed = await send(context.engine, {
+      method: 'DELETE',
+      path,
+      query: { force: 'true', v: 'true' },
+      allow: [404],
+    });
     if (removed.ok || !removed.refusal.reason.includes('already in progress')) return removed;
-    return send(context.engine, { method: 'POST', path: `${path}/wait`, query: { condition: 'removed' }, allow: [404] });
+    return send(context.engine, {
+      method: 'POST',
+      path: `${path}/wait`,
+      query: { condition: 'removed' },
+      allow: [404],
+    });
   };
 
   const failed = (await Promise.all(containers.map(remove))).find((one) => !one.ok);

@@ -1,6 +1,6 @@
 // Chooses subnets, and the fixed addresses in them. Pure.
 import type { ComposeModel } from '../model.ts';
-import { type ProjectContainer } from './engine-api.ts';
+import type { ProjectContainer } from './engine-api.ts';
 import { countOf, networkOwnerOf } from './services.ts';
 import type { Resource } from './storage.ts';
 

@@ -1,11 +1,12 @@
 // Runs a project's own checks on its copy, each as `docker compose run --rm --no-deps` would.
-import { send } from '../../runtime/containers/http.ts';
+
 import { join } from 'node:path';
 import type { CheckResult, InspectionOrders } from '@idunn/authority';
 import { checksOf } from '@idunn/config';
 import { workTimers } from '@idunn/kernel/helper';
 import type { ReleaseProgress } from '@idunn/release';
 import { placePrivate, unlinkIfThere } from '@idunn/system/files';
+import { send } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
 import { removeContainer, runArguments } from '../jobs/in-new-container.ts';
 import { withJob } from '../jobs/model.ts';

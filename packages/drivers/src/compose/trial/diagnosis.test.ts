@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { refusal } from '@idunn/kernel';
-import { type ProjectContainer } from '../run/engine-api.ts';
+import type { ProjectContainer } from '../run/engine-api.ts';
 import { suspectsOf } from './diagnosis.ts';
 
 const model = { services: { web: { depends_on: { db: { condition: 'service_started' } } }, db: {}, cron: {} } };

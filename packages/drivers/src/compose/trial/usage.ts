@@ -1,10 +1,11 @@
 // Measures the memory and CPU time of a project's containers. The memory estimates what a copy will need, and the CPU
 // time tells whether a copy is still busy.
-import { readJson } from '../../runtime/containers/http.ts';
+
 import { pause } from '@idunn/kernel';
 import { workTimers } from '@idunn/kernel/helper';
 import { availableMemory, figureOf, kernelFile, processesOfContainer } from '@idunn/system';
 import { z } from 'zod';
+import { readJson } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
 import { LABEL, projectName } from '../names.ts';
 import { inspectContainer } from '../run/engine-api.ts';

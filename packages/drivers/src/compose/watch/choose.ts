@@ -1,8 +1,8 @@
-import { type InspectedContainer } from '../inspected.ts';
 import type { ProjectContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { nameAmong } from './describe.ts';
+import type { InspectedContainer } from '../inspected.ts';
 import { serviceOf } from './containers.ts';
+import { nameAmong } from './describe.ts';
 
 /**
  * The container that a command runs in: the named one, else the website's, else the only one. Of two versions of the

@@ -1,7 +1,8 @@
 // The containers of the live project, as Docker describes them.
-import { type InspectedContainer, inspect, NUMBER_LABEL } from '../inspected.ts';
+
 import { type Outcome, ok } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
+import { type InspectedContainer, inspect, NUMBER_LABEL } from '../inspected.ts';
 import { type ContainerOwner, isOfBuild, isOfJob, LABEL, projectName, serviceIn } from '../names.ts';
 
 export type Engine = Pick<ComposeContext, 'engine' | 'fleet'>;
@@ -11,8 +12,7 @@ export const serviceOf = ({ Config }: InspectedContainer): string => serviceIn(C
 export const ownerOf = ({ Config }: InspectedContainer): ContainerOwner => serviceIn(Config.Labels).owner;
 
 /** The container's number within its service. The containers of a scaled service are numbered from 1. */
-export const numberOf = ({ Config }: InspectedContainer): number =>
-  Number(Config.Labels?.[NUMBER_LABEL]) || 1;
+export const numberOf = ({ Config }: InspectedContainer): number => Number(Config.Labels?.[NUMBER_LABEL]) || 1;
 
 /** The containers of the live project, running or not, by service and number. */
 export async function liveContainers(context: Engine, target: string): Promise<Outcome<readonly InspectedContainer[]>> {

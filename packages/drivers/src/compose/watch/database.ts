@@ -1,10 +1,11 @@
 // Describes a database container from what Docker and the disk show. Nothing is run in the container.
-import { findJson } from '../../runtime/containers/http.ts';
+
 import { type DatabaseProduct, type Outcome, ok, SERVERS } from '@idunn/kernel';
 import { diskUsage } from '@idunn/system';
 import { z } from 'zod';
-import { type DatabaseSettings, databaseSettings } from './database-settings.ts';
+import { findJson } from '../../runtime/containers/http.ts';
 import { type Engine, liveContainers, serviceOf } from './containers.ts';
+import { type DatabaseSettings, databaseSettings } from './database-settings.ts';
 
 const DATA_PATHS = [...Object.values(SERVERS).map(({ dataPath }) => dataPath), '/home/postgres/pgdata', '/bitnami'];
 const DATA_PATH = new RegExp(`^(?:${DATA_PATHS.join('|')})(?:/|$)`);

@@ -1,6 +1,6 @@
-import { type InspectedContainer } from '../inspected.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { InspectedContainer } from '../inspected.ts';
 import { LABEL } from '../names.ts';
 import { chooseContainer } from './choose.ts';
 import { describeContainers } from './describe.ts';
@@ -23,7 +23,16 @@ const container = (
   Name: service,
   Created: AT,
   Image: 'sha256:0',
-  State: { Status: 'running', Running: true, Pid: 9, ExitCode: 0, OOMKilled: false, StartedAt: AT, FinishedAt: AT, ...state },
+  State: {
+    Status: 'running',
+    Running: true,
+    Pid: 9,
+    ExitCode: 0,
+    OOMKilled: false,
+    StartedAt: AT,
+    FinishedAt: AT,
+    ...state,
+  },
   Config: { Tty: false, Labels: { [LABEL.service]: service, 'com.docker.compose.container-number': `${number}` } },
   HostConfig: { NetworkMode: 'default' },
 });

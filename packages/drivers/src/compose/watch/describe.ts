@@ -1,9 +1,9 @@
 // Turns what Docker says about a project's containers into their status, and finds those in trouble. Pure.
 
-import { type InspectedContainer } from '../inspected.ts';
 import { CRASH_LOOP, calmNeededMs, pausesBetween } from '@idunn/authority';
 import type { ProjectContract } from '@idunn/config';
 import type { ContainerStatus } from '@idunn/release';
+import type { InspectedContainer } from '../inspected.ts';
 import { RUN_LABEL } from '../run/services.ts';
 import { numberOf, ownerOf, serviceOf } from './containers.ts';
 import type { ContainerNote } from './notes.ts';

@@ -4,7 +4,7 @@ import { parseJsonOrNull } from '@idunn/kernel';
 import { z } from 'zod';
 import { call } from '../../runtime/containers/http.ts';
 import { isOfBuild, isOfJob, LABEL, projectName } from '../names.ts';
-import { type Engine } from './containers.ts';
+import type { Engine } from './containers.ts';
 import type { ContainerNote } from './notes.ts';
 
 export interface ContainerEvent {

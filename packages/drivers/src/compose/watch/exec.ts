@@ -1,17 +1,18 @@
 // Runs `idunn exec` in a container of a project, as `docker compose exec` would. The difference is that processes
 // started in a terminal end with that terminal, as they do for any other service.
-import { inspect } from '../inspected.ts';
+
 import { join } from 'node:path';
 import { projectOf } from '@idunn/config';
 import { isErrno, type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
 import { kernelFile } from '@idunn/system';
 import { makeDirectory, placePrivate, readOwnIfThere, unlinkIfThere } from '@idunn/system/files';
 import { z } from 'zod';
-import { call, textOf, findJson } from '../../runtime/containers/http.ts';
+import { call, findJson, textOf } from '../../runtime/containers/http.ts';
 import type { ExecCause, ExecEnd, ExecOrders, RunningExec, WindowSize } from '../../runtime/supervisor/executing.ts';
 import { storedNote, websiteContainerOf } from '../activation/notes.ts';
 import type { ComposeContext } from '../context.ts';
 import { betweenFreezes } from '../data/thaw.ts';
+import { inspect } from '../inspected.ts';
 import { chooseContainer } from './choose.ts';
 import { liveContainers } from './containers.ts';
 import { killLeftovers, TERMINAL_VARIABLE } from './exec-leftovers.ts';

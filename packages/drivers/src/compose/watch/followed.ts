@@ -1,8 +1,8 @@
-import { type InspectedContainer, inspect } from '../inspected.ts';
 import type { IncomingMessage } from 'node:http';
 import { messageOf, pause, within } from '@idunn/kernel';
 import { call } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
+import { type InspectedContainer, inspect } from '../inspected.ts';
 import { serviceOf } from './containers.ts';
 import { type ContainerEvent, noteAfter } from './events.ts';
 import { layersOf } from './layer.ts';
@@ -95,7 +95,7 @@ export class FollowedContainer {
   async #copy(tail: number | null): Promise<boolean> {
     const { signal } = this.#stop;
     try {
-      const found = await inspect(this.#context, this.#id);
+      const found = await inspect(this.#context.engine, this.#id);
       if (!found.ok || found.value === null) return found.ok;
       const container = found.value;
       const layers = layersOf(container);

@@ -1,17 +1,18 @@
 // Saves what a container wrote outside its volumes. The container itself cannot be kept: Compose would find it by its
 // labels.
-import { type InspectedContainer } from '../inspected.ts';
+
 import { readdirSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { isErrno, messageOf, parseJsonOrNull } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import { renameOrCopy } from '@idunn/kernel/programs';
 import { loadUntar } from '@idunn/release';
 import { isDirectory, makeDirectory, namesIn, placePrivate, readOwnIfThere } from '@idunn/system/files';
 import { z } from 'zod';
 import type { ComposeContext } from '../context.ts';
+import type { InspectedContainer } from '../inspected.ts';
 import { projectDirectory } from '../names.ts';
-import { runInGroup } from '../program.ts';
 import { serviceOf } from './containers.ts';
 
 /**
@@ -86,7 +87,7 @@ export async function keepFiles(
     try {
       await makeDirectory(dirname(to));
       if (upper === undefined) await download(context, container.Id, place, { to, beside: dirname(files) }, signal);
-      else await move(join(upper, place), to, signal);
+      else await renameOrCopy(join(upper, place), to, signal);
     } catch (error) {
       const why = signal.aborted ? `the copy took more than ${COPY.ms / 1_000} s` : messageOf(error);
       context.warn(`Not all of ${place} in the container ${service} could be saved: ${why}`, target);
@@ -94,21 +95,6 @@ export async function keepFiles(
   }
   context.warn(`The container ${service} wrote ${places.join(', ')} outside its volumes. See ${files}.`, target);
   forgetSurplus(context, target, service).catch((error: unknown) => context.warn(messageOf(error), target));
-}
-
-async function move(from: string, to: string, signal: AbortSignal): Promise<void> {
-  try {
-    await rename(from, to);
-  } catch (error) {
-    if (!isErrno(error, 'EXDEV')) throw error;
-    await copyTree(from, to, signal);
-  }
-}
-
-/** Copies a tree with its owners, modes and symbolic links. It follows no link. */
-export async function copyTree(from: string, to: string, signal: AbortSignal): Promise<void> {
-  const ended = await runInGroup(['cp', '-a', '--', from, to], { PATH: '/usr/bin:/bin' }, { signal });
-  if (ended.code !== 0) throw new Error(ended.stderr.trim().slice(-500));
 }
 
 /** Whether a directory has files, apart from placeholders such as `.gitkeep`. */

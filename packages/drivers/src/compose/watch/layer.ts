@@ -1,6 +1,6 @@
 // Finds what a container wrote outside its volumes. Docker's own diff walks the whole image, so this reads the
 // overlay's writable directory, which contains only the container's writes.
-import { type InspectedContainer } from '../inspected.ts';
+
 import { readFileSync } from 'node:fs';
 import { lstat, readdir } from 'node:fs/promises';
 import { join, posix } from 'node:path';
@@ -8,6 +8,7 @@ import { within } from '@idunn/kernel';
 import { isDirectory } from '@idunn/system/files';
 import { isPassing, placesOfData } from '../../runtime/containers/written.ts';
 import type { ComposeContext } from '../context.ts';
+import type { InspectedContainer } from '../inspected.ts';
 import { RUN_LABEL } from '../run/services.ts';
 
 const LIMITS = { entries: 5_000, places: 50, engineMs: 2_000 };

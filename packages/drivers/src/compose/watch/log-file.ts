@@ -1,10 +1,10 @@
-import { type InspectedContainer, inspect } from '../inspected.ts';
 import { appendFileSync, mkdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type LogLimits, rotateIfLarge } from '../../runtime/activations/log-file.ts';
 import { containerLaunch } from '../../runtime/activations/log-names.ts';
 import { appendSpans, type LogSpan, notedSpans, writeSpans } from '../../runtime/activations/log-times.ts';
 import type { ComposeContext } from '../context.ts';
+import { type InspectedContainer, inspect } from '../inspected.ts';
 import { RUN_LABEL } from '../run/services.ts';
 import { numberOf, ownerOf, serviceOf } from './containers.ts';
 import { type ContainerLine, millisecondsOf } from './log-lines.ts';

@@ -2,7 +2,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import type { PortAnswer, PortProbe } from '@idunn/release';
 import { projectName } from '../names.ts';
 import { containersOf } from '../run/engine-api.ts';
-import { type Engine } from './containers.ts';
+import type { Engine } from './containers.ts';
 import { probePort } from './protocol.ts';
 
 /** Asks ports of the live project's containers what they speak. The answers are in the order of the probes. */

@@ -1,8 +1,9 @@
 // Saves a container's log, and the files that it wrote outside its volumes, before the container is removed.
-import { inspect } from '../inspected.ts';
+
 import { messageOf } from '@idunn/kernel';
 import { isDirectory } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
+import { inspect } from '../inspected.ts';
 import type { BeforeRemoval } from '../ports.ts';
 import { keepFiles } from './kept.ts';
 import { layersOf, writtenPlaces } from './layer.ts';

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { chmod, chown, lstat, rename } from 'node:fs/promises';
 import { dirname, join, posix } from 'node:path';
 import { removeTree } from '@idunn/kernel/ownership';
+import { copyTree } from '@idunn/kernel/programs';
 import { DRAFT, isDirectory, makeDirectory, namesIn } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { volumePath } from '../names.ts';
@@ -9,7 +10,7 @@ import type { RunnableProject } from '../ports.ts';
 import { implicitVolumes } from '../run/mounts.ts';
 import { MODES } from '../run/pinned.ts';
 import { below, pathsOf } from '../run/storage.ts';
-import { copyTree, keptFiles } from './kept.ts';
+import { keptFiles } from './kept.ts';
 
 /**
  * Fills each new volume with what the service's last container wrote at the volume's path. A path at which the image

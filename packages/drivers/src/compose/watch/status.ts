@@ -1,11 +1,11 @@
 // Reads a project's containers for the status: their state, their usage, and their writes outside volumes.
 
-import { findJson } from '../../runtime/containers/http.ts';
 import { type Plan, projectOf } from '@idunn/config';
 import { within } from '@idunn/kernel';
 import type { ProjectStatus } from '@idunn/release';
 import { processesOfContainer } from '@idunn/system';
 import { z } from 'zod';
+import { findJson } from '../../runtime/containers/http.ts';
 import type { TreeUsage } from '../../runtime/process/usage.ts';
 import type { ComposeContext } from '../context.ts';
 import { largeFoldersOf } from '../data/folders/seen.ts';
@@ -13,8 +13,8 @@ import { readImageList } from '../images/list.ts';
 import { imageStatus } from '../images/status.ts';
 import { livePlacement } from '../names.ts';
 import { readLedger } from '../run/stored.ts';
-import { type ContainerCircumstances, describeContainers, nameAmong } from './describe.ts';
 import { serviceOf } from './containers.ts';
+import { type ContainerCircumstances, describeContainers, nameAmong } from './describe.ts';
 import { keptFiles } from './kept.ts';
 import { writtenPlaces } from './layer.ts';
 import { readLaunch } from './notes.ts';

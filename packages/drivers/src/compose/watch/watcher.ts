@@ -1,9 +1,9 @@
-import { type InspectedContainer } from '../inspected.ts';
 import { join } from 'node:path';
 import { type Outcome, pause, refusal, refused, within } from '@idunn/kernel';
 import { containerOfLaunch } from '../../runtime/activations/log-names.ts';
 import { forgetOldLogs } from '../../runtime/activations/log-retention.ts';
 import type { ComposeContext } from '../context.ts';
+import type { InspectedContainer } from '../inspected.ts';
 import { liveContainers } from './containers.ts';
 import { type ContainerEvent, followEvents } from './events.ts';
 import { FollowedContainer } from './followed.ts';

@@ -5,7 +5,7 @@ import { measureHeadroom } from '@idunn/system';
 import { z } from 'zod';
 import { type BuildCache, cacheRecordSchema, excessOf, judgeCache } from './cache-records.ts';
 import { ContainerEngine } from './engine.ts';
-import { call, textOf, readJson } from './http.ts';
+import { call, readJson, textOf } from './http.ts';
 
 const GIB = 1_024 ** 3;
 /** The default limit is a share of the disk. The least holds one build of a usual app. */

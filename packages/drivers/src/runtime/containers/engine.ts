@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import type { Readable } from 'node:stream';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { z } from 'zod';
-import { type Call, call, readFrames, textOf, readJson, findJson } from './http.ts';
+import { type Call, call, findJson, readFrames, readJson, textOf } from './http.ts';
 import {
   type Container,
   type ContainerImage,
@@ -65,7 +65,9 @@ export class ContainerEngine {
     // The cache key includes the socket's change time: moving the directory takes a restart, which recreates the
     // socket.
     const cacheKey = `${this.socket} ${statSync(this.socket, { throwIfNoEntry: false })?.ctimeMs}`;
-    const info = this.#stores.has(cacheKey) ? null : await readJson(this, { method: 'GET', path: '/info' }, storeSchema);
+    const info = this.#stores.has(cacheKey)
+      ? null
+      : await readJson(this, { method: 'GET', path: '/info' }, storeSchema);
     if (info?.ok) this.#stores.set(cacheKey, info.value.DockerRootDir);
     return this.#stores.get(cacheKey) ?? null;
   }

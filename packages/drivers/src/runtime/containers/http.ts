@@ -85,7 +85,9 @@ async function sendWithVersion(socket: string, apiCall: Call): Promise<IncomingM
 }
 
 async function versionFor(socket: string, { signal }: Call): Promise<string> {
-  const { headers } = (await sendRequest(socket, { method: 'GET', path: '/_ping', ...(signal && { signal }) })).resume();
+  const { headers } = (
+    await sendRequest(socket, { method: 'GET', path: '/_ping', ...(signal && { signal }) })
+  ).resume();
   const [major = 0, minor = 0] = String(headers['api-version']).split('.').map(Number);
   return `1.${major > 1 || minor >= API_MINOR.newer ? API_MINOR.newer : API_MINOR.older}`;
 }
@@ -100,7 +102,10 @@ function versionRemedy(why: string): { readonly remedy?: string } {
 export const textOf = async (answer: IncomingMessage): Promise<string> =>
   Buffer.concat(await answer.toArray()).toString();
 
-function sendRequest(socketPath: string, { method, path, query, headers, body, signal }: Call): Promise<IncomingMessage> {
+function sendRequest(
+  socketPath: string,
+  { method, path, query, headers, body, signal }: Call,
+): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const outgoing = request({
       socketPath,

@@ -1,8 +1,10 @@
 // The part of a mirror's pass that keeps the links of one directory current. That directory is the working directory.
+
 import { lstatSync, mkdirSync, readdirSync, type Stats, unlinkSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { isErrno, removeTree } from '@idunn/kernel/trees';
+import { isErrno } from '@idunn/kernel/trees';
 import type { BlockWatch } from '../blocks.ts';
+import { removeEntry, statusOf } from '../entries.ts';
 import { type MirrorEntry, SETTLED_AFTER_MS } from '../mirror-index.ts';
 import { bytesOf, PATH_LIMIT_BYTES, type RawPath, rawPath } from '../names.ts';
 import { factsIn, factsOf, fileOf, hasOtherContent, linkFile, listOf } from './linked-file.ts';
@@ -45,8 +47,6 @@ export interface SortedEntries {
   readonly known: ReadonlyMap<RawPath, string>;
   readonly isSettled: boolean;
 }
-
-const statusOf = (path: Buffer): Stats | undefined => lstatSync(path, { throwIfNoEntry: false });
 
 export class Linker {
   changes = 0;
@@ -170,9 +170,7 @@ export class Linker {
 
   async #remove(place: Buffer): Promise<void> {
     this.changes += 1;
-    const status = statusOf(place);
-    if (status?.isDirectory() === true) await removeTree(place);
-    else if (status !== undefined) unlinkSync(place);
+    await removeEntry(place);
   }
 }
 

@@ -1,6 +1,6 @@
 import { pause, type Timers } from '@idunn/kernel';
 import { z } from 'zod';
-import { call, textOf, readJson } from '../../../runtime/containers/http.ts';
+import { call, readJson, textOf } from '../../../runtime/containers/http.ts';
 
 /** The waits before each attempt to prune. BuildKit releases a cancelled build's cache late, and without an event. */
 const WAITS_MS = [0, 500, 2_000, 5_000];
@@ -16,7 +16,9 @@ export async function pruneCacheSince(socket: string, sinceMs: number, timers: T
     await pause(timers, waitMs);
     const listing = { method: 'GET', path: '/system/df', query: { type: 'build-cache' } } as const;
     const usage = await readJson({ socket }, listing, usageSchema);
-    const made = ((usage.ok && usage.value.BuildCache) || []).filter(({ CreatedAt }) => Date.parse(CreatedAt) >= sinceMs);
+    const made = ((usage.ok && usage.value.BuildCache) || []).filter(
+      ({ CreatedAt }) => Date.parse(CreatedAt) >= sinceMs,
+    );
     if (made.length === 0) return;
     // Docker accepts only one id filter, but reads it as a regular expression.
     const filters = JSON.stringify({ id: [made.map(({ ID }) => ID).join('|')] });

@@ -61,14 +61,14 @@ export async function makeWritablePlaces(directory: string, order: PlacesOrder):
 
   const store = basename(tree ?? '');
   const twin = join(path, store);
-  if (tree !== null) await copyTree(tree, twin, isOverlaid ? COPIED_BYTES : Number.POSITIVE_INFINITY);
+  if (tree !== null) await copySmallFiles(tree, twin, isOverlaid ? COPIED_BYTES : Number.POSITIVE_INFINITY);
   for (const scratch of writable?.scratch ?? []) await makeInside(twin, scratch);
   for (const { id, kind, path: inRoot } of stores) {
     const mount = writable?.mounts.find((one) => one.store === id)?.path;
     if (mount === undefined) continue;
     await makeInside(twin, kind === 'files' ? mount : dirname(mount));
     // As in a deployment, a new store begins with the release's files.
-    if (kind === 'files') await copyTree(join(twin, mount), join(state, inRoot), COPIED_BYTES);
+    if (kind === 'files') await copySmallFiles(join(twin, mount), join(state, inRoot), COPIED_BYTES);
     await removeTree(join(twin, mount));
     await symlink(join(root, inRoot), join(twin, mount));
   }
@@ -90,7 +90,7 @@ async function makeInside(twin: string, path: string): Promise<void> {
   await mkdir(join(twin, path));
 }
 
-async function copyTree(from: string, to: string, mostBytes: number): Promise<void> {
+async function copySmallFiles(from: string, to: string, mostBytes: number): Promise<void> {
   await mkdir(to, { recursive: true });
   const entries = await readdir(from, { withFileTypes: true });
   // Python's packages may be installed in a directory of any name.
@@ -102,7 +102,7 @@ async function copyTree(from: string, to: string, mostBytes: number): Promise<vo
     // Stores may be nested, and a link that the outer one brought must not be followed (I11).
     const existing = lstatSync(copy, { throwIfNoEntry: false });
     if (existing !== undefined && !(existing.isDirectory() && entry.isDirectory())) continue;
-    if (entry.isDirectory()) await copyTree(source, copy, limitBytes);
+    if (entry.isDirectory()) await copySmallFiles(source, copy, limitBytes);
     else if (limitBytes === 0) continue;
     else if (entry.isSymbolicLink()) await symlink(await readlink(source), copy);
     else {
