@@ -9,7 +9,7 @@ import type { AppData } from './app-data.ts';
 import { entitled } from './entitled.ts';
 import { copyDiscarded, withNeutralisingLoad } from './neutralising-load.ts';
 import { type Part, part } from './report.ts';
-import { copyTree, exchange, settle } from './tree.ts';
+import { copyPlainTree, exchange, settle } from './tree.ts';
 import type { Watermark } from './watermark.ts';
 
 export interface DirectoryOptions {
@@ -50,7 +50,7 @@ export function directoryData(options: DirectoryOptions): AppData {
         if (!(await exists(staged))) return unusable(`${staged} does not exist`);
         await settle(place, previous);
         await removeTree(incoming);
-        const { files, changed } = await copyTree(staged, incoming, { durable: true });
+        const { files, changed } = await copyPlainTree(staged, incoming, { durable: true });
         if (changed.length > 0) return unusable(`${changed.join(', ')} changed while it was loaded`);
         const done = neutralises ? await neutralise(incoming, options) : ok([]);
         if (!done.ok) {
@@ -82,7 +82,7 @@ const neutralise = (directory: string, options: DirectoryOptions): Promise<Outco
 
 async function capture(from: string, to: string): Promise<Part> {
   try {
-    const { files, changed } = await copyTree(from, to, { durable: false });
+    const { files, changed } = await copyPlainTree(from, to, { durable: false });
     if (changed.length === 0) return part.complete('files', files);
     return part.partial(
       'files',

@@ -18,7 +18,7 @@ export interface Copied {
  * Copies everything beneath `from` into the new directory `to`. Throws `RefusedError` for a link or device, and a
  * fault of the file system for anything else that cannot be copied.
  */
-export async function copyTree(from: string, to: string, { durable }: { durable: boolean }): Promise<Copied> {
+export async function copyPlainTree(from: string, to: string, { durable }: { durable: boolean }): Promise<Copied> {
   await mkdir(to, { mode: 0o700 });
   const changed: string[] = [];
   const modes: (readonly [path: string, mode: number])[] = [];

@@ -15,7 +15,7 @@ import {
 import { copyDatabase } from './copy-database.ts';
 import { makeLike, ownLike } from './copy-file.ts';
 import { type CopyAnswer, type CopyOrders, sourceAt } from './copy-orders.ts';
-import { copyTree } from './copy-tree.ts';
+import { copyFileStore } from './copy-tree.ts';
 import { countRowsIn } from './count-rows.ts';
 import { roomOf } from './sparse.ts';
 import { outermost, RESERVE_BYTES } from './stores.ts';
@@ -86,7 +86,7 @@ async function copyStore(
   using directory = pinDirectory(orders.from, kind === 'files' ? path : dirname(path));
   if (directory === null) return;
   if (kind === 'files') {
-    return await copyTree(directory, path, orders, report, (_path, status) => {
+    return await copyFileStore(directory, path, orders, report, (_path, status) => {
       meter(status.isFile() ? status.size : 0);
       return 'copy';
     });

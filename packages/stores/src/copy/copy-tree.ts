@@ -39,7 +39,7 @@ interface TreeCopy {
  * as a snapshot. Links that lead outside are skipped unless the copy is kept. Everything not copied exactly goes into
  * the report.
  */
-export async function copyTree(
+export async function copyFileStore(
   top: SyncPinned,
   store: string,
   orders: CopyOrders,

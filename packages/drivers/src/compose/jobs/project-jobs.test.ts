@@ -77,6 +77,8 @@ test('C1: a job does not run the own command of a service whose container waits 
   const times = { StartedAt: '2026-01-01T00:00:00Z', FinishedAt: '2026-01-02T00:00:00Z' };
   const crashed = {
     Id: 'db-1',
+    Name: '/db',
+    Created: '2026-01-01T00:00:00Z',
     Image: 'image',
     State: { Status: 'exited', Running: false, Pid: 0, ExitCode: 1, OOMKilled: false, ...times },
     Config: { Labels: { [LABEL.service]: 'db' }, Tty: false },

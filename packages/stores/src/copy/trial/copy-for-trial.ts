@@ -6,7 +6,7 @@ import { sharesBlocks } from '../clone.ts';
 import { copyDatabase, settle } from '../copy-database.ts';
 import { makeLike, ownLike } from '../copy-file.ts';
 import { type CopyAnswer, type CopyOrders, type Overlay, sourceAt, type TrialOrders } from '../copy-orders.ts';
-import { copyTree, type EntryChoice } from '../copy-tree.ts';
+import { copyFileStore, type EntryChoice } from '../copy-tree.ts';
 import { roomOf } from '../sparse.ts';
 import { outermost, RESERVE_BYTES } from '../stores.ts';
 import { copySmallTables } from './small-tables.ts';
@@ -137,7 +137,7 @@ class TrialCopier {
       isWhole = false;
       return this.#exceeds(bytes) || entries > ENTRIES_LIMIT ? 'stop' : 'skip';
     };
-    await copyTree(top, store, orders, newReport(), select);
+    await copyFileStore(top, store, orders, newReport(), select);
     if (!isWhole) this.#leftOut.push(`${store} had only some of its files`);
   }
 
