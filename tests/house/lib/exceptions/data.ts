@@ -90,6 +90,7 @@ export const DATA: readonly Exception[] = [
   { path: `${stores}/exact/links/linked-file.ts`, rule: 'write', because: 'links or clones one file' },
   { path: `${stores}/exact/links/linker.ts`, rule: 'write', because: 'keeps the links of a copy current' },
   { path: `${stores}/exact/links/place.ts`, rule: 'write', because: 'puts linked files back' },
+  { path: `${stores}/exact/entries.ts`, rule: 'write', because: 'removes an entry of a copy' },
   { path: `${stores}/exact/metadata.ts`, rule: 'write', because: 'sets owners, modes and times' },
   { path: `${stores}/exact/mirror-index.ts`, rule: 'write', because: 'keeps the index of a copy' },
   { path: `${stores}/exact/mirror.ts`, rule: 'write', because: 'copies the data of a project' },

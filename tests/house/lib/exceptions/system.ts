@@ -25,6 +25,7 @@ export const SYSTEM: readonly Exception[] = [
     because: 'gives private sockets their mode, and removes dead ones',
   },
   { path: `${kernel}/system/replace-file.ts`, rule: 'write', because: 'replaces files atomically' },
+  { path: `${kernel}/programs/copy-tree.ts`, rule: 'write', because: 'moves a tree, also between disks' },
   { path: `${kernel}/ownership/socket-diagnostics.ts`, rule: 'write', because: 'asks the kernel over a socket' },
   { path: `${kernel}/ownership/tree.ts`, rule: 'write', because: 'removes trees that programs wrote' },
   { path: `${kernel}/store/sqlite/files.ts`, rule: 'write', because: 'gives the store’s files their names and modes' },
