@@ -18,13 +18,11 @@ const NGINX = '/usr/sbin/nginx';
 // One fleet: its daemon and helpers cost as much as a guide. The first guide creates it, and the others add to it.
 test('the guides do what they say', { concurrency: true }, async (t) => {
   const newHome = await readerHomes(t);
-  await t.test('node-sqlite', async () => followGuide('node-sqlite', await newHome()));
+  // A worker needs control groups.
+  const differences = { isPatient: true, ...(needsGroups && { upTo: '## Add a worker' }) };
+  await t.test('node-sqlite', async () => followGuide('node-sqlite', await newHome(), differences));
   await Promise.all([
     t.test('monorepo', async () => followMonorepo(await newHome())),
-    t.test('python-sqlite', async () => followGuide('python-sqlite', await newHome())),
-    t.test('web-worker', { skip: needsGroups }, async () =>
-      followGuide('web-worker', await newHome(), { isPatient: true }),
-    ),
     t.test('nginx', { skip: !existsSync(NGINX) && 'nginx is not installed' }, async (one) =>
       followNginx(one, await newHome()),
     ),
@@ -40,7 +38,7 @@ test(
 async function followMonorepo(reader: Home): Promise<void> {
   // It is committed with the rest, so that the build steps ask no registry either.
   await writeFile(join(reader.source, '.npmrc'), 'offline=true\naudit=false\nupdate-notifier=false\n');
-  await followGuide('monorepo', reader);
+  await followGuide('monorepo', reader, { from: '## With a recipe' });
 }
 
 async function followNginx(t: TestContext, reader: Home): Promise<void> {

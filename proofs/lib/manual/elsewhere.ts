@@ -1,3 +1,23 @@
+/** The guides' examples for a Compose project, each by its guide and by how its block begins. */
+const ON_A_PROJECT = [
+  ['builds', 'idunn up shop --no-cache'],
+  ['certificates', 'idunn domain add shop example.org'],
+  ['certificates', 'idunn domain add shop api.example.org'],
+  ['compose-databases', 'idunn postgres shell'],
+  ['compose-databases', 'idunn up'],
+  ['dependencies', 'idunn up shop --grant'],
+  ['disk', 'idunn doctor --disk'],
+  ['health', 'idunn up shop --health'],
+  ['jobs', 'idunn job add'],
+  ['migrations', 'idunn up'],
+  ['migrations', 'git commit'],
+  ['monorepo', 'idunn up blog'],
+  ['routes', 'idunn maintenance'],
+  ['troubleshooting', 'idunn status'],
+  ['website-login', 'idunn password set'],
+  ['website-login', 'idunn domain allow'],
+] as const;
+
 /** Pages that an end-to-end test reads and follows: the test, and which of the page's blocks it takes. */
 export const FOLLOWED: readonly { page: string; by: string; takes: 'console' | { begins: string } }[] = [
   { page: 'docs/tutorial/without-containers.md', by: 'tests/e2e/tutorial.test.ts', takes: 'console' },
@@ -7,11 +27,16 @@ export const FOLLOWED: readonly { page: string; by: string; takes: 'console' | {
   { page: 'README.md', by: 'tests/e2e/compose-tutorial.test.ts', takes: { begins: 'git commit' } },
   { page: 'docs/tutorial/first-service.md', by: 'tests/e2e/compose-tutorial.test.ts', takes: 'console' },
   { page: 'docs/guides/compose.md', by: 'tests/e2e/compose-tutorial.test.ts', takes: 'console' },
+  ...ON_A_PROJECT.map(([name, begins]) => ({
+    page: `docs/guides/${name}.md`,
+    by: 'tests/e2e/compose-guides.test.ts',
+    takes: { begins },
+  })),
   { page: 'docs/guides/restore-files.md', by: 'tests/e2e/compose-restore-path.test.ts', takes: 'console' },
   { page: 'docs/guides/cluster.md', by: 'tests/cluster/guide.test.ts', takes: 'console' },
   { page: 'docs/guides/from-systemd.md', by: 'tests/e2e/adopt.test.ts', takes: 'console' },
   { page: 'docs/guides/previews.md', by: 'tests/e2e/previews.test.ts', takes: { begins: 'git switch' } },
-  ...['node-sqlite', 'python-sqlite', 'web-worker', 'monorepo'].map((name) => ({
+  ...['node-sqlite', 'monorepo'].map((name) => ({
     page: `docs/guides/${name}.md`,
     by: 'tests/e2e/guides.test.ts',
     takes: 'console' as const,
@@ -60,22 +85,27 @@ export const OWN_TOOLS: readonly (Listed & { readonly by: string })[] = [
 
 /** Blocks that no test runs. Keep them few. */
 export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
-  { page: 'docs/guides/compose-apps.md', begins: 'idunn up', because: 'tests/e2e/compose-file.test.ts does the same' },
-  { page: 'docs/guides/compose-databases.md', begins: 'idunn up', because: 'the proof compose-life does the same' },
+  { page: 'docs/guides/catalogue.md', begins: 'idunn up', because: 'tests/e2e/compose-file.test.ts does the same' },
   { page: 'docs/guides/compose-move.md', begins: 'idunn up', because: 'it needs a running Compose project' },
   ...['idunn catalogue search', 'idunn catalogue diff'].map((begins) => ({
     page: 'docs/guides/catalogue.md',
     begins,
     because: 'tests/e2e/compose-catalogue.test.ts does the same',
   })),
-  { page: 'docs/guides/compose-questions.md', begins: 'idunn up', because: 'the proof grow does the same' },
+  { page: 'docs/reference/compose-questions.md', begins: 'idunn up', because: 'the proof grow does the same' },
+  ...['idunn domain login admin', 'idunn people invite'].map((begins) => ({
+    page: 'docs/guides/website-login.md',
+    begins,
+    because: 'tests/e2e/website-login.test.ts does the same',
+  })),
+  {
+    page: 'docs/guides/website-login.md',
+    begins: 'idunn domain login shop --previews',
+    because: 'tests/e2e/website-login-agent.test.ts does the same',
+  },
+  { page: 'docs/guides/sources.md', begins: 'idunn secret git', because: 'tests/e2e/shared.test.ts does the same' },
   { page: 'docs/guides/sso.md', begins: 'idunn dashboard sso', because: 'tests/e2e/sso.test.ts does the same' },
   { page: 'docs/guides/compose-updates.md', begins: 'idunn status', because: 'the proof compose-life does the same' },
-  ...['idunn domain add', 'idunn password set'].map((begins) => ({
-    page: 'docs/guides/compose-websites.md',
-    begins,
-    because: 'tests/e2e/compose-websites.test.ts does the same',
-  })),
   { page: 'docs/guides/containers.md', begins: 'idunn up', because: 'tests/e2e/image-source.test.ts does the same' },
   { page: 'docs/guides/look.md', begins: 'idunn up', because: 'tests/e2e/look-addresses.test.ts does the same' },
   {
@@ -84,10 +114,8 @@ export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
     because: 'tests/e2e/dependencies.test.ts does the same',
   },
   { page: 'docs/guides/contracts.md', begins: 'idunn up', because: 'it needs oasdiff' },
-  { page: 'docs/guides/health.md', begins: 'idunn up', because: 'the proof grow does the same' },
   { page: 'docs/guides/rehearsal.md', begins: 'idunn up', because: 'tests/e2e/rehearsal-report.test.ts does the same' },
   { page: 'docs/guides/checks.md', begins: 'idunn up', because: 'tests/e2e/pages-and-checks.test.ts does the same' },
-  { page: 'docs/guides/jobs.md', begins: 'idunn job add', because: 'tests/e2e/compose-jobs.test.ts does the same' },
   {
     page: 'docs/guides/ladder.md',
     begins: 'IDUNN_ALLOW_GUARDED=1 idunn ladder promote',
@@ -98,12 +126,12 @@ export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
     begins: 'idunn ladder check',
     because: 'packages/cli/src/ladder/ladder.test.ts does the same with other files',
   },
-  ...['idunn up shop --grant', 'idunn up shop --link'].map((begins) => ({
-    page: 'docs/guides/links.md',
-    begins,
+  {
+    page: 'docs/guides/dependencies.md',
+    begins: 'idunn up shop --link',
     because: 'tests/e2e/compose-links.test.ts does the same',
-  })),
-  { page: 'docs/guides/dependencies.md', begins: 'idunn add', because: 'it downloads its servers' },
+  },
+  { page: 'docs/reference/servers.md', begins: 'idunn add', because: 'it downloads its servers' },
   {
     page: 'docs/guides/translate-compose.md',
     begins: 'idunn init --target shop',
@@ -122,7 +150,6 @@ export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
   { page: 'docs/guides/aws.md', begins: 'aws cloudformation deploy', because: 'it needs AWS' },
   { page: 'docs/guides/aws.md', begins: 'idunn region init', because: 'it needs AWS' },
   { page: 'docs/guides/aws.md', begins: 'ssh admin@', because: 'it needs AWS' },
-  { page: 'docs/guides/migrations.md', begins: 'idunn up', because: 'the first step of postgres.md types the same' },
   { page: 'docs/guides/mysql.md', begins: 'idunn add', because: 'it downloads its server' },
   { page: 'docs/guides/nomad.md', begins: 'idunn up', because: 'tests/e2e/nomad.test.ts does the same' },
   { page: 'docs/guides/packages.md', begins: 'idunn release push', because: 'tests/e2e/trust.test.ts does the same' },

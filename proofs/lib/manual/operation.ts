@@ -121,9 +121,16 @@ export const shop: Chapter = [
   },
   {
     page: 'docs/guides/secrets.md',
-    begins: 'idunn env set',
+    begins: 'idunn env set shop',
     answers: { 'Value of API_KEY (hidden)': 'echo quince-jam-42' },
     shows: /^(?![^]*quince)[^]*GREETING +Good morning[^]*LOG_LEVEL of shop: removed/,
+  },
+  {
+    page: 'docs/guides/secrets.md',
+    begins: 'idunn env set --shared',
+    before: 'without_state blog 8101; idunn up blog',
+    answers: { 'Value of SMTP_PASSWORD': 'echo quince-jam-43' },
+    shows: /^(?![^]*quince)[^]*shop is live at[^]*blog is live at[^]*SMTP_PASSWORD.*blog/,
   },
   {
     page: 'docs/guides/routes.md',
@@ -200,6 +207,12 @@ export const several: Chapter = [
     before: `without_state api 8081; without_state store 8082
       page_block guides/dependencies.md '[profiles]' >> /etc/idunn/fleet.toml`,
     shows: /is scheduled for .* 02:00:00 Europe\/Oslo = /,
+  },
+  {
+    page: 'docs/guides/monorepo.md',
+    begins: 'idunn edit api',
+    answers: { '[y/N]': 'echo y' },
+    after: `grep '^watch_paths = .*"apps/api"' $bindings/api.toml`,
   },
 ];
 

@@ -95,7 +95,6 @@ database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/m
       printf 'schema = "idunn.fleet/v1"\\nid = "other"\\n' > /etc/idunn/fleet.toml`,
     after: 'has_note 8100 mended',
   },
-  { page: 'docs/guides/troubleshooting.md', begins: 'idunn status', shows: /could be lost: everything/ },
   { page: 'docs/guides/disk.md', begins: 'idunn doctor --disk', shows: /^Releases +\d/m },
   { page: 'docs/guides/new-service.md', begins: 'idunn status', shows: /notes .*healthy/ },
   {

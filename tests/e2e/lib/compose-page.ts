@@ -11,7 +11,7 @@ const IDENTITY = ['-c', 'user.name=Reader', '-c', 'user.email=reader@example.org
 export const TYPED_SECRET = 'quince-jam-42';
 
 /** Times, sizes and ids differ from run to run, and the widths of columns with them. */
-const general = (text: string): string =>
+export const general = (text: string): string =>
   text
     .replaceAll(/ y$|just now| ago|\b[\da-f]{7,}\b|\d[\d.:-]*(?: (?:m?s|min|(?:[KMG]i)?B|bytes)\b)?/gm, '')
     .replaceAll(/ +/g, ' ');

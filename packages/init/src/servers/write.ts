@@ -64,7 +64,7 @@ export function serverBinding(wanted: WantedServer): WrittenServer {
   // A packaged server has the machine's version.
   const version = usual && (wanted.version ?? usual);
   const text = paragraphs([
-    comment(`The ${title} server of ${app}. Idunn has its recipe: docs/guides/dependencies.md.`),
+    comment(`The ${title} server of ${app}. Idunn has its recipe: docs/reference/servers.md.`),
     lines(
       'schema = "idunn.binding/v1"',
       setting('target', target),

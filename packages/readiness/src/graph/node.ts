@@ -1,4 +1,4 @@
-/** docs/guides/dependencies.md gives the meaning of each kind. */
+/** docs/reference/recipe.md gives the meaning of each kind. */
 export type DependencyKind = 'bootstrap' | 'required' | 'optional' | 'shared-infrastructure' | 'private' | 'external';
 
 interface Address {
