@@ -39,7 +39,7 @@ export interface Context {
   readonly located: Located;
   readonly directories: FleetDirectories;
   readonly client: Client;
-  /** True once an answer to `client` has said that the fleet prints deployments as stages without a terminal too. */
+  /** True if the daemon's last answer said that the fleet prints deployments as stages without a terminal too. */
   readonly printsStages?: () => boolean;
   /** Set with `--host`. The fleet's files are then not on this machine. */
   readonly server?: SshTunnel;
@@ -93,9 +93,9 @@ function connect(
   address: Parameters<typeof createClient>[0],
   options: Parameters<typeof createClient>[1] = {},
 ): Pick<Context, 'client' | 'printsStages'> {
-  let printsStages = false;
-  const client = createClient(address, { ...options, onPrintsStages: () => void (printsStages = true) });
-  return { client, printsStages: () => printsStages };
+  let progressStyle = 'phases';
+  const client = createClient(address, { ...options, onProgressStyle: (style) => void (progressStyle = style) });
+  return { client, printsStages: () => progressStyle === 'stages' };
 }
 
 /** A context whose calls are never forwarded to another member. Commands that use this machine's files need that. */

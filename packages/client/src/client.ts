@@ -56,7 +56,7 @@ export interface Client extends ReturnType<typeof methodsOver> {
 /** A client of the daemon that listens on `socket`. Opens no connection until the first call. */
 export const createClient = (socket: DaemonAddress, clientOptions: ClientOptions = {}): Client => ({
   ...methodsOver(socket, clientOptions),
-  on: (member) => createClient(socket, { member, onPrintsStages: clientOptions.onPrintsStages }),
+  on: (member) => createClient(socket, { member, onProgressStyle: clientOptions.onProgressStyle }),
 });
 
 function methodsOver(socket: DaemonAddress, clientOptions: ClientOptions) {

@@ -49,7 +49,7 @@ export type AddedByDaemon =
   | 'runsAs';
 
 /**
- * In a response, `stages` if the fleet has `progress = "stages"`. It is a header because a laptop, a tenant and a
+ * In a response, the fleet's `progress`: `stages` or `phases`. It is a header because a laptop, a tenant and a
  * deploy-only key cannot read `fleet.toml`.
  */
 export const PROGRESS_HEADER = 'idunn-progress';

@@ -17,8 +17,8 @@ export interface ClientOptions {
   readonly member?: string;
   /** Called when another member than the one that was asked has answered. */
   readonly onForwarded?: (member: string) => void;
-  /** Called when a response says that the fleet prints deployments as stages. */
-  readonly onPrintsStages?: (() => void) | undefined;
+  /** Called when a response says how the fleet prints deployments without a terminal: `stages` or `phases`. */
+  readonly onProgressStyle?: ((style: string) => void) | undefined;
 }
 
 export interface ApiRequest extends ClientOptions {
@@ -62,9 +62,9 @@ function send(ask: ApiRequest, way: RequestOptions): Promise<Answer<IncomingMess
         ...(ask.signal === undefined ? {} : { signal: ask.signal }),
       },
       (response) => {
-        const { [API_HEADER]: spoken, [MEMBER_HEADER]: member } = response.headers;
+        const { [API_HEADER]: spoken, [MEMBER_HEADER]: member, [PROGRESS_HEADER]: progress } = response.headers;
         if (typeof member === 'string') ask.onForwarded?.(member);
-        if (response.headers[PROGRESS_HEADER] === 'stages') ask.onPrintsStages?.();
+        if (typeof progress === 'string') ask.onProgressStyle?.(progress);
         if (spoken === String(API_VERSION)) return resolve(answered(response));
         response.destroy();
         resolve(

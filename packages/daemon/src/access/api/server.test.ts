@@ -240,13 +240,13 @@ test('asking a fleet outside a region for its region counts as no refusal', asyn
   assert.deepEqual(counted, ['request-invalid']);
 });
 
-test('only a fleet that prints stages says so in its answers', async (t) => {
+test('each answer says how the fleet prints a deployment', async (t) => {
   let printsStages = false;
   const parts = { ...fakeParts(new FakeEngine()), printsStages: () => printsStages };
   const server = apiServer(parts, new EventLog('life-1'), pino({ level: 'silent' }));
   t.after(() => server.close());
   const header = async () => (await server.inject('/v1/version')).headers['idunn-progress'];
-  assert.equal(await header(), undefined);
+  assert.equal(await header(), 'phases');
   printsStages = true;
   assert.equal(await header(), 'stages');
 });

@@ -3,7 +3,7 @@ import type { Problem } from '@idunn/client';
 import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import { subcode } from '@idunn/kernel/messages';
 import { PROGRESS_HEADER } from '@idunn/schemas/answer';
-import { type FastifyBaseLogger, type FastifyInstance, fastify, LogController } from 'fastify';
+import { type FastifyBaseLogger, type FastifyInstance, type FastifyReply, fastify, LogController } from 'fastify';
 import { domainRoutes } from '../../apps/domains/routes.ts';
 import { execRoutes } from '../../apps/exec/routes.ts';
 import { terminalRoutes } from '../../apps/exec/terminal-routes.ts';
@@ -91,9 +91,16 @@ export function bareServer(logger: FastifyBaseLogger): FastifyInstance {
 /** The HTTP API. It validates requests and passes them on, and makes no decisions. */
 export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBaseLogger): FastifyInstance {
   const server = bareServer(logger);
-  // Set it on the raw response, so that streams and forwarded answers have it too.
+  // The first hook covers streams and forwarded answers. The second sees a `fleet.toml` that the request has reread.
+  const nameProgress = ({ raw }: FastifyReply): void => {
+    if (!raw.headersSent) raw.setHeader(PROGRESS_HEADER, parts.printsStages?.() ? 'stages' : 'phases');
+  };
   server.addHook('onRequest', (_request, reply, done) => {
-    if (parts.printsStages?.()) reply.raw.setHeader(PROGRESS_HEADER, 'stages');
+    nameProgress(reply);
+    done();
+  });
+  server.addHook('onSend', (_request, reply, _payload, done) => {
+    nameProgress(reply);
     done();
   });
   // Refuse a repeated query parameter, because it is ambiguous.
