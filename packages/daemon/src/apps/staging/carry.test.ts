@@ -7,11 +7,21 @@ import { PROJECT_ARTIFACTS } from '@idunn/config';
 import { ok, refusal, refused } from '@idunn/kernel';
 import { carryBuild } from './carry.ts';
 
+const BUILT = `sha256:${'a'.repeat(64)}`;
+const SERVED = `sha256:${'b'.repeat(64)}`;
+const WITHDRAWN = `sha256:${'c'.repeat(64)}`;
+const image = (id: string, name: string | null) => ({
+  id,
+  name,
+  pulledAs: name === null ? null : `${name}@${id}`,
+  volumes: [],
+  ports: [],
+});
 const IMAGES = {
-  web: { id: 'built', pulledAs: null },
-  worker: { id: 'built', pulledAs: null },
-  db: { id: 'served', pulledAs: 'postgres@served' },
-  wiki: { id: 'withdrawn', pulledAs: 'wiki@withdrawn' },
+  web: image(BUILT, null),
+  worker: image(BUILT, null),
+  db: image(SERVED, 'postgres'),
+  wiki: image(WITHDRAWN, 'wiki'),
 };
 
 /** Carries a project's build from the daemon's machine, which has copies of the images `kept`, to an agent. */
@@ -42,12 +52,12 @@ async function carry(t: TestContext, kept: readonly string[]) {
 }
 
 test('a promotion sends built and withdrawn images once, and leaves the others to their registry', async (t) => {
-  const { carried, sent } = await carry(t, ['built', 'withdrawn']);
+  const { carried, sent } = await carry(t, [BUILT, WITHDRAWN]);
   assert.ok(carried.ok);
-  assert.deepEqual(sent, ['built', 'withdrawn']);
+  assert.deepEqual(sent, [BUILT, WITHDRAWN]);
 });
 
 test('a promotion is refused if a built image has no copy', async (t) => {
-  const { carried } = await carry(t, ['withdrawn']);
+  const { carried } = await carry(t, [WITHDRAWN]);
   assert.equal(!carried.ok && carried.refusal.code, 'image-unavailable');
 });
