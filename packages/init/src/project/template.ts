@@ -48,7 +48,7 @@ export function templateHeadOf(text: string): TemplateHead {
 
 /**
  * Says why Compose must not read this template, or returns `null`. Compose reads the files of `include`, `extends`,
- * `env_file` and `label_file` before any grant is judged, and its sandbox shows the machine's /usr (I11).
+ * `env_file` and `label_file` before any grant is judged, and its sandbox shows the system's libraries (I11).
  */
 export function whyReadsOtherFiles(text: string): string | null {
   const document = parseDocument(text, { merge: false, uniqueKeys: false, logLevel: 'error' });

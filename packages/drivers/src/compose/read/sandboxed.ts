@@ -1,5 +1,6 @@
 // Runs Compose in a sandbox with only the project's files, because it reads any file that a repository names (I11).
 import { spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { realpath } from 'node:fs/promises';
 import type { Writable } from 'node:stream';
 import { killGroup, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
@@ -26,6 +27,7 @@ const MEMORY_LIMIT_BYTES = 512 * 1_024 ** 2;
 const OUTPUT_LIMIT_CHARACTERS = 8 * 1_024 ** 2;
 const DEADLINE_MS = 120_000;
 const FIRST_FILE_DESCRIPTOR = 3;
+const PACKAGED = ['/usr/bin', '/usr/lib', '/usr/lib64'];
 
 export type ReadingContext = Pick<ComposeContext, 'compose' | 'bubblewrap' | 'hidden' | 'secrets'>;
 
@@ -49,7 +51,7 @@ export async function runSandboxed(
   }
   const program = await context.compose.find();
   if (!program.ok) return program;
-  const [system, paths] = [await systemView(), [...files.keys()]];
+  const [system, paths] = [await packagedView(), [...files.keys()]];
   const mounts: readonly Mount[] = [
     ...system,
     ...(await covers(system, context.hidden())),
@@ -67,6 +69,12 @@ export async function runSandboxed(
     return refused(await whyUnable(bubblewrap, process.getuid?.() ?? 0, ended.stderr));
   return isPastLimit(ended) ? refused(pastLimit()) : ok(ended);
 }
+
+/** The system with only what starts Compose. People keep apps and their settings in /usr/local, /usr/share and /usr/src. */
+const packagedView = async () =>
+  (await systemView()).flatMap((mount) =>
+    mount.destination === '/usr' ? PACKAGED.filter((path) => existsSync(path)).map((path) => readOnly(path)) : mount,
+  );
 
 /** Bubblewrap reports a signal as 128 plus its number. Go's runtime exits with 2 when it gets no memory. */
 const isPastLimit = ({ code, stderr }: ProgramEnd): boolean =>

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
+import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { findBubblewrap } from '@idunn/system';
@@ -26,4 +27,10 @@ test('Compose reads the texts that it is given, and no file of the repository', 
   assert.deepEqual(JSON.parse(model ?? '').services.a.command, ['given', 'shop']);
   assert.deepEqual(await read(`env_file: ${import.meta.filename}`), { model: null, isInvalid: false });
   assert.deepEqual(await read('invented: 1'), { model: null, isInvalid: true });
+});
+
+test('Compose cannot read an app’s settings below /usr', { skip }, async () => {
+  await using app = await mkdtempDisposable('/usr/local/idunn-test-');
+  await writeFile(join(app.path, 'app.env'), 'PASSWORD=quince');
+  assert.deepEqual(await read(`env_file: ${app.path}/app.env`), { model: null, isInvalid: false });
 });
