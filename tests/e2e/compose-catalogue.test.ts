@@ -33,6 +33,8 @@ services:
       - pages:/www
 ${more}`;
 
+const fromWindows = (text: string): string => `\uFEFF${text.replaceAll('\n', '\r\n')}`;
+
 async function fleetWithCatalogue(t: TestContext, templates: Readonly<Record<string, string>>, settings = '') {
   const fleet = await composeFleet(t);
   const filesOf = (all: typeof templates) =>
@@ -58,7 +60,7 @@ async function failure(project: Project, ...words: readonly string[]): Promise<s
 }
 
 test('an app goes live from the list, and its template’s changes are offered', { skip }, async (t) => {
-  const { fleet, publish } = await fleetWithCatalogue(t, { notes: notes('one') });
+  const { fleet, publish } = await fleetWithCatalogue(t, { notes: fromWindows(notes('one')) });
   const app = projectAt(fleet, 'memo', fleet.work);
   assert.match(
     await app.must('catalogue', 'search', 'your'),
@@ -78,9 +80,9 @@ test('an app goes live from the list, and its template’s changes are offered',
     assert.match(binding, line);
 
   const stored = await fleet.client.readProject('memo');
-  const texts = [{ path: 'compose.yaml', text: notes('one', 'Mine') }];
+  const texts = [{ path: 'compose.yaml', text: fromWindows(notes('one', 'Mine')) }];
   assert.ok(stored.ok && (await fleet.client.editProject('memo', { commit: stored.value.commit, texts })).ok);
-  await publish({ notes: notes('two') });
+  await publish({ notes: notes('two').replace('your notes', 'all notes') });
   assert.match(await app.must('catalogue', 'diff', 'memo'), /^- +- VERSION=one\n\+ +- VERSION=two$/m);
   assert.match(await failure(app, 'catalogue', 'update', 'memo'), /add --yes/);
   assert.match(await app.must('up', 'memo', '--app', 'notes'), /Its template has changed/);

@@ -67,7 +67,7 @@ export async function describeTemplate(
     app: base.app,
     origin: base.origin,
     commit: base.commit,
-    isEdited: text !== base.text,
+    isEdited: asLines(text) !== asLines(base.text),
     isListed: listed.ok,
     undeployed: served !== null && pinnedRef(served.plan) === commit ? null : commit,
     update: update.value,
@@ -98,8 +98,12 @@ async function updateOf(
   return ok({ offer: digestJson([commit, listed.text]), commit: listed.commit, difference, merged, conflicts });
 }
 
-/** An editor may have changed the line ends, or the end of the last line. Neither is an edit to keep. */
-const asLines = (text: string): string => text.replaceAll('\r\n', '\n').replace(/(?<!\n)$/, '\n');
+/** An editor may have added a byte order mark, or changed the line ends or the last line's end. None is an edit. */
+const asLines = (text: string): string =>
+  text
+    .replace(/^\uFEFF/, '')
+    .replaceAll('\r\n', '\n')
+    .replace(/(?<!\n)$/, '\n');
 
 export async function updateTemplate(
   deps: TemplateDeps,

@@ -66,7 +66,7 @@ const SOURCE_KEYS = `origin ref host_keys token_user ca_file image server minimu
   outside_links colliding_names`;
 const RUNNER_KEYS = 'kind image registries allowed_programs network memory_bytes processes cpu_millis';
 const STATE_KEYS = 'own_database overlap shared_writers transition irreversible_cut require_undo backup_in_parts';
-const COMPOSE_KEYS = 'files dockerfile servers profiles leave_out website health limits untracked';
+const COMPOSE_KEYS = 'files dockerfile servers profiles leave_out website health limits untracked public_images';
 const ROUTE_KEYS = 'protocol proxy_protocol trusted_proxies idle_ms limits compress real_ip';
 
 export const pick = (table: unknown, keys: string): Table =>

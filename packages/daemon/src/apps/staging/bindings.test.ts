@@ -97,6 +97,11 @@ test('a copy of a project leaves out the proxy that production leaves out', () =
   assert.deepEqual(app?.bound.binding.compose?.leave_out, ['traefik']);
 });
 
+test('a copy of an app from a catalogue gets no registry login either', () => {
+  const [app] = staged(parsed(`${START}[compose]\npublic_images = true`));
+  assert.equal(app?.bound.binding.compose?.public_images, true);
+});
+
 test('a project’s staging has production’s jobs, and a preview has none', () => {
   const app = parsed(`${START}[compose.jobs.sweep]\nservice = "web"\nschedule = "@daily"\ncommand = "true"`);
   assert.deepEqual(staged(app)[0]?.bound.binding.compose?.jobs, app.binding.compose?.jobs);
