@@ -80,7 +80,7 @@ test('a project gets a shared variable only when it is given one, and follows it
   await server.authorize(credentials[0]?.publicKey ?? '');
   const repository = ['--repository', server.url + project.repository, '--host-key', server.hostKey];
   const head = await project.commit({ 'README.md': 'No container has this.' });
-  await project.must('edit', 'guestbook', ...repository, '--deploy-on-push', '--watch-paths', 'web', 'compose.yaml');
+  await project.must('edit', 'guestbook', ...repository, '--deploy-on-push', '--watch-paths', 'web');
   const { targets } = await until(
     async () => valueOf(await fleet.client.status('guestbook')),
     (status) => status.targets[0]?.poll?.head === head,

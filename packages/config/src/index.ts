@@ -18,7 +18,7 @@ export { isSecretReference } from './binding/secrets.ts';
 export { serverHostOf } from './binding/server-host.ts';
 export { sharedNameOf, withSharedVariable } from './binding/shared-variables.ts';
 export { isStaticBinding } from './binding/static.ts';
-export { type ChangedPath, isWatched } from './binding/watch-paths.ts';
+export { type ChangedPath, isWatched, watchPatternsOf } from './binding/watch-paths.ts';
 export {
   type BindingWebsite,
   boundWebsites,

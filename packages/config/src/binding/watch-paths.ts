@@ -11,6 +11,8 @@ export interface ChangedPath {
 const CHOICE = /(?<!\\)\{([^{}]*,[^{}]*)\}/;
 /** Each choice multiplies the patterns. */
 const COMMAS_LIMIT = 12;
+/** The files that a Compose project is read from if its binding names none. */
+const USUAL_COMPOSE_FILES = '{docker-,}compose{,.override}.{yaml,yml}';
 
 /** Expands `*.{ts,js}` into one pattern for each choice. */
 function expanded(pattern: string): string[] {
@@ -20,9 +22,17 @@ function expanded(pattern: string): string[] {
   return (found[1] ?? '').split(',').flatMap((choice) => expanded(before + choice + after));
 }
 
+/** Brackets are a range, and also stand for themselves, because web frameworks have folders such as `app/[id]`. */
+const readingsOf = (pattern: string): string[] => [
+  pattern.replaceAll(/(?<!\\)\[!/g, '[^'),
+  pattern.replaceAll(/(?<!\\)\[/g, '\\['),
+];
+
 /** The rules are those of a `.dockerignore`, with a shell's `{a,b}` and `[!a]`. */
 const matcherOf = (patterns: readonly string[]): ((path: string) => boolean) =>
-  ignoring(patterns.flatMap(expanded).join('\n').replaceAll('[!', '[^')).ignores;
+  ignoring(patterns.flatMap(expanded).flatMap(readingsOf).join('\n')).ignores;
+
+const onlyExcludes = (patterns: readonly string[]): boolean => patterns.every((pattern) => pattern.startsWith('!'));
 
 function whyUnusable(pattern: string): string | undefined {
   if (!/^!?\s*[^\s!#]\P{Cc}*$/u.test(pattern)) return 'a pattern such as "apps/api/**" or "!**/*.md"';
@@ -33,7 +43,7 @@ function whyUnusable(pattern: string): string | undefined {
     matcherOf([pattern]);
     return undefined;
   } catch {
-    return 'a pattern with a valid range in […]';
+    return 'a pattern with a valid range in […]; put a backslash before a bracket that is part of a name';
   }
 }
 
@@ -51,12 +61,33 @@ export const watchPaths = z
   .min(1, 'at least one pattern; without the line, every push deploys')
   .max(64);
 
+interface Watching {
+  readonly source: { readonly recipe: string; readonly watch_paths?: readonly string[] | undefined };
+  readonly compose?:
+    | { readonly files?: readonly string[] | undefined; readonly dockerfile?: string | undefined }
+    | undefined;
+}
+
+const literally = (path: string): string => path.replaceAll(/[!#*?[\\{]/g, '\\$&');
+
+/**
+ * The patterns of a binding, or `undefined` if every push deploys. They begin with the recipe or the compose files,
+ * which say how the service runs. So those count unless a later pattern excludes them.
+ */
+export function watchPatternsOf({ source, compose }: Watching): readonly string[] | undefined {
+  const patterns = source.watch_paths;
+  if (patterns === undefined || onlyExcludes(patterns)) return patterns;
+  if (compose === undefined) return [literally(source.recipe), ...patterns];
+  const named = compose.files ?? (compose.dockerfile === undefined ? undefined : [compose.dockerfile]);
+  return [...(named?.map(literally) ?? [USUAL_COMPOSE_FILES]), ...patterns];
+}
+
 /**
  * Whether one of the changes is watched. The last pattern that matches decides. If all patterns are exclusions, every
  * other path is watched. So is a submodule that none excludes, because its own changes are not known (I10).
  */
 export function isWatched(patterns: readonly string[], changes: readonly ChangedPath[]): boolean {
   const unlessExcluded = matcherOf(['**', ...patterns]);
-  const matches = patterns.every((pattern) => pattern.startsWith('!')) ? unlessExcluded : matcherOf(patterns);
+  const matches = onlyExcludes(patterns) ? unlessExcluded : matcherOf(patterns);
   return changes.some(({ path, isSubmodule }) => (isSubmodule ? unlessExcluded(`${path}/`) : matches(path)));
 }

@@ -1,6 +1,6 @@
 // Finds the pushed branches that change none of the app's watch paths, and so get no new preview deployment.
 
-import { type Binding, isWatched } from '@idunn/config';
+import { type Binding, isWatched, watchPatternsOf } from '@idunn/config';
 import type { GitSource } from '@idunn/drivers';
 import { sharesSource } from './bindings.ts';
 import { follow, nextStep, type OriginHeads } from './decide.ts';
@@ -19,7 +19,7 @@ interface Deps {
 /** The paths of the app and of each part that is built from its branch. `null` if one of them follows every push. */
 export function previewWatchPaths(app: Binding, all: readonly Binding[]): readonly (readonly string[])[] | null {
   const parts = all.filter((one) => one.part_of === app.target && sharesSource(one, app));
-  const lists = [app, ...parts].map(({ source }) => source.watch_paths);
+  const lists = [app, ...parts].map(watchPatternsOf);
   return lists.every((list) => list !== undefined) ? lists : null;
 }
 

@@ -105,7 +105,7 @@ test('a commit that somebody else has tried is not deployed, and the next one is
   assert.equal(operations.size, 1);
 });
 
-const WATCHING = { ...BINDING, source: { ...BINDING.source, watch_paths: ['src'] } };
+const WATCHING = { ...BINDING, source: { ...BINDING.source, recipe: 'recipe.toml', watch_paths: ['src'] } };
 
 test('a push outside the watch paths stays skipped, wherever the daemon dies, and also after a rollback', async () => {
   for (let crashAt = 0; crashAt <= 2; crashAt++) {

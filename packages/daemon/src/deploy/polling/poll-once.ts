@@ -9,7 +9,7 @@ import {
   sleepingArrivalOf,
   type TargetRecord,
 } from '@idunn/authority';
-import { type Binding, type ChangedPath, isWatched } from '@idunn/config';
+import { type Binding, type ChangedPath, isWatched, watchPatternsOf } from '@idunn/config';
 import { type Clock, type Ids, type Outcome, ok, type RecordStore, refusal, refused, risingId } from '@idunn/kernel';
 import { keyOfPoll, type PollRecord, pollSchema, SEEN_LIMIT, type SkippedPush, skipIn, withSkip } from './record.ts';
 
@@ -92,7 +92,7 @@ async function whySkipped(
   commit: string,
   signal: AbortSignal,
 ): Promise<SkippedPush | null> {
-  const patterns = binding.source.watch_paths;
+  const patterns = watchPatternsOf(binding);
   if (patterns === undefined) return null;
   const changes = await deps.changes(binding, live, commit, signal);
   return changes.ok && !isWatched(patterns, changes.value) ? { live, changedFiles: changes.value.length } : null;

@@ -5,7 +5,7 @@ import { ChangeDialog, Locked, type SettingsCardProps, type SettingsDialogProps 
 export const WatchPaths = ({ settings: { watchPaths = [], locked }, button }: SettingsCardProps) => (
   <Section
     title="Watch paths"
-    hint="A push deploys the app and its previews only if it changes one of these."
+    hint="A push deploys the app and its previews only if it changes one of these, or the compose file or recipe."
     action={!locked['watchPaths'] && button('Change', WatchPathsDialog)}
   >
     {watchPaths.length > 0 ? <pre>{watchPaths.join('\n')}</pre> : <p>None, so every file counts.</p>}
