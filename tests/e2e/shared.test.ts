@@ -51,7 +51,7 @@ async function twoServices(t: TestContext) {
 }
 
 test('a shared variable is set once, and reaches only the services that were given it', async (t) => {
-  const { idunn, outputs, fileOf, served } = await twoServices(t);
+  const { fleet, idunn, outputs, fileOf, served } = await twoServices(t);
   const states = async (): Promise<string[]> =>
     (JSON.parse(await idunn(0, 'env list --shared --json')) as SharedVariables).variables.flatMap(({ services }) =>
       services.map(({ target, variable, state }) => `${target} ${variable} ${state}`),
@@ -90,6 +90,10 @@ test('a shared variable is set once, and reaches only the services that were giv
   await t.test('one in use is neither removed nor overridden unnoticed', async () => {
     assert.match(await idunn(3, 'env unset --shared PASSWORD'), /used by blog, shop[^]*env unset shop MAIL_PASSWORD/);
     assert.match(await idunn(3, 'env set blog HOST=own'), /variable-shared/);
+    const replaced = await fleet.client.setSecrets('shop', {
+      secrets: [{ name: 'MAIL_PASSWORD', value: btoa('own') }],
+    });
+    assert.equal(replaced.ok || replaced.refusal.code, 'variable-shared');
     await idunn(0, 'env set blog HOST=own --force --no-restart');
     await idunn(0, 'env unset --shared HOST');
     await idunn(0, 'env unset shop MAIL_PASSWORD --no-restart');

@@ -13,7 +13,7 @@ export function gitCredentialCommands(secret: Command, environment: Environment,
     .description('store a token for https addresses, from standard input or a hidden prompt')
     .argument('<scope>', SCOPE)
     .allowExcessArguments()
-    .option('--user <name>', 'the user name, if the host needs a certain one')
+    .option('--user <name>', 'the user name, if the host needs a certain one; services copy it into token_user')
     .addOption(reason)
     .action(async (scope: string, _options, command: Command) => {
       if (command.args.length > 1)

@@ -127,9 +127,9 @@ export function envCommands(idunn: Command, environment: Environment, finish: Fi
         ).conflicts(['shared', 'secret', 'from', 'previous']),
       )
       .addOption(
-        new Option('--rotate', 'with --shared: also delete the previous values, because they have leaked').conflicts(
-          'previous',
-        ),
+        new Option('--rotate', 'with --shared: replace a leaked secret, and keep no previous value')
+          .conflicts('previous')
+          .implies({ secret: true }),
       ),
   ).action(async (target: string | undefined, words: string[], options: SetOptions, command: Command) => {
     if (options.rotate && !options.shared)

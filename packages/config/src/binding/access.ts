@@ -87,9 +87,9 @@ export const inherited = (source: Source, entry: Entry): Access =>
 /** The shared credentials that a source and its submodules name. */
 export const sharedCredentialsOf = (source: Source) =>
   [source, ...source.submodule].flatMap(({ token, deploy_key: key }) => {
-    const { secret, shared } = token ?? key ?? {};
+    const named = token ?? key;
     const kind: GitCredentialKind = token === undefined ? 'key' : 'token';
-    return shared === undefined ? [] : [{ kind, scope: shared, secret }];
+    return named?.shared === undefined ? [] : [{ kind, scope: named.shared, secret: named.secret }];
   });
 
 /** Origin and ref are required together. Only a binding that accepts pushes may omit both. */

@@ -9,6 +9,12 @@ import type { DaemonContext } from '../core/context.ts';
 
 type Assignment = { readonly name: string; readonly value: string | null };
 
+/** The secret that holds a project's `.env`, if that file is stored whole. */
+export function dotEnvSecretOf({ compose }: Binding): string | null {
+  const file = compose?.untracked[posix.join(posix.dirname(compose.files?.[0] ?? ''), '.env')];
+  return file && 'secret' in file ? file.secret : null;
+}
+
 /**
  * Writes the variables into a `.env` that is stored whole, since its containers read the file and not the variables.
  * With `adds`, the file also gets the names that it lacks. Returns the secret to store, if the file changes.
@@ -19,11 +25,10 @@ export async function editedDotEnv(
   variables: readonly Assignment[],
   adds: boolean,
 ): Promise<{ name: string; value: string }[]> {
-  const { files = [], untracked = {} } = binding.compose ?? {};
-  const file = untracked[posix.join(posix.dirname(files[0] ?? ''), '.env')];
-  const bytes = file && 'secret' in file ? await storedValue(context, binding, file.secret) : null;
+  const secret = dotEnvSecretOf(binding);
+  const bytes = secret === null ? null : await storedValue(context, binding, secret);
   const current = bytes && variablesIn(String(bytes));
-  if (!current || !file || !('secret' in file)) return [];
+  if (!current || secret === null) return [];
   const due = variables.filter(({ name, value }) =>
     current.has(name) ? current.get(name) !== value : adds && value !== null,
   );
@@ -36,7 +41,7 @@ export async function editedDotEnv(
     due.map(({ name }) => name),
   );
   // A secret cannot be empty.
-  return [{ name: file.secret, value: (edited.length > 0 ? edited : Buffer.from('\n')).toString('base64') }];
+  return [{ name: secret, value: (edited.length > 0 ? edited : Buffer.from('\n')).toString('base64') }];
 }
 
 function variablesIn(text: string): ReadonlyMap<string, string> | null {

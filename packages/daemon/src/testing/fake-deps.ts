@@ -187,7 +187,13 @@ export function fakeParts(engine: EngineApi): ApiParts {
     clock,
     secrets: { list: noSecrets, set: noSecrets, remove: noSecrets, rotateKey: noSecrets },
     postgres: noFiles,
-    variables: { list: noFiles, change: noFiles, checkSessionSecrets: noFiles, allowRoot: noFiles },
+    variables: {
+      list: noFiles,
+      change: noFiles,
+      checkSessionSecrets: noFiles,
+      whyCopyNotSet: () => null,
+      allowRoot: noFiles,
+    },
     routes: { maintenanceOf: () => undefined, setMaintenance: noFiles, accessLog: noFiles },
     pushes: {
       known: () => Promise.resolve(ok({ commits: [], hasOrigin: false })),

@@ -116,6 +116,8 @@ export interface VariableParts {
   list(target: string, isSession?: boolean): Promise<Outcome<VariableList>>;
   /** Refuses the secrets that a session of the page may not change. */
   checkSessionSecrets(target: string, names: readonly string[]): Promise<Outcome<unknown>>;
+  /** Refuses the secrets that are copies of shared variables. */
+  whyCopyNotSet(target: string, names: readonly string[]): Outcome<never> | null;
   change(
     target: string,
     request: ChangeVariablesRequest,

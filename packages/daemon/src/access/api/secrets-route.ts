@@ -24,7 +24,10 @@ export function secretsRoutes(
   serve('setSecrets', { knows: knowsAtHome, bodyLimit: BODY_LIMIT_BYTES }, async ({ params, body, by, request }) => {
     const names = body.secrets.map(({ name }) => name);
     const allowed = isSession(request) ? await parts.variables.checkSessionSecrets(params.target, names) : ok(null);
-    return allowed.ok ? parts.secrets.set(params.target, body, await by()) : allowed;
+    if (!allowed.ok) return allowed;
+    // A previous value may come back, as with `env set --previous`.
+    const replaced = body.secrets.flatMap((secret) => ('value' in secret ? secret.name : []));
+    return parts.variables.whyCopyNotSet(params.target, replaced) ?? parts.secrets.set(params.target, body, await by());
   });
   serve('removeSecret', {}, async ({ params: { target }, body, by, request }) => {
     const allowed = isSession(request) ? await parts.variables.checkSessionSecrets(target, [body.name]) : ok(null);

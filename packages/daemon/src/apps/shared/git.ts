@@ -131,9 +131,25 @@ export async function sharedAccessFor(
   return ok({ ...value, scope, hostKeys: [...new Set(known.flatMap(({ source }) => source.host_keys ?? []))] });
 }
 
+/** Gives a service that comes from another fleet its own copy of each shared credential that it used there. */
+export async function copySharedCredentials(
+  from: SecretStore,
+  to: SecretStore,
+  { target, source }: Binding,
+  by: Requester,
+): Promise<Outcome<unknown>> {
+  for (const { kind, scope, secret: name } of sharedCredentialsOf(source)) {
+    const stored = await readShared(from, kind, scope);
+    const shared = stored.ok ? stored.value.get(scope) : undefined;
+    const copied = shared ? await to.set(target, [{ name, bytes: Buffer.from(shared.value) }], by) : stored;
+    if (!copied.ok) return copied;
+  }
+  return ok(null);
+}
+
 /**
  * Reads a service's secret. If its binding names a shared credential by that secret, this is the shared value. Without
- * one, it is the copy that came with the service from another machine of the region.
+ * one, it is the copy that came with the service from another fleet, or another machine of the region.
  */
 export const readWithSharedCredentials =
   ({ secrets, fleet }: Context): SecretStore['read'] =>

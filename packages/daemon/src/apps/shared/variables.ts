@@ -176,9 +176,13 @@ async function saveCopies(deps: SharedVariableDeps, names: readonly string[], ro
   return refusals;
 }
 
-async function forgetPrevious({ secrets }: DaemonContext, target: string, names: readonly string[], by: Requester) {
+/** A `.env` that is stored whole has the value too, so its previous text goes as well. */
+async function forgetPrevious(context: DaemonContext, target: string, names: readonly string[], by: Requester) {
+  const { secrets, fleet } = context;
+  const binding = fleet.last.fleet.bindings.get(target)?.binding;
+  const dotEnv = binding?.compose && (await import('../../projects/variables.ts')).dotEnvSecretOf(binding);
   const values = [];
-  for (const name of names) {
+  for (const name of dotEnv ? [...names, dotEnv] : names) {
     const read = await secrets.read(target, name);
     if (!read.ok) return read;
     values.push({ name, bytes: read.value });

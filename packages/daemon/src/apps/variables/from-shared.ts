@@ -3,6 +3,7 @@ import { type Binding, sharedNameOf, withSharedVariable } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { SecretStore } from '@idunn/system';
 import { readShared } from '../shared/store.ts';
+import { boundTo, settingOf } from './settings.ts';
 
 /** Turns `shared` of a request into the variables to set, with the values that this machine has now. */
 export async function variablesFromShared(
@@ -41,4 +42,21 @@ export function withSharing(
   if (isRemoved || force === true) return ok(withSharedVariable(text, name, null));
   if ((previous ?? from) !== undefined) return ok(text);
   return refused(refusal('variable-shared', `${name} of ${binding.target} comes from the shared variable ${before}.`));
+}
+
+/**
+ * Refuses a new value for a secret that is the copy of a shared variable. The other services would keep the old value,
+ * and an operator who rotates a leaked one would wrongly believe it replaced.
+ */
+export function whyCopyNotSet(binding: Binding, secrets: readonly string[]): Outcome<never> | null {
+  for (const [variable, shared] of Object.entries(binding.shared_variables ?? {})) {
+    const setting = settingOf(boundTo(binding, variable));
+    if (setting?.kind !== 'secret' || !secrets.includes(setting.value)) continue;
+    const reason = `The secret ${setting.value} of ${binding.target} comes from the shared variable ${shared}.`;
+    const remedy =
+      `Change it for all services with idunn env set --shared ${shared} --secret, or --rotate if it has leaked. ` +
+      `For a value of its own: idunn env set ${binding.target} ${variable} --secret --force`;
+    return refused(refusal('variable-shared', reason, { remedy }));
+  }
+  return null;
 }

@@ -22,7 +22,7 @@ import { asRefused } from '../../hosts/machines/refusals.ts';
 import { readRedeployment } from '../redeployment.ts';
 import { withStoredSecrets } from '../secrets.ts';
 import { variablesOfRelease } from './from-release.ts';
-import { variablesFromShared, withSharing } from './from-shared.ts';
+import { variablesFromShared, whyCopyNotSet, withSharing } from './from-shared.ts';
 import { lockedRefusal, whySecretLocked, whySettingLocked, whyVariableLocked } from './locks.ts';
 import { withOwnDatabase } from './own-database.ts';
 import { previousMarker, previousVariables } from './previous.ts';
@@ -246,6 +246,10 @@ export function variableParts(
       return (
         (bound.ok && lockedRefusal(names.map((name) => [name, whySecretLocked(bound.value.binding, name)]))) || bound
       );
+    },
+    whyCopyNotSet(target, names) {
+      const bound = fleet.last.fleet.bindings.get(target);
+      return bound === undefined ? null : whyCopyNotSet(bound.binding, names);
     },
     change: (target, ...request) => inTurn(target, () => change(target, ...request)),
   };

@@ -10,6 +10,7 @@ import { acmeDirectory } from '@idunn/drivers';
 import { digestBytes, type Outcome, ok, type RecordValue, refusal, refused, replaceFile } from '@idunn/kernel';
 import type { SecretStore } from '@idunn/system';
 import { grantBinding } from '../../apps/new-service/add.ts';
+import { copySharedCredentials } from '../../apps/shared/git.ts';
 import { type DaemonContext, RECORDS } from '../../core/context.ts';
 import { copySeenCommits } from '../../deploy/polling/poll-once.ts';
 import { MACHINE } from '../../hosts/machine.ts';
@@ -107,6 +108,8 @@ async function addTarget(
   const { target } = binding;
   const copied = await copySecrets(old.secrets, context.secrets, target, by);
   if (!copied.ok) return copied;
+  const credentials = await copySharedCredentials(old.secrets, context.secrets, binding, by);
+  if (!credentials.ok) return credentials;
   await copyFiles(context, binding, old);
   const authority = await copyAuthority(context, binding, old);
   if (!authority.ok) return authority;
