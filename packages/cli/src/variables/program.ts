@@ -67,7 +67,8 @@ function assignmentsOf(command: Command, words: readonly string[], { secret, fro
     command.error('error: with --from-shared, "=" is followed by the name of a shared variable');
   }
   if (source === undefined && !fromShared && bare !== -1 && (secret !== true || !areNames)) {
-    command.error(`error: variable ${bare + 1} has no "=": write NAME=VALUE, and quote a value that has spaces`);
+    const ask = secret !== true && areNames ? '. To be asked for a password, add --secret' : '';
+    command.error(`error: variable ${bare + 1} has no "=": write NAME=VALUE, and quote a value that has spaces${ask}`);
   }
   checkNames(
     command,

@@ -22,7 +22,7 @@ import {
   saveEdit,
 } from './save.ts';
 import { earlierDeployment, type FormDeps, undoIfFailed, whyStateChanged } from './scaling.ts';
-import { lockedSections, sectionsOf } from './sections.ts';
+import { lockedSections, NO_REPOSITORY, sectionsOf } from './sections.ts';
 import { editedText } from './text.ts';
 
 const NO_SECTIONS: ReadonlySet<string> = new Set([
@@ -144,10 +144,13 @@ export const mayEndFailure = ({ failed, asked, freezes }: LastAttempt, liveRef: 
   failed !== undefined && asked?.ref === liveRef && freezes.length === 0;
 
 function refusedSection(binding: Binding, request: ChangeSettingsRequest, isRoot: boolean): Outcome<never> | null {
-  const [sections, locked] = [sectionsOf(binding), lockedSections(binding, isRoot)];
+  const [sections, locked] = [sectionsOf(binding), lockedSections(binding, isRoot, request.repository !== undefined)];
   for (const section of Object.keys(request).filter((key) => !NO_SECTIONS.has(key)) as SettingsSection[]) {
     const reason = sections.includes(section) ? locked[section] : `${binding.target} has no setting ${section}.`;
-    const remedy = `\`idunn edit ${binding.target}\` has all settings.`;
+    const remedy =
+      reason === NO_REPOSITORY
+        ? `Run \`idunn edit ${binding.target} --repository ADDRESS\`.`
+        : `\`idunn edit ${binding.target}\` has all settings.`;
     if (reason !== undefined) return refused(refusal('request-invalid', reason, { remedy }));
   }
   return null;

@@ -64,6 +64,7 @@ export const notRunning = (target: string): string => `${target} is not running.
 const PAGE_NAMES: readonly (readonly [keys: RegExp, name: string])[] = [
   [/^(?:health\.|compose\.health$|continuity\.failed_after_ms$)/, 'health check'],
   [/^source\.(?:deploy_on_push|poll)$/, 'deploy on push'],
+  [/^source\.watch_paths$/, 'watch paths'],
   [/^source\./, 'repository'],
   [/^compose\.limits\./, 'limits'],
   [/^compose\.replicas\./, 'replicas'],

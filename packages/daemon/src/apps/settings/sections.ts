@@ -44,13 +44,16 @@ export function hasServerAccess(binding: Binding, isRootDaemon: boolean): boolea
   return machineReach({ binding, isRoot, withNewCode: true }).length > 0;
 }
 
-export function lockedSections(binding: Binding, isRootDaemon: boolean): Record<string, string> {
+export const NO_REPOSITORY = 'Connect a repository first.';
+
+/** `connects`: the same request connects a repository. */
+export function lockedSections(binding: Binding, isRootDaemon: boolean, connects = false): Record<string, string> {
   const { target, source } = binding;
   const locked: Record<string, string> = {};
-  if (source.origin === PUSHED_ORIGIN) {
-    locked['deployOnPush'] = 'Connect a repository first.';
-    locked['watchPaths'] = 'Connect a repository first.';
-    locked['previews'] = 'Connect a repository first.';
+  if (source.origin === PUSHED_ORIGIN && !connects) {
+    locked['deployOnPush'] = NO_REPOSITORY;
+    locked['watchPaths'] = NO_REPOSITORY;
+    locked['previews'] = NO_REPOSITORY;
   }
   if (source.selection !== 'ref-head' || binding.prebuilt !== undefined)
     locked['deployOnPush'] = 'This app deploys only commits that are pinned, signed or built elsewhere.';

@@ -16,7 +16,9 @@ export async function variablesFromShared(
   for (const [name, sharedName] of Object.entries(wanted)) {
     const shared = stored.value.get(sharedName);
     if (shared === undefined) {
-      const remedy = `Set it first with idunn env set --shared ${sharedName}=VALUE, or see idunn env list --shared.`;
+      const remedy =
+        `Set it first with idunn env set --shared ${sharedName}=VALUE, ` +
+        `or for a password with idunn env set --shared ${sharedName} --secret.`;
       return refused(refusal('shared-not-set', `This machine has no shared variable ${sharedName}.`, { remedy }));
     }
     variables.push({ name, value: shared.value });
