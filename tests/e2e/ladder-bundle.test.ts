@@ -92,7 +92,7 @@ for (const version of TESTED_MYSQL) {
       'CREATE VIEW addresses AS SELECT email FROM users',
       'CREATE TRIGGER lowered BEFORE INSERT ON users FOR EACH ROW SET NEW.email = LOWER(NEW.email)',
       "CREATE USER app@'%' IDENTIFIED BY 'p@ss'",
-      "GRANT ALL ON shop_live.* TO app@'%'",
+      "GRANT SELECT, SHOW VIEW ON shop_live.* TO app@'%'",
       ...(history ? ["GRANT DELETE HISTORY ON *.* TO boss@'%'"] : []),
     );
     await mkdir(join(work, 'live'));
@@ -120,6 +120,13 @@ for (const version of TESTED_MYSQL) {
     });
     const idunn = await ladderOf(fleet, placeWith("UPDATE users SET email = 'nöbody'"));
     const bundle = join(work, 'live.bundle');
+    assert.match(await idunn(['bundle', 'seal', 'live', bundle], false), /hides its triggers.*Grant TRIGGER, EVENT/);
+    await sql(
+      'CREATE ROLE dumper',
+      'GRANT TRIGGER, EVENT, EXECUTE ON shop_live.* TO dumper',
+      "GRANT dumper TO app@'%'",
+      `SET DEFAULT ROLE dumper ${history ? 'FOR' : 'TO'} app@'%'`,
+    );
     assert.match(await idunn(['bundle', 'seal', 'live', bundle]), /complete\.$/m);
     assert.match(await idunn(['bundle', 'load', bundle, 'qa']), /addresses: 2 rows/);
     assert.deepEqual(await readdir(join(work, 'qa')), ['photo']);
@@ -143,5 +150,15 @@ for (const version of TESTED_MYSQL) {
     assert.match(await idunn(copy), /addresses: 1 rows/);
     assert.deepEqual(await sql('SELECT email FROM shop_qa.addresses'), ['bö']);
     assert.deepEqual(await sql('SELECT email FROM shop_qa_previous.users'), own);
+
+    // The view cannot be created without its column, so the exchange ends halfway, as after a crash.
+    const sealQa = ['bundle', 'seal', 'qa', join(work, 'qa.bundle')];
+    await ladderOf(fleet, placeWith('ALTER TABLE users RENAME COLUMN email TO mail'));
+    assert.match(await idunn(copy, false), /qa may lack its views/);
+    assert.match(await idunn(sealQa, false), /a load into it has not finished/);
+    await ladderOf(fleet, placeWith("DELETE FROM users WHERE email = 'ada'"));
+    await idunn(copy);
+    assert.deepEqual(await sql('SHOW TABLES IN shop_qa'), ['addresses', 'users']);
+    assert.match(await idunn(sealQa), /complete\.$/m);
   });
 }

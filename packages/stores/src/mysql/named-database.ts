@@ -5,16 +5,20 @@ import type { ReachedDatabase } from './access.ts';
 import { hasErrno, quote, withSession } from './connection.ts';
 import { runCounting } from './copies.ts';
 import { writeDump } from './dump/write.ts';
+import { hiddenBy } from './grants.ts';
 import { loadBeside, openMysqlDump } from './load.ts';
 import { dropLogin, openLogin } from './logins.ts';
 import { PROGRAMS, placeLoaded, tablesIn } from './place.ts';
 import { versionOf } from './programs.ts';
 import { whyBusy } from './restore.ts';
+import { createDatabase } from './row.ts';
 import { tablesOf } from './tables.ts';
 import type { MysqlAddress } from './url.ts';
 import { type MysqlWatermark, readWatermark, type WatermarkQuery } from './watermark.ts';
 
 const NO_DATABASE = 1049;
+/** A database has this empty table during an exchange, which takes its views and stored programs away for a time. */
+const UNFINISHED = 'idunn$unfinished_load';
 /** The command's own end is the only interruption. */
 const signal = new AbortController().signal;
 
@@ -34,6 +38,7 @@ export class NamedMysqlDatabase {
 
   dump(file: string, query: WatermarkQuery | undefined) {
     return this.#use(async (db) => {
+      await checkWhole(db);
       let watermark = null as MysqlWatermark | null;
       const { inexact, brokenViews } = await writeDump(db, {
         file,
@@ -101,7 +106,12 @@ export class NamedMysqlDatabase {
   exchange(): Promise<void> {
     return this.#use(async (db) => {
       await db.session.query(`DROP DATABASE IF EXISTS ${quote(this.#previous)}`);
+      await createDatabase(db);
+      // The database's own mark leaves with its tables, and that of the copy comes in.
+      for (const database of [this.#name, this.#incoming])
+        await db.session.query(`CREATE TABLE IF NOT EXISTS ${markIn(database)} (id int PRIMARY KEY)`);
       await placeLoaded(db, this.#incoming, this.#previous);
+      await db.session.query(`DROP TABLE ${markIn(this.#name)}, ${markIn(this.#previous)}`);
       await db.session.query(`DROP TABLE ${quote(this.#previous)}.${quote(PROGRAMS)}`);
       await db.session.query(`DROP DATABASE ${quote(this.#incoming)}`);
     });
@@ -121,4 +131,22 @@ export class NamedMysqlDatabase {
       return work({ admin: this.#admin, name: this.#name, session });
     });
   }
+}
+
+const markIn = (database: string): string => `${quote(database)}.${quote(UNFINISHED)}`;
+
+/** Throws if a dump could lack a part of the database. A load of that dump would delete that part for good. */
+async function checkWhole({ session, admin, name }: ReachedDatabase): Promise<void> {
+  const grants = (await session.query<object>('SHOW GRANTS')).flatMap((row) => Object.values(row).map(String));
+  const hidden = hiddenBy(grants, name);
+  if (hidden.length > 0) {
+    const objects = hidden.map((one) => one.objects).join(', ');
+    const privileges = hidden.map((one) => one.privilege).join(', ');
+    throw new Error(
+      `the server hides its ${objects} from ${admin.user}, so a dump could lack some. ` +
+        `Grant ${privileges} on the database to that user`,
+    );
+  }
+  if ((await tablesIn(session, name)).includes(UNFINISHED))
+    throw new Error('a load into it has not finished, so it may lack its views and triggers. Repeat that load');
 }
