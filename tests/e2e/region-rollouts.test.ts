@@ -153,4 +153,6 @@ test('a project’s split is copied, and a failover starts the old version', { s
   await until(pages, (seen) => seen.trim() === 'one', { ...PATIENTLY, limitMs: 300_000 });
   assert.match(await web2.sh('curl -sSf localhost:8080/versions'), /two/, 'the copy has what the canary wrote');
   assert.match(await web2.sh('idunn status || true'), /split with \w+ was aborted, because shop failed over from web1/);
+  assert.match(await web2.sh('idunn env set shop THEME=dark 2>&1'), /Idunn did not run migrate/);
+  assert.match(await web2.sh('curl -sSf localhost:8080/versions'), /two\s*$/, 'no older migration has run');
 });

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { DataVersion } from '../../records/data-version.ts';
+import type { Migration } from '../../records/migration.ts';
 import type { TargetRecord } from '../../records/target.ts';
-import { OLD, TARGET, transaction } from '../../testing/samples.ts';
+import { NEW, OLD, TARGET, transaction } from '../../testing/samples.ts';
 import { firstEpochOf } from '../region/home.ts';
 import { REGIONAL } from '../testing/region.ts';
+import { IN_STAGES } from '../testing/rollout.ts';
 import { versionOnceLive, versionToPassOn } from './pass-on.ts';
 import { asOf, type DataRecords } from './version.ts';
 
@@ -18,8 +20,8 @@ const recordsOf = (version: DataVersion, target: TargetRecord = TARGET): DataRec
 test('a machine passes on the version under its own stamp, and none from an earlier stay', () => {
   const version = { revision: 'a', migratedBy: ['a'], lacks: ['b'] };
   const stopped = recordsOf(version, { ...TARGET, admitted: null, highestEpoch: firstEpochOf(2) });
-  assert.deepEqual(versionToPassOn(stopped, 2), version);
-  assert.equal(versionToPassOn(stopped, 4), null);
+  assert.deepEqual(versionToPassOn(stopped, 2, null), version);
+  assert.equal(versionToPassOn(stopped, 4, null), null);
 });
 
 test('before a rollback goes live, its version already says that a later commit has migrated the data', () => {
@@ -29,4 +31,18 @@ test('before a rollback goes live, its version already says that a later commit 
     revision: commit,
     migratedBy: ['later'],
   });
+});
+
+test('during a rollout, the old version’s data already has the migrations of the canary', () => {
+  const target = { ...TARGET, highestEpoch: firstEpochOf(2) };
+  const records = recordsOf({ revision: commit, migratedBy: [commit], lacks: [] }, target);
+  const migratedBy = (change: Partial<Migration>, tx = IN_STAGES) => {
+    const migration = { step: 'migrated', overlap: true, migrations: [0], tookMs: null, ...change } as Migration;
+    return versionToPassOn(records, 2, { ...tx, migration })?.migratedBy;
+  };
+  const both = [NEW.subject.revision, commit];
+  assert.deepEqual(migratedBy({ tookMs: 40 }), both, 'a program that ran before the stages');
+  assert.deepEqual(migratedBy({ keepsUnchanged: true }), both, 'one-offs that run as the canary starts');
+  assert.deepEqual(migratedBy({ keepsUnchanged: true }, { ...IN_STAGES, staging: 'skipped' }), [commit]);
+  assert.deepEqual(migratedBy({ step: 'backed-up' }), [commit]);
 });

@@ -5,7 +5,7 @@ import type { DataVersion, MovedVersion } from '../../records/data-version.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { firstEpochOf } from '../region/home.ts';
 import { awaitsDelivery } from '../state/judge.ts';
-import { afterDeployment } from './track.ts';
+import { afterDeployment, asIfAborted } from './track.ts';
 import { currentVersion, type DataRecords } from './version.ts';
 
 const moved = ({ revision, migratedBy, lacks, breaks }: DataVersion): MovedVersion => ({
@@ -17,12 +17,18 @@ const moved = ({ revision, migratedBy, lacks, breaks }: DataVersion): MovedVersi
 
 /**
  * The version of the data under `stamp`, or `null` if this machine has recorded nothing about it. A record from an
- * earlier stay of the service is about other data.
+ * earlier stay of the service is about other data. `running` is the transaction at the head of the queue.
  */
-export function versionToPassOn(records: DataRecords, stamp: number): MovedVersion | null {
+export function versionToPassOn(
+  records: DataRecords,
+  stamp: number,
+  running: TransactionRecord | null,
+): MovedVersion | null {
   if (awaitsDelivery(records.target, firstEpochOf(stamp))) return null;
   const version = currentVersion(records);
-  return version.revision === null && version.restore === undefined ? null : moved(version);
+  if (version.revision === null && version.restore === undefined) return null;
+  // A rollout may last for days, and a failover ends it without any record.
+  return moved(running?.migration?.overlap === true ? asIfAborted(version, running) : version);
 }
 
 /**

@@ -4,10 +4,10 @@ import { codeVersionOf, codeVersionOfPlan, containersOf, type Plan } from '@idun
 import { canonicalJson } from '@idunn/kernel';
 import { isFurther } from '../../model/replica-name.ts';
 import { COMMITS_LIMIT, type DataVersion, type DataVersionRecord } from '../../records/data-version.ts';
-import { breaksIncumbent, onlyReindexes } from '../../records/migration.ts';
+import { breaksIncumbent, onlyReindexes, overlapsAfterGrant } from '../../records/migration.ts';
 import { isMove } from '../../records/move.ts';
 import { lastServed, onDuty, type TargetRecord } from '../../records/target.ts';
-import type { TransactionRecord } from '../../records/transaction.ts';
+import { isShared, type TransactionRecord } from '../../records/transaction.ts';
 import { restoresPath } from '../operator/restore-path.ts';
 import type { Decision, Persist } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
@@ -85,7 +85,15 @@ function nextVersion(tx: TransactionRecord, e: DeployEvidence, decision: Persist
     return { ...currentVersion(e), migration: { transaction: tx.id, revision: candidate } };
   }
   // A failed deployment may leave its migration in the data, on which the old build then serves.
-  return decision.result !== undefined && hasMigrationRun(tx) ? withMigrations(recorded, candidate) : recorded;
+  return decision.result === undefined ? recorded : asIfAborted(recorded, tx);
+}
+
+/** Adds the migrations that a deployment leaves in the data if it ends without going live. */
+export function asIfAborted(version: DataVersion, tx: TransactionRecord): DataVersion {
+  if (tx.request.kind !== 'up' || !(hasMigrationRun(tx) || migratesAsCanary(tx))) return version;
+  const subject = 'subject' in tx.state ? tx.state.subject : null;
+  const candidate = subject === null ? candidateCommit(tx) : codeVersionOf(subject);
+  return candidate === undefined ? version : withMigrations(version, candidate);
 }
 
 /** Whether the decision is a move, a takeover or `--new-state`. The records know nothing of the data's past then. */
@@ -103,6 +111,10 @@ function candidateCommit({ state }: TransactionRecord): string | undefined {
 /** Whether the migration's programs have succeeded on the live data, and no backup has undone that. */
 const hasMigrationRun = ({ migration }: TransactionRecord): boolean =>
   migration !== undefined && migration.tookMs !== null && ['ran', 'migrated', 'proven'].includes(migration.step);
+
+/** A canary's one-off programs run as it starts, long before any handover. No abort undoes what they have done. */
+const migratesAsCanary = (tx: TransactionRecord): boolean =>
+  isShared(tx) && overlapsAfterGrant(tx) && (tx.migration?.migrations.length ?? 0) > 0;
 
 /**
  * Returns the version of restored data, which is the backup's version. Its `lacks` lists every commit that is newer

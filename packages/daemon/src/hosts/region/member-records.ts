@@ -9,6 +9,9 @@ import { listRecords, readDataRecords, readPlans, readRecord, readStaticPlan } f
 import { admittedDossier } from '../../deploy/verify/dossier.ts';
 import { acmeSettings, adoptAcme } from './authorities.ts';
 
+const runningOn = async ({ store }: DaemonContext, { queue: [id] }: { readonly queue: readonly string[] }) =>
+  id === undefined ? null : readRecord(store, 'transaction', id);
+
 export const memberRecords = (context: DaemonContext): MemberRecords => ({
   hasTarget: async (service) => (await readRecord(context.store, 'target', service)) !== null,
   async admitted(service) {
@@ -30,12 +33,11 @@ export const memberRecords = (context: DaemonContext): MemberRecords => ({
   },
   async dataVersion(service, stamp) {
     const records = await readDataRecords(context.store, service);
-    return records && versionToPassOn(records, stamp);
+    return records && versionToPassOn(records, stamp, await runningOn(context, records.target));
   },
   async dataVersionOnceLive(plan) {
     const records = await readDataRecords(context.store, plan.target);
-    const running = records?.target.queue[0];
-    const tx = running === undefined ? null : await readRecord(context.store, 'transaction', running);
+    const tx = records && (await runningOn(context, records.target));
     return records === null || tx === null || isStaticPlan(plan) ? null : versionOnceLive(records, tx, plan);
   },
   plan: async (digest) => (await readRecord(context.store, 'plan', digest))?.plan ?? null,
