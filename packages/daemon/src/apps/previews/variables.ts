@@ -70,9 +70,9 @@ export function previewVariables(
     const dependencies = slotsOfVariable(bound).flatMap((slot) => /^dependency-\w+:(.+)/.exec(slot)?.[1] ?? []);
     const hosts = [...value.matchAll(LOGIN)].flatMap(([, , , host = '']) => (host === '{' ? [] : host));
     // Whether the value names a service or a host that the preview does not have.
-    const leadsOutside = [...dependencies, ...hosts].some(
-      (host) => !links.includes(host) && !(hasContainers && /^[\w-]+$/.test(host)),
-    );
+    const leadsOutside =
+      dependencies.some((dependency) => !links.includes(dependency)) ||
+      hosts.some((host) => !links.includes(host) && !(hasContainers && /^[\w-]+$/.test(host)));
 
     if (Object.hasOwn(overrides, name)) {
       if (kind === 'secret') giveSecret(name, { kind: 'shared', secret: value }, true);

@@ -102,6 +102,24 @@ test('a copy of an app from a catalogue gets no registry login either', () => {
   assert.equal(app?.bound.binding.compose?.public_images, true);
 });
 
+test('a copy of a project gets neither its dependencies and links, nor the variables with their slots', () => {
+  const [app] = staged(
+    parsed(`${START}[compose]
+conflicts = ["old-shop"]
+dependency = [{ kind = "bootstrap", capability = "search", schema = "search/2" }]
+[link]
+cache = { service = "redis", port = 6379 }
+[environment]
+SEARCH_URL = "http://{dependency-host:search}:{dependency-port:search}"
+CACHE_HOST = "{dependency-host:cache}"
+`),
+  );
+  const { compose, environment } = app?.bound.binding ?? {};
+  assert.deepEqual([compose?.dependency, compose?.conflicts], [[], []]);
+  assert.deepEqual(app?.missing, ['SEARCH_URL', 'CACHE_HOST']);
+  assert.doesNotMatch(JSON.stringify(environment), /dependency-/);
+});
+
 test('a project’s staging has production’s jobs, and a preview has none', () => {
   const app = parsed(`${START}[compose.jobs.sweep]\nservice = "web"\nschedule = "@daily"\ncommand = "true"`);
   assert.deepEqual(staged(app)[0]?.bound.binding.compose?.jobs, app.binding.compose?.jobs);
