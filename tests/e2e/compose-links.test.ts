@@ -151,7 +151,7 @@ KEY = "key-{dependency-secret:search}"`;
     await app.commit({
       'compose.override.yaml': 'services: { web: { environment: ["URL=${URL:?}", "KEY=${KEY:?}"] } }',
     });
-    assert.match(await refusalOf('up', 'app'), /index, which does not provide search/);
+    assert.match(await refusalOf('up', 'app'), /index, which does not provide search[^]*newer commit or binding/);
     await app.must('up', 'app', 'index');
     await app.drained();
     const inApp = async (script: string) =>

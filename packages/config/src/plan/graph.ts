@@ -53,7 +53,7 @@ export function withGraph(plan: Plan, inputs: GraphInputs): Outcome<Plan> {
     const provider = Object.hasOwn(providers, capability) ? providers[capability] : candidates?.[0];
     if (candidates?.length === 0 && kind !== 'optional') {
       const who = named === undefined ? 'no binding of the fleet lists' : `no binding of ${named} lists`;
-      const reason = `${plan.target} → needs ${schema}, and ${who} "${capability}" under capabilities.`;
+      const reason = `${plan.target} → needs ${schema}, and ${who} the capability "${capability}".`;
       return refused(refusal('provider-missing', reason, fleet.region && { remedy: REGION_REMEDY }));
     }
     const bound = bindDependency(fleet, binding, { kind, capability, schema, provider: provider ?? null });

@@ -75,7 +75,7 @@ test('an external server gets a relay only on the machine’s loopback', () => {
 test('a provider that the containers could not call is refused, with a way to it', () => {
   const why = (...bindings: Parameters<typeof compile>): string => JSON.stringify(compile(...bindings));
   const plain = shop(needs('search'), '');
-  assert.match(why(plain), /no binding of the fleet lists/);
+  assert.match(why(plain), /no binding of the fleet lists the capability/);
   assert.match(why(plain, index('')), /no address that its containers can reach.*--link NAME=index:PORT/);
   assert.match(why(plain, index(`${ROUTE}\nnode = "raven"`)), /\[route\] of index listen on an address/);
   assert.match(why(shop(needs('web'), ''), index(ROUTE, 'web')), /has a container web.*--leave-out web/);

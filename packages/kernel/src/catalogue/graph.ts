@@ -3,7 +3,9 @@ import { entries, userFinal } from './entry.ts';
 export const graphErrors = entries({
   'provider-missing': userFinal({
     reason: 'No service provides a capability that this one needs.',
-    remedy: 'List it under capabilities in a provider’s binding, or add an [[external_capability]] to the dependent’s.',
+    remedy:
+      'List it under capabilities in a provider’s binding, or as a [[compose.capability]] if that is a Compose ' +
+      'project. For a server outside the fleet, add an [[external_capability]] to the dependent’s binding.',
   }),
   'provider-ambiguous': userFinal({
     reason: 'Several services provide a capability that this one needs.',

@@ -49,7 +49,7 @@ export class Chooser {
     if (nodes.length === 0) return refused(refusal('provider-missing', `${reasonPrefix}, which no service provides.`));
     const shortfalls = nodes.map((node) => `${node.target}, which ${shortfall(node, need)}`).join('; or ');
     const running = nodes.find((node) => this.#admitted.get(node.target) === node)?.target;
-    const remedy = `If a newer commit of ${running} serves it, run idunn up ${running} ${target}.`;
+    const remedy = `If ${running} serves it with a newer commit or binding, run idunn up ${running} ${target}.`;
     return refused(
       refusal('provider-incompatible', `${reasonPrefix} → ${shortfalls}.`, running === undefined ? {} : { remedy }),
     );
