@@ -81,6 +81,13 @@ test('the provider of a reused provider is brought back', () => {
   assert.equal(told(resolve(['web'], [web, db], running(api))), 'db web');
 });
 
+test('a conflict advises taking the other one down only if that runs', () => {
+  const [shop, old] = [source('shop', [], [], { conflicts: ['old'] }), source('old', [])];
+  const remedyOf = (outcome: Outcome<unknown>): string => (outcome.ok ? '' : outcome.refusal.remedy);
+  assert.equal(remedyOf(resolve(['shop', 'old'], [shop, old], running())), 'Deploy only one of shop and old.');
+  assert.match(remedyOf(resolve(['shop'], [shop], running(old))), /^Run idunn down old first/);
+});
+
 test('a refusal names the whole path', () => {
   const path = 'web → needs api/2 → api → needs db/3';
   const needing = (...names: string[]) => source('api', ['api/2'], [needs('db/3', names)]);

@@ -124,6 +124,9 @@ class Resolver {
         const [before, next] = [this.#admitted.get(name), this.#coming.get(name)];
         const other = next ?? before;
         const why = other === undefined ? null : clashOf(node, other);
+        // The other one does not run yet, so the usual advice to take it down would not help.
+        if (why?.code === 'target-conflict' && before === undefined)
+          return this.#refuse(target, { ...why, remedy: `Deploy only one of ${target} and ${name}.` });
         if (why !== null) return this.#refuse(target, why);
         // If the neighbour's admitted release needs something that this release drops, the two must deploy together.
         if (before === undefined || next === undefined || clashOf(node, before)?.code !== 'provider-in-use') continue;
