@@ -124,7 +124,13 @@ test('a shared Git credential opens several repositories, and goes to no other h
     git(fleet.repository, 'update-index', '--add', '--cacheinfo', `160000,${head},vendored`);
     await mkdir(join(fleet.repository, 'vendored'));
     commitAll(fleet.repository, 'A submodule');
-    const submodule = `[[source.submodule]]\npath = "vendored"\norigin = "${other}/repo"\nref = "refs/heads/main"\n${trust}\n`;
+    const submodule = [
+      '[[source.submodule]]',
+      'path = "vendored"',
+      `origin = "${other}/repo"`,
+      'ref = "refs/heads/main"',
+      trust,
+    ].join('\n');
     const bind = (origin: string) =>
       writeFile(
         fileOf('blog'),

@@ -1,11 +1,11 @@
 import { ENV_FORMATS } from '@idunn/install/env-file';
 import { SECRET_NAME, SECRET_NAME_RULE } from '@idunn/kernel/text';
 import { type Command, Option } from 'commander';
+import { gitCredentialCommands } from '../credentials/program.ts';
 import type { Environment } from '../edge/environment.ts';
 import { targetName } from '../program/arguments.ts';
 import { orHere } from '../program/here.ts';
 import { type Finish, reason, withTransactionOptions } from '../program/options.ts';
-import { gitCredentialCommands } from './git-program.ts';
 import type * as Commands from './secret.ts';
 
 const EXAMPLES = `

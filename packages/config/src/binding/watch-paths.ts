@@ -1,6 +1,7 @@
 // `source.watch_paths`: the patterns that decide whether a push deploys. Pure.
 import { ignoring } from '@idunn/kernel/dockerfile';
 import { z } from 'zod';
+import { definingFilesOf } from '../project/defining-files.ts';
 
 /** A path that differs between two commits. */
 export interface ChangedPath {
@@ -11,8 +12,6 @@ export interface ChangedPath {
 const CHOICE = /(?<!\\)\{([^{}]*,[^{}]*)\}/;
 /** Each choice multiplies the patterns. */
 const COMMAS_LIMIT = 12;
-/** The files that a Compose project is read from if its binding names none. */
-const USUAL_COMPOSE_FILES = '{docker-,}compose{,.override}.{yaml,yml}';
 
 /** Expands `*.{ts,js}` into one pattern for each choice. */
 function expanded(pattern: string): string[] {
@@ -61,12 +60,9 @@ export const watchPaths = z
   .min(1, 'at least one pattern; without the line, every push deploys')
   .max(64);
 
-interface Watching {
-  readonly source: { readonly recipe: string; readonly watch_paths?: readonly string[] | undefined };
-  readonly compose?:
-    | { readonly files?: readonly string[] | undefined; readonly dockerfile?: string | undefined }
-    | undefined;
-}
+type WatchingBinding = Parameters<typeof definingFilesOf>[0] & {
+  readonly source: { readonly watch_paths?: readonly string[] | undefined };
+};
 
 const literally = (path: string): string => path.replaceAll(/[!#*?[\\{]/g, '\\$&');
 
@@ -74,12 +70,10 @@ const literally = (path: string): string => path.replaceAll(/[!#*?[\\{]/g, '\\$&
  * The patterns of a binding, or `undefined` if every push deploys. They begin with the recipe or the compose files,
  * which say how the service runs. So those count unless a later pattern excludes them.
  */
-export function watchPatternsOf({ source, compose }: Watching): readonly string[] | undefined {
-  const patterns = source.watch_paths;
+export function watchPatternsOf(binding: WatchingBinding): readonly string[] | undefined {
+  const patterns = binding.source.watch_paths;
   if (patterns === undefined || onlyExcludes(patterns)) return patterns;
-  if (compose === undefined) return [literally(source.recipe), ...patterns];
-  const named = compose.files ?? (compose.dockerfile === undefined ? undefined : [compose.dockerfile]);
-  return [...(named?.map(literally) ?? [USUAL_COMPOSE_FILES]), ...patterns];
+  return [...definingFilesOf(binding).map(literally), ...patterns];
 }
 
 /**

@@ -16,7 +16,7 @@ export const settingsErrors = entries({
   }),
   'shared-not-set': userRetryable({
     reason: 'This machine has no such shared variable or Git credential.',
-    remedy: 'idunn env list --shared and idunn secret git list show what it has.',
+    remedy: 'Run idunn env list --shared or idunn secret git list to see what it has.',
   }),
   'shared-in-use': userRetryable({
     reason: 'Services still use the shared variable or Git credential.',

@@ -22,7 +22,7 @@ import {
   saveEdit,
 } from './save.ts';
 import { earlierDeployment, type FormDeps, undoIfFailed, whyStateChanged } from './scaling.ts';
-import { lockedSections, NO_REPOSITORY, sectionsOf } from './sections.ts';
+import { lockedSections, sectionsOf } from './sections.ts';
 import { editedText } from './text.ts';
 
 const NO_SECTIONS: ReadonlySet<string> = new Set([
@@ -148,7 +148,7 @@ function refusedSection(binding: Binding, request: ChangeSettingsRequest, isRoot
   for (const section of Object.keys(request).filter((key) => !NO_SECTIONS.has(key)) as SettingsSection[]) {
     const reason = sections.includes(section) ? locked[section] : `${binding.target} has no setting ${section}.`;
     const remedy =
-      reason === NO_REPOSITORY
+      sections.includes(section) && lockedSections(binding, isRoot, true)[section] === undefined
         ? `Run \`idunn edit ${binding.target} --repository ADDRESS\`.`
         : `\`idunn edit ${binding.target}\` has all settings.`;
     if (reason !== undefined) return refused(refusal('request-invalid', reason, { remedy }));

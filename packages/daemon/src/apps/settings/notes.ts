@@ -23,11 +23,11 @@ export function pushNotes(binding: Binding): string[] {
   ];
 }
 
-function watchPathNotes({ target, source, compose, previews }: Binding): string[] {
+function watchPathNotes({ target, source, previews }: Binding): string[] {
   return [
     source.watch_paths === undefined
       ? `Idunn no longer skips a push to ${target} because of its files.`
-      : `A push deploys ${target} only if it changes these paths or the ${compose ? 'compose file' : 'recipe'}. A deployment by hand always runs.`,
+      : `A push deploys ${target} only if it changes these paths, or its compose file or recipe.`,
     ...(source.poll === undefined && previews === undefined ? ['This has no effect until deploy on push is on.'] : []),
   ];
 }

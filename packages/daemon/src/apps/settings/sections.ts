@@ -44,7 +44,7 @@ export function hasServerAccess(binding: Binding, isRootDaemon: boolean): boolea
   return machineReach({ binding, isRoot, withNewCode: true }).length > 0;
 }
 
-export const NO_REPOSITORY = 'Connect a repository first.';
+const NO_REPOSITORY = 'Connect a repository first.';
 
 /** `connects`: the same request connects a repository. */
 export function lockedSections(binding: Binding, isRootDaemon: boolean, connects = false): Record<string, string> {

@@ -153,7 +153,7 @@ async function previousOf(context: DaemonContext, name: string): Promise<Outcome
   if (value !== undefined && found.size === 1) return ok(value);
   const reason =
     value === undefined
-      ? `No service has a previous value of ${name}. Each keeps that of a secret until the new one has passed its watch.`
+      ? `No service has a previous value of ${name}. A secret’s is kept until the new one has passed its watch.`
       : `The services have different previous values of ${name}.`;
   return refused(refusal('secret-not-set', reason, { remedy: 'Leave out --previous, and give the value yourself.' }));
 }
@@ -180,7 +180,7 @@ async function saveCopies(deps: SharedVariableDeps, names: readonly string[], ro
 async function forgetPrevious(context: DaemonContext, target: string, names: readonly string[], by: Requester) {
   const { secrets, fleet } = context;
   const binding = fleet.last.fleet.bindings.get(target)?.binding;
-  const dotEnv = binding?.compose && (await import('../../projects/variables.ts')).dotEnvSecretOf(binding);
+  const dotEnv = binding && (await import('../../projects/variables.ts')).dotEnvSecretOf(binding);
   const values = [];
   for (const name of dotEnv ? [...names, dotEnv] : names) {
     const read = await secrets.read(target, name);

@@ -28,7 +28,7 @@ export async function variablesFromShared(
 }
 
 /**
- * Edits `[shared_variables]` for one changed variable. A value of the service's own ends the sharing, and needs `force`.
+ * Edits `[shared_variables]` for one changed variable. The service's own value ends the sharing, and needs `force`.
  * Going back to an earlier value does not end it, so the next change of the shared variable arrives.
  */
 export function withSharing(

@@ -70,7 +70,7 @@ export async function runSandboxed(
   return isPastLimit(ended) ? refused(pastLimit()) : ok(ended);
 }
 
-/** The system with only what starts Compose. People keep apps and their settings in /usr/local, /usr/share and /usr/src. */
+/** The system with only what starts Compose. People keep apps and their settings in /usr/local and /usr/share. */
 const packagedView = async () =>
   (await systemView()).flatMap((mount) =>
     mount.destination === '/usr' ? PACKAGED.filter((path) => existsSync(path)).map((path) => readOnly(path)) : mount,

@@ -4,8 +4,8 @@ import { type CommonOptions, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import type { Style } from '../render/style.ts';
 import { table } from '../render/table.ts';
+import { type ChangeOptions, inFleet, why } from '../secrets/secret.ts';
 import { typedText } from '../variables/env.ts';
-import { type ChangeOptions, inFleet, why } from './secret.ts';
 
 type Credential = GitCredentials['credentials'][number];
 
