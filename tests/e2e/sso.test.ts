@@ -18,6 +18,7 @@ const DOMAIN = 'idunn.example.localhost';
 const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).last().click();
 const shows = (page: Page, text: string | RegExp) => page.getByText(text).first().waitFor();
 const loggedIn = (page: Page, name: string) => page.getByRole('button', { name: `Account of ${name}` }).waitFor();
+const statusIn = (page: Page): Promise<number> => page.evaluate('fetch("/").then(({ status }) => status)');
 
 test('single sign-on', { skip: NO_CHROMIUM || NO_PEBBLE }, async (t) => {
   const fleet = await makeFleet(t);
@@ -131,10 +132,54 @@ test('single sign-on', { skip: NO_CHROMIUM || NO_PEBBLE }, async (t) => {
     provider.faults.clear();
   });
 
+  let visitor: Page;
+  await t.test('a visitor returns to a website after single sign-on, and is out when the session ends', async () => {
+    const site = `https://shop.example.localhost:${sitePorts(fleet).tlsPort}`;
+    await idunn('up shop');
+    await idunn('domain login shop');
+    const wanted = `${site}/orders?page=2#link-3`;
+    async function enter(): Promise<Page> {
+      const page = await logIn(await visit(wanted), 'bo');
+      await page.waitForURL(wanted);
+      assert.equal(await page.locator('pre').innerText(), 'shop');
+      return page;
+    }
+
+    const first = await enter();
+    accounts.bo.groups = ['choir'];
+    await shows(await logIn(await visit(site), 'bo'), 'You have no access yet');
+    await until(
+      () => statusIn(first),
+      (status) => status === 401,
+    );
+    await first.close();
+
+    accounts.bo.groups = ['web'];
+    const second = await enter();
+    await idunn('dashboard sso --group ops=admin --group web=viewer:ghostlight');
+    assert.equal(await statusIn(second), 401);
+    await second.reload();
+    await shows(await logIn(second, 'bo'), 'only the websites of the services that you were invited to');
+    await second.close();
+
+    await idunn('dashboard sso --group ops=admin --group web=developer:shop');
+    visitor = await enter();
+  });
+
   await t.test('the command shows, removes and sets it, and never prints the secret', async () => {
     assert.match(await idunn('dashboard sso'), /web +developer +shop/);
     assert.match(await idunn('dashboard sso --group web=developer:nope', 3), /has no service nope/);
+    assert.match(await idunn('dashboard sso --group ops=admin,web=viewer', 2), /Repeat --group/);
+    assert.match(await idunn('dashboard sso off', 2), /use --remove/);
+    assert.match(await idunn('dashboard sso --client-id idunn', 3, '\n'), /The client secret is empty/);
+    assert.match(await idunn('domain login shop --open /api/*/hook', 2), /without a query or a pattern/);
+    assert.match(await idunn('password remove shop --no-restart'), /Its login stays/);
+    await idunn('dashboard sso --group ops=admin --group web=developer:shop --group qa=viewer');
+    const shorter = await idunn('dashboard sso --group ops=admin --group web=developer:shop');
+    assert.match(shorter, /No longer on the list: qa=viewer\./);
+    assert.equal(await statusIn(visitor), 200);
     await idunn('dashboard sso --remove');
+    assert.equal(await statusIn(visitor), 401);
     await admin.getByRole('button', { name: 'Log in with a passkey' }).waitFor();
     const line = `dashboard sso ${provider.issuer} --client-id ${provider.clientId} --group cn=ops,dc=org=admin --json`;
     const shown = await idunn(line, 0, `${provider.clientSecret}\r\n`);

@@ -30,8 +30,11 @@ const commands = (): Promise<typeof Commands> => import('./domain.ts');
 
 function openPaths(text: string, before: readonly string[] = []): readonly string[] {
   const paths = text.split(',').map((path) => path.trim());
-  if (paths.every((path) => /^\/[^/*]/.test(path))) return [...before, ...paths];
-  throw new InvalidArgumentError('Give a path such as /hooks. To open the whole website, use --off.');
+  if (!paths.every((path) => /^\/[^/*]/.test(path)))
+    throw new InvalidArgumentError('Give a path such as /hooks. To open the whole website, use --off.');
+  if (paths.some((path) => /[?#]|\*./.test(path)))
+    throw new InvalidArgumentError('Give only the start of a path, without a query or a pattern. All below it opens.');
+  return [...before, ...paths];
 }
 
 const changing = (parent: Command, verb: string, description: string): Command =>

@@ -19,7 +19,13 @@ const serviceNames = (text: string, before: readonly string[] = []): string[] =>
 function groupRoles(text: string, before: readonly GroupRole[] = []): readonly GroupRole[] {
   const [, group, role = '', services] = /^(.+)=([^:=]*)(?::([^=]*))?$/.exec(text) ?? [];
   if (group === undefined) throw new InvalidArgumentError('Give GROUP=ROLE, or GROUP=ROLE:SERVICE,SERVICE.');
+  if (/=(?:viewer|developer|admin)[,: ]/.test(group)) throw new InvalidArgumentError('Repeat --group for each group.');
   return [...before, { group, role: roleName(role), services: services === undefined ? null : serviceNames(services) }];
+}
+
+function issuerUrl(text: string): string {
+  if (/[.:]/.test(text)) return text;
+  throw new InvalidArgumentError('Give the provider’s URL. To turn single sign-on off, use --remove.');
 }
 
 export function ssoCommand(dashboard: Command, environment: Environment, finish: Finish): void {
@@ -27,7 +33,7 @@ export function ssoCommand(dashboard: Command, environment: Environment, finish:
   dashboard
     .command('sso')
     .description('let people log in through an OpenID Connect provider; without arguments, show the settings')
-    .argument('[issuer]', 'the provider’s issuer URL, such as https://id.example.org/realms/main')
+    .argument('[issuer]', 'the provider’s issuer URL, such as https://id.example.org/realms/main', issuerUrl)
     .option('--client-id <id>', 'Idunn’s client ID at the provider; asks for its secret, or reads it from stdin')
     .option(
       '--group <group=role>',

@@ -1,10 +1,14 @@
 import type { GroupRole, SsoRequest, SsoSettings } from '@idunn/client';
+import { refusal } from '@idunn/kernel';
 import { type CommonOptions, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { printable } from '../render/print.ts';
 import { table } from '../render/table.ts';
 
 const SECRET_LIMIT_BYTES = 8_192;
+const NO_SECRET = refusal('request-invalid', 'The client secret is empty.', {
+  remedy: 'Paste it at the prompt, or pipe it into this command.',
+});
 
 interface SsoOptions extends CommonOptions, Pick<SsoRequest, 'clientId' | 'groupsClaim' | 'contact' | 'reason'> {
   readonly group?: GroupRole[];
@@ -35,6 +39,15 @@ function renderSso({ provider, redirectUri }: SsoSettings): string[] {
   ];
 }
 
+/** `--group` replaces the whole list, which surprises whoever meant to add one group. */
+function droppedLines(before: SsoSettings, { provider }: SsoSettings): string[] {
+  const dropped = (before.provider?.groups ?? [])
+    .filter(({ group }) => !provider?.groups.some((one) => one.group === group))
+    .map(({ group, role, services }) => `${group}=${role}${services ? `:${services.join(',')}` : ''}`);
+  if (dropped.length === 0) return [];
+  return [printable(`No longer on the list: ${dropped.join(' ')}. To keep a group, give it with --group each time.`)];
+}
+
 /** `idunn dashboard sso`. Without a change it only shows the settings. */
 export async function manageSso(environment: Environment, issuer: string | undefined, options: SsoOptions) {
   const opened = await openContext(environment, options);
@@ -53,6 +66,12 @@ export async function manageSso(environment: Environment, issuer: string | undef
   if (clientId !== undefined) {
     const prompt = { text: 'Client secret (hidden): ', endsWith: 'line' } as const;
     request.clientSecret = (await environment.secretInput?.(prompt, SECRET_LIMIT_BYTES))?.toString() ?? '';
+    if (request.clientSecret.trim() === '') return refuse(environment, context.json, NO_SECRET);
   }
-  return show(context, client.setSso({ ...request, ...why }), renderSso);
+  const before = await client.sso();
+  if (!before.ok) return refuse(environment, context.json, before.refusal);
+  return show(context, client.setSso({ ...request, ...why }), (after) => [
+    ...renderSso(after),
+    ...droppedLines(before.value, after),
+  ]);
 }

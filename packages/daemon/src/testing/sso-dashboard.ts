@@ -30,7 +30,9 @@ export async function ssoDashboard(t: TestContext, claimsInIdToken = false) {
   const { clock } = time;
   const file = join(directory.path, 'records.sqlite');
   const store = await openRecordStore({ file, kinds: [...PAGE_KINDS, ...SECRET_KINDS], clock });
-  t.after(() => store.close().then(() => directory.remove()));
+  let closed: Promise<void> | undefined;
+  const closeStore = (): Promise<void> => (closed ??= store.close());
+  t.after(() => closeStore().then(() => directory.remove()));
   const secrets = createSecretStore({ records: store, keyFile: join(directory.path, 'secrets.key'), clock });
   const deps = { store, clock, ids: randomIds, secrets };
   const sessions = new SessionStore(deps);
@@ -62,6 +64,7 @@ export async function ssoDashboard(t: TestContext, claimsInIdToken = false) {
   return {
     deps,
     file,
+    closeStore,
     time,
     sessions,
     people,

@@ -10,19 +10,23 @@ import { takeProviderAnswer } from './sso.ts';
 const RETRY_MS = 2_000;
 const LoginScreen = lazy(() => import('./login-screen.tsx'));
 
+/** Whether a website has sent the browser here to log in. */
+export const isVisit = (): boolean => location.pathname === '/visit';
+/** A visit's fragment is the website's, even if it reads like `#link-3`. */
+const ownFragment = (): string => (isVisit() ? '' : location.hash);
 const dropFragment = (): void => history.replaceState(history.state, '', location.pathname + location.search);
 /**
  * Reads the invitation from the URL. It stays there until it is used, so that a chat app's built-in browser can pass
  * the URL to a browser that supports passkeys.
  */
-const invitationInAddress = (): string | null => /^#(invite-\w*)/.exec(location.hash)?.[1] ?? null;
+const invitationInAddress = (): string | null => /^#(invite-\w*)/.exec(ownFragment())?.[1] ?? null;
 
 /** A request that logs in, with what the browser's address has brought. */
 type LoginRequest = readonly [path: string, body: object];
 
 /** Takes the secret out of the address, so that no bookmark or copied address has it. */
 function takeLink(): LoginRequest | null {
-  if (!location.hash.startsWith('#link-')) return null;
+  if (!ownFragment().startsWith('#link-')) return null;
   const secret = location.hash.slice(1);
   dropFragment();
   return ['/v1/session', { secret }];

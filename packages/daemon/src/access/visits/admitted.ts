@@ -6,9 +6,7 @@ import type { VisitorSettings } from '@idunn/drivers';
 import type { DaemonContext } from '../../core/context.ts';
 import { coveredParts } from '../../core/fleet/apps.ts';
 import { originOf, readDomain } from '../page/domain-record.ts';
-import { PAGE_KINDS, type SessionRecord } from '../page/record.ts';
-
-const SESSION_KINDS = PAGE_KINDS.filter(({ kind }) => kind.endsWith('-session'));
+import { SESSION_KINDS, type SessionRecord } from '../page/record.ts';
 
 export const hasLogin = ({ login }: { readonly login?: unknown }): boolean => login !== undefined;
 
@@ -32,7 +30,7 @@ export function mayVisit(
 /** The open sessions that may visit the service. They come from the store, so no crash can lose a revocation. */
 export async function admittedSessions(context: DaemonContext, target: string): Promise<readonly SessionRecord[]> {
   const { store, fleet, machine } = context;
-  const stored = await Promise.all(SESSION_KINDS.map(({ space, kind }) => store.list(space, kind)));
+  const stored = await Promise.all(Object.values(SESSION_KINDS).map(({ space, kind }) => store.list(space, kind)));
   return stored
     .flat()
     .map(({ value }) => value as SessionRecord)

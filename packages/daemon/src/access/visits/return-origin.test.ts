@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isOriginOf } from './return-origin.ts';
 
-const known = { ofMachine: ['203.0.113.7'], taken: ['admin.example.org', 'other.apps.example.org'] };
+const known = { ofMachine: ['203.0.113.7'], taken: ['admin.example.org', 'other.apps.example.org'], onHttpsPort: [] };
 const tls = { certificates: [], acme: true } as const;
 const accepted = (website: Parameters<typeof isOriginOf>[0], origins: readonly string[]): string[] =>
   origins.filter((origin) => isOriginOf(website, origin, known));
@@ -23,6 +23,14 @@ test('a ticket goes only to a name and port of the website', () => {
     'null',
   ];
   assert.deepEqual(accepted(website, [...own, ...foreign]), own);
+});
+
+test('no ticket goes to port 443 if another website answers for the name there', () => {
+  const website = { names: ['admin.example.org'], listen: { host: '::', port: 8443 }, tls };
+  const isForwarded = (names: string[]): boolean =>
+    isOriginOf(website, 'https://admin.example.org', { ...known, onHttpsPort: [{ names }] });
+  const neighbours = [['admin.example.org'], ['*.example.org'], [], ['shop.example.org']];
+  assert.deepEqual(neighbours.map(isForwarded), [false, false, false, true]);
 });
 
 test('a website without names has only its machine’s addresses', () => {

@@ -68,10 +68,13 @@ async function websiteAt(
     ? await host.certificates?.addresses().catch(() => [])
     : [];
   const dashboard = URL.parse((await loginOrigin(context)) ?? '')?.hostname ?? [];
-  const names = [...bindings.values()].flatMap(({ binding }) => boundWebsites(binding).flatMap((one) => one.names));
+  const all = [...bindings.values()].map(({ binding }) => binding);
+  const names = all.flatMap(boundWebsites).flatMap((one) => one.names);
+  const neighbours = all.filter(({ node }) => node === machine).flatMap(boundWebsites);
   const known = {
     ofMachine: [addresses ?? [], host === drivers.hosts.local ? dashboard : []].flat(),
     taken: [names, dashboard].flat(),
+    onHttpsPort: neighbours.filter(({ listen }) => listen.port === 443),
   };
   const found = candidates.find((one) => isOriginOf(one, origin, known));
   return found

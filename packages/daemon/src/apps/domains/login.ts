@@ -4,9 +4,11 @@ import type { Requester } from '@idunn/authority';
 import type { RouteChange, SetLoginRequest } from '@idunn/client';
 import { type BindingDocument, isUnderPrefix, placesOfBinding, refusedCell, withPreviewLogin } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { PROVIDER_KEY, type ProviderRecord } from '../../access/page/record.ts';
 import { loginOrigin } from '../../access/visits/admitted.ts';
-import { applyEdit } from './apply.ts';
+import { applyEdit, othersThan } from './apply.ts';
 import type { DomainDeps } from './list.ts';
+import { openStagingNotes, providerNotes } from './login-notes.ts';
 import { protect, readSubject } from './protect.ts';
 import { refuseUnsupported } from './routed.ts';
 
@@ -45,6 +47,8 @@ export async function setLogin(
     return refused(refusal('request-invalid', `${outside} is no path of ${title}.`, { remedy }));
   }
   const closed = website.login?.open.filter((path) => !login.open.includes(path)) ?? [];
+  const provider = (await deps.context.store.get(PROVIDER_KEY))?.value as ProviderRecord | undefined;
+  const others = othersThan(deps, target).map(({ binding }) => binding);
   const notes = [
     `Visitors of ${title} now log in at ${origin}. Only people who may see ${target} there get in.`,
     ...openNote(login.open),
@@ -52,6 +56,8 @@ export async function setLogin(
     ...(website.password ? ['The login replaces the password.'] : []),
     ...(website.tls ? [] : ['Without HTTPS, browsers send the login’s cookie unencrypted.']),
     ...callers.map((caller) => `${caller} has a link to ${target}, and reaches only its open paths.`),
+    ...providerNotes(provider?.issuer, { ...website, login }),
+    ...openStagingNotes(target, website, others),
   ];
   const settings = { login, password: undefined };
   return protect(deps, subject.value, { settings, entry: entryOf(login), notes, deploys, by });

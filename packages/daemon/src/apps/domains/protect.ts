@@ -88,7 +88,9 @@ export async function setPassword(
   if (!subject.ok) return subject;
   const { website, title, callers } = subject.value;
   if (login === null) {
+    const flag = website.key === null ? '' : ` --website ${website.key}`;
     const notes = [website.password ? `Removed the password of ${title}.` : `No password is saved for ${title}.`];
+    if (website.login) notes.push(`Its login stays. To remove that: idunn domain login ${target}${flag} --off`);
     const entry = { kind: 'password.removed', body: {} };
     return protect(deps, subject.value, { settings: { password: undefined }, entry, notes, deploys, by });
   }

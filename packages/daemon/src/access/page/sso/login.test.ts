@@ -125,9 +125,9 @@ test('groups in the ID token need no userinfo', async (t) => {
 });
 
 test('an earlier version reads the people, and none of the provider’s sessions', async (t) => {
-  const { logIn, deps, file } = await ssoDashboard(t);
+  const { logIn, deps, file, closeStore } = await ssoDashboard(t);
   await logIn('ada');
-  await deps.store.close();
+  await closeStore();
   const kinds = [PERSON_KIND, SESSION_KINDS['idunn.page-session/v1'], SESSION_KINDS['idunn.person-session/v1']];
   const earlier = await openRecordStore({ file, kinds, clock: deps.clock });
   const lists = await Promise.all(kinds.map(({ space, kind }) => earlier.list(space, kind)));

@@ -72,6 +72,10 @@ export async function checkProvider(typed: SsoClient): Promise<Outcome<string>> 
   // A provider checks the client before the code, so a made-up code shows whether it accepts the secret.
   const grant = { code: 'idunn-check', redirect_uri: typed.origin + CALLBACK_PATH, code_verifier: 'x'.repeat(43) };
   const error = await oidc.genericGrantRequest(configuration, 'authorization_code', grant).catch((why: unknown) => why);
+  if (isOutage(error)) {
+    const reason = `Idunn could not try the secret: ${causeOf(error)}.`;
+    return unusable(reason, 'Try again when the provider is back. Nothing was saved.');
+  }
   if (!isClientRefused(error)) return ok(issuer);
   const remedy = `Copy the client ID and secret again, and register ${grant.redirect_uri} as the redirect URI.`;
   return unusable(`The check of the client failed: ${causeOf(error)}.`, remedy);
@@ -150,6 +154,12 @@ async function readPerson(
   const value = groupsIn(idToken, claim) ?? groupsIn(userInfo, claim);
   if (value === null && because !== null) return { name, groups: { kind: 'unknown', because } };
   return { name, groups: { kind: 'seen', value: value ?? [] } };
+}
+
+/** Status 500 is no outage, because a provider may answer a made-up code with it. */
+function isOutage(error: unknown): boolean {
+  const { code, cause } = error as { code?: unknown; cause?: unknown };
+  return code === 'OAUTH_TIMEOUT' || error instanceof TypeError || (cause instanceof Response && cause.status > 500);
 }
 
 const isClientRefused = (error: unknown): boolean =>

@@ -10,6 +10,10 @@ test('a mistake in the issuer or the secret is named, and changes nothing', asyn
   assert.match(textOf(await set({ ...client, issuer: 'http://id.example.test' })), /not an https URL/);
   assert.match(textOf(await set({ ...client, issuer: `${issuer}/realms/typo` })), /could not read .*status 404/);
   assert.match(textOf(await set({ clientSecret: 'wrong' })), /check of the client failed: .*invalid_client/);
+  provider.faults.set('/token', 'down');
+  assert.match(textOf(await set({ clientSecret: 'wrong' })), /could not try the secret: .*status 503/);
+  provider.faults.clear();
+  assert.equal(textOf(await logIn('bo')), 'ok');
   assert.match(textOf(await set({ groupsClaim: 'preferred_username' })), /must not decide a role/);
   for (const typed of [`${issuer}/`, `${issuer}/.well-known/openid-configuration`]) {
     valueIn(await set({ ...client, issuer: typed }));

@@ -16,7 +16,7 @@ const invalid = (reason: string, remedy: string): Outcome<never> =>
   refused(refusal('request-invalid', reason, { remedy }));
 const INCOMPLETE = invalid(
   'A new provider needs its issuer, a client ID and that client’s secret.',
-  'Give all three. Idunn sends a stored secret to no other issuer or client.',
+  'Give all three: idunn dashboard sso ISSUER --client-id ID asks for the secret.',
 );
 const LOCKS_OUT = invalid(
   'After this change you could no longer log in as an admin.',
