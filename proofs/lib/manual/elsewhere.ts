@@ -54,6 +54,16 @@ export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
   })),
   { page: 'docs/guides/compose-questions.md', begins: 'idunn up', because: 'the proof grow does the same' },
   { page: 'docs/guides/sso.md', begins: 'idunn dashboard sso', because: 'tests/e2e/sso.test.ts does the same' },
+  ...['idunn domain login admin', 'idunn people invite'].map((begins) => ({
+    page: 'docs/guides/website-login.md',
+    begins,
+    because: 'tests/e2e/website-login.test.ts does the same',
+  })),
+  {
+    page: 'docs/guides/website-login.md',
+    begins: 'idunn domain login shop --previews',
+    because: 'tests/e2e/website-login-agent.test.ts does the same',
+  },
   { page: 'docs/guides/compose-updates.md', begins: 'idunn status', because: 'the proof compose-life does the same' },
   ...['idunn domain add', 'idunn password set'].map((begins) => ({
     page: 'docs/guides/compose-websites.md',

@@ -10,7 +10,7 @@ import {
   readRouteSettings,
   targetsWithRouteSettings,
 } from '../model/route-settings.ts';
-import { Visits } from '../visits/visits.ts';
+import { WebsiteVisits } from '../visits/visits.ts';
 import type { ClientSettings } from './routed-client.ts';
 import { visitorPage } from './visitor-page.ts';
 
@@ -18,7 +18,7 @@ export interface LiveSettings extends ClientSettings {
   readonly inMaintenance: boolean;
   readonly isTransparent?: boolean;
   readonly sleep?: RouteSettings['sleep'];
-  readonly visits?: Visits | undefined;
+  readonly visits?: WebsiteVisits | undefined;
 }
 
 const MAINTENANCE_PAGE = visitorPage('route-in-maintenance', 503);
@@ -89,7 +89,7 @@ export class SettingsCache {
       realIp,
       compression: compress && this.#compression,
       logins: settings.sampleLogins && (before.logins ?? new LoginSample(this.#clock)),
-      visits: settings.visitors && (before.visits ?? new Visits(settings.visitors, this.#clock)),
+      visits: settings.visitors && (before.visits ?? new WebsiteVisits(settings.visitors, this.#clock)),
       sleep,
       pages,
       accessLog: accessLog === false ? null : this.#accessLog,

@@ -7,7 +7,7 @@ import { redirectOnce, refuse } from '../proxy/own-answer.ts';
 import type { RoutedClient } from '../proxy/routed-client.ts';
 import { cookiesNamed, fieldOf, isForeignWrite, isOpenPath, isPageLoad, visitedOrigin } from './request.ts';
 import { RETURN_PATH, type WebsiteVisit } from './token.ts';
-import type { Visits } from './visits.ts';
+import type { WebsiteVisits } from './visits.ts';
 
 /** How long a person may take to log in at the dashboard. */
 const NONCE_SECONDS = 3_600;
@@ -21,7 +21,7 @@ interface Arrival {
   readonly head: RequestHead;
   readonly asked: string;
   readonly origin: string;
-  readonly visits: Visits;
+  readonly visits: WebsiteVisits;
 }
 
 const stateOf = (nonce: string): string => hash('sha256', nonce, 'base64url');
@@ -48,7 +48,7 @@ export class LoginGate {
   }
 
   /** Returns the request as it may go on to the app. Otherwise it answers the client, and returns `null`. */
-  check(client: RoutedClient, head: RequestHead, visits: Visits | undefined): RequestHead | null {
+  check(client: RoutedClient, head: RequestHead, visits: WebsiteVisits | undefined): RequestHead | null {
     const [asked, origin] = [this.#askedBy(head), visitedOrigin(head)];
     const arrival = origin === null || visits === undefined ? null : { client, head, asked, origin, visits };
     const prefix = longestMatch(this.#prefixes, asked)?.prefix ?? '';

@@ -10,7 +10,7 @@ export interface OpenVisit {
 }
 
 /** Who may visit the websites of one service. It needs only the route's settings, and so works without the daemon. */
-export class Visits {
+export class WebsiteVisits {
   /** The origin at which people log in. `null` if the dashboard has no domain. */
   dashboard: string | null = null;
   readonly #clock: Pick<Clock, 'wallMs'>;

@@ -21,7 +21,14 @@ import {
   PROVIDER_KIND,
   type ProviderRecord,
 } from './record.ts';
-import { blockedAccounts, followsGroups, hasSameAccess, isSameName, type Roster, releaseAccount } from './roster.ts';
+import {
+  blockedAccounts,
+  followsGroups,
+  hasSameAccess,
+  isSameName,
+  type PeopleRecords,
+  releaseAccount,
+} from './roster.ts';
 import { digestOf, type OpenedSession, type SessionDeps, type SessionStore, SUBJECT } from './sessions.ts';
 
 export const INVITATION_LIFETIME_MS = 3 * 86_400_000;
@@ -52,12 +59,12 @@ function rolesOf({ role, services }: PersonRecord): PageRole[] {
   return [role === 'admin' ? 'operate' : 'view'];
 }
 
-/** The dashboard's people. A change that takes rights away first ends the person's sessions, which hold a copy of them. */
+/** The dashboard's people. A change that takes rights away first ends the person's sessions, which hold a copy. */
 export class PeopleStore {
   readonly #deps: SessionDeps;
   readonly #sessions: SessionStore;
   readonly #turns = new Turns();
-  #cached: Roster | null = null;
+  #cached: PeopleRecords | null = null;
 
   constructor(deps: SessionDeps, sessions: SessionStore) {
     this.#deps = deps;
@@ -65,7 +72,7 @@ export class PeopleStore {
   }
 
   /** Runs one change at a time, so that an invitation works once, and no login overtakes a removal. */
-  inTurn<T>(work: (people: readonly PersonRecord[], roster: Roster) => Promise<T> | T): Promise<T> {
+  inTurn<T>(work: (people: readonly PersonRecord[], roster: PeopleRecords) => Promise<T> | T): Promise<T> {
     const read = async ({ space, kind }: RecordKind): Promise<unknown[]> =>
       (await this.#deps.store.list(space, kind)).map(({ value }) => value);
     return this.#turns.take('people', async () => {
@@ -79,7 +86,7 @@ export class PeopleStore {
   }
 
   /** Takes a turn for a change that only an admin may make. */
-  asAdmin<T>(by: Requester, work: (roster: Roster) => Promise<Outcome<T>>): Promise<Outcome<T>> {
+  asAdmin<T>(by: Requester, work: (roster: PeopleRecords) => Promise<Outcome<T>>): Promise<Outcome<T>> {
     return this.inTurn((people, roster) => {
       // The caller may have been removed while the request waited for its turn.
       if (by.actor.startsWith('person:') && people.find((one) => actorOf(one) === by.actor)?.role !== 'admin') {
@@ -213,7 +220,12 @@ export class PeopleStore {
   }
 
   /** Deletes a person whose groups give no role any more. Unlike a removed one, they may return. Call it in a turn. */
-  async dismiss(person: PersonRecord, account: AccountRecord, people: Roster['people'], by: Requester): Promise<void> {
+  async dismiss(
+    person: PersonRecord,
+    account: AccountRecord,
+    people: PeopleRecords['people'],
+    by: Requester,
+  ): Promise<void> {
     await this.revoke(person, people, by);
     await this.write('person.left', person, by, { mutations: [releaseAccount(account)] });
   }
@@ -279,4 +291,4 @@ export class PeopleStore {
   }
 }
 
-type Work<T> = (person: PersonRecord, roster: Roster) => Promise<Outcome<T>>;
+type Work<T> = (person: PersonRecord, roster: PeopleRecords) => Promise<Outcome<T>>;

@@ -3,7 +3,7 @@
 import { digestJson, type Mutation } from '@idunn/kernel';
 import { ACCOUNT_KIND, type AccountRecord, type PersonRecord, type ProviderRecord } from './record.ts';
 
-export interface Roster {
+export interface PeopleRecords {
   readonly people: readonly PersonRecord[];
   readonly accounts: readonly AccountRecord[];
   readonly provider: ProviderRecord | null;
@@ -15,17 +15,17 @@ export const hasSameAccess = (...[one, other]: readonly Pick<PersonRecord, 'role
   one?.role === other?.role && String(one?.services) === String(other?.services);
 
 /** The accounts of the present provider. Those of an earlier issuer log nobody in. */
-export const currentAccounts = ({ accounts, provider }: Roster): readonly AccountRecord[] =>
+export const currentAccounts = ({ accounts, provider }: PeopleRecords): readonly AccountRecord[] =>
   accounts.filter(({ issuer }) => issuer === provider?.issuer);
 
-export const accountOf = (roster: Roster, { id }: PersonRecord): AccountRecord | undefined =>
+export const accountOf = (roster: PeopleRecords, { id }: PersonRecord): AccountRecord | undefined =>
   currentAccounts(roster).find(({ person }) => person === id);
 
-export const followsGroups = (roster: Roster, person: PersonRecord): boolean =>
+export const followsGroups = (roster: PeopleRecords, person: PersonRecord): boolean =>
   Array.isArray(accountOf(roster, person)?.groups);
 
 /** An account is blocked once its person's record is gone, so a removal by an earlier version blocks it too. */
-export const blockedAccounts = (roster: Roster): readonly AccountRecord[] =>
+export const blockedAccounts = (roster: PeopleRecords): readonly AccountRecord[] =>
   currentAccounts(roster).filter(({ person }) => person !== null && !roster.people.some(({ id }) => id === person));
 
 export function putAccount(next: AccountRecord): Mutation {

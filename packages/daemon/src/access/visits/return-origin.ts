@@ -1,4 +1,4 @@
-// Decides whether a ticket may be sent to an origin. Anybody can write a link to `/visit`, so the origin is input. Pure.
+// Decides whether a ticket may be sent to an origin. Anybody can link to `/visit`, so the origin is input. Pure.
 
 import type { RoutedWebsite } from '@idunn/config';
 

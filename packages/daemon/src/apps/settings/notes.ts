@@ -39,8 +39,9 @@ function previewNotes({ previews, route }: Binding): string[] {
     scrub === false && neutralise.length === 0
       ? 'Every branch can read a copy of all the real data.'
       : 'A new preview starts with a scrubbed copy of the real data.';
+  const protection = (previews.login ?? route?.login) ? 'login' : 'password';
   return [
-    `Each preview gets its own address below ${domain}, with a ${(previews.login ?? route?.login) ? 'login' : 'password'}.`,
+    `Each preview gets its own address below ${domain}, with a ${protection}.`,
     branches.length === 0
       ? 'A branch gets one when you ask for it under Previews.'
       : `A branch that matches ${branches.join(' or ')} gets one at its next push.`,

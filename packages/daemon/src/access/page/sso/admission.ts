@@ -2,7 +2,7 @@
 
 import { type Evidence, type Refusal, refusal } from '@idunn/kernel';
 import type { AccountRecord, PersonRecord, ProviderRecord } from '../record.ts';
-import { blockedAccounts, currentAccounts, hasSameAccess, isSameName, type Roster } from '../roster.ts';
+import { blockedAccounts, currentAccounts, hasSameAccess, isSameName, type PeopleRecords } from '../roster.ts';
 import { accessOf, knownGroups } from './claims.ts';
 
 export const GROUP_PEOPLE_LIMIT = 1_000;
@@ -25,7 +25,7 @@ export type LoginVerdict =
   | (Member & { readonly kind: 'left'; readonly refusal: Refusal })
   | { readonly kind: 'refused'; readonly refusal: Refusal };
 
-interface LoginFacts extends Roster {
+interface LoginFacts extends PeopleRecords {
   readonly provider: ProviderRecord;
   /** The person whose invitation the browser has brought. */
   readonly invited: PersonRecord | undefined;

@@ -2,7 +2,7 @@
 
 import type { GroupRole } from '@idunn/client';
 
-export type Claims = Readonly<Record<string, unknown>>;
+export type ProviderClaims = Readonly<Record<string, unknown>>;
 export type GroupAccess = Pick<GroupRole, 'role' | 'services'>;
 
 /** Many providers let users edit these claims, so they must not decide a role. */
@@ -12,29 +12,29 @@ const HIGHEST_FIRST = ['admin', 'developer', 'viewer'] as const;
 /** A name has up to 64 characters. This leaves room for a number. */
 const NAME_LIMIT = 58;
 
-const isObject = (value: unknown): value is Claims => typeof value === 'object' && value !== null;
+const isObject = (value: unknown): value is ProviderClaims => typeof value === 'object' && value !== null;
 const fieldOf = (value: unknown, key: string): unknown =>
   isObject(value) && Object.hasOwn(value, key) ? value[key] : undefined;
 
 /** A claim's name may contain dots, as a URL does, or be a path, such as Keycloak's `realm_access.roles`. */
-function claimOf(claims: Claims, name: string): unknown {
+function claimOf(claims: ProviderClaims, name: string): unknown {
   if (name === 'email' && claims['email_verified'] !== true) return undefined;
   return fieldOf(claims, name) ?? name.split('.').reduce<unknown>(fieldOf, claims);
 }
 
 /** The groups in a claim that is a list, or one text, such as Google's `hd`. `null` if there is no such claim. */
-export function groupsIn(claims: Claims, name: string): readonly string[] | null {
+export function groupsIn(claims: ProviderClaims, name: string): readonly string[] | null {
   const claim = claimOf(claims, name);
   if (typeof claim === 'string') return [claim];
   return Array.isArray(claim) ? claim.filter((one) => typeof one === 'string') : null;
 }
 
 /** Entra leaves the groups out if there are more than 200, and only says where to get them. */
-export const areGroupsElsewhere = (claims: Claims, name: string): boolean =>
+export const areGroupsElsewhere = (claims: ProviderClaims, name: string): boolean =>
   fieldOf(claims['_claim_names'], name) !== undefined || (name === 'groups' && claims['hasgroups'] === true);
 
 /** A name to show, which identifies nobody. `null` if the claims have none. */
-export function nameIn(claims: Claims): string | null {
+export function nameIn(claims: ProviderClaims): string | null {
   for (const claim of ['preferred_username', 'email', 'name']) {
     const value = claimOf(claims, claim);
     if (typeof value !== 'string') continue;

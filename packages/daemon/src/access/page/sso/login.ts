@@ -4,7 +4,7 @@ import type { SsoLoginRequest, SsoOffer, SsoStart } from '@idunn/client';
 import { type Ids, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { actorOf, NOT_INVITED, type PeopleStore } from '../people.ts';
 import type { ProviderRecord } from '../record.ts';
-import { putAccount, type Roster, releaseAccount } from '../roster.ts';
+import { type PeopleRecords, putAccount, releaseAccount } from '../roster.ts';
 import { IDUNN, type OpenedSession } from '../sessions.ts';
 import { judgeLogin, type ProviderLogin } from './admission.ts';
 import { type ClientSecrets, isSameClient, readClientSecret } from './client-secret.ts';
@@ -36,7 +36,7 @@ export function ssoLogin({ ids, secrets }: { ids: Ids; secrets: ClientSecrets },
       : ok({ ...provider, secret, origin });
   }
 
-  async function admit(roster: Roster, client: SsoClient, login: ProviderLogin, invitation: string | undefined) {
+  async function admit(roster: PeopleRecords, client: SsoClient, login: ProviderLogin, invitation: string | undefined) {
     const { people, provider } = roster;
     const { origin, issuer } = client;
     if (provider === null || !isSameClient(provider, client)) return notAvailable('The provider was just changed.');

@@ -6,7 +6,7 @@ import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import * as oidc from 'openid-client';
 import { CALLBACK_PATH, type ProviderRecord } from '../record.ts';
 import type { ProviderLogin } from './admission.ts';
-import { areGroupsElsewhere, type Claims, groupsIn, nameIn } from './claims.ts';
+import { areGroupsElsewhere, groupsIn, nameIn, type ProviderClaims } from './claims.ts';
 
 const TIMEOUT_SECONDS = 10;
 const DISCOVERY_PATH = '/.well-known/openid-configuration';
@@ -126,7 +126,7 @@ export async function finishLogin(client: LoginClient, request: SsoLoginRequest)
     const tokens = await oidc.authorizationCodeGrant(configuration, url, checks);
     const idToken = tokens.claims();
     if (idToken === undefined) return failed('the provider sent no ID token');
-    const readUserInfo = async (): Promise<Claims> =>
+    const readUserInfo = async (): Promise<ProviderClaims> =>
       configuration.serverMetadata().userinfo_endpoint === undefined
         ? {}
         : oidc.fetchUserInfo(configuration, tokens.access_token, idToken.sub);
@@ -138,12 +138,12 @@ export async function finishLogin(client: LoginClient, request: SsoLoginRequest)
 
 /** Asks the userinfo endpoint only for what the ID token lacks. */
 async function readPerson(
-  idToken: Claims,
-  readUserInfo: () => Promise<Claims>,
+  idToken: ProviderClaims,
+  readUserInfo: () => Promise<ProviderClaims>,
   claim: string,
 ): Promise<Omit<ProviderLogin, 'subject'>> {
   const isComplete = nameIn(idToken) !== null && groupsIn(idToken, claim) !== null;
-  let userInfo: Claims = {};
+  let userInfo: ProviderClaims = {};
   let because = areGroupsElsewhere(idToken, claim) ? 'you have more than the provider puts into a token' : null;
   try {
     if (!isComplete) userInfo = await readUserInfo();

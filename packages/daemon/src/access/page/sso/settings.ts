@@ -5,7 +5,7 @@ import type { SsoRequest, SsoSettings } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { actorOf, type PeopleStore } from '../people.ts';
 import { CALLBACK_PATH, type PersonRecord, type ProviderRecord } from '../record.ts';
-import { accountOf, hasSameAccess, type Roster } from '../roster.ts';
+import { accountOf, hasSameAccess, type PeopleRecords } from '../roster.ts';
 import { isByProvider, type SessionStore } from '../sessions.ts';
 import { accessOf, EDITABLE_CLAIMS, type GroupAccess } from './claims.ts';
 import { type ClientSecrets, isSameClient, removeOtherSecrets, storeClientSecret } from './client-secret.ts';
@@ -26,7 +26,7 @@ const LOCKS_OUT = invalid(
 const withoutSchema = ({ schema: _schema, ...settings }: ProviderRecord) => settings;
 
 /** The access that a person's account gives under the `next` settings. `null` if it gives none. */
-function accessUnder(next: ProviderRecord | null, roster: Roster, person: PersonRecord): GroupAccess | null {
+function accessUnder(next: ProviderRecord | null, roster: PeopleRecords, person: PersonRecord): GroupAccess | null {
   const account = accountOf(roster, person);
   if (next === null || account === undefined || !isSameClient(next, roster.provider)) return null;
   if (account.groups === null) return person;
@@ -38,14 +38,14 @@ export type ProviderSettings = ReturnType<typeof providerSettings>;
 export function providerSettings(secrets: ClientSecrets, store: PeopleStore, sessions: SessionStore) {
   const current = (): Promise<ProviderRecord | null> => store.inTurn((_people, { provider }) => provider);
 
-  function locksOut(next: ProviderRecord | null, roster: Roster, by: Requester, origin: string | null): boolean {
+  function locksOut(next: ProviderRecord | null, roster: PeopleRecords, by: Requester, origin: string | null): boolean {
     const own = roster.people.find((one) => actorOf(one) === by.actor);
     if (own === undefined || store.describe(own, origin).passkeys > 0) return false;
     return accessUnder(next, roster, own)?.role !== 'admin';
   }
 
   /** Takes rights away before it writes the settings, so that a crash leaves nobody with more than they give. */
-  async function apply(next: ProviderRecord | null, roster: Roster, by: Requester): Promise<void> {
+  async function apply(next: ProviderRecord | null, roster: PeopleRecords, by: Requester): Promise<void> {
     if (!isSameClient(next, roster.provider)) await sessions.endAll(isByProvider, by);
     for (const person of roster.people) {
       const account = accountOf(roster, person);
