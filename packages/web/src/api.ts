@@ -57,15 +57,26 @@ export const postBytes = async <T>(path: string, body: Blob): Promise<Answer<T>>
 
 /**
  * The result of a GET; `null` until it arrives, or if `path` is `null`. A new `refreshKey` refetches, and the old
- * result stays meanwhile.
+ * result stays meanwhile. A request that does not reach the daemon is repeated.
  */
 export function useAnswer<T>(path: string | null, refreshKey?: unknown): Answer<T> | null {
   const [last, setLast] = useState<{ path: string; answer: Answer<T> } | null>(null);
   useEffect(() => {
     if (path === null) return undefined;
     const asking = new AbortController();
-    void get<T>(path, asking.signal).then((answer) => asking.signal.aborted || setLast({ path, answer }));
-    return () => asking.abort();
+    let cancelRetry: (() => void) | undefined;
+    const ask = async (): Promise<void> => {
+      const answer = await get<T>(path, asking.signal);
+      if (asking.signal.aborted) return;
+      setLast({ path, answer });
+      if (!answer.ok && answer.refusal.code === 'daemon-unreachable')
+        cancelRetry = after(RETRY_LIMIT_MS, () => void ask());
+    };
+    void ask();
+    return () => {
+      asking.abort();
+      cancelRetry?.();
+    };
   }, [path, refreshKey]);
   return last?.path === path ? last.answer : null;
 }

@@ -301,7 +301,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
       visits.renew();
       await tenants.open({ ...context, api: server, parts: served });
       for (const target of context.fleet.last.targets) polling.look(target);
-      tags.start();
+      void tags.look();
       await previews.start();
       return ok('serving');
     },

@@ -232,7 +232,7 @@ export interface ApiParts {
     follow(transaction: string): () => void;
   };
   readonly sleep: SleepParts;
-  readonly tags?: Pick<TagFollower, 'statusOf'>;
+  readonly tags?: Pick<TagFollower, 'statusOf' | 'look'>;
   readonly polling?: Pick<Poller, 'statusOf' | 'look'>;
   readonly forge?: Forge;
   previews?(): Promise<Previews>;

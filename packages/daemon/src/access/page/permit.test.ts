@@ -77,6 +77,8 @@ test('each role may ask exactly its own', async (t) => {
     ['POST /v1/stops', stop, operate],
     ['POST /v1/stops', { ...stop, since: null, target: null }, operate],
     ['POST /v1/stops', { ...stop, since: null, state: 'clear' }, operate],
+    ['POST /v1/targets/ghostlight/project', { followTags: null }, operate],
+    ['POST /v1/targets/ghostlight/project', { followTags: null, grants: ['privileged'] }, nobody],
     ['GET /v1/page/sso', undefined, operate],
     ['POST /v1/page/sso', { contact: 'x' }, operate],
     ['POST /v1/people/allow', { name: 'x' }, operate],

@@ -216,6 +216,8 @@ export const ROUTES: Readonly<Record<string, PageRole | ((request: Routed) => Re
     ),
     'GET /v1/targets/:target/project/files': 'operate',
     'POST /v1/targets/:target/project/files': only('commit texts reason'),
+    // The handler refuses daily updates for a service that reaches the machine.
+    'POST /v1/targets/:target/project': only('followTags reason'),
     'GET /v1/catalogue': 'operate',
     'POST /v1/catalogue/refresh': 'operate',
     // A session gives an https address and its own token, and can name no file of the machine.

@@ -2,17 +2,18 @@ import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from '../../access/api/deps.ts';
 import { whereElse } from '../../access/api/region-routes.ts';
-import { isInvited } from '../../access/api/requester.ts';
+import { isInvited, isSession } from '../../access/api/requester.ts';
 import { type KnowsTarget, serving } from '../../access/api/serve.ts';
 import { catalogueRoutes } from '../catalogue/routes.ts';
 import type { ProjectDeps } from './change.ts';
+import { whyReachesMachine } from './machine-grants.ts';
 import { projectStage } from './stage.ts';
 
 const WITH_TEXTS_LIMIT_BYTES = 1_048_576;
 
 /**
  * These routes write the operator's grants. So no tenant or restricted key may call them, and the page only adds a
- * project, and reads and edits a pasted file (I11).
+ * project, reads and edits a pasted file, and turns daily updates on or off (I11).
  */
 export function projectBindingRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
   const turns = new Turns();
@@ -51,9 +52,18 @@ export function projectBindingRoutes(server: FastifyInstance, parts: ApiParts, k
   serve('projectInputs', { knows }, ({ params, body }) =>
     withDeps(async ({ context }) => (await import('./inputs.ts')).projectInputs(context, params.target, body.salt)),
   );
-  serve('changeProject', { knows }, ({ params, body, by }) =>
-    inTurn(async (deps) => (await import('./change.ts')).changeProject(deps, params.target, body, await by())),
-  );
+  serve('changeProject', { knows }, async ({ params: { target }, body, by, request }) => {
+    const followsTags = typeof body.followTags === 'string';
+    // Daily updates would let new images use the service's grants on the machine.
+    const remedy = `Run idunn up ${target} --follow-tags 04:00`;
+    const why = followsTags && isSession(request) && (await whyReachesMachine(parts.domains, target, remedy));
+    if (why) return refused(why);
+    const { changeProject } = await import('./change.ts');
+    const changed = await inTurn(async (deps) => changeProject(deps, target, body, await by()));
+    // The daily check has no timer while no project follows its tags, and no deployment need follow this change.
+    if (followsTags) void parts.tags?.look();
+    return changed;
+  });
   serve('pasteProject', { bodyLimit: WITH_TEXTS_LIMIT_BYTES }, async ({ body, by, signal, request }) => {
     const elsewhere = whereElse(parts, body.target);
     if (elsewhere !== null) return refused(elsewhere);

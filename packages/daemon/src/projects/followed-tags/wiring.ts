@@ -17,8 +17,7 @@ import { followingTimeOf } from './time.ts';
 
 const PULL_LIMIT_MS = 30 * 60_000;
 
-export interface FollowedTags extends Pick<TagFollower, 'statusOf' | 'stop'> {
-  start(): void;
+export interface FollowedTags extends Pick<TagFollower, 'statusOf' | 'look' | 'stop'> {
   hear(event: EngineEvent): void;
 }
 
@@ -63,7 +62,7 @@ export async function followTags(
   const follower = new TagFollower(deps, records);
   return {
     statusOf: (target, liveIncarnation) => follower.statusOf(target, liveIncarnation),
-    start: () => void follower.look(),
+    look: () => follower.look(),
     hear({ event, target }) {
       if (event === 'outcome' && timeOf(target) !== undefined) void follower.look();
     },

@@ -10,11 +10,9 @@ import { Review } from '../compose-file/review.tsx';
 import { AskedFields, askedFor } from '../new-service/fields.tsx';
 import { Launch } from '../new-service/launch.tsx';
 import { variablesIn } from '../new-service/wishes.ts';
+import { UPDATE_TIME } from './daily-updates.tsx';
 import { Logo } from './logo.tsx';
 import { proposedName, titleOf } from './names.ts';
-
-/** The user's own night, when an update disturbs the least. */
-const UPDATE_TIME = `04:00 ${new Intl.DateTimeFormat().resolvedOptions().timeZone}`;
 
 type Checked = Answer<PastedProject>;
 

@@ -11,7 +11,7 @@ import { GALLERY } from '../new-service/source-choice.tsx';
 import { AppForm } from './app-form.tsx';
 import { Credits, FetchFailures, ManageCatalogues } from './catalogues.tsx';
 import { Logo } from './logo.tsx';
-import { titleOf } from './names.ts';
+import { categoryTitle, titleOf } from './names.ts';
 
 /** The address holds the search and the chosen app, so the browser's Back leads to the same list. */
 export default function Gallery() {
@@ -85,7 +85,9 @@ function Apps() {
         <select aria-label="Category" value={category} onChange={(event) => filter('category', event.target.value)}>
           <option value="">All categories</option>
           {categories.map((name) => (
-            <option key={name}>{name}</option>
+            <option key={name} value={name}>
+              {categoryTitle(name)}
+            </option>
           ))}
         </select>
         <span className="muted" role="status">
@@ -122,7 +124,9 @@ const AppCard = memo(({ app, namesCatalogue }: Readonly<{ app: CatalogueApp; nam
         <Logo app={app} />
         <div>
           <h2>{titleOf(app)}</h2>
-          <small className="muted">{[app.category, namesCatalogue && app.catalogue].filter(Boolean).join(' · ')}</small>
+          <small className="muted">
+            {[app.category && categoryTitle(app.category), namesCatalogue && app.catalogue].filter(Boolean).join(' · ')}
+          </small>
         </div>
       </div>
       <p className="muted">{app.description}</p>

@@ -1,6 +1,6 @@
 // The names by which the page shows an app, and proposes a service for it.
 
-const SPELLINGS = 'with without and AI API CE DB MariaDB MySQL PDF PostgreSQL SQLite UI'.split(' ');
+const SPELLINGS = 'with without and AI API CE CI CMS DB MariaDB MCP MySQL PDF PostgreSQL RSS SQLite UI VPN'.split(' ');
 
 /**
  * Reads `nocodb-with-mysql` as “NocoDB with MySQL”. A template has no title but its file's name, so each word takes the
@@ -12,6 +12,8 @@ export function titleOf({ name, description }: Readonly<Record<'name' | 'descrip
     spellings.find((one) => one.toLowerCase() === word.toLowerCase()) ?? word.charAt(0).toUpperCase() + word.slice(1);
   return name.split(/[-_]+/).map(spelled).join(' ');
 }
+
+export const categoryTitle = (name: string): string => titleOf({ name, description: '' });
 
 const NAME_LIMIT = 28;
 

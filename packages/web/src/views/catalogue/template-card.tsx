@@ -3,11 +3,12 @@ import type { AppList, ServiceTemplate, TargetStatus } from '@idunn/client';
 import { useReducer, useState } from 'react';
 import { Link } from 'wouter';
 import { useAnswer } from '../../api.ts';
-import { Command, Section } from '../../components/form.tsx';
-import { Ago, counted, Digest, Refusal } from '../../components/index.ts';
+import { Section } from '../../components/form.tsx';
+import { counted, Digest, Refusal } from '../../components/index.ts';
 import { mayOperate, useSession } from '../../session.ts';
 import { Facts, serviceLink, type TabProps } from '../service/bits.tsx';
 import { FetchButton } from './catalogues.tsx';
+import { DailyUpdates } from './daily-updates.tsx';
 import { GeneratedLogin } from './generated-login.tsx';
 import { UpdateDialog } from './update-dialog.tsx';
 
@@ -83,29 +84,5 @@ export function TemplateCard({ status, version }: TabProps) {
         />
       )}
     </Section>
-  );
-}
-
-function DailyUpdates({ status: { target, followedTags } }: Pick<TabProps, 'status'>) {
-  if (followedTags === undefined) {
-    return (
-      <details>
-        <summary>Off</summary>
-        <Command text={`idunn up ${target} --follow-tags 04:00`} />
-      </details>
-    );
-  }
-  const { at, checkedAt, failure, heldBack } = followedTags;
-  return (
-    <>
-      At {at}.{' '}
-      {checkedAt && (
-        <>
-          The last check was <Ago at={checkedAt} />.{' '}
-        </>
-      )}
-      {failure && `It failed: ${failure} `}
-      {heldBack.length > 0 && <strong>Held back: {heldBack.join(', ')}</strong>}
-    </>
   );
 }
