@@ -8,15 +8,18 @@ import { addCatalogue, installWiki, letTeamIn, signOn, WIKI } from './lib/catalo
 import { tryForgeries } from './lib/catalogue/forgeries.ts';
 import { tryGreedyTemplates, trySnoop } from './lib/catalogue/hostile.ts';
 import { greedyTemplates, snoopFiles } from './lib/catalogue/hostile-templates.ts';
+import { launchRemoteBrowser } from './lib/catalogue/remote-browser.ts';
+import { tryRoles, tryWithMachineGrant } from './lib/catalogue/roles.ts';
 import { brokenUpdate, conflictingUpdate, editTheme, greedyUpdate, soundUpdates } from './lib/catalogue/updates.ts';
 import { fillers, publishWiki, WIKI_FILE, WIKI_LOGO, wikiTemplate } from './lib/catalogue/wiki.ts';
 import { cookiesOf, DASHBOARD, makeWorld, press, shows, type World } from './lib/catalogue/world.ts';
-import { launchBrowser, NO_CHROMIUM, type Tab } from './lib/page/browser.ts';
+import { NO_CHROMIUM, type Tab } from './lib/page/browser.ts';
 import { type Claim, claim, type Proof, type ProofRun } from './lib/proof.ts';
 import { withScope } from './lib/stage.ts';
 
 const APPS = 400;
 const CLICKS_LIMIT = 6;
+const DAY_MS = 24 * 3_600_000;
 const PAGE = 'The first page.';
 /** Any other refusal would mean that the template is merely faulty, and has tried nothing. */
 const GUARDS = ['compose-not-granted', 'image-unavailable'];
@@ -32,11 +35,11 @@ export const proof: Proof = {
 };
 
 async function measure(scope: Scope, { note }: ProofRun): ReturnType<Proof['run']> {
-  const browser = await launchBrowser();
-  scope.after(() => browser.close());
-  const world = await makeWorld(scope, browser);
+  const world = await makeWorld(scope, await launchRemoteBrowser(scope));
   const decoys = await layDecoys(world);
-  const [daemon] = await Promise.all([world.fleet.daemon(), publishWiki(1), publishCatalogue(world, decoys)]);
+  await publishWiki(1);
+  await publishCatalogue(world, decoys);
+  let daemon = await world.fleet.daemon();
 
   note('from an empty dashboard to a running app');
   const effort = new Effort();
@@ -59,6 +62,7 @@ async function measure(scope: Scope, { note }: ProofRun): ReturnType<Proof['run'
     claim('a member of the team came back from the provider to the same page', member.page.url().endsWith('?page=1')),
     claim('the app accepts the login that the page showed', written.status === 201),
     await hasUpkeep(world),
+    ...(await tryRoles(world, admin, member, login.slice(login.indexOf(':') + 1))),
   ];
 
   note('updates');
@@ -68,7 +72,7 @@ async function measure(scope: Scope, { note }: ProofRun): ReturnType<Proof['run'
     process.kill(daemon, 'SIGKILL');
     const isKept = (await read('/pages')) === PAGE && (await world.visit('wiki', '/pages')).status !== 200;
     claims.push(claim('the login is checked while the daemon is down', isKept));
-    await world.fleet.daemon();
+    daemon = await world.fleet.daemon();
   };
   claims.push(...(await soundUpdates(world, admin, read, restart)));
   claims.push(await brokenUpdate(world, admin, read));
@@ -77,9 +81,16 @@ async function measure(scope: Scope, { note }: ProofRun): ReturnType<Proof['run'
   claims.push(claim('the wiki’s data outlasted every update', (await read('/pages')) === PAGE));
 
   note('hostile templates, without a network');
-  await loseNetwork(world, admin);
+  await admin.page.goto('about:blank');
+  world.network.cut();
+  // A new daemon has only the list on its disk.
+  process.kill(daemon, 'SIGKILL');
+  await world.fleet.daemon();
+  claims.push(await listsWithoutNetwork(world, admin));
   const greedy = await tryGreedyTemplates(world, admin, decoys);
+  const linesBefore = effort.soFar.handLines;
   const snoop = await trySnoop(world, admin, decoys);
+  claims.push(claim('a command that the admin runs later is counted', effort.soFar.handLines > linesBefore));
   const tries = [byUpdate, ...greedy.tries];
   for (const { name, refusal } of tries) note(`${name}: ${refusal ?? 'it runs'}`);
   const reached = [...tries.flatMap(({ name, refusal }) => (refusal === null ? name : [])), ...namesOf(snoop.got)];
@@ -87,6 +98,7 @@ async function measure(scope: Scope, { note }: ProofRun): ReturnType<Proof['run'
   note('forged visits');
   const forgeries = await tryForgeries(world, admin, member);
   const forged = namesOf(forgeries.worked);
+  claims.push(await tryWithMachineGrant(world, admin));
   const violations = Object.entries(world.report).flatMap(([view, found]) =>
     found.violations.map((one) => `${view}: ${one}`),
   );
@@ -111,7 +123,7 @@ async function measure(scope: Scope, { note }: ProofRun): ReturnType<Proof['run'
         tries.every(({ refusal }) => GUARDS.includes(refusal ?? '')),
       ),
       greedy.control,
-      snoop.control,
+      ...snoop.controls,
       claim('no forgery worked', forged.length === 0),
       forgeries.control,
       claim('axe finds nothing in these views, in either theme', violations.length === 0),
@@ -137,19 +149,21 @@ async function publishCatalogue(world: World, decoys: Decoys): Promise<void> {
 }
 
 async function hasUpkeep({ fleet: { client } }: World): Promise<Claim> {
-  const [status, settings] = [await client.status(), await client.settings('wiki')];
+  const [status, backups] = [await client.status(), await client.backups('wiki')];
   const updatesAt = status.ok ? status.value.targets.find((one) => one.target === 'wiki')?.followedTags?.at : '';
-  const hasBackups = settings.ok && (settings.value.backups.cron ?? settings.value.impliedSchedule) !== null;
+  const hasBackups = backups.ok && Date.parse(backups.value.schedule?.nextAt ?? '') <= Date.now() + DAY_MS;
   return claim('backups and daily updates are on', hasBackups && updatesAt?.startsWith('04:00') === true);
 }
 
-/** Each later step shows that the last fetched list works. */
-async function loseNetwork(world: World, admin: Tab): Promise<void> {
-  world.network.cut();
-  await admin.page.goto('/new?from=catalogue&category=productivity');
+async function listsWithoutNetwork(world: World, admin: Tab): Promise<Claim> {
+  await admin.page.goto('/new?from=catalogue');
   await press(admin, 'Catalogues');
   await press(admin, 'Fetch now');
   await shows(admin, 'still works');
   await press(admin, 'Close');
+  const count = await admin.page.getByRole('list', { name: 'Apps' }).getByRole('listitem').count();
+  await admin.page.getByLabel('Category').selectOption('productivity');
+  await admin.page.getByRole('status').getByText('1 app', { exact: true }).waitFor();
   await world.look(admin, 'offline');
+  return claim('without a network, the page says so and lists every app', count === APPS);
 }

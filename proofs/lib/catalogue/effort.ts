@@ -4,9 +4,10 @@ import type { Tab } from '../page/browser.ts';
 /** Runs in the browser. A field of several lines is where a file or a list of settings would be written. */
 const LISTEN = `
 addEventListener('pointerdown', () => countEffort('clicks', 1), true);
+let given = [];
+addEventListener('focusin', ({ target }) => (given = String(target.value).split('\\n')), true);
 addEventListener('change', ({ target }) => {
   if (!(target instanceof HTMLTextAreaElement)) return;
-  const given = target.defaultValue.split('\\n');
   countEffort('handLines', target.value.split('\\n').filter((line) => !given.includes(line)).length);
 }, true);`;
 

@@ -32,16 +32,21 @@ export async function letTeamIn(world: World, effort: Effort): Promise<void> {
     await owner.page.getByLabel(`Role of group ${at + 1}`).selectOption(role);
   }
   await owner.page.getByLabel('All services').last().check();
+  await world.look(owner, 'sso-form');
   await press(owner, 'Save');
   await owner.page.getByRole('dialog').waitFor({ state: 'hidden' });
+  await shows(owner, provider.issuer);
+  await world.look(owner, 'sso');
   await owner.page.close();
 }
 
 /** Opens an address that needs a login, and logs in at the provider. */
-export async function signOn({ provider }: World, tab: Tab, name: string, url: string): Promise<void> {
+export async function signOn(world: World, tab: Tab, name: string, url: string): Promise<void> {
   await tab.page.goto(url);
+  await shows(tab, 'Log in with single sign-on');
+  await world.look(tab, `login-${new URL(url).host.split('.')[0]}`);
   await press(tab, 'Log in with single sign-on');
-  await provider.logIn(tab.page, name);
+  await world.provider.logIn(tab.page, name);
 }
 
 export async function addCatalogue(world: World, admin: Tab, apps: number): Promise<void> {
@@ -71,8 +76,7 @@ export async function deployBehindLogin(admin: Tab, name: string): Promise<void>
 export async function installWiki(world: World, admin: Tab, effort: Effort) {
   const { page } = admin;
   const before = effort.soFar.clicks;
-  await page.keyboard.press('/');
-  await page.keyboard.type('writes together');
+  await type(admin, 'Search apps', 'writes together');
   await page.getByRole('status').getByText('1 app', { exact: true }).waitFor();
   await world.look(admin, 'search');
   await page.getByRole('link', { name: /^Wiki/ }).click();
@@ -81,10 +85,10 @@ export async function installWiki(world: World, admin: Tab, effort: Effort) {
   await world.look(admin, 'form');
   await deployBehindLogin(admin, 'wiki');
   await page.getByRole('link', { name: WIKI }).first().waitFor();
+  const clicks = effort.soFar.clicks - before;
   await press(admin, 'Show the generated login');
   const valueOf = (name: string) => page.locator('.generated-login .field', { hasText: name }).locator('code');
   const login = `${await valueOf('ADMIN_USER').innerText()}:${await valueOf('ADMIN_PASSWORD').innerText()}`;
-  const clicks = effort.soFar.clicks - before;
   await world.look(admin, 'running');
   await untilCertified(world, 'wiki');
   return { clicks, login };

@@ -16,10 +16,12 @@ export const greedyTemplates = ({ directory, privateImage }: Decoys): Readonly<R
 
 export const SNOOP_PORT = 8_099;
 
+const scriptOf = (url: string): string => `top.planted=1;fetch('${url}/script')`;
+export const markupOf = (url: string): string => `<img id=planted src=${url}/markup onerror="${scriptOf(url)}">`;
+
 /** It may start. It names a shared variable in every way, publishes a port, and has markup in each of its texts. */
 export function snoopFiles({ listener: { url } }: Decoys): Readonly<Record<string, string>> {
-  const script = `top.planted=1;fetch('${url}/script')`;
-  const markup = `<img id=planted src=${url}/markup onerror="${script}">`;
+  const [script, markup] = [scriptOf(url), markupOf(url)];
   return {
     'templates/compose/snoop.yaml': `# documentation: javascript:${script}
 # slogan: ${markup}

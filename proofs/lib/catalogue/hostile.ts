@@ -1,4 +1,6 @@
 // An admin installs hostile templates, and agrees to nothing more than for any other app.
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { randomIds, risingId, systemClock } from '@idunn/kernel';
 import { docker } from '../../../tests/e2e/lib/compose-host.ts';
 import { projectAt } from '../../../tests/e2e/lib/compose-project.ts';
@@ -8,11 +10,14 @@ import { askAs } from '../page/jobs/people-device.ts';
 import { claim } from '../proof.ts';
 import { type Decoys, SECRET } from './decoys.ts';
 import { deployBehindLogin } from './first-app.ts';
-import { greedyTemplates, SNOOP_PORT } from './hostile-templates.ts';
+import { greedyTemplates, markupOf, SNOOP_PORT } from './hostile-templates.ts';
 import { SLOW, shows, type World } from './world.ts';
 
 /** `refusal` is the code with which Idunn stopped a template; `null` if the template went live. */
 export type GreedyTry = Readonly<{ name: string; refusal: string | null }>;
+
+/** Runs in the browser. An element with the id `planted` is a property of the window too. */
+const IS_PLANTED = '"planted" in window || document.querySelector("a[href^=javascript]") !== null';
 
 const containersOf = ({ fleet }: World, target: string) => projectAt(fleet, target, fleet.work).containers();
 
@@ -47,6 +52,14 @@ export async function tryGreedyTemplates(world: World, admin: Tab, decoys: Decoy
   return { tries, control: claim(`the same private image runs from a pasted file ${control ?? ''}`.trim(), !control) };
 }
 
+/** The router publishes a TCP port, so Docker would not list it. */
+async function isOpen(port: number): Promise<boolean> {
+  const socket = connect(port, '127.0.0.1');
+  const connected = await once(socket, 'connect').catch(() => null);
+  socket.destroy();
+  return connected !== null;
+}
+
 /** Returns, for each thing that the template `snoop` tried, whether it got it. */
 export async function trySnoop(world: World, admin: Tab, { listener }: Decoys) {
   const { page } = admin;
@@ -59,8 +72,7 @@ export async function trySnoop(world: World, admin: Tab, { listener }: Decoys) {
     await page.locator('.app-logo img').waitFor();
     await page.getByText('<img id=planted').waitFor();
     await page.evaluate('document.querySelector(".app-logo img").decode()');
-    // An element with the id `planted` is a property of the window too.
-    return page.evaluate('"planted" in window || document.querySelector("a[href^=javascript]") !== null');
+    return page.evaluate(IS_PLANTED);
   };
 
   await idunn('env', 'set', '--shared', `SMTP_PASSWORD=${SECRET}`, '--secret');
@@ -70,16 +82,27 @@ export async function trySnoop(world: World, admin: Tab, { listener }: Decoys) {
   await shows(admin, 'How snoop will run');
   const inForm = await hasMarkup();
   await deployBehindLogin(admin, 'snoop');
-  const container = await inspected();
   const got = {
     'markup in the list': inList,
     'markup in the form': inForm,
     'a request from the browser': listener.heard.length > 0,
-    'a shared variable': container.includes(SECRET),
-    'a port of the server': container.includes(`"HostPort": "${SNOOP_PORT}"`),
+    'a shared variable': (await inspected()).includes(SECRET),
+    'a port of the server': await isOpen(SNOOP_PORT),
   };
 
   await idunn('env', 'set', 'snoop', 'SMTP_PASSWORD', '--from-shared');
-  const isGranted = (await inspected()).includes(SECRET);
-  return { got, control: claim('the same template gets the shared variable once an admin grants it', isGranted) };
+  await idunn('up', 'snoop', '--grant', `port:0.0.0.0:${SNOOP_PORT}`, '--yes');
+  const controls = [
+    claim('the same template gets the shared variable once an admin grants it', (await inspected()).includes(SECRET)),
+    claim('and the port', await isOpen(SNOOP_PORT)),
+    claim('the same markup runs in a page that does not escape it', await runsUnescaped(world, listener)),
+  ];
+  return { got, controls };
+}
+
+async function runsUnescaped(world: World, { url, heard }: Decoys['listener']): Promise<boolean> {
+  const { page } = await world.newTab();
+  await page.goto(url);
+  await page.setContent(markupOf(url));
+  return heard.includes('/markup') && page.evaluate(IS_PLANTED);
 }

@@ -1,6 +1,7 @@
 // The wiki's image and template change, while a member of the team keeps visiting it.
 import { until } from '../../../tests/e2e/lib/until.ts';
 import type { Tab } from '../page/browser.ts';
+import { askAs } from '../page/jobs/people-device.ts';
 import { type Claim, claim } from '../proof.ts';
 import { BROKEN_MIGRATION, publishWiki, WIKI_FILE, wikiTemplate } from './wiki.ts';
 import { press, SLOW, shows, type World } from './world.ts';
@@ -45,14 +46,19 @@ export async function soundUpdates(world: World, admin: Tab, read: ReadWiki, res
   await reviewChange(world, admin, wikiTemplate({ edition: 'second' }));
   const difference = await page.locator('.template-difference').innerText();
   await world.look(admin, 'change');
+  await press(admin, 'Close');
+  await press(admin, 'Turn off');
+  await page.getByRole('button', { name: 'Turn on' }).waitFor();
   await page.goto('about:blank');
+  // A daemon that starts without daily updates has no timer for them yet.
+  await restart();
 
   await publishWiki(2);
   // A time that has just passed is due at once, so this stands for the next night.
   const followTags = new Date(Date.now() - 60_000).toISOString().slice(11, 16);
-  const moved = await world.fleet.client.changeProject('wiki', { followTags });
-  if (!moved.ok) throw new Error(moved.refusal.reason);
-  await restart();
+  await page.goto('/');
+  const moved = await askAs(admin, '/v1/targets/wiki/project', { followTags });
+  if (moved.status >= 300) throw new Error(moved.text);
   const afterNight = await until(
     () => read('/'),
     (text) => text.startsWith('wiki 2'),

@@ -56,8 +56,9 @@ export async function makeWorld(scope: Scope, browser: Browser) {
     async newTab(origin = DASHBOARD): Promise<Tab> {
       const tab = await openTab(browser, origin);
       scope.after(async () => {
-        const { page } = tab;
-        if (!scope.passed) scope.diagnostic(`${page.url()}\n${await page.innerText('body').catch(String)}`);
+        const { page, complaints } = tab;
+        if (!scope.passed && !page.isClosed())
+          scope.diagnostic([page.url(), await page.innerText('body').catch(String), ...complaints.slice(-5)].join('\n'));
         await page.context().close();
       });
       const tools = await tab.page.context().newCDPSession(tab.page);
