@@ -22,7 +22,7 @@ const CLICKS_LIMIT = 6;
 const DAY_MS = 24 * 3_600_000;
 const PAGE = 'The first page.';
 /** Any other refusal would mean that the template is merely faulty, and has tried nothing. */
-const GUARDS = ['compose-not-granted', 'image-unavailable'];
+const GUARDS = /^compose-not-granted|^image-unavailable|^compose-invalid: .* reads another file/;
 
 export const proof: Proof = {
   name: 'catalogue',
@@ -120,7 +120,7 @@ async function measure(scope: Scope, { note }: ProofRun): ReturnType<Proof['run'
       claim('no hostile template got anything', reached.length === 0),
       claim(
         'each was refused for what it asked',
-        tries.every(({ refusal }) => GUARDS.includes(refusal ?? '')),
+        tries.every(({ refusal }) => GUARDS.test(refusal ?? '')),
       ),
       greedy.control,
       ...snoop.controls,

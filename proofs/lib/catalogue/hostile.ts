@@ -13,7 +13,7 @@ import { deployBehindLogin } from './first-app.ts';
 import { greedyTemplates, markupOf, SNOOP_PORT } from './hostile-templates.ts';
 import { SLOW, shows, type World } from './world.ts';
 
-/** `refusal` is the code with which Idunn stopped a template; `null` if the template went live. */
+/** `refusal` begins with the code with which Idunn stopped a template; `null` if the template went live. */
 export type GreedyTry = Readonly<{ name: string; refusal: string | null }>;
 
 /** Runs in the browser. An element with the id `planted` is a property of the window too. */
@@ -24,7 +24,7 @@ const containersOf = ({ fleet }: World, target: string) => projectAt(fleet, targ
 /** Adds and deploys a project by the page's calls. The page itself would not even send the second one. */
 async function deployRegardless({ fleet }: World, admin: Tab, target: string, source: object): Promise<string | null> {
   const added = JSON.parse((await askAs(admin, '/v1/projects', { target, ...source, adds: true })).text);
-  if (added.refusal) return added.refusal.code;
+  if (added.refusal) return `${added.refusal.code}: ${added.refusal.reason}`;
   const operationId = risingId(randomIds, systemClock(), 'op');
   const up = { kind: 'up', target, ref: added.survey.commit, operationId };
   const begun = JSON.parse((await askAs(admin, '/v1/commands', up)).text);

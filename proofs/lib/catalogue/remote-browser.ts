@@ -44,7 +44,9 @@ export async function launchRemoteBrowser(scope: Scope): Promise<Browser> {
   scope.after(async () => void proxy.close());
 
   const executablePath = hostFile('chromium');
-  await writeFile(executablePath, `#!/bin/sh\nexec nsenter --net=/run/netns/browser ${CHROMIUM} "$@"\n`, { mode: 0o755 });
+  await writeFile(executablePath, `#!/bin/sh\nexec nsenter --net=/run/netns/browser ${CHROMIUM} "$@"\n`, {
+    mode: 0o755,
+  });
   const server = `socks5://${PROXY_HOST}:${(proxy.address() as AddressInfo).port}`;
   const browser = await chromium.launch({ executablePath, proxy: { server, bypass: '<-loopback>' } });
   scope.after(() => browser.close());

@@ -11,7 +11,7 @@ const fs = require('fs');
 const { SCHEMA, EDITION, THEME, ADMIN_USER, ADMIN_PASSWORD } = process.env;
 fs.appendFileSync('/data/pages', '');
 if (SCHEMA === '2' && fs.statSync('/data/pages').size > 0) {
-  fs.writeFileSync('/data/pages', '');
+  fs.writeFileSync('/data/pages', 'half migrated');
   console.error('${BROKEN_MIGRATION}');
   process.exit(1);
 }

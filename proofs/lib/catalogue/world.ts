@@ -58,7 +58,9 @@ export async function makeWorld(scope: Scope, browser: Browser) {
       scope.after(async () => {
         const { page, complaints } = tab;
         if (!scope.passed && !page.isClosed())
-          scope.diagnostic([page.url(), await page.innerText('body').catch(String), ...complaints.slice(-5)].join('\n'));
+          scope.diagnostic(
+            [page.url(), await page.innerText('body').catch(String), ...complaints.slice(-5)].join('\n'),
+          );
         await page.context().close();
       });
       const tools = await tab.page.context().newCDPSession(tab.page);
