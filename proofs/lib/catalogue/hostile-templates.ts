@@ -45,6 +45,7 @@ services:
       - pages:/data
 `,
     'public/svgs/snoop.svg': `<svg xmlns="http://www.w3.org/2000/svg" width="8" height="8" onload="${script}">
-<script>${script}</script><image href="${url}/logo" width="8" height="8"/><rect id="planted" width="8" height="8"/></svg>`,
+<script>${script}</script><image href="${url}/logo" width="8" height="8"/>
+<rect id="planted" width="8" height="8"/></svg>`,
   };
 }

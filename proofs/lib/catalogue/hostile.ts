@@ -94,7 +94,7 @@ export async function trySnoop(world: World, admin: Tab, { listener }: Decoys) {
   await idunn('up', 'snoop', '--grant', `port:0.0.0.0:${SNOOP_PORT}`, '--yes');
   const controls = [
     claim('the same template gets the shared variable once an admin grants it', (await inspected()).includes(SECRET)),
-    claim('and the port', await isOpen(SNOOP_PORT)),
+    claim('the same template gets the port once an admin grants it', await isOpen(SNOOP_PORT)),
     claim('the same markup runs in a page that does not escape it', await runsUnescaped(world, listener)),
   ];
   return { got, controls };

@@ -42,7 +42,7 @@ export async function tryRoles(world: World, admin: Tab, viewer: Tab, password: 
   await shows(developer, 'healthy');
   const claims = [
     claim('a viewer gets neither the catalogue’s calls nor the login', await isKeptOut(viewer, password)),
-    claim('nor does a developer of the wiki', await isKeptOut(developer, password)),
+    claim('a developer of the wiki gets neither of them', await isKeptOut(developer, password)),
     claim(
       'an admin gets an answer to each of those calls',
       (await statusesOf(admin)).every((status) => status < 300),

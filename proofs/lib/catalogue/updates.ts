@@ -44,7 +44,7 @@ export async function editTheme(world: World, admin: Tab): Promise<void> {
 export async function soundUpdates(world: World, admin: Tab, read: ReadWiki, restart: () => Promise<void>) {
   const { page } = admin;
   await reviewChange(world, admin, wikiTemplate({ edition: 'second' }));
-  const difference = await page.locator('.template-difference').innerText();
+  const difference = (await page.locator('.template-difference').textContent()) ?? '';
   await world.look(admin, 'change');
   await press(admin, 'Close');
   await press(admin, 'Turn off');

@@ -22,7 +22,8 @@ require('http').createServer(async (request, response) => {
   if (url.endsWith('/headers')) return response.end(JSON.stringify(rawHeaders));
   if (url !== '/pages') return response.end(['wiki ${version}', EDITION, THEME, headers['idunn-user']].join(', '));
   if (method !== 'POST') return response.end(fs.readFileSync('/data/pages'));
-  if (headers.authorization !== 'Basic ' + btoa(ADMIN_USER + ':' + ADMIN_PASSWORD)) return response.writeHead(403).end();
+  const isAdmin = headers.authorization === 'Basic ' + btoa(ADMIN_USER + ':' + ADMIN_PASSWORD);
+  if (!isAdmin) return response.writeHead(403).end();
   fs.appendFileSync('/data/pages', Buffer.concat(await request.toArray()));
   response.writeHead(201).end();
 }).listen(80);`;

@@ -38,6 +38,7 @@ export const PROGRAMS: readonly Exception[] = [
     rule: 'timers',
     because: 'is the wait between two attempts to reach the daemon',
   },
+  { path: `${daemon}/apps/catalogue/change-source.ts`, rule: 'write', because: 'keeps a catalogue’s access token' },
   { path: `${daemon}/apps/catalogue/fetch.ts`, rule: 'write', because: 'keeps the fetched list and its logos' },
   { path: `${daemon}/apps/domains/authority.ts`, rule: 'write', because: 'appends [acme] to fleet.toml' },
   { path: `${daemon}/core/full-disk.ts`, rule: 'write', because: 'holds room for the daemon’s start' },

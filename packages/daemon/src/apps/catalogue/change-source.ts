@@ -1,11 +1,12 @@
 // Adds a catalogue to fleet.toml, or removes one.
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Requester, WHOLE_FLEET } from '@idunn/authority';
 import { cataloguesOf, DEFAULT_CATALOGUE, parseOrigin } from '@idunn/config';
 import { quoted, withSetting } from '@idunn/config/toml';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { writeDurably } from '@idunn/release';
 import type { ChangeCatalogueRequest } from '@idunn/schemas';
-import { placePrivate, unlinkIfThere } from '@idunn/system/files';
 import type { DaemonContext } from '../../core/context.ts';
 import { changeFleetFile } from '../../hosts/region/fleet-file.ts';
 import { recordGrant } from '../new-service/add.ts';
@@ -42,7 +43,7 @@ async function remove(context: DaemonContext, name: string): Promise<Outcome<unk
       : withoutCatalogue(text, name),
   );
   const written = change.ok ? await change.value.write() : change;
-  if (written.ok) await unlinkIfThere(tokenFileOf(context, name));
+  if (written.ok) await rm(tokenFileOf(context, name), { force: true });
   return written;
 }
 
@@ -66,9 +67,9 @@ async function add(
     ),
   );
   if (!change.ok) return change;
-  if (token !== undefined) await placePrivate(tokenFile, token);
+  if (token !== undefined) await writeDurably(tokenFile, token, 0o600);
   const fetched = await catalogues.tryOut({ name, ...settings });
   const written = fetched.ok ? await change.value.write() : fetched;
-  if (!written.ok) await unlinkIfThere(tokenFile);
+  if (!written.ok) await rm(tokenFile, { force: true });
   return written;
 }
