@@ -30,7 +30,9 @@ export function Review({ project, source, children }: Props) {
         {facts.map(([what, values]) => (
           <Fragment key={what}>
             <dt>{what}</dt>
-            <dd>{values.join(', ')}</dd>
+            <dd>
+              <FoldedList values={values} />
+            </dd>
           </Fragment>
         ))}
       </dl>
@@ -77,3 +79,18 @@ export function Review({ project, source, children }: Props) {
     </section>
   );
 }
+
+const UNFOLDED_LIMIT = 6;
+
+/** Folds a long list, which would push the warnings out of view. */
+const FoldedList = ({ values }: Readonly<{ values: readonly string[] }>) =>
+  values.length <= UNFOLDED_LIMIT ? (
+    values.join(', ')
+  ) : (
+    <details>
+      <summary>Show all {values.length}</summary>
+      {values.map((value) => (
+        <div key={value}>{value}</div>
+      ))}
+    </details>
+  );
