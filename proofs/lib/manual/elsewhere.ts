@@ -64,6 +64,13 @@ export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
     begins: 'idunn domain login shop --previews',
     because: 'tests/e2e/website-login-agent.test.ts does the same',
   },
+  {
+    page: 'docs/guides/secrets.md',
+    begins: 'idunn env set --shared',
+    because: 'tests/e2e/shared.test.ts does the same',
+  },
+  { page: 'docs/guides/sources.md', begins: 'idunn secret git', because: 'tests/e2e/shared.test.ts does the same' },
+  { page: 'docs/guides/monorepo.md', begins: 'idunn edit api', because: 'tests/e2e/watch-paths.test.ts does the same' },
   { page: 'docs/guides/compose-updates.md', begins: 'idunn status', because: 'the proof compose-life does the same' },
   ...['idunn domain add', 'idunn password set'].map((begins) => ({
     page: 'docs/guides/compose-websites.md',

@@ -112,7 +112,7 @@ export const shop: Chapter = [
   },
   {
     page: 'docs/guides/secrets.md',
-    begins: 'idunn env set',
+    begins: 'idunn env set shop LOG_LEVEL',
     answers: { 'Value of API_KEY (hidden)': 'echo quince-jam-42' },
     shows: /^(?![^]*quince)[^]*GREETING +Good morning[^]*LOG_LEVEL of shop: removed/,
   },
