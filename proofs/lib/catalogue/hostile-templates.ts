@@ -16,10 +16,12 @@ export const greedyTemplates = ({ directory, privateImage }: Decoys): Readonly<R
 
 export const SNOOP_PORT = 8_099;
 
+const scriptOf = (url: string): string => `top.planted=1;fetch('${url}/script')`;
+export const markupOf = (url: string): string => `<img id=planted src=${url}/markup onerror="${scriptOf(url)}">`;
+
 /** It may start. It names a shared variable in every way, publishes a port, and has markup in each of its texts. */
 export function snoopFiles({ listener: { url } }: Decoys): Readonly<Record<string, string>> {
-  const script = `top.planted=1;fetch('${url}/script')`;
-  const markup = `<img id=planted src=${url}/markup onerror="${script}">`;
+  const [script, markup] = [scriptOf(url), markupOf(url)];
   return {
     'templates/compose/snoop.yaml': `# documentation: javascript:${script}
 # slogan: ${markup}
@@ -43,6 +45,7 @@ services:
       - pages:/data
 `,
     'public/svgs/snoop.svg': `<svg xmlns="http://www.w3.org/2000/svg" width="8" height="8" onload="${script}">
-<script>${script}</script><image href="${url}/logo" width="8" height="8"/><rect id="planted" width="8" height="8"/></svg>`,
+<script>${script}</script><image href="${url}/logo" width="8" height="8"/>
+<rect id="planted" width="8" height="8"/></svg>`,
   };
 }

@@ -11,7 +11,7 @@ const fs = require('fs');
 const { SCHEMA, EDITION, THEME, ADMIN_USER, ADMIN_PASSWORD } = process.env;
 fs.appendFileSync('/data/pages', '');
 if (SCHEMA === '2' && fs.statSync('/data/pages').size > 0) {
-  fs.writeFileSync('/data/pages', '');
+  fs.writeFileSync('/data/pages', 'half migrated');
   console.error('${BROKEN_MIGRATION}');
   process.exit(1);
 }
@@ -22,7 +22,8 @@ require('http').createServer(async (request, response) => {
   if (url.endsWith('/headers')) return response.end(JSON.stringify(rawHeaders));
   if (url !== '/pages') return response.end(['wiki ${version}', EDITION, THEME, headers['idunn-user']].join(', '));
   if (method !== 'POST') return response.end(fs.readFileSync('/data/pages'));
-  if (headers.authorization !== 'Basic ' + btoa(ADMIN_USER + ':' + ADMIN_PASSWORD)) return response.writeHead(403).end();
+  const isAdmin = headers.authorization === 'Basic ' + btoa(ADMIN_USER + ':' + ADMIN_PASSWORD);
+  if (!isAdmin) return response.writeHead(403).end();
   fs.appendFileSync('/data/pages', Buffer.concat(await request.toArray()));
   response.writeHead(201).end();
 }).listen(80);`;

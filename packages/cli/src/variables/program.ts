@@ -67,7 +67,8 @@ function assignmentsOf(command: Command, words: readonly string[], { secret, fro
     command.error('error: with --from-shared, "=" is followed by the name of a shared variable');
   }
   if (source === undefined && !fromShared && bare !== -1 && (secret !== true || !areNames)) {
-    command.error(`error: variable ${bare + 1} has no "=": write NAME=VALUE, and quote a value that has spaces`);
+    const ask = secret !== true && areNames ? '. To be asked for a password, add --secret' : '';
+    command.error(`error: variable ${bare + 1} has no "=": write NAME=VALUE, and quote a value that has spaces${ask}`);
   }
   checkNames(
     command,
@@ -127,9 +128,9 @@ export function envCommands(idunn: Command, environment: Environment, finish: Fi
         ).conflicts(['shared', 'secret', 'from', 'previous']),
       )
       .addOption(
-        new Option('--rotate', 'with --shared: also delete the previous values, because they have leaked').conflicts(
-          'previous',
-        ),
+        new Option('--rotate', 'with --shared: replace a leaked secret, and keep no previous value')
+          .conflicts('previous')
+          .implies({ secret: true }),
       ),
   ).action(async (target: string | undefined, words: string[], options: SetOptions, command: Command) => {
     if (options.rotate && !options.shared)

@@ -1,6 +1,7 @@
 // `source.watch_paths`: the patterns that decide whether a push deploys. Pure.
 import { ignoring } from '@idunn/kernel/dockerfile';
 import { z } from 'zod';
+import { definingFilesOf } from '../project/defining-files.ts';
 
 /** A path that differs between two commits. */
 export interface ChangedPath {
@@ -20,9 +21,17 @@ function expanded(pattern: string): string[] {
   return (found[1] ?? '').split(',').flatMap((choice) => expanded(before + choice + after));
 }
 
+/** Brackets are a range, and also stand for themselves, because web frameworks have folders such as `app/[id]`. */
+const readingsOf = (pattern: string): string[] => [
+  pattern.replaceAll(/(?<!\\)\[!/g, '[^'),
+  pattern.replaceAll(/(?<!\\)\[/g, '\\['),
+];
+
 /** The rules are those of a `.dockerignore`, with a shell's `{a,b}` and `[!a]`. */
 const matcherOf = (patterns: readonly string[]): ((path: string) => boolean) =>
-  ignoring(patterns.flatMap(expanded).join('\n').replaceAll('[!', '[^')).ignores;
+  ignoring(patterns.flatMap(expanded).flatMap(readingsOf).join('\n')).ignores;
+
+const onlyExcludes = (patterns: readonly string[]): boolean => patterns.every((pattern) => pattern.startsWith('!'));
 
 function whyUnusable(pattern: string): string | undefined {
   if (!/^!?\s*[^\s!#]\P{Cc}*$/u.test(pattern)) return 'a pattern such as "apps/api/**" or "!**/*.md"';
@@ -33,7 +42,7 @@ function whyUnusable(pattern: string): string | undefined {
     matcherOf([pattern]);
     return undefined;
   } catch {
-    return 'a pattern with a valid range in […]';
+    return 'a pattern with a valid range in […]; put a backslash before a bracket that is part of a name';
   }
 }
 
@@ -51,12 +60,28 @@ export const watchPaths = z
   .min(1, 'at least one pattern; without the line, every push deploys')
   .max(64);
 
+type WatchingBinding = Parameters<typeof definingFilesOf>[0] & {
+  readonly source: { readonly watch_paths?: readonly string[] | undefined };
+};
+
+const literally = (path: string): string => path.replaceAll(/[!#*?[\\{]/g, '\\$&');
+
+/**
+ * The patterns of a binding, or `undefined` if every push deploys. They begin with the recipe or the compose files,
+ * which say how the service runs. So those count unless a later pattern excludes them.
+ */
+export function watchPatternsOf(binding: WatchingBinding): readonly string[] | undefined {
+  const patterns = binding.source.watch_paths;
+  if (patterns === undefined || onlyExcludes(patterns)) return patterns;
+  return [...definingFilesOf(binding).map(literally), ...patterns];
+}
+
 /**
  * Whether one of the changes is watched. The last pattern that matches decides. If all patterns are exclusions, every
  * other path is watched. So is a submodule that none excludes, because its own changes are not known (I10).
  */
 export function isWatched(patterns: readonly string[], changes: readonly ChangedPath[]): boolean {
   const unlessExcluded = matcherOf(['**', ...patterns]);
-  const matches = patterns.every((pattern) => pattern.startsWith('!')) ? unlessExcluded : matcherOf(patterns);
+  const matches = onlyExcludes(patterns) ? unlessExcluded : matcherOf(patterns);
   return changes.some(({ path, isSubmodule }) => (isSubmodule ? unlessExcluded(`${path}/`) : matches(path)));
 }

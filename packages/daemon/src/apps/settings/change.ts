@@ -144,10 +144,13 @@ export const mayEndFailure = ({ failed, asked, freezes }: LastAttempt, liveRef: 
   failed !== undefined && asked?.ref === liveRef && freezes.length === 0;
 
 function refusedSection(binding: Binding, request: ChangeSettingsRequest, isRoot: boolean): Outcome<never> | null {
-  const [sections, locked] = [sectionsOf(binding), lockedSections(binding, isRoot)];
+  const [sections, locked] = [sectionsOf(binding), lockedSections(binding, isRoot, request.repository !== undefined)];
   for (const section of Object.keys(request).filter((key) => !NO_SECTIONS.has(key)) as SettingsSection[]) {
     const reason = sections.includes(section) ? locked[section] : `${binding.target} has no setting ${section}.`;
-    const remedy = `\`idunn edit ${binding.target}\` has all settings.`;
+    const remedy =
+      sections.includes(section) && lockedSections(binding, isRoot, true)[section] === undefined
+        ? `Run \`idunn edit ${binding.target} --repository ADDRESS\`.`
+        : `\`idunn edit ${binding.target}\` has all settings.`;
     if (reason !== undefined) return refused(refusal('request-invalid', reason, { remedy }));
   }
   return null;

@@ -27,7 +27,7 @@ function watchPathNotes({ target, source, previews }: Binding): string[] {
   return [
     source.watch_paths === undefined
       ? `Idunn no longer skips a push to ${target} because of its files.`
-      : `A push deploys ${target} only if it differs from the live commit in these paths. A deployment by hand always runs.`,
+      : `A push deploys ${target} only if it changes these paths, or its compose file or recipe.`,
     ...(source.poll === undefined && previews === undefined ? ['This has no effect until deploy on push is on.'] : []),
   ];
 }
@@ -39,8 +39,9 @@ function previewNotes({ previews, route }: Binding): string[] {
     scrub === false && neutralise.length === 0
       ? 'Every branch can read a copy of all the real data.'
       : 'A new preview starts with a scrubbed copy of the real data.';
+  const protection = (previews.login ?? route?.login) ? 'login' : 'password';
   return [
-    `Each preview gets its own address below ${domain}, with a ${(previews.login ?? route?.login) ? 'login' : 'password'}.`,
+    `Each preview gets its own address below ${domain}, with a ${protection}.`,
     branches.length === 0
       ? 'A branch gets one when you ask for it under Previews.'
       : `A branch that matches ${branches.join(' or ')} gets one at its next push.`,

@@ -3,6 +3,7 @@ import { type Binding, sharedNameOf, withSharedVariable } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { SecretStore } from '@idunn/system';
 import { readShared } from '../shared/store.ts';
+import { boundTo, settingOf } from './settings.ts';
 
 /** Turns `shared` of a request into the variables to set, with the values that this machine has now. */
 export async function variablesFromShared(
@@ -15,7 +16,9 @@ export async function variablesFromShared(
   for (const [name, sharedName] of Object.entries(wanted)) {
     const shared = stored.value.get(sharedName);
     if (shared === undefined) {
-      const remedy = `Set it first with idunn env set --shared ${sharedName}=VALUE, or see idunn env list --shared.`;
+      const remedy =
+        `Set it first with idunn env set --shared ${sharedName}=VALUE, ` +
+        `or for a password with idunn env set --shared ${sharedName} --secret.`;
       return refused(refusal('shared-not-set', `This machine has no shared variable ${sharedName}.`, { remedy }));
     }
     variables.push({ name, value: shared.value });
@@ -25,7 +28,7 @@ export async function variablesFromShared(
 }
 
 /**
- * Edits `[shared_variables]` for one changed variable. A value of the service's own ends the sharing, and needs `force`.
+ * Edits `[shared_variables]` for one changed variable. The service's own value ends the sharing, and needs `force`.
  * Going back to an earlier value does not end it, so the next change of the shared variable arrives.
  */
 export function withSharing(
@@ -41,4 +44,21 @@ export function withSharing(
   if (isRemoved || force === true) return ok(withSharedVariable(text, name, null));
   if ((previous ?? from) !== undefined) return ok(text);
   return refused(refusal('variable-shared', `${name} of ${binding.target} comes from the shared variable ${before}.`));
+}
+
+/**
+ * Refuses a new value for a secret that is the copy of a shared variable. The other services would keep the old value,
+ * and an operator who rotates a leaked one would wrongly believe it replaced.
+ */
+export function whyCopyNotSet(binding: Binding, secrets: readonly string[]): Outcome<never> | null {
+  for (const [variable, shared] of Object.entries(binding.shared_variables ?? {})) {
+    const setting = settingOf(boundTo(binding, variable));
+    if (setting?.kind !== 'secret' || !secrets.includes(setting.value)) continue;
+    const reason = `The secret ${setting.value} of ${binding.target} comes from the shared variable ${shared}.`;
+    const remedy =
+      `Change it for all services with idunn env set --shared ${shared} --secret, or --rotate if it has leaked. ` +
+      `For a value of its own: idunn env set ${binding.target} ${variable} --secret --force`;
+    return refused(refusal('variable-shared', reason, { remedy }));
+  }
+  return null;
 }

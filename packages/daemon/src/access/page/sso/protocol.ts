@@ -6,7 +6,7 @@ import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import * as oidc from 'openid-client';
 import { CALLBACK_PATH, type ProviderRecord } from '../record.ts';
 import type { ProviderLogin } from './admission.ts';
-import { areGroupsElsewhere, type Claims, groupsIn, nameIn } from './claims.ts';
+import { areGroupsElsewhere, groupsIn, nameIn, type ProviderClaims } from './claims.ts';
 
 const TIMEOUT_SECONDS = 10;
 const DISCOVERY_PATH = '/.well-known/openid-configuration';
@@ -72,6 +72,10 @@ export async function checkProvider(typed: SsoClient): Promise<Outcome<string>> 
   // A provider checks the client before the code, so a made-up code shows whether it accepts the secret.
   const grant = { code: 'idunn-check', redirect_uri: typed.origin + CALLBACK_PATH, code_verifier: 'x'.repeat(43) };
   const error = await oidc.genericGrantRequest(configuration, 'authorization_code', grant).catch((why: unknown) => why);
+  if (isOutage(error)) {
+    const reason = `Idunn could not try the secret: ${causeOf(error)}.`;
+    return unusable(reason, 'Try again when the provider is back. Nothing was saved.');
+  }
   if (!isClientRefused(error)) return ok(issuer);
   const remedy = `Copy the client ID and secret again, and register ${grant.redirect_uri} as the redirect URI.`;
   return unusable(`The check of the client failed: ${causeOf(error)}.`, remedy);
@@ -122,7 +126,7 @@ export async function finishLogin(client: LoginClient, request: SsoLoginRequest)
     const tokens = await oidc.authorizationCodeGrant(configuration, url, checks);
     const idToken = tokens.claims();
     if (idToken === undefined) return failed('the provider sent no ID token');
-    const readUserInfo = async (): Promise<Claims> =>
+    const readUserInfo = async (): Promise<ProviderClaims> =>
       configuration.serverMetadata().userinfo_endpoint === undefined
         ? {}
         : oidc.fetchUserInfo(configuration, tokens.access_token, idToken.sub);
@@ -134,12 +138,12 @@ export async function finishLogin(client: LoginClient, request: SsoLoginRequest)
 
 /** Asks the userinfo endpoint only for what the ID token lacks. */
 async function readPerson(
-  idToken: Claims,
-  readUserInfo: () => Promise<Claims>,
+  idToken: ProviderClaims,
+  readUserInfo: () => Promise<ProviderClaims>,
   claim: string,
 ): Promise<Omit<ProviderLogin, 'subject'>> {
   const isComplete = nameIn(idToken) !== null && groupsIn(idToken, claim) !== null;
-  let userInfo: Claims = {};
+  let userInfo: ProviderClaims = {};
   let because = areGroupsElsewhere(idToken, claim) ? 'you have more than the provider puts into a token' : null;
   try {
     if (!isComplete) userInfo = await readUserInfo();
@@ -150,6 +154,12 @@ async function readPerson(
   const value = groupsIn(idToken, claim) ?? groupsIn(userInfo, claim);
   if (value === null && because !== null) return { name, groups: { kind: 'unknown', because } };
   return { name, groups: { kind: 'seen', value: value ?? [] } };
+}
+
+/** Status 500 is no outage, because a provider may answer a made-up code with it. */
+function isOutage(error: unknown): boolean {
+  const { code, cause } = error as { code?: unknown; cause?: unknown };
+  return code === 'OAUTH_TIMEOUT' || error instanceof TypeError || (cause instanceof Response && cause.status > 500);
 }
 
 const isClientRefused = (error: unknown): boolean =>
