@@ -91,6 +91,11 @@ test('an app goes live from the list, and its template’s changes are offered',
   await app.must('catalogue', 'update', 'memo', '--yes');
   assert.equal(await served(app), 'Mine two');
 
+  await app.must('env', 'set', '--shared', 'TEAM=quince-one', '--secret');
+  await app.must('env', 'set', 'memo', 'OWNER=TEAM', '--from-shared');
+  assert.match(await app.must('env', 'set', '--shared', 'TEAM=quince-two', '--rotate'), /containers +changed: web/);
+  assert.equal(await variableOf(app, 'OWNER'), 'quince-two');
+
   await publish({ notes: notes('broken') });
   await failure(app, 'catalogue', 'update', 'memo', '--yes');
   assert.equal(await served(app), 'Mine two');
@@ -105,6 +110,8 @@ test('an app goes live from the list, and its template’s changes are offered',
   assert.match(await failure(app, ...resolve), /conflict with the new template, at line 7/);
   await writeFile(join(fleet.work, 'resolved.yaml'), merged.replace(/<{7}.*\n(.*\n)={7}\n.*\n>{7}.*\n/, '$1'));
   assert.match(await failure(app, ...resolve), /host-path:\/etc/);
+  await publish({ notes: notes('four', 'Theirs') });
+  assert.match(await failure(app, ...resolve), /has changed since resolved\.yaml was merged/);
   assert.equal(await served(app), 'Mine two');
 });
 

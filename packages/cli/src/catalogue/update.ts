@@ -1,4 +1,5 @@
 // Shows how a service's template has changed, and deploys that change on request.
+
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { type Answer, answered, type DeepReadonly, declined, type ServiceTemplate } from '@idunn/client';
@@ -10,6 +11,7 @@ import type { Environment } from '../edge/environment.ts';
 import { dialogueOf, stopped } from '../project/questions.ts';
 import { short } from '../render/format.ts';
 import { printLines } from '../render/print.ts';
+import { splitOffer, withOffer } from './merged-file.ts';
 import { warnOfFailures } from './search.ts';
 
 type Described = DeepReadonly<ServiceTemplate & { template: NonNullable<ServiceTemplate['template']> }>;
@@ -73,7 +75,7 @@ export async function showDifference(
   return show(opened.value, Promise.resolve(described), (value) => {
     const { update } = value.template;
     if (update === null) return renderChange(value);
-    if (options.merged) return linesOf(update.merged);
+    if (options.merged) return linesOf(withOffer(update.merged, update.offer));
     const next = update.conflicts.length > 0 ? howToResolve(target) : `To deploy it: idunn catalogue update ${target}`;
     return [...renderChange(value), next];
   });
@@ -97,10 +99,15 @@ export async function updateFromTemplate(environment: Environment, target: strin
     const reason = `your edits of ${target} conflict with the new template`;
     return refuse(environment, context.json, { code: 'template-conflict', reason, remedy: howToResolve(target) });
   }
+  const resolved = text.value === undefined ? {} : splitOffer(text.value);
+  if ('offer' in resolved && resolved.offer !== update.offer) {
+    const reason = `the template or the compose file of ${target} has changed since ${options.resolved} was merged`;
+    return refuse(environment, context.json, { code: 'state-changed', reason, remedy: howToResolve(target) });
+  }
   const agreed = await agree(environment, target, options);
   const request = {
     offer: update.offer,
-    text: text.value,
+    ...resolved,
     ...(options.reason !== undefined && { reason: options.reason }),
   };
   const stored = agreed.ok ? await context.client.updateTemplate(target, request) : agreed;

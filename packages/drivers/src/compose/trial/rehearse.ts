@@ -1,4 +1,5 @@
 // `MigrationPort.rehearse` for a project: tries a release on a copy of the whole project, while the live one serves.
+
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
 import { checksOf, projectOf, type RehearsalContract, type StateContract } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
@@ -21,6 +22,7 @@ import { type IsolatedCopy, onCopy } from './copy.ts';
 import { passed, untried, withWritesLeftBehind } from './findings.ts';
 import { hostPathsOf } from './isolate.ts';
 import { readMemo, type TrialMemo, writeMemo } from './memo.ts';
+import { servicesWithRotatedSecrets } from './outdated.ts';
 import { rehearseScaling } from './scaling.ts';
 import { fitting, type LeftOut, type ProjectShape, withoutUnfit } from './selection.ts';
 import { changedServices } from './services.ts';
@@ -95,7 +97,8 @@ export async function rehearseProject(
     if (dataLoss !== null) return refused(dataLoss);
 
     const { model } = project.value;
-    const changed = changedServices(old?.project.model ?? null, model).filter((one) => !checksOf(launch).includes(one));
+    const edited = changedServices(old?.project.model ?? null, model).filter((one) => !checksOf(launch).includes(one));
+    const changed = edited.length > 0 ? edited : await servicesWithRotatedSecrets(context, change, signal);
     const shape = { model, ...websiteServices(plan), changed };
     const memo = await readMemo(context, target, JSON.stringify([rehearsal.network, rehearsal.timeoutMs]));
     const trial = { copy, change, state, rehearsal, project: project.value, old, shape, memo, upgrade, progress };

@@ -1,4 +1,5 @@
 // What a rehearsal does about the binding's numbers of containers.
+
 import { isDeepStrictEqual } from 'node:util';
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
 import { type Plan, projectOf } from '@idunn/config';
@@ -10,8 +11,8 @@ import { withPauseCause } from '../overlap/judge.ts';
 import { whyNotScaled } from '../overlap/scaled.ts';
 import { containersOf } from '../run/engine-api.ts';
 import { prepareProject } from '../run/prepare.ts';
-import { RUN_LABEL } from '../run/services.ts';
 import { nothingToTry } from './findings.ts';
+import { outdatedIn } from './outdated.ts';
 import { changedServices } from './services.ts';
 
 const countsIn = ({ launch }: Pick<Plan, 'launch'>) => [projectOf(launch)?.replicas, projectOf(launch)?.scale];
@@ -43,12 +44,7 @@ export async function rehearseScaling(
   ];
   const { model } = next.value;
   if (!old.ok || !found.ok || changedServices(old.value.model, model).length > 0) return ok(null);
-  // Both models have today's secrets, so only the containers show whether one of those has changed.
-  const running = found.value.filter(({ isRunning }) => isRunning);
-  const isCurrent = running.every(
-    ({ service, labels }) => labels[RUN_LABEL.digest] === model.services[service]?.labels?.[RUN_LABEL.digest],
-  );
-  if (running.length === 0 || !isCurrent) return ok(null);
+  if (!found.value.some(({ isRunning }) => isRunning) || outdatedIn(model, found.value).length > 0) return ok(null);
   const rehearsed = nothingToTry('only the numbers of containers change, so no copy was started');
   return ok(await withPauseCause(context, { change, rehearsed, onCopy: model }, signal));
 }
