@@ -1,7 +1,8 @@
-// Follows the guides on operating a Compose project, all on one project. With IDUNN_MANUAL set, it prints the
+// Follows the guides on operating a Compose project. With IDUNN_MANUAL set, it prints the
 // terminal, from which the pages take their output.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -10,6 +11,7 @@ import { git } from '../../scripts/lib/ghostlight-source.mjs';
 import { docker, enterComposeHost, hostFile } from './lib/compose-host.ts';
 import { type Command, followCommand } from './lib/compose-page.ts';
 import { addProject, composeFleet, type Files, type Project } from './lib/compose-project.ts';
+import type { Fleet } from './lib/fleet.ts';
 import { blocksOf } from './lib/page.ts';
 import { addSecondMachine } from './lib/second-docker.ts';
 import { until } from './lib/until.ts';
@@ -64,13 +66,16 @@ const whenRollout = ({ idunn }: Project, state: string): Promise<unknown> =>
     { againMs: 1_000, limitMs: 180_000 },
   );
 
-test('the guides on operating a project do what they say', { skip }, async (t) => {
-  const fleet = await composeFleet(t);
-  const raven = await addSecondMachine(t, fleet, join(fleet.directory, 'data'));
+async function liveShop(fleet: Fleet): Promise<Project> {
   await fleet.daemon();
   const shop = await addProject(fleet, 'shop', { 'compose.yaml': COMPOSE, ...website('one') });
   await shop.firstUp();
   await shop.must('exec', 'shop', 'web', '--', 'touch', '/uploads/invoice.pdf');
+  return shop;
+}
+
+test('the guides on operating a project do what they say', { skip }, async (t) => {
+  const shop = await liveShop(await composeFleet(t));
 
   await t.test('logs and a command', async () => {
     await follow(shop, 'logs', 'idunn logs shop --lines');
@@ -106,7 +111,7 @@ test('the guides on operating a project do what they say', { skip }, async (t) =
     await follow(shop, 'rollouts', 'idunn rollout enable');
     await shop.commit(website('three'));
     await shop.idunn('up', 'shop', '--detach');
-    await whenRollout(shop, 'stage 1 of');
+    await whenRollout(shop, ' s of 5 min');
     await follow(shop, 'rollouts', 'idunn rollout status');
     await whenRollout(shop, 'promoted');
     await shop.must('rollout', 'disable', 'shop');
@@ -144,16 +149,17 @@ test('the guides on operating a project do what they say', { skip }, async (t) =
     await shop.commit(website('cart'));
     await follow(shop, 'previews', 'idunn preview up');
     await shop.must('preview', 'down');
-    git(shop.repository, 'switch', '--quiet', 'main');
-    await editBinding(shop, previews, '[source]\n');
   });
+});
 
-  await t.test('a move', async () => {
-    // The old machine forwards no route that listens only on loopback.
-    await editBinding(shop, 'host = "127.0.0.1"', 'host = "0.0.0.0"');
-    await shop.must('up', 'shop');
-    assert.ok(await raven.allow(await shop.idunn('move', 'shop', 'raven', '--yes')));
-    await follow(shop, 'move-service', 'idunn move shop');
-    await follow(shop, 'logs', 'idunn exec shop');
-  });
+test('the guide to a move does what it says', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  const raven = await addSecondMachine(t, fleet, join(fleet.directory, 'data'));
+  const shop = await liveShop(fleet);
+  // The old machine forwards no route that listens only on loopback.
+  await editBinding(shop, 'host = "127.0.0.1"', 'host = "0.0.0.0"');
+  await shop.must('up', 'shop');
+  assert.ok(await raven.allow(await shop.idunn('move', 'shop', 'raven', '--yes')));
+  await follow(shop, 'move-service', 'idunn move shop');
+  assert.ok(existsSync(join(raven.disk, 'shop/data/volumes/uploads/invoice.pdf')));
 });
