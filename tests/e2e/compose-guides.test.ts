@@ -4,13 +4,11 @@ import assert from 'node:assert/strict';
 import { appendFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { blocksFor } from '../../proofs/lib/manual/step.ts';
 import { enterComposeHost, noImages } from './lib/compose-host.ts';
-import { followCommand } from './lib/compose-page.ts';
+import { follow } from './lib/compose-page.ts';
 import { sql } from './lib/compose-postgres.ts';
-import { addProject, composeFleet, type Files, type Project } from './lib/compose-project.ts';
+import { addProject, composeFleet, type Files } from './lib/compose-project.ts';
 import { shop as linkedShop, store, write } from './lib/linked-projects.ts';
-import { blocksOf } from './lib/page.ts';
 import { NO_PEBBLE, startPebble } from './lib/pebble.ts';
 import { until } from './lib/until.ts';
 
@@ -60,15 +58,6 @@ const migration = (version: string, statement: string): Files => ({
   Dockerfile: website(version),
   'schema.sql': `${TABLES}${statement};\n`,
 });
-
-/** Types the block of a guide whose first command begins so. */
-async function follow(project: Project, guide: string, begins: string): Promise<void> {
-  const [block, ...others] = blocksFor({ page: `docs/guides/${guide}.md`, begins });
-  assert.ok(block !== undefined && others.length === 0, `${guide} has one block that begins with ${begins}`);
-  for (const command of blocksOf(`\`\`\`console\n${block.text}\`\`\``)) {
-    if (command.kind === 'command') await followCommand(project, command);
-  }
-}
 
 test('the guides do what they say for a project', { skip }, async (t) => {
   const fleet = await composeFleet(t);

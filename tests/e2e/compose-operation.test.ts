@@ -6,13 +6,11 @@ import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { blocksFor } from '../../proofs/lib/manual/step.ts';
 import { git } from '../../scripts/lib/ghostlight-source.mjs';
 import { docker, enterComposeHost, hostFile } from './lib/compose-host.ts';
-import { type Command, followCommand } from './lib/compose-page.ts';
+import { commandsIn, follow } from './lib/compose-page.ts';
 import { addProject, composeFleet, type Files, type Project } from './lib/compose-project.ts';
 import type { Fleet } from './lib/fleet.ts';
-import { blocksOf } from './lib/page.ts';
 import { addSecondMachine } from './lib/second-docker.ts';
 import { until } from './lib/until.ts';
 
@@ -38,19 +36,6 @@ RUN mkdir /www && echo ${version} > /www/index.html
 CMD echo listening on port 80; exec httpd -f -h /www
 `,
 });
-
-/** The commands of the block of a guide whose first command begins so. `fill` replaces texts of the page. */
-function commandsIn(guide: string, begins: string, fill: Readonly<Record<string, string>> = {}): readonly Command[] {
-  const [block, ...others] = blocksFor({ page: `docs/guides/${guide}.md`, begins });
-  assert.ok(block !== undefined && others.length === 0, `${guide} has one block that begins with ${begins}`);
-  const text = Object.entries(fill).reduce((all, [from, to]) => all.replaceAll(from, to), block.text);
-  const withoutComments = text.replaceAll(/ {2,}# (?!exits with).*/g, '');
-  return blocksOf(`\`\`\`console\n${withoutComments}\`\`\``).filter((one) => one.kind === 'command');
-}
-
-async function follow(project: Project, ...block: Parameters<typeof commandsIn>): Promise<void> {
-  for (const command of commandsIn(...block)) await followCommand(project, command);
-}
 
 async function editBinding({ fleet }: Project, from: string, to: string): Promise<void> {
   const file = join(fleet.directory, 'bindings/shop.toml');

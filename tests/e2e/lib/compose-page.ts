@@ -1,8 +1,9 @@
 // Types the commands of a page of the manual for a Compose project, and compares their output with the page's.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { blocksFor } from '../../../proofs/lib/manual/step.ts';
 import { atTerminal, type Project } from './compose-project.ts';
-import type { Block } from './page.ts';
+import { type Block, blocksOf } from './page.ts';
 
 export type Command = Extract<Block, { kind: 'command' }>;
 
@@ -42,4 +43,22 @@ export async function followCommand(project: Project, command: Command): Promise
   for (const line of command.output.flatMap((one) => one.split('…'))) {
     assert.ok(general(output).includes(general(line)), `${line} is not in:\n${output}`);
   }
+}
+
+/** The commands of the block of a guide whose first command begins so. `fill` replaces texts of the page. */
+export function commandsIn(
+  guide: string,
+  begins: string,
+  fill: Readonly<Record<string, string>> = {},
+): readonly Command[] {
+  const [block, ...others] = blocksFor({ page: `docs/guides/${guide}.md`, begins });
+  assert.ok(block !== undefined && others.length === 0, `${guide} has one block that begins with ${begins}`);
+  const text = Object.entries(fill).reduce((all, [from, to]) => all.replaceAll(from, to), block.text);
+  const withoutComments = text.replaceAll(/ {2,}# (?!exits with).*/g, '');
+  return blocksOf(`\`\`\`console\n${withoutComments}\`\`\``).filter((one) => one.kind === 'command');
+}
+
+/** Types that block. */
+export async function follow(project: Project, ...block: Parameters<typeof commandsIn>): Promise<void> {
+  for (const command of commandsIn(...block)) await followCommand(project, command);
 }
