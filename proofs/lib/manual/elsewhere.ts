@@ -105,23 +105,6 @@ export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
   },
   { page: 'docs/guides/sources.md', begins: 'idunn secret git', because: 'tests/e2e/shared.test.ts does the same' },
   { page: 'docs/guides/sso.md', begins: 'idunn dashboard sso', because: 'tests/e2e/sso.test.ts does the same' },
-  ...['idunn domain login admin', 'idunn people invite'].map((begins) => ({
-    page: 'docs/guides/website-login.md',
-    begins,
-    because: 'tests/e2e/website-login.test.ts does the same',
-  })),
-  {
-    page: 'docs/guides/website-login.md',
-    begins: 'idunn domain login shop --previews',
-    because: 'tests/e2e/website-login-agent.test.ts does the same',
-  },
-  {
-    page: 'docs/guides/secrets.md',
-    begins: 'idunn env set --shared',
-    because: 'tests/e2e/shared.test.ts does the same',
-  },
-  { page: 'docs/guides/sources.md', begins: 'idunn secret git', because: 'tests/e2e/shared.test.ts does the same' },
-  { page: 'docs/guides/monorepo.md', begins: 'idunn edit api', because: 'tests/e2e/watch-paths.test.ts does the same' },
   { page: 'docs/guides/compose-updates.md', begins: 'idunn status', because: 'the proof compose-life does the same' },
   { page: 'docs/guides/containers.md', begins: 'idunn up', because: 'tests/e2e/image-source.test.ts does the same' },
   { page: 'docs/guides/look.md', begins: 'idunn up', because: 'tests/e2e/look-addresses.test.ts does the same' },
