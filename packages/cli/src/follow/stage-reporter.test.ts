@@ -143,6 +143,17 @@ test('an ordinary wait asks for nothing; a freeze says what ends it, whole on a 
   assert.doesNotMatch(after(), /freeze|compile/, 'wrapped lines are erased too');
 });
 
+test('a freeze is shown after a project’s rehearsal', async (t) => {
+  const { phase, wait, tell, after } = await terminal(t);
+  phase('sealed');
+  const rehearsal = { what: 'a rehearsal', since: new Date(START_MS).toISOString(), until: null, remedy: SELF };
+  tell({ event: 'wait', wait: { ...rehearsal, code: 'migration-rehearsal' } });
+  tell({ event: 'progress', step: 'trial', text: 'copying the data' });
+  assert.match(after(2), /rehearsal[^]*copying the data$/);
+  wait('the freeze of ada: release day', 'idunn freeze clear shop', null);
+  assert.match(after(), /waiting for the freeze of ada: release day\n +what to do: idunn freeze clear shop$/);
+});
+
 test('a failure after the start warns of a database that Idunn does not manage', async (t) => {
   const up = await terminal(t);
   up.phase('candidate-started');

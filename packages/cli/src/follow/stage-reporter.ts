@@ -149,8 +149,10 @@ function currentLines(progress: TransactionProgress, nowMs: number, sign: string
 
   const step = isCleaningUp || rollout !== undefined ? undefined : stage?.step;
   const stepLines = step === undefined ? [] : [`    ${style.dim(stepText(step))}`];
-  // Omit the wait during a snapshot step's rehearsal, which reports its own steps and may not migrate anything.
-  const isSnapshotRehearsal = stageHistory.trial !== undefined && stage?.name === 'rehearsal';
+  // Omit the wait for a snapshot step's rehearsal, which reports its own steps and may not migrate anything. A freeze
+  // waits in the same stage, and must be shown.
+  const isOrdinary = wait !== null && ordinaryText(wait) !== null;
+  const isSnapshotRehearsal = stageHistory.trial !== undefined && stage?.name === 'rehearsal' && isOrdinary;
   const below = [
     ...(rollout === undefined ? [] : [stageText(rollout), ...stageLines(rollout, style)]),
     ...(isWindowWait(wait) || isSnapshotRehearsal || lost !== null ? [] : waitLines(wait, nowMs, style)),
