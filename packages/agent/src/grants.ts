@@ -34,7 +34,7 @@ export interface AgentNeeds {
   readonly target?: string | undefined;
   readonly powers?: readonly AgentPower[];
   readonly programs: readonly string[];
-  /** State roots, `[roots]`, secret and certificate files, the places of static releases, mounts and devices. */
+  /** State roots, `[roots]`, secret and certificate files, the directories of static releases, mounts and devices. */
   readonly paths: readonly string[];
   /** What a Compose project reaches on the machine, or another service's capabilities, in the words of its binding. */
   readonly grants?: readonly string[];

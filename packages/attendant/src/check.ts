@@ -38,7 +38,7 @@ export async function runCheck(
   let output = '';
   const take = (text: string): void => {
     output += text;
-    // Drop the line that the cut falls into, because half of a secret would escape the redaction.
+    // Drop the truncated line, because half of a secret would escape the redaction.
     if (output.length > OUTPUT_CHARACTERS) output = output.slice(-OUTPUT_CHARACTERS).replace(/^.*/, '');
   };
   for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', take);

@@ -25,7 +25,7 @@ import { withSecrets } from './probes/with-secrets.ts';
 
 export interface ProberParts {
   readonly machine: Machine;
-  /** Waits for a free slot, then runs the probe. */
+  /** Waits until the limit on concurrent probes allows another, then runs the probe. */
   readonly turn: (kind: 'connection' | 'command', look: () => Promise<ProbeResult>) => Promise<ProbeResult>;
   /** Finds the process that listens on the endpoint's port. */
   readonly listener: (record: AttendedRecord, port: number) => Promise<Listener>;

@@ -79,7 +79,7 @@ export interface LocalHost extends Host, ToolProvider {
   readonly tryProjects: () => Promise<DriverTrial>;
   /** Absent on Windows. */
   readonly redisWrites?: ReadRedisWrites;
-  /** Copies a server's snapshot beside a backup of its app. `null` leaves that place empty. */
+  /** Copies a server's snapshot beside a backup of its app. `null` leaves nothing there. */
   readonly placeSnapshot: (snapshot: string | null, place: string) => Promise<void>;
   /** The free memory, and the disks of these directories. */
   readonly headroomOf: (directories: readonly string[]) => Promise<Headroom>;

@@ -147,7 +147,7 @@ export function withAskedVariables(
       readInCode.find((variable) => variable.name === name),
     ];
     const { value: proposedValue, isSecret: isStored = false } = variables.get(name) ?? {};
-    // A stored secret, or a value with a slot, is settled already.
+    // A stored secret, or a value with a placeholder, is settled already.
     if (isStored || typeof proposedValue === 'object' || proposedValue?.includes('{') === true) continue;
     // Find the value that the app would get. The first source that has one wins.
     const { value, where } = [

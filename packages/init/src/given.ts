@@ -34,7 +34,7 @@ export function usuallyRead({ brought }: ProposedLaunch): readonly ReadVariable[
   return [{ name: 'PORT', where, fallback: null, purpose: 'port' }, ...(KEEPS_NOTHING.test(brought) ? [] : [home])];
 }
 
-/** Assigns slots to the variables that the program reads, and lists those left to the user. */
+/** Assigns placeholders to the variables that the program reads, and lists those left to the user. */
 export function give(variables: readonly ReadVariable[], launch: ProposedLaunch, stores: readonly Store[]): Given {
   const given: Variable[] = [];
   const open: Proposal['open'][number][] = [];
@@ -75,7 +75,7 @@ const unsetSecret = ({ name, where }: ReadVariable): Doubt => ({
   remedy: `If the program needs it, run idunn env set ${name} --secret.`,
 });
 
-/** All arguments and values that the program gets, with each slot in braces. */
+/** All arguments and values that the program gets, with each placeholder in braces. */
 export const wordsGiven = (launch: ProposedLaunch, variables: readonly Variable[]): string =>
   [...launch.args, ...[...launch.variables, ...variables].map(({ value }) => value)]
     .map((word) => (typeof word === 'string' ? word : `{${word.slot}}`))

@@ -2,7 +2,7 @@ import type { NamedServer } from '@idunn/kernel';
 
 export type Language = 'node' | 'python' | 'ruby' | 'java' | 'go' | 'rust';
 
-/** A literal argument, or a slot that Idunn fills. */
+/** A literal argument, or a placeholder that Idunn fills. */
 export type ProposedArgument = string | { readonly slot: string };
 
 /** A fact of a proposal, and its source. */

@@ -10,7 +10,7 @@ const listedApp = z.object({
   description: z.string(),
   category: z.string().nullable(),
   tags: z.array(z.string()),
-  /** An http or https address. */
+  /** The http or https address of the app's documentation. */
   documentation: z.string().nullable(),
   hasLogo: z.boolean(),
 });
@@ -22,9 +22,9 @@ export const refreshAppsRequest = z.strictObject({});
 export const changeCatalogueRequest = z.strictObject({
   ...reasonShape,
   name: z.string().regex(/^[a-z\d](?:[a-z\d-]{0,61}[a-z\d])?$/, 'lower-case letters, digits and inner dashes'),
-  /** An https address. `null` removes the catalogue. */
+  /** The https address of the catalogue's repository. `null` removes the catalogue. */
   origin: z.string().max(4_096).nullable(),
-  /** Reads a private repository. */
+  /** The token with which Idunn reads a private repository. */
   token: z.string().min(1).max(4_096).optional(),
 });
 export type ChangeCatalogueRequest = z.infer<typeof changeCatalogueRequest>;
@@ -37,7 +37,7 @@ export const appList = z.object({
       origin: z.string(),
       /** A sentence that says whose templates these are. */
       credit: z.string(),
-      /** `null` until a fetch has succeeded. */
+      /** The catalogue's commit that was fetched last. It is `null` until a fetch has succeeded. */
       commit: z.string().nullable(),
       fetchedAt: z.string().nullable(),
       /** Why the last fetch failed. The apps are then those of `commit`. */
@@ -116,7 +116,7 @@ export const templateLogin = z.object({
     z.object({
       name: z.string(),
       value: z.string(),
-      /** The variables of the containers that get it. */
+      /** The containers' variables that get this value. */
       usedAs: z.array(z.string()),
       /** False if the names show that it is a key, or the login of a database. */
       isLogin: z.boolean(),

@@ -39,7 +39,9 @@ export const backupContents = z.object({
   takenAt: instant,
   /** The entry at the requested path. It is `null` without a path, and so is `inPlace`. */
   entry: backupEntry.nullable(),
-  /** How the entry can get back to its place: while the service runs, by a restore that stops it, or not at all. */
+  /**
+   * How the entry can get back to its original path: while the service runs, by a restore that stops it, or not at all.
+   */
   inPlace: z
     .discriminatedUnion('kind', [
       z.object({ kind: z.literal('add') }),

@@ -11,7 +11,7 @@ export const certificateAnswer = z.object({
   valid: z.boolean(),
   /** An order is running or queued. */
   ordering: z.boolean(),
-  /** `null` while `ordering`. */
+  /** When Idunn orders the certificate next. It is `null` while `ordering` is true. */
   nextOrderAt: instant.nullable(),
   issued: z
     .object({

@@ -56,7 +56,7 @@ const allowance = { allowBreaking: z.exactOptional(sha256) };
 
 const choices = {
   artifacts,
-  /** Cached steps run again. */
+  /** Runs every build step again, even if its result is cached. */
   noCache: z.exactOptional(z.literal(true)),
   /** Abandons the target's previous state and accepts whatever its state root holds now. */
   newState: z.exactOptional(z.literal(true)),
@@ -68,7 +68,7 @@ const choices = {
   deployAnyway: z.exactOptional(z.literal(true)),
   /** The deployment ends after its rehearsal with the outcome `done`, and its version waits for a look. */
   look: z.exactOptional(z.literal(true)),
-  /** Deploys the version that waits. Both fields and `ref` are those of `waiting` in the status. */
+  /** Deploys the version that waits for a look. Both fields and `ref` are those of `waiting` in the status. */
   goLive: z.exactOptional(z.strictObject({ release: sha256, replaces: sha256 })),
   /** The new version serves this percentage beside the live one, until an operator advances or aborts it. */
   split: z.exactOptional(splitShare),
@@ -87,7 +87,7 @@ export const commandRequest = z.discriminatedUnion('kind', [
     ...asked,
     kind: z.literal('restore'),
     file: backupFile,
-    /** Replaces only this volume, folder or file. It goes with none of the fields below. */
+    /** Replaces only this volume, folder or file. It cannot be combined with the fields below. */
     path: z.exactOptional(pathInBackup),
     /** If the PostgreSQL server still has the state's database, it stays, and only the files are restored. */
     keepsDatabase: z.exactOptional(z.literal(true)),

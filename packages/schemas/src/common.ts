@@ -43,10 +43,10 @@ export const waitNote = z.object({
 
 export const outcomeName = z.enum([
   'admitted',
-  /** Continuity restarted the admitted release. */
+  /** Idunn automatically restarted the admitted release. */
   'restored',
   'unchanged',
-  /** A command that admits nothing has completed. */
+  /** A command that makes no release live has completed. */
   'done',
   'rejected',
   'aborted',

@@ -34,7 +34,7 @@ export type ChangeDomainsRequest = z.infer<typeof changeDomainsRequest>;
 
 export const setPasswordRequest = z.strictObject({
   ...change,
-  /** By default the first website. */
+  /** The website to change. The default is the first one. */
   website: websiteName.optional(),
   /** `null` removes the password. */
   login: z
@@ -51,7 +51,7 @@ export type SetPasswordRequest = z.infer<typeof setPasswordRequest>;
 
 export const setAllowedRequest = z.strictObject({
   ...change,
-  /** By default the first website. */
+  /** The website to change. The default is the first one. */
   website: websiteName.optional(),
   /** The whole list of those who may visit. `null` admits everybody. */
   allow: z
@@ -71,7 +71,7 @@ const openPath = z
 export const setLoginRequest = z
   .strictObject({
     ...change,
-    /** By default the first website. */
+    /** The website to change. The default is the first one. */
     website: websiteName.optional(),
     /** Sets the login of the service's previews, and not of the service itself. */
     previews: z.boolean().optional(),
@@ -84,7 +84,7 @@ export type SetLoginRequest = z.infer<typeof setLoginRequest>;
 /** The query with which a website's router has sent a browser to the dashboard. */
 export const visitRequest = z.strictObject({
   service: z.string().regex(/^[\w-]{1,256}$/),
-  /** Empty for the first website. */
+  /** The website's name. It is empty for the first website. */
   website: z.string().max(128),
   origin: z.string().regex(/^[!-~]{1,300}$/),
   /** The digest of a cookie that the website has given the browser. */
@@ -96,7 +96,10 @@ export type VisitRequest = z.infer<typeof visitRequest>;
 
 export const visitTicket = z.object({
   schema: z.literal('idunn.visit-ticket/v1'),
-  /** It works once, for two minutes, and only in the browser that the website has sent. */
+  /**
+   * The address that logs the visitor in. It works once, for two minutes, and only in the browser that the website has
+   * sent.
+   */
   url: z.string(),
 });
 export type VisitTicketAnswer = z.infer<typeof visitTicket>;
@@ -133,7 +136,7 @@ export type WebsiteStatus = z.infer<typeof websiteStatus>;
 
 const listedWebsite = z.object({
   name: z.string(),
-  /** Its domains have no field `website`. */
+  /** Whether this is the first website, whose domains have no field `website`. */
   isFirst: z.boolean(),
   /** `SERVICE:PORT`, or only the service if Idunn finds the port in the container. */
   to: z.string().nullable(),
@@ -162,7 +165,7 @@ export const domainList = z.object({
       certificate: certificateAnswer.nullable(),
     }),
   ),
-  // These are the first website's.
+  // These protections are those of the first website.
   ...protection,
   /** Only for a Compose project: all its websites, beginning with the first. */
   websites: z.exactOptional(z.array(listedWebsite)),

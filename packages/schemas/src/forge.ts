@@ -14,7 +14,7 @@ export const webhookRequest = z.strictObject({ rotate: z.boolean().optional() })
 export const webhook = z.object({
   schema: z.literal('idunn.webhook/v1'),
   target: z.string(),
-  /** `null` while the dashboard has no address. */
+  /** The address to which the forge sends its webhooks. It is `null` while the dashboard has no address. */
   url: z.string().nullable(),
   secret: z.string(),
   forge: z.enum(['github', 'gitlab', 'forgejo', 'gitea']).nullable(),

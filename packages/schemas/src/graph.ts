@@ -55,9 +55,9 @@ export const relations = z.object({
 export const dependencyStatus = z.object({
   ...need,
   address: address.nullable(),
-  /** What a link uses in the place of the provider's route, such as `network backend` or `port 5432`. */
+  /** What a link uses instead of the provider's route, such as `network backend` or `port 5432`. */
   through: z.exactOptional(names),
-  /** As reported by the observer or by a probe. */
+  /** Whether the dependency is ready, as reported by the observer or by a probe. */
   ready: z.boolean(),
   /** Why the dependency is not ready. */
   because: z.string().nullable(),

@@ -9,7 +9,9 @@ export const jobStatus = z.object({
   job: z.string(),
   schedule: z.string(),
   timeZone: z.string(),
-  /** In the past while a missed run is pending. `null` while the target is down. */
+  /**
+   * When the job runs next. The time lies in the past while a missed run is pending. `null` while the target is down.
+   */
   nextAt: instant.nullable(),
   current: z.object({ ...run, state: z.enum(['waiting', 'running']), since: instant }).nullable(),
   /** The most recent finished attempts, newest first. */

@@ -13,7 +13,7 @@ export const changeLinksRequest = z.strictObject({
     .array(z.strictObject({ service: word, name: word.optional(), port: z.int().min(1).max(65_535).optional() }))
     .max(64)
     .optional(),
-  /** The names of links. */
+  /** The names of the links to remove. */
   remove: words.optional(),
   /** Networks of the compose file. Every project on the machine that names one gets the grant. */
   share: words.optional(),

@@ -8,7 +8,7 @@ export const waitingStatus = z.object({
   /** The release that is live. The wait ends when another one goes live. */
   replaces: digest,
   revision: z.string(),
-  /** The `ref` of the deployment that takes it live. */
+  /** The `ref` of the deployment that takes the waiting version live. */
   ref: z.string(),
   transaction: z.string(),
   actor: z.string(),
@@ -17,7 +17,7 @@ export const waitingStatus = z.object({
   /** What the rehearsal found. Such a version goes live only with `deployAnyway`. */
   stoppedBy: z.exactOptional(z.string()),
   commitSubject: z.exactOptional(z.string()),
-  /** Omitted while no copy of it runs. */
+  /** The state of the copy on which people can try this version. Omitted while none runs. */
   copy: z.exactOptional(z.enum(['starting', 'running'])),
 });
 

@@ -8,7 +8,10 @@ export const machineState = z.enum(['invited', 'attached', 'silent', 'removed'])
 export const targetMachine = z.object({
   name: z.string(),
   state: machineState,
-  /** `null` unless the machine is silent. Never earlier than the time when the daemon started listening. */
+  /**
+   * Since when the machine has not answered, or `null` if it answers. The time is never earlier than the time when the
+   * daemon started listening.
+   */
   silentSince: instant.nullable(),
   /** Set for a Kubernetes cluster. `problem` says why its API server is silent. */
   cluster: z.exactOptional(z.object({ problem: z.string().nullable() })),
@@ -19,7 +22,7 @@ export const machineAnswer = targetMachine.omit({ cluster: true }).extend({
   /** This field and the next are as the agent last reported them. Both are `null` until the agent first attaches. */
   system: z.string().nullable(),
   agentVersion: z.string().nullable(),
-  /** `null` if this daemon has not heard from the agent. */
+  /** When the agent last sent a message. It is `null` if this daemon has not heard from the agent. */
   heardAt: instant.nullable(),
   /** When the machine's join code expires. `null` if it has no open code. */
   invitedUntil: instant.nullable(),

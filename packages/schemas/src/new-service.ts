@@ -142,7 +142,7 @@ export const startEmptyRequest = z.strictObject({ ...reasonShape, operationId })
 export const serverAdded = z.object({
   schema: z.literal('idunn.server-added/v1'),
   server: z.string(),
-  /** Omitted on the daemon's own machine. */
+  /** The machine that runs the service. Omitted if that is the daemon's own. */
   machine: z.exactOptional(z.string()),
   variables: z.array(z.string()),
   notes: z.array(z.string()),

@@ -4,7 +4,10 @@ import { instant } from './common.ts';
 
 const channelKind = z.enum(['slack', 'discord', 'mattermost', 'telegram', 'ntfy', 'mail', 'heartbeat', 'webhook']);
 
-/** `failed` is tried again; `rejected` is a permanent error, after which the message is dropped. */
+/**
+ * One attempt to send a notification. `failed` is tried again; `rejected` is a permanent error, after which the message
+ * is dropped.
+ */
 const notifyAttempt = z.object({
   at: instant,
   outcome: z.enum(['delivered', 'failed', 'rejected']),

@@ -11,7 +11,10 @@ export const offsiteInitRequest = z.strictObject({
   credentials: z.exactOptional(bucketCredentials),
   caFile: z.exactOptional(z.string().max(4_096).nullable()),
   recipients: z.exactOptional(z.array(z.string().max(4_096)).min(1).max(16)),
-  /** Without it, a set-up keeps its format. A new one gets restic if there is a `password` and restic can be used. */
+  /**
+   * The format of the backups. If it is omitted, an existing set-up keeps its format. A new one gets restic if there is
+   * a `password` and restic can be used.
+   */
   format: z.exactOptional(offsiteFormat),
   /** restic's password: the SHA-256 of the secret age key, in hexadecimal. */
   password: z.exactOptional(z.string().regex(/^[0-9a-f]{64}$/)),
@@ -43,10 +46,10 @@ const storedBackup = z.object({
 export const offsite = z.object({
   schema: z.literal('idunn.offsite/v1'),
   bucket: z.string(),
-  /** Absent in the answer of an older daemon, which uses age. */
+  /** The format of the backups. It is absent in the answer of an older daemon, which uses age. */
   format: z.exactOptional(offsiteFormat),
   recipients: z.array(z.string()),
-  /** This machine's folder. */
+  /** This machine's folder in the bucket. */
   source: z.string(),
   schedule: z.object({ cron: z.string(), timeZone: z.string(), keepDays: z.int(), nextAt: instant.nullable() }),
   /** Newest first. Includes backups from the fleet's earlier machines. */

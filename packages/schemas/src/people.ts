@@ -14,7 +14,7 @@ const services = z.array(name).min(1, 'choose at least one').max(64).nullable();
 export const person = z.object({
   name: z.string(),
   role,
-  /** Empty once all of the person's services were removed. */
+  /** The services that the person's role covers. The list is empty once all of the person's services were removed. */
   services: z.array(name).nullable(),
   /** How many passkeys work at the dashboard's present address. */
   passkeys: z.int(),

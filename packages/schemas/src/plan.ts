@@ -27,7 +27,7 @@ export const plan = z.object({
     recipePath: z.string(),
     recipeBlob: z.string(),
     recipeDigest: digest,
-    /** Submodules. Each comes before those nested in it. */
+    /** The repository's submodules. Each comes before those nested in it. */
     gitlinks: z.array(gitlink),
     lfsPointers: z.enum(['refuse', 'keep']),
     outsideLinks: z.literal('omit').optional(),

@@ -5,7 +5,7 @@ import { doctorCheck } from './daemon.ts';
 export const postgresCheck = z.object({
   schema: z.literal('idunn.postgres-check/v1'),
   target: z.string(),
-  /** Omitted for PostgreSQL. */
+  /** The kind of server. Omitted for PostgreSQL. */
   kind: z.exactOptional(z.literal('mysql')),
   machine: z.string(),
   /** The program's database, which the first deployment creates. */

@@ -52,9 +52,9 @@ export type Preview = z.infer<typeof preview>;
 export const previewList = z.object({
   schema: z.literal('idunn.previews/v1'),
   target: z.string(),
-  /** Changes whenever a preview does. */
+  /** A token that changes whenever a preview does. */
   version: z.string(),
-  /** `null` if the binding allows no previews. */
+  /** The most previews that the service may have. It is `null` if the binding allows no previews. */
   max: z.number().nullable(),
   login: z.object({ user: z.string(), password: z.string() }).nullable(),
   previews: z.array(preview),

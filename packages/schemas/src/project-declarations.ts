@@ -10,13 +10,13 @@ export const declaredProtection = z.object({
 
 /** One domain and path that lead to one container. It holds no password and no hash. */
 export const declaredRoute = z.object({
-  /** The tool that it was written for. */
+  /** The tool that the declaration was written for. */
   by: z.string(),
   service: z.string(),
   /** `null` if the file does not name the port in the container. */
   port: z.int().nullable(),
   domain: z.string().nullable(),
-  /** Empty, or a prefix such as `/api`. */
+  /** The route's path prefix, such as `/api`. Empty if it has none. */
   path: z.string(),
   stripsPath: z.exactOptional(z.literal(true)),
   /** The domain to which the proxy redirects this one. */
@@ -24,7 +24,10 @@ export const declaredRoute = z.object({
   /** Coolify names no domain. Its routes with the same `site` share one. */
   site: z.exactOptional(z.string()),
   protections: z.array(declaredProtection),
-  /** Idunn could not read all of it. It is not proposed, and its protections count for all that it might match. */
+  /**
+   * Idunn could not read all of this route. So it is not proposed, and its protections count for all that it might
+   * match.
+   */
   isPartial: z.exactOptional(z.literal(true)),
   /** The project's own container that applies this route. */
   proxy: z.exactOptional(z.string()),
@@ -34,11 +37,11 @@ export const declaredRoute = z.object({
 export const declaredProxy = z.object({
   service: z.string(),
   title: z.string(),
-  /** The containers that only serve it, such as the one that gets its certificates. */
+  /** The containers that only serve the proxy, such as the one that gets its certificates. */
   companions: z.array(z.string()),
-  /** Idunn has read all that it does, and the router can do the same. */
+  /** Idunn has read all that the proxy does, and the router can do the same. */
   onlyRoutes: z.boolean(),
-  /** It answers plain HTTP with a redirect to HTTPS, so behind the router it would redirect to itself. */
+  /** The proxy answers plain HTTP with a redirect to HTTPS, so behind the router it would redirect to itself. */
   redirectsToHttps: z.boolean(),
 });
 
@@ -64,7 +67,7 @@ export const proposedWebsite = z.strictObject({
   /** Its domains. Without any it gets a port, which it shares with the other websites of its `site`. */
   names: words,
   nameRedirects: z.record(word, word).optional(),
-  /** Empty if it has every path. */
+  /** The website's path prefixes. Empty if it serves every path. */
   prefixes: words,
   stripsPrefix: z.boolean().optional(),
   site: z.string().max(1_024),
@@ -73,7 +76,7 @@ export const proposedWebsite = z.strictObject({
     .strictObject({ host: word, port: z.int().min(1).max(65_535).optional(), mayMove: z.boolean().optional() })
     .optional(),
   allow: words.optional(),
-  /** The declared protections for which it gets a password. Nobody knows that until the operator sets one. */
+  /** The declared protections for which the website gets a password. Nobody can log in until the operator sets one. */
   passwordFor: words.optional(),
 });
 export type ProposedWebsite = z.infer<typeof proposedWebsite>;

@@ -103,9 +103,9 @@ const observedPort = z.object({ to: z.string(), address: z.string() });
 export const observedPorts = z.object({
   schema: z.literal('idunn.observed-ports/v1'),
   target: z.string(),
-  /** They answer HTTP/1.1, and neither TLS nor HTTP/2. */
+  /** The ports that answer HTTP/1.1, and neither TLS nor HTTP/2. */
   http: z.array(observedPort),
-  /** Nothing listens on them yet. */
+  /** The ports on which nothing listens yet. */
   closed: z.array(observedPort),
 });
 export type ObservedPorts = z.infer<typeof observedPorts>;

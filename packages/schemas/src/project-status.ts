@@ -44,10 +44,10 @@ export const largeFolder = z.object({
    * the live file, so it keeps a file that is deleted or replaced, but not one that is changed in place.
    */
   heldAs: z.enum(['hard-link', 'clone', 'copy']),
-  /** Its linked files. */
+  /** The number of the folder's files that the copy links instead of copying them. */
   files: z.number(),
   bytes: z.number(),
-  /** The first files that were seen changed in place. They are copied since. */
+  /** The first files that were seen changed in place. Since then, they are copied instead of linked. */
   edited: z.array(z.string()),
   /** So many files were changed in place that the folder needs a copy. Only the binding can keep it linked. */
   isOftenEdited: z.boolean(),

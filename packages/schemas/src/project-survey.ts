@@ -77,7 +77,7 @@ export const projectSurvey = z.object({
   volumes: z.array(z.string()),
   /** What the binding does not grant yet. */
   neededGrants: z.array(projectGrant),
-  /** Omitted if there is none. */
+  /** The networks and volumes that the project shares, or that other projects name too. Omitted if there are none. */
   commonNames: z.exactOptional(z.array(commonName)),
   /** The grants that would publish the ports which `compose.other_ports` leaves closed. */
   closedPorts: z.exactOptional(z.array(projectGrant)),
@@ -106,14 +106,14 @@ export const projectSurvey = z.object({
       }),
     ),
   ),
-  /** The project that a draft is to take over: its published ports, and its untracked files in base64. */
+  /** The project that the new one is to take over: its published ports, and its untracked files in base64. */
   oldProject: z.exactOptional(
     z.object({
       ports: z.array(
         z.object({ service: z.string(), port: z.int(), protocol: z.string(), host: z.string(), published: z.int() }),
       ),
       files: z.record(z.string(), z.string()),
-      /** The compose files that it was started with, by their paths on the machine. */
+      /** The compose files that the old project was started with, by their paths on the machine. */
       composeFiles: z.exactOptional(z.array(z.string())),
     }),
   ),

@@ -52,7 +52,7 @@ export const upgrade = z.object({
   fleet: z.string(),
   outcome: z.enum(['done', 'unchanged', 'checked', 'rolled-back', 'failed']),
   back: z.boolean(),
-  /** `null`: the fleet has never had a version. */
+  /** The version before the upgrade. It is `null` if the fleet has never had a version. */
   from: idunnVersion.nullable(),
   to: idunnVersion,
   /** Absent if the versions were not compared, as with `--back`. */
@@ -121,7 +121,7 @@ export interface FleetCheck {
   readonly storeFormat: number | null;
   /** Why the version cannot read the records; `null` if it can. */
   readonly unreadable: string | null;
-  /** Absent if the version would start a revoked build. */
+  /** Set if the version obeys revocations. Without it, the version would start a revoked build. */
   readonly knowsRevocations?: true;
   /** The newest format of a region that the version reads. Absent if that is at most 1. */
   readonly regionFormat?: number;
@@ -160,7 +160,7 @@ export interface MaintenanceOrders {
   recordedSince: { ask: { readonly build: string }; answer: readonly string[] | null };
   /** Restores a build's saved records, if there are any. Returns where the current store was moved. */
   returnRecords: { ask: { readonly build: string }; answer: string | null };
-  /** Undoes `returnRecords`. */
+  /** Undoes `returnRecords`: the store that was moved to `aside` becomes the current one again. */
   regainRecords: { ask: { readonly build: string; readonly aside: string }; answer: null };
   backup: { ask: { readonly to: string | null; readonly reason: string | null }; answer: FleetBackup };
   verify: { ask: { readonly file: string }; answer: FleetBackup };

@@ -42,7 +42,7 @@ const service = z.object({
   next: maybeText,
   wanted: z.enum(['running', 'down', 'held', 'removed']),
   state: z.enum(['arriving', 'serving', 'leaving', 'down', 'failing', 'open', 'unplaced', 'unknown']),
-  /** It sleeps on its home, and a request wakes it. */
+  /** The service sleeps on its machine, and a request wakes it. */
   asleep: z.exactOptional(z.literal(true)),
   /** For a static site: the machines that serve its live release from their own disks, and those that should. */
   site: z.exactOptional(

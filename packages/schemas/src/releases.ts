@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { digest, incarnationKey, instant, refusal } from './common.ts';
 import { lifeState } from './release.ts';
 
-/** The retained releases of a target, the latest admission first. */
+/** The retained releases of a target, beginning with the one that went live last. */
 export const releases = z.object({
   schema: z.literal('idunn.releases/v1'),
   target: z.string(),
@@ -22,9 +22,9 @@ export const releases = z.object({
        * taken down.
        */
       role: z.enum(['admitted', 'down', 'previous', 'earlier']),
-      /** Omitted while the build is admitted. */
+      /** Whether the build is retired or revoked. Omitted while the build is admitted. */
       state: z.exactOptional(lifeState),
-      /** The time of the release's latest admission. */
+      /** When the release last went live. */
       admittedAt: instant,
       actor: z.string().nullable(),
       reason: z.string().nullable(),

@@ -36,7 +36,7 @@ const build = z.object({ incarnation: incarnationKey, build: digest, revision: z
 export const staged = z.object({
   target: z.string(),
   transaction: z.string(),
-  /** Changes with every change of the record. */
+  /** The version of the rollout's record, which changes with every write. */
   revision: z.int(),
   state: z.enum(['observing', 'draining', 'paused', 'promoting', 'promoted', 'aborting', 'aborted']),
   base: build,
@@ -49,7 +49,7 @@ export const staged = z.object({
   stage: z.int(),
   /** The candidate's share of the traffic in percent, as last observed at the router. */
   share: z.number(),
-  /** `null` while nothing is counted. */
+  /** The present period in which requests are counted. It is `null` while nothing is counted. */
   window: z.object({ elapsedMs: z.number(), lengthMs: z.number(), ...sides }).nullable(),
   waitingOn: waitNote.nullable(),
   decisions: z.array(
@@ -59,7 +59,7 @@ export const staged = z.object({
       because: z.string(),
       window: z.int(),
       counts: z.exactOptional(z.object(sides)),
-      /** Omitted if Idunn made the decision. */
+      /** Who made the decision. Omitted if Idunn made the decision. */
       by: z.exactOptional(z.string()),
       operation: z.exactOptional(z.string()),
       at: instant,

@@ -65,7 +65,7 @@ export const sealedRelease = z.object({
 /** The process of an admitted incarnation as its driver observes it at the moment. */
 export const observedProcess = z.object({
   observed: z.enum(['seen', 'absent', 'unknown']),
-  /** Why it is unknown; `null` otherwise. */
+  /** Why the process's state is unknown, or `null` if it is known. */
   because: z.string().nullable(),
   pid: z.int(),
   startTime: z.string(),

@@ -70,7 +70,7 @@ export const serviceSettings = z.object({
   locked: z.record(z.string(), z.string()),
   repository: z.object({ origin: z.string(), branch: z.string() }).nullable(),
   deployOnPush: z.boolean(),
-  /** Empty if every push deploys. */
+  /** The paths in which a push must change something to deploy. Empty if every push deploys. */
   watchPaths: z.exactOptional(words),
   previews: previews.nullable(),
   hasAuthority: z.boolean(),

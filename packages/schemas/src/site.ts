@@ -11,7 +11,7 @@ export const flip = z.object({
   carried: z.string().nullable(),
 });
 
-/** The newest recorded flip, and what the link and the route point to now. */
+/** The newest recorded switch of a static site's symbolic link, and what the link and the route point to now. */
 export const staticStatus = z.object({
   directory: z.string(),
   release: z.string(),

@@ -23,7 +23,7 @@ export const ssoSettings = z.object({
       clientId: z.string(),
       groupsClaim: z.string(),
       groups: z.array(groupRole),
-      /** Empty if Idunn chooses the scopes. */
+      /** The OpenID Connect scopes to request. Empty if Idunn chooses the scopes. */
       scopes: z.array(z.string()),
       /** Whom a person without a role is told to ask. May be empty. */
       contact: z.string(),

@@ -15,7 +15,10 @@ export const stagingRequest = z.strictObject({
   upper: environment.optional(),
   /** For `promote` and `copy`: whether other environments may lie between the two. */
   allowSkip: z.boolean().optional(),
-  /** For `promote` to a guarded production: the caller has both keys. */
+  /**
+   * For `promote` to a guarded production: the caller has given both the flag and the environment variable that unlock
+   * it.
+   */
   allowGuarded: z.boolean().optional(),
   /** For `add`: guards production, also if the service already has stagings without a guard. */
   guard: z.boolean().optional(),

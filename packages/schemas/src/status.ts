@@ -107,7 +107,7 @@ export const targetStatus = z.object({
       }),
     ),
   ),
-  /** Omitted for a target on the daemon's own machine. */
+  /** The machine or cluster that runs the target. Omitted for a target on the daemon's own machine. */
   machine: z.exactOptional(targetMachine),
   /** Set while the target's app moves to another machine of the fleet. */
   move: z.exactOptional(serviceMove),
@@ -192,7 +192,7 @@ export const targetStatus = z.object({
   pods: z.exactOptional(pods),
   /** The containers of a Compose project. */
   project: z.exactOptional(projectStatus),
-  /** `null` if the target has no state under a lease. */
+  /** Which activation may write to the target's data. It is `null` if the target has no state under a lease. */
   lease: z
     .object({ epoch: z.int(), activation: z.string().nullable(), state: z.enum(['held', 'revoked', 'none']) })
     .nullable(),
@@ -205,10 +205,11 @@ export const targetStatus = z.object({
   mysql: z.exactOptional(z.object({ database: z.string(), overlap: z.boolean(), hasFiles: z.boolean() })),
   /**
    * The SQLite and file stores of an unmodified program. With `sharedWriters`, two builds may write to them during a
-   * deployment. `canShare`: nothing in the plan rules that setting out, except a second user.
+   * deployment. `canShare` says whether the plan would allow the operator to turn `sharedWriters` on. That answer
+   * ignores a second Unix user, which also rules the setting out.
    */
   files: z.exactOptional(z.object({ sharedWriters: z.boolean(), canShare: z.boolean() })),
-  /** `null` if the target has no route. */
+  /** How requests reach the target. It is `null` if the target has no route. */
   route: z
     .object({
       endpoint: z.string(),
@@ -263,7 +264,7 @@ export const targetStatus = z.object({
    * user.
    */
   runsAs: z.exactOptional(z.object({ uid: z.int(), separation: z.enum(['user-per-target', 'user-per-workload']) })),
-  /** `null` for a service, and while a static release is down. */
+  /** The status of a static site. It is `null` for a service, and while a static release is down. */
   static: staticStatus.nullable(),
   /** The rollout strategy of the admitted release. */
   rollout: rollout.nullable(),
@@ -285,7 +286,7 @@ export const targetStatus = z.object({
   transaction: transaction.nullable(),
   queued: z.array(z.object({ transaction: z.string(), actor: z.string(), since: instant })),
   continuity,
-  /** Omitted if there are no jobs. */
+  /** The target's scheduled jobs. Omitted if there are none. */
   jobs: z.exactOptional(z.array(jobStatus)),
   freezes: z.array(stop),
   hold: stop.nullable(),

@@ -13,7 +13,7 @@ export const stopRequest = z
   .strictObject({
     ...reasonShape,
     kind,
-    /** `null`: the whole fleet. */
+    /** The target to freeze, hold or release. `null` means the whole fleet. */
     target: name.nullable(),
     state,
     /**
@@ -24,7 +24,7 @@ export const stopRequest = z
   })
   .refine((asked) => asked.state === 'clear' || asked.reason !== undefined, 'a stop is engaged with a reason');
 
-/** The stop's record after the request. */
+/** The record of the freeze or hold after the request. */
 export const stopChange = z.object({
   schema: z.literal('idunn.stop-change/v1'),
   kind,

@@ -22,7 +22,7 @@ const serviceSummary = z.object({
   requests: series,
   errors: series,
   memoryBytes: series,
-  /** `null` if the service's recent history has none. */
+  /** The service's last deployment. It is `null` if the service's recent history has none. */
   deployment: lastDeployment.nullable(),
 });
 

@@ -74,7 +74,7 @@ export const transactionResult = z.object({
   outcome: outcomeName,
   incarnation: incarnationKey.nullable(),
   revision: z.string().nullable(),
-  /** From intake to outcome. */
+  /** The time from the command's acceptance to its outcome. */
   durationMs: z.number(),
   /** `durationMs` minus the recipe's steps, fetches and the program's own startup. */
   ownMs: z.number(),
@@ -96,7 +96,7 @@ export const transactionResult = z.object({
     /** Failed requests whose client disconnected while they were held. */
     abandoned: z.exactOptional(z.int()),
   }),
-  /** For a static release: the target's newest flip when the transaction ended. */
+  /** For a static release: the newest switch of its symbolic link when the transaction ended. */
   static: z.exactOptional(flip),
   refusal: refusal.nullable(),
   migration: z.exactOptional(migrationAnswer),
@@ -165,7 +165,7 @@ export const operationReceipt = z.object({
   stateVersion: z.int(),
   /** For a command with preconditions: the target's generation after the command was accepted. */
   generation: z.exactOptional(z.int()),
-  /** In the receipt of a repeated command, once that command has switched. */
+  /** What the command has made live. Only the receipt of a repeated command has it, after the switch. */
   switched: z.exactOptional(switchAnswer),
   /** Set if a restart uses the sealed settings although the binding has changed. Says why, and what to do. */
   asSealed: z.exactOptional(z.string()),

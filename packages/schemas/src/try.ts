@@ -64,7 +64,7 @@ const page = z.object({
   /** Why the page was requested. `unknown` is a random path. `root` is `/`, or a page to which `/` redirects. */
   kind: z.enum(['health', 'asked', 'unknown', 'root', 'asset']),
   path: z.string(),
-  /** `null` if no response came. */
+  /** The response's HTTP status, or `null` if no response came. */
   status: z.int().nullable(),
   contentType: z.string().nullable(),
   location: z.string().nullable(),

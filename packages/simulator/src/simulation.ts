@@ -193,7 +193,7 @@ export class Simulation implements Struck {
     for (const clients of this.clients.values()) clients.begin();
     this.begin();
     this.#rival?.begin();
-    // Every fault of the scenario has its turn before the world is judged.
+    // Every fault of the scenario gets its chance to strike before the world is judged.
     await this.time.run(() => false, lastFaultMs(this.#scenario));
     const isOver = (): boolean =>
       this.#operators.answered &&

@@ -76,7 +76,7 @@ interface FoundPlace extends DiskPlace {
 }
 
 /**
- * Measures the places, and groups them by disk. Nothing counts twice: a place inside another is left out of the outer
+ * Measures the paths, and groups them by disk. Nothing counts twice: a path inside another is left out of the outer
  * one, and a file with several links counts once.
  */
 export async function measureDisks(places: readonly DiskPlace[], signal: AbortSignal): Promise<DiskUse[]> {
@@ -95,7 +95,7 @@ export async function measureDisks(places: readonly DiskPlace[], signal: AbortSi
 }
 
 /**
- * Finds a place's real path and disk. The result is empty for a place that does not exist. One that cannot be reached
+ * Resolves a path and finds its disk. The result is empty for a path that does not exist. One that cannot be reached
  * counts as not measured, on its parent's disk.
  */
 async function find(place: DiskPlace): Promise<FoundPlace[]> {

@@ -28,7 +28,7 @@ export async function makeDirectory(directory: string): Promise<void> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
 }
 
-/** Writes a private file atomically, by renaming a draft over any existing file. */
+/** Writes a private file atomically, by renaming a temporary file over any existing file. */
 export async function placePrivate(file: string, content: string | Uint8Array, owner?: FileOwner): Promise<void> {
   const draft = `${file}${DRAFT}`;
   await placeDraft(draft, content, owner);
@@ -42,7 +42,7 @@ export interface FileOwner {
   readonly gid: number;
 }
 
-/** Deletes any existing draft first, because it could be a link planted for us to follow. */
+/** Deletes any existing temporary file first, because it could be a link planted for us to follow. */
 async function placeDraft(draft: string, content: string | Uint8Array, owner?: FileOwner): Promise<void> {
   removeDraft(draft);
   await writeDraft(draft, content, owner);
@@ -75,7 +75,7 @@ function removeDraft(draft: string): void {
  * crash (I6).
  */
 export async function createPrivate(file: string, content: string): Promise<boolean> {
-  // A unique name, so that two concurrent creators do not share a draft.
+  // A unique name, so that two concurrent creators do not share a temporary file.
   const draft = `${file}.${randomUUID()}${DRAFT}`;
   await writeDraft(draft, content);
   try {

@@ -19,7 +19,7 @@ export class Turnstile {
       return await work();
     } finally {
       const next = this.#line.shift();
-      // Hand the slot directly to the next waiter, so a new caller cannot jump the queue.
+      // Hand the permit directly to the next waiter, so a new caller cannot jump the queue.
       if (next === undefined) this.#inside -= 1;
       else next();
     }

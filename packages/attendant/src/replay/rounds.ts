@@ -28,7 +28,7 @@ export interface ReplayedProgram {
   nowMs(): number;
 }
 
-/** Several websites take turns in the time of one replay. */
+/** One website's part of a replay. Several websites share the replay's time. */
 export interface ReplayTurn {
   /** How long the earlier websites took. */
   readonly spentMs: number;

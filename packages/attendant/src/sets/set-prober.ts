@@ -14,7 +14,7 @@ import { healthOf, judge, type ProbeHealth, stateOf } from '../model/health.ts';
 import { type ProbeReading, type ProbeResult, sentenceOf } from '../model/reading.ts';
 import type { ProberView } from '../prober.ts';
 
-/** One look at all the pods of an activation. */
+/** One check of all the pods of an activation. */
 export interface SetFinding extends ProbeResult {
   /** This one finding decides the verdict, because the kubelet has already counted the readings. */
   readonly isVerdict?: true;
@@ -114,7 +114,7 @@ export class SetProber {
     }
   }
 
-  /** Returns the time until the next turn. */
+  /** Returns the time until the next round of probes. */
   async #turn(): Promise<number> {
     const { clock, look, passed, redact } = this.#parts;
     const { presenceEveryMs } = this.#activation.launch;

@@ -54,7 +54,7 @@ export interface ChannelPort {
   open(handle: WorkloadHandle): Promise<Outcome<'open'>>;
   /** Starts the attendant in advance, so that the next `open` does not have to. That `open` reports any failure. */
   prepareToAttend?(): Promise<void>;
-  /** The newest presence of this connection with its age on the monotonic clock. */
+  /** The newest signed report (presence) on this activation's connection, with its age on the monotonic clock. */
   presence(activation: string): Evidence<{ readonly presence: Presence; readonly ageMs: number }>;
   /**
    * The span in which the attendant was watching the program, in monotonic milliseconds. Only silence inside this span
@@ -71,7 +71,7 @@ export interface ChannelPort {
     request: { readonly requestId: string; readonly epoch: number; readonly termMs: number },
     withinMs: number,
   ): Promise<RelinquishAnswer>;
-  /** Cancels the handover. The process rereads the row and resumes if the row still names it. */
+  /** Cancels the handover. The process rereads its lease row, and resumes writing if the row still names it. */
   withdraw(activation: string, requestId: string): Promise<void>;
   grant(activation: string, grant: Grant): Promise<Outcome<'delivered'>>;
   /** The last probe reading of an attended program, for display. `null` if there is none. */

@@ -25,12 +25,12 @@ export type DataLocation = z.infer<typeof location>;
 /** One database, or the files of one root. */
 const countedPlace = location.extend({
   kind: z.enum(['sqlite', 'server', 'files']),
-  /** `null` if the place did not exist then. */
+  /** `null` if the database or root did not exist before the start. */
   before: z.array(countedSize).readonly().nullable(),
   after: z.array(countedSize).readonly().nullable(),
   /**
-   * What the version did with a place that existed. `used`: it wrote there, or holds it open. `untouched`: nothing
-   * shows a use. `avoided`: the same, although the live version holds it open. `retired`: the version lacks the
+   * What the version did with a database or root that existed. `used`: it wrote there, or holds it open. `untouched`:
+   * nothing shows a use. `avoided`: the same, although the live version holds it open. `retired`: the version lacks the
    * server's service, and `after` only repeats `before`.
    */
   use: z.enum(['used', 'untouched', 'avoided', 'retired']),
@@ -42,16 +42,16 @@ export type CountedPlace = z.infer<typeof countedPlace>;
 /** A folder that the version has begun, or one that it has left untouched. */
 const countedFolder = location.extend({
   isNew: z.boolean(),
-  /** Digests of the first names in it. */
+  /** Digests of the first few file names in the folder. */
   names: z.array(z.string()).readonly(),
-  /** The files in it and below it. */
+  /** The number of files in the folder and below it. */
   files: z.number(),
 });
 export type CountedFolder = z.infer<typeof countedFolder>;
 
 export const dataCountsSchema = z.object({
   places: z.array(countedPlace).readonly(),
-  /** Empty unless there is a new one. */
+  /** Empty unless the version has begun a new folder. */
   folders: z.array(countedFolder).readonly(),
   /** What could not be counted, or not all of it. */
   uncounted: z.array(location).readonly(),

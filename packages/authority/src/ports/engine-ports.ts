@@ -87,7 +87,7 @@ export interface FleetPorts {
   readonly policies?: PolicyPort | undefined;
   /** If omitted, a policy's `[trust]` is ignored. */
   readonly trust?: TrustPort | undefined;
-  /** If omitted, only plans have jobs. */
+  /** If omitted, jobs come only from plans, and none from a binding. */
   readonly boundJobs?: BoundJobsPort | undefined;
   /** If omitted, no target sleeps. */
   readonly sleep?: SleepPort | undefined;

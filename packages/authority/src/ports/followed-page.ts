@@ -16,7 +16,10 @@ export const landingSchema = z.object({
   /** The last redirect's target, without its query: a path, or a URL outside the site. Absent without a redirect. */
   to: z.string().exactOptional(),
   loops: z.literal(true).exactOptional(),
-  /** Equal for pages with the same words. Absent for a `HEAD`, and for a response without success. */
+  /**
+   * A digest of the page's text, equal for pages with the same words. Absent for a `HEAD`, and for a response without
+   * success.
+   */
   digest: z.string().exactOptional(),
   /** The page has scripts and almost no text, as a single-page app has at every path. */
   isShell: z.literal(true).exactOptional(),
@@ -25,7 +28,7 @@ export type Landing = z.infer<typeof landingSchema>;
 
 /** The scripts and styles of its own site that a page names. */
 export const pageAssetsSchema = z.object({
-  /** How many of each kind were not found to be missing. */
+  /** How many of the page's scripts and styles were not found to be missing. */
   present: z.object({ script: z.int(), style: z.int() }),
   /** The first few of the missing ones. A status of 200 means that a web page came in the asset's place. */
   missing: z.array(z.object({ kind: z.enum(['script', 'style']), path: z.string(), status: z.int() })).readonly(),

@@ -11,9 +11,9 @@ export interface Freeze {
   readonly record: Digest;
   /** The command that clears the freeze or hold. */
   readonly clearedBy: string;
-  /** Other stops that are also engaged. */
+  /** Other freezes or holds that are also in force. */
   readonly also?: readonly Freeze[];
-  /** Other stops that could not be read. They count as engaged. */
+  /** Other freezes or holds that could not be read. They count as in force. */
   readonly unreadable?: readonly string[];
 }
 
@@ -37,13 +37,18 @@ export interface StandingStop extends StopName {
 
 export type StopReader = Pick<FreezePort, 'read' | 'readHold'>;
 
-/** Reads the stops on a target. `absent` lets work proceed, while `seen` and `unknown` block it (I8, I10). */
+/**
+ * Reads the freezes and holds on a target. `absent` lets work proceed, while `seen` and `unknown` block it (I8, I10).
+ */
 export interface FreezePort {
   /** `steward` comes from the plan of the deployment that asks. */
   read(target: string, steward: Steward | null): Promise<Evidence<Freeze>>;
   /** Reads the hold, which suspends continuity and nothing else. */
   readHold(target: string): Promise<Evidence<Freeze>>;
-  /** Lists the stops' files once, and returns a reader for one status of many targets. No decision may use it (I8). */
+  /**
+   * Lists the files of all freezes and holds once, and returns a reader for one status of many targets. No decision may
+   * use it (I8).
+   */
   survey?(): Promise<StopReader>;
   /**
    * Returns every stop that has a file, and each of `known` even without one. Without this method, stop changes do not

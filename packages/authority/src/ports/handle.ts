@@ -55,7 +55,7 @@ export function identityMismatch({ activation, identity }: WorkloadHandle, seen:
   return `Observed: ${describeRuntime(seen.identity)}; ${activation} was started as ${describeRuntime(identity)}.`;
 }
 
-/** What `status` shows. */
+/** The program's process ids, as `status` shows them. */
 export function processesOf({ identity }: Pick<ObservedRuntime, 'identity'>): {
   processes: { pid: number }[];
   instance?: string;

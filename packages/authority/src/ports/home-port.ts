@@ -46,7 +46,7 @@ export type HomeStanding =
   /** The target has a claim, or may have one, that this boot has not read (I10). */
   | { readonly kind: 'unknown'; readonly because: string };
 
-/** What the gates of other services need to know about a service. */
+/** What the dependency checks of other services need to know about a service. */
 export interface ServiceRelations {
   readonly releases: readonly NeighbourRelease[];
   readonly commit: string | null;

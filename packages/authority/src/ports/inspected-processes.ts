@@ -11,16 +11,16 @@ export type ProcessOrders = z.infer<typeof processOrdersSchema>;
 
 export const inspectedProcessSchema = z.object({
   name: z.string(),
-  /** How long its last run was seen to last. */
+  /** How long the process's last run was seen to last. */
   ranMs: z.number(),
-  /** Absent if it still ran at the end, perhaps after a second start. */
+  /** How the process exited. Absent if it still ran at the end, perhaps after a second start. */
   exit: z
     .object({
       /** The end of a sentence, such as `exited with code 1`. */
       how: z.string(),
-      /** It was started again, and has exited again. */
+      /** The process was started again, and has exited again. */
       isRepeated: z.boolean(),
-      /** Without secrets. */
+      /** The process's last lines of output, without secrets. */
       lastLines: z.array(z.string()).readonly().default([]),
     })
     .exactOptional(),

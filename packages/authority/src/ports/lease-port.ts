@@ -90,7 +90,9 @@ export interface LeasePort {
    */
   prepare(state: StateContract): Promise<Outcome<LeaseRows>>;
   read(state: StateContract): Promise<Evidence<LeaseRows>>;
-  /** Writes the nonce beside the row of every store; the row itself is untouched. */
+  /**
+   * Writes the nonce beside the lease row of every store, for the program to read back. The row itself is untouched.
+   */
   writeNonce(state: StateContract, nonce: string): Promise<Outcome<'written'>>;
   /**
    * With one store, a single commit is both fence and grant. With several, all are first revoked at the new epoch and

@@ -26,7 +26,7 @@ export const undoOutlookSchema = z.object({
 });
 export type UndoOutlook = z.infer<typeof undoOutlookSchema>;
 
-/** A transaction has at most one grant. */
+/** The id of a transaction's permission to migrate (its grant). A transaction has at most one. */
 export const grantIdOf = (transaction: string): string => `${transaction}-migration`;
 
 /** One change of a state's schema by one sealed release. */
@@ -124,7 +124,7 @@ export interface MigrationRehearsal extends ReplayedStart {
   readonly changedNothing?: true;
   /** Warnings from the start on the migrated copy. */
   readonly warnings?: readonly string[];
-  /** An older agent omits this field. */
+  /** What to expect if the migration must be undone. An older agent omits this field. */
   readonly undo?: UndoOutlook;
   /** Why the backup before this change would not fit. An older agent refuses the rehearsal instead. */
   readonly noRoomForBackup?: Refusal;

@@ -43,7 +43,9 @@ export interface ObserverPort {
   publishExpected(key: IncarnationKey, expected: Expected): Promise<Outcome<'acknowledged'>>;
   /** Publishes the activation as current, with what the driver observed. */
   publishActivation(activation: Activation, observed: ObservedRuntime): Promise<Outcome<'acknowledged'>>;
-  /** Demotes the key to Expected-only, if exactly this activation is current. */
+  /**
+   * Makes the observer forget the incarnation's process and keep only Expected, if exactly this activation is current.
+   */
   demote(key: IncarnationKey, activation: string): Promise<Outcome<'acknowledged'>>;
   /** Removes the incarnation's records. */
   withdraw(key: IncarnationKey): Promise<Outcome<'acknowledged'>>;

@@ -11,9 +11,9 @@ export interface PodReport {
 }
 
 export interface PodSetReport {
-  /** The count that the set asks for. */
+  /** The number of pods that the set asks for. */
   readonly wanted: number;
-  /** Without the pods that are being deleted. */
+  /** The set's pods, without those that are being deleted. */
   readonly pods: readonly PodReport[];
   /** Why the set cannot create a pod, such as a quota. */
   readonly reason?: string;

@@ -6,8 +6,8 @@ import type { Requester } from '../records/requester.ts';
  * driver may read them to find the rest. Every call is safe to repeat.
  */
 export interface RemovalPort {
-  /** Activation directories, logs, releases, caches, keys, freezes, holds and stored secrets. */
+  /** Deletes the target's activation directories, logs, releases, caches, keys, freezes, holds and stored secrets. */
   removeFiles(target: string, by: Requester): Promise<Outcome<'erased'>>;
-  /** The stores of its state, with their lease rows and the owner claim. */
+  /** Deletes the stores of the target's state, with their lease rows and the owner claim. */
   removeState(target: string): Promise<Outcome<'erased'>>;
 }

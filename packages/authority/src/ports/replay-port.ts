@@ -40,14 +40,17 @@ export const replayedPageSchema = z.object({
   location: z.string().nullable(),
   /** During the request, the program tried and failed to open a connection. */
   neededNetwork: z.boolean(),
-  /** 0 for a page that was not requested, although a later one was. */
+  /** How often the page was requested. It is 0 for a page that was not requested, although a later one was. */
   tries: z.int(),
   /** What the program printed for a page with a fault, without secrets. */
   output: z.array(z.string()).readonly().default([]),
   /** The size of the body, as far as it was read, and its media type. An older agent omits both. */
   bytes: z.int().exactOptional(),
   mediaType: z.string().exactOptional(),
-  /** Both need an order to follow the page. Only a web page has `assets`. */
+  /**
+   * This field and `assets` are set only if the daemon asked to follow the page's redirects and assets. Only a web page
+   * has `assets`.
+   */
   landing: landingSchema.exactOptional(),
   assets: pageAssetsSchema.exactOptional(),
   /** For a private request that worked: the response to the same request without its credentials. */
@@ -120,7 +123,7 @@ export interface ReplayedBuilds {
     readonly ref: string;
     /** What the operator has asked for. With `deployAnyway`, no finding stops the deployment. */
     readonly request: Omit<UpRequest, 'kind' | 'ref'>;
-    /** It keeps the live code, and restarts a program with other settings. */
+    /** The deployment keeps the live code, and restarts a program with other settings. */
     readonly isRestart: boolean;
     /** Set if the service is down. `live` is then the version that served last, which has this commit. */
     readonly lastCommit?: string;

@@ -33,6 +33,6 @@ export interface ReplicaPort {
   read(transaction: string, target: TargetRecord, pauses?: boolean): Promise<readonly FurtherReplica[]>;
   /** The best state among the further replicas; `waits` if there is none. */
   furtherState(target: string): ReplicaState;
-  /** Safe to repeat. */
+  /** Gives one further replica an order, as part of a transaction. Safe to repeat. */
   order(transaction: string, replica: number, order: ReplicaOrder): Promise<Outcome<'ordered'>>;
 }

@@ -124,11 +124,13 @@ export interface SwitchCounts {
 }
 
 export interface RouteCapabilities {
-  /** `hold` makes new requests wait. Without it, requests that arrive during a handover may fail. */
+  /** Whether `hold` makes new requests wait. If not, requests that arrive during a handover may fail. */
   readonly holdsRequests: boolean;
-  /** `open` and `drain` return real counts. Without it, the engine waits for the whole drain time. */
+  /** Whether `open` and `drain` return real counts. If not, the engine waits for the whole drain time. */
   readonly countsOpenRequests: boolean;
-  /** `observe` sees which member answered. Without it, the engine ignores `incarnation` there and relies on `read`. */
+  /**
+   * Whether `observe` sees which member answered. If not, the engine ignores `incarnation` there and relies on `read`.
+   */
   readonly identifiesMember: boolean;
   /**
    * The fence fails no request that was open when the hold began: the proxy resends a rejected request, or `hold` waits

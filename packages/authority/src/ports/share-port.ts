@@ -9,13 +9,16 @@ export interface ShareOrder {
     readonly activation: string;
     readonly backend: { readonly host: string; readonly port: number };
   };
-  /** From 0 to 100, in steps of 0.01. */
+  /** The candidate's share of the traffic, from 0 to 100 in steps of 0.01. */
   readonly percent: number;
-  /** `client`, `request` or `cookie:NAME`. */
+  /** What the traffic is divided by: `client`, `request` or `cookie:NAME`. */
   readonly by: string;
   /** The candidate gets only `GET` and `HEAD`, and both sides count only those. */
   readonly readsOnly: boolean;
-  /** A new name resets the counts. Changing the share under the same name voids the window. */
+  /**
+   * The name of the period in which requests are counted. A new name resets the counts. Changing the share under the
+   * same name voids the window.
+   */
   readonly window: string;
   /** `false`: the window counts no new requests, but its open requests may still complete. */
   readonly counting: boolean;
@@ -50,7 +53,7 @@ export interface SideTally {
 
 export interface Tally {
   readonly window: string;
-  /** 0 once the share has lapsed. */
+  /** The candidate's share of the traffic. It is 0 once the share has expired. */
   readonly percent: number;
   readonly counting: boolean;
   /** The route carries connections. `good` counts the established ones, and there are no responses. */

@@ -16,7 +16,7 @@ export type SiteLink =
   | { readonly kind: 'foreign'; readonly what: string };
 
 export interface SiteCheck {
-  /** The digest of the carried file's source as it is now. */
+  /** The digest of the operator's file that is copied into the site (`carry`), as that file is now. */
   readonly carry: Digest | null;
   /** Warnings about sealed files that will not be served, and about settings that have no effect. */
   readonly warnings?: readonly string[];
@@ -33,7 +33,10 @@ export interface SitePort {
    * that the route is free.
    */
   check(site: SiteRelease, signal: AbortSignal): Promise<Outcome<SiteCheck>>;
-  /** Copies the carried file, then renames a fresh link over the current one. It never replaces a foreign one. */
+  /**
+   * Makes a release live: copies the operator's `carry` file into it, then renames a new symbolic link over the current
+   * one. It never replaces a link or file that is not Idunn's.
+   */
   flip(site: SiteRelease): Promise<Outcome<{ readonly carried: Digest | null }>>;
   /**
    * Makes the plan's route serve from the link, even after a crash or a reboot. Returns the id of the release that

@@ -29,7 +29,7 @@ export interface MintRequest {
   readonly state: StateContract | null;
   readonly health: HealthContract;
   readonly start: StartKind;
-  /** The activation is a spare for a later restart, so its start reads the secrets again. */
+  /** The activation is created in advance for a later restart, so its start reads the secrets again. */
   readonly ahead?: true;
   /** The service's own folder for the directories of its activations. */
   readonly runtimeRoot?: string;

@@ -28,7 +28,10 @@ const dataVersionSchema = z.strictObject({
   lacks: commits,
   /** The last commit that failed on a copy of this data after a later commit had migrated the data. */
   breaks: nameSchema.exactOptional(),
-  /** The last deployment that recorded a cut. While that cut is open, the data belongs to this commit. */
+  /**
+   * The last deployment that began to change the state. Until a build is admitted on the result, the data belongs to
+   * this commit.
+   */
   migration: z.strictObject({ transaction: nameSchema, revision: nameSchema }).exactOptional(),
   /** The last restore, with its backup's version. It is recorded with the restore's intent (I6). */
   restore: z

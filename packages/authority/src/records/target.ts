@@ -11,7 +11,7 @@ import { waitingSchema } from './waiting.ts';
 
 /** How many commands may wait behind the running one, per target. */
 export const QUEUE_LIMIT = 16;
-/** Queue slots reserved for moves, so that a full queue never keeps a service from leaving. */
+/** Queue entries reserved for moves, so that a full queue never keeps a service from leaving. */
 export const MOVE_ROOM = 3;
 /** How many displaced processes may still be draining while the next deployment proceeds. */
 export const DRAINING_LIMIT = 4;

@@ -156,7 +156,7 @@ export async function runBatch(
 ): Promise<number> {
   const { environment, client, json, style, server } = context;
   const { operationId = environment.freshId('op'), reason, at: time } = options;
-  // A script that detaches gets each target's transaction id, so no target may wait for a free slot.
+  // A script that detaches gets each target's transaction id, so no target may wait for another to finish.
   const isAtOnce = json && options.detach === true && time === undefined;
   const parallel = options.parallel ?? (isAtOnce ? PARALLEL_LIMIT : undefined);
   const warning = time === undefined ? null : zoneWarning(options.timeZone ?? '');

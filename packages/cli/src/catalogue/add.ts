@@ -23,7 +23,7 @@ type Variable = NonNullable<PasteProjectRequest['variables']>[number];
 /** Adds the service, unless an earlier command has. `commit` is set only if it is new. */
 export async function enterApp(context: Context, target: string, options: AppOptions): Promise<Answer<EnteredProject>> {
   const { client } = context;
-  // A daemon that died while it added the service has left a draft.
+  // A daemon that died while it added the service has left an unfinished binding.
   const pushes = await client.pushes(target);
   const discarded = pushes.ok && pushes.value.project === 'draft' ? await client.discardProject(target, {}) : null;
   if (discarded?.ok === false) return discarded;

@@ -322,7 +322,7 @@ export function programOf({ program, becomes }: Pick<PlanAnswer['launch'], 'prog
 
 type Word = PlanAnswer['launch']['args'][number];
 
-/** An argument as a user would write it, with its slots in braces. */
+/** An argument as a user would write it, with its placeholders in braces. */
 export function wordOf(word: Word): string {
   if ('parts' in word) return word.parts.map(wordOf).join('');
   return 'literal' in word ? word.literal : `{${word.slot}}`;

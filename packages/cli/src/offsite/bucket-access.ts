@@ -10,7 +10,7 @@ import { startDaemon } from '../edge/start-daemon.ts';
 export interface CredentialOptions {
   readonly credentialsFile?: string;
   readonly instanceRole?: boolean;
-  /** Set for an off-site place, which may be a folder or an SFTP server instead of an S3 bucket. */
+  /** Set for an off-site destination, which may be a folder or an SFTP server instead of an S3 bucket. */
   readonly url?: string;
 }
 

@@ -14,7 +14,7 @@ const MAY_BE_PROJECT = /compose.*\.ya?ml$|^Dockerfile|^\.idunn-service$/;
 
 /** What a name means in the user's directory. */
 export type NameMeaning =
-  /** No binding has this name, or only a draft does. */
+  /** No binding has this name, or only an unfinished one does. */
   | { readonly kind: 'new'; readonly clone: ProjectClone; readonly why: RefusalAnswer }
   /** A Compose project that gets its commits from this clone. */
   | { readonly kind: 'own'; readonly clone: ProjectClone }

@@ -102,8 +102,8 @@ export async function addDomains(
   const send = (agreed: object) => client.changeDomains(target, { add, deploys: false, ...agreed });
   const saved = await withTerms({ environment }, options, send);
   if (!saved.ok) return saved;
-  // Omit the notes about the old address, which may only have been a draft's. The remaining notes name the variables
-  // that follow the domain.
+  // Omit the notes about the old address, which may only have been that of an unfinished binding. The remaining notes
+  // name the variables that follow the domain.
   const { addressNotes = [] } = saved.value;
   const notes = saved.value.notes.filter((note) => !addressNotes.includes(note));
   if (!json) printLines(environment.err, [...notes, ...renderDns(saved.value, style)]);

@@ -10,7 +10,7 @@ import type { Interview } from './values.ts';
 interface FirstSource {
   /** The binding's `minimum_revision`. */
   readonly minimum: string;
-  /** Pushes to the draft, and returns the commit. */
+  /** Pushes the commit to the project, whose binding is still a draft, and returns the commit. */
   send(): Promise<Answer<string>>;
 }
 

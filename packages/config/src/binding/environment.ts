@@ -16,6 +16,6 @@ export function givenVariables(required: readonly string[], { environment, link 
   return [...new Set([...required, ...given.map(([name]) => name)])];
 }
 
-/** `{ text = "…" }` has no slots, even if it contains braces. */
+/** `{ text = "…" }` has no placeholders, even if it contains braces. */
 export const slotsOfVariable = (value: BoundVariable): readonly string[] =>
   typeof value === 'string' || 'slot' in value ? slotsOf(value) : [];

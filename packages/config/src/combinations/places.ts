@@ -15,6 +15,7 @@ export const PLACES = {
   replicas: 'several replicas',
 } as const;
 
+/** Where or how a target runs, such as on an agent, in a cluster or behind nginx. Each place refuses some features. */
 export type TargetPlace = keyof typeof PLACES;
 
 const PLACE_OF_DRIVER: Readonly<Record<string, TargetPlace>> = {

@@ -146,7 +146,7 @@ export const jobTiming = {
   timeout_ms: durationMs(7 * 24 * HOUR_MS).default(HOUR_MS),
 };
 
-/** The name of a slot, which supplies an argument or environment value that is not a literal. */
+/** The name of a placeholder (`slot`), which Idunn fills in an argument or an environment value. */
 export const slotName = z
   .string()
   .regex(

@@ -1,4 +1,4 @@
-/** The names that a slot can have, as a recipe or a binding writes them. */
+/** The names that a placeholder can have, as a recipe or a binding writes them. */
 const NAME =
   '(?:state-root|endpoint-(?:host|port|socket)|activation-directory|(?:state-path|artifact|operator):[a-z0-9-]{1,63}' +
   '|state-(?:url|host|port|user|password|database|sslmode):[a-z0-9-]{1,63}' +
@@ -10,8 +10,8 @@ export const SLOT = new RegExp(`^${NAME}$`);
 export type TemplatePart = string | { readonly slot: string };
 
 /**
- * Splits a text into literals and slots. `sqlite:///{state-path:db}` contains a slot. Braces around anything else are
- * literal text.
+ * Splits a text into literals and placeholders. `sqlite:///{state-path:db}` contains a placeholder. Braces around
+ * anything else are literal text.
  */
 export function partsOf(word: TemplatePart): readonly TemplatePart[] {
   if (typeof word !== 'string') return [word];
@@ -20,6 +20,6 @@ export function partsOf(word: TemplatePart): readonly TemplatePart[] {
   return pieces.map((piece, index) => (index % 2 === 0 ? piece : { slot: piece })).filter((part) => part !== '');
 }
 
-/** The names of all slots in a text. */
+/** The names of all placeholders in a text. */
 export const slotsOf = (word: TemplatePart): readonly string[] =>
   partsOf(word).flatMap((part) => (typeof part === 'string' ? [] : [part.slot]));

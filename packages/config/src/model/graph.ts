@@ -56,7 +56,7 @@ export const NO_PORT = 0;
 export interface PlannedLink {
   /** The port at which the dependent calls the link's name, or `NO_PORT`. */
   readonly port: number;
-  /** The provider's openings that the link needs in the place of its route, such as `network backend`. */
+  /** The provider's openings that the link needs instead of its route, such as `network backend`. */
   readonly through?: readonly string[];
 }
 

@@ -1,7 +1,7 @@
 import { partsOf } from '../document/slots.ts';
 import type { PostgresStore } from './plan.ts';
 
-/** The slots that carry a database login, each with its part of the URL. */
+/** The placeholders that carry a database login, each with its part of the URL. */
 const LOGIN_SLOTS: Readonly<Record<string, (url: URL) => string>> = {
   'state-url': (url) => url.href,
   'state-host': (url) => url.hostname.replace(/^\[|\]$/g, ''),
@@ -10,7 +10,7 @@ const LOGIN_SLOTS: Readonly<Record<string, (url: URL) => string>> = {
   'state-password': (url) => decodeURIComponent(url.password),
   'state-database': (url) => decodeURIComponent(url.pathname.slice(1)),
   // libpq verifies the server if the URL names a certificate authority. State that in the mode, so that a URL which is
-  // rebuilt from these slots still verifies.
+  // rebuilt from these placeholders still verifies.
   'state-sslmode': ({ searchParams }) => {
     if (searchParams.has('ssl-mode')) return searchParams.get('ssl-mode') ?? '';
     const [mode, authority] = [searchParams.get('sslmode'), searchParams.get('sslrootcert')];

@@ -6,7 +6,7 @@ const PRIVATE_NETWORK = 'private-network:';
 /** The grant by which a project shares the network of this name with the other projects that have the grant. */
 export const sharedNetworkGrant = (network: string): string => SHARED_NETWORK + network;
 
-/** The grant that gives a project a network of its own in the place of an external one. */
+/** The grant that gives a project a network of its own instead of an external one. */
 export const privateNetworkGrant = (network: string): string => PRIVATE_NETWORK + network;
 
 export const sharedNetworksIn = (grants: readonly string[] = []): readonly string[] =>

@@ -1,7 +1,7 @@
 import type { Digest } from '@idunn/kernel';
 import type { SecretGrant } from '@idunn/schemas/plan-types';
 
-/** One argument or environment value: literal text, a slot that Idunn fills, or a concatenation of both. */
+/** One argument or environment value: literal text, a placeholder that Idunn fills, or a concatenation of both. */
 export type LaunchValue = LaunchPart | { readonly parts: readonly LaunchPart[] };
 
 export type LaunchPart =

@@ -6,7 +6,7 @@ import type { LaunchContract, StateContract } from '../model/plan.ts';
 import type { HostFacts } from './host-facts.ts';
 import { wayToState } from './way-to-state.ts';
 
-/** I7: a build is never rehearsed on the live state. Without a sandbox, only slots can redirect it to a copy. */
+/** I7: a build is never rehearsed on the live state. Without a sandbox, only placeholders can redirect it to a copy. */
 export function checkRehearsal(
   { binding, document }: BindingDocument,
   launch: LaunchContract,

@@ -1,4 +1,4 @@
-// Replaces the placeholders (slots) for a dependency's host, port and secret in a plan.
+// Replaces the placeholders for a dependency's host, port and secret in a plan.
 
 import { isDeepStrictEqual } from 'node:util';
 import { type Outcome, ok } from '@idunn/kernel';
@@ -25,8 +25,8 @@ const textOf = (parts: readonly LaunchPart[]): string =>
   parts.map((one) => ('literal' in one ? one.literal : '')).join('');
 
 /**
- * Fills the dependency slots. An address becomes literal text. A variable with a credential moves from the environment
- * to that secret's variables, so its value is assembled only at launch (F30).
+ * Fills the dependency placeholders. An address becomes literal text. A variable with a credential moves from the
+ * environment to that secret's variables, so its value is assembled only at launch (F30).
  */
 export function fillDependencies(
   plan: Plan,
@@ -97,7 +97,7 @@ export function fillDependencies(
   return ok({ ...rest, launch, ...(unused.length === 0 ? {} : { unasked: unused }) });
 }
 
-/** Whether any argument or variable of the launch contains this slot. */
+/** Whether any argument or variable of the launch contains this placeholder. */
 export function hasSlot(launch: Plan['launch'], slot: string): boolean {
   let isFound = false;
   mapWords(launch, (word) => {
@@ -110,7 +110,9 @@ export function hasSlot(launch: Plan['launch'], slot: string): boolean {
 const dependencyOf = ({ graph }: Plan, slot: string): PlannedDependency | undefined =>
   graph?.dependencies.find(({ capability }) => capability === SLOT.exec(slot)?.[2]);
 
-/** Fills all dependency slots except credentials. A value that names an unmet optional dependency becomes empty. */
+/**
+ * Fills all dependency placeholders except credentials. A value that names an unmet optional dependency becomes empty.
+ */
 function fill(plan: Plan, value: LaunchValue, fault: Report, outOfReach: OutOfReach): LaunchValue {
   const parts: LaunchPart[] = [];
   for (const part of partsOf(value)) {
@@ -133,7 +135,7 @@ function fill(plan: Plan, value: LaunchValue, fault: Report, outOfReach: OutOfRe
   return 'parts' in value ? { parts } : value;
 }
 
-/** Maps every value that has a slot, anywhere in the plan. */
+/** Maps every value that has a placeholder, anywhere in the plan. */
 function mapWords<T>(value: T, change: (word: LaunchValue) => LaunchValue): T {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map((item: unknown) => mapWords(item, change)) as T;

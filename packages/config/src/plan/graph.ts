@@ -92,8 +92,8 @@ export function withGraph(plan: Plan, inputs: GraphInputs): Outcome<Plan> {
 }
 
 /**
- * If a slot cannot be filled because of which machines the targets run on, describes what it needs. Otherwise returns
- * `null`.
+ * If a placeholder cannot be filled because of which machines the targets run on, describes what it needs. Otherwise
+ * returns `null`.
  */
 function whyOutOfReach(own: Binding, provider: Binding | undefined, what: 'address' | 'secret'): string | null {
   if (provider === undefined) return null;

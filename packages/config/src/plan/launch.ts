@@ -17,8 +17,8 @@ import { compileWritable } from './writable.ts';
 export const INTERPRETER_ARTIFACT = 'interpreter';
 
 /**
- * Compiles a value from the recipe or binding for the plan. Operator slots are replaced with the operator's literal
- * text at this point.
+ * Compiles a value from the recipe or binding for the plan. Operator placeholders are replaced with the operator's
+ * literal text at this point.
  */
 export function launchValue(word: TemplatePart, binding: Binding): LaunchValue {
   const parts = partsOf(word).map((part): LaunchPart => {

@@ -150,8 +150,8 @@ export function checkLinks(fleet: Fleet, { recipe: asked, binding: bound }: Docu
 
 /**
  * The port at which the program reaches a dependency through a link, or `undefined` if it gets no link. A container
- * cannot reach the machine's loopback, so a dependency there becomes a link if the launch uses its host slot. No link
- * is made if that address may already lead to the database server's relay (P5), or to the app itself.
+ * cannot reach the machine's loopback, so a dependency there becomes a link if the launch uses its host placeholder. No
+ * link is made if that address may already lead to the database server's relay (P5), or to the app itself.
  */
 function linkPort(dependency: PlannedDependency, { launch, state }: Plan): number | undefined {
   const { link, address, capability } = dependency;

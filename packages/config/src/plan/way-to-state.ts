@@ -3,9 +3,9 @@ import { hasOwnUser } from '../model/own-user.ts';
 import type { LaunchContract, LaunchPart, LaunchProgram, LaunchValue, StateContract } from '../model/plan.ts';
 
 /**
- * Describes how a program could reach its live state when it is given only the path of a copy. Returns `null` if slots
- * supply the path of every store and nothing else that it is given names the state. This does not detect a program that
- * takes the path but opens another one that is hard-coded in its files.
+ * Describes how a program could reach its live state when it is given only the path of a copy. Returns `null` if
+ * placeholders supply the path of every store and nothing else that it is given names the state. This does not detect a
+ * program that takes the path but opens another one that is hard-coded in its files.
  */
 export function wayToState(launch: LaunchContract, state: StateContract): string | null {
   const ways = (launch.companions ?? []).flatMap((companion) => {

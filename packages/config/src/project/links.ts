@@ -13,7 +13,7 @@ export const isRelayed = ({ provider, address }: PlannedDependency): boolean =>
 
 /**
  * Why a project's containers could not call the provider of a dependency, or `null`. They may do so by its name without
- * any slot, so a missing address is a fault by itself, unless a link leads to that provider.
+ * any placeholder, so a missing address is a fault by itself, unless a link leads to that provider.
  */
 export function whyUnreached(
   { target, launch }: Plan,

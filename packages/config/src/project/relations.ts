@@ -9,7 +9,7 @@ import type { Sections } from '../document/sections.ts';
 import { type DeclaredRelations, linkNameOf } from '../model/graph.ts';
 import { duplicates } from '../recipe/checks.ts';
 
-/** For each list that grants a recipe its relations, the key that has its place in a project. */
+/** For each list that grants a recipe its relations, the key that replaces it in a project. */
 const DECLARED_IN = { capabilities: 'capability', uses: 'dependency', peers: 'conflicts' } as const;
 type RelationGrant = keyof typeof DECLARED_IN;
 

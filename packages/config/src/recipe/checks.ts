@@ -212,7 +212,7 @@ function checkSlots(document: Document, recipe: Sections<RecipeShape>): readonly
   ];
 }
 
-/** Describes what a slot needs but lacks. Returns `null` if the slot can be filled. */
+/** Describes what a placeholder needs but lacks. Returns `null` if the placeholder can be filled. */
 export function slotNeeds(
   slot: string,
   declared: {

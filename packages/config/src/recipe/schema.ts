@@ -136,7 +136,7 @@ const service = z.strictObject({
   required_environment: list(environmentName),
   secrets: list(secretName),
   protocol: z.enum(['http', 'h2c', 'tcp']).optional(),
-  /** The program listens on a Unix socket, the slot `endpoint-socket`, and on no port. */
+  /** The program listens on a Unix socket, the placeholder `endpoint-socket`, and on no port. */
   socket: z.boolean().optional(),
   /** The fixed port of an image, in the container's own network. */
   port: port.optional(),

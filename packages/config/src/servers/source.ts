@@ -1,7 +1,9 @@
 import { type NamedServer, SERVERS, versionOfServer } from '@idunn/kernel';
 import { SERVER_PROGRAMS } from './kinds.ts';
 
-/** The health probe, as a slot. A recipe cannot name it, because a repository's command could write to the state. */
+/**
+ * The health probe, as a placeholder. A recipe cannot name it, because a repository's command could write to the state.
+ */
 export const READY_SLOT = 'artifact:server/ready.sh';
 
 /** The recipe and the scripts of a server. */

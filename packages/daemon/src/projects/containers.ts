@@ -5,7 +5,7 @@ import type { DaemonContext } from '../core/context.ts';
 import type { Hosts } from '../hosts/machines/hosts.ts';
 import { asRefused, notAttached } from '../hosts/machines/refusals.ts';
 
-/** How long a status waits for an agent. The pings would take longer to notice that the connection is cut. */
+/** How long a status waits for an agent. The pings would take longer to notice that the connection is lost. */
 const ROUND_TRIP_MS = 3_000;
 
 /** The containers of every Compose project, each read on its own machine. */

@@ -30,7 +30,7 @@ export function volumeNotes(
   });
 }
 
-/** A place is a file only if it lies beside the program, where a volume would hide the program. */
+/** A written path is a file only if it lies beside the program, where a volume would hide the program. */
 const isFile = (place: string): boolean => /[^/]\.\w+(?:-\w+)?$/.test(place);
 
 function howToKeep(service: string, places: readonly string[], isLoneDockerfile: boolean): string {

@@ -9,7 +9,7 @@ const REMOVAL_MS = 20_000;
 
 /**
  * Removes the copies that an earlier daemon left. Call this before anything loads the driver to run a new copy, so that
- * the new copy waits for the sweep.
+ * the new copy waits for the clean-up.
  */
 export function sweepCopies(projects: Projects, { warn }: Pick<HostOptions, 'warn'>): void {
   if (!projects.hasAny()) return;

@@ -95,7 +95,7 @@ export function openProjectData(
   });
 
   // A backup must join the queue at once, so that a later deployment waits for it. The driver is therefore loaded only
-  // when the backup's turn comes.
+  // when the backup reaches the head of the queue.
   const storeOf = (release: Digest | undefined): Pick<StorePort, 'snapshot'> => ({
     snapshot: async (...asked) => (await load()).store.storeOf(release).snapshot(...asked),
   });

@@ -1,4 +1,4 @@
-// Turns the variables that led to a database or Redis of a compose file into the slots of Idunn's server.
+// Turns the variables that led to a database or Redis of a compose file into the placeholders of Idunn's server.
 import { SERVER_STORE_KINDS, SERVERS, type ServerProduct } from '@idunn/kernel';
 import { LOGIN_PARTS, type LoginPart, loginSlot } from '../postgres/logins.ts';
 import { serverSlot } from '../servers/variables.ts';
@@ -36,8 +36,8 @@ const NAME = new RegExp(`^(.*?[_.]|PG|DB)?(${Object.values(ENDINGS).join('|')})(
 type Slot = (part: LoginPart, old?: string) => string;
 
 /**
- * Rewrites the variables that lead to `server` with slots. With `isExpected`, an empty variable counts too if its name
- * refers to such a server.
+ * Rewrites the variables that lead to `server` with placeholders. With `isExpected`, an empty variable counts too if
+ * its name refers to such a server.
  */
 export function loginAt(
   server: ComposeService,
@@ -76,7 +76,7 @@ export function loginAt(
   return { values, told, databases, users };
 }
 
-/** Rewrites a host, a URL or a list of `key=value` pairs with slots. Returns `undefined` for any other text. */
+/** Rewrites a host, a URL or a list of `key=value` pairs with placeholders. Returns `undefined` for any other text. */
 function withSlots({ port, before, after }: HostMention, isDatabase: boolean, slot: Slot): string | undefined {
   const address = (): string => `${slot('host')}:${slot('port')}`;
   const parameters = (text: string): string =>

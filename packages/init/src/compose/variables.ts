@@ -1,4 +1,4 @@
-// What becomes of each variable of a compose service: a slot, a value, a stored secret, or a question.
+// What becomes of each variable of a compose service: a placeholder, a value, a stored secret, or a question.
 
 import { SERVERS } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';

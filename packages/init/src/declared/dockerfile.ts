@@ -116,7 +116,7 @@ function examine(facts: Facts, path: string, text: string, build: DeclaredBuild)
 export const hasManifest = ({ tracked }: Facts, folder: string): boolean =>
   tracked.some((file) => posix.dirname(file) === folder && MANIFEST.test(posix.basename(file)));
 
-/** The paths that the build copies from its context. A glob is cut down to its directory, the only certain part. */
+/** The paths that the build copies from its context. A glob is reduced to its directory, the only certain part. */
 const copiedBy = ({ stages, globals }: Dockerfile, args: ReadonlyMap<string, string>): readonly string[] =>
   stages.flatMap(({ instructions }) => {
     const variables = new Map(globals);

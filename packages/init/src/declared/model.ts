@@ -11,8 +11,8 @@ export interface Stated<T> {
 export interface DeclaredVariable {
   readonly name: string;
   /**
-   * The value for production, which may contain slots. `null` if the operator must supply it, or if the file only shows
-   * an example.
+   * The value for production, which may contain placeholders. `null` if the operator must supply it, or if the file
+   * only shows an example.
    */
   readonly value: string | null;
   /** The value as written, which may be a secret. It is used only to learn what the variable points to. */

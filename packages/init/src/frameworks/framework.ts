@@ -28,7 +28,9 @@ export interface Framework {
  * precedence.
  */
 export interface FrameworkSettings {
-  /** Production settings and allowed hosts. A value may hold slots, such as `{state-path:data}`. `PORT` is given. */
+  /**
+   * Production settings and allowed hosts. A value may hold placeholders, such as `{state-path:data}`. `PORT` is given.
+   */
   readonly variables?: readonly Variable[];
   /** Variables that get a random value once, as a secret of the target. */
   readonly generatedSecrets?: readonly string[];

@@ -15,12 +15,14 @@ const TAKES_NEXT = new Set(
 export const isInterpreter = (program: string): boolean => INTERPRETERS.test(program);
 
 /**
- * Parses an interpreter command: the interpreter, its options, the packaged file that it runs, and the program's
- * arguments.
+ * Turns a start command such as `node --enable-source-maps server.js --port 80` into a recipe's service. `program` is
+ * the interpreter, `words` are its arguments, and `facts` describe the repository. Returns `null` if it cannot tell
+ * which file of the repository the command runs.
  */
 export function interpreted(facts: Facts, program: string, words: readonly string[]): Started | null {
   const interpreter = program.startsWith('python') ? 'python3' : program === 'nodejs' ? 'node' : program;
   const language = LANGUAGES[interpreter] ?? null;
+  // The entry is the first word that is neither an option nor an option's value: a file, a module or a class.
   const at = words.findIndex((word, index) => !word.startsWith('-') && !TAKES_NEXT.has(words[index - 1] ?? ''));
   const entry = words[at];
   if (entry === undefined || program.includes('/')) return null;
@@ -28,9 +30,11 @@ export function interpreted(facts: Facts, program: string, words: readonly strin
   const options = words.slice(0, at).filter((word) => language !== 'node' || !isForDevelopment(facts, word));
   const args = words.slice(at + 1);
   const flags = options.length === 0 ? {} : { interpreterArgs: options };
+  // `several` is the evidence that the server starts worker processes. `ALONE` holds the defaults for the rest.
   const several = language === 'python' ? preforks(entry, args) : null;
   const common = { ...ALONE, args, language, several };
 
+  // A Python module or a Java class is started by its name, so look up the file that holds it.
   const byName =
     interpreter === 'python3' && options.at(-1) === '-m' ? moduleFile(facts, entry) : classFile(facts, options);
   if (byName !== null) {
@@ -46,6 +50,7 @@ function isForDevelopment(facts: Facts, word: string): boolean {
   return file === undefined ? /^--(?:watch|hot)$/.test(word) : !isTracked(facts, relative(file));
 }
 
+/** For each interpreter, the language whose packages must be installed for it. */
 const LANGUAGES: Readonly<Record<string, Started['language']>> = {
   node: 'node',
   bun: 'node',

@@ -9,7 +9,10 @@ const PLACEHOLDERS: Readonly<Record<string, string>> = {
 };
 const PLACEHOLDER = new RegExp(Object.keys(PLACEHOLDERS).join('|'), 'g');
 
-/** Converts an argument's placeholders to slots: `{port}` on its own, or inside text as in `--port={port}`. */
+/**
+ * Converts the `{name}` marks in an argument to a recipe's placeholders: `{port}` on its own, or inside text as in
+ * `--port={port}`.
+ */
 export function wordFrom(word: string): ProposedArgument {
   const slot = PLACEHOLDERS[word];
   return slot === undefined ? word.replaceAll(PLACEHOLDER, (name) => `{${PLACEHOLDERS[name]}}`) : { slot };

@@ -230,7 +230,7 @@ function variablesOf(order: AdditionOrder, binding: string, server: WrittenServe
     variable,
     serverValue(kind, link, variable),
   ]);
-  // The values name the default link or store in their slots. Put this app's own name there.
+  // The values name the default link or store in their placeholders. Put this app's own name there.
   const [defaultSlotName, slotName] = store === null ? [kind, link] : ['db', id];
   const values = Object.entries<string>({ ...discovered, ...Object.fromEntries(given) }).map(
     ([name, value]) => [name, value.replaceAll(`:${defaultSlotName}}`, `:${slotName}}`)] as const,

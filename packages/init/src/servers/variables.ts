@@ -18,7 +18,7 @@ const WORKER_VARIABLES: ReadonlyMap<string, string> = new Map([
   ['resque', 'REDIS_URL'],
 ]);
 
-/** The slot text that stands for one part of a server's login. */
+/** The placeholder text that stands for one part of a server's login. */
 export function serverSlot(kind: ServerProduct, link: string, part: LoginPart): string {
   if (SERVERS[kind].store !== null) return loginSlot(part);
   const [host, port, password] = ['host', 'port', 'secret'].map((field) => `{dependency-${field}:${link}}`);

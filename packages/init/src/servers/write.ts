@@ -109,7 +109,7 @@ export function withServer(
     const undo = namesDefaults(sections) ? '' : '\nrequire_undo = true';
     const more = `\ntransition = "migrate"${undo}${overlaps ? '\noverlap = true' : ''}`;
     const [, state] = sectionsOf(`\n${stateText(stateRoot, more, namesDefaults(sections))}`);
-    // Remove the alternate user: two users would take turns, and only one can own the data.
+    // Remove the alternate user: two users would run the service by turns, and only one can own the data.
     if (!overlaps) sections = withKey(sections, 'workload', 'alternate_user', null, '');
     if (state !== undefined) sections = withSection(sections, state, () => false);
   }

@@ -4,7 +4,7 @@ import type { ProposedArgument } from '../model.ts';
 
 /** One change of the files. A section is named as `sectionsOf` names it. */
 export type TrialEdit =
-  /** The value may hold slots in braces. */
+  /** The value may hold placeholders in braces. */
   | { readonly kind: 'variable'; readonly name: string; readonly value: string }
   /** Idunn generates the value, or the operator gives it. */
   | { readonly kind: 'generated' | 'asked'; readonly name: string }

@@ -65,7 +65,7 @@ export function patchedBinding(text: string, corrections: readonly TrialCorrecti
     if (edit.kind !== 'table' || edit.section.startsWith('step')) continue;
     if (valueIn(sections, 'state', 'root') === undefined) {
       const [, state] = sectionsOf(`\n${stateText(stateRoot, '', namesDefaults(sections))}`);
-      // Remove the alternate user: two users would take turns, and only one can own the data.
+      // Remove the alternate user: two users would run the service by turns, and only one can own the data.
       const single = withKey(sections, 'workload', 'alternate_user', null, '');
       sections = state === undefined ? single : withSection(single, state, () => false);
     }

@@ -42,7 +42,7 @@ export function writeFindings(start: TrialStart): readonly TrialFinding[] {
   );
 
   const places = Map.groupBy(writes, (write) => `${write.place} ${write.store ?? pathToKeep(start, write)}`);
-  // Only the outermost places get findings, because keeping a directory keeps everything below it.
+  // Only the outermost paths get findings, because keeping a directory keeps everything below it.
   const outermost = [...places].filter(([id]) => [...places.keys()].every((other) => !id.startsWith(`${other}/`)));
   const unseen = seen.unseen.filter(({ what }) => what === 'written');
   return [

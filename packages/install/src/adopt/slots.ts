@@ -1,4 +1,4 @@
-// Rewrites a unit's arguments and variables for a recipe, with slots in place of its address and data paths.
+// Rewrites a unit's arguments and variables for a recipe, with placeholders in place of its address and data paths.
 
 import { basename, relative, resolve } from 'node:path';
 import type { AdoptedStore } from '@idunn/client';
@@ -23,7 +23,7 @@ export function slotOf(path: string, stores: readonly AdoptedStore[]): string | 
 const ADDRESS = /^(--?[\w-]+=)?(?:(\[[\da-f:]+\]|[\d.]+|localhost|)(:))?(\d+)$/;
 const LISTEN_NAME = /PORT|BIND|LISTEN|ADDR|HOST/i;
 
-/** An argument, or the value of the variable `name`, with slots for the unit's address and data. */
+/** An argument, or the value of the variable `name`, with placeholders for the unit's address and data. */
 export function withSlots(word: string, name: string | null, { listen, stores, paths }: Moved): string {
   for (const [before, text, after] of pathsIn(word)) {
     const slot = slotOf(paths.get(text) ?? '', stores);

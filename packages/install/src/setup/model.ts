@@ -51,7 +51,7 @@ export interface UnitState {
   readonly active: string;
   readonly pid: number;
   readonly killMode: string;
-  /** The stamp of the unit's text that the running daemon was started from. */
+  /** A short digest of the unit's settings from which the running daemon was started. `null` if it has none. */
   readonly stamp: string | null;
 }
 

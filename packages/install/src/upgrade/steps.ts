@@ -19,21 +19,26 @@ export interface Intent {
 
 /** What an upgrade does to a machine. Each effect observes first, so it is safe to repeat (I6). */
 export interface UpgradeEffects {
+  /** Stores the intent of the upgrade durably. `null` deletes it. */
   save(intent: Intent | null): Promise<void>;
   current(): Promise<KeptVersion | null>;
+  /** Points the symbolic link at a version. `null` removes the link. */
   point(link: VersionLink, to: KeptVersion | null): Promise<void>;
   /** Whether a daemon of this version responds. */
   runs(version: KeptVersion): Promise<boolean>;
   /** Stops every daemon of the fleet and waits until they are gone. */
   stop(): Promise<Answer<unknown>>;
-  /** Keeps a verified copy of the records as this version left them. */
+  /** Saves a verified backup of the record store, as this version of Idunn left it. */
   saveRecords(version: KeptVersion): Promise<Answer<unknown>>;
   /**
-   * Restores that copy if the version cannot read the records. In that case, returns where the newer records were
-   * moved.
+   * Restores the backup from `saveRecords` if this version cannot read the present records. Returns the path to which
+   * the present records were moved, or `null` if they stay.
    */
   fitRecords(version: KeptVersion): Promise<Answer<string | null>>;
-  /** Undoes `fitRecords`: restores the records from `aside`, and puts the version's copy back. */
+  /**
+   * Undoes `fitRecords`. The newer records at the path `aside` become the live ones again, and the older records go
+   * back to being this version's backup.
+   */
   regainRecords(version: KeptVersion, aside: string): Promise<Answer<unknown>>;
   /** Ends the helpers that the daemon of this version would not replace by itself. */
   endNewerHelpers(version: KeptVersion): Promise<void>;

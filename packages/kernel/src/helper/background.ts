@@ -22,9 +22,9 @@ export interface BackgroundWork {
   addDisk(directory: string, writer?: 'engine'): Promise<void>;
   /** Whether the work was cancelled because a disk ran short. */
   lacksDisk(): boolean;
-  /** How long the work has waited for CPU or for its turn. */
+  /** How long the work has waited for CPU or in a queue. */
   waitedMs(): number;
-  /** Marks the work as waiting for its turn, until the returned function is called. */
+  /** Marks the work as waiting in a queue, until the returned function is called. */
   enterQueue(): () => void;
   /** Records a possible kill. Work that explains no failures omits this. */
   noteKill?(note: KillNote): void;

@@ -11,7 +11,10 @@ interface LogBounds {
   readonly linesPerSecond: number;
 }
 
-/** JSON lines in one file of at most `maxBytes`, with one file before it (`.1`); a flood is cut and counted. */
+/**
+ * JSON lines in one file of at most `maxBytes`, with one file before it (`.1`); lines above the rate limit are dropped
+ * and counted.
+ */
 export function boundedLog(path: string, { maxBytes, linesPerSecond }: LogBounds, clock: Clock): EventLogFile {
   let file = openSync(path, 'a', 0o600);
   let size = statSync(path).size;

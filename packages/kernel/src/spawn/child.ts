@@ -7,7 +7,7 @@ import type { SpawnCalls } from './calls.ts';
 const [P_ALL, P_PID] = [0, 1];
 const [WNOHANG, WEXITED, WNOWAIT] = [1, 4, 0x100_0000];
 const CLD_EXITED = 1;
-/** `siginfo_t`, and the places of `si_code`, `si_pid` and `si_status` in it. */
+/** `siginfo_t`, and the positions of `si_code`, `si_pid` and `si_status` in it. */
 const info = new Int32Array(32);
 const [CODE, PID, STATUS] = [2, 4, 6];
 const LONGEST_TIMER_MS = 2 ** 31 - 1;

@@ -27,7 +27,7 @@ const lineSchema = z.strictObject({
   detail: z.record(z.string(), z.json()),
 });
 
-/** Turns a draft into the line that follows `head`. */
+/** Turns an entry that has no hash yet into the line that follows `head`. */
 export function chained(head: Head, draft: AuditDraft): AuditLine {
   const line = { ...draft, schema: 'idunn.audit/v1', sequence: head.sequence + 1, previous: head.digest } as const;
   return { ...line, digest: digestJson(line) };

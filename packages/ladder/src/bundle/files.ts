@@ -78,7 +78,7 @@ export class DraftDirectory {
     this.#draft = `${place}.partial`;
   }
 
-  /** Starts a new draft, removing what an earlier attempt left unfinished. */
+  /** Starts a new temporary directory, removing what an earlier attempt left unfinished. */
   static async begin(place: string): Promise<DraftDirectory> {
     const draft = new DraftDirectory(place);
     await draft.discard();

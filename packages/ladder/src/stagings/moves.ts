@@ -9,7 +9,7 @@ export { missingKeys } from '../guard/keys.ts';
 
 export const PRODUCTION = 'production';
 
-/** What a service's binding or status says about its place in a ladder. */
+/** What a service's binding or status says about its position in a ladder. */
 interface ServiceFacts {
   readonly target: string;
   readonly stagingOf?: string | undefined;

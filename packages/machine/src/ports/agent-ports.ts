@@ -48,7 +48,7 @@ export interface AgentPorts {
   readonly channel: ChannelPort;
   readonly lease: LeasePort;
   readonly jobs?: JobPort;
-  /** An agent on Windows has none. */
+  /** An agent on Windows has no router, and so lacks this port. */
   readonly route?: RoutePort;
   readonly routeSettings?: RouteSettingsPort;
   readonly certificates?: CertificatePort;

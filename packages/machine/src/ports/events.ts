@@ -7,7 +7,7 @@ import { incarnation } from './route-calls.ts';
 /** Per machine, the maximum number of reported programs and of relayed connections. */
 export const PROGRAMS_LIMIT = 1_024;
 
-/** On the agent's monotonic clock. */
+/** A time on the agent's monotonic clock. */
 const atMs = z.number();
 const named = { target: name, activation: name };
 

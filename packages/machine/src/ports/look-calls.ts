@@ -7,7 +7,7 @@ import { count, list, object, outcome, plan, rehearsal, text } from './common-sh
 import { aboutPlan, type CallRows } from './row.ts';
 import type { RemoteStreams, ServedStreams } from './streams.ts';
 
-/** A longer line of progress is cut, so that each event fits into one chunk. */
+/** A longer line of progress is truncated, so that each event fits into one chunk. */
 const TEXT_CHARACTERS = 1_000;
 
 /** Each chunk of a look's stream is one event. The copy ends when that stream is closed. */

@@ -51,7 +51,7 @@ export interface RemotePorts extends AgentPorts {
   close(): void;
 }
 
-/** Adds the members of `own` to a stub, preserving the getters of both. */
+/** Adds the members of `own` to a port's remote stub, preserving the getters of both. */
 const over = <Stub extends object, Own extends object>(stub: Stub, own: Own): Omit<Stub, keyof Own> & Own =>
   Object.create(Object.prototype, {
     ...Object.getOwnPropertyDescriptors(stub),

@@ -11,7 +11,7 @@ export interface AgentSetup {
   /** A path in `dataDirectory` needs no grant. `command` is how the machine's owner runs the agent. */
   describe(): Promise<{ readonly isRoot: boolean; readonly dataDirectory: string; readonly command: string }>;
   missing(services: readonly ServiceNeeds[]): Promise<MissingGrants>;
-  /** Creates a state root in a granted place, with these directories in it. */
+  /** Creates a state root in a granted directory, with these directories in it. */
   createRoot(target: string, root: string, inside: readonly string[]): Promise<Outcome<'created'>>;
 }
 

@@ -10,7 +10,7 @@ const link = z.union([
   object({ kind: z.literal('foreign'), what: text }),
 ]);
 
-/** The subject of a call that only reads or removes. Such a call needs the site's paths, but no power. */
+/** The subject of a call that only reads or removes. Such a call needs the site's paths, but no other grant. */
 const ofPlaces = (of: StaticPlan): CallSubject => ({ target: of.target, paths: sitePaths(of.site) });
 const ofPlan = (of: StaticPlan): CallSubject => ({ target: of.target, plan: of });
 const ofRelease = (site: SiteRelease): CallSubject => ofPlan(site.plan);

@@ -17,7 +17,7 @@ export interface AgentTools {
 }
 
 export interface AgentServers extends Required<Pick<LocalHost, 'redisWrites'>> {
-  /** Copies a snapshot of the server `target` beside a backup of its app. `null` leaves that place empty. */
+  /** Copies a snapshot of the server `target` beside a backup of its app. `null` leaves nothing there. */
   placeSnapshot(target: string, snapshot: string | null, place: string): Promise<void>;
 }
 

@@ -26,7 +26,7 @@ interface Connection {
 
 /**
  * The workloads' connections. Each holds at most one incomplete line, one unprocessed presence and one that came too
- * early. Connections take turns and each user has a quota, so that none can starve the others.
+ * early. Connections are served round-robin, and each user has a quota, so that none can starve the others.
  */
 export function workloadConnections(ports: {
   readonly observer: Observer;

@@ -12,7 +12,7 @@ interface Reserve {
 }
 
 const TO_GROW: Reserve = { memoryShare: 0.1, diskBytes: 2 * 1024 ** 3 };
-/** Larger than `TO_GROW`, so that a small change in use does not add and remove a machine in turn. */
+/** Larger than `TO_GROW`, so that a small change in use does not add and remove a machine again and again. */
 const TO_SHRINK: Reserve = { memoryShare: 0.2, diskBytes: 4 * 1024 ** 3 };
 
 interface MeasuredMachine extends Measured {

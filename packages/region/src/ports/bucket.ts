@@ -2,7 +2,7 @@ import type { Evidence, Outcome } from '@idunn/kernel';
 
 export interface BucketObject {
   readonly bytes: Uint8Array;
-  /** The store's tag of exactly this content, for a conditional write. */
+  /** The object store's tag (ETag) of exactly this content, for a conditional write. */
   readonly version: string;
 }
 
@@ -20,7 +20,7 @@ export interface Listed {
   readonly key: string;
   readonly version: string;
   readonly bytes: number;
-  /** By the store's clock. */
+  /** When the object was last written, by the object store's clock. */
   readonly modifiedMs: number;
 }
 

@@ -3,7 +3,7 @@ import type { Claim, Loss, Source } from '../model/claim.ts';
 
 /** A problem that the operator should see. It stays open as long as its cause is listed. */
 export interface Trouble {
-  /** A service, or a member. */
+  /** The service or the member that has the problem. */
   readonly subject: string;
   readonly code: string;
   readonly detail: string;
@@ -35,7 +35,7 @@ export interface Claims {
   askForSite(service: string): void;
   /** Services that are leaving, arriving or being prepared for on this machine. */
   moving(): readonly string[];
-  /** Resolves when this machine takes part in no move that holds requests, or after `withinMs`. */
+  /** Resolves when this machine takes part in no move that keeps requests waiting, or after `withinMs`. */
   afterCuts(withinMs: number): Promise<void>;
   troubles(): readonly Trouble[];
   subscribe(listener: (event: MoveEvent) => void): void;

@@ -19,7 +19,7 @@ export interface OwnSending extends Sending {
   readonly stamp: number;
   /** How long a scan of the service's files takes. Every flush needs that long, however little has changed. */
   readonly scanMs?: number;
-  /** Its files are scanned again and again, because the kernel gave no watch for a directory. */
+  /** The service's files are scanned again and again, because the kernel gave no watch for a directory. */
   readonly isPolled?: true;
 }
 

@@ -1,14 +1,14 @@
 import type { Evidence, Outcome } from '@idunn/kernel';
 import type { RegionMember } from '../model/member.ts';
 
-/** Proves the end of another machine. */
+/** Proves that another machine's boot has ended, so that nothing of it can still write. */
 export interface MachineEnd {
   readonly how: 'program' | 'aws-ec2';
   /** Only `seen` is a proof. Every other outcome is `unknown` (R4). */
   prove(member: Pick<RegionMember, 'name' | 'identity'>): Promise<Evidence<'off'>>;
 }
 
-/** Adds machines to the region's group, and takes spare ones away. */
+/** Adds machines to the region's group, and removes those that are no longer needed. */
 export interface Scale {
   grow(): Promise<Outcome<'asked'>>;
   shrink(machine: string): Promise<Outcome<'asked'>>;

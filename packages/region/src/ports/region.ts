@@ -135,6 +135,9 @@ export interface Region {
   dismiss(service: string): Promise<Outcome<'dismissed'>>;
   /** Until the daemon starts again, this machine takes part in no move. Refused while one is open here. */
   beginUpdate(): Promise<Outcome<'begun'>>;
-  /** Raises the floor to this version's format, and returns it. Refused while a member may run an older version. */
+  /**
+   * Raises the format that every member reads (the floor) to this version's format, and returns it. Refused while a
+   * member may run an older version.
+   */
   raiseFloor(): Promise<Outcome<number>>;
 }

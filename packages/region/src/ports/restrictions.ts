@@ -25,7 +25,10 @@ export type RestrictedStep = 'take' | 'keep' | 'deploy';
 
 /** The revocations, freezes and policies that this machine's engine obeys. */
 export interface OwnRestrictions {
-  /** Reads this machine's restrictions that concern the region. Any that it does not return are left alone. */
+  /**
+   * Returns this machine's restrictions that concern the region. Only those are synchronized with the bucket, so the
+   * region neither uploads nor changes any other.
+   */
   read(shared: SharedRestrictions): Promise<readonly OwnEntry[]>;
   /** Refuses a step if a restriction that could forbid it is not in force on this machine. */
   whyNot(step: RestrictedStep, service: string, read: RestrictionsRead): Promise<Refusal | null>;

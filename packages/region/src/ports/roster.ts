@@ -29,7 +29,7 @@ export interface EndProof {
 export interface Roster {
   /** Every member, this one too. */
   peers(): readonly SeenMember[];
-  /** The format that every member reads. It is 1 until the bucket has answered. */
+  /** The format that every member reads. This floor is 1 until the bucket has answered. */
   floor(): number;
   proofOf(run: Run): EndProof | null;
   /** How long a member's beat has not changed, counting only while this machine could read it and send its own. */

@@ -4,7 +4,9 @@ import type { Needs } from '../model/field-schemas.ts';
 
 /** What this machine's own records say of a service. */
 export interface LocalService extends LocalData {
-  /** `admitted`: a process is admitted, or is being restarted. `stopped`: it is down, has left, or never ran. */
+  /**
+   * `admitted`: a process is admitted, or is being restarted. `stopped`: the service is down, has left, or never ran.
+   */
   readonly state: 'admitted' | 'stopped';
   /** What an operator did on this machine: `down`, `remove` or a hold. A move does not change it. */
   readonly wanted: 'running' | 'down' | 'held' | 'removed';

@@ -273,7 +273,7 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
     const earlier = await findLendingRelease(release.target);
     for (const { name } of inspected.value.damaged) {
       const [to, file] = [join(releaseDirectory(directory, release.release), name), files.get(name)];
-      // The draft is on the release's disk but outside its directory, so a crash adds no file to the release.
+      // The temporary file is on the release's disk but outside its directory, so a crash adds no file to the release.
       const draft = `${releaseDirectory(directory, release.release)}.new`;
       await rm(draft, { force: true });
       // Copy from the build, or else from the newest release, whose layers the build omits.

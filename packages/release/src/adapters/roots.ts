@@ -27,7 +27,7 @@ export function createRoots({ cache, releases }: Pick<Directories, 'cache' | 're
 
     /**
      * Sends the target's new files to `folder`, or to the fleet's directory if it is `undefined`. If that changes the
-     * place, the old caches are deleted.
+     * directory, the old caches are deleted.
      */
     async use(target: string, kind: RootKind, folder: string | undefined): Promise<void> {
       if (folder !== undefined) {

@@ -106,7 +106,7 @@ const nameOf = (build: Digest): string => build.slice('sha256:'.length);
 export function createBuildShelf({ directory, releases, stages, key, ids }: BuildShelfOptions): BuildShelf {
   const importDirectory = (build: Digest): string => join(directory, nameOf(build));
 
-  /** Fills a draft directory next to the destination, then renames it into place. */
+  /** Fills a temporary directory next to the destination, then renames it into place. */
   async function publish(
     parent: string,
     build: Digest,

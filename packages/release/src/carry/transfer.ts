@@ -29,7 +29,7 @@ function unpacked<T>(
   { cache, ids, plan, archive }: Arrival,
   use: (scratch: string, artifacts: readonly SealedArtifact[]) => Promise<Outcome<T>>,
 ): Promise<Outcome<T>> {
-  // The sweep of the uploads deletes what a crash leaves here.
+  // The clean-up of the uploads deletes what a crash leaves here.
   const scratch = join(uploadsDirectory(cache, plan.target), `.${ids.fresh('partial')}`);
   return orDiskRefusal(`Receiving a build of ${plan.target}`, async () => {
     try {

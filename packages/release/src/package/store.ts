@@ -34,7 +34,7 @@ export function createBlobStore(releases: string, clock: Clock) {
   return {
     inTurn,
 
-    /** Creates the directory of a package or a draft, and marks it as used. */
+    /** Creates the directory of a finished or an unfinished package, and marks it as used. */
     async open(name: Digest | { readonly draft: string }): Promise<string> {
       const place = typeof name === 'string' ? placeOf(directory, name) : join(directory, name.draft);
       await mkdir(place, { recursive: true, mode: 0o700 });

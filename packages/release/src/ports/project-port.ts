@@ -40,7 +40,10 @@ export interface ProjectOrder extends ProjectFiles {
   /** Set if the binding has a number of containers. */
   readonly scale?: {
     readonly counts: Readonly<Record<string, number>>;
-    /** The binding's `replicas`. It is for the first website, or the only service, unless `counts` names that. */
+    /**
+     * The binding's `replicas`. It applies to the first website or the only service, unless `counts` names that
+     * service.
+     */
     readonly main: number;
     /** Several containers may write to one volume. */
     readonly sharedWriters: boolean;
@@ -112,7 +115,7 @@ export interface CommitReader {
   abandoned(target: string, ...request: Parameters<ProjectPort['abandoned']>): Promise<Outcome<readonly string[]>>;
 }
 
-/** A question to one port of a running container. With `url`, it is asked for that as if behind the router. */
+/** A probe of one port of a running container. With `url`, the probe requests that URL as the router would. */
 export interface PortProbe {
   readonly service: string;
   readonly port: number;

@@ -17,8 +17,8 @@ export type ReleaseProgress = (note: {
   readonly step: string;
   readonly text: string;
   /**
-   * How long the work has waited for CPU or for its turn since it last reported a wait. The deadline is extended by
-   * this time. A note that reports a wait is not shown if its text is empty.
+   * How long the work has waited for CPU or in a queue since it last reported a wait. The deadline is extended by this
+   * time. A note that reports a wait is not shown if its text is empty.
    */
   readonly waitedMs?: number;
 }) => void;

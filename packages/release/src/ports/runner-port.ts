@@ -12,7 +12,7 @@ export interface RunRequest {
   readonly grant: RunnerGrant;
   /** The plan's `cacheClearedBy`. A container engine reuses no layer that was built before the cache was cleared. */
   readonly cacheClearedBy?: string | undefined;
-  /** Set for a preview's step. */
+  /** For a preview's step: the service that it is a preview of. */
   readonly previewOf?: string | undefined;
   /** Set for the step of a tenant's service. */
   readonly tenant?: string | undefined;

@@ -24,15 +24,22 @@ export interface StagePort {
   list(): Promise<readonly StageId[]>;
 }
 
-/** The fingerprints of the files that Idunn puts into a stage, and the spare files of the target's last stage. */
+/**
+ * Tracks the files that Idunn puts into a build's working directory (its stage), to tell later which ones a step has
+ * changed. It can also reuse the unchanged files of the target's last build, which are called spare.
+ */
 export interface StageFilesPort {
+  /** Whether the last build has left this file for reuse. */
   hasSpare(file: ArtifactFile): boolean;
-  /** Moves these spare files into the tree. Returns false if one has changed since it was kept. */
+  /** Moves these files of the last build into the tree. Returns false if one has changed since it was kept. */
   fill(files: readonly ArtifactFile[]): Promise<boolean>;
-  /** Call this as soon as a file of the source is written. */
+  /** Records the fingerprint of a source file. Call this as soon as the file is written. */
   add(file: ArtifactFile): void;
   readonly changeOwner: ChangeOwner;
-  /** Call this after each step. */
+  /**
+   * Call this after each build step. It drops the fingerprints of the newest files, because a write in the same clock
+   * tick would not change their ctime.
+   */
   forgetNewest(): void;
 }
 
@@ -61,13 +68,13 @@ export interface BlobDigests {
 export type LayersOrigin = 'built' | 'received';
 
 interface InstallOptions {
-  /** Without this, the release shares no layer with other targets. */
+  /** Where the image's layers come from. Without this field, the release shares no layer with other targets. */
   readonly layers?: LayersOrigin | undefined;
-  /** Without this, the release has no file in common with an earlier or a later one. */
+  /** Unless this is true, the release shares no file on disk with an earlier or a later one. */
   readonly mayShare?: boolean;
   /** Returns the tree from which to take a path, or `undefined` if the path is in the stage's own tree. */
   readonly treeOf?: ((path: string) => string | undefined) | undefined;
-  /** The service's own place for releases, which must exist. */
+  /** The service's own directory for releases, which must exist. */
   readonly folder?: string | undefined;
   /** Called when the files are installed, while the stage still exists. */
   readonly whenCopied?: () => Promise<unknown> | undefined;

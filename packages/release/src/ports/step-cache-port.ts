@@ -26,7 +26,7 @@ export interface StepLookup {
 
 /** The results of cached steps, by target. Only one call per target may run at a time. */
 export interface StepCachePort {
-  /** `bypassed` says why the step must run as an ordinary one in this tree. */
+  /** Looks a step up in the cache. `bypassed` says why the step must run as an ordinary one in this tree. */
   look(cached: CachedStep): Promise<Outcome<StepLookup | { readonly bypassed: string }>>;
   /** Brings the target's entries within the plan's limits. */
   evict(plan: AnyPlan): Promise<void>;

@@ -40,6 +40,9 @@ export interface ToolPort {
 
 export interface ToolInstaller {
   resolve(name: ToolName, asked: string): Promise<Outcome<Pick<PinnedTool, 'version' | 'packages'>>>;
-  /** Fills `draft` with synced, read-only files that will work once it is renamed to the tool's directory. */
+  /**
+   * Fills the temporary directory `draft` with synced, read-only files that will work once it is renamed to the tool's
+   * directory.
+   */
   install(tool: PinnedTool, draft: string, say: (text: string) => void): Promise<Outcome<unknown>>;
 }

@@ -40,7 +40,7 @@ export async function unpack(unpacking: Unpacking, signal: AbortSignal): Promise
   }
 }
 
-/** Returns the artifact's path: the draft, or something inside it. */
+/** Returns the artifact's path: the temporary path `draft`, or something inside it. */
 async function unpackInto(draft: string, unpacking: Unpacking, signal: AbortSignal): Promise<string> {
   const { spec, programs, file, limitBytes } = unpacking;
   // A file that is never executed is data, and its program may expect it to stay packed.

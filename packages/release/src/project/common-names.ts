@@ -35,7 +35,7 @@ function withPeers({ bindings }: Bindings, own: Binding, names: readonly CommonN
   });
 }
 
-/** Asks for a shared network in the place of an external one that another project creates. */
+/** Asks for a shared network instead of an external one that another project creates. */
 export function withSharingOffers<Survey extends Pick<ProjectSurvey, 'commonNames' | 'neededGrants'>>(
   fleet: Bindings,
   own: Binding,

@@ -70,8 +70,8 @@ export function projectOrder(binding: Binding, compose: ComposeBinding): Project
 }
 
 /**
- * Planning reads the files before it binds the providers, and `${NAME:?}` needs a value even then. So a slot gets a
- * stand-in that is valid as a host, a port and a password. The build and the start get the plan's values.
+ * Planning reads the files before it binds the providers, and `${NAME:?}` needs a value even then. So a placeholder
+ * gets a stand-in that is valid as a host, a port and a password. The build and the start get the plan's values.
  */
 const textOf = (part: LaunchPart): string => ('literal' in part ? part.literal : '1');
 

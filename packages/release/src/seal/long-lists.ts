@@ -15,7 +15,7 @@ export const hasLongList = ({ files }: SealedArtifact): boolean => files.length 
 /** The name of a long list as a subject of the provenance. The release holds it compressed, as `<name>.zst`. */
 export const listName = (artifact: string): string => `${artifact}.files.json`;
 
-/** Returns the release as its records store it: each long list of files is cut to the files that the plan names. */
+/** Returns the release as its records store it: each long list of files is reduced to the files that the plan names. */
 export function abridged<R extends Pick<SealedRelease, 'artifacts' | 'longLists'>>(release: R): R {
   const { longLists = [] } = release;
   const artifacts = release.artifacts.map((artifact) => ({

@@ -100,7 +100,7 @@ export function localPackages(
 
 const toolStores = new WeakMap<LocalReleaseOptions, ToolPort>();
 
-/** The release service and the mover share one store, so that their installations take turns. */
+/** The release service and the mover share one store, so that their installations run one at a time. */
 function toolsOf(options: LocalReleaseOptions): ToolPort {
   const tools =
     toolStores.get(options) ??

@@ -100,7 +100,7 @@ export function createToolStore(options: ToolStoreOptions): ToolPort {
         await rename(join(draft, name), tool.directory);
         await chmod(tool.directory, 0o555);
         await syncPath(root);
-        // This call only touches the directory, so that a sweep does not take the new tool for stale.
+        // This call only touches the directory, so that a clean-up does not take the new tool for stale.
         await isInstalled(tool);
       }
       if (order.pins !== 'exact') await writeNote(PINS, basename(pinFile(order.target, name)), tool);

@@ -36,7 +36,7 @@ export class BlockUploader {
   readonly #ports: BlockUploadPorts;
   readonly #source: StorePosition | null;
   #isResumed = false;
-  /** The last cut, until all its files are in the bucket. */
+  /** The changes that were captured last, until all their files are in the bucket. */
   #unsent: CutChanges | null = null;
   #checkedMs = Number.NEGATIVE_INFINITY;
 
@@ -47,8 +47,8 @@ export class BlockUploader {
   }
 
   /**
-   * Uploads what an earlier round or daemon has cut. A new stamp gets its source as its first list. While this fails,
-   * the bucket is away, and no round freezes the service in vain.
+   * Uploads what an earlier round or daemon has captured. A new stamp gets its source as its first list. While this
+   * fails, the bucket is away, and no round freezes the service in vain.
    */
   async resume(store: StorePlace, signal: AbortSignal): Promise<void> {
     if (!this.#isResumed) {

@@ -108,7 +108,7 @@ export class Asides {
     }
   }
 
-  /** Resolves when all due data has been verified or deleted. Failures are retried in the next sweep. */
+  /** Resolves when all due data has been verified or deleted. Failures are retried in the next clean-up. */
   #sweep(): Promise<void> {
     return this.#turns.take('', async () => {
       for (const { id } of this.#all.values())
@@ -144,7 +144,7 @@ export class Asides {
         { stamp, position: positions[store.id] ?? 0 },
         path,
       );
-      // `absent` means no difference. An `unknown` result is tried again in later sweeps, until the data is old.
+      // `absent` means no difference. An `unknown` result is tried again in later clean-ups, until the data is old.
       if (difference.kind === 'absent') continue;
       if (this.#ending.signal.aborted || (difference.kind === 'unknown' && !isOld)) return;
       await this.#save({ ...aside, state: 'kept' });

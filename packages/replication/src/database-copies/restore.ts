@@ -34,7 +34,7 @@ export async function restore(
   return (await file.stat()).size;
 }
 
-/** The chain to the last position that was cut at or before `atMs`. `null` if the stored pieces start later. */
+/** The chain to the last position that was captured at or before `atMs`. `null` if the stored pieces start later. */
 export async function chainAt(
   shelf: PieceShelf,
   atMs: number,

@@ -20,7 +20,8 @@ const END_MS = 2_000;
 const ARRIVAL = { everyMs: 25, withinMs: 3_000 } as const;
 
 /**
- * Asks the WAL reader at intervals to write one database's new commits into pieces (a cut), and uploads them in order.
+ * Asks the WAL reader at intervals to write one database's new commits into spool files, called pieces, and uploads
+ * them in order.
  */
 export class Sender {
   readonly order: HoldOrder;

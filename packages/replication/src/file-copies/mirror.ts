@@ -34,7 +34,7 @@ interface Update extends MirrorPorts, Place {
   readonly at: (path: string) => Buffer;
   /** The directories that need their mode and a sync at the end. */
   readonly touched: Set<string>;
-  /** The digests of removed files. They wait among the drafts, for reuse at another path. */
+  /** The digests of removed files. They wait among the temporary files, for reuse at another path. */
   readonly spare: Set<string>;
 }
 

@@ -136,12 +136,12 @@ export interface Answers {
   /** The other router's reply, or why there was none. */
   readonly 'region-ask': News | { readonly because: string };
   readonly 'region-read': RegionReport;
-  /** The key that lets another router in. */
+  /** The key with which another router may forward the service's requests to this one. */
   readonly 'forward-accept': string;
   readonly 'forward-reach': Reached;
   readonly 'forward-hold': 'done';
   readonly 'forward-pass': 'done';
-  /** Whether the router holds or passes on the service's requests. */
+  /** True while the service moves away: this router keeps its requests waiting, or forwards them to another machine. */
   readonly 'forward-read': boolean;
   readonly 'forward-end': 'done';
 }

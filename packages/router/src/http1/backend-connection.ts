@@ -38,7 +38,7 @@ export class BackendConnection implements Backend {
   isKept = false;
   /** False if the connection must close after the current response. */
   reusable = true;
-  /** How many sweeps of the pool found this connection idle. */
+  /** How many of the pool's periodic checks found this connection idle. */
   idleSweeps = 0;
 
   constructor(socket: Socket, owner: ConnectionOwner, beginsIdle = false) {

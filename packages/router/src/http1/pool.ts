@@ -7,7 +7,8 @@ import type { Backend, BackendEvents, Pool } from '../proxy/sides.ts';
 import { BackendConnection, type ConnectionOwner } from './backend-connection.ts';
 
 /**
- * A connection is closed once this many sweeps have found it idle. That is at least one sweep before `backendIdleMs`.
+ * A connection is closed once this many periodic checks have found it idle. That is at least one check before
+ * `backendIdleMs`.
  */
 const IDLE_SWEEPS = 4;
 

@@ -117,7 +117,8 @@ export class ClientStream implements ClientSide {
   }
 
   /**
-   * Sets a timeout on a stream that outlives its response. Most streams close before a sweep, and never need a timer.
+   * Sets a timeout on a stream that outlives its response. Most streams close before the next periodic check, and never
+   * need a timer.
    */
   sweep(): void {
     if (!this.#needsTimeout) return;

@@ -28,7 +28,9 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   readonly #client: ClientSide;
   readonly #head: RequestHead;
   readonly #body: KeptBody;
+  /** Set if the request is Idunn's own check of the route, and not a client's. */
   readonly #nonce: string | null;
+  /** During a rollout, this chooses between the incumbent and the candidate, and counts the result. */
   readonly #placement: Placement | null;
   readonly #begunMs: number;
   #member: Upstream | null = null;
@@ -45,6 +47,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   #triedFresh = false;
   #sentAgain = false;
   #over = false;
+  /** This exchange's position in its member's list of open requests. Only the member writes it. */
   index = 0;
 
   constructor(route: ServingRoute, client: ClientSide, head: RequestHead) {
@@ -87,10 +90,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     this.#backend?.resume();
   }
 
-  /**
-   * Forwards the half-close, so that the service decides as it would on a direct connection. If that is impossible,
-   * treats the client as gone.
-   */
+  /** Forwards the half-close, so the service decides as on a direct connection. Failing that, the client is gone. */
   clientHalfClosed(): void {
     const isGone = this.#isWaiting || this.#backend?.halfClose === undefined;
     this.#waiter?.abandon();
@@ -110,6 +110,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   answered(head: AnswerHead): void {
     this.#stopTimer();
     const refusal = this.#member?.identity === null ? refusalIn(head) : null;
+    // If a rollout's candidate has rejected the request without acting on it, `handBack` gives it to the incumbent.
     const mayRepeat = head.rejectedBeforeEffect && this.#body.replayable;
     if (refusal !== null) this.#refuse(refusal);
     else if (mayRepeat && this.#placement?.handBack() === true) this.#redispatch();
@@ -154,6 +155,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     // error.
     const hasLeft = this.#client.halfClosed && (failure === 'lost' || failure === 'stale');
     if (hasLeft) return this.#abort();
+    // During a rollout, the request may cross over from the candidate to the incumbent, or the other way.
     const mayCross = member !== null && this.#placement?.mayCross(member, failure) === true;
     const hasOther = mayCross || (member !== null && this.#route.hasOther(member));
     const mayMove = this.#avoided === null && this.#answer === null && hasOther;
@@ -185,11 +187,13 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     })();
   }
 
+  /** The member is about to stop. A request that is safe to repeat is dispatched again, to reach the next member. */
   recall(): void {
     if (this.request?.isRepeatable === true && !this.#isWaiting) this.#barrier(() => this.#redispatch())();
     else this.notice();
   }
 
+  /** The member's drain has reached its deadline, so this exchange must leave it. */
   cut(): void {
     this.#barrier(() => {
       if (this.#tunnel !== null) this.#tunnel.cut();
@@ -199,6 +203,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     })();
   }
 
+  /** The router to which the request was forwarded is silent. The request fails unless its response has begun. */
   silenced(): void {
     if (this.#answer === null) this.#barrier(() => this.#refuse('request-home-lost'))();
   }
@@ -264,6 +269,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
 
   #forward(fresh: boolean): void {
     const from = this.#nonce === null ? this.#head : null;
+    // `passes` counts how often other routers have forwarded this request.
     const member = this.#placement?.candidate ?? this.#route.pick(this.#client.passes ?? 0, from, this.#avoided);
     if (typeof member === 'string') return this.#refuse(member);
     this.#member = member;
@@ -276,10 +282,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     else if (trailers !== null && this.#client.halfClosed) this.clientHalfClosed();
   }
 
-  /**
-   * The service's timeout runs only while it has the whole request or accepts no more of it, never while the client is
-   * slow.
-   */
+  /** The service's timeout runs only while it has the whole request or accepts no more, not while a client is slow. */
   #send(piece: Buffer, trailers: string | null): 'blocked' | 'taken' {
     const isBlocked = this.#backend?.write(piece, trailers) === false;
     if (isBlocked && trailers === null) this.#client.pause();
@@ -301,10 +304,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     this.#withdrawTimer = null;
   }
 
-  /**
-   * The member did nothing, so the request is resent once to the new member. If none arrives, the client gets the
-   * rejection.
-   */
+  /** The member did nothing, so the new member gets the request, once. If none comes, the client gets the rejection. */
   #rejected(head: AnswerHead): void {
     const member = this.#member;
     if (member !== null && !this.#route.holding && !this.#route.has(member)) return this.#sendAgain();
@@ -355,6 +355,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
 
   /** Writes the last piece at the very end, because it lets the client start its next request. */
   #finish(piece: Buffer, trailers: string): void {
+    // A gRPC call (`isCall`) reports its result in the headers or trailers, and not in the HTTP status.
     if (this.#client.isCall === true) this.#placement?.callEnded(`${this.#answer?.lines ?? ''}${trailers}`);
     this.#route.quiescence?.finished(this.request);
     this.#close();

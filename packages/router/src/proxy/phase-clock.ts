@@ -1,11 +1,14 @@
 /**
- * How long a connection has been in its phase, measured by the sweeps. So a request reads no clock and sets no timer.
+ * How long a connection has been in its phase, measured by the periodic checks. So a request reads no clock and sets no
+ * timer.
  */
 export class PhaseClock {
   #phase: string | null = null;
   #sinceMs = 0;
 
-  /** Call this on activity. Otherwise a busy connection that happens to be idle at each sweep would time out. */
+  /**
+   * Call this on activity. Otherwise a busy connection that happens to be idle at each periodic check would time out.
+   */
   restart(): void {
     this.#phase = null;
   }

@@ -3,7 +3,7 @@ import { digest } from '../common.ts';
 import { secret } from './secret.ts';
 
 export const gitlink = z.object({
-  /** Relative to the top-level tree, even for a nested submodule. */
+  /** The submodule's path, relative to the top-level tree, even for a nested submodule. */
   path: z.string(),
   origin: z.string(),
   /** The ref of that origin that was proven to contain the commit. */
@@ -27,7 +27,7 @@ const anyRunner = {
 export const stepLimits = z.object({
   memoryBytes: z.number().nullable(),
   processes: z.number().nullable(),
-  /** Thousandths of one core. */
+  /** The CPU limit, in thousandths of one core. */
   cpuMillis: z.number().nullable(),
 });
 
@@ -95,7 +95,7 @@ export const stepCaching = z.object({
 export const dockerfileBuild = z.object({
   file: z.string(),
   context: z.string(),
-  /** Defaults to the last stage. */
+  /** The Dockerfile's stage to build. The default is the last one. */
   stage: z.exactOptional(z.string()),
   args: z.record(z.string(), z.string()),
   /** The image will run as its own users, if the container engine allows that. */
@@ -113,7 +113,7 @@ export const step = z.object({
   stage: z.enum(['build', 'test']),
   profile: z.string(),
   argv: z.array(z.string()).min(1),
-  /** Relative to the staged tree. */
+  /** The step's working directory, relative to the staged tree. */
   cwd: z.string(),
   timeoutMs: z.number(),
   outputLimitBytes: z.number(),
@@ -129,7 +129,7 @@ export const step = z.object({
 
 export const artifact = z.object({
   id: z.string(),
-  /** Relative to the staged tree, after the steps ran; for an input, its id. */
+  /** The artifact's path in the staged tree after the steps have run. For an input, this is its id. */
   path: z.string(),
   kind: z.enum(['file', 'directory']),
   /**

@@ -6,7 +6,10 @@ export const deadlines = z.object({
   startMs: z.number(),
   warmingMs: z.number(),
   handoverMs: z.number(),
-  /** The term of a `relinquish`: how long the incumbent waits for the follow-up to its response. */
+  /**
+   * How long the old version waits for the next order after it has paused its writes for a `relinquish`. This also
+   * limits a move of the lease.
+   */
   relinquishMs: z.number(),
   readyMs: z.number(),
   routeMs: z.number(),
@@ -14,9 +17,9 @@ export const deadlines = z.object({
 });
 
 export const steward = z.object({
-  /** A login; never root. */
+  /** The steward's Unix login. It is never root. */
   user: z.string(),
-  /** The freeze record, an absolute path. */
+  /** The absolute path of the file in which the steward records a freeze. */
   store: z.string(),
 });
 

@@ -34,7 +34,7 @@ export const health = z.discriminatedUnion('kind', [
         headers: z.exactOptional(z.record(z.string(), z.string())),
       }),
       z.object({ kind: z.literal('tcp') }),
-      /** Passes while the program runs. */
+      /** This probe passes while the program runs. */
       z.object({ kind: z.literal('process') }),
       z.object({ kind: z.literal('command'), argv: z.array(launchValue) }),
     ]),

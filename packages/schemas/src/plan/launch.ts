@@ -7,7 +7,7 @@ export const limits = z.object({
   memoryBytes: z.number().nullable(),
   processes: z.number().nullable(),
   openFiles: z.number().nullable(),
-  /** Thousandths of one core. If omitted, there is no limit. */
+  /** The CPU limit, in thousandths of one core. If omitted, there is no limit. */
   cpuMillis: z.exactOptional(z.number()),
   logBytes: z.number(),
   logFiles: z.number(),

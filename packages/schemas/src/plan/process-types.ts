@@ -12,7 +12,10 @@ export interface ProcessType {
   readonly name: string;
   /** `main`: the program or container behind the route. `one-off`: it runs to its end in each deployment. */
   readonly role: 'main' | 'worker' | 'one-off' | 'job';
-  /** It has a container of its own, with its own limits. Otherwise it runs in the main program's process tree. */
+  /**
+   * The process type has a container of its own, with its own limits. Otherwise it runs in the main program's process
+   * tree.
+   */
   readonly hasContainer: boolean;
   /** The ready-made image that its container runs; `null` for a built image, and without a container. */
   readonly image: string | null;

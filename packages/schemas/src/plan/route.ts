@@ -32,7 +32,7 @@ const login = z.object({
  * own fields describe the first website.
  */
 export const routeWebsite = z.object({
-  /** Unique in the route. A member lists its backend for this website under this name. */
+  /** The website's name, which is unique in the route. A member lists its backend for this website under this name. */
   name: z.string(),
   listen: listenAddress,
   names: z.array(z.string()),
@@ -111,11 +111,14 @@ export const site = z.object({
   releaseRoot: z.string(),
   /** The symbolic link that points to the served directory. */
   currentLink: z.string(),
-  /** The operator's file that each flip copies next to the artifact. `destination` is a single file name. */
+  /**
+   * The operator's file that each switch of the release copies next to the artifact. `destination` is a single file
+   * name.
+   */
   carry: z.object({ source: z.string(), destination: z.string() }).nullable(),
   /** The page that is served for a navigation to a path without a file, relative to the artifact. `null` means 404. */
   fallback: z.string().nullable(),
-  /** How long after a flip the hashed assets of earlier releases are still served. */
+  /** How long after a switch to a new release the hashed assets of earlier releases are still served. */
   keepAssetsMs: z.number(),
   /** Dotfile names that are served. */
   dotfiles: z.array(z.string()).optional(),

@@ -7,7 +7,7 @@ import { secret } from './secret.ts';
 export const stateStore = z.object({
   id: z.string(),
   kind: z.enum(STORE_KINDS),
-  /** Relative to the state root. */
+  /** The store's path, relative to the state root. */
   path: z.string(),
 });
 
@@ -18,7 +18,7 @@ export const postgresStore = z.object({
   secret,
   /** A pooler's `[{role}.PROJECT@]HOST:PORT`. Programs connect there; Idunn and migrations connect directly. */
   pooler: z.exactOptional(z.string()),
-  /** The variables that carry a program's login, each as a text with slots such as `{state-url:db}`. */
+  /** The variables that carry a program's login, each as a text with placeholders such as `{state-url:db}`. */
   variables: z.record(z.string(), z.string()),
   /** Two builds of the service may write side by side, if the rehearsal finds that the old one survives. */
   overlap: z.exactOptional(z.literal(true)),
@@ -29,7 +29,7 @@ export const postgresStore = z.object({
 });
 
 export const state = z.object({
-  /** Belongs to the target, never to a release (F20). */
+  /** The state's id. It belongs to the target, never to a release (F20). */
   stateId: z.string(),
   schema: z.string(),
   /** Schemas that this build can open; the schema itself is always among them. */
@@ -92,16 +92,18 @@ export const rehearsal = z.object({
 export const region = z.object({
   /** How many other machines keep a copy of the service's data, and so are ready to take over. */
   warmCopies: z.int(),
-  /** Services of one group go to different machines where that is possible. */
+  /** The name of a group. Services of one group go to different machines where that is possible. */
   group: z.string().nullable(),
   /** How often its stores of kind `files` are copied; `null`: continuously. */
   filesEveryMs: z.number().nullable(),
   /** Another machine takes the service when its home is silent. The fence in its database replaces the end proof. */
   failsOverOnSilence: z.exactOptional(z.literal(true)),
-  /** What it uses on its own machine, and so moves with: services, or something shared such as `network:NAME`. */
+  /**
+   * What the service uses on its own machine, and so moves with: services, or something shared such as `network:NAME`.
+   */
   beside: z.exactOptional(z.array(z.string())),
-  /** The one of those services that is the server of its store. */
+  /** The service in `beside` that is this service's database server. */
   storeIn: z.exactOptional(z.string()),
-  /** It is a server that Idunn runs. Its files are copied block by block, as they were at one instant. */
+  /** The service is a server that Idunn runs. Its files are copied block by block, as they were at one instant. */
   isServer: z.exactOptional(z.literal(true)),
 });

@@ -57,11 +57,11 @@ export const neededNoCopy = (
 
 /** How messages speak of a step. */
 export interface StepWords {
-  /** What has changed the data. */
+  /** The name that messages give to whatever has changed the data. */
   readonly change: string;
   readonly backup: string;
   readonly storeKeeps: string;
-  /** Says that nothing was undone. */
+  /** The text by which a message says that nothing was undone. */
   readonly notUndone: string;
 }
 

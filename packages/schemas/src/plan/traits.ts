@@ -23,7 +23,7 @@ export interface StateTraits {
    * before and after.
    */
   readonly comparesEveryRelease: boolean;
-  /** A deployment takes a backup even if that comparison finds no change. */
+  /** A deployment takes a backup even if its rehearsal finds no change in the data. */
   readonly backsUpEveryRelease: boolean;
   /**
    * Processes belong to the target, not to one activation. A process that the next activation does not change may keep

@@ -63,7 +63,7 @@ export type PlannedStep = Omit<Planned<typeof step>, 'argv'> & { readonly argv: 
  * the staged tree.
  */
 export type StepCaching = Planned<typeof stepCaching>;
-/** Paths are relative to the staged tree. */
+/** How to build a Dockerfile. Paths are relative to the staged tree. */
 export type DockerfileBuild = Planned<typeof dockerfileBuild>;
 export type ArtifactSpec = Planned<typeof artifact>;
 

@@ -32,7 +32,7 @@ const INSTANT_MS = 1 / 1_024;
 
 const options = { fleet: 'simulated', machine: 'local', observerTarget: null, targets: () => [TARGET] } as const;
 
-/** One step of the engine at work, over a draft of the world. */
+/** One step of the engine at work, over a working copy of the world. */
 interface Stepping {
   readonly draft: Draft;
   readonly setting: Setting;

@@ -20,7 +20,10 @@ import { BOOT, correlationOf, presenceOf, type SmallProgram, type SmallWorld } f
 /** The one row of a lease that is kept in a file. */
 const FILE = 'lease';
 
-/** The ports for one step on a draft. `unused` returns an identifier that the state does not contain. */
+/**
+ * The ports for one step on a working copy of the world. `unused` returns an identifier that the state does not
+ * contain.
+ */
 export function smallPorts(draft: Draft, sources: CompiledRefs, unused: (prefix: string) => string): EnginePorts {
   const observer = smallObserver(draft);
   return {

@@ -6,7 +6,9 @@ import { added, type Draft } from './draft.ts';
 import type { CompiledRefs } from './kinds.ts';
 import { handleOf, named, observedOf, type SmallProgram } from './world.ts';
 
-/** Starts, finds, observes and stops the programs of a draft; one launch for each activation, ever. */
+/**
+ * Starts, finds, observes and stops the programs of a working copy of the world; one launch for each activation, ever.
+ */
 export function smallWorkload(draft: Draft, sources: CompiledRefs): WorkloadPort {
   return {
     mint: (request) =>

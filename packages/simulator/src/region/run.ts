@@ -33,7 +33,7 @@ export interface RegionRunOptions {
   readonly trace?: (line: string) => void;
 }
 
-/** Runs a scenario, lets the faults stop, and judges all of it. */
+/** Runs a scenario with its faults, then without faults until the region recovers. Reports each broken invariant. */
 export async function runRegion(scenario: RegionScenario, options: RegionRunOptions = {}): Promise<RegionRunReport> {
   const run = new RegionRun(scenario, options);
   const onFault = (fault: unknown): void => {

@@ -267,7 +267,7 @@ export class World {
     else this.#reboots.set(machine, (this.#reboots.get(machine) ?? 0) + 1);
   }
 
-  /** The activation that all rows in this place name; `null` if they name none or disagree. */
+  /** The activation that all rows in this location name; `null` if they name none or disagree. */
   namedIn(target: string, place: 'rows' | 'file'): { activation: string; epoch: number } | null {
     const rows = [...this.stateOf(target)[place].values()];
     const first = rows[0];
@@ -276,12 +276,12 @@ export class World {
     return rows.every((row) => row.activation === activation && row.epoch === epoch) ? { activation, epoch } : null;
   }
 
-  /** The activation that the target's lease names, in whichever place has the newer epoch. */
+  /** The activation that the target's lease names, in whichever location has the newer epoch. */
   named(target: string): { activation: string; epoch: number } | null {
     const [rows, file] = [this.namedIn(target, 'rows'), this.namedIn(target, 'file')];
     const state = this.stateOf(target);
     const all = [...state.rows.values(), ...state.file.values()];
-    // After a revocation the lease names no activation, even if an older row in the other place still does.
+    // After a revocation the lease names no activation, even if an older row in the other location still does.
     const latest = Math.max(rows?.epoch ?? 0, file?.epoch ?? 0);
     if (all.some(({ activation, epoch }) => activation === null && epoch > latest)) return null;
     return (file?.epoch ?? 0) > (rows?.epoch ?? 0) ? file : rows;

@@ -63,7 +63,7 @@ export async function returnStores(
 const draftDirectory = ({ original }: ForeignStore): string => `${original}.idunn-incoming`;
 const asideDirectory = ({ original }: ForeignStore, id: string): string => `${original}.before-${id}`;
 
-/** Copies a store into a draft beside its original, with the original's owner and mode. */
+/** Makes a temporary copy of a store beside its original, with the original's owner and mode. */
 async function stage({ id, root, owners }: ReturnRequest, store: ForeignStore, context: CopyContext): Promise<void> {
   const draft = draftDirectory(store);
   // An earlier attempt may have moved the original aside already.
@@ -91,8 +91,8 @@ async function stage({ id, root, owners }: ReturnRequest, store: ForeignStore, c
 }
 
 /**
- * Moves the original aside, and the draft into its place. The original's WAL goes before the draft arrives, because
- * SQLite would apply it to the new database.
+ * Moves the original aside, and the temporary copy into its place. The original's WAL goes before the temporary copy
+ * arrives, because SQLite would apply it to the new database.
  */
 async function exchange(store: ForeignStore, id: string, after: () => void): Promise<void> {
   const { kind, original, path } = store;

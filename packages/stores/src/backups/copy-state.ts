@@ -48,8 +48,8 @@ export interface CopiedState {
 }
 
 /**
- * Copies a state while its program may write. Call it in the state's turn, with the request's scratch directory begun.
- * The caller disposes of the copy.
+ * Copies a state while its program may write. Call it under the state's lock, with the request's scratch directory
+ * begun. The caller disposes of the copy.
  */
 export async function copyState(
   deps: BackupDeps,

@@ -94,7 +94,7 @@ export async function removeBackup(file: string): Promise<void> {
   await removeEmpty(file);
 }
 
-/** Copies a server's snapshot to its place beside a new backup. Without a snapshot, it leaves that place empty. */
+/** Copies a server's snapshot to the path `place` beside a new backup. Without a snapshot, it leaves nothing there. */
 export async function placeSnapshot(snapshot: string | null, place: string): Promise<void> {
   // The backup's own name was free, so a file here can only be left from a deleted backup.
   await rm(place, { force: true });

@@ -82,8 +82,8 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
   const running = new Set<Promise<unknown>>();
 
   /**
-   * One piece of work at a time for each state, so that no backup copies half of a restore. Work that no longer needs
-   * the state may end its turn early.
+   * Runs `work` under the state's lock, so that no backup copies half of a restore. Work that no longer needs the state
+   * may release the lock early with `endTurn`.
    */
   async function inTurn<T>(stateRoot: string, work: (endTurn: () => void) => Promise<T>): Promise<T> {
     const turn = Promise.withResolvers<void>();
@@ -116,7 +116,7 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
       }
     });
 
-  // The turn is named after the request and not the state, so it waits for no backup.
+  // The lock is named after the request and not the state, so it waits for no backup.
   const withUnpacked: BackupDriver['withUnpacked'] = (request, outer, work) =>
     inTurn(request.id, async () => {
       const signal = orClosed(outer);

@@ -42,8 +42,8 @@ const partsOf = (value: LaunchValue) => ('parts' in value ? value.parts : [value
 const slotsOf = (value: LaunchValue): string[] => partsOf(value).flatMap((part) => ('slot' in part ? part.slot : []));
 
 /**
- * The host slots that may stand for the program's own store. A program that has its store's password may call that
- * store's server by the name of a link.
+ * The host placeholders that may stand for the program's own store. A program that has its store's password may call
+ * that store's server by the name of a link.
  */
 function storeHostSlots({ environment, links = [] }: Settings): string[] {
   const slots = Object.values(environment).flatMap(slotsOf);
@@ -55,7 +55,8 @@ function storeHostSlots({ environment, links = [] }: Settings): string[] {
 }
 
 /**
- * A variable's text, with `?` for each slot. Returns `undefined` if the value names one of the program's own stores.
+ * A variable's text, with `?` for each placeholder. Returns `undefined` if the value names one of the program's own
+ * stores.
  */
 function textOf(value: LaunchValue, hosts: readonly string[]): string | undefined {
   if (slotsOf(value).some((slot) => slot.startsWith('state-') || hosts.includes(slot))) return undefined;

@@ -10,8 +10,8 @@ const notStored = (directory: string, error: unknown): Outcome<never> =>
   refused(refusal('backup-unwritable', `No backup could be stored in ${directory}: ${messageOf(error)}.`));
 
 /**
- * Stores a backup from another machine under its usual name, and returns its path. It keeps all of the bytes or none.
- * A target has one draft, so the next transfer replaces what a crash has left.
+ * Stores a backup from another machine under its usual name, and returns its path. It keeps all of the bytes or none. A
+ * target has one temporary file, so the next transfer replaces what a crash has left.
  */
 export function receiveBackup(
   directory: string,
@@ -37,8 +37,8 @@ export function receiveBackup(
 }
 
 /**
- * Stores a file that must never be restored as it is, under a name that no backup has. A target has one such file. If
- * a crash leaves it, the next sweep of `scratch` deletes it.
+ * Stores a file that must never be restored as it is, under a name that no backup has. A target has one such file. If a
+ * crash leaves it, the next clean-up of `scratch` deletes it.
  */
 export async function receiveTemporary(
   scratch: Scratch,

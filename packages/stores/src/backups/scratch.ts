@@ -43,7 +43,7 @@ export class Scratch {
 
   async end(id: string): Promise<void> {
     const draft = await readlink(join(this.pathOf(id), DRAFT_LINK)).catch(() => null);
-    // Ignore errors: if the draft could not be created, deleting it may fail too.
+    // Ignore errors: if the temporary copy could not be created, deleting it may fail too.
     if (draft !== null) await removeTree(draft).catch(() => {});
     await removeTrialCopy(this.pathOf(id));
     unmountBelow(this.pathOf(id));

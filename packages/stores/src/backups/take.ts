@@ -25,7 +25,7 @@ export interface TakeRequest extends StateCopyRequest {
 
 /**
  * Copies and packs a state while its program may write. The file gets its final name only after it was read back and
- * verified. `onCopied` is called once the rest of the work no longer needs the state's turn.
+ * verified. `onCopied` is called once the rest of the work no longer needs the state's lock.
  */
 export async function takeBackup(
   deps: BackupDeps,
@@ -46,11 +46,11 @@ export async function takeBackup(
     if (!copied.ok) return copied;
     await using copy = copied.value.copy;
     const { parts, isExact, shared } = copied.value;
-    // These shared parts change only in the state's turn. A project's have a turn of their own.
+    // These shared parts change only under the state's lock. A project's parts have a lock of their own.
     if (parts === null) onCopied();
     const isInParts = parts !== null || (isExact && shared !== undefined);
     const packed = await copy.read(signal, async (directory, stop) => {
-      // A backup in parts is a directory. An interrupted attempt may have written a part of the draft.
+      // A backup in parts is a directory. An interrupted attempt may have written a part of the temporary backup.
       await removeTree(draft);
       await (isInParts ? mkdir(draft, { mode: 0o700 }) : createEmpty(draft));
       return pack(copied.value, { copy: directory, file: draft }, scratch.contextOf(id, stop));
@@ -88,7 +88,7 @@ const createEmpty = (file: string): Promise<void> => writeFile(file, '', { flag:
 
 const EXISTS = 'it exists, and a backup replaces nothing';
 
-/** Creates the empty draft before any long work. Returns the reason if that fails. */
+/** Creates the empty temporary backup before any long work. Returns the reason if that fails. */
 async function beginDraft({ file, state, shared }: TakeRequest, draft: string): Promise<string | null> {
   if (existsSync(file) || (shared !== undefined && existsSync(inParts(file)))) return EXISTS;
   try {

@@ -23,7 +23,8 @@ const QUIET_MS = 20;
 const CATCHES_BEFORE_QUIET = 50;
 
 /**
- * A file's stamp together with the change counter of its header, which each transaction increments in rollback mode.
+ * A file's fingerprint together with the change counter of its header, which each transaction increments in rollback
+ * mode.
  */
 export const versionOf = (file: SourceFile): string => `${stampOf(file)} ${bytesAt(file, 4, 24)?.toString('hex')}`;
 
@@ -103,7 +104,7 @@ export const LOG_HEAD_BYTES = 32;
  */
 function take(from: SourceFile, to: string): () => void {
   using file = pinSource(from);
-  // The journal disappeared meanwhile. The caller detects that by the stamps.
+  // The journal disappeared meanwhile. The caller detects that by the fingerprints.
   if (file === null) return () => {};
   if (file.status.size <= IN_MEMORY_BYTES) {
     const bytes = readFileSync(file.path);

@@ -1,4 +1,4 @@
-// Joins the looks before and after a start into what the daemon judges. Pure.
+// Joins the scans before and after a start into what the daemon judges. Pure.
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { CountedFolder, CountedPlace, CountedSize, DataCounts, DataLocation } from '@idunn/authority';
@@ -38,7 +38,7 @@ export function compareReadings(before: readonly PlaceReading[], after: readonly
 const seen = (sizes: readonly CountedSize[] | null): unknown =>
   sizes && new Map(sizes.map(({ name, count }) => [name, count]));
 
-/** Without an earlier look, everything in the root is new. */
+/** Without an earlier scan, everything in the root is new. */
 export function compareLooks(before: RootLook | null, after: RootLook): DataCounts {
   const root = after.root.name;
   const folders = [...after.layouts].flatMap(([path, { names, files, stamp }]): CountedFolder[] => {

@@ -1,4 +1,4 @@
-// One look at a volume or a data directory: its files, and the rows of its SQLite databases.
+// One scan of a volume or a data directory: its files, and the rows of its SQLite databases.
 import { lstat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { pin } from '@idunn/kernel/ownership';
@@ -30,7 +30,7 @@ export async function lookAtRoot(root: DataRoot, outer: AbortSignal, earlier?: R
   const known = new Map(earlier?.readings.flatMap((one) => (one.kind === 'sqlite' ? [[one.path, one]] : [])));
   const paths = [...new Set([...known.keys(), ...(tree?.databases ?? [])])];
   const readings: PlaceReading[] = [];
-  // After an earlier look has reached the limit, this one must still have room for new databases.
+  // After an earlier scan has reached the limit, this one must still have room for new databases.
   const limit = known.size + DATABASE_LIMIT;
   for (const path of paths.slice(0, limit)) {
     const unread = { kind: 'sqlite', root: root.name, path, sizes: null } as const;

@@ -43,7 +43,7 @@ export interface ServerTable {
   readonly estimate: number;
 }
 
-/** Groups a server's tables by their place. Throws if the list was cut short. */
+/** Groups a server's tables by their database. Throws if the list was cut short. */
 export function readingsOf(root: string, tables: readonly ServerTable[]): readonly PlaceReading[] {
   if (tables.length > TABLE_LIMIT) throw new RangeError(`${root} has too many tables`);
   return [...Map.groupBy(tables, ({ place }) => place)].map(([path, own]) => ({

@@ -17,7 +17,7 @@ export const sizeOf = (name: string, { count, estimate, isExact }: SizeTally): C
   ...(!isExact && { estimate: Math.round(Math.max(count, estimate)) }),
 });
 
-/** What one look at a database or at a root's files has found. */
+/** What one scan of a database or of a root's files has found. */
 export interface PlaceReading {
   readonly kind: 'sqlite' | 'server' | 'files';
   readonly root: string;

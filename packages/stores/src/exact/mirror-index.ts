@@ -27,11 +27,13 @@ export const SYNCED_SINGLY = 200;
 export const SETTLED_AFTER_MS = 1_050;
 
 export interface MirrorEntry {
-  /** The stamp of the original when it was copied. */
+  /** The fingerprint of the original when it was copied. */
   original: string;
-  /** Whether any later write gives the original another stamp. If not, only its bytes tell whether it has changed. */
+  /**
+   * Whether any later write gives the original another fingerprint. If not, only its bytes tell whether it has changed.
+   */
   isSettled: boolean;
-  /** The stamp of the copy, which tells whether a program has run on it since. */
+  /** The fingerprint of the copy, which tells whether a program has run on it since. */
   copy: string;
   /** The entries of a directory, without its linked files. */
   children?: Map<RawPath, MirrorEntry>;

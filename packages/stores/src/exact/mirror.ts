@@ -100,7 +100,7 @@ class Pass {
   readonly linker: Linker | undefined;
   readonly #orders: PassOrders;
   readonly #to: RawPath;
-  /** The first name of each file with several, by device and stamp. */
+  /** The first name of each file with several, by device and fingerprint. */
   readonly #linked = new Map<string, { readonly copy: Buffer; readonly entry: MirrorEntry }>();
   readonly #stillLinked = new Set<number>();
 
@@ -142,8 +142,8 @@ class Pass {
   }
 
   /**
-   * Whether a directory need not be listed. While its stamp stays, each name leads to the same inode. `name` leads
-   * there from the working directory.
+   * Whether a directory need not be listed. While its fingerprint stays, each name leads to the same inode. `name`
+   * leads there from the working directory.
    */
   #hasSameLinks({ path, name, status }: SeenDirectory, last: MirrorEntry | undefined, isAbove: boolean): boolean {
     const { linker } = this;

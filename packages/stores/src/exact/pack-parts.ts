@@ -68,7 +68,7 @@ export async function packExactParts(orders: ExactPartsOrders): Promise<BackupMa
   const { linked, namesIn, owners, facts } = await packLinks(orders);
   const listing = listData(root, namesIn);
   const history = readHistory(shared);
-  // A shared part knows a file by its present stamp, so it must not hold one with another owner.
+  // A shared part knows a file by its present fingerprint, so it must not hold one with another owner.
   const shareable = listing.shareable.filter(({ stamp: [, , , inode] }) => !owners.has(inode));
   const surveyed = survey(orders, shareable, readShared(shared), history);
   const uses = (orders.renewsParts ? await renewParts(orders, listing, surveyed) : surveyed.uses).filter(
@@ -164,7 +164,7 @@ function indexEntryOf({ path, stamp }: ScannedEntry, packed: PackedFile | undefi
   return [path, [mode, packed.size, mtimeMs, inode, ctimeMs], ...packed.digests];
 }
 
-/** Gives each file that its content has shown to be unchanged its new stamp, so that it is not read again. */
+/** Gives each file that its content has shown to be unchanged its new fingerprint, so that it is not read again. */
 async function renewStamps(shared: string, { part, used }: PartUsage): Promise<void> {
   const stamps = new Map(used.filter(({ delta }) => delta === undefined).map(({ path, stamp }) => [path, stamp]));
   if (part.entries.every(([path, stamp]) => isSame(stamps.get(path) ?? stamp, stamp))) return;

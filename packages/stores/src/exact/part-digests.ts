@@ -1,5 +1,5 @@
 // The digests by which a part's index knows a project's files. They also cover the owner and the extended attributes,
-// which a stamp lacks.
+// which a fingerprint lacks.
 import { createHash, type Hash } from 'node:crypto';
 import { closeSync, openSync, readSync, writeFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';

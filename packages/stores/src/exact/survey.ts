@@ -1,4 +1,5 @@
-// Compares a project's files with the shared parts. It reads a file at most once, and only if its stamp has changed.
+// Compares a project's files with the shared parts. It reads a file at most once, and only if its fingerprint has
+// changed.
 import { join } from 'node:path';
 import { digestBytes } from '@idunn/kernel';
 import { type CopyMeter, copyMeter } from '@idunn/kernel/helper';

@@ -4,7 +4,7 @@ import type { RawPath } from './names.ts';
 
 export type ByteRange = readonly [start: number, end: number];
 
-/** One write into a copy: its stamps before and after, and the bytes that may differ. */
+/** One write into a copy: its fingerprints before and after, and the bytes that may differ. */
 type WrittenRecord = readonly [path: RawPath, before: string, after: string, ranges: readonly ByteRange[]];
 
 /**
@@ -27,7 +27,7 @@ export class WrittenRanges {
     this.#records = Map.groupBy(recordsIn(file), ([path]) => path);
   }
 
-  /** The ranges in which a file differs between two stamps, or `null` if the notes do not cover each write. */
+  /** The ranges in which a file differs between two fingerprints, or `null` if the notes do not cover each write. */
   between(path: RawPath, from: string, to: string): readonly ByteRange[] | null {
     if (from === to) return [];
     const records = this.#records.get(path) ?? [];

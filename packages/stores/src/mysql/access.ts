@@ -61,7 +61,10 @@ export class MysqlAccess {
     return done;
   }
 
-  /** Runs work in turn with other such work. Use it to change both the server and the state root, or a login. */
+  /**
+   * Runs `work` under a lock, so that no other such work runs meanwhile. Use it to change both the server and the state
+   * root, or a login.
+   */
   inTurn<T>(state: StateContract, work: Work<T>): Promise<Outcome<T>> {
     return this.#turns.take(state.root, () => this.use(state, work));
   }

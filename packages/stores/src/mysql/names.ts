@@ -17,7 +17,7 @@ const QUALIFIED = new RegExp(
   'gi',
 );
 
-/** Takes a database's name out of a view. A table may have that name too, so the place in the query decides. */
+/** Takes a database's name out of a view. A table may have that name too, so the position in the query decides. */
 export const withoutDatabase = (view: string, database: string): string =>
   view.replace(PRINTED, (match, before = '', first = '', second?: string, after = '') =>
     second !== undefined && unquoted(first) === database && (before || after) ? `${before}${second}${after}` : match,

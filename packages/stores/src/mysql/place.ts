@@ -12,7 +12,7 @@ export interface StoredStatement {
   readonly statement: Buffer;
 }
 
-/** The table of those statements. It moves with the other tables, so its place shows whether they have moved. */
+/** The table of those statements. It moves with the other tables, so its database shows whether they have moved. */
 export const PROGRAMS = 'idunn$programs';
 
 /**

@@ -91,7 +91,7 @@ export function stepOf(text: string): LoadStep {
   const [whole, definer, triggerDatabase, tableDatabase, enable] = PROGRAM.exec(head)?.indices ?? [];
   if (whole === undefined)
     return { kind: 'run', text: text.startsWith('CREATE TABLE ') ? text.replace(SEQUENCE, '$1') : text };
-  // The last range is cut first, so that the positions of the others stay valid.
+  // The last range is removed first, so that the positions of the others stay valid.
   const cut = (from: string): string => [tableDatabase, triggerDatabase, definer].reduce<string>(withoutRange, from);
   // An event must not change the rows while they wait to be put in place.
   const trial = enable ? `${text.slice(0, enable[0])}DISABLE${text.slice(enable[1])}` : text;

@@ -75,8 +75,8 @@ export class ServerAccess {
   }
 
   /**
-   * Runs work in turn with other such work. Use it to change both the server and the state root, which no transaction
-   * spans.
+   * Runs `work` under a lock, so that no other such work runs meanwhile. Use it to change both the server and the state
+   * root, which no transaction spans.
    */
   inTurn<T>(state: StateContract, work: Work<T>): Promise<Outcome<T>> {
     return this.#turns.take(state.root, () => this.use(state, work));

@@ -96,7 +96,7 @@ function foreignKeysOf(query: Query, table: unknown): string[][] {
   ]);
 }
 
-/** No pragma lists the checks, so they are cut from the table's statement. */
+/** No pragma lists the checks, so they are extracted from the table's statement. */
 function checksOf(tokens: readonly string[]): string[][] {
   return tokens.flatMap((token, at) => {
     if (token !== 'check' || tokens[at + 1] !== '(') return [];

@@ -85,7 +85,7 @@ export function claimedAbove(root: string): string | null {
 
 /**
  * Replaces the claim atomically and durably, unless another owner wrote one since `over` was read. Of several
- * concurrent first claims, only one succeeds. That alone separates fleets whose lease rows are in different places
+ * concurrent first claims, only one succeeds. That alone separates fleets whose lease rows are in different locations
  * (I1).
  */
 export function writeOwnerClaim(state: StateContract, claim: OwnerClaim, over: OwnerClaim | null): Outcome<'written'> {
@@ -129,7 +129,9 @@ const foreign = ({ fleet, target }: OwnerClaim): Outcome<never> =>
 const notWritten = (file: string, because: string): Outcome<never> =>
   refused(refusal('claim-not-written', `The owner claim ${file} cannot be written: ${because}.`));
 
-/** Each fleet has its own draft. Unlink it first: a draft left by a crash may be a hard link to the claim itself. */
+/**
+ * Each fleet has its own temporary file. Unlink it first: one left by a crash may be a hard link to the claim itself.
+ */
 export function writeDraft(draft: string, text: string): void {
   try {
     unlinkSync(draft);

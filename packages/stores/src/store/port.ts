@@ -5,7 +5,7 @@ import type { CopyContext } from '@idunn/kernel/helper';
 import type { BackupFacts, BackupManifest } from '../backups/manifest.ts';
 import type { PartsOrders } from '../backups/parts/changes.ts';
 
-/** One place of a state's data: its root, or a database server. Callers use each store alike. */
+/** One location of a state's data: its root, or a database server. Callers use each store alike. */
 export interface StorePort {
   /** False only if there is certainly nothing to back up. */
   exists(state: StateContract): boolean;

@@ -34,7 +34,7 @@ export function seedStore(
     await removeTree(join(top, DRAFT));
     await mkdir(join(top, DRAFT), { mode: 0o700 });
     try {
-      // The program's user owns the root, and could put a link in the draft's place.
+      // The program's user owns the root, and could put a link in the temporary copy's place.
       using draft = pinDirectory(top, DRAFT);
       if (draft === null || draft.status.uid !== process.geteuid?.()) throw new Error(`${DRAFT} is not Idunn’s own`);
       const filled = await fill(draft.path);

@@ -44,7 +44,7 @@ export interface BackgroundOptions {
 }
 
 interface WorkOptions {
-  /** Where this work writes, besides the usual places of its kind. */
+  /** Where this work writes, besides the usual directories of its kind. */
   readonly directories?: readonly string[];
   /** Receives reports of how long the work has waited. */
   readonly progress?: ReleaseProgress | undefined;

@@ -96,7 +96,7 @@ export class WorkWatch implements BackgroundWork {
     return this.#killNote;
   }
 
-  /** Returns the shortage, also one that came since the last look. */
+  /** Returns the shortage, also one that came since the last check. */
   end(): GaugeReading | null {
     this.#hasEnded = true;
     this.#cancel.look();

@@ -19,7 +19,7 @@ export interface SignerFiles {
 }
 
 const NUMBERED = /^(.+?)(?:~(\d+))?\.json$/;
-/** How long a directory listing is reused without a look at the directory. */
+/** How long a directory listing is reused without checking the directory. */
 const LISTING_MS = 1_000;
 
 export function signerFiles(directory: string, clock: Clock): SignerFiles {
@@ -79,7 +79,7 @@ export function signerFiles(directory: string, clock: Clock): SignerFiles {
     of: async (target) => (await completeNumbers(target)).map((number) => fileOf(target, number)),
     next: async (target) => fileOf(target, ((await completeNumbers(target))[0] ?? 0) + 1),
     async remove(file) {
-      // A daemon that died while it wrote the key has left a draft.
+      // A daemon that died while it wrote the key has left a temporary file.
       const drafts = (await namesIn(directory)).filter((name) => name.startsWith(`.${basename(file)}.`));
       for (const path of [...drafts.map((name) => join(directory, name)), file, keyRecordPath(file)])
         await rm(path, { force: true });

@@ -1,6 +1,6 @@
 import { FieldReader, ShapeError, textItem } from '../wire/shape.ts';
 
-/** How to probe a program that knows nothing of Idunn, with every slot filled in. */
+/** How to probe a program that knows nothing of Idunn, with every placeholder filled in. */
 export interface AttendedContract {
   readonly probe: AttendedProbe;
   /** From the end of one probe to the start of the next. */

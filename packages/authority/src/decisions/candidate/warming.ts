@@ -67,7 +67,7 @@ export function* prepareHandover(
   if (tx.request.kind !== 'continuity') yield* awaitObserver(at);
   yield* awaitRestart(at);
   const lease = yield* awaitLease(at);
-  // Wait for any unrecorded launch: it may keep its lease row in another place, and would go on writing (I1).
+  // Wait for any unrecorded launch: it may keep its lease row in another location, and would go on writing (I1).
   if (lease !== null && isOlderThanClaim(e)) yield* blockedBy(at, runsBeside(e), unrecordedBlocker(e));
 
   const holder = reachableHolder(e, lease);

@@ -17,7 +17,7 @@ export const isOwnClaim = (plan: Plan, claim: OwnerClaim): boolean =>
 
 /**
  * The claim names an epoch that no record knows: an engine died before its intent, or the records were restored from a
- * backup. An unrecorded launch may then run, with its lease row in another place.
+ * backup. An unrecorded launch may then run, with its lease row in another location.
  */
 export const isOlderThanClaim = ({
   claim,

@@ -19,7 +19,7 @@ export function admissionsSinceMove(target: TargetRecord, home?: HomeStanding): 
   // Each new home raises the stamp. If it has risen by two or more, the service may have run on another machine since
   // the latest admission here.
   if (admitted === null && stamp > (latest.stamp ?? 0) + 1) return [];
-  // An older record has no `beforeMove` marks, so the list is cut at the last arrival that the record names.
+  // An older record has no `beforeMove` marks, so the list is split at the last arrival that the record names.
   const arrivalIndex = admissions.findIndex(
     (admission) => admission.stamp === undefined && admission.transaction === arrival?.transaction,
   );
@@ -47,8 +47,8 @@ function admissionFor(admitted: Admitted, state: Plan['state']): Admission {
 }
 
 /**
- * Retains a candidate's release, so that a second attempt needs no build. Candidates get the slots that admissions
- * leave free, and at least one. Failed candidates never displace a release that served (F4).
+ * Retains a candidate's release, so that a second attempt needs no build. Candidates get the entries of the retention
+ * limit that admissions leave free, and at least one. Failed candidates never displace a release that served (F4).
  */
 export function withCandidate(target: TargetRecord, release: Digest, plan: AnyPlan): Pick<TargetRecord, 'retained'> {
   const slots = Math.max(1, retentionLimit(plan) - admissionsOf(target).length);

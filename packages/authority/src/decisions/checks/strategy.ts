@@ -31,7 +31,7 @@ export const checksLeaseRow = (plan: Plan): boolean => plan.state?.lease === 'ro
 
 /**
  * Whether only the exit of the predecessor's process tree can stop its writes. Raising the epoch is not enough if a
- * store or a program checks no lease row, or if the two plans keep their rows in different places. Two builds write
+ * store or a program checks no lease row, or if the two plans keep their rows in different locations. Two builds write
  * side by side only if both plans permit it.
  */
 function fencedByTree(successor: Plan, predecessor: Plan): boolean {

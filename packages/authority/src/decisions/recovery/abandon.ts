@@ -138,7 +138,7 @@ function reverseHandover(e: DeployEvidence, handover: Handover, incumbent: Repli
   const from = leaseStaysPut(e, handover, incumbent)
     ? (row ?? handover.move?.to ?? null)
     : positionOfReplica(incumbent);
-  // The epoch exceeds the candidate's too, even if that row is in another place or was never granted (I5).
+  // The epoch exceeds the candidate's too, even if that row is in another location or was never granted (I5).
   const highest = Math.max(handover.move?.to.epoch ?? 0, e.target.highestEpoch);
   const epoch = from === null ? null : Math.max(from.epoch, highest) + 1;
   // Without a gate, the incumbent would write beside the candidate from its start.
@@ -159,7 +159,7 @@ function reverseHandover(e: DeployEvidence, handover: Handover, incumbent: Repli
   };
 }
 
-/** True if both sides keep their lease rows in the same place. Otherwise the incumbent's row never moved. */
+/** True if both sides keep their lease rows in the same location. Otherwise the incumbent's row never moved. */
 export function leaseStaysPut(e: DeployEvidence, { successor }: Handover, incumbent: Replica): boolean {
   const [successorLease, incumbentLease] = [successor.subject.plan, incumbent.plan].map(
     (digest) => planOf(e, digest).state?.lease,

@@ -31,7 +31,7 @@ export function fencedAfterAll(tx: TransactionRecord, e: DeployEvidence, state: 
     echoed: [],
   };
 
-  // If the lease has since moved to another place under a higher epoch, this row is only a leftover (I5, I7).
+  // If the lease has since moved to another location under a higher epoch, this row is only a leftover (I5, I7).
   const isLeftover = handover.predecessors.some(
     (replica) => !leaseStaysPut(e, handover, replica) && (replica.epoch ?? 0) > position.epoch,
   );

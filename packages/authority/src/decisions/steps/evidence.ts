@@ -155,7 +155,7 @@ export interface DeployEvidence extends CommonEvidence {
   readonly graph?: GraphEvidence;
   /** This transaction's planning has had to install a tool. */
   readonly installsTools?: true;
-  /** How long this phase's background work has waited for CPU or for its turn. */
+  /** How long this phase's background work has waited for CPU or in a queue. */
   readonly waitedMs?: number;
   /** Set during planning to the binding's machine, if that or the plan's machine differs from the record's. */
   readonly boundTo?: string | undefined;

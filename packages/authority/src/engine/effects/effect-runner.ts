@@ -25,7 +25,7 @@ export class EffectRunner {
   /** By effect key, oldest first. Decisions read this object itself, so that no step has to copy it. */
   readonly answers: Record<string, EffectAnswer> = {};
   installsTools = false;
-  /** How long this phase's effects have waited for CPU or for their turn. */
+  /** How long this phase's effects have waited for CPU or in a queue. */
   waitedMs = 0;
   readonly #running = new Map<string, { readonly effect: Effect; readonly abort: AbortController }>();
 

@@ -10,7 +10,7 @@ import { put, type Versioned } from '../journal.ts';
 
 /** Debounce delay. Groups files that change together, and lets an in-place edit finish. */
 const SETTLE_MS = 100;
-/** Interval of the fallback sweep, which finds changes that the file watch missed. */
+/** Interval of the fallback poll, which finds changes that the file watch missed. */
 const SWEEP_MS = 60_000;
 
 const UNREADABLE = { freeze: 'stop-unreadable', hold: 'hold-unreadable' } as const satisfies Record<

@@ -26,7 +26,7 @@ export interface CommandRecords {
   readonly history: readonly HistoryDraft[];
 }
 
-/** The records of an accepted command, without its place in the queue. */
+/** The records of an accepted command, without its position in the queue. */
 export function commandRecords(
   command: Command,
   {

@@ -33,7 +33,10 @@ export class JobRunner {
     this.#processes = new JobProcesses(core, actor, () => this.wake());
   }
 
-  /** Schedules a turn. Pass `reread` if the target's records may have been removed, so that they are loaded again. */
+  /**
+   * Schedules a pass of the runner's loop. Pass `reread` if the target's records may have been removed, so that they
+   * are loaded again.
+   */
   wake(reread = false): void {
     if (reread) void this.#inTurn(() => Promise.resolve((this.#record = 'stale')));
     else if (this.#isAwake) return;

@@ -209,7 +209,7 @@ export class MoveCoordinator implements MovesApi {
       await turn;
     }
     const plan = await library.plan(request.subject.plan);
-    // A server that moves with the service sleeps too, and a look at its database would wake it.
+    // A server that moves with the service sleeps too, and a query of its database would wake it.
     const state = plan?.region?.storeIn === undefined ? plan?.state : null;
     const delivered = state
       ? await this.delivered(target, request.stamp, state, request.version)

@@ -109,8 +109,8 @@ function whyKeysMissing(environment: Environment, ladder: StagingLadder, options
 }
 
 /**
- * Follows each command in turn, and returns the exit code of the first that failed. It goes on after a failure, because
- * the daemon still runs the later commands.
+ * Follows each command in order, and returns the exit code of the first that failed. It goes on after a failure,
+ * because the daemon still runs the later commands.
  */
 async function followAll(context: Context, commands: StagingResult['commands']): Promise<number> {
   let firstFailure: number = EXIT.done;

@@ -28,7 +28,7 @@ export function usageRoutes(server: FastifyInstance, parts: ApiParts, knows: Kno
     };
   }
 
-  /** Reads in turn, so that a deployment never waits behind many reads of the record store. */
+  /** Reads one target at a time, so that a deployment never waits behind many reads of the record store. */
   async function summariesHere(targets: readonly string[]): Promise<ServiceSummary[]> {
     const services: ServiceSummary[] = [];
     for (const target of targets) {

@@ -85,10 +85,10 @@ export class PeopleStore {
     });
   }
 
-  /** Takes a turn for a change that only an admin may make. */
+  /** Takes the lock on the people's records for a change that only an admin may make. */
   asAdmin<T>(by: Requester, work: (roster: PeopleRecords) => Promise<Outcome<T>>): Promise<Outcome<T>> {
     return this.inTurn((people, roster) => {
-      // The caller may have been removed while the request waited for its turn.
+      // The caller may have been removed while the request waited for the lock.
       if (by.actor.startsWith('person:') && people.find((one) => actorOf(one) === by.actor)?.role !== 'admin') {
         return refused(refusal('role-insufficient', 'Only an admin may manage people.'));
       }
@@ -182,7 +182,7 @@ export class PeopleStore {
     });
   }
 
-  /** Replaces the person's unused link. Call it in a turn. */
+  /** Replaces the person's unused link. Call it under the store's lock. */
   async makeLink(
     kind: string,
     person: PersonRecord,
@@ -198,7 +198,7 @@ export class PeopleStore {
     return { schema: 'idunn.person-link/v1', name: person.name, url: `${origin}/#${secret}`, expiresAt };
   }
 
-  /** Opens a session for a verified passkey. A new one uses up the invitation. Call it in a turn. */
+  /** Opens a session for a verified passkey. A new one uses up the invitation. Call it under the store's lock. */
   async logIn(person: PersonRecord, passkey: Passkey, origin: string): Promise<OpenedSession> {
     const others = person.passkeys.filter(({ id }) => id !== passkey.id);
     const isNew = others.length === person.passkeys.length;
@@ -212,14 +212,17 @@ export class PeopleStore {
     return { ...person, lastLoginMs: this.#deps.clock.wallMs() };
   }
 
-  /** `issuer` is set for a login by single sign-on. Call it in a turn. */
+  /** `issuer` is set for a login by single sign-on. Call it under the store's lock. */
   openSession(person: PersonRecord, origin: string, issuer?: string): Promise<OpenedSession> {
     const { name, role, services } = person;
     const grant = { actor: actorOf(person), tenant: 'local', origin, roles: rolesOf(person) };
     return this.#sessions.open({ ...grant, person: { name, role, services } }, issuer);
   }
 
-  /** Deletes a person whose groups give no role any more. Unlike a removed one, they may return. Call it in a turn. */
+  /**
+   * Deletes a person whose groups give no role any more. Unlike a removed one, they may return. Call it under the
+   * store's lock.
+   */
   async dismiss(
     person: PersonRecord,
     account: AccountRecord,
@@ -232,7 +235,7 @@ export class PeopleStore {
 
   /**
    * Ends a person's sessions, and the invitations that they made for others, because they may have kept those links.
-   * Call it in a turn.
+   * Call it under the store's lock.
    */
   async revoke(person: PersonRecord, people: readonly PersonRecord[], by: Requester): Promise<void> {
     await this.#sessions.endAll(({ actor }) => actor === actorOf(person), by);
@@ -241,7 +244,7 @@ export class PeopleStore {
     }
   }
 
-  /** Writes the person's record, with an entry of this kind in the history. Call it in a turn. */
+  /** Writes the person's record, with an entry of this kind in the history. Call it under the store's lock. */
   write(
     kind: string | null,
     person: PersonRecord,
@@ -254,7 +257,7 @@ export class PeopleStore {
     return this.#commit([{ key, expect: 'any', next }, ...mutations], kind, { name, role, services, ...body }, by);
   }
 
-  /** Call it in a turn. */
+  /** Call it under the store's lock. */
   async writeProvider(next: ProviderRecord | null, before: ProviderRecord | null, by: Requester): Promise<void> {
     const named = next ?? before;
     if (named === null) return;

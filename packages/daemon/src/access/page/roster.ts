@@ -1,4 +1,5 @@
-// The people, their accounts at the provider, and the provider's settings, as one turn of `PeopleStore` sees them.
+// The people, their accounts at the provider, and the provider's settings, as `PeopleStore` has read them under its
+// lock.
 
 import { digestJson, type Mutation } from '@idunn/kernel';
 import { ACCOUNT_KIND, type AccountRecord, type PersonRecord, type ProviderRecord } from './record.ts';

@@ -54,7 +54,7 @@ export async function requestedEdit(
     const address = to === undefined ? firstWebsiteAddress(binding, typed) : parseAddress(typed);
     if (!address.ok) return address;
     const { value } = address;
-    // With `redirect`, the first of two twins decides which one redirects.
+    // With `redirect`, the first of a pair such as `example.com` and `www.example.com` decides which one redirects.
     if ('name' in value && value.prefix === '' && added.has(value.name)) continue;
     if ('name' in value) for (const name of redirect ? [value.name, twinOf(value.name)] : [value.name]) added.add(name);
     const addition = destination.value && { ...destination.value, redirect, stripPrefix, health };

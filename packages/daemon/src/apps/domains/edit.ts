@@ -24,7 +24,7 @@ export type DomainMap = ReadonlyMap<string, string | null>;
 export const domainsIn = (website?: Pick<BindingWebsite, 'names' | 'name_redirects'>): DomainMap =>
   new Map(website?.names.map((name) => [name, website.name_redirects?.[name] ?? null]));
 
-/** Adds a name. With `redirect`, its twin redirects to it. */
+/** Adds a name. With `redirect`, its counterpart with or without `www.` redirects to it. */
 export function withName(domains: DomainMap, name: string, redirect: boolean): DomainMap {
   const all = new Map(domains).set(name, null);
   if (redirect) all.set(twinOf(name), name);

@@ -18,8 +18,8 @@ export interface DraftAccess {
 }
 
 /**
- * How a draft enters its repository: with a shared credential, with the given token over https, or with a generated key
- * over ssh.
+ * How the daemon logs in to a new service's repository: with a shared credential, with the given token over https, or
+ * with a generated key over ssh.
  */
 export function accessOf(
   { origin, login, hostKey }: ServiceWishes,

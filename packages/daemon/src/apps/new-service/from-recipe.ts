@@ -9,7 +9,7 @@ import {
   readVariables,
 } from '@idunn/init';
 
-/** Matches the store's id in a slot such as `{state-url:db}`, which stands for a PostgreSQL login. */
+/** Matches the store's id in a placeholder such as `{state-url:db}`, which stands for a PostgreSQL login. */
 const LOGIN_STORE = /(?<=\{state-(?!path)\w+:)[^}]+/g;
 
 /**

@@ -5,7 +5,7 @@ import type { Outcome } from '@idunn/kernel';
 export interface Previews {
   list(service: string, after: string | undefined, signal: AbortSignal): Promise<Outcome<PreviewList>>;
   change(service: string, request: ChangePreviewRequest, by: Requester): Promise<Outcome<string>>;
-  /** Looks at the service's origin now, and from then on regularly. */
+  /** Checks the service's Git origin for changed branches now, and from then on regularly. */
   look(service: string): void;
   has(service: string): boolean;
   stop(): void;

@@ -36,7 +36,9 @@ export interface OriginHeads {
   readonly heads: ReadonlyMap<string, string>;
   /** The ref that production deploys. */
   readonly ownRef: string;
-  /** The `markOf` of each branch head that the last look dealt with, or `null` before the first look. */
+  /**
+   * The `markOf` of each branch head that the last check of the origin dealt with, or `null` before the first check.
+   */
   readonly seen: readonly string[] | null;
   /** The refs whose heads change no watch path. */
   readonly skipped?: readonly string[];
@@ -53,7 +55,7 @@ export interface Changes {
 export const markOf = (ref: string, commit: string): string => digestJson([ref, commit]).slice(-12);
 
 /**
- * Compares the origin's branches with the previews. Only a push gives a followed branch a preview. So the first look
+ * Compares the origin's branches with the previews. Only a push gives a followed branch a preview. So the first check
  * starts none, and a removed preview returns only when its branch moves. The preview of a pull request is never updated
  * automatically.
  */
@@ -87,7 +89,7 @@ export function follow(
     deploy: [...moved, ...pushed.slice(0, room)],
     remove,
     waiting: [...waiting],
-    // A waiting or skipped branch is not marked as seen, so that the next look finds it again.
+    // A waiting or skipped branch is not marked as seen, so that the next check finds it again.
     seen: otherBranches.flatMap(([ref, commit]) => (isUnseen(ref) ? [] : markOf(ref, commit))),
   };
 }

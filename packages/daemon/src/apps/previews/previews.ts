@@ -43,13 +43,13 @@ export async function openPreviews(deps: PreviewDeps): Promise<Previews> {
   }
 
   /**
-   * Looks at the origin once the service's earlier requests have ended. Returns the delay before the next look, or
+   * Checks the origin once the service's earlier requests have ended. Returns the delay before the next check, or
    * `null` if the service needs no more.
    */
   async function lookInTurn(service: string): Promise<number | null> {
     queued.add(service);
     const looked = turns.take(service, async () => {
-      // Clear the mark first, so that a call of `look` during this look causes another one.
+      // Clear the mark first, so that a call of `look` during this check causes another one.
       queued.delete(service);
       warnings.set(service, await lookAt(state, service));
     });

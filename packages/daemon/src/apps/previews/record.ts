@@ -69,7 +69,7 @@ export type PreviewRecord = z.infer<typeof previewSchema>;
 export const followedSchema = z.strictObject({
   schema: z.literal('idunn.followed-branches/v1'),
   target: z.string(),
-  /** Short digests of the branches, each with its commit, that need no new preview. `null` before the first look. */
+  /** Short digests of the branches, each with its commit, that need no new preview. `null` before the first check. */
   seen: z.array(z.string()).readonly().nullable(),
   /** The host names that began to need a certificate in the last week. */
   orders: z.array(z.strictObject({ host: z.string(), atMs: z.number() })).readonly(),

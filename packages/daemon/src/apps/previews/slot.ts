@@ -4,8 +4,11 @@ import type { Previews } from './api.ts';
 import type { PreviewDeps } from './deps.ts';
 import { PREVIEW_KIND } from './record.ts';
 
+/** The daemon's lazily loaded handle on the previews, which are temporary deployments of branches. */
 export interface PreviewSlot {
+  /** Loads the previews' code on the first call. */
   readonly previews: () => Promise<Previews>;
+  /** Begins to check the origin of each service whose binding allows previews, and resumes the stored previews. */
   start(): Promise<void>;
   stop(): Promise<void>;
 }
@@ -16,6 +19,7 @@ export function previewSlot({ context, drivers }: Omit<PreviewDeps, 'parts'>, pa
   let loaded: Promise<Previews> | null = null;
   const previews = (): Promise<Previews> =>
     (loaded ??= import('./previews.ts').then(({ openPreviews }) => openPreviews({ context, drivers, parts: parts() })));
+  /** Has the service's Git origin checked for branches that need a preview, now and then regularly. */
   const look = (service: string): void =>
     void previews().then(
       (all) => all.look(service),
@@ -24,6 +28,7 @@ export function previewSlot({ context, drivers }: Omit<PreviewDeps, 'parts'>, pa
 
   /** The digest of each binding that allows previews, or `null` before the start. */
   let known: ReadonlyMap<string, string> | null = null;
+  /** Checks the origin of each service whose binding has changed, if it allows previews now or did so before. */
   function lookAtChanged(): void {
     const before = known;
     if (before === null) return;
@@ -40,6 +45,7 @@ export function previewSlot({ context, drivers }: Omit<PreviewDeps, 'parts'>, pa
   return {
     previews,
     async start() {
+      // A hint from the forge, such as GitHub, says that the service's repository may have changed.
       parts().forge?.onHint((service) => known?.has(service) && look(service));
       known = new Map();
       lookAtChanged();

@@ -22,7 +22,7 @@ export interface PreviewVariables {
 const KEY = /(?:SECRET|PASSWORD|PASSWD|PASS|TOKEN|KEY|KEY_BASE|SALT)$/i;
 /**
  * Matches a URL with a literal password. The groups are the scheme with the user, the password, and the host. The user
- * and the host may be slots.
+ * and the host may be placeholders.
  */
 const LOGIN = /(\w:\/\/(?:\{[^{}]*\}|[^\s/@:{])*:)([^\s/@{}]+)(?=@(\{|[^\s/:]*))/g;
 /** This variable gets no stand-in. Rails fails with a wrong key, but starts without one if it has a SECRET_KEY_BASE. */

@@ -8,7 +8,7 @@ import type { PreviewRecord } from './record.ts';
 
 const COMPARE_MS = 60_000;
 
-/** Remembers the skipped pushes of each service, so that a later look need not fetch them again. */
+/** Remembers the skipped pushes of each service, so that a later check need not fetch them again. */
 export type SkippedBranches = Map<string, ReadonlySet<string>>;
 
 interface Deps {

@@ -21,7 +21,7 @@ export interface ProjectMachine {
   createRoot(root: string): Promise<Outcome<unknown>>;
   /** The first port from this one on that no service or other program has. The services of `ignored` do not count. */
   freePort(from?: number, ignored?: readonly BindingDocument[]): Promise<number>;
-  /** Deletes what was sent to the machine for a draft. */
+  /** Deletes the commits that were sent to the machine for a project whose first `up` was abandoned. */
   forgetDraft(): Promise<unknown>;
 }
 

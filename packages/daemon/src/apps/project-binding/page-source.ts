@@ -14,7 +14,7 @@ import type { ProjectDraft } from './text.ts';
 
 export interface PageSource {
   readonly draft: ProjectDraft;
-  /** Gives the draft what it needs to read the commit, and answers that commit. */
+  /** Gives the new project, whose binding is still a draft, what it needs to read the commit. Returns that commit. */
   send(): Promise<Outcome<string>>;
 }
 

@@ -43,7 +43,7 @@ export async function pasteProject(
 ): Promise<Pasted> {
   const { target, machine } = request;
   await deps.context.fleet.read();
-  // A draft also takes the name, because somebody's `idunn up` may be waiting for an answer.
+  // A draft binding also takes the name, because somebody's `idunn up` may be waiting for an answer.
   if (deps.context.fleet.last.targets.includes(target)) return refuseTakenName(`There is a service ${target}.`);
   const source = await openPageSource(deps, request, by, signal);
   if (!source.ok) return source;

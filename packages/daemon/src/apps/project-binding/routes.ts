@@ -68,7 +68,7 @@ export function projectBindingRoutes(server: FastifyInstance, parts: ApiParts, k
     const elsewhere = whereElse(parts, body.target);
     if (elsewhere !== null) return refused(elsewhere);
     const { pasteProject } = await import('./paste.ts');
-    // A catalogue's first fetch may be slow, so it must not hold the turn.
+    // A catalogue's first fetch may be slow, so it must not run under the lock.
     const appFiles = body.app === undefined ? ok(null) : await filesOfApp(body.app);
     if (!appFiles.ok) return appFiles;
     const more = { variables: parts.variables, isInvited: isInvited(request), appFiles: appFiles.value };

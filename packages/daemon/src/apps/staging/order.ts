@@ -1,4 +1,4 @@
-// A staging's place in its ladder: where it promotes to, and whether production is guarded. Both are keys of the
+// A staging's position in its ladder: where it promotes to, and whether production is guarded. Both are keys of the
 // stagings' bindings. So production's binding, and with it its plan, stays as it is.
 import type { StagingRequest } from '@idunn/client';
 import type { BindingDocument } from '@idunn/config';

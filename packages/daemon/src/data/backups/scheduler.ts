@@ -164,7 +164,7 @@ export class BackupScheduler {
     this.#deps.log(`the scheduled backup of ${target} failed: ${because}`);
   }
 
-  /** Reports failed and overdue backups, and returns the delay before the next look. */
+  /** Reports failed and overdue backups, and returns the delay before the next check. */
   #report(): number | null {
     if (this.#loop.stopped.aborted) return null;
     const { clock, report } = this.#deps;

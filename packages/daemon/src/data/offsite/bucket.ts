@@ -1,4 +1,4 @@
-// The backups and markers in the off-site place, which Idunn calls the bucket. No write is conditional, so every
+// The backups and markers in the off-site destination, which Idunn calls the bucket. No write is conditional, so every
 // store will do.
 import { createHash, randomUUID } from 'node:crypto';
 import { createWriteStream } from 'node:fs';

@@ -1,4 +1,4 @@
-// Sets up off-site backups, or changes their place, key or format.
+// Sets up off-site backups, or changes their destination, key or format.
 import { stat } from 'node:fs/promises';
 import { join, normalize } from 'node:path';
 import type { OffsiteInitRequest } from '@idunn/client';
@@ -27,7 +27,7 @@ interface Choice {
   readonly notes: readonly string[];
 }
 
-/** Tests the place, and only then keeps its keys and writes `[offsite]`. Returns notes for the operator. */
+/** Tests the destination, and only then keeps its keys and writes `[offsite]`. Returns notes for the operator. */
 export async function init(context: DaemonContext, request: OffsiteInitRequest): Promise<Outcome<readonly string[]>> {
   const present = (await context.fleet.read()).fleet.offsite;
   const { state } = context.directories;

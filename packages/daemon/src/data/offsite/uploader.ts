@@ -246,7 +246,7 @@ export class OffsiteUploader {
       if (pruned.ok) this.#prunedMs = nowMs;
       else faults.push(pruned.refusal);
     }
-    // A place that did not list its backups in this round cannot be pruned either.
+    // A destination that did not list its backups in this round cannot be pruned either.
     const mayBeFull = hasListed && faults.some((fault) => !isBusy(fault));
     if (restic !== undefined && mayBeFull && Math.abs(nowMs - this.#prunedAfterFailureMs) >= PRUNE_AFTER_FAILURE_MS) {
       this.#prunedAfterFailureMs = nowMs;
@@ -282,7 +282,7 @@ export class OffsiteUploader {
     return this.#isDeployed ? Math.min(scheduledMs, lastMs + AFTER_DEPLOYMENT_MS) : scheduledMs;
   }
 
-  /** Reports failed and overdue uploads, and returns the delay before the next look. */
+  /** Reports failed and overdue uploads, and returns the delay before the next check. */
   #report(): number | null {
     if (this.#loop.stopped.aborted) return null;
     const { clock, report } = this.#deps;

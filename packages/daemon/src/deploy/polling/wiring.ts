@@ -53,7 +53,7 @@ export function wirePolling(
 
 /**
  * Tells polling of each commit as soon as it is planned. Polling rests during a deployment, so it knows the commit
- * before its next look. Call it after `tried` has heard the event.
+ * before its next check. Call it after `tried` has heard the event.
  */
 export function noteCommit({ store, fleet, log }: DaemonContext, tried: TriedCommits, event: EngineEvent): void {
   const { target } = event;

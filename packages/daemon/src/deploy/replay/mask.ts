@@ -89,7 +89,7 @@ export function outputMask(paths: readonly string[], otherPaths: readonly string
   return (line) => {
     const withoutWords = line.replace(/(?<=\/|%2F)[a-z]+\b/g, (word) => (words.has(word) ? MASK : word));
     const masked = spellings.reduce(hide, withoutWords).replace(QUERY_VALUE, `$1${MASK}`).replace(EMAIL, MASK);
-    // A long line may have been cut within a token, so also hide a token's beginning at the end of the line.
+    // A long line may have been truncated within a token, so also hide a token's beginning at the end of the line.
     const isCutToken = (end: string): boolean => end.length >= LEAST_PIECE && tokens.some((one) => one.startsWith(end));
     return masked.replace(/(?<=[/="'])[^\s/="']+$/, (end) => (isCutToken(end) ? MASK : end));
   };

@@ -14,13 +14,13 @@ export interface Crash extends Pick<ProcessFacts, 'name' | 'noun' | 'hasFailed' 
   readonly exits: number;
   /** How long a run lasts on average. */
   readonly runMs: number;
-  /** When it had last started or exited, at the first look. */
+  /** When it had last started or exited, at the first check. */
   readonly firstSinceMs: number;
 }
 
 interface Tally {
   last: ProcessFacts;
-  /** Whether `last` is from the look before, so that the difference in exits counts. */
+  /** Whether `last` is from the check before, so that the difference in exits counts. */
   isFollowed: boolean;
   readonly firstSinceMs: number;
   exits: number;
@@ -31,7 +31,7 @@ interface Tally {
   how: string | null;
 }
 
-/** Counts exits from its first look on. A new daemon begins again, which a crash loop only delays. */
+/** Counts exits from its first check on. A new daemon begins again, which a crash loop only delays. */
 export class CrashCount {
   readonly #sinceMs: number;
   readonly #tallies = new Map<string, Tally>();

@@ -18,7 +18,7 @@ const LOOKS = { 'disk-low': 2, 'memory-low': 6 } as const;
 type Code = keyof typeof LOOKS;
 const CODES = Object.keys(LOOKS) as Code[];
 
-/** What is short on one machine, in words. `isLow` says whether it was short at the last look. */
+/** What is short on one machine, in words. `isLow` says whether it was short at the last check. */
 export function shortagesOf({ disks, memory }: Headroom, code: Code, isLow: boolean): readonly string[] {
   const margin = isLow ? MARGIN : 1;
   if (code === 'memory-low') {
@@ -49,7 +49,7 @@ export interface ShortagesDeps {
 /** Reports disks and memory that are running out, until the signal aborts. */
 export async function watchShortages(deps: ShortagesDeps, signal: AbortSignal): Promise<void> {
   const lowLooksInRow = { 'disk-low': 0, 'memory-low': 0 };
-  /** Unfinished measurements are reused, so that a hung disk blocks one pool thread, and not one more at each look. */
+  /** Unfinished measurements are reused, so that a hung disk blocks one pool thread, and not one more at each check. */
   const pending = new Map<string, Promise<Headroom | null>>();
   const lastHeadroom = new Map<string, Headroom>();
   for (; !signal.aborted; await pause(deps.timers, LOOK_MS, signal)) {

@@ -1,4 +1,4 @@
-// The words of a notification for people, and how they are cut to a service's limit.
+// The words of a notification for people, and how they are truncated to a service's limit.
 import { stripVTControlCharacters } from 'node:util';
 import type { IncidentEvent } from '@idunn/authority';
 import { incidentTitle, remedyFor, withoutIds } from '@idunn/client/words';
@@ -28,7 +28,7 @@ export interface IncidentNotice
   readonly error?: string;
   /** The deployment that failed. */
   readonly transaction?: string;
-  /** The place on the page. If the dashboard has no domain, `howToOpen` says what to type instead. */
+  /** The address in the dashboard. If the dashboard has no domain, `howToOpen` says what to type instead. */
   readonly url?: string;
   readonly howToOpen?: string;
 }
@@ -38,7 +38,7 @@ export type ChannelNotice = IncidentNotice | Message;
 /** A notification for people. */
 export interface Message {
   readonly title: string;
-  /** The app's own error, and then what Idunn saw. Only this part is cut to fit. */
+  /** The app's own error, and then what Idunn saw. Only this part is truncated to fit. */
   readonly detail: string;
   readonly place: PagePlace;
   /** The commit, and what to do. */
@@ -60,7 +60,7 @@ export const titleOf = (fleet: string, target: string, what: string): string =>
 /** Hides the password of a URL. Idunn redacts only the secrets that it knows, and an app may log others. */
 const withoutPasswords = (text: string): string => maskUrlPasswords(text, '…');
 
-/** The app's error for a notice. Redact it first, because a cut secret is no longer recognized. */
+/** The app's error for a notice. Redact it first, because a truncated secret is no longer recognized. */
 export const errorText = (redacted: string): string => oneLine(withoutPasswords(redacted), LIMITS.error);
 
 export function lastLinesText(redacted: string): string {

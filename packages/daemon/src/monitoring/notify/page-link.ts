@@ -78,7 +78,10 @@ export function incidentPlace(about: { target: string; code: string; transaction
   return OF_MACHINES.has(code) ? { path: '/machines', label: 'Machines' } : { path: '/incidents', label: 'Incidents' };
 }
 
-/** How a reader gets to a place: by its URL, or by a command if the dashboard has no domain. Neither logs in. */
+/**
+ * How a reader gets to a view of the dashboard: by its URL, or by a command if the dashboard has no domain. Neither
+ * logs in.
+ */
 export type NoticeLink = { readonly url: string } | { readonly howToOpen: string };
 
 export function linkTo({ path, label, service }: PagePlace, origin: string | null): NoticeLink {

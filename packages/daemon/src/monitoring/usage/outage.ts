@@ -6,11 +6,11 @@ const OUTAGE_CODES: ReadonlySet<string> = new Set(['lease-row-unreadable', 'rest
 
 export interface Availability {
   readonly isOut: boolean;
-  /** Changes when one of the services is restarted, which reveals an outage between two looks. */
+  /** Changes when one of the services is restarted, which reveals an outage between two checks. */
   readonly launches: string;
 }
 
-/** Returns the reader for one look at the fleet. It takes a service together with those that it needs. */
+/** Returns the reader for one check of the fleet. It takes a service together with those that it needs. */
 export function availabilityIn(
   serving: readonly ServingTarget[],
   incidents: ReturnType<EngineApi['incidents']>,

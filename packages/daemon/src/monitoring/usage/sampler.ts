@@ -26,7 +26,7 @@ import { causesWithWebsites, type SampledWebsites, symptomWithWebsites, websites
 const EVERY_MS = 10_000;
 /** Deployments cause at most one further look in this time. */
 const HURRY_MS = 1_000;
-/** Each service's processes are read once a minute. In a large fleet they take turns. */
+/** Each service's processes are read once a minute. In a large fleet only some are read in each round. */
 const PROCESSES = { everyMs: 55_000, atOnce: 32 };
 /** How often the size of a service's data is measured. Measuring takes at most a thousandth of the time. */
 const DATA = { everyMs: 300_000, restFactor: 1_000 };
@@ -81,11 +81,11 @@ interface Sampled {
   writes?: RedisWrites;
   refusing?: RefusedWrites | null;
   dataDueMs: number;
-  /** The wall time of the last look. `null` if the service was stopped on purpose then. */
+  /** The wall time of the last sample. `null` if the service was stopped on purpose then. */
   servedMs: number | null;
 }
 
-/** Looks at every service that is up, through its host. Each look feeds its judgement and its history. */
+/** Samples every service that is up, through its host. Each sample feeds the service's judgement and its history. */
 export class Sampler {
   readonly #deps: SamplerDeps;
   readonly #services = new Map<string, Sampled>();
@@ -99,7 +99,7 @@ export class Sampler {
   constructor(deps: SamplerDeps) {
     this.#deps = deps;
     this.#loop = new RoundLoop(deps.timers, () => {
-      // The round does not wait for the look, so that a silent machine delays no sample of another.
+      // The round does not wait for the sample, so that a silent machine delays no other machine's sample.
       void this.look();
       return EVERY_MS;
     });

@@ -8,13 +8,19 @@ import { namesIn } from '@idunn/system/files';
 import { BOUNDS_MS, LEVELS, merged, type Sample, SUMS } from './sample.ts';
 
 const MINUTE_MS = 60_000;
-/** A file is two rings of slots: a day by the minute, and a month by the half hour. Each has some slots to spare. */
+/**
+ * A file is two ring buffers of samples: a day by the minute, and a month by the half hour. Each has room for some
+ * more.
+ */
 const FINE = { stepMs: MINUTE_MS, slots: 1_500, first: 0 };
 const COARSE = { stepMs: 30 * MINUTE_MS, slots: 1_500, first: FINE.slots };
 type Ring = typeof FINE;
 
 const FIELDS = [...SUMS, ...LEVELS];
-/** A slot: its checksum, the number of its step since 1970, the fields and the buckets. NaN is "not measured". */
+/**
+ * The size of one sample: its checksum, the number of its step since 1970, the fields and the buckets. NaN is "not
+ * measured".
+ */
 const SLOT_BYTES = 4 * (2 + FIELDS.length + BOUNDS_MS.length + 1);
 /** A crash of the daemon loses at most this much. */
 const WRITE_AFTER_MS = 10 * MINUTE_MS;
@@ -37,8 +43,8 @@ export interface UsageRange {
 export const websiteKey = (target: string, website: string): string => `${target}@${website}`;
 
 /**
- * The history of each service, in one file of a fixed size. Nothing depends on it, so nothing is synced, a damaged slot
- * reads as not measured, and what cannot be written is dropped.
+ * The history of each service, in one file of a fixed size. Nothing depends on it, so nothing is synced, a damaged
+ * sample reads as not measured, and what cannot be written is dropped.
  */
 export class UsageStore {
   readonly #directory: string;
@@ -142,7 +148,7 @@ const addTo = (steps: Steps, step: number, sample: Sample): unknown =>
 
 const slotOf = (bytes: Buffer, at: number): Buffer => bytes.subarray(at * SLOT_BYTES, (at + 1) * SLOT_BYTES);
 
-/** Reads the slots of the steps `first` to `last`: in two pieces if they pass the ring's end. */
+/** Reads the samples of the steps `first` to `last`: in two pieces if they pass the ring's end. */
 async function piecesOf(file: FileHandle, ring: Ring, first: number, last: number) {
   const pieces: { from: number; position: number; bytes: Buffer }[] = [];
   for (let from = Math.max(0, first, last + 1 - ring.slots); from <= last; ) {

@@ -12,7 +12,7 @@ export interface SampledWebsite {
 /** By name, with `FIRST_WEBSITE` for the first. Empty for a service without further websites. */
 export type SampledWebsites = ReadonlyMap<string, SampledWebsite>;
 
-/** Adds one look. `reading` is the service's. Requests that are `excused` are only counted. */
+/** Adds one sample. `reading` is the service's. Requests that are `excused` are only counted. */
 export function websitesAfter(
   before: SampledWebsites,
   traffic: ReadonlyMap<string, CountedTraffic>,

@@ -9,13 +9,16 @@ import { TAGS_ACTOR, type TagsRecord } from './record.ts';
 const WORTH_RETRYING: ReadonlySet<string> = new Set(['image-unavailable', 'update-not-tried', 'phase-deadline']);
 const REASON_LIMIT = 500;
 
+/** The image that each tag points to, by tag. */
 type Images = Readonly<Record<string, string>>;
 
 /** A project that serves, and on which no command is running. */
 export interface IdleProject {
+  /** The version of the target's record. The update is refused if another command has changed the record since. */
   readonly generation: number;
   readonly incarnation: string;
   readonly release: Digest;
+  /** The live commit. An update deploys it again with the new images. */
   readonly revision: string;
   /** The last release with other images, and the tags that it names. */
   readonly previous?: { readonly release: Digest; readonly tags: readonly string[] };
@@ -26,6 +29,7 @@ export interface TagCheckDeps {
   readonly ids: Ids;
   /** `null` if the project is down or busy. */
   idle(target: string): Promise<IdleProject | null>;
+  /** Pulls the release's tags, and returns those that now point to another image than the release has. */
   newerImages(target: string, release: Digest): Promise<Outcome<Images>>;
   /** Why a transaction did not go live: the code of its refusal, or `waits-for-look`. */
   refusalOf(transaction: string): Promise<string | undefined>;
@@ -49,7 +53,7 @@ export async function checkTags(deps: TagCheckDeps, record: TagsRecord): Promise
   const live = await deps.idle(target);
   if (live?.incarnation !== before.incarnation) return ok('later');
 
-  // An image that has served before and was left, as by a rollback, is not deployed again.
+  // `tags` are held back: their image has served before and an operator replaced it, as by a rollback.
   const tags = Object.keys(newer.value).filter((tag) => served[tag] === newer.value[tag]);
   const images = Object.fromEntries(Object.entries(newer.value).filter(([tag]) => !tags.includes(tag)));
   const checked = { ...record, served, left: { incarnation: live.incarnation, tags } };
@@ -57,6 +61,7 @@ export async function checkTags(deps: TagCheckDeps, record: TagsRecord): Promise
   if (Object.keys(images).length === 0)
     return ok({ ...checked, update: last?.incarnation === live.incarnation ? null : last });
 
+  // The last update is a repeat if it offered the same images to the same live version.
   const repeat =
     last?.incarnation === live.incarnation && isDeepStrictEqual({ ...last.images }, { ...images }) ? last : null;
   if (repeat?.transaction && !WORTH_RETRYING.has((await deps.refusalOf(repeat.transaction)) ?? '')) return ok(checked);
@@ -72,8 +77,8 @@ export async function checkTags(deps: TagCheckDeps, record: TagsRecord): Promise
 }
 
 /**
- * The images that are known to have served: those in the record, those of the last update if it went live, and those of
- * the previous release, which an operator has left.
+ * Returns the images that are known to have been live: those in the record, those of the last update if it went live,
+ * and those of the previous release.
  */
 async function servedImages(
   deps: TagCheckDeps,

@@ -3,7 +3,7 @@
 import type { EngineApi, IncidentCode } from '@idunn/authority';
 import { type Outcome, RoundLoop, type Timers } from '@idunn/kernel';
 
-/** The first look reads each project's files again, so it waits until the daemon's start is over. */
+/** The first check reads each project's files again, so it waits until the daemon's start is over. */
 const FIRST_LOOK_MS = 10_000;
 const RETRY_MS = 300_000;
 

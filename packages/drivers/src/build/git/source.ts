@@ -75,9 +75,9 @@ export interface GitSourceOptions {
 export interface GitSource extends SourcePort, PushPort {
   /** The current reader, after checking that it can reach the object caches. */
   reader(signal: AbortSignal): Promise<Outcome<Reader>>;
-  /** Shows the head of an origin without a binding. The calls take turns, because all share one object cache. */
+  /** Shows the head of an origin without a binding. The calls run one at a time, because all share one object cache. */
   look<T>(asked: LookRequest, use: (view: CommitView) => Promise<T>, signal: AbortSignal): Promise<Outcome<T>>;
-  /** Shows some folders of an origin's head, and keeps nothing. The calls for one origin take turns. */
+  /** Shows some folders of an origin's head, and keeps nothing. The calls for one origin run one at a time. */
   readFolders(request: FoldersRequest, use: FoldersUse, signal: AbortSignal): Promise<Outcome<unknown>>;
   merge(texts: ThreeTexts, signal: AbortSignal): Promise<Outcome<MergedTexts>>;
   heads(request: HeadsRequest, signal: AbortSignal): Promise<Outcome<ReadonlyMap<string, string>>>;
@@ -104,7 +104,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
   const descent = new Descent();
   let last: { readonly asked: string; readonly trusting: string; readonly opened: Opened } | null = null;
 
-  /** Returns a git for the fleet's current reader settings, and the place of the object caches of `owner`. */
+  /** Returns a git for the fleet's current reader settings, and the directory of the object caches of `owner`. */
   async function open(signal: AbortSignal, owner?: string): Promise<Outcome<Opened>> {
     const root = owner === undefined ? options.cache : inRoot(options.cache, 'source', owner);
     const asked = JSON.stringify([reading(), root]);
@@ -292,7 +292,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
       if (signal.aborted) return withdrawn(origin);
       return now.ok ? work(now.value) : now;
     });
-  /** Gives `work` a place among the object caches that no target has, and that no other call uses meanwhile. */
+  /** Gives `work` a directory among the object caches that no target has, and that no other call uses meanwhile. */
   const inScratch = <T>(origin: string, signal: AbortSignal, work: (scratch: Repository) => Promise<Outcome<T>>) => {
     const name = `_${digestBytes(origin).slice('sha256:'.length)}`;
     return looks.take(name, () =>

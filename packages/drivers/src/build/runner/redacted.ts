@@ -3,7 +3,7 @@ import type { Redactor } from '../../runtime/activations/log-file.ts';
 /** A line that grows beyond this is passed on in parts. */
 const HELD_BYTES = 65_536;
 
-/** A stream without its secrets. An unfinished line is held back, because a value may be cut between two chunks. */
+/** A stream without its secrets. An unfinished line is held back, because a value may be split between two chunks. */
 export async function* redacted(chunks: AsyncIterable<Buffer>, redactor: Redactor): AsyncGenerator<Buffer> {
   if (redactor.longest === 0) return yield* chunks;
   let held = '';

@@ -100,7 +100,7 @@ async function clear(
       : stayingContainers(project.model, current.value);
   const leaving = current.value.filter((container) => !staying.includes(container));
 
-  // The stop of an activation knows what serves. A later sweep only ends the sparing if it finds something running.
+  // The stop of an activation knows what serves. A later clean-up only ends the sparing if it finds something running.
   if (launch !== undefined && projectOf(launch)?.websites !== undefined)
     await ports.spare(target, project ? await sparedWebsites(launch, { model: project.model, staying, leaving }) : []);
   else if (launch === undefined && leaving.some(({ isRunning }) => isRunning)) await ports.spare(target, []);

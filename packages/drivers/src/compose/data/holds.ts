@@ -1,4 +1,4 @@
-// A backup reads the snapshot outside the state's turn, so a deployment may need the snapshot meanwhile. The backup's
+// A backup reads the snapshot without the state's lock, so a deployment may need the snapshot meanwhile. The backup's
 // files then get hard links in a directory of their own, and the backup starts again from there.
 import { dirname, join } from 'node:path';
 import type { StateContract } from '@idunn/config';
@@ -30,7 +30,7 @@ export class SnapshotHolds {
     this.#context = context;
   }
 
-  /** Keeps the snapshot's present files until their release. Call it in the state's turn. */
+  /** Keeps the snapshot's present files until their release. Call it under the state's lock. */
   hold(state: Rooted): HeldCopy {
     const [id, released] = [this.#context.ids.fresh('backup'), Promise.withResolvers<void>()];
     const hold: Hold = { directory: snapshotRoot(state), released: released.promise };
@@ -72,7 +72,7 @@ export class SnapshotHolds {
   }
 
   /**
-   * Moves every backup off the snapshot. Call it in the state's turn. On a file system without hard links, it waits
+   * Moves every backup off the snapshot. Call it under the state's lock. On a file system without hard links, it waits
    * for the holds, and returns the jobs that must be packed first.
    */
   async free(target: string, state: Rooted, signal: AbortSignal): Promise<Outcome<readonly PackingJob[]>> {

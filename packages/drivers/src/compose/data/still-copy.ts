@@ -7,7 +7,7 @@ import { unlinkIfThere } from '@idunn/system/files';
 import { snapshotPaths, writtenRangesIn } from './snapshot-place.ts';
 import type { ProjectStore } from './store.ts';
 
-/** Implements `Snapshots.read` for a project. `use` runs in the state's turn, so backups and deployments wait. */
+/** Implements `Snapshots.read` for a project. `use` runs under the state's lock, so backups and deployments wait. */
 export function readProjectSnapshot<T>(
   store: ProjectStore,
   request: SnapshotRequest & { readonly state: StateContract },

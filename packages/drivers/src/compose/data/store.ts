@@ -1,4 +1,4 @@
-// Manages a project's backups. All are packed from its snapshot, which may be changed only in the state's turn, that
+// Manages a project's backups. All are packed from its snapshot, which may be changed only under the state's lock, that
 // is, inside `backup.inTurn`.
 import { dirname, join } from 'node:path';
 import type { LeasePort } from '@idunn/authority';
@@ -55,7 +55,7 @@ export class ProjectStore {
     this.holds = new SnapshotHolds(deps.context);
   }
 
-  /** The store port for `BackupDriver.take`, which calls `snapshot` in the state's turn. */
+  /** The store port for `BackupDriver.take`, which calls `snapshot` under the state's lock. */
   storeOf(release: Digest | undefined): Pick<StorePort, 'snapshot'> {
     return {
       snapshot: async ({ state, launch, about, shared, sharedIfLinked }, { signal }) => {
@@ -75,8 +75,8 @@ export class ProjectStore {
   }
 
   /**
-   * Lets `update` change the snapshot. Call it in the state's turn. If the disk runs short, the snapshot is deleted, so
-   * that the running containers get that room back.
+   * Lets `update` change the snapshot. Call it under the state's lock. If the disk runs short, the snapshot is deleted,
+   * so that the running containers get that room back.
    */
   async updateSnapshot<T>(
     { target, state, isDurable = false, isPaused = false, writtenIn }: SnapshotUpdate,
@@ -187,7 +187,7 @@ export class ProjectStore {
     );
   }
 
-  /** Backups that share parts are packed one at a time. This is not the state's turn, which a deployment needs. */
+  /** Backups that share parts are packed one at a time. This is not the state's lock, which a deployment needs. */
   #inPackingTurn<T>(stateRoot: string, work: () => Promise<T>): Promise<T> {
     return this.deps.backup.inTurn(`${stateRoot} packing`, work);
   }

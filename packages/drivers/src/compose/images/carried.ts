@@ -29,7 +29,9 @@ interface Receiving extends ArrivingImages {
   readonly signal: AbortSignal;
 }
 
-/** Downloads the layers that the store lacks, and loads the image unless Docker has it. Call it in the store's turn. */
+/**
+ * Downloads the layers that the store lacks, and loads the image unless Docker has it. Call it under the store's lock.
+ */
 export async function receiveImage(work: Receiving, service: string, entry: ImageEntry): Promise<Outcome<unknown>> {
   const { context, store, target } = work;
   const id = localId(context, entry.id);

@@ -61,7 +61,7 @@ export async function prepareContainer(
   const uploads = pathsOf(model, model.services[service] ?? {}).filter(
     ({ path }) => below(placement.privateDirectory, path) !== null,
   );
-  // Docker would create a directory in the place of a file that is not there.
+  // Docker would create a directory instead of a file that is not there.
   if (uploads.some(({ path }) => !existsSync(path))) {
     const reason = `A file that ${service} mounts has changed since the last start. Run idunn restart ${target}.`;
     return refused(refusal('compose-mount-unsafe', reason));

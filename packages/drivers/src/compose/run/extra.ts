@@ -72,7 +72,10 @@ export function withWebsitesOf(launch: LaunchContract, services: readonly string
   return { ...launch, manager: { ...project, website, websites: Object.fromEntries(websites) } };
 }
 
-/** Adds a twin of each service. The others stay, so that Compose can resolve what a twin refers to. Pure. */
+/**
+ * Adds a second definition of each service. The others stay, so that Compose can resolve what the new ones refer to.
+ * Pure.
+ */
 export function withExtraServices(
   model: ComposeModel,
   { services, suffix, isNamed }: Pick<ExtraStart, 'services' | 'suffix' | 'isNamed'>,

@@ -20,7 +20,7 @@ export class StartingWebsite {
   /** Where its container was last seen. The website may not listen there yet. */
   address: ContainerAddress | null = null;
   isUp = false;
-  /** What was wrong at the last look, as the end of a sentence about its container. */
+  /** What was wrong at the last check, as the end of a sentence about its container. */
   fault: string | null = null;
   /** Set while the website listens, and fails its probe. */
   failing: { readonly address: ContainerAddress; readonly sinceMs: number } | null = null;

@@ -48,7 +48,8 @@ function takeTurn(
   work: (earlierTurns: Promise<unknown>) => Promise<void>,
 ): void {
   const pendingTurns = turnsOf(context);
-  // The sweep waits for every turn. Any other turn waits for the sweep, and for the last use of the same copy.
+  // The clean-up of leftovers waits for all other work. Any other work waits for that clean-up, and for the last use of
+  // the same copy.
   const earlierTurns = Promise.all(
     [...pendingTurns].flatMap(([other, end]) => (name === SWEEP || [SWEEP, name].includes(other) ? end : [])),
   );

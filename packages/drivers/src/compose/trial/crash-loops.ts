@@ -9,7 +9,7 @@ const FAILURE = /error|exception|fatal|panic|traceback|exited/i;
 /** Times, process ids and addresses differ in each round of a loop. */
 const withoutNumbers = (line: string): string => line.replaceAll(/[\da-f]*\d[\da-f]*/gi, '0');
 
-/** Whether a log has grown between two looks by a failure, and only by lines that it had before. Pure. */
+/** Whether a log has grown between two checks by a failure, and only by lines that it had before. Pure. */
 export function repeatsFailure(before: readonly string[], after: readonly string[]): boolean {
   const [printed, known] = [new Set(before), new Set(before.map(withoutNumbers))];
   const added = after.filter((line) => !printed.has(line));

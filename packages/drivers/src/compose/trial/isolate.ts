@@ -8,7 +8,7 @@ import { below, deviceOf, type Resource } from '../run/storage.ts';
 import { isolateService, picked } from './isolate-service.ts';
 import { withDependencies } from './services.ts';
 
-/** What a copy gets in the place of a path of the machine. */
+/** What a copy gets instead of a path of the machine. */
 export type StandIn =
   /** A file or a directory. It may be the path itself, if nothing can be reached through it. */
   | { readonly kind: 'path'; readonly path: string; readonly isWritable: boolean }

@@ -30,7 +30,7 @@ const NOTE = 'kept.json';
 const keptNote = z.object({
   service: z.string(),
   places: z.array(z.string()),
-  /** The places at which the image has no files of its own. */
+  /** The paths at which the image has no files of its own. */
   whole: z.array(z.string()),
   atMs: z.number(),
   ranMs: z.number(),

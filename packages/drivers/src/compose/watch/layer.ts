@@ -56,7 +56,7 @@ export async function writtenPlaces(
 
 /**
  * Lists the written files that may be data, with the directories above them. In a new directory the search stops at the
- * first such file, which is enough to name the place. No link is followed.
+ * first such file, which is enough to name the path. No link is followed.
  */
 export async function changesIn([upper = '', ...lower]: readonly string[], mounts: readonly string[]) {
   let budget = LIMITS.entries;

@@ -91,7 +91,7 @@ export async function projectWrites(context: ComposeContext, target: string): Pr
     const places = await writtenPlaces(context, one, watcher.follow(target, one.Id).note.layers);
     return (places ?? []).map((place) => ({ service: serviceOf(one), place }));
   });
-  // The replicas of a service write to the same places, which need naming only once.
+  // The replicas of a service write to the same paths, which need naming only once.
   const byService = Map.groupBy((await Promise.all(live)).flat(), ({ service }) => service);
   const saved = await keptFiles(context, target);
   return [

@@ -108,7 +108,9 @@ export class ApiTransport {
   }
 }
 
-/** Yields each chunk's complete lines. A long line is cut to `limit + 1` characters, so that the caller can tell. */
+/**
+ * Yields each chunk's complete lines. A long line is truncated to `limit + 1` characters, so that the caller can tell.
+ */
 export async function* linesOf(body: IncomingMessage, limit: number = ANSWER_LIMIT_BYTES): AsyncGenerator<string[]> {
   let partialLine = '';
   for await (const chunk of body.setEncoding('utf8') as AsyncIterable<string>) {

@@ -65,7 +65,7 @@ interface Following {
   readonly target: string;
   readonly follows: (log: LogName) => boolean;
   readonly sinceMs: number;
-  /** The stamp of the last line that was shown of each pod. */
+  /** The timestamp of the last line that was shown of each pod. */
   readonly shown: ReadonlyMap<string, string>;
 }
 

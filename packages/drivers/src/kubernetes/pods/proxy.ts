@@ -3,7 +3,9 @@ import { messageIn } from '../connection/api.ts';
 import type { Cluster } from '../connection/cluster.ts';
 import type { ApiTransport, ClusterCall, ClusterReply } from '../connection/transport.ts';
 
-/** How much of a response is read. It is more than any secret's length, so no secret is cut before it is redacted. */
+/**
+ * How much of a response is read. It is more than any secret's length, so no secret is truncated before it is redacted.
+ */
 const BODY_BYTES = 262_144;
 
 /** The connections that are known to pass the Host header on. */

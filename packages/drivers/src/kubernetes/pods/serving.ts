@@ -9,7 +9,7 @@ const NEVER = 2 ** 31 - 1;
 
 type HttpProbe = Extract<Probe, { kind: 'http' }>;
 
-/** A health contract whose command has its slots filled. */
+/** A health contract whose command has its placeholders filled. */
 export interface PodHealth extends Omit<AttendedHealth, 'probe'> {
   readonly probe: Exclude<Probe, { kind: 'command' }> | { readonly kind: 'command'; readonly argv: readonly string[] };
 }

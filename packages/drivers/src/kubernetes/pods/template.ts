@@ -31,7 +31,7 @@ export interface PodImage {
   readonly config: Pick<ContainerImage['Config'], 'Env' | 'User'>;
 }
 
-/** One process of an activation. `command` has every slot, secret and login filled in. */
+/** One process of an activation. `command` has every placeholder, secret and login filled in. */
 export type PodProgram = Pick<StartRequest, 'launch' | 'state' | 'command' | 'login'>;
 
 export interface PodTemplate {

@@ -26,8 +26,8 @@ const PROCESS = 'migration';
 type Step = MigrationPod & { readonly title: string };
 
 /**
- * Runs each program of a live migration as one Pod. The run's id stands in the place of an activation. `directory` has
- * a file for each run that may have objects in the cluster, which holds its target.
+ * Runs each program of a live migration as one Pod. The run's id is used instead of an activation's. `directory` has a
+ * file for each run that may have objects in the cluster, which holds its target.
  */
 export function createPodMigrations(context: ClusterContext, logs: PodLogs, directory: string): LiveTasks {
   const { cluster, options } = context;
@@ -92,7 +92,7 @@ export function createPodMigrations(context: ClusterContext, logs: PodLogs, dire
     return null;
   }
 
-  /** After a failure the run's file stays, and the next sweep tries again. */
+  /** After a failure the run's file stays, and the next clean-up tries again. */
   const remove = (id: string): Promise<void> =>
     turns
       .take(id, async () => {

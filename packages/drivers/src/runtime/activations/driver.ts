@@ -245,7 +245,7 @@ export async function prepareJoin(
   return ok({ ...prepared.value, command: { ...words, environment: { ...own.environment, ...environment } } });
 }
 
-/** Fills the slots and secret variables of a minted activation's command, and makes the directory of its log. */
+/** Fills the placeholders and secret variables of a minted activation's command, and makes the directory of its log. */
 export async function prepareStart(
   options: WorkloadDriverOptions,
   request: LaunchRequest,

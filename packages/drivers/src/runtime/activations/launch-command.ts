@@ -52,7 +52,7 @@ const IS_ROOT = process.geteuid?.() === 0;
  */
 const NO_BYTECODE = { PYTHONDONTWRITEBYTECODE: '1' } as const;
 
-/** Fills the slots of argv and environment. Pure; refuses a slot that has no value here. */
+/** Fills the placeholders of argv and environment. Pure; refuses a placeholder that has no value here. */
 export function launchWords(context: LaunchInput): Outcome<LaunchWords> {
   const { program, becomes } = context.launch;
   const head = program.kind === 'image' ? ok(imageHead(program, context)) : packagedHead(program, context);
@@ -128,7 +128,7 @@ export function fillWords(values: readonly LaunchValue[], context: LaunchInput):
   return ok(words);
 }
 
-/** Fills the slots in one argument or variable. */
+/** Fills the placeholders in one argument or variable. */
 function fillWord(value: LaunchValue, context: LaunchInput): Outcome<string> {
   if ('literal' in value) return ok(value.literal);
   if ('parts' in value) {

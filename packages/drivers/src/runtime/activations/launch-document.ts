@@ -27,7 +27,7 @@ export interface Minted {
   readonly activation: Activation;
   readonly request: MintRequest;
   readonly observer: ObserverEndpoint | null;
-  /** The probe with its slots filled; `null` for a program that uses the SDK. */
+  /** The probe with its placeholders filled; `null` for a program that uses the SDK. */
   readonly probe: ProbeWords | null;
   /** Where the program serves if its recipe asks for a Unix socket. */
   readonly socket: string;

@@ -12,7 +12,7 @@ export interface LogSpan {
   readonly toMs: number;
 }
 
-/** The kernel stamps files by a clock that lags by up to one tick. */
+/** The kernel sets file times by a clock that lags by up to one tick. */
 const TICK_MS = 10;
 /** Beyond this size the older spans of a file are joined in pairs. */
 const TIMES_LIMIT_BYTES = 524_288;

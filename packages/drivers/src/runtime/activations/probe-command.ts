@@ -4,7 +4,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import { type RunsAs, userWords } from '@idunn/system/user/setpriv';
 import { fillWords, type LaunchInput, launchWords } from './launch-command.ts';
 
-/** A probe for one activation: a command in the program's own environment and directory, every slot filled. */
+/** A probe for one activation: a command in the program's own environment and directory, every placeholder filled. */
 export type ProbeWords =
   | Exclude<Probe, { kind: 'command' }>
   | {

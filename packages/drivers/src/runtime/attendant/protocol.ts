@@ -39,7 +39,7 @@ const readingSchema = z.looseObject({
 export const attendedSchema = z.looseObject({
   target: z.string(),
   activation: z.string(),
-  /** The state that the attendant signs for the program; `null` before the first. */
+  /** The state that the attendant signs for the program; `null` before the first report. */
   state: z.enum(['warming', 'active', 'degraded', 'failed']).nullable(),
   epoch: z.int().nullable(),
   verdict: z.enum(['unproven', 'good', 'bad']),

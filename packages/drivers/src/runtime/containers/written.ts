@@ -38,7 +38,7 @@ export function placesOfData(
       return top !== Path || parent === workingDirectory || parent === '/' ? top : parent;
     });
 
-  // Keep at most `limit` places, and none that lies inside another.
+  // Keep at most `limit` paths, and none that lies inside another.
   return [...new Set(places)].toSorted().reduce<string[]>((outermost, path) => {
     return outermost.length === limit || outermost.some((place) => path.startsWith(`${place}/`))
       ? outermost

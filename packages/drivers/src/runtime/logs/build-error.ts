@@ -27,7 +27,7 @@ const NO_CAUSE: readonly RegExp[] = [
  * from it. With `isLast`, the last match is taken.
  */
 const KINDS: readonly { readonly pattern: RegExp; readonly isLast?: true }[] = [
-  // A compiler names a place: C and javac, Go, Maven, TypeScript, Rust.
+  // A compiler names a source location: C and javac, Go, Maven, TypeScript, Rust.
   { pattern: /^\S+:\d+: (?:fatal )?error\b|^\S+\.(?:go|mod):\d+(?::\d+)?: |^\S+:\[\d+,\d+\] |\berror(?: TS|\[E)\d+/ },
   // An exception. The last one counts, because Python first prints the exceptions that it has handled.
   { pattern: /^[\w.:]*[a-z](?:Error|Exception|NotFound)(?: \[\w+\])?: \S/, isLast: true },
@@ -60,7 +60,7 @@ export function buildErrorIn(output: readonly string[]): string | undefined {
 
   const at = candidates.find((place) => place !== -1) ?? -1;
   const [line, next = ''] = [lines[at]?.text, lines[at + 1]?.text];
-  // Rust names the place on the next line.
+  // Rust names the source location on the next line.
   const goesOn = line?.endsWith(':') === true || next.startsWith('--> ');
   return line && (goesOn ? `${line} ${next}` : line).slice(0, LINE_CHARACTERS).toWellFormed();
 }

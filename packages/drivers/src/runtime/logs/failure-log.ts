@@ -11,7 +11,7 @@ import type { LogName } from './port.ts';
 /** The steps that can fail before a launch. Each is also the process name of its log. */
 export type FailedPart = 'build' | 'rehearsal';
 
-/** A longer log is cut in the middle to this size. */
+/** A longer log loses its middle, so that it has this size. */
 export const FAILURE_LOG_BYTES = 4 * 1_048_576;
 /** How many failure logs are kept for each target and part. */
 export const KEPT_FAILURE_LOGS = 5;

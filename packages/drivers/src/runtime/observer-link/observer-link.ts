@@ -30,7 +30,7 @@ export interface ObserverLinkOptions {
   readonly authority: SigningKey;
   /** The trust anchor of the observer's own target: its raw Ed25519 public key, base64. */
   readonly observerPublicKey: string;
-  /** The service signers of a target, newest first: what the observer is to trust. */
+  /** Returns the public keys that sign a target's activations, newest first. The observer is told to trust them. */
   readonly anchors: (target: string) => readonly { readonly keyId: string; readonly publicKey: string }[];
   readonly clock: Clock;
   readonly timers: Timers;
@@ -38,6 +38,7 @@ export interface ObserverLinkOptions {
   readonly log: (text: string) => void;
 }
 
+/** The daemon's connection to the observer, the process that signs whether a service is ready. */
 export interface ObserverDriver extends ObserverPort, LinkPort {
   /** The linked observer's signed identity; `null` while the link is down. */
   peer(): ObserverSelf | null;

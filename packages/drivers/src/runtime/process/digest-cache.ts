@@ -21,7 +21,7 @@ const LINE = /^=(\d+:\d+:\d+:\d+:\d+) (\S+)$/;
 
 /**
  * A cache of file digests that survives a daemon restart, but not a reboot. The first line is the boot id; each other
- * line is a file's stamp and digest. It starts over when full. It is as trusted as the tickets beside it, and any
+ * line is a file's fingerprint and digest. It starts over when full. It is as trusted as the tickets beside it, and any
  * defect only causes files to be read again.
  */
 export function digestCache(file: string, clock: Pick<Clock, 'bootId' | 'wallMs'>): KeptDigests {

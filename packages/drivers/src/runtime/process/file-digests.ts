@@ -17,7 +17,7 @@ export interface DigestedFile {
 
 /** Persistent storage for digests. */
 export interface KeptDigests {
-  /** The stored digests, by stamp. */
+  /** The stored digests, by fingerprint. */
   readonly known: Iterable<readonly [string, Digest]>;
   keep(stamp: string, digest: Digest, changedNs: bigint): void;
 }

@@ -7,7 +7,7 @@ import { watchPipe } from './death-pipe.ts';
 const AFTER_END_MS = [1, 2, 4, 8, 16, 32, 64] as const;
 
 /**
- * A sweep cheaply checks that each pid exists. It fully checks processes whose pipe has closed, and one in this many of
+ * A poll cheaply checks that each pid exists. It fully checks processes whose pipe has closed, and one in this many of
  * the others. That catches a recycled or zombie pid whose child still holds the pipe.
  */
 const LOOKED_AT = 12;
@@ -24,7 +24,7 @@ interface Watched {
 
 /**
  * Reports each watched process's death once. The signal is the closing of an inherited pipe, which a restarted daemon
- * reopens, confirmed by the process identity. A slow sweep covers programs that close the pipe or leave it to a child.
+ * reopens, confirmed by the process identity. A slow poll covers programs that close the pipe or leave it to a child.
  */
 export class DeathWatch {
   readonly #from: Standpoint;
@@ -35,7 +35,7 @@ export class DeathWatch {
   readonly #listeners: ((event: WorkloadEvent) => void)[] = [];
   #withdrawSweep: (() => void) | null = null;
   #sweeps = 0;
-  /** The kernel's count of out-of-memory kills at each of the last two sweeps, the older first. */
+  /** The kernel's count of out-of-memory kills at each of the last two polls, the older first. */
   #kills = [oomKills(), oomKills()];
 
   constructor(from: Standpoint, timers: Timers, repairMs: number, unified: Hierarchy | null = null) {
@@ -95,7 +95,7 @@ export class DeathWatch {
     if (waitMs !== undefined) watched.cancelLook = this.#timers.after(waitMs, () => this.#afterEnd(watched, look + 1));
   }
 
-  /** Returns true when there is nothing more to watch. An unknown status is not a death (I10), so the sweep retries. */
+  /** Returns true when there is nothing more to watch. An unknown status is not a death (I10), so the poll retries. */
   #tellIfGone(watched: Watched): boolean {
     const { activation, target, identity } = watched.handle;
     if (this.#watched.get(activation) !== watched) return true;

@@ -14,7 +14,7 @@ export interface Forward {
 }
 
 export interface StartRequest extends LaunchRequest {
-  /** What to run, with every slot filled. The program gets this environment and no other. */
+  /** What to run, with every placeholder filled. The program gets this environment and no other. */
   readonly command: LaunchWords;
   /** The PostgreSQL login in `command`. Its URL has the address to which the program connects. */
   readonly login?: DatabaseAccess;

@@ -61,7 +61,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
   const master = new Master(context.socket, timers);
   const switches = new Switches(context, master, options);
   const turns = new Turns();
-  /** By route and incarnation: the timer that cuts the remaining connections at the end of a drain. */
+  /** By route and incarnation: the timer that closes the remaining connections at the end of a drain. */
   const cuts = new Map<string, { readonly atMs: number; readonly withdraw: () => void }>();
   let storedRoutes = readRoutes(file);
   let repairAtMs = 0;

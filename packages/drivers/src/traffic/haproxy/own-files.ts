@@ -43,7 +43,10 @@ export function writeFiles(context: HaproxyContext, table: ProxyRoutes): Promise
   });
 }
 
-/** Validates the routes' configuration with HAProxy itself. HAProxy reads only `*.cfg`, so it never loads the draft. */
+/**
+ * Validates the routes' configuration with HAProxy itself. HAProxy reads only `*.cfg`, so it never loads the temporary
+ * file.
+ */
 export async function validate(context: HaproxyContext, table: ProxyRoutes): Promise<Outcome<'written'>> {
   const served = servedIn(table);
   const draft = fileOf(context, 'draft');

@@ -51,7 +51,7 @@ export interface Database {
 /** More pages than any database has, so that SQLite's backup copies everything in one step. */
 const ALL_PAGES = 2 ** 31 - 1;
 
-/** Entries that are verified before a waiting commit gets its turn: a few milliseconds of work. */
+/** Entries that are verified before a waiting commit may run: a few milliseconds of work. */
 const VERIFIED_AT_ONCE = 100;
 
 export function database(file: string, { mayCreate, maxBytes }: { mayCreate: boolean; maxBytes: number }): Database {

@@ -26,7 +26,7 @@ export interface Operations {
 
 export type OperationName = keyof Operations;
 
-/** One request. A turn is all the requests that were queued when the thread became free. */
+/** One request. The thread handles a batch at a time: all the requests that were queued when the thread became free. */
 export type ThreadRequest = {
   [Name in OperationName]: { readonly id: number; readonly name: Name } & Operations[Name]['ask'];
 }[OperationName];

@@ -18,8 +18,9 @@ export class Cutter {
   /** The progress of a full copy that is being written. */
   percent: number | null = null;
   database: OpenDatabase | null = null;
-  /** The log index as of the last cut. */
+  /** SQLite's index of the write-ahead log, as it was when commits were last copied to the spool. */
   index: LogIndex | null = null;
+  /** The spool has everything that was committed before this wall time. */
   untilMs = 0;
   /** When the last piece was spooled, by the monotonic clock. */
   changedMs = 0;
@@ -27,7 +28,7 @@ export class Cutter {
   readonly #clock: Clock;
   readonly #signal: AbortSignal;
   #endReading: (() => void) | null = null;
-  /** True if a read transaction has been open continuously since the cursor's commit was cut. */
+  /** True if a read transaction has been open continuously since the cursor's commit was copied to the spool. */
   #isUnbroken = false;
 
   constructor(place: HeldStore, cursor: Cursor, clock: Clock, signal: AbortSignal) {
@@ -181,8 +182,8 @@ export class Cutter {
 
   /**
    * Empties the log of a database that was renamed, as the last connection would have done without us. Otherwise SQLite
-   * would apply the log to the next file at that path. A commit after the last cut may belong to that file, and then
-   * the log is kept.
+   * would apply the log to the next file at that path. A commit that is not in the spool yet may belong to that file,
+   * and then the log is kept.
    */
   async #emptyOrphanedLog(database: OpenDatabase, last: LogIndex): Promise<void> {
     if (database.isCurrent || isThere(join(this.#place.root, RESTORING))) return;

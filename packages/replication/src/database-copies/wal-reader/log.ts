@@ -12,7 +12,7 @@ const READ_BYTES = 1_048_576;
 /** The index header is inconsistent only while a writer updates it. */
 const INDEX_TRIES = 100;
 
-/** A place in one log: its salts, a number of frames, and the checksum of the last of them. */
+/** A position in one log: its salts, a number of frames, and the checksum of the last of them. */
 export interface LogPlace {
   readonly salts: string;
   readonly frames: number;
@@ -84,7 +84,7 @@ export async function readIndex(files: DatabaseFiles): Promise<LogIndex> {
 const frameAt = (frame: number, pageBytes: number): number =>
   LOG_HEAD_BYTES + (frame - 1) * (FRAME_HEAD_BYTES + pageBytes);
 
-/** Whether the log holds a commit at exactly this place. */
+/** Whether the log holds a commit at exactly this position. */
 export async function holds(files: DatabaseFiles, place: LogPlace, pageBytes: number): Promise<boolean> {
   if (place.frames === 0) return false;
   const head = await readAt(files.log, frameAt(place.frames, pageBytes), FRAME_HEAD_BYTES);

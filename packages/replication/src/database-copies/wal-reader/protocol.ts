@@ -10,7 +10,7 @@ export const WAL_READER_VERSION = 1;
 export const LOG_LIMIT_BYTES = 32 * 1_048_576;
 
 export interface HeldStore extends DatabasePlace {
-  /** Private to this database: its cursor and its spool. */
+  /** The directory of this database's cursor and spool files. No other database uses it. */
   readonly directory: string;
 }
 
@@ -53,11 +53,11 @@ export interface WalReaderProtocol {
     readonly hello: object;
     readonly hold: HoldOrder;
     readonly cut: CutOrder;
-    /** Declares that the database is exactly `at`, and has not been opened. */
+    /** Declares that the database's content is exactly that of the position `at`, and has not been opened. */
     readonly adopt: HeldStore & { readonly at: StorePosition };
-    /** Cuts, and writes all pages at that position into `file`. */
+    /** Spools the new commits, and then writes all pages of the database at that position into `file`. */
     readonly snapshot: HoldOrder & { readonly file: string };
-    /** Forces the next piece to be a full one. */
+    /** Forces the next spool file (piece) to be a full copy of the database. */
     readonly renew: HoldOrder;
     /** `forget`: the database is being moved out of the state root. */
     readonly release: HeldStore & { readonly forget: boolean };

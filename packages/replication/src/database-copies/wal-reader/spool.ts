@@ -7,8 +7,8 @@ import type { Span } from '../piece.ts';
 import type { LogPlace } from './log.ts';
 
 /**
- * How far a database has been cut into pieces. The cursor is durable before any upload, so it is never behind the
- * bucket.
+ * How far a database's commits have been copied into the spool's pieces. The cursor is durable before any upload, so it
+ * is never behind the bucket.
  */
 export interface Cursor extends StorePosition {
   /** The copy under an earlier stamp that the pieces build on. */

@@ -12,8 +12,9 @@ import { type Cursor, changesIn, dropPieces, pruneSpool, readCursor, waitingIn }
 /** A request that takes longer is answered with `at-work`. */
 const ANSWER_MS = 1_000;
 /**
- * The daemon normally orders each cut, which copies the new changes from SQLite's write-ahead log to local spool files.
- * If no order comes for this long, as when the bucket is unreachable, the reader cuts anyway to keep the log short.
+ * The daemon normally orders each capture, which copies the new changes from SQLite's write-ahead log to local spool
+ * files. If no order comes for this long, as when the bucket is unreachable, the reader captures them anyway, to keep
+ * the log short.
  */
 const ORDER_TIMEOUT_MS = 5_000;
 /** The minimum time between two log restarts that block the program's writers. */
@@ -56,7 +57,7 @@ export class WalReader {
     if (cursor?.stamp === order.stamp && this.#cutter?.database !== null) return { base: cursor.base };
     return this.#inTurn(async () => {
       const cutter = await this.#cutterFor(order);
-      // If the database cannot be opened, the first cut reports why.
+      // If the database cannot be opened, the first capture reports why.
       await cutter.open().catch(() => {});
       return { base: cutter.cursor.base };
     });
@@ -74,7 +75,7 @@ export class WalReader {
     const answer = await within(this.#timers, ANSWER_MS, this.#cutting.answer);
     if (answer === 'late') return { kind: 'at-work', percent: this.#cutter?.percent ?? null };
     if (earlier === undefined || answer.kind !== 'cut') return answer;
-    // Reuse the earlier cut's result. If every cut is slow and each order waited for its own, nothing would be
+    // Reuse the earlier capture's result. If every capture is slow and each order waited for its own, nothing would be
     // uploaded.
     const isSameOrder =
       earlier.stamp === order.stamp && earlier.stored === order.stored && earlier.highest === order.highest;

@@ -18,7 +18,7 @@ export interface ScannedEntry {
 
 export interface PartUse<Part, Entry extends ScannedEntry> {
   readonly part: Part;
-  /** The stamps of all entries that the part holds. */
+  /** The fingerprints of all entries that the part holds. */
   readonly stamps: readonly Stamp[];
   /** The entries of the state that the part holds as they are now. */
   readonly used: readonly Entry[];

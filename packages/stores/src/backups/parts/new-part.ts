@@ -56,7 +56,7 @@ export async function planPart({ state, shared, work }: PartsOrders): Promise<'c
     chosen.kept.map(({ part }) => part),
   );
 
-  // Record the new stamps of files whose content proved unchanged, so that they are not read again next time.
+  // Record the new fingerprints of files whose content proved unchanged, so that they are not read again next time.
   for (const { part, used } of chosen.kept) {
     const renewed = new Map(
       used
@@ -122,7 +122,7 @@ async function withChangedContent(
 
 /**
  * Waits until any write to one of the files would give it a new ctime. Bytes that are read later then match their
- * stamp.
+ * fingerprint.
  */
 async function waitForStableStamps({ root, stores }: ScannedState, files: readonly ScannedEntry[]): Promise<void> {
   const waitMs = settledAtMs(files) - clock.wallMs();

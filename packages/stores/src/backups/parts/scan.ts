@@ -27,8 +27,8 @@ export interface Visitor {
 }
 
 /**
- * Returns the function that stamps a file. If the backup keeps owners, the stamp has them above the mode's sixteen
- * bits, so that a file with a new owner is packed again.
+ * Returns the function that takes a file's fingerprint from its metadata. If the backup keeps owners, the fingerprint
+ * has them above the mode's sixteen bits, so that a file with a new owner is packed again.
  */
 export function stampsOf({ range }: ScannedState): (status: Stats) => Stamp {
   const inside = range && ownersInside(range.user);

@@ -60,7 +60,7 @@ type InTurn = <T>(stateRoot: string, work: () => Promise<T>) => Promise<T>;
 export class PathRestorer {
   readonly #scratch: Scratch;
   readonly #inTurn: InTurn;
-  /** The drafts that wait for their service to stop, by the id of their restore. */
+  /** The temporary copies that wait for their service to stop, by the id of their restore. */
   readonly #waiting = new Map<string, StagedPath>();
 
   constructor(scratch: Scratch, inTurn: InTurn) {
@@ -137,7 +137,7 @@ export class PathRestorer {
     });
   }
 
-  /** Deletes the draft of a restore that has ended. */
+  /** Deletes the temporary copy of a restore that has ended. */
   async discard(id: string): Promise<void> {
     if (this.#waiting.delete(id)) await this.#scratch.end(id);
   }
@@ -178,7 +178,7 @@ export class PathRestorer {
     }
     if (isRestoring(state) && unfinishedSwap(state) === null) return refused(busyWithRestore(state));
     const draft = draftIn(state, id);
-    // The scratch directory names the draft, so that the next daemon deletes it after a crash.
+    // The scratch directory names the temporary copy, so that the next daemon deletes it after a crash.
     await this.#scratch.begin(id, draft);
     const orders = { file, state, launch: plan.launch, lists: this.#scratch.pathOf(LISTS), path, mode, draft };
     return runArchiver({ kind: 'stage-path', ...orders }, this.#scratch.contextOf(id, signal));

@@ -1,4 +1,5 @@
-// Moves what lies in a draft into the state root. Each step is one rename or link, so no crash leaves half a file.
+// Moves what lies in a temporary copy into the state root. Each step is one rename or link, so no crash leaves half a
+// file.
 import { linkSync, lstatSync, mkdirSync, readdirSync, renameSync, rmdirSync, unlinkSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { StateContract } from '@idunn/config';
@@ -82,7 +83,7 @@ function moveIntoRoot({ root }: StateContract, tree: string, after?: AfterRename
   syncCopy(root, null);
 }
 
-/** Adds what a draft has to the live data. */
+/** Adds what a temporary copy has to the live data. */
 export function addMissing(state: StateContract, id: string): void {
   using draft = pinOwn(draftIn(state, id));
   moveIntoRoot(state, `${draft.path}/${STAGED}`);
@@ -101,7 +102,7 @@ function gather(state: StateContract, from: string, paths: readonly string[], to
   }
 }
 
-/** Moves the paths of a draft into a folder of their own. Returns where the first now lies. */
+/** Moves the paths of a temporary copy into a folder of their own. Returns where the first now lies. */
 export function placeBeside(state: StateContract, { id, paths }: Swap): string {
   using draft = pinOwn(draftIn(state, id));
   const folder = `${draft.path}/beside`;

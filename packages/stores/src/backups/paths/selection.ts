@@ -70,7 +70,7 @@ export const isOfDatabase = ({ databases }: PathSelection, path: string): boolea
 
 const notInPlace = (reason: string, remedy: string): Refusal => refusal('backup-not-accepted', reason, { remedy });
 
-/** Why nothing of the selection may be written to its place, even while the service is stopped. */
+/** Why nothing of the selection may be written to its original path, even while the service is stopped. */
 export function whyNotInPlace(state: StateContract, { name, entry, databases }: PathSelection): Refusal | null {
   const names = pathNamesOf(state);
   const above = fromTop(names, entry.path).slice(0, -1);

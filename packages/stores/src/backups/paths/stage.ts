@@ -1,4 +1,4 @@
-// The archiver's work for one path: it lists the path, or unpacks it into a draft in the state root.
+// The archiver's work for one path: it lists the path, or unpacks it into a temporary copy in the state root.
 import { mkdirSync, statSync } from 'node:fs';
 import { containerOf, type LaunchContract, type StateContract } from '@idunn/config';
 import { freeBytesAtSync, isErrno, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
@@ -49,7 +49,7 @@ export async function browseBackup(orders: BrowseOrders): Promise<Outcome<Browse
   return contents.ok ? browse(contents.value, orders.state, orders.query) : contents;
 }
 
-/** Checks the path and the room, and then fills the draft durably. The live data is only read. */
+/** Checks the path and the room, and then fills the temporary copy durably. The live data is only read. */
 export async function stagePath(orders: StageOrders): Promise<Outcome<StagedPath>> {
   const { file, state, draft } = orders;
   const contents = await ownContents(orders);

@@ -30,7 +30,7 @@ const INDEXES = [
 const DAMAGED = [11, 26];
 
 export interface CatalogProgress {
-  /** The last list that was cut or read. */
+  /** The last list that was written or read. */
   readonly last?: ListHeader | undefined;
   /** The inode of the received tree. Only a receiver has it. */
   readonly tree?: number | undefined;
@@ -172,7 +172,7 @@ export class BlockCatalog implements Disposable {
     this.run('DELETE FROM segments WHERE path = ?', path);
   }
 
-  /** A segment, with the stamp of the file that it was last compared with. `undefined` if it was always zeros. */
+  /** A segment, with the fingerprint of the file that it was last compared with. `undefined` if it was always zeros. */
   segment(path: RawPath, number: number): { readonly segment: Segment; readonly stamp: string | undefined } {
     const sql = 'SELECT runs, digests, stamp FROM segments WHERE path = ? AND number = ?';
     const row = this.one<{ runs: string; digests: Uint8Array; stamp: string }>(sql, path, number);

@@ -1,4 +1,4 @@
-// What the caller tells the process that cuts or applies changes, and what that process answers.
+// What the caller tells the process that captures or applies changes, and what that process answers.
 import { join } from 'node:path';
 
 /** One list of one series. */

@@ -37,12 +37,15 @@ export class Outbox {
     return statSync(path).size;
   }
 
-  /** A list is a draft until the catalog has committed it, because a list that is sent can never be taken back. */
+  /**
+   * A list stays a temporary file until the catalog has committed it, because a list that is sent can never be taken
+   * back.
+   */
   draft(position: number, chunks: Iterable<Buffer>): number {
     return this.write(listFileName(position) + DRAFT, chunks);
   }
 
-  /** Deletes each file that `isWanted` rejects. A draft that it accepts becomes a list. */
+  /** Deletes each file that `isWanted` rejects. A temporary file that it accepts becomes a list. */
   tidy(isWanted: (file: Pick<OutgoingFile, 'kind' | 'name'>) => boolean): void {
     for (const fileName of readdirSync(this.#directory)) {
       const finalName = fileName.endsWith(DRAFT) ? fileName.slice(0, -DRAFT.length) : fileName;

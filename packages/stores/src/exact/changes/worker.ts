@@ -1,4 +1,4 @@
-// The process that cuts or applies the changes of a tree. It takes its orders on stdin, and answers on stdout.
+// The process that captures or applies the changes of a tree. It takes its orders on stdin, and answers on stdout.
 import { mkdirSync } from 'node:fs';
 import { getPriority, setPriority } from 'node:os';
 import { text } from 'node:stream/consumers';

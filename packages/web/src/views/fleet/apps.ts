@@ -42,7 +42,8 @@ export function appsOf(services: readonly TargetStatus[], region?: RegionAnswer)
 }
 
 /**
- * The short name of a part or preview: `shop-redis` becomes `redis` in `shop`. A preview's digest suffix is cut too.
+ * The short name of a part or preview: `shop-redis` becomes `redis` in `shop`. A preview's digest suffix is removed
+ * too.
  */
 export function nameInside(app: string, { target, previewOf, partOf }: TargetStatus): string {
   const name = target.startsWith(`${app}-`) ? target.slice(app.length + 1) : target;

@@ -1,4 +1,5 @@
-// Logs a person in through the provider. The provider is asked outside the people's turn, so it delays no passkey.
+// Logs a person in through the provider. The provider is asked outside the lock on the people's records, so it delays
+// no passkey.
 
 import type { SsoLoginRequest, SsoOffer, SsoStart } from '@idunn/client';
 import { type Ids, type Outcome, ok, refusal, refused } from '@idunn/kernel';

@@ -11,10 +11,10 @@ export interface PlaceSettings extends Omit<BucketSettings, 'credentials'> {
 }
 
 export interface PlacedFile {
-  /** The path below the place. */
+  /** The path below the destination's root. */
   readonly key: string;
   readonly bytes: number;
-  /** By the place's clock. */
+  /** When the file was last written, by the destination's clock. */
   readonly modifiedMs?: number;
 }
 
@@ -25,9 +25,9 @@ export interface ResticLocation {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** The plain files of a place, and the way to its restic repositories. */
+/** The plain files of a destination, and the way to its restic repositories. */
 export interface OffsitePlace {
-  /** Makes the place ready for its first use. */
+  /** Makes the destination ready for its first use. */
   create(): Promise<Outcome<unknown>>;
   /** Lists the files that match a path, in which `*` stands for a part of one name. It may list more. */
   find(pattern: string): Promise<Outcome<readonly PlacedFile[]>>;
@@ -35,7 +35,7 @@ export interface OffsitePlace {
   upload(key: string, content: AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<Outcome<unknown>>;
   download(key: string): Promise<Evidence<AsyncIterable<Uint8Array> | Readable>>;
   remove(keys: readonly string[]): Promise<Outcome<unknown>>;
-  /** Whether the place keeps deleted files for a time, as a bucket with Object Lock does. */
+  /** Whether the destination keeps deleted files for a time, as a bucket with Object Lock does. */
   locksFiles(): Promise<boolean>;
   locate(repository: string): Promise<Outcome<ResticLocation>>;
   close(): void;

@@ -50,7 +50,7 @@ export async function readBack(
     const read = await backups.repository.readBack(snapshot, signal);
     const tested = `restic read all ${sizeText(bytes)} of ${name} back, and every hash matches. Nothing ran on it.`;
     if (read.ok) return ok({ outcome: 'identical', reason: tested });
-    // A place that has stopped answering says nothing about the backup (I10).
+    // A destination that has stopped answering says nothing about the backup (I10).
     const answer = await backups.list();
     return answer.ok ? ok({ outcome: 'failed', reason: `${name} cannot be read. ${read.refusal.reason}` }) : answer;
   }).catch((error: unknown) => refused(refusal('offsite-failed', `${messageOf(error)}.`)));

@@ -51,7 +51,7 @@ export class ResticBackups {
     return OffsiteBucket.use(placeSettings(context.machine, state, settings), withRepository, signal);
   }
 
-  /** Newest first. Call it before restic runs, which would try an unreachable place for 15 minutes. */
+  /** Newest first. Call it before restic runs, which would try an unreachable destination for 15 minutes. */
   async list(): Promise<Outcome<readonly StoredBackup[]>> {
     const stored = await this.#bucket.list(this.folders.fleet);
     if (!stored.ok) return stored;
@@ -84,7 +84,7 @@ export class ResticBackups {
   }
 
   /**
-   * Frees the room of the backups that retention has dropped. A full place also loses the data of failed uploads.
+   * Frees the room of the backups that retention has dropped. A full destination also loses the data of failed uploads.
    * Otherwise that is worth keeping, because the next attempt need not send it again.
    */
   async prune(cause: PruneCause, signal: AbortSignal): Promise<Outcome<unknown>> {

@@ -101,7 +101,7 @@ export class ResticRepository {
     const args = ['backup', '--json', '--group-by=tags', `--tag=${subject}`, `--time=${time}`];
     if (expectedBytes !== undefined || 'read' in source) args.push('--no-scan');
     if ('paths' in source && source.isLinked === true) args.push('--ignore-ctime');
-    // restic 0.18 can hang for ever once its place is full, and every later backup would wait for it.
+    // restic 0.18 can hang for ever once its destination is full, and every later backup would wait for it.
     const [stalled, hasStalled] = [new AbortController(), stallReader()];
     const report = progressReader(`uploading ${subject}`, expectedBytes);
     function onOutput(text: string): void {
@@ -252,7 +252,7 @@ function outcomeOf({ code, stdout, stderr }: Ended): Outcome<string> {
     return refused(refusal('offsite-key-unusable', 'The key does not open the restic repository.', { remedy }));
   }
   const lines = stderr.trim().split('\n').slice(-3);
-  // restic has no exit code for a full place.
+  // restic has no exit code for a full destination.
   const isFull = /no space left|quota/i.test(stderr);
   return failed(lines.map(messageIn).join('; ').replaceAll(/\s+/g, ' '), isFull);
 }

@@ -5,7 +5,7 @@ import type { Refusal } from '@idunn/kernel';
 import { upTo } from '../layout.ts';
 import type { ResticSnapshot } from './repository.ts';
 
-/** Why a repository is pruned. After a `failure` its place may be full, and with `full` the error has said so. */
+/** Why a repository is pruned. After a `failure` its destination may be full, and with `full` the error has said so. */
 export type PruneCause = 'daily' | 'failure' | 'full';
 
 export const causeOfPruning = (faults: readonly Refusal[]): PruneCause =>

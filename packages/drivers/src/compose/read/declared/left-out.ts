@@ -2,7 +2,10 @@
 import type { ProjectDeclarations } from '@idunn/release';
 import type { ComposeModel } from '../../model.ts';
 
-/** The volumes that only those containers use go too, and so does every dependency on them. */
+/**
+ * Removes the services named in `leftOut`, every `depends_on` that names them, and the volumes that no remaining
+ * service mounts.
+ */
 export function withoutServices(model: ComposeModel, leftOut: readonly string[] = []): ComposeModel {
   if (leftOut.length === 0) return model;
   const without = <T>(table: Readonly<Record<string, T>>, names: readonly string[]): Record<string, T> =>
@@ -17,8 +20,12 @@ export function withoutServices(model: ComposeModel, leftOut: readonly string[] 
   return { ...model, services: Object.fromEntries(services), ...volumes };
 }
 
-/** A proxy that does not run applies nothing, so its routes are the router's to apply. */
+/**
+ * Removes the proxies named in `leftOut` from what the compose file declares, such as in Traefik's labels. Their routes
+ * stay but lose the field `proxy`, so that Idunn's router serves them instead.
+ */
 export function withoutProxies(declared: ProjectDeclarations, leftOut: readonly string[] = []): ProjectDeclarations {
+  // Drops an entry's `proxy` if that proxy is left out.
   const freed = <T extends { readonly proxy?: string }>({ proxy, ...rest }: T) => ({
     ...rest,
     ...(proxy !== undefined && !leftOut.includes(proxy) && { proxy }),

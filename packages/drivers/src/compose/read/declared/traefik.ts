@@ -89,9 +89,9 @@ const withJoinedLists = (labels: readonly Label[]): readonly Label[] =>
   );
 
 /**
- * A container's routers, with the middlewares of their entry points. Most routers for HTTPS have a twin that only
- * redirects HTTP to them. That twin is left out, because it lacks their paths and middlewares, and would pass for an
- * open website.
+ * A container's routers, with the middlewares of their entry points. Most routers for HTTPS have a second router that
+ * only redirects HTTP to them. That one is left out, because it lacks their paths and middlewares, and would pass for
+ * an open website.
  */
 function routersOf(container: Container, defined: readonly Middleware[], settings: TraefikSettings): readonly Router[] {
   const routers = Array.from(tablesOf(container, 'routers'), ([name, options]): Router => {

@@ -15,7 +15,7 @@ export interface GrantNeed {
   readonly isOptional?: true;
   /** Set if the grant lets clients reach a container without passing the route (P6). */
   readonly bypassesRoute?: true;
-  /** A place where the grant lets containers keep data that is in no backup. */
+  /** A path where the grant lets containers keep data that is in no backup. */
   readonly unprotected?: string;
 }
 

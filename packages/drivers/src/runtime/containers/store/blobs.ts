@@ -74,7 +74,7 @@ export async function matchesItsName({ file, digest, bytes }: ImageBlob, signal:
 
 /**
  * Stores a blob, and throws if its content does not match its digest. Only one write may run in a directory at a time,
- * because all writes use the same draft file.
+ * because all writes use the same temporary file.
  */
 export async function writeBlob(
   directory: string,

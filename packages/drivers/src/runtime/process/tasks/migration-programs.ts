@@ -118,7 +118,7 @@ export class MigrationPrograms implements MigrationTasks {
     if (!opened.ok) return opened;
     const manager = opened.value;
     const group = groupOf(machine, id);
-    // The place is where `endTask` later finds the processes: under the manager, or else in a control group.
+    // `place` says where `endTask` later finds the processes: under the manager, or else in a control group.
     const place = manager && launch.manager ? { manager: launch.manager } : group === null ? null : { group };
     if (place === null) return refused(refusal('join-needs-control-group', 'A migration needs a control group.'));
 

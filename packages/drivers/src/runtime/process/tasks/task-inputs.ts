@@ -7,7 +7,7 @@ import type { LaunchInput, LaunchWords } from '../../activations/launch-command.
 import type { FileDigests } from '../file-digests.ts';
 
 /**
- * A placeholder activation for filling slots. The service's variables may refer to an endpoint, which a migration
+ * A dummy activation for filling placeholders. The service's variables may refer to an endpoint, which a migration
  * lacks.
  */
 export function activationOf({ plan: { target, launch }, release }: StateChange, id: string): Activation {

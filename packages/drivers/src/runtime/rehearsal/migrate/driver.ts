@@ -101,7 +101,7 @@ export class Migrations implements MigrationPort {
       if (!taken.ok) return taken;
       const { file, manifest } = taken.value;
 
-      // The undo is prepared in the state's turn, because a scheduled backup has a session in the database.
+      // The undo is prepared under the state's lock, because a scheduled backup has a session in the database.
       const undo = await backup.inTurn(stateOf(grant.plan).root, () => prepareUndo(this.#deps, grant, manifest));
       if (!undo.ok) return undo;
       const savedBackup = { file, digest: manifest.digest, ...(undo.value && { undo: undo.value }) };
@@ -149,8 +149,8 @@ export class Migrations implements MigrationPort {
   }
 
   /**
-   * Runs `act` in the target's turn, and with urgent priority if visitors wait for it. Nobody waits during an overlap,
-   * because the old version still serves. A preview's work is never urgent.
+   * Runs `act` under the target's lock, and with urgent priority if visitors wait for it. Nobody waits during an
+   * overlap, because the old version still serves. A preview's work is never urgent.
    */
   #inPause<T>(grant: MigrationGrant, outer: AbortSignal, act: (signal: AbortSignal) => Promise<T>): Promise<T> {
     if (grant.overlap || grant.plan.launch.isolated !== undefined) return this.#inTurn(grant, outer, act);

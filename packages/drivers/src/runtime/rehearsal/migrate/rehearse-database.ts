@@ -19,17 +19,18 @@ import { programStepsOf } from './tasks.ts';
  */
 const BACKUP = { fixedMs: 500, bytesPerMs: 40_000 } as const;
 
-/** One try of a change, on one copy of the database and of the files. */
+/** One attempt of the rehearsal, on one copy of the database and of the files. */
 interface DatabaseRun extends Pick<SequenceAttempt, 'hasLarger'> {
   readonly deps: MigrationDeps;
   readonly id: string;
   readonly change: StateChange;
+  /** The copy of the database, on a temporary server. `NO_SERVER` if the service has only files. */
   readonly database: TrialServer;
   readonly files: TrialCopy;
   /** How long it took to copy the files. */
   readonly filesMs: number;
   readonly signal: AbortSignal;
-  /** The time of the service's own programs, in all tries so far. */
+  /** How long the service's own programs have run, in all attempts so far. */
   readonly spent: { programMs: number };
 }
 
@@ -61,7 +62,8 @@ async function withCopyOfFiles<T>(
   const { backup, clock } = deps;
   const id = `rehearsal-${randomUUID()}`;
   try {
-    // Taking a turn waits for the sweep of the scratch directory. The turn has its own name, so it waits for no backup.
+    // `inTurn` takes a lock, and first waits for the clean-up of the scratch directory. This lock has its own name, so
+    // it waits for no backup.
     await backup.inTurn(id, () => backup.scratch.begin(`${id}-files`));
     const beganMs = clock.monotonicMs();
     return await onCopyOfFiles(deps, { id, change, overlayUse }, signal, (files, owned) => {
@@ -86,8 +88,8 @@ async function watchAndMigrate(run: DatabaseRun): Promise<Outcome<WatchedMigrati
 }
 
 /**
- * Starts the new build, and compares the copy with what it was before. If the database has changed and the server can
- * make a larger copy, this returns `NEEDS_MORE_ROWS`, because the result may depend on the missing rows.
+ * Starts the new build, and compares the copy with what it was before. The copy may lack the rows of large tables. If
+ * the database has changed and a fuller copy is possible (`hasLarger`), this returns `NEEDS_MORE_ROWS` to get one.
  */
 async function startAndCompare(
   run: DatabaseRun,
@@ -105,10 +107,12 @@ async function startAndCompare(
   const isChanged = serverChanges.length > 0 || hasMigrated;
   if (isChanged && hasLarger) return NEEDS_MORE_ROWS;
 
+  // `unshared` is the reason why two builds cannot write to the files at once, or `null`.
   const { unshared, ...shared } = await compareFiles();
   const knownBreaks = [...serverBreaks, ...shared.breaks];
   const changesState = changesDatabase || changesFiles || isChanged || shared.isChanged;
-  // The old build is started only if the state changed and nothing has ruled out an overlap yet.
+  // `breaksOld` lists why the old build would fail on the changed data. That build is started to find out only if the
+  // state changed and nothing has ruled out an overlap yet.
   const breaksOld =
     changesState && knownBreaks.length === 0 && unshared === null ? await tryIncumbent(run) : knownBreaks;
   signal.throwIfAborted();
@@ -116,6 +120,7 @@ async function startAndCompare(
   const state = stateOf(change.plan);
   const { mayOverlap, backsUpEveryRelease } = traitsOf(state);
   const stopsService = breaksOld.length > 0 || unshared !== null || !mayOverlap || change.from !== state.schema;
+  // If the migration will stop the service, refuse now in case the live database is too busy for it.
   const busy =
     serverChanges.length > 0 && change.incumbent !== undefined && stopsService ? await database.whyBusy() : null;
   if (busy !== null) return refused(busy);
@@ -158,6 +163,7 @@ async function migrate({ deps, id, change, database, files, signal, spent }: Dat
   if (programStepsOf(change).length === 0)
     return ok({ migrationMs: 0, changesDatabase: false, changesFiles: false, emptied: [] });
 
+  // A read of a table whose rows the copy lacks counts as a change, because the real run might then write.
   const wasActive = await database.watch('writes-or-reads-left-out');
   const runs = await deps.programs.userOf(change);
   if (!runs.ok) return runs;
@@ -169,6 +175,7 @@ async function migrate({ deps, id, change, database, files, signal, spent }: Dat
       refusal('rehearsal-failed', `The data of ${change.plan.target} cannot be used: ${checked.because}.`),
     );
   }
+  // `wasSound` means that the SQLite databases passed their check before the migration.
   const wasSound = checked.kind === 'copied' && (checked.warnings ?? []).length === 0;
 
   const fingerprint = await fingerprintOf(files.path, undefined, change.isSkippable);

@@ -65,7 +65,8 @@ async function onMigratedCopy<Result>(
   const { scratch } = deps.backup;
   const { state } = change.plan;
   const id = `rehearsal-${randomUUID()}`;
-  // Taking a turn waits for the sweep of the scratch directory. The turn has its own name, so it waits for no backup.
+  // `inTurn` takes a lock, and first waits for the clean-up of the scratch directory. This lock has its own name, so it
+  // waits for no backup.
   const directory = await deps.backup.inTurn(id, () => scratch.begin(`${id}-files`));
 
   async function onCopy<T>(attempt: SequenceAttempt, work: WorkOnCopy<ReplayRun, T>): Promise<Outcome<T>> {

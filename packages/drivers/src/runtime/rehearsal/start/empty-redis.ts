@@ -84,7 +84,8 @@ export async function startEmptyRedis(
 
   let lastLine = 'it printed nothing';
   for (const versionSettings of BY_VERSION) {
-    // After a crash, the sweep finds the server by `IDUNN_ACTIVATION`. A process title would overwrite that variable.
+    // After a crash, the clean-up finds the server by `IDUNN_ACTIVATION`. A process title would overwrite that
+    // variable.
     const server = spawn(file, words, { cwd: dirname(path), env: { IDUNN_ACTIVATION: id }, detached: true });
     const ended = once(server, 'close').catch(() => {});
     stack.defer(async () => {

@@ -14,7 +14,7 @@ import type { RunTask } from '../../process/tasks/task.ts';
 import { credentialMask } from './credential-mask.ts';
 import type { RehearsalPaths } from './place.ts';
 
-/** A longer line is left out, because a cut could divide a credential, which the mask would then miss. */
+/** A longer line is left out, because truncation could divide a credential, which the mask would then miss. */
 const LINE_CHARACTERS = 262_144;
 /** The longest wait for the rest of the output. A child that escaped its program could keep the fifo open for ever. */
 const DRAIN_MS = 1_000;

@@ -161,7 +161,7 @@ export class Rehearsals {
    * Cleans up rehearsals that a crash left: processes first, then copies (I6). Returns the reasons for any that remain.
    */
   sweep(): Promise<readonly string[]> {
-    // After a crash, the new daemon and each resumed rehearsal call this. They share one sweep of the leftovers.
+    // After a crash, the new daemon and each resumed rehearsal call this. They share one clean-up of the leftovers.
     this.#sweeping ??= this.#endLeftovers().finally(() => {
       this.#sweeping = null;
     });
@@ -172,7 +172,8 @@ export class Rehearsals {
     const reasons: string[] = [];
     for (const place of await this.#places.all()) {
       if (this.#running.has(place.id)) continue;
-      // Every rehearsal waits for this sweep, and has directories of its own. So a leftover that stays must not throw.
+      // Every rehearsal waits for this clean-up, and has directories of its own. So a leftover that stays must not
+      // throw.
       const why = await this.#end(place).catch(
         (error: unknown) => `${place.directory} cannot be removed: ${messageOf(error)}`,
       );

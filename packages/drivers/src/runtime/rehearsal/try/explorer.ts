@@ -87,7 +87,7 @@ function begin(kind: ObservedRun['kind'], { name, argv, cwd }: Pick<(typeof prog
   const reader = new Socket({ fd: openSync(fifo, constants.O_RDONLY | constants.O_NONBLOCK), writable: false });
   reader.setEncoding('utf8').on('data', (text: string) => {
     run.output += text;
-    // Drop all of the line that was cut, because a part of a secret could not be redacted.
+    // Drop all of the line that was truncated, because a part of a secret could not be redacted.
     if (run.output.length > OUTPUT_CHARACTERS) run.output = run.output.slice(-OUTPUT_CHARACTERS).replace(/.*\n?/, '');
   });
   const output = openSync(fifo, constants.O_WRONLY);
@@ -104,7 +104,7 @@ function begin(kind: ObservedRun['kind'], { name, argv, cwd }: Pick<(typeof prog
   return { run, ended, pid: child.pid };
 }
 
-/** Runs the programs of one kind in turn, and kills each that exceeds its time. */
+/** Runs the programs of one kind one after another, and kills each that exceeds its time. */
 async function runEach(kind: ObservedRun['kind']): Promise<void> {
   for (const one of programs.filter((program) => program.kind === kind)) {
     const { run, ended, pid } = begin(kind, one);

@@ -11,7 +11,7 @@ export interface ExplorationOrders {
   readonly headers: Readonly<Record<string, string>>;
   readonly healthPath: string | null;
   readonly paths: readonly string[];
-  /** The places by which written files are reported. A path belongs to the first place that holds it. */
+  /** The directories by which written files are reported. A path belongs to the first one that holds it. */
   readonly places: readonly (Pick<ObservedWrite, 'place' | 'store'> & { readonly path: string })[];
   /** The variables of a migration that will have no network, if the service has an empty Redis. */
   readonly withoutRedis?: Readonly<Record<string, string>>;

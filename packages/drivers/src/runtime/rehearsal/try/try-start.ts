@@ -105,7 +105,7 @@ async function readOrMakeUpSecrets(
   return { secrets: await Promise.all(reads), madeUp };
 }
 
-/** Lists the places by which the explorer sorts written files. The stores come before the root that holds them. */
+/** Lists the directories by which the explorer sorts written files. The stores come before the root that holds them. */
 function placesOf({ launch }: Plan, { state, tree }: EmptyCopy): ExplorationOrders['places'] {
   const container = containerOf(launch);
   const stores = state.stores.flatMap(({ id, path }) => {
@@ -120,7 +120,9 @@ function placesOf({ launch }: Plan, { state, tree }: EmptyCopy): ExplorationOrde
   ];
 }
 
-/** Parses the explorer's result and redacts its texts. A body is cut afterwards, so that no half secret remains. */
+/**
+ * Parses the explorer's result and redacts its texts. A body is truncated afterwards, so that no half secret remains.
+ */
 function parseResult(json: string, redact: (text: string) => string): ExplorerResult {
   const clean = (key: string, value: unknown): unknown => {
     if (typeof value !== 'string' || CODE_FIELDS.includes(key)) return value;

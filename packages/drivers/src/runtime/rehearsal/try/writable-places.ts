@@ -41,8 +41,9 @@ export interface WritablePlaces {
 }
 
 /**
- * Makes all that a trial may write: empty stores, the sandbox's own `/`, and a twin of the release. An overlay keeps
- * the modes of sealed files, so its upper layer begins with every directory and with the app's own files.
+ * Makes all that a trial may write: empty stores, the sandbox's own `/`, and a writable copy of the release (`twin`).
+ * An overlay keeps the modes of sealed files, so its upper layer begins with every directory and with the app's own
+ * files.
  */
 export async function makeWritablePlaces(directory: string, order: PlacesOrder): Promise<WritablePlaces> {
   const { stores, tree, runs, isOverlaid, writable, onMountFailure } = order;
@@ -81,7 +82,10 @@ export async function makeWritablePlaces(directory: string, order: PlacesOrder):
   return { state, root, resolver, sight: { root: top, binds, twin: overlaid } };
 }
 
-/** Makes a directory in the twin, and replaces any link on the way, which could lead the daemon out of it (I11). */
+/**
+ * Makes a directory in the writable copy of the release. It replaces any symbolic link on the path, because the daemon
+ * could follow such a link out of the copy (I11).
+ */
 async function makeInside(twin: string, path: string): Promise<void> {
   if (path === '.') return;
   await makeInside(twin, dirname(path));

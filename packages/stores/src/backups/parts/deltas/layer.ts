@@ -28,7 +28,7 @@ export async function* layerBlocks(directory: string, layer: Layer): AsyncGenera
   yield* chain(packed, createGunzip({ chunkSize: 65_536 }), () => {});
 }
 
-/** The place of new layers: a block file that is open for appending. */
+/** Where new layers go: a block file that is open for appending. */
 export interface OpenBlockFile {
   readonly directory: string;
   readonly name: string;

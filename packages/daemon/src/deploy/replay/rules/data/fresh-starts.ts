@@ -1,4 +1,4 @@
-// Finds a version that has begun anew in another place, and leaves the old data untouched.
+// Finds a version that has begun anew in another database or folder, and leaves the old data untouched.
 import type { CountedFolder, CountedPlace, DataCounts, DataLocation } from '@idunn/authority';
 import { holdsAccounts, lastingIn } from './names.ts';
 import { sumOf, totalOf } from './shrinking.ts';
@@ -13,9 +13,9 @@ const MAIN = { share: 0.9, tables: 3 } as const;
 export interface NewBeginning {
   readonly what: 'database' | 'folder';
   readonly old: CountedPlace | CountedFolder;
-  /** `null` if the version only avoids the old place. */
+  /** `null` if the version only avoids the old database or folder. */
   readonly begun: DataLocation | null;
-  /** The lasting rows or files of the old place. */
+  /** The lasting rows or files of the old database or folder. */
   readonly size: number;
   readonly isSure: boolean;
 }

@@ -36,7 +36,9 @@ export const isSetAside = ({ before, path }: CountedPlace): boolean =>
   before === null && wordsOf(path).some((word) => SET_ASIDE.has(word));
 export const holdsAccounts = (name: string): boolean => ACCOUNTS.test(name);
 
-/** The tables or folders of a place that had lasting data. The machine has already left out passing folders. */
+/**
+ * The tables or folders of a database or root that had lasting data. The machine has already left out passing folders.
+ */
 export function lastingIn({ kind, root, path, before }: CountedPlace): readonly CountedSize[] {
   // A server has its service's name, which says nothing about one of its databases.
   if (isPassing(path) || (kind !== 'server' && isPassing(root))) return [];
@@ -47,7 +49,7 @@ export function lastingIn({ kind, root, path, before }: CountedPlace): readonly 
 export interface Namer {
   /** A database, a folder or a root. */
   readonly place: (location: DataLocation) => string;
-  /** A table or a folder in a place. */
+  /** A table or a folder in a database or root. */
   readonly part: (place: CountedPlace, name: string) => string;
 }
 

@@ -19,7 +19,7 @@ export interface DataLoss {
 
 export interface Shrinking {
   readonly place: CountedPlace;
-  /** `gone`: nearly all of the place is lost, and the place is a large part of the data. */
+  /** `gone`: nearly all of the database or root is lost, and it is a large part of the data. */
   readonly extent: 'gone' | 'part';
   readonly losses: readonly DataLoss[];
 }
@@ -29,7 +29,7 @@ export const sumOf = (sizes: readonly CountedSize[]): number => sizes.reduce((su
 const lostBy = ({ before, after }: DataLoss): number => before - (after ?? 0);
 const lostIn = (losses: readonly DataLoss[]): number => losses.reduce((sum, loss) => sum + lostBy(loss), 0);
 
-/** The lasting rows or files of all places. */
+/** The lasting rows or files of all databases and roots. */
 export const totalOf = (places: readonly CountedPlace[], unit: 'rows' | 'files'): number =>
   sumOf(places.filter((place) => unitOf(place) === unit).flatMap(lastingIn));
 
@@ -92,8 +92,8 @@ function unexplained(losses: readonly DataLoss[], gains: readonly Gain[]): Reado
 }
 
 /**
- * Whether nearly all of a place is lost. Rows alone do not tell: one large table may be summed up, and a new database
- * of a small site has as many rows of its framework as the old one.
+ * Whether nearly all of a database or root is lost. Rows alone do not tell: one large table may be summed up, and a new
+ * database of a small site has as many rows of its framework as the old one.
  */
 function isNearlyAll(lasting: readonly CountedSize[], losses: readonly DataLoss[]): boolean {
   const share = lostIn(losses) / sumOf(lasting);
