@@ -79,6 +79,7 @@ export const serviceTemplate = z.object({
       origin: z.string(),
       /** The catalogue's commit from which the stored file was made. */
       commit: z.string(),
+      /** Whether the operator has changed the stored compose file. */
       isEdited: z.boolean(),
       /** False if the last fetched list of its catalogue lacks the template. */
       isListed: z.boolean(),

@@ -54,6 +54,7 @@ export const wildcardList = z.object({
       credentials: z.array(z.object({ name: z.string(), label: z.string() })),
     }),
   ),
+  /** Whether the fleet has a certificate authority, such as Let's Encrypt. */
   hasAuthority: z.boolean(),
 });
 

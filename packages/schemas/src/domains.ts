@@ -171,6 +171,7 @@ export const domainList = z.object({
   websites: z.exactOptional(z.array(listedWebsite)),
   /** Only for a Compose project: the live services to which a website can lead. */
   containers: z.exactOptional(z.array(z.string())),
+  /** Whether the fleet has a certificate authority, such as Let's Encrypt. */
   hasAuthority: z.boolean(),
   /** What a new name needs, such as "an A record that points to 192.0.2.1". */
   dnsRecord: z.string(),

@@ -18,6 +18,7 @@ export const execRequest = z.strictObject({
   mysql: z.exactOptional(z.literal(true)),
   /** With `psql` or `mysql` in a Compose project, runs the server's dump program instead of its client. */
   dump: z.exactOptional(z.literal(true)),
+  /** Lets the command write to the service's data. */
   withLease: z.boolean(),
   /** `type` is the value of `TERM`. */
   terminal: z.strictObject({ ...windowSize, type: word.max(64) }).nullable(),

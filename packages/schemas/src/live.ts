@@ -19,6 +19,7 @@ export const liveMessage = z.object({
   /** New or changed targets, at most 100 per message. */
   targets: z.array(targetStatus),
   removed: z.array(z.string()),
+  /** With this message, the client's copy of the status is whole. */
   complete: z.boolean(),
 });
 

@@ -89,9 +89,12 @@ export const plan = z.object({
         }),
       ),
       everyRelease: z.exactOptional(z.int()),
+      /** The recipe has a release command. */
       releaseCommand: z.exactOptional(z.literal(true)),
+      /** If the release command changes nothing on the rehearsal's copy, it does not run on the live data. */
       skipsIfUnchanged: z.exactOptional(z.literal(true)),
       permitsIrreversible: z.boolean(),
+      /** A reversible migration is refused if Idunn could not undo it. Without this field, Idunn only warns. */
       requiresUndo: z.exactOptional(z.literal(true)),
     }),
   ),

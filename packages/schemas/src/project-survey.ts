@@ -60,6 +60,7 @@ export const projectSurvey = z.object({
       z.object({
         name: z.string(),
         services: z.array(z.string()),
+        /** Whether anything else in the project gets the variable. */
         hasEffect: z.boolean(),
         file: z.exactOptional(z.string()),
       }),

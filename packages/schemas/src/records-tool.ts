@@ -21,6 +21,7 @@ export const maintenanceRequest = z.discriminatedUnion('kind', [
     kind: z.enum(['upgrade.done', 'upgrade.failed']),
     /** An upgrade is recorded once, however often it is reported. */
     upgrade: z.string().max(128),
+    /** True for `idunn upgrade --back`, which returns to the former version of Idunn. */
     back: z.boolean(),
     from: idunnVersion.nullable(),
     to: idunnVersion,

@@ -48,6 +48,7 @@ const service = z.object({
   site: z.exactOptional(
     z.object({ servedBy: z.array(z.string()), behind: z.array(z.object({ machine: z.string(), problem: maybeText })) }),
   ),
+  /** The service has been admitted on its present home. */
   settled: z.boolean(),
   /** The machine that a requested move names. */
   requested: z.exactOptional(z.string()),
@@ -82,6 +83,7 @@ const service = z.object({
     z.object({ machine: z.string(), stamp: z.int(), fromMs: z.number(), untilMs: z.number(), exact: z.boolean() }),
   ),
   routersBehind: z.array(z.string()).nullable(),
+  /** The move is complete: the bucket has a whole copy, and every live router knows the new home. */
   moved: z.boolean(),
 });
 

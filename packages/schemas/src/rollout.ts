@@ -79,6 +79,7 @@ export const rolloutLine = z.object({ event: z.literal('rollout'), at: instant, 
 export const plannedPolicy = z.object({
   name: z.string(),
   digest,
+  /** Whether the policy has a `[trust]` table. */
   trust: z.boolean(),
   rollout: rules.extend({ shareOf: shareOf.nullable() }).nullable(),
 });
@@ -104,6 +105,7 @@ export const steerReceipt = z.object({
   target: z.string(),
   verb: steerVerb,
   transaction: z.string(),
+  /** True if a request with this operation id was received before. */
   repeated: z.boolean(),
   stateVersion: z.int(),
 });

@@ -73,6 +73,7 @@ export const serviceSettings = z.object({
   /** The paths in which a push must change something to deploy. Empty if every push deploys. */
   watchPaths: z.exactOptional(words),
   previews: previews.nullable(),
+  /** Whether the fleet has a certificate authority, such as Let's Encrypt. */
   hasAuthority: z.boolean(),
   limits,
   /** For each service of a Compose project, the binding's number of containers. `null` leaves it to the file. */

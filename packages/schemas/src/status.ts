@@ -103,6 +103,7 @@ export const targetStatus = z.object({
       z.object({
         target: z.string(),
         server: z.exactOptional(z.string()),
+        /** This part is built from the same origin and ref as its app. */
         sharesSource: z.exactOptional(z.literal(true)),
       }),
     ),
@@ -247,6 +248,7 @@ export const targetStatus = z.object({
       inARow: z.int(),
       reading: z
         .object({
+          /** Whether the probe succeeded. */
           good: z.boolean(),
           said: z.string(),
           status: z.int().nullable(),

@@ -161,6 +161,7 @@ export const operationReceipt = z.object({
   kind: z.enum(['up', 'rollback', 'takeover', 'restart', 'restore', 'down', 'remove', 'cancel', 'expire', 'scale']),
   transaction: z.string(),
   ahead: z.array(z.object({ transaction: z.string(), actor: z.string(), phase: z.string() })),
+  /** True if a command with this operation id was received before. */
   repeated: z.boolean(),
   stateVersion: z.int(),
   /** For a command with preconditions: the target's generation after the command was accepted. */

@@ -7,7 +7,9 @@ import type { WorkloadCapabilities } from './workload-port.ts';
 interface JoinCapabilities {
   readonly runsCompanions: boolean;
   readonly runsJobs: boolean;
+  /** The machine can check a release's files against its seal before a restart. */
   readonly checksReleases?: boolean;
+  /** The machine can replay logged requests against a new build on a copy. */
   readonly replays?: boolean;
   /** One activation is a set of pods, which a cluster keeps running. */
   readonly runsPods?: boolean;

@@ -15,6 +15,7 @@ export const landingSchema = z.object({
   status: z.int(),
   /** The last redirect's target, without its query: a path, or a URL outside the site. Absent without a redirect. */
   to: z.string().exactOptional(),
+  /** The redirects did not end within the limit. */
   loops: z.literal(true).exactOptional(),
   /**
    * A digest of the page's text, equal for pages with the same words. Absent for a `HEAD`, and for a response without

@@ -60,7 +60,7 @@ export interface Tally {
   readonly streams?: true;
   /** The proxy's id for these counts. It changes whenever the counts are reset, including after a restart. */
   readonly run: string;
-  /** Why the counts are invalid: the share lapsed, or the route or a member changed meanwhile. */
+  /** Why the counts are invalid: the share expired, or the route or a member changed meanwhile. */
   readonly voidBecause: string | null;
   readonly candidate: SideTally;
   readonly incumbent: SideTally;

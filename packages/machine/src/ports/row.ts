@@ -56,6 +56,7 @@ export interface CallRow<Args extends readonly unknown[] = readonly unknown[], A
    */
   readonly long?: 'shared' | 'own';
   readonly bulk?: true;
+  /** An agent may lack this call. */
   readonly optional?: true;
 }
 

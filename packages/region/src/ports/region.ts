@@ -83,6 +83,7 @@ export interface EndFacts {
   /** The `write` id of the machine's last beat. */
   readonly beat: string | null;
   readonly silentForMs: number;
+  /** Whether the machine's router still answers, which shows that the machine is running. */
   readonly routerAnswers: boolean;
   readonly services: readonly string[];
 }

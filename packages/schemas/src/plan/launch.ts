@@ -111,6 +111,7 @@ export const launch = z.object({
   writable: z.exactOptional(writablePaths),
   /** Set for a preview. With `relaysPort`, a relay leads from the endpoint's socket to the program's port. */
   isolated: z.exactOptional(z.object({ relaysPort: z.boolean() })),
+  /** The binding declares that the program never forks, so its exit proves that nothing of it still runs. */
   singleProcess: z.boolean(),
   links: z.exactOptional(z.array(link)),
   compiled: z.exactOptional(z.array(compiledFile)),

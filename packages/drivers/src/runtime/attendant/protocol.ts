@@ -26,6 +26,7 @@ export const helloSchema = z.looseObject({ protocol: z.int(), pid: z.int().posit
 
 /** The last probe result of one program, with secrets redacted (F30). */
 const readingSchema = z.looseObject({
+  /** Whether the probe succeeded. */
   good: z.boolean(),
   /** A readable summary of the probe and its result. */
   said: z.string(),
