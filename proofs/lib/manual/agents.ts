@@ -6,8 +6,8 @@ const AGENT = '/home/raven/idunn-agent';
 
 const FILES = `
 git init --quiet --initial-branch=main /srv/src/files; cd /srv/src/files; mkdir -p app deployment/idunn
-page_block guides/health.md ThreadingHTTPServer > app/serve.py
-page_block guides/health.md 'target = "files"' | sed 's/^routed = true/routed = false/' > $recipe
+page_block guides/manual-agent.md ThreadingHTTPServer > app/serve.py
+page_block guides/manual-agent.md idunn.recipe/v1 > $recipe
 commit
 page_block guides/manual-agent.md 'node = "raven"' |
   sed -E "s|https://git.example.org/files.git|$PWD|; s|[0-9a-f]{40}|$(git rev-parse HEAD)|" > $bindings/files.toml`;
