@@ -1,10 +1,10 @@
 // The file in which a person resolves a template's conflicts. It names the change that it holds, because the template
 // may change again meanwhile. That newer change would otherwise be lost, and count as the person's own edit.
 
-const MARK = '# Keep this line. Idunn checks by it that the template has not changed again:';
-const MARKED_LINE = /^\uFEFF?# Keep this line\. Idunn checks .*: (\S+)[ \t]*\r?\n/m;
+const MARKED_LINE = /^\uFEFF?# idunn-merge=(\S+).*\r?\n/m;
 
-export const withOffer = (merged: string, offer: string): string => `${MARK} ${offer}\n${merged}`;
+export const withOffer = (merged: string, offer: string): string =>
+  `# idunn-merge=${offer} Keep this line: it names the template's change.\n${merged}`;
 
 /** A file without the line, such as one that was written by hand, has no `offer`. */
 export function splitOffer(file: string): { readonly text: string; readonly offer?: string } {
