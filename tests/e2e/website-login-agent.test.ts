@@ -71,7 +71,7 @@ test('a login in front of static sites: on an agent, and for previews', async (t
     git(join(fleet.work, 'blog'), 'branch', 'draft');
     assert.match(await succeeds('domain', 'login', 'blog', '--previews'), /instead of their password/);
     const list = JSON.parse(await succeeds('preview', 'up', 'draft', '--service', 'blog', '--json')) as PreviewList;
-    const [{ url = '', target = '' } = {}] = list.previews;
+    const { url, target } = list.previews[0] ?? assert.fail('no preview is listed');
     const headers = await logIn(previewPort, new URL(url).host);
     assert.deepEqual([list.login, (await ask(previewPort, { headers })).body], [null, 'blog']);
     assert.doesNotMatch(await readFile(join(fleet.directory, `bindings/${target}.toml`), 'utf8'), /password/);
