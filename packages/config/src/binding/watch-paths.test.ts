@@ -49,6 +49,6 @@ test('a submodule that has moved counts unless it is excluded', () => {
 });
 
 test('a pattern that would silently match nothing is refused', () => {
-  for (const pattern of ['', '!', '/', '.', '# note', 'a\nb', 'src/!(*.md)', '[z-a]', '{a,b}'.repeat(13)])
+  for (const pattern of ['', '!', '/', '.', '../lib', '# note', 'a\nb', 'src/!(*.md)', '[z-a]', '{a,b}'.repeat(13)])
     assert.equal(watchPaths.safeParse([pattern]).success, false, pattern);
 });

@@ -36,6 +36,7 @@ const onlyExcludes = (patterns: readonly string[]): boolean => patterns.every((p
 function whyUnusable(pattern: string): string | undefined {
   if (!/^!?\s*[^\s!#]\P{Cc}*$/u.test(pattern)) return 'a pattern such as "apps/api/**" or "!**/*.md"';
   if (/^!?\s*\.?\/*$/.test(pattern)) return 'a path in the repository; "**" means every file';
+  if (/^!?\s*\.\.(?:\/|$)/.test(pattern)) return 'a path from the top of the repository, without ".."';
   if (/[!@+]\(/.test(pattern)) return 'a pattern without !(…), @(…) and +(…); use {a,b}, or a further one with ! first';
   if (pattern.split(',').length > COMMAS_LIMIT + 1) return `a pattern with at most ${COMMAS_LIMIT} commas`;
   try {
