@@ -61,6 +61,7 @@ test('a shared variable is set once, and reaches only the services that were giv
   assert.match(await idunn(0, 'env set --shared HOST=mail.example.org'), /No service uses it/);
   await idunn(0, 'env set --shared PASSWORD=quince-one --secret');
   assert.match(await idunn(3, 'env set blog MISSING --from-shared'), /no shared variable MISSING/);
+  assert.match(await idunn(3, 'env set blog PASWORD --from-shared'), /Did you mean PASSWORD\?/);
   await idunn(0, 'env set blog HOST PASSWORD --from-shared');
   await idunn(0, 'env set shop MAIL_PASSWORD=PASSWORD --from-shared');
   for (const target of ['blog', 'shop']) await idunn(0, `up ${target}`);

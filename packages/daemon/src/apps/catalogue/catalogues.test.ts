@@ -79,6 +79,9 @@ test('a catalogue is listed and searched, follows its repository, and works with
   assert.deepEqual(await found('Uptime Kuma'), ['team/uptime-kuma']);
   assert.deepEqual(await found('old'), []);
 
+  const mistyped = await catalogues.find('uptme-kuma');
+  assert.equal(!mistyped.ok && mistyped.refusal.remedy, 'Choose one of team/uptime-kuma.');
+
   await publish('team', { 'templates/compose/wiki.yaml': template('') });
   assert.equal(codeOf(await catalogues.find('wiki')), 'app-unknown');
   await catalogues.refresh();

@@ -1,6 +1,7 @@
 // The fleet's catalogues. Each is fetched when it is first needed, and then answers from its last list.
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { nearest } from '@idunn/client/words';
 import { type CatalogueSettings, DEFAULT_CATALOGUE } from '@idunn/config';
 import type { GitSource } from '@idunn/drivers';
 import { visibleText } from '@idunn/init';
@@ -99,7 +100,7 @@ export class Catalogues {
       const { origin, commit } = list;
       return ok({ ...found, app: `${settings.name}/${found.name}`, catalogue: settings.name, origin, commit });
     }
-    const similar = listOf(states, { search: name }).apps.slice(0, SUGGESTIONS);
+    const similar = appsLike(states, name).slice(0, SUGGESTIONS);
     const more = similar.length === 0 ? {} : { remedy: `Choose one of ${similar.map(({ id }) => id).join(', ')}.` };
     return refused(refusal('app-unknown', `No catalogue has the app ${visibleText(app)}.`, more));
   }
@@ -161,6 +162,16 @@ export class Catalogues {
 function appOf(catalogue: string, template: FetchedTemplate): CatalogueApp {
   const { logo, text: _text, ...head } = template;
   return { id: `${catalogue}/${head.name}`, catalogue, ...head, hasLogo: logo !== null };
+}
+
+/** The apps that a search for the name finds, or else those with the name that was probably meant. */
+function appsLike(states: readonly CatalogueState[], name: string): CatalogueApp[] {
+  const { apps } = listOf(states, {});
+  const found = searchApps(apps, { search: name });
+  if (found.length > 0) return found;
+  const names = apps.map((app) => app.name.toLowerCase());
+  const meant = nearest(name, names);
+  return apps.filter((app) => app.name.toLowerCase() === meant);
 }
 
 function listOf(states: readonly CatalogueState[], query: Parameters<typeof searchApps>[1]): AppList {

@@ -1,4 +1,5 @@
 import type { ChangeVariablesRequest } from '@idunn/client';
+import { nearest } from '@idunn/client/words';
 import { type Binding, sharedNameOf, withSharedVariable } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { SecretStore } from '@idunn/system';
@@ -16,8 +17,10 @@ export async function variablesFromShared(
   for (const [name, sharedName] of Object.entries(wanted)) {
     const shared = stored.value.get(sharedName);
     if (shared === undefined) {
+      const meant = nearest(sharedName, [...stored.value.keys()]);
       const remedy =
-        `Set it first with idunn env set --shared ${sharedName}=VALUE, ` +
+        (meant === null ? '' : `Did you mean ${meant}? `) +
+        `To create ${sharedName}, run idunn env set --shared ${sharedName}=VALUE, ` +
         `or for a password with idunn env set --shared ${sharedName} --secret.`;
       return refused(refusal('shared-not-set', `This machine has no shared variable ${sharedName}.`, { remedy }));
     }
