@@ -99,10 +99,17 @@ test('an app goes live from the list, and its template’s changes are offered',
   await publish({ notes: notes('broken') });
   await failure(app, 'catalogue', 'update', 'memo', '--yes');
   assert.equal(await served(app), 'Mine two');
-  assert.match(await app.must('catalogue', 'diff', 'memo'), /not live/);
+  assert.match(await app.must('catalogue', 'diff', 'memo'), /not live[^]*--resolved/);
+
+  const { out: failed } = await app.idunn('catalogue', 'diff', 'memo', '--merged');
+  await writeFile(join(fleet.work, 'mended.yaml'), failed.replace('VERSION=broken', 'VERSION=three'));
+  await app.must('catalogue', 'update', 'memo', '--yes', '--resolved', 'mended.yaml');
+  assert.equal(await served(app), 'Mine three');
+  await app.must('rollback', 'memo');
 
   await publish({ notes: notes('three', 'Theirs', '      - /etc:/host\n') });
   const conflict = await failure(app, 'catalogue', 'update', 'memo', '--yes');
+  assert.match(conflict, /also deploys earlier changes of memo’s file that are not live/);
   assert.match(conflict, /Conflict at line 7\. You have:\s+- TITLE=Mine\s+The template now has:\s+- TITLE=Theirs/);
   const { out: merged } = await app.idunn('catalogue', 'diff', 'memo', '--merged');
   const resolve = ['catalogue', 'update', 'memo', '--yes', '--resolved', 'resolved.yaml'];

@@ -92,6 +92,7 @@ export type ServiceTemplate = z.infer<typeof serviceTemplate>;
 
 export const updateTemplateRequest = z.strictObject({
   ...reasonShape,
+  /** That of `update`. Without an update, it is the stored files’ commit, and `text` replaces the compose file. */
   offer: z.string().max(128),
   /** The compose file with its conflicts resolved, in place of `merged`. */
   text: z.string().min(1).max(262_144).optional(),

@@ -53,7 +53,7 @@ export function catalogueCommands(idunn: Command, environment: Environment, fini
       .command('update')
       .description('show the change of the template, merge it with your edits, and deploy it')
       .argument('<service>', 'a service', targetName)
-      .option('--resolved <file>', 'take this compose file, in which you have resolved the conflicts')
+      .option('--resolved <file>', 'take this compose file, with your edits and without conflicts')
       .option('--yes', 'do not ask'),
   ).action(async (target: string, _options, command: Command) => {
     const { updateFromTemplate } = await import('./update.ts');

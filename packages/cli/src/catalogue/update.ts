@@ -1,5 +1,4 @@
 // Shows how a service's template has changed, and deploys that change on request.
-
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { type Answer, answered, type DeepReadonly, declined, type ServiceTemplate } from '@idunn/client';
@@ -11,7 +10,6 @@ import type { Environment } from '../edge/environment.ts';
 import { dialogueOf, stopped } from '../project/questions.ts';
 import { short } from '../render/format.ts';
 import { printLines } from '../render/print.ts';
-import { splitOffer, withOffer } from './merged-file.ts';
 import { warnOfFailures } from './search.ts';
 
 type Described = DeepReadonly<ServiceTemplate & { template: NonNullable<ServiceTemplate['template']> }>;
@@ -37,10 +35,12 @@ const linesOf = (text: string): string[] => (text === '' ? [] : text.replace(/\n
 
 function renderChange({ target, template: { app, commit, isEdited, isListed, undeployed, update } }: Described) {
   if (update === null) {
-    return [
-      isListed ? `${target} has the newest template of ${app}.` : `No fetched catalogue has ${app} any more.`,
-      ...(undeployed === null ? [] : [`That version is not live. To deploy it: idunn up ${target}`]),
+    const same = `The fetched catalogue has no newer template of ${app} for ${target}.`;
+    const notLive = [
+      `The newest compose file of ${target} is not live. To deploy it: idunn up ${target}`,
+      `To change it first: ${howToEdit(target, 'edit that file')}`,
     ];
+    return [isListed ? same : `No fetched catalogue has ${app}.`, ...(undeployed === null ? [] : notLive)];
   }
   const conflicts = update.conflicts.flatMap(({ line, yours, theirs }) => [
     `Conflict at line ${line}. You have:`,
@@ -52,12 +52,22 @@ function renderChange({ target, template: { app, commit, isEdited, isListed, und
     `The template ${app} has changed from ${short(commit)} to ${short(update.commit)}:`,
     ...linesOf(update.difference),
     ...(isEdited && conflicts.length === 0 ? ['Your own edits stay.'] : conflicts),
+    ...(undeployed === null ? [] : [`This also deploys earlier changes of ${target}’s file that are not live now.`]),
   ];
 }
 
-const howToResolve = (target: string): string =>
-  `Run idunn catalogue diff ${target} --merged > compose.yaml, resolve the marked lines, ` +
+const howToEdit = (target: string, step: string): string =>
+  `Run idunn catalogue diff ${target} --merged > compose.yaml, ${step}, ` +
   `and run idunn catalogue update ${target} --resolved compose.yaml`;
+
+const howToResolve = (target: string): string => howToEdit(target, 'resolve the marked lines');
+
+/** What an update would store. If the template has not changed, that is the file that is stored already. */
+async function offerOf({ client }: Context, { target, template: { update } }: Described) {
+  if (update !== null) return answered({ offer: update.offer, merged: update.merged });
+  const stored = await client.readProject(target);
+  return stored.ok ? answered({ offer: stored.value.commit, merged: stored.value.texts[0]?.text ?? '' }) : stored;
+}
 
 /** `idunn catalogue diff SERVICE`. */
 export async function showDifference(
@@ -69,13 +79,14 @@ export async function showDifference(
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const described = await describe(opened.value, target);
   if (options.merged && described.ok && described.value.template.update === null) {
-    const reason = `the template of ${target} has no change to merge`;
-    return refuse(environment, opened.value.json, { code: 'request-invalid', reason, remedy: 'Leave out --merged.' });
+    const stored = await offerOf(opened.value, described.value);
+    if (!stored.ok) return refuse(environment, opened.value.json, stored.refusal);
+    return show(opened.value, Promise.resolve(described), () => linesOf(stored.value.merged.replaceAll('\r\n', '\n')));
   }
   return show(opened.value, Promise.resolve(described), (value) => {
     const { update } = value.template;
     if (update === null) return renderChange(value);
-    if (options.merged) return linesOf(withOffer(update.merged, update.offer));
+    if (options.merged) return linesOf(update.merged);
     const next = update.conflicts.length > 0 ? howToResolve(target) : `To deploy it: idunn catalogue update ${target}`;
     return [...renderChange(value), next];
   });
@@ -90,24 +101,23 @@ export async function updateFromTemplate(environment: Environment, target: strin
   const context = opened.value;
   const described = await describe(context, target);
   const update = described.ok ? described.value.template.update : null;
-  if (!described.ok || update === null) return show(context, Promise.resolve(described), renderChange);
+  if (!described.ok || (update === null && options.resolved === undefined))
+    return show(context, Promise.resolve(described), renderChange);
 
-  if (!context.json) printLines(environment.err, renderChange(described.value));
+  const offered = await offerOf(context, described.value);
+  if (!offered.ok) return refuse(environment, context.json, offered.refusal);
+  const change = update === null ? [`${options.resolved} replaces the compose file of ${target}.`] : null;
+  if (!context.json) printLines(environment.err, change ?? renderChange(described.value));
   const text = await resolvedText(environment, options);
   if (!text.ok) return refuse(environment, context.json, text.refusal);
-  if (update.conflicts.length > 0 && text.value === undefined) {
+  if (update?.conflicts.length && text.value === undefined) {
     const reason = `your edits of ${target} conflict with the new template`;
     return refuse(environment, context.json, { code: 'template-conflict', reason, remedy: howToResolve(target) });
   }
-  const resolved = text.value === undefined ? {} : splitOffer(text.value);
-  if ('offer' in resolved && resolved.offer !== update.offer) {
-    const reason = `the template or the compose file of ${target} has changed since ${options.resolved} was merged`;
-    return refuse(environment, context.json, { code: 'state-changed', reason, remedy: howToResolve(target) });
-  }
   const agreed = await agree(environment, target, options);
   const request = {
-    offer: update.offer,
-    ...resolved,
+    offer: offered.value.offer,
+    text: text.value,
     ...(options.reason !== undefined && { reason: options.reason }),
   };
   const stored = agreed.ok ? await context.client.updateTemplate(target, request) : agreed;

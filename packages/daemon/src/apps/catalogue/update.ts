@@ -119,12 +119,14 @@ export async function updateTemplate(
   if (!listed.ok) return listed;
   const update = await updateOf(deps, stored.value, listed.value, signal);
   if (!update.ok) return update;
-  if (update.value?.offer !== request.offer) {
+  // A stored update that has failed offers nothing any more, but the user must be able to correct its file.
+  const merged = request.text ?? update.value?.merged;
+  if (merged === undefined || request.offer !== (update.value?.offer ?? stored.value.commit)) {
     const reason = `The template or the compose file of ${target} has changed since that difference was shown.`;
     return refused(refusal('state-changed', reason, { remedy: 'Look at the difference again.' }));
   }
 
-  const text = asLines(request.text ?? update.value.merged);
+  const text = asLines(merged);
   const lines = text.split('\n').flatMap((line, at) => (/^<{7} /.test(line) ? at + 1 : []));
   if (lines.length > 0) {
     const reason = `Your edits of ${target} conflict with the new template, at line ${lines.join(', ')}.`;
