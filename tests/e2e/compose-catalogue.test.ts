@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { appendFile, readFile, writeFile } from 'node:fs/promises';
+import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -120,6 +120,15 @@ test('an app goes live from the list, and its template’s changes are offered',
   await publish({ notes: notes('four', 'Theirs') });
   assert.match(await failure(app, ...resolve), /has changed since resolved\.yaml was merged/);
   assert.equal(await served(app), 'Mine two');
+
+  const pages = join(fleet.work, 'pages');
+  await mkdir(pages);
+  await publish({ notes: notes('${EDITION:?}', 'Theirs', `      - ${pages}:/host\n`) });
+  const update = ['catalogue', 'update', 'memo', '--yes'];
+  assert.match(await failure(app, ...update), /Run: .* --yes --env EDITION=VALUE/);
+  assert.match(await failure(app, ...update, '--env=EDITION=four'), /run: .* --grant host-path:/);
+  await app.must(...update, `--grant=host-path:${pages}`);
+  assert.equal(await served(app), 'Mine four');
 });
 
 test('a script gives an app its domain, and its log gets no password', { skip: skip || NO_PEBBLE }, async (t) => {

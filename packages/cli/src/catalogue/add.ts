@@ -15,7 +15,7 @@ import { valueOf } from '../secrets/secret.ts';
 import { renderValues } from './login.ts';
 
 const DAILY_AT = '04:00';
-const NOT_FROM_HERE = { kind: 'other' } as const;
+export const NOT_FROM_HERE = { kind: 'other' } as const;
 
 type AppOptions = ProjectOptions & { readonly app: string };
 type Variable = NonNullable<PasteProjectRequest['variables']>[number];

@@ -1,6 +1,7 @@
 import { type Command, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
-import { targetName } from '../program/arguments.ts';
+import { checkEnv } from '../init/image-options.ts';
+import { collect, targetName } from '../program/arguments.ts';
 import { type Finish, withTransactionOptions } from '../program/options.ts';
 
 const EXAMPLES = `
@@ -54,8 +55,11 @@ export function catalogueCommands(idunn: Command, environment: Environment, fini
       .description('show the change of the template, merge it with your edits, and deploy it')
       .argument('<service>', 'a service', targetName)
       .option('--resolved <file>', 'take this compose file, with your edits and without conflicts')
+      .option('--env <name=value>', 'set a variable that the new template needs; may be repeated', collect)
+      .option('--grant <grant>', 'from now on, allow this on the machine; may be repeated', collect)
       .option('--yes', 'do not ask'),
   ).action(async (target: string, _options, command: Command) => {
+    checkEnv(command);
     const { updateFromTemplate } = await import('./update.ts');
     finish(await updateFromTemplate(environment, target, command.optsWithGlobals()));
   });

@@ -7,9 +7,12 @@ import { type CommonOptions, type Context, openContext, refuse, show } from '../
 import { deploy } from '../deploy/up.ts';
 import type { UpOptions } from '../deploy/up-options.ts';
 import type { Environment } from '../edge/environment.ts';
+import { grantForDeployment } from '../machines/grant.ts';
 import { dialogueOf, stopped } from '../project/questions.ts';
+import { applySettings } from '../project/settings.ts';
 import { short } from '../render/format.ts';
 import { printLines } from '../render/print.ts';
+import { NOT_FROM_HERE } from './add.ts';
 import { warnOfFailures } from './search.ts';
 
 type Described = DeepReadonly<ServiceTemplate & { template: NonNullable<ServiceTemplate['template']> }>;
@@ -100,29 +103,45 @@ export async function updateFromTemplate(environment: Environment, target: strin
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
   const described = await describe(context, target);
-  const update = described.ok ? described.value.template.update : null;
-  if (!described.ok || (update === null && options.resolved === undefined))
-    return show(context, Promise.resolve(described), renderChange);
+  if (!described.ok) return refuse(environment, context.json, described.refusal);
+  const { update, undeployed } = described.value.template;
+  const hasSettings = (options.env ?? options.grant) !== undefined;
+  const hasNewFile = update !== null || options.resolved !== undefined;
+  // An update that lacked a value or a grant is stored already, and its refusal advises to repeat it with that.
+  if (!hasNewFile && !hasSettings) return show(context, Promise.resolve(described), renderChange);
 
-  const offered = await offerOf(context, described.value);
-  if (!offered.ok) return refuse(environment, context.json, offered.refusal);
-  const change = update === null ? [`${options.resolved} replaces the compose file of ${target}.`] : null;
-  if (!context.json) printLines(environment.err, change ?? renderChange(described.value));
+  const ref = hasNewFile ? await storeUpdate(context, described.value, options) : answered(undeployed);
+  if (!ref.ok) return refuse(environment, context.json, ref.refusal);
+  const applied = hasSettings ? await applySettings(context, target, options, NOT_FROM_HERE) : null;
+  if (applied?.ok === false) return refuse(environment, context.json, applied.refusal);
+  const granted = await grantForDeployment(context, [target], options);
+  if (!granted.ok) return refuse(environment, context.json, granted.refusal);
+  return (await deploy(context, { target, ref: ref.value }, NOT_FROM_HERE, options)).exit;
+}
+
+/** Shows the change, asks, and stores the new compose file. Returns the ref that deploys it. */
+async function storeUpdate(context: Context, described: Described, options: UpdateOptions): Promise<Answer<string>> {
+  const { environment, client, json } = context;
+  const { target, template } = described;
+  const { resolved, reason } = options;
+  const offered = await offerOf(context, described);
+  if (!offered.ok) return offered;
+  const change = template.update ? renderChange(described) : [`${resolved} replaces the compose file of ${target}.`];
+  if (!json) printLines(environment.err, change);
+
   const text = await resolvedText(environment, options);
-  if (!text.ok) return refuse(environment, context.json, text.refusal);
-  if (update?.conflicts.length && text.value === undefined) {
-    const reason = `your edits of ${target} conflict with the new template`;
-    return refuse(environment, context.json, { code: 'template-conflict', reason, remedy: howToResolve(target) });
-  }
+  if (!text.ok) return text;
+  if (template.update?.conflicts.length && text.value === undefined)
+    return declined(
+      'template-conflict',
+      `your edits of ${target} conflict with the new template`,
+      howToResolve(target),
+    );
   const agreed = await agree(environment, target, options);
-  const request = {
-    offer: offered.value.offer,
-    text: text.value,
-    ...(options.reason !== undefined && { reason: options.reason }),
-  };
-  const stored = agreed.ok ? await context.client.updateTemplate(target, request) : agreed;
-  if (!stored.ok) return refuse(environment, context.json, stored.refusal);
-  return (await deploy(context, { target, ref: stored.value.ref }, { kind: 'other' }, options)).exit;
+  if (!agreed.ok) return agreed;
+  const request = { offer: offered.value.offer, text: text.value, ...(reason !== undefined && { reason }) };
+  const stored = await client.updateTemplate(target, request);
+  return stored.ok ? answered(stored.value.ref) : stored;
 }
 
 async function resolvedText(

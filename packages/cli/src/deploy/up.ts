@@ -126,10 +126,10 @@ export async function up(environment: Environment, target: string, options: UpOp
     if (!planned.ok) return reject(context, target, planned.refusal);
   }
 
+  const isNewApp = options.app !== undefined && (commit !== undefined || (await wasNeverLive(context, target)));
   const { exit, failure = '' } = await deploy(context, deployment, meaning, options);
   if (options.app !== undefined) {
-    if (exit === EXIT.done && commit !== undefined)
-      await (await import('../catalogue/add.ts')).tellLogin(context, target);
+    if (exit === EXIT.done && isNewApp) await (await import('../catalogue/add.ts')).tellLogin(context, target);
     return exit;
   }
   if (exit === EXIT.done && meaning.kind === 'new' && !options.plainPorts && options.operationId === undefined)

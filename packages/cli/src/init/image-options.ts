@@ -23,10 +23,14 @@ export function imageOptions(command: Command, conflicts: string[], more: readon
   command.hook('preAction', () => {
     const idle = options.find((one) => one.attributeName() in command.opts());
     if (idle !== undefined && !('image' in command.opts())) command.error(`error: ${idle.long} needs --image`);
-    // The error does not quote the argument, because it may be a password (F30).
-    const { env = [] } = command.opts<{ env?: readonly string[] }>();
-    if (!env.every((word) => /^[A-Za-z_]\w*=/.test(word))) command.error('error: --env takes NAME=VALUE');
+    checkEnv(command);
   });
+}
+
+/** The error does not quote the argument, because it may be a password (F30). */
+export function checkEnv(command: Command): void {
+  const { env = [] } = command.opts<{ env?: readonly string[] }>();
+  if (!env.every((word) => /^[A-Za-z_]\w*=/.test(word))) command.error('error: --env takes NAME=VALUE');
 }
 
 /**

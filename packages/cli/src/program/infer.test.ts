@@ -30,6 +30,12 @@ const leavesOf = (command: Command): Command[] =>
 const OF_ALL = ['certificate list', 'graph', 'history', 'incidents', 'open', 'release list', 'secret list', 'status'];
 const SAMPLES: Readonly<Record<string, string>> = { percent: '20', replicas: '3', repository: 'example.org/shop' };
 
+test('an app without a name is named after itself, not after the directory', async (t) => {
+  const { completed } = await inShop(t);
+  assert.equal(await completed('up --app acme/Wiki.js'), 'up wiki-js --app acme/Wiki.js');
+  assert.equal(await completed('up --app ghost blog'), 'up --app ghost blog');
+});
+
 test('every command that takes a service infers it, unless none means all', async (t) => {
   const { idunn, completed } = await inShop(t);
   const others: string[] = [];

@@ -57,6 +57,9 @@ export async function withService(
   if (/^idunn (?:backup|restore)$/.test(name) && 'fleet' in options) return argv;
 
   const [word] = operands;
+  // An app of a catalogue has nothing to do with the directory.
+  const app = name === 'idunn up' && word === undefined ? options['app']?.split('/').at(-1) : undefined;
+  if (app !== undefined) return argv.toSpliced(end, 0, app.toLowerCase().replaceAll(/[._]/g, '-'));
   const isComplete = word !== undefined && fits([first, ...rest], operands);
   if (/^(?:command|arguments)$/.test(rest[0]?.name() ?? '') && word !== undefined) {
     // Infer the service only if all operands follow `--`. An operand before it is the service.

@@ -135,7 +135,7 @@ async function askForVariables(
   const required = unset.filter((variable) => variable.required).map(({ name }) => name);
   if (dialogue.isScript && required.length > 0) {
     const command = dialogue.commandWith(...required.flatMap((name) => ['--env', `${name}=VALUE`]));
-    const remedy = `Write the values into .env, or run: ${command}`;
+    const remedy = interview.clone === null ? `Run: ${command}` : `Write the values into .env, or run: ${command}`;
     return declined('compose-invalid', `the project needs a value for ${required.join(', ')}`, remedy);
   }
   if (dialogue.isScript) {

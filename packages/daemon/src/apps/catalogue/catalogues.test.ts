@@ -80,7 +80,7 @@ test('a catalogue is listed and searched, follows its repository, and works with
   assert.deepEqual(await found('old'), []);
 
   const mistyped = await catalogues.find('uptme-kuma');
-  assert.equal(!mistyped.ok && mistyped.refusal.remedy, 'Choose one of team/uptime-kuma.');
+  assert.match(mistyped.ok ? '' : mistyped.refusal.remedy, /^Choose one of team\/uptime-kuma\. .* --refresh/);
 
   await publish('team', { 'templates/compose/wiki.yaml': template('') });
   assert.equal(codeOf(await catalogues.find('wiki')), 'app-unknown');

@@ -101,7 +101,8 @@ export class Catalogues {
       return ok({ ...found, app: `${settings.name}/${found.name}`, catalogue: settings.name, origin, commit });
     }
     const similar = appsLike(states, name).slice(0, SUGGESTIONS);
-    const more = similar.length === 0 ? {} : { remedy: `Choose one of ${similar.map(({ id }) => id).join(', ')}.` };
+    const ids = similar.map(({ id }) => id).join(', ');
+    const more = ids ? { remedy: `Choose one of ${ids}. For a new app, run idunn catalogue search --refresh.` } : {};
     return refused(refusal('app-unknown', `No catalogue has the app ${visibleText(app)}.`, more));
   }
 

@@ -145,6 +145,7 @@ function newWebsiteNotes(before: Binding, after: Binding): string[] {
 export function unprotectedNote(target: string, website: BindingWebsite, websites: readonly BindingWebsite[]): string {
   const twin = websites.find((one) => isProtected(one) && haveOneContainer(one, website));
   const shared = twin === undefined ? '' : `, and leads to the same container as ${twin.name}`;
-  const command = `idunn password set ${target} --website ${website.name}`;
+  const verb = websites.some(({ login }) => login) ? 'domain login' : 'password set';
+  const command = `idunn ${verb} ${target} --website ${website.name}`;
   return `The website ${labelOf(website)} is NOT protected${shared}. To protect it: ${command}`;
 }

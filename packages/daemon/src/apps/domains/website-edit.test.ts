@@ -102,6 +102,15 @@ test('a password follows its container, its path and its address', async () => {
   );
 });
 
+test('beside a website with a login, the advice for an open one is a login too', async () => {
+  const shop = project(
+    `${HTTPS}\nnames = ["a.org"]`,
+    `[compose.websites.admin]\nto = "admin:9000"\n${HTTPS}\nnames = ["admin.a.org"]\nlogin = {}`,
+  );
+  const { binding } = await changed(shop, { add: ['b.org'], to: 'admin:9001' });
+  assert.match(protectionNotes(shop.binding, binding).join(), /To protect it: idunn domain login \S+ --website/);
+});
+
 test('the paths of a website follow its domains, so that none opens /admin', async () => {
   const local = 'listen = { port = 8100 }';
   const shop = project(local, `[compose.websites.admin]\nto = "web:80"\n${local}\nprefixes = ["/admin"]\n${PASSWORD}`);
