@@ -139,6 +139,10 @@ test('a script gives an app its domain, and its log gets no password', { skip: s
   assert.equal(await variableOf(app, 'SERVICE_URL_WEB'), 'https://memo.example.org');
   assert.match(output, /--follow-tags 04:00[^]*https:\/\/memo\.example\.org[^]*idunn catalogue login memo/);
   assert.equal(output.includes(await variableOf(app, 'ADMIN_PASSWORD')), false);
+
+  await app.must('ladder', 'add', 'staging', '--service', 'memo');
+  const ofStaging = await variableOf(projectAt(fleet, 'memo-staging', fleet.work), 'ADMIN_PASSWORD');
+  assert.match(await app.must('catalogue', 'login', 'memo-staging'), new RegExp(`ADMIN_PASSWORD +${ofStaging}$`, 'm'));
 });
 
 /** A registry that has the mirror's images, but only for root's login. Returns its address, and who has logged in. */

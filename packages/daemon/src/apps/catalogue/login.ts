@@ -38,9 +38,12 @@ export async function revealLogin(
   if (stored.value === null || bound === undefined) return refuseWithoutTemplate(target);
   const { binding } = bound;
 
+  // A staging stores a value of its own for each that production has generated.
+  const production = context.fleet.last.fleet.bindings.get(binding.staging_of ?? target)?.binding;
   const values: TemplateLogin['values'] = [];
   for (const [name, { generate }] of Object.entries(binding.secret)) {
-    const value = generate === true && USER_OR_PASSWORD.test(name) ? await storedValue(context, binding, name) : null;
+    const isGenerated = generate === true || production?.secret[name]?.generate === true;
+    const value = isGenerated && USER_OR_PASSWORD.test(name) ? await storedValue(context, binding, name) : null;
     if (value !== null) values.push({ name, value: value.toString(), ...useOf(name, stored.value.text) });
   }
   if (values.length > 0) await recordGrant(context, by, { kind: 'template.revealed', subject: target, body: {} });
