@@ -117,6 +117,7 @@ test('an app goes live from the list, and its template’s changes are offered',
   assert.match(await failure(app, ...resolve), /conflict with the new template, at line 7/);
   await writeFile(join(fleet.work, 'resolved.yaml'), merged.replace(/<{7}.*\n(.*\n)={7}\n.*\n>{7}.*\n/, '$1'));
   assert.match(await failure(app, ...resolve), /host-path:\/etc/);
+  assert.match(await failure(app, ...resolve), /replaces the compose file[^]*host-path:\/etc/);
   await publish({ notes: notes('four', 'Theirs') });
   assert.match(await failure(app, ...resolve), /has changed since resolved\.yaml was merged/);
   assert.equal(await served(app), 'Mine two');

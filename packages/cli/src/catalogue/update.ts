@@ -1,4 +1,5 @@
 // Shows how a service's template has changed, and deploys that change on request.
+
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { type Answer, answered, type DeepReadonly, declined, type ServiceTemplate } from '@idunn/client';
@@ -13,6 +14,7 @@ import { applySettings } from '../project/settings.ts';
 import { short } from '../render/format.ts';
 import { printLines } from '../render/print.ts';
 import { NOT_FROM_HERE } from './add.ts';
+import { splitOffer, withOffer } from './merged-file.ts';
 import { warnOfFailures } from './search.ts';
 
 type Described = DeepReadonly<ServiceTemplate & { template: NonNullable<ServiceTemplate['template']> }>;
@@ -33,6 +35,8 @@ async function describe(context: Context, target: string): Promise<Answer<Descri
   warnOfFailures(context, refreshed?.value.catalogues.filter(({ name }) => template.app.startsWith(`${name}/`)) ?? []);
   return answered({ ...read.value, template });
 }
+
+const withUnixLines = (text: string): string => text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n');
 
 const linesOf = (text: string): string[] => (text === '' ? [] : text.replace(/\n$/, '').split('\n'));
 
@@ -69,7 +73,8 @@ const howToResolve = (target: string): string => howToEdit(target, 'resolve the 
 async function offerOf({ client }: Context, { target, template: { update } }: Described) {
   if (update !== null) return answered({ offer: update.offer, merged: update.merged });
   const stored = await client.readProject(target);
-  return stored.ok ? answered({ offer: stored.value.commit, merged: stored.value.texts[0]?.text ?? '' }) : stored;
+  if (!stored.ok) return stored;
+  return answered({ offer: stored.value.commit, merged: withUnixLines(stored.value.texts[0]?.text ?? '') });
 }
 
 /** `idunn catalogue diff SERVICE`. */
@@ -84,12 +89,13 @@ export async function showDifference(
   if (options.merged && described.ok && described.value.template.update === null) {
     const stored = await offerOf(opened.value, described.value);
     if (!stored.ok) return refuse(environment, opened.value.json, stored.refusal);
-    return show(opened.value, Promise.resolve(described), () => linesOf(stored.value.merged.replaceAll('\r\n', '\n')));
+    const { merged, offer } = stored.value;
+    return show(opened.value, Promise.resolve(described), () => linesOf(withOffer(merged, offer)));
   }
   return show(opened.value, Promise.resolve(described), (value) => {
     const { update } = value.template;
     if (update === null) return renderChange(value);
-    if (options.merged) return linesOf(update.merged);
+    if (options.merged) return linesOf(withOffer(update.merged, update.offer));
     const next = update.conflicts.length > 0 ? howToResolve(target) : `To deploy it: idunn catalogue update ${target}`;
     return [...renderChange(value), next];
   });
@@ -137,9 +143,17 @@ async function storeUpdate(context: Context, described: Described, options: Upda
       `your edits of ${target} conflict with the new template`,
       howToResolve(target),
     );
+  const { offer, merged } = offered.value;
+  const file = text.value === undefined ? null : splitOffer(text.value);
+  // A command that is repeated with a value or a grant has stored this very file before.
+  const isStored = template.update === null && withUnixLines(file?.text ?? '') === merged;
+  if (file?.offer !== undefined && file.offer !== offer && !isStored) {
+    const why = `the template or the compose file of ${target} has changed since ${resolved} was merged`;
+    return declined('state-changed', why, template.update ? howToResolve(target) : howToEdit(target, 'edit that file'));
+  }
   const agreed = await agree(environment, target, options);
   if (!agreed.ok) return agreed;
-  const request = { offer: offered.value.offer, text: text.value, ...(reason !== undefined && { reason }) };
+  const request = { offer, text: file?.text, ...(reason !== undefined && { reason }) };
   const stored = await client.updateTemplate(target, request);
   return stored.ok ? answered(stored.value.ref) : stored;
 }
