@@ -155,6 +155,15 @@ test('a template names no file of the machine', () => {
     assert.equal(judge(inService(line)), 'ok', line);
 });
 
+test('a fault in the user’s edits is not blamed on the catalogue', () => {
+  const remedyOf = (text: string): string => {
+    const files = filesOfTemplate({ app: 'a/b', origin: '/a', commit: '1', text }, 'services: [');
+    return files.ok ? '' : files.refusal.remedy;
+  };
+  assert.match(remedyOf(template('')), /Correct your own edits/);
+  assert.match(remedyOf('services: ['), /Tell the catalogue’s authors/);
+});
+
 test('a merge keeps an edit, or marks its conflict', async (t) => {
   const { source } = await world(t);
   const texts = { base: 'a\nb\nc\nd\n', theirs: 'a\nb\nc\nnew\n' };

@@ -25,7 +25,8 @@ export function filesOfTemplate(
 ): Outcome<{ path: string; text: string }[]> {
   const why = whyReadsOtherFiles(composeText);
   if (why !== null) {
-    const remedy = 'A template must be one file that names no file of the server. Tell the catalogue’s authors.';
+    const next = whyReadsOtherFiles(text) === null ? 'Correct your own edits.' : 'Tell the catalogue’s authors.';
+    const remedy = `A template must be one valid YAML file that names no file of the server. ${next}`;
     return refused(refusal('compose-invalid', `The compose file of ${app} ${why}.`, { remedy }));
   }
   const remembered = { schema: 'idunn.template-origin/v1', app, origin, commit, text };
