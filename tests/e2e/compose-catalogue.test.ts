@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { appendFile, readFile, writeFile } from 'node:fs/promises';
+import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -99,10 +99,17 @@ test('an app goes live from the list, and its template’s changes are offered',
   await publish({ notes: notes('broken') });
   await failure(app, 'catalogue', 'update', 'memo', '--yes');
   assert.equal(await served(app), 'Mine two');
-  assert.match(await app.must('catalogue', 'diff', 'memo'), /not live/);
+  assert.match(await app.must('catalogue', 'diff', 'memo'), /not live[^]*--resolved/);
+
+  const { out: failed } = await app.idunn('catalogue', 'diff', 'memo', '--merged');
+  await writeFile(join(fleet.work, 'mended.yaml'), failed.replace('VERSION=broken', 'VERSION=three'));
+  await app.must('catalogue', 'update', 'memo', '--yes', '--resolved', 'mended.yaml');
+  assert.equal(await served(app), 'Mine three');
+  await app.must('rollback', 'memo');
 
   await publish({ notes: notes('three', 'Theirs', '      - /etc:/host\n') });
   const conflict = await failure(app, 'catalogue', 'update', 'memo', '--yes');
+  assert.match(conflict, /also deploys earlier changes of memo’s file that are not live/);
   assert.match(conflict, /Conflict at line 7\. You have:\s+- TITLE=Mine\s+The template now has:\s+- TITLE=Theirs/);
   const { out: merged } = await app.idunn('catalogue', 'diff', 'memo', '--merged');
   const resolve = ['catalogue', 'update', 'memo', '--yes', '--resolved', 'resolved.yaml'];
@@ -110,9 +117,19 @@ test('an app goes live from the list, and its template’s changes are offered',
   assert.match(await failure(app, ...resolve), /conflict with the new template, at line 7/);
   await writeFile(join(fleet.work, 'resolved.yaml'), merged.replace(/<{7}.*\n(.*\n)={7}\n.*\n>{7}.*\n/, '$1'));
   assert.match(await failure(app, ...resolve), /host-path:\/etc/);
+  assert.match(await failure(app, ...resolve), /replaces the compose file[^]*host-path:\/etc/);
   await publish({ notes: notes('four', 'Theirs') });
   assert.match(await failure(app, ...resolve), /has changed since resolved\.yaml was merged/);
   assert.equal(await served(app), 'Mine two');
+
+  const pages = join(fleet.work, 'pages');
+  await mkdir(pages);
+  await publish({ notes: notes('${EDITION:?}', 'Theirs', `      - ${pages}:/host\n`) });
+  const update = ['catalogue', 'update', 'memo', '--yes'];
+  assert.match(await failure(app, ...update), /Run: .* --yes --env EDITION=VALUE/);
+  assert.match(await failure(app, ...update, '--env=EDITION=four'), /run: .* --grant host-path:/);
+  await app.must(...update, `--grant=host-path:${pages}`);
+  assert.equal(await served(app), 'Mine four');
 });
 
 test('a script gives an app its domain, and its log gets no password', { skip: skip || NO_PEBBLE }, async (t) => {
@@ -123,6 +140,10 @@ test('a script gives an app its domain, and its log gets no password', { skip: s
   assert.equal(await variableOf(app, 'SERVICE_URL_WEB'), 'https://memo.example.org');
   assert.match(output, /--follow-tags 04:00[^]*https:\/\/memo\.example\.org[^]*idunn catalogue login memo/);
   assert.equal(output.includes(await variableOf(app, 'ADMIN_PASSWORD')), false);
+
+  await app.must('ladder', 'add', 'staging', '--service', 'memo');
+  const ofStaging = await variableOf(projectAt(fleet, 'memo-staging', fleet.work), 'ADMIN_PASSWORD');
+  assert.match(await app.must('catalogue', 'login', 'memo-staging'), new RegExp(`ADMIN_PASSWORD +${ofStaging}$`, 'm'));
 });
 
 /** A registry that has the mirror's images, but only for root's login. Returns its address, and who has logged in. */

@@ -8,9 +8,12 @@ import { type CommonOptions, type Context, openContext, refuse, show } from '../
 import { deploy } from '../deploy/up.ts';
 import type { UpOptions } from '../deploy/up-options.ts';
 import type { Environment } from '../edge/environment.ts';
+import { grantForDeployment } from '../machines/grant.ts';
 import { dialogueOf, stopped } from '../project/questions.ts';
+import { applySettings } from '../project/settings.ts';
 import { short } from '../render/format.ts';
 import { printLines } from '../render/print.ts';
+import { NOT_FROM_HERE } from './add.ts';
 import { splitOffer, withOffer } from './merged-file.ts';
 import { warnOfFailures } from './search.ts';
 
@@ -33,14 +36,18 @@ async function describe(context: Context, target: string): Promise<Answer<Descri
   return answered({ ...read.value, template });
 }
 
+const withUnixLines = (text: string): string => text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n');
+
 const linesOf = (text: string): string[] => (text === '' ? [] : text.replace(/\n$/, '').split('\n'));
 
 function renderChange({ target, template: { app, commit, isEdited, isListed, undeployed, update } }: Described) {
   if (update === null) {
-    return [
-      isListed ? `${target} has the newest template of ${app}.` : `No fetched catalogue has ${app} any more.`,
-      ...(undeployed === null ? [] : [`That version is not live. To deploy it: idunn up ${target}`]),
+    const same = `The fetched catalogue has no newer template of ${app} for ${target}.`;
+    const notLive = [
+      `The newest compose file of ${target} is not live. To deploy it: idunn up ${target}`,
+      `To change it first: ${howToEdit(target, 'edit that file')}`,
     ];
+    return [isListed ? same : `No fetched catalogue has ${app}.`, ...(undeployed === null ? [] : notLive)];
   }
   const conflicts = update.conflicts.flatMap(({ line, yours, theirs }) => [
     `Conflict at line ${line}. You have:`,
@@ -52,12 +59,23 @@ function renderChange({ target, template: { app, commit, isEdited, isListed, und
     `The template ${app} has changed from ${short(commit)} to ${short(update.commit)}:`,
     ...linesOf(update.difference),
     ...(isEdited && conflicts.length === 0 ? ['Your own edits stay.'] : conflicts),
+    ...(undeployed === null ? [] : [`This also deploys earlier changes of ${target}’s file that are not live now.`]),
   ];
 }
 
-const howToResolve = (target: string): string =>
-  `Run idunn catalogue diff ${target} --merged > compose.yaml, resolve the marked lines, ` +
+const howToEdit = (target: string, step: string): string =>
+  `Run idunn catalogue diff ${target} --merged > compose.yaml, ${step}, ` +
   `and run idunn catalogue update ${target} --resolved compose.yaml`;
+
+const howToResolve = (target: string): string => howToEdit(target, 'resolve the marked lines');
+
+/** What an update would store. If the template has not changed, that is the file that is stored already. */
+async function offerOf({ client }: Context, { target, template: { update } }: Described) {
+  if (update !== null) return answered({ offer: update.offer, merged: update.merged });
+  const stored = await client.readProject(target);
+  if (!stored.ok) return stored;
+  return answered({ offer: stored.value.commit, merged: withUnixLines(stored.value.texts[0]?.text ?? '') });
+}
 
 /** `idunn catalogue diff SERVICE`. */
 export async function showDifference(
@@ -69,8 +87,10 @@ export async function showDifference(
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const described = await describe(opened.value, target);
   if (options.merged && described.ok && described.value.template.update === null) {
-    const reason = `the template of ${target} has no change to merge`;
-    return refuse(environment, opened.value.json, { code: 'request-invalid', reason, remedy: 'Leave out --merged.' });
+    const stored = await offerOf(opened.value, described.value);
+    if (!stored.ok) return refuse(environment, opened.value.json, stored.refusal);
+    const { merged, offer } = stored.value;
+    return show(opened.value, Promise.resolve(described), () => linesOf(withOffer(merged, offer)));
   }
   return show(opened.value, Promise.resolve(described), (value) => {
     const { update } = value.template;
@@ -89,30 +109,53 @@ export async function updateFromTemplate(environment: Environment, target: strin
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
   const described = await describe(context, target);
-  const update = described.ok ? described.value.template.update : null;
-  if (!described.ok || update === null) return show(context, Promise.resolve(described), renderChange);
+  if (!described.ok) return refuse(environment, context.json, described.refusal);
+  const { update, undeployed } = described.value.template;
+  const hasSettings = (options.env ?? options.grant) !== undefined;
+  const hasNewFile = update !== null || options.resolved !== undefined;
+  // An update that lacked a value or a grant is stored already, and its refusal advises to repeat it with that.
+  if (!hasNewFile && !hasSettings) return show(context, Promise.resolve(described), renderChange);
 
-  if (!context.json) printLines(environment.err, renderChange(described.value));
+  const ref = hasNewFile ? await storeUpdate(context, described.value, options) : answered(undeployed);
+  if (!ref.ok) return refuse(environment, context.json, ref.refusal);
+  const applied = hasSettings ? await applySettings(context, target, options, NOT_FROM_HERE) : null;
+  if (applied?.ok === false) return refuse(environment, context.json, applied.refusal);
+  const granted = await grantForDeployment(context, [target], options);
+  if (!granted.ok) return refuse(environment, context.json, granted.refusal);
+  return (await deploy(context, { target, ref: ref.value }, NOT_FROM_HERE, options)).exit;
+}
+
+/** Shows the change, asks, and stores the new compose file. Returns the ref that deploys it. */
+async function storeUpdate(context: Context, described: Described, options: UpdateOptions): Promise<Answer<string>> {
+  const { environment, client, json } = context;
+  const { target, template } = described;
+  const { resolved, reason } = options;
+  const offered = await offerOf(context, described);
+  if (!offered.ok) return offered;
+  const change = template.update ? renderChange(described) : [`${resolved} replaces the compose file of ${target}.`];
+  if (!json) printLines(environment.err, change);
+
   const text = await resolvedText(environment, options);
-  if (!text.ok) return refuse(environment, context.json, text.refusal);
-  if (update.conflicts.length > 0 && text.value === undefined) {
-    const reason = `your edits of ${target} conflict with the new template`;
-    return refuse(environment, context.json, { code: 'template-conflict', reason, remedy: howToResolve(target) });
-  }
-  const resolved = text.value === undefined ? {} : splitOffer(text.value);
-  if ('offer' in resolved && resolved.offer !== update.offer) {
-    const reason = `the template or the compose file of ${target} has changed since ${options.resolved} was merged`;
-    return refuse(environment, context.json, { code: 'state-changed', reason, remedy: howToResolve(target) });
+  if (!text.ok) return text;
+  if (template.update?.conflicts.length && text.value === undefined)
+    return declined(
+      'template-conflict',
+      `your edits of ${target} conflict with the new template`,
+      howToResolve(target),
+    );
+  const { offer, merged } = offered.value;
+  const file = text.value === undefined ? null : splitOffer(text.value);
+  // A command that is repeated with a value or a grant has stored this very file before.
+  const isStored = template.update === null && withUnixLines(file?.text ?? '') === merged;
+  if (file?.offer !== undefined && file.offer !== offer && !isStored) {
+    const why = `the template or the compose file of ${target} has changed since ${resolved} was merged`;
+    return declined('state-changed', why, template.update ? howToResolve(target) : howToEdit(target, 'edit that file'));
   }
   const agreed = await agree(environment, target, options);
-  const request = {
-    offer: update.offer,
-    ...resolved,
-    ...(options.reason !== undefined && { reason: options.reason }),
-  };
-  const stored = agreed.ok ? await context.client.updateTemplate(target, request) : agreed;
-  if (!stored.ok) return refuse(environment, context.json, stored.refusal);
-  return (await deploy(context, { target, ref: stored.value.ref }, { kind: 'other' }, options)).exit;
+  if (!agreed.ok) return agreed;
+  const request = { offer, text: file?.text, ...(reason !== undefined && { reason }) };
+  const stored = await client.updateTemplate(target, request);
+  return stored.ok ? answered(stored.value.ref) : stored;
 }
 
 async function resolvedText(

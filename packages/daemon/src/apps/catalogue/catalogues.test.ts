@@ -79,6 +79,9 @@ test('a catalogue is listed and searched, follows its repository, and works with
   assert.deepEqual(await found('Uptime Kuma'), ['team/uptime-kuma']);
   assert.deepEqual(await found('old'), []);
 
+  const mistyped = await catalogues.find('uptme-kuma');
+  assert.match(mistyped.ok ? '' : mistyped.refusal.remedy, /^Choose one of team\/uptime-kuma\. .* --refresh/);
+
   await publish('team', { 'templates/compose/wiki.yaml': template('') });
   assert.equal(codeOf(await catalogues.find('wiki')), 'app-unknown');
   await catalogues.refresh();
@@ -150,6 +153,15 @@ test('a template names no file of the machine', () => {
   for (const text of refused) assert.equal(judge(text), 'compose-invalid', text);
   for (const line of ['env_file: [.env, ./conf/app.env]', 'extends: { service: base }', 'extends: base'])
     assert.equal(judge(inService(line)), 'ok', line);
+});
+
+test('a fault in the user’s edits is not blamed on the catalogue', () => {
+  const remedyOf = (text: string): string => {
+    const files = filesOfTemplate({ app: 'a/b', origin: '/a', commit: '1', text }, 'services: [');
+    return files.ok ? '' : files.refusal.remedy;
+  };
+  assert.match(remedyOf(template('')), /Correct your own edits/);
+  assert.match(remedyOf('services: ['), /Tell the catalogue’s authors/);
 });
 
 test('a merge keeps an edit, or marks its conflict', async (t) => {
