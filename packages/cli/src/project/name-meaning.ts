@@ -72,8 +72,10 @@ export async function meaningOfName(
     const folder = folderOf(environment, options);
     const isNamed = (compose ?? options.from) !== undefined && !options.namedAfterFolder;
     if (isNamed || (await servicesOfFolder(folder.top)).includes(target)) return { kind: 'own', clone: folder };
-    if (!json && !options.namedAfterFolder)
-      environment.err.write(`${target} keeps its stored files. To send those here, add: --compose FILE\n`);
+    if (!json && !options.namedAfterFolder) {
+      const replaced = 'They then replace the stored ones, also those of a catalogue’s template.';
+      environment.err.write(`${target} keeps its stored files. To send those here, add: --compose FILE\n${replaced}\n`);
+    }
     return { kind: 'other' };
   }
   if (project === undefined || hasOrigin === true || clone.isFolder) return { kind: 'other' };

@@ -22,7 +22,7 @@ import {
   saveEdit,
 } from './save.ts';
 import { earlierDeployment, type FormDeps, undoIfFailed, whyStateChanged } from './scaling.ts';
-import { lockedSections, sectionsOf } from './sections.ts';
+import { lockedSections, sectionsOf, whyNoSection } from './sections.ts';
 import { editedText } from './text.ts';
 
 const NO_SECTIONS: ReadonlySet<string> = new Set([
@@ -146,7 +146,7 @@ export const mayEndFailure = ({ failed, asked, freezes }: LastAttempt, liveRef: 
 function refusedSection(binding: Binding, request: ChangeSettingsRequest, isRoot: boolean): Outcome<never> | null {
   const [sections, locked] = [sectionsOf(binding), lockedSections(binding, isRoot, request.repository !== undefined)];
   for (const section of Object.keys(request).filter((key) => !NO_SECTIONS.has(key)) as SettingsSection[]) {
-    const reason = sections.includes(section) ? locked[section] : `${binding.target} has no setting ${section}.`;
+    const reason = sections.includes(section) ? locked[section] : whyNoSection(binding, section);
     const remedy =
       sections.includes(section) && lockedSections(binding, isRoot, true)[section] === undefined
         ? `Run \`idunn edit ${binding.target} --repository ADDRESS\`.`

@@ -34,6 +34,13 @@ export function sectionsOf(binding: Binding): SettingsSection[] {
   return (Object.keys(has) as SettingsSection[]).filter((section) => has[section]);
 }
 
+export function whyNoSection(binding: Binding, section: SettingsSection): string {
+  const needsPushes = ['deployOnPush', 'watchPaths', 'previews'].includes(section);
+  return needsPushes && hasNoRepository(binding)
+    ? `${binding.target} has no repository, so no push can deploy it.`
+    : `${binding.target} has no setting ${section}.`;
+}
+
 /**
  * Whether new code in this service could reach the machine. Whoever chooses the repository chooses the code that uses
  * the binding's grants (I11).

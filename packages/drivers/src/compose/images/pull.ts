@@ -26,7 +26,8 @@ const PERIODS: Readonly<Record<string, string>> = { daily: 'every_1d', weekly: '
 const ARCHITECTURES: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64', i386: '386' };
 const PULL_REMEDY = 'Check the name of the image. For a private registry, run docker login as root on the server.';
 const publicRemedy = (target: string): string =>
-  `${target} gets no registry login. If you trust it with those, delete public_images with idunn edit ${target}`;
+  `Check the name of the image, and that the server reaches its registry. ${target} gets no registry login. ` +
+  `If the image is private and you trust the app with logins, delete public_images with idunn edit ${target}`;
 
 export interface WantedImage {
   readonly name: string;
@@ -102,7 +103,7 @@ export async function pullImage(work: ImageWork, { name, platform }: WantedImage
   if (!inspected.ok) return inspected;
   if (inspected.value === null) {
     const why = pulled.ok ? 'the engine did not get it' : pulled.refusal.reason.replace(/\.$/, '');
-    const remedy = work.isPublic ? `Check the name of the image. ${publicRemedy(work.target)}` : PULL_REMEDY;
+    const remedy = work.isPublic ? publicRemedy(work.target) : PULL_REMEDY;
     return refused(refusal('image-unavailable', `The image ${name} cannot be pulled: ${why}.`, { remedy }));
   }
 
