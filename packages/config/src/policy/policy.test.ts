@@ -17,7 +17,7 @@ import { parsePolicy } from './policy.ts';
 import { checkStages, shareOf } from './share.ts';
 
 const FILE = '/fleet/policies/web.toml';
-const DOCUMENTED = docsExample('rollouts', 'guides');
+const DOCUMENTED = docsExample('rollouts');
 
 test('the documented policy is read with its defaults, also with CRLF and a BOM', () => {
   for (const text of [DOCUMENTED, `\uFEFF${DOCUMENTED.replaceAll('\n', '\r\n')}`]) {
