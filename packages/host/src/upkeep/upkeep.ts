@@ -5,7 +5,7 @@ import { type AttendantDriver, gitCachesOf, grantFile, removeActivations, usageO
 import { ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { auditInThread, releaseDirectory, removeBuilds } from '@idunn/release';
-import { type ServerStores, type SqliteLease, serverFor, storesFor } from '@idunn/stores';
+import { deleteState, type ServerStores, type SqliteLease, serverFor, storesFor } from '@idunn/stores';
 import { measureHeadroom, measureLoad } from '@idunn/system';
 import type { HostOptions } from '../options.ts';
 import type { TrafficDrivers } from '../routes/open-routes.ts';
@@ -115,6 +115,10 @@ export function createUpkeep(options: UpkeepOptions, drivers: UpkeepDrivers): Ho
         const dropped = await store.drop(state);
         if (!dropped.ok) return dropped;
       }
+      // A status read may have opened a database just before it was deleted, and SQLite then leaves its log and index.
+      // Later reads find no database, so one more pass after that read has ended is enough.
+      await lease.release(state);
+      await deleteState(state);
       return ok('erased');
     },
     async removeFiles(target, files) {
