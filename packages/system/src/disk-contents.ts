@@ -2,14 +2,10 @@ import type { BigIntStats } from 'node:fs';
 import { realpath, stat, statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { isErrno } from '@idunn/kernel';
+import { hasFileSystem, SHARING_BLOCKS } from '@idunn/kernel/trees';
 import { measureTree } from './disk-usage.ts';
 import { measureHeadroom } from './headroom.ts';
 import { type MeasuredSize, SpaceCounter } from './space-counter.ts';
-
-/** The type that statfs(2) reports for Btrfs. Each subvolume of a Btrfs disk has its own device number. */
-const BTRFS = 0x9123683e;
-/** XFS, Btrfs, ZFS and bcachefs, on which files may share blocks. A walk cannot see that. */
-const SHARING_TYPES: ReadonlySet<number> = new Set([0x58465342, BTRFS, 0x2fc12fc1, 0xca451a4e]);
 
 /**
  * Each kind of item, with the coarser kind that it has among a disk's `contents`. A file with hard links counts for
@@ -88,7 +84,8 @@ export async function measureDisks(places: readonly DiskPlace[], signal: AbortSi
     const [room] = (await measureHeadroom(onDisk.slice(0, 1).map(({ path }) => path))).disks;
     if (room === undefined) continue;
     const { directory, totalBytes, freeBytes } = room;
-    const [mount, mayShareBlocks] = [await mountOf(directory), SHARING_TYPES.has((await statfs(directory)).type >>> 0)];
+    // A walk cannot see which blocks two files share.
+    const [mount, mayShareBlocks] = [await mountOf(directory), hasFileSystem(await statfs(directory), SHARING_BLOCKS)];
     disks.push({ mount, totalBytes, freeBytes, contents: contentsOf(items), mayShareBlocks, items });
   }
   return disks;
@@ -150,8 +147,9 @@ async function itemsOf(places: readonly FoundPlace[], signal: AbortSignal): Prom
 }
 
 async function diskOf(path: string): Promise<string> {
-  const { type, blocks } = await statfs(path);
-  if (type >>> 0 === BTRFS) return `btrfs ${blocks}`;
+  const disk = await statfs(path);
+  // Each subvolume of a Btrfs disk has its own device number.
+  if (hasFileSystem(disk, ['btrfs'])) return `btrfs ${disk.blocks}`;
   const status = await stat(path);
   // Use the directory's device, because on an overlay file system a file reports the device of its layer.
   return String((status.isDirectory() ? status : await stat(dirname(path))).dev);

@@ -9,4 +9,5 @@ export { SQLITE_HEADER } from '../ownership/sqlite-header.ts';
 export { removeTree } from '../ownership/tree.ts';
 export { systemClock } from '../system/clock.ts';
 export { freeBytesAt, freeBytesAtSync } from '../system/disk-room.ts';
+export { type FileSystem, hasFileSystem, SHARING_BLOCKS } from '../system/file-system-types.ts';
 export { syncToDisk } from '../system/replace-file.ts';

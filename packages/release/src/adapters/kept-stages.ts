@@ -5,6 +5,7 @@ import { mkdir, readFile, realpath, rename, rmdir, statfs, writeFile } from 'nod
 import { dirname, join } from 'node:path';
 import { type AnyPlan, launchHas } from '@idunn/config';
 import { type Clock, type Digest, digestBytes, digestJson, freeRoomAt } from '@idunn/kernel';
+import { type FileSystem, hasFileSystem } from '@idunn/kernel/trees';
 import { KEPT } from '../cache/directory-names.ts';
 import type { StageId } from '../ports/source-port.ts';
 import type { KeptStages } from '../ports/stage-port.ts';
@@ -19,7 +20,7 @@ const MIN_FREE = { bytes: 1_024 ** 3, inodes: 100_000 } as const;
  * Stages are kept only on these file systems, which update the ctime at once, even for a write through a memory
  * mapping. Others, such as tmpfs, may not.
  */
-const FILE_SYSTEMS = { ext4: 0xef_53, xfs: 0x58_46_53_42, btrfs: 0x91_23_68_3e, overlay: 0x79_4c_76_30 } as const;
+const FILE_SYSTEMS: readonly FileSystem[] = ['ext4', 'xfs', 'btrfs', 'overlay'];
 const SPARE = 'spare';
 const LIST = 'files.json';
 
@@ -89,8 +90,8 @@ export function createKeptStages({ cache, stages, clock }: KeptStagesOptions) {
     filesOf,
     async open(plan, stage) {
       building.delete(plan.target);
-      const type = process.platform === 'linux' ? (await statfs(stagePaths(stages, stage).root)).type : null;
-      if (Object.values(FILE_SYSTEMS).every((supported) => supported !== type)) return undefined;
+      if (process.platform !== 'linux') return undefined;
+      if (!hasFileSystem(await statfs(stagePaths(stages, stage).root), FILE_SYSTEMS)) return undefined;
       const spare = await takeOver(plan, stage).catch(diskErrorAsNull);
       const tree = await realpath(stagePaths(stages, stage).tree);
       const buildsOnlyImages = launchHas(plan.launch, 'keeps-images') || plan.steps[0]?.dockerfile !== undefined;

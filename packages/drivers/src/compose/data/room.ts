@@ -1,6 +1,6 @@
 import { type Stats, statfsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import { freeBytesAtSync } from '@idunn/kernel/trees';
+import { type FileSystem, freeBytesAtSync, hasFileSystem } from '@idunn/kernel/trees';
 import { roomOf } from '@idunn/stores/copy/sparse';
 import { type LinkRules, linkableFiles, type NameFilter, type PassOrders, walkTree } from '@idunn/stores/exact';
 import type { MirrorPaths, NoSpace } from './orders.ts';
@@ -8,8 +8,8 @@ import type { MirrorPaths, NoSpace } from './orders.ts';
 /** What a copy leaves free for the running containers. */
 export const SPARE_BYTES = 128 * 1_024 ** 2;
 const BLOCK_BYTES = 4_096;
-/** XFS, Btrfs and bcachefs, on which a copy may need no room at all. */
-const SHARING_TYPES = [0x58465342, 0x9123683e, 0xca451a4e];
+/** The file systems on which a copy may need no room at all. */
+const CLONING: readonly FileSystem[] = ['xfs', 'btrfs', 'bcachefs'];
 
 /** The files that a copy does not copy. */
 export interface Uncopied {
@@ -31,8 +31,8 @@ export function roomOfTree(directory: string, { rules, leftOut }: Uncopied = {})
 }
 
 function mayShareBlocks(directories: readonly string[]): boolean {
-  const types = new Set(directories.map((directory) => statfsSync(directory).type));
-  return types.size === 1 && SHARING_TYPES.some((type) => types.has(type));
+  const disks = directories.map((directory) => statfsSync(directory));
+  return new Set(disks.map(({ type }) => type)).size === 1 && disks.every((disk) => hasFileSystem(disk, CLONING));
 }
 
 /**

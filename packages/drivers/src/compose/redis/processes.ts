@@ -3,9 +3,8 @@ import { constants } from 'node:fs';
 import { access, readlink, stat, statfs } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { SERVERS } from '@idunn/kernel';
+import { hasFileSystem } from '@idunn/kernel/trees';
 import { kernelFile } from '@idunn/system';
-
-const TMPFS = 0x01021994;
 
 export interface RedisProcess {
   readonly pid: number;
@@ -60,7 +59,7 @@ export async function directoryOfServer(pid: number, data: string): Promise<Redi
       () => false,
     ),
   ]);
-  const elsewhere = own.dev === root.dev ? 'layer' : disk.type === TMPFS ? 'unused' : 'mount';
+  const elsewhere = own.dev === root.dev ? 'layer' : hasFileSystem(disk, ['tmpfs']) ? 'unused' : 'mount';
   const kind = own.dev === ofData.dev ? 'mount' : elsewhere;
   const uid = Number(/^Uid:\s+(\d+)/m.exec(kernelFile(`/proc/${pid}/status`))?.[1]);
   return {

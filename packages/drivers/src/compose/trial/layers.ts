@@ -3,6 +3,7 @@ import { statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { StateContract } from '@idunn/config';
 import { messageOf, type Outcome } from '@idunn/kernel';
+import { hasFileSystem } from '@idunn/kernel/trees';
 import type { ReleaseProgress } from '@idunn/release';
 import { mountLayers, removeLinks, setLowerLayer, unmountLayers } from '@idunn/stores';
 import { makeDirectory, readIfThere } from '@idunn/system/files';
@@ -12,9 +13,6 @@ import { type FinishedCopy, ProjectDataCopy } from '../data/project-copy.ts';
 import { runningContainers } from '../data/thaw.ts';
 import { dataDirectory, type ProjectPlacement } from '../names.ts';
 import { LINKS_PREFIX } from './drop-layers.ts';
-
-/** See statfs(2). */
-const OVERLAY_MAGIC = 0x794c7630;
 
 /** The projects for which this daemon could not mount an overlay. Their copies are whole. */
 const withoutOverlays = new Set<string>();
@@ -80,7 +78,7 @@ async function isSeenByDocker(context: ComposeContext, target: string, data: str
   const status = running.ok ? await readIfThere(`/proc/${running.value[0]?.pid}/status`).catch(() => null) : null;
   const parent = /^PPid:\s+(\d+)$/m.exec(status ?? '')?.[1];
   const disk = parent === undefined ? null : await statfs(`/proc/${parent}/root${data}`).catch(() => null);
-  return disk === null || disk.type === OVERLAY_MAGIC;
+  return disk === null || hasFileSystem(disk, ['overlay']);
 }
 
 /** Records which linked files a program has changed in place on the copy. The snapshot then copies those. */

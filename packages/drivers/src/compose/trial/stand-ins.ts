@@ -3,14 +3,15 @@ import { createHash } from 'node:crypto';
 import { constants, existsSync, type Stats } from 'node:fs';
 import { chmod, chown, copyFile, mkdir, realpath, stat, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { type FileSystem, hasFileSystem } from '@idunn/kernel/trees';
 import { isBelow } from '@idunn/system';
 import type { StandIn } from './isolate.ts';
 
 /** The largest file of the machine that is copied. A larger one is mounted read-only. */
 const COPIED_FILE_BYTES = 64 * 1_024 ** 2;
 const HARMLESS_DEVICE = /^\/dev\/(?:null|zero|u?random)$/;
-/** ext4, XFS, Btrfs, F2FS and tmpfs, by the magic of statfs(2). An overlay on another file system may not mount. */
-const OVERLAYABLE = new Set([0xef53, 0x58465342, 0x9123683e, 0xf2f52010, 0x01021994]);
+/** An overlay on another file system may not mount. */
+const OVERLAYABLE: readonly FileSystem[] = ['ext4', 'xfs', 'btrfs', 'f2fs', 'tmpfs'];
 
 /** `paths` maps each path to whether a container may write to it. Stand-ins that exist in `directory` are reused. */
 export async function makeStandIns(
@@ -64,5 +65,5 @@ async function canOverlay(lower: string, directory: string): Promise<boolean> {
   if (lower === '/' || isBelow(lower, '/dev') || isBelow(upper, lower) || /[,:\\"\n]/.test(lower + directory))
     return false;
   const disks = await Promise.all([statfs(lower), statfs(upper)]);
-  return disks.every(({ type }) => OVERLAYABLE.has(type >>> 0));
+  return disks.every((disk) => hasFileSystem(disk, OVERLAYABLE));
 }

@@ -4,6 +4,7 @@ import type { StateContract } from '@idunn/config';
 import { isErrno } from '@idunn/kernel';
 import { pinSync, type SyncPinned } from '@idunn/kernel/ownership';
 import { pinDirectory, SIDE_FILE } from '@idunn/kernel/state-files';
+import { type FileSystem, hasFileSystem } from '@idunn/kernel/trees';
 import { ownersInside, RANGE_IDS } from '@idunn/system/user/id-range';
 import type { IdRange } from '@idunn/system/user/setpriv';
 import { outermost } from '../../copy/stores.ts';
@@ -11,10 +12,10 @@ import { ENTRIES_LIMIT, type NameListing } from '../../copy/walk.ts';
 import type { Stamp } from './shared.ts';
 
 /**
- * The file systems on which every write moves a file's ctime, by this machine's clock: ext4, XFS, Btrfs, ZFS, F2FS,
- * bcachefs and overlay. A network or FUSE mount may report old times, and tmpfs misses writes through mapped memory.
+ * The file systems on which every write moves a file's ctime, by this machine's clock. A network or FUSE mount may
+ * report old times, and tmpfs misses writes through mapped memory.
  */
-const TRUSTED_TYPES = [0xef53, 0x58465342, 0x9123683e, 0x2fc12fc1, 0xf2f52010, 0xca451a4e, 0x794c7630];
+const TRUSTED: readonly FileSystem[] = ['ext4', 'xfs', 'btrfs', 'zfs', 'f2fs', 'bcachefs', 'overlay'];
 const SPECIAL_BITS = 0o7000;
 
 export type ScannedState = Pick<StateContract, 'root' | 'stores'> & { readonly range?: IdRange | undefined };
@@ -88,7 +89,7 @@ export function scan(state: ScannedState, visitor: Visitor): void {
   for (const { path } of fileStores(stores)) {
     using top = pinDirectory(root, path);
     if (top === null) continue;
-    const names = TRUSTED_TYPES.includes(statfsSync(top.path).type) ? namesOf(top) : null;
+    const names = hasFileSystem(statfsSync(top.path), TRUSTED) ? namesOf(top) : null;
     entries = 0;
     if (names === null) visitor.other(path);
     else below(top, path, names);

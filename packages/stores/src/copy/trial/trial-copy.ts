@@ -7,6 +7,7 @@ import { DEFAULT_COPY_LIMIT_BYTES, type LaunchContract, type StateContract } fro
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
+import { hasFileSystem, SHARING_BLOCKS } from '@idunn/kernel/trees';
 import { giveTo, letPass } from '@idunn/system';
 import { makeDirectory, removeEmpty } from '@idunn/system/files';
 import type { RunsAs } from '@idunn/system/user/setpriv';
@@ -15,8 +16,6 @@ import { makeCopy } from '../make-copy.ts';
 import type { OverlayUse } from './fallback.ts';
 import { type ConfinedBy, mayOverlay, mountsBelow, type OverlaidCopy, unmountBelow } from './overlays.ts';
 
-/** The file systems that can share blocks, by the magic of statfs(2): XFS, Btrfs, ZFS and bcachefs. */
-const BLOCK_SHARING_TYPES = new Set([0x5846_5342, 0x9123_683e, 0x2fc1_2fc1, 0xca45_1a4e]);
 /** The name of the directory beside a state root that holds the copies which share its blocks. */
 const COPIES_DIRECTORY = '.idunn-rehearsals';
 /** A link to such a copy. It is made first, so that the next daemon finds the copy (I6). */
@@ -136,7 +135,7 @@ async function placeFor({ directory, state }: TrialRequest): Promise<string> {
 /** The parent of the state root if the copy should lie there, or else `null`. Throws if Idunn cannot write there. */
 async function sharingParentOf(stateRoot: string, directory: string): Promise<string | null> {
   const root = await realpath(stateRoot);
-  if (!BLOCK_SHARING_TYPES.has((await statfs(root)).type >>> 0)) return null;
+  if (!hasFileSystem(await statfs(root), SHARING_BLOCKS)) return null;
 
   const rootStatus = await lstat(root);
   const parentStatus = await lstat(dirname(root));
