@@ -9,7 +9,7 @@ import { digestSchema, incarnationSchema, momentSchema, nameSchema } from './fie
 const withSchema = <T extends { readonly schema: string }>(schema: T['schema']) =>
   z.custom<T>((value) => typeof value === 'object' && value !== null && 'schema' in value && value.schema === schema);
 
-/** A plan stored under its digest. The digest verifies the content, so only the release package defines its shape. */
+/** A plan stored under its digest. The digest verifies the content, so its fields are not validated again. */
 export const planRecordSchema = z
   .strictObject({
     schema: z.literal('idunn.plan-record/v1'),

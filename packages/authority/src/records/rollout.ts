@@ -70,7 +70,7 @@ export const rolloutSchema = z.strictObject({
   share: z.number(),
   /** Incremented whenever the counts are reset. */
   window: count,
-  /** Windows of this stage that ended without a verdict. */
+  /** Windows of this stage that decided nothing, as with too few requests. */
   undecided: count,
   /** Set while the rollout is paused. `stalled` means that Idunn paused it, and opened an incident. */
   pause: z.exactOptional(z.strictObject({ because: z.string().max(4_096), stalled: z.boolean() })),

@@ -15,7 +15,7 @@ import type { Facts } from '../facts.ts';
 import { frameworksOf, settingsOf } from '../frameworks/index.ts';
 import { guessProcesses, guessReleaseCommand, says } from '../guess/processes.ts';
 import { reachedBy } from '../guess/reach.ts';
-import { ALONE, type Started } from '../guess/started.ts';
+import { START_DEFAULTS, type Started } from '../guess/started.ts';
 import { isDatabaseDoubt, serverDoubts } from '../guess/state-signs.ts';
 import { type AnyProposal, type Doubt, declaredFact, type Guess, type Proposal, type Wishes } from '../model.ts';
 import { isVariableName } from '../names.ts';
@@ -178,7 +178,7 @@ function withCommands(
   hasState: boolean,
 ): Proposal {
   const inImage = (command: string): Started => ({
-    ...ALONE,
+    ...START_DEFAULTS,
     service: IN_IMAGE,
     args: wordsInImage(command),
     language: null,

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { type Facts, firstTracked } from '../facts.ts';
 import { dependsOn, scriptOf } from '../guess/manifest.ts';
 import { configText } from '../guess/site-builders.ts';
-import { ALONE } from '../guess/started.ts';
+import { START_DEFAULTS } from '../guess/started.ts';
 import type { Framework } from './framework.ts';
 
 const ADAPTER = '@sveltejs/adapter-node';
@@ -25,7 +25,7 @@ export const svelteKit: Framework = {
     if (adapterOf(facts) !== ADAPTER || /\b(?:node|bun) /.test(scriptOf(facts, 'start') ?? '')) return [];
     const out = /\bout\s*:\s*["']([^"']+)["']/.exec(configOf(facts))?.[1] ?? 'build';
     const service = { artifact: 'app', path: posix.join(out, 'index.js'), interpreter: 'node' };
-    const started = { ...ALONE, service, args: [], language: 'node' } as const;
+    const started = { ...START_DEFAULTS, service, args: [], language: 'node' } as const;
     return [{ started, because: `SvelteKit has the adapter ${ADAPTER}` }];
   },
   obstacle: (facts) =>

@@ -8,7 +8,7 @@ import { manifestOf } from './manifest.ts';
 import { shellLine } from './shell-line.ts';
 import { type CommandLine, plainWords } from './split-command.ts';
 import { startScript } from './start-script.ts';
-import { ALONE, relative, type Started } from './started.ts';
+import { relative, START_DEFAULTS, type Started } from './started.ts';
 import { unwrapped } from './unwrap.ts';
 
 /** How deeply scripts may start other scripts. */
@@ -76,7 +76,7 @@ function fromCommittedFile(facts: Facts, path: string, args: readonly string[]):
 
 /** A binary that is sealed together with the files next to it. */
 const binary = (path: string, args: readonly string[]): Started => ({
-  ...ALONE,
+  ...START_DEFAULTS,
   service: { artifact: 'app', path, interpreter: null },
   args,
   language: null,
@@ -110,7 +110,7 @@ function localProgram(facts: Facts, name: string): string | null {
 }
 
 const fromNpm = (facts: Facts, name: string, args: readonly string[]): Started => ({
-  ...ALONE,
+  ...START_DEFAULTS,
   service: { artifact: 'app', path: localProgram(facts, name) ?? `${NPM_BIN}${name}`, interpreter: 'node' },
   args,
   language: 'node',

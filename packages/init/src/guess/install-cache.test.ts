@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Facts } from '../facts.ts';
 import { npmSteps } from '../stacks/node/steps.ts';
 import { pip } from '../stacks/python/pip.ts';
-import { ALONE } from './started.ts';
+import { START_DEFAULTS } from './started.ts';
 
 const factsOf = (files: Readonly<Record<string, string>>): Facts => ({
   repository: '/app',
@@ -52,7 +52,7 @@ test('an installation that may read the source is not cached, and init says why'
 
 test('pip install is cached only where every requirement is an exact version', () => {
   const service = { artifact: 'app', path: 'app.py', interpreter: 'python3' };
-  const commands = [{ ...ALONE, service, args: [], language: 'python' }] as const;
+  const commands = [{ ...START_DEFAULTS, service, args: [], language: 'python' }] as const;
   const cacheOf = (text: string) =>
     pip.build(factsOf({ 'requirements.txt': text }), { commands, keepsDevelopmentPackages: false, tests: false })
       .steps[0]?.cache;

@@ -1,7 +1,7 @@
 import { type Facts, firstTracked, isTracked } from '../facts.ts';
 import { needed } from '../stacks/python/requirements.ts';
 import { manifestOf } from './manifest.ts';
-import { ALONE, isThere, preforks, relative, type Started } from './started.ts';
+import { isThere, preforks, relative, START_DEFAULTS, type Started } from './started.ts';
 
 const INTERPRETERS = /^(?:node|nodejs|python(?:3(?:\.\d+)?)?|java|ruby|perl|php|deno|bun|dotnet|lua|(?:ba|da|k|z)?sh)$/;
 /** Interpreter options that take the next argument as their value. */
@@ -30,9 +30,9 @@ export function interpreted(facts: Facts, program: string, words: readonly strin
   const options = words.slice(0, at).filter((word) => language !== 'node' || !isForDevelopment(facts, word));
   const args = words.slice(at + 1);
   const flags = options.length === 0 ? {} : { interpreterArgs: options };
-  // `several` is the evidence that the server starts worker processes. `ALONE` holds the defaults for the rest.
+  // `several` is the evidence that the server starts worker processes.
   const several = language === 'python' ? preforks(entry, args) : null;
-  const common = { ...ALONE, args, language, several };
+  const common = { ...START_DEFAULTS, args, language, several };
 
   // A Python module or a Java class is started by its name, so look up the file that holds it.
   const byName =

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { type Facts, isTracked } from '../facts.ts';
 import type { Follow } from '../stacks/stack.ts';
 import { plainWords } from './split-command.ts';
-import { ALONE, type Started } from './started.ts';
+import { START_DEFAULTS, type Started } from './started.ts';
 
 /** Everything up to the last `&&` or `;` outside quotes, and the command after it. */
 const LAST_COMMAND = /^((?:'[^']*'|"[^"]*"|[^'"])*(?:&&|;)\s*)?([^]*)$/;
@@ -19,7 +19,8 @@ const shellWords = ({ service: { interpreter, interpreterArgs = [], module, path
 
 /**
  * Wraps a command line from `file` that needs a shell as `sh -c LINE FILE`. The shell runs the last command with
- * `exec`, so that Idunn can verify that program. Returns `null` if that command resolves to no program.
+ * `exec`, so that Idunn can verify that program. FILE is only the shell's `$0`, and the recipe's `path`.
+ * `follow` finds the program that a command ends up running. Returns `null` if the last command has none.
  */
 export function shellLine(facts: Facts, command: string, file: string, follow: Follow): Started | null {
   const [, before = '', last = ''] = LAST_COMMAND.exec(command.trim().replace(/;$/, '')) ?? [];
@@ -77,9 +78,12 @@ export function withoutCommand(started: Started, release: Started): Started {
   return { ...started, service: { ...started.service, interpreterArgs: [flag, line.slice(first.length)] } };
 }
 
-/** Runs the line unchanged. `exit` keeps the shell from exec-ing the last command on its own. */
+/**
+ * Runs the line unchanged, for a line whose program is unknown. Idunn then verifies the shell's process. So the shell
+ * must keep running, and `exit` stops it from replacing itself with the last command.
+ */
 export const wholeShellLine = (command: string, file: string): Started => ({
-  ...ALONE,
+  ...START_DEFAULTS,
   service: shell(`${command}\nexit`, file),
   args: [],
   language: null,

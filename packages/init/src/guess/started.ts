@@ -26,7 +26,7 @@ export interface Started {
 }
 
 /** The defaults of `Started` for a single process from the repository itself. */
-export const ALONE = { variables: [], several: null, brought: null, doubts: [] } as const;
+export const START_DEFAULTS = { variables: [], several: null, brought: null, doubts: [] } as const;
 
 export const relative = (path: string): string => path.replace(/^\.\//, '');
 

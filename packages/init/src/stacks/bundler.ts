@@ -1,7 +1,7 @@
 import { type Facts, firstTracked, isTracked, textOf } from '../facts.ts';
 import { findDependency } from '../guess/dependencies.ts';
 import { cached, type InstallCache, uncached } from '../guess/install-cache.ts';
-import { ALONE, type Started } from '../guess/started.ts';
+import { START_DEFAULTS, type Started } from '../guess/started.ts';
 import { type Doubt, declaredFact } from '../model.ts';
 import {
   type BuildNeeds,
@@ -57,7 +57,13 @@ function resolve(facts: Facts, argv: readonly string[], follow: Follow): Started
   if (name === 'ruby' || name.includes('/')) return follow({ argv: [name, ...args], variables: [] });
   const path = firstTracked(facts, [`bin/${name}`]) ?? `${PROGRAMS}/${name}`;
   const several = `${name} may start workers`;
-  return { ...ALONE, service: { artifact: 'app', path, interpreter: 'ruby' }, args, language: 'ruby', several };
+  return {
+    ...START_DEFAULTS,
+    service: { artifact: 'app', path, interpreter: 'ruby' },
+    args,
+    language: 'ruby',
+    several,
+  };
 }
 
 function build(facts: Facts, { commands }: BuildNeeds): StackBuild {

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { type Facts, isTracked, textOf } from '../facts.ts';
-import { ALONE } from '../guess/started.ts';
+import { START_DEFAULTS } from '../guess/started.ts';
 import { declaredFact } from '../model.ts';
 import { buildStep, type Stack, unlocked } from './stack.ts';
 
@@ -47,7 +47,7 @@ export const cargo: Stack = {
     if (name === undefined || isTracked(facts, posix.normalize(program))) return null;
     const args = isCargoRun ? (rest.includes('--') ? rest.slice(rest.indexOf('--') + 1) : []) : rest;
     const service = { artifact: 'app', path: `${INSTALLED}/${name}`, interpreter: null };
-    return { ...ALONE, service, args, language: 'rust' };
+    return { ...START_DEFAULTS, service, args, language: 'rust' };
   },
   build(facts) {
     const isLocked = isTracked(facts, 'Cargo.lock');

@@ -3,7 +3,7 @@ import { declaredOf, usedDockerfile } from '../declared/index.ts';
 import { CHORES, evidence, type Facts, isTracked, type SourceText, sources, textOf } from '../facts.ts';
 import { goModuleOf } from '../guess/manifest.ts';
 import { quotedWord } from '../guess/shell-line.ts';
-import { ALONE, type Started } from '../guess/started.ts';
+import { START_DEFAULTS, type Started } from '../guess/started.ts';
 import { type BuildStep, declaredFact, suspicion } from '../model.ts';
 import { type BuildNeeds, buildStep, type Stack, type StackBuild } from './stack.ts';
 
@@ -107,7 +107,7 @@ function resolve(facts: Facts, [program = '', ...rest]: readonly string[]): Star
   const main = matching ?? (posix.basename(program) === module ? all[0] : undefined);
   if (main === undefined) return null;
   const service = { artifact: 'app', path: main.output, interpreter: null };
-  return { ...ALONE, service, args: isGoRun ? rest.slice(2) : rest, language: 'go' };
+  return { ...START_DEFAULTS, service, args: isGoRun ? rest.slice(2) : rest, language: 'go' };
 }
 
 function build(facts: Facts, { commands }: BuildNeeds): StackBuild {

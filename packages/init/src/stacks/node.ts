@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { type Facts, firstTracked, isTracked, type Manifest } from '../facts.ts';
 import { dependsOn, manifestOf, nameOf, scriptOf } from '../guess/manifest.ts';
-import { ALONE, isShellName, isThere, relative, type Started } from '../guess/started.ts';
+import { isShellName, isThere, relative, START_DEFAULTS, type Started } from '../guess/started.ts';
 import type { Doubt } from '../model.ts';
 import { isWithin } from '../paths.ts';
 import { MANAGERS, packageManager } from './node/managers.ts';
@@ -69,7 +69,7 @@ function starts(facts: Facts): readonly StartCandidate[] {
   // With a src/index.html, a file such as src/main.ts is browser code and not a server.
   if (path === null || (named === null && isTracked(facts, 'src/index.html'))) return scripted;
   const service = { artifact: 'app', path, interpreter: program === 'bun' ? 'bun' : 'node' };
-  const started: Started = { ...ALONE, service, args: [], language: 'node' };
+  const started: Started = { ...START_DEFAULTS, service, args: [], language: 'node' };
   const doubts = scripted[0] === undefined || output !== null ? [] : [notFollowed(scripted[0].because, path)];
   const because = named?.because ?? `${path} is there`;
   const isPackageEntry = named !== null && output === null;

@@ -26,6 +26,7 @@ export interface Stack {
   readonly build: (facts: Facts, needs: BuildNeeds) => StackBuild;
 }
 
+/** Finds the program that a command line ends up running. `null` if it cannot tell. */
 export type Follow = (line: CommandLine) => Started | null;
 
 /**

@@ -1,5 +1,5 @@
 import { type Facts, isTracked } from '../../facts.ts';
-import { ALONE, type Started } from '../../guess/started.ts';
+import { START_DEFAULTS, type Started } from '../../guess/started.ts';
 import type { BuildStep, ProposedService } from '../../model.ts';
 import { type BuildNeeds, buildStep, NO_STEPS, type StackBuild, type StartCandidate } from '../stack.ts';
 
@@ -41,7 +41,7 @@ export function oneJar(directory: string, pattern: string, because: string): Pro
 export function startsOf(product: Product | null): readonly StartCandidate[] {
   if (product === null) return [];
   const service = { artifact: 'app', interpreter: 'java', ...product.service };
-  const started: Started = { ...ALONE, service, args: [], language: 'java' };
+  const started: Started = { ...START_DEFAULTS, service, args: [], language: 'java' };
   return [{ started, because: product.because }];
 }
 

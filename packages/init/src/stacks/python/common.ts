@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { type Facts, isShell, isTracked } from '../../facts.ts';
-import { ALONE, isShellName, preforks, type Started } from '../../guess/started.ts';
+import { isShellName, preforks, START_DEFAULTS, type Started } from '../../guess/started.ts';
 import { liesAtTop, stepIn } from '../../guess/subfolder.ts';
 import type { Variable } from '../../model.ts';
 import { type BuildNeeds, buildStep, type Follow, type Stack, type StackBuild } from '../stack.ts';
@@ -67,7 +67,7 @@ function resolve(facts: Facts, place: Place, argv: readonly string[], follow: Fo
     : { path: `${packageDirectory}/bin/${name}` };
   const several = preforks(name, args);
   return {
-    ...ALONE,
+    ...START_DEFAULTS,
     service: { artifact: 'app', interpreter: BINARIES.test(name) ? null : 'python3', ...service },
     args: [...args.filter((word) => word !== '--reload'), ...listening(name, args)],
     language: 'python',

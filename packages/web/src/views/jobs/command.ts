@@ -9,7 +9,7 @@ export function commandIn(text: string): Command {
     const words: unknown = JSON.parse(line);
     if (Array.isArray(words) && words.every((word) => typeof word === 'string')) return words;
   } catch {
-    // Few shell lines are JSON.
+    // It is not JSON, so it is a shell line.
   }
   return line === '' ? undefined : line;
 }

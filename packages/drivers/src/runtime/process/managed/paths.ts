@@ -16,7 +16,7 @@ type Paths = ManagedStart<ManagerContract>['paths'];
 
 export const packageOf = (file: string): string => dirname(findPackageJSON(pathToFileURL(file)) ?? file);
 
-/** One of Idunn's own Node programs as a managed process starts it, and the paths that it needs there. */
+/** The argv that starts one of Idunn's own Node programs under a process manager, and the paths that it reads. */
 export function ownProgram(
   [node, ...args]: LaunchWords['argv'],
   { images }: Pick<ProcessManager, 'images'>,
