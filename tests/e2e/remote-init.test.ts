@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { makeFleet } from './lib/fleet.ts';
+import { NO_RESTIC, putResticOnPath } from './lib/restic.ts';
 import { NO_SSHD, startSshd } from './lib/sshd.ts';
+
+putResticOnPath();
 
 test('a repository that remembers its server', { skip: NO_SSHD }, async (t) => {
   const fleet = await makeFleet(t);
@@ -107,10 +111,20 @@ test('a repository that remembers its server', { skip: NO_SSHD }, async (t) => {
     await says(`backup ghostlight --verify ${file}`, /intact/);
     await says(`restore ghostlight --from ${file}`, /serves again/);
     await says('backup ghostlight', /backed up/);
+    const listed = JSON.parse(await says(`backup ghostlight --files --from ${file} --json`, /entries/));
+    await says(`restore ghostlight --latest --path ${listed.entries[0].path} --beside`, /copied/);
     await says('restore ghostlight --latest --with-code --from-service ghostlight', /serves again/);
     writeFileSync(join(sshd.laptop, file), readFileSync(join(sshd.laptop, file)).subarray(0, 200));
     await says(`restore ghostlight --from ${file}`, /backup-/, 3);
     assert.equal(execFileSync('find', [fleet.directory, '-path', '*/transfers/*'], { encoding: 'utf8' }), '');
+  });
+
+  await t.test('offsite init makes its key on the laptop', { skip: NO_RESTIC }, async () => {
+    const place = await mkdtemp('/tmp/ioffsite-');
+    t.after(() => rm(place, { recursive: true }));
+    await says(`offsite init ${place} --key offsite.key`, /tested/);
+    assert.match(readFileSync(join(sshd.laptop, 'offsite.key'), 'utf8'), /AGE-SECRET-KEY-/);
+    await says('offsite backup', /uploaded/);
   });
 
   await t.test('init refuses a domain that another service has', async () => {

@@ -76,12 +76,14 @@ async function keyFileFor(
 }
 
 async function initWithKey(
-  { client, server, located, directories }: Context,
+  context: Context,
   request: OffsiteInitRequest,
   keyFile: string,
   { format, recipient = [], isNew }: OffsiteInitOptions & { readonly isNew: boolean },
 ): Promise<Answer<Offsite>> {
-  const placed = await checkKeyPlace(keyFile, server === undefined ? [located.directory, directories.state] : []);
+  const { client, server, located } = context;
+  // On a laptop the fleet has no directories, and reading them throws.
+  const placed = await checkKeyPlace(keyFile, server ? [] : [located.directory, context.directories.state]);
   if (!placed.ok) return placed;
   // Test a first bucket before a key is created for it. Then write the key file before the key is used, so that nothing
   // is encrypted to a key that is not on disk.

@@ -22,7 +22,7 @@ export function socketOption(idunn: Command, environment: Environment, finish: F
     const given = givenOptions(action);
     // A command that works through --host needs none of the daemon's files, so it works over a socket too. The
     // exception is a backup's file, which only the bridge can carry.
-    const namesFile = command === 'backup' && given.some((option) => ['to', 'verify', 'try'].includes(option));
+    const namesFile = command === 'backup' && given.some((option) => ['to', 'verify', 'try', 'files'].includes(option));
     if (command === 'bridge' || (TENANT_COMMANDS.has(command) && worksRemotely(command, given) && !namesFile)) {
       return useSocket(environment, { directory: isRemote ? path : resolve(environment.directory, path), by });
     }

@@ -22,6 +22,12 @@ export const wordsOf = (command: Command): string[] =>
 export const givenOptions = (command: Command): string[] =>
   Object.keys(command.opts()).filter((name) => command.getOptionValueSource(name) === 'cli');
 
+/** The clone that a command names. In other commands, the same flags name a backup, a release or an address. */
+function namedClone(command: Command): string | undefined {
+  const option = command.options.find(({ flags }) => /^--(?:from|repository) <directory>$/.test(flags));
+  return option && (command.getOptionValue(option.attributeName()) as string | undefined);
+}
+
 /** `--host`: sends a command to the server, or refuses it before it has touched anything. */
 export function hostOption(idunn: Command, environment: Environment, finish: Finish): void {
   // The ladder's generation commands have their own --host, which a global option would shadow.
@@ -56,8 +62,7 @@ export function hostOption(idunn: Command, environment: Environment, finish: Fin
     // A fleet that is named without a server is local, so the remembered server does not apply.
     const ignoresRemembered =
       (options.host ?? hostVariable ?? fleet) !== null || isTenant(environment) || isFleetless(command, optionNames);
-    const { repository = '.', from = '.' } = command === 'restore' ? {} : action.opts<Record<string, string>>();
-    const clone = resolve(environment.directory, repository, from);
+    const clone = resolve(environment.directory, namedClone(action) ?? '.');
     const remembered = ignoresRemembered ? null : await rememberedServer(clone);
     const isLocal = options.host === undefined && hostVariable === null && remembered === null;
     if (isLocal && environment.isLinux) return;

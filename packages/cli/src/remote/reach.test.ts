@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
 import { test } from 'node:test';
+import type { Command } from 'commander';
+import { program } from '../program/program.ts';
 import { run } from '../run.ts';
 import { stage } from '../testing/stage.ts';
+import { wordsOf } from './program.ts';
 import { worksRemotely } from './reach.ts';
 
 const HOST = 'ssh://ada@server.invalid:2222';
@@ -15,6 +18,27 @@ test('a command or an option that is not listed does not work remotely', () => {
   assert.ok(!worksRemotely('backup', ['wholeFleet']));
   assert.ok(!worksRemotely('remove', ['confirm', 'backupTo']));
   assert.ok(!worksRemotely('added-later', []));
+});
+
+test('only options that name a file or a shell on the server keep a remote command from working', async (t) => {
+  const { environment } = await stage(t, {});
+  const withChildren = (parent: Command): Command[] => parent.commands.flatMap((one) => [one, ...withChildren(one)]);
+  const refused = withChildren(program(environment([]), () => undefined)).flatMap((command) => {
+    const name = wordsOf(command).join(' ');
+    const options = worksRemotely(name, []) ? command.options : [];
+    return options.filter((one) => !worksRemotely(name, [one.attributeName()])).map(({ long }) => `${name} ${long}`);
+  });
+  assert.deepEqual(refused.filter((form) => !form.endsWith(' --ladder')).toSorted(), [
+    'backup --open',
+    'backup --whole-fleet',
+    'offsite init --ca-file',
+    'region init --ca-file',
+    'region init --credentials-file',
+    'region join --ca-file',
+    'region replace --ca-file',
+    'remove --backup-to',
+    'restore --whole-fleet',
+  ]);
 });
 
 test('a command for the server’s files is refused with its ssh line, and touches none here', async (t) => {

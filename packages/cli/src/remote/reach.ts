@@ -57,7 +57,7 @@ export const restoresRemotely = (command: string, options: readonly string[]): b
 
 /** The options that work remotely, for commands whose other options name files on the server. */
 const ONLY_WITH: Readonly<Record<string, readonly string[]>> = {
-  backup: ['list', 'reason', 'to', 'verify', 'try'],
+  backup: ['list', 'reason', 'to', 'verify', 'try', 'files', 'from'],
   restore: [
     'from',
     'at',
@@ -66,6 +66,9 @@ const ONLY_WITH: Readonly<Record<string, readonly string[]>> = {
     'withCode',
     'withParts',
     'fromService',
+    'path',
+    'missing',
+    'beside',
     'reason',
     'operationId',
     'detach',
@@ -113,8 +116,8 @@ export function notRemote({ command, argv, host, configuration, fleet, by }: Typ
   const line = sshLine(command, destinationOf(host, configuration), serverWords);
   const localHint = {
     '--host': '',
-    IDUNN_HOST: ' For this machine, unset IDUNN_HOST.',
-    repository: ' For this machine, name a --fleet.',
+    IDUNN_HOST: ' If you meant this computer, unset IDUNN_HOST.',
+    repository: ' If you meant this computer, add --fleet DIRECTORY.',
   }[by];
   return {
     code: 'command-not-remote',
