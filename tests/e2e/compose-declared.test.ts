@@ -121,6 +121,15 @@ test('--yes guesses no website, and a further port becomes one only if it answer
   const binding = await readFile(join(fleet.directory, 'bindings/shelf.toml'), 'utf8');
   assert.deepEqual(binding.match(/(?<=^to = ").*(?=")/gm), ['api:8000']);
   assert.deepEqual([await visit('http://127.0.0.1:18080'), await visit('http://127.0.0.1:18000')], ['pages', 'api']);
+
+  // The website moves away, and its published port must not stay as a way past its protection.
+  await project.must('domain', 'add', 'shelf', '127.0.0.1:18001', '--to', 'api');
+  assert.equal(await visit('http://127.0.0.1:18000'), 'api');
+  const protection = await project.must('domain', 'allow', 'shelf', '203.0.113.7', '--website', 'api');
+  assert.match(protection, /Port 18000 of the compose file is closed/);
+  await assert.rejects(fetch('http://127.0.0.1:18000'));
+  await project.must('up', 'shelf', '--grant', 'port:127.0.0.1:18000');
+  assert.match((await project.idunn('doctor')).out, /api:8000 of shelf also answers at 127.0.0.1:18000/);
 });
 
 test('the page proposes the same websites, and asks if the file shows none', {

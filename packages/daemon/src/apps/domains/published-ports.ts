@@ -1,4 +1,5 @@
-// Decides what becomes of the ports that the compose file publishes, when a further website gives them up. Pure.
+// Decides what becomes of the ports that the compose file publishes, when a further website gives them up or
+// gets a protection. Pure.
 
 import {
   type Binding,
@@ -15,6 +16,17 @@ import { tomlOf, withSetting } from '@idunn/config/toml';
 import type { WebsiteChoice } from '@idunn/init';
 
 type FilePort = Omit<WebsiteChoice, 'isProxy'>;
+
+const isGranted = (grants: readonly string[], port: number): boolean =>
+  grantedPorts(grants).some((one) => one.port === port);
+
+function closedNote(target: string, to: string, { host, port }: NonNullable<FilePort['published']>): string {
+  const grant = `port:${host.includes(':') ? `[${host}]` : host}:${port}`;
+  return (
+    `Port ${port} of the compose file is closed. To publish ${to} there without any password: ` +
+    `idunn up ${target} --grant ${grant}`
+  );
+}
 
 /** The further websites that have lost their port, or that are gone. */
 export function releasingWebsites(before: Binding, after: Binding): readonly BindingWebsite[] {
@@ -44,7 +56,6 @@ export function withReleasedPorts(
 ): { text: string; notes: string[] } {
   const { target, compose } = binding;
   const [released, served] = [releasingWebsites(before, binding), listenAddresses(binding).map(({ port }) => port)];
-  const isGranted = (grants: readonly string[], port: number) => grantedPorts(grants).some((one) => one.port === port);
   let [text, grants] = [document.text, compose?.grants ?? []];
   const notes: string[] = [];
 
@@ -60,7 +71,7 @@ export function withReleasedPorts(
     const hadGrant = isGranted(grants, published.port);
     if (hadGrant && !left.some(isProtected)) {
       notes.push(
-        `Port ${published.port} stays open as the compose file publishes it, without any password. ` +
+        `Port ${published.port} stays open, because the compose file itself publishes ${to} there. ` +
           `To close it, take its grant out of compose.grants: idunn edit ${target}`,
       );
       continue;
@@ -69,12 +80,27 @@ export function withReleasedPorts(
       grants = withoutGrantedPort(grants, published.port);
       text = withSetting(text, 'compose', 'grants', tomlOf(grants));
     }
-    const host = published.host.includes(':') ? `[${published.host}]` : published.host;
-    notes.push(
-      `Port ${published.port} of the compose file is closed. To publish ${to} there without any password: ` +
-        `idunn up ${target} --grant port:${host}:${published.port}`,
-    );
+    notes.push(closedNote(target, to, published));
     if (!isReplaced) text = withSetting(text, 'compose', 'other_ports', tomlOf('closed'));
+  }
+  return { text, notes };
+}
+
+/** Closes the granted ports that lead past the router to `to`, where a website is about to be protected. */
+export function withoutBypasses(
+  { binding, document }: BindingDocument,
+  to: string,
+  filePorts: readonly FilePort[],
+): { text: string; notes: string[] } {
+  const served = listenAddresses(binding).map(({ port }) => port);
+  let [text, grants] = [document.text, binding.compose?.grants ?? []];
+  const notes: string[] = [];
+  for (const { service, port, published } of filePorts) {
+    if (published === null || `${service}:${port}` !== to) continue;
+    if (served.includes(published.port) || !isGranted(grants, published.port)) continue;
+    grants = withoutGrantedPort(grants, published.port);
+    text = withSetting(text, 'compose', 'grants', tomlOf(grants));
+    notes.push(closedNote(binding.target, to, published));
   }
   return { text, notes };
 }

@@ -1,6 +1,6 @@
 // Asks a running project which of its further ports answer HTTP, and whether a website redirects to itself.
 import { urlOf } from '@idunn/authority';
-import { addressName, projectOf, projectWebsites, websitesOf } from '@idunn/config';
+import { addressName, isProtected, projectOf, projectWebsites, websitesOf } from '@idunn/config';
 import type { LocalHost } from '@idunn/host';
 import { mayAnswerHttp } from '@idunn/init';
 import { type Outcome, ok } from '@idunn/kernel';
@@ -63,20 +63,32 @@ export async function redirectLoops(
   return ok(looping.map(({ service, url }) => `${url} redirects to itself, because ${service} gets it as plain HTTP.`));
 }
 
-/** Offers to make a website of each further port that answers HTTP. */
+/** Offers to make a website of each further port that answers HTTP, and names those that get past a protection. */
 export async function portChecks(deps: ObservingDeps, targets: readonly string[], signal: AbortSignal) {
   const projects = targets.filter((target) => deps.containers.has(target)).slice(0, DOCTOR_TARGETS);
-  const observed = await Promise.all(projects.map((target) => observePorts(deps, target, signal)));
-  return observed
-    .flatMap((one) => (one.ok ? one.value : []))
-    .flatMap(({ target, http }) =>
-      http.map(
-        ({ to, address }): DoctorCheck => ({
-          check: 'websites',
-          verdict: 'note',
+  const checks = await Promise.all(projects.map((target) => checkPorts(deps, target, signal)));
+  return checks.flat();
+}
+
+async function checkPorts(deps: ObservingDeps, target: string, signal: AbortSignal): Promise<DoctorCheck[]> {
+  const [observed, live] = [await observePorts(deps, target, signal), await liveProject(deps, target)];
+  if (!observed.ok || live === null) return [];
+  const guarded = websitesOf(live.plan.route).filter(isProtected);
+  const isGuarded = (to: string): boolean =>
+    projectWebsites(live.plan.launch).some(
+      ({ name, service, port }) => `${service}:${port}` === to && guarded.some(({ website }) => website === name),
+    );
+  return observed.value.http.map(({ to, address }) => ({
+    check: 'websites',
+    verdict: 'note',
+    ...(isGuarded(to)
+      ? {
+          detail: `${to} of ${target} also answers at ${address}, without the protection of its website`,
+          remedy: `Take that port out of compose.grants: idunn edit ${target}`,
+        }
+      : {
           detail: `${to} of ${target} answers HTTP, but no deployment holds, replays or watches its requests`,
           remedy: `Run idunn domain add ${target} ${address} --to ${to}`,
         }),
-      ),
-    );
+  }));
 }
