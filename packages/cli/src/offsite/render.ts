@@ -98,6 +98,7 @@ export function renderFetched({ backup, file, parts = [] }: OffsiteFetched, styl
     `${successLabel('fetched', style)} ${style.bold(backup.subject)} ` +
       `as of ${dateTimeOf(backup.uploadedAt ?? backup.takenAt)}`,
     printable(`To restore it: ${shellLine(['idunn', 'restore', what, '--from', file])}`),
+    ...(what === '--fleet' ? [] : ['That replaces all of its data. For one file or folder, add --path PATH.']),
     ...parts.map((part) =>
       part.file === null
         ? `The bucket has no backup of ${part.target} from that time.`

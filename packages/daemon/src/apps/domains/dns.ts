@@ -81,7 +81,8 @@ export async function checkDns(
     .find((code) => code !== 'ENOTFOUND' && code !== 'ENODATA');
   const [served, record] = [servedAddresses(serverAddresses, listenHost), recordFor(serverAddresses, listenHost)];
   const result = (verdict: DnsCheck['verdict'], detail: string): DnsCheck => ({ verdict, addresses, detail });
-  if (failure !== undefined) return result('unknown', `Looking up ${name} failed (${failure}). It needs ${record}.`);
+  if (failure !== undefined)
+    return result('unknown', `Idunn could not look up ${name} (${failure}). Check that it has ${record}.`);
   if (addresses.length === 0) return result('missing', `${name} has no address in DNS. Create ${record}.`);
 
   const pointsTo = `${name} points to ${addresses.join(', ')}`;

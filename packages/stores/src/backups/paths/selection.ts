@@ -58,7 +58,9 @@ function notInBackup(
   const tops = [...entries.keys()].filter((path) => names.isTop(path)).map((path) => names.nameOf(path));
   const suggested = tops.slice(0, SUGGESTED).join(', ') + (tops.length > SUGGESTED ? ', …' : '');
   const hint = nearest === undefined ? `A path begins with one of: ${suggested}.` : `It has ${names.nameOf(nearest)}.`;
-  const remedy = `idunn backup ${manifest.target} --files shows what a backup holds. An older one may have the path.`;
+  const remedy =
+    `idunn backup ${manifest.target} --files shows what a backup holds. An older one may have the path, ` +
+    'or a newer off-site one: see idunn offsite list and idunn offsite fetch.';
   return refusal('backup-not-accepted', `The backup has no ${name}. ${tops.length === 0 ? '' : hint}`.trim(), {
     remedy,
   });
