@@ -21,6 +21,21 @@ export const requestedMoveOf = (
     .find(({ member }) => member.name === home?.member)
     ?.member.moves.find((request) => request.service === service && request.stamp === stamp);
 
+/**
+ * The request that takes the place of one whose service no longer leads its set. The leader changes when a service has
+ * entered the region, which may be seconds after the request. `null` if the request needs no successor.
+ */
+export function requestForLeader(
+  { service, stamp, to }: RequestedMove,
+  claims: readonly Claim[],
+): RequestedMove | null {
+  const claim = claims.find((one) => one.service === service && one.stamp === stamp);
+  if (claim === undefined) return null;
+  const leader = leaderOf(claim, claims);
+  const isDue = leader !== claim && isSameRun(leader.home, claim.home);
+  return isDue ? { service: leader.service, stamp: leader.stamp, to } : null;
+}
+
 /** The claims once a service and the others of its set are bound for `next`. */
 function withNextHome(claims: readonly Claim[], moved: Claim, next: string | null): readonly Claim[] {
   const set = setOf(moved, claims).map(({ service }) => service);

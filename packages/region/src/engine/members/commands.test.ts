@@ -57,6 +57,23 @@ test('a move is a request until the stamp has passed, it is withdrawn, or it has
   assert.deepEqual(home()?.moves, []);
 });
 
+test('a move that is asked for while a service enters the region passes to the set’s new leader', async () => {
+  const { bench, one, home } = await region();
+  const needs = { beside: ['network:backend'] };
+  const store = aClaim('store', 'web2', { needs });
+  bench.claims = [aClaim('shop', 'web2', { needs, source: null, settled: false }), store];
+  await one.move('shop', 'web1');
+  await bench.pass(1_000);
+  assert.deepEqual(home()?.moves, [{ service: 'store', stamp: 1, to: 'web1' }]);
+  bench.claims = [aClaim('shop', 'web2', { needs, stamp: 4 }), store];
+  await bench.pass(6_000);
+  assert.deepEqual(home()?.moves, [{ service: 'shop', stamp: 4, to: 'web1' }]);
+
+  bench.claims = [aClaim('admin', 'web1', { needs }), ...bench.claims];
+  await bench.pass(6_000);
+  assert.deepEqual(home()?.moves, [], 'the set follows a leader on another member anyway');
+});
+
 test('a move that cannot happen is refused with its cause', async () => {
   const { web1, one } = await region();
   await one.drain('web1');

@@ -7,6 +7,7 @@ import {
   planRebalance,
   type RequestedMove,
   requestedMoveOf,
+  requestForLeader,
 } from '../../decisions/planned-moves.ts';
 import { outsidersToDrain, type ScaleStep, scaleStep, takesPart } from '../../decisions/scale.ts';
 import { leaderOf, whyKept } from '../../decisions/sets.ts';
@@ -96,9 +97,14 @@ export class Upkeep {
     });
     if (stale.length === 0) return;
     const names = new Set(stale.map(moveKey));
-    await changeMember(this.#parts, members.self, (member) =>
-      ok({ ...member, moves: member.moves.filter((request) => !names.has(moveKey(request))) }),
-    );
+    await changeMember(this.#parts, members.self, (member) => {
+      const moves = member.moves.filter((request) => !names.has(moveKey(request)));
+      for (const request of member.moves.filter((one) => names.has(moveKey(one)))) {
+        const next = requestForLeader(request, claims);
+        if (next !== null && !moves.some(({ service }) => service === next.service)) moves.push(next);
+      }
+      return ok({ ...member, moves });
+    });
   }
 
   /**
