@@ -219,8 +219,8 @@ test('an app and its PostgreSQL move asleep, and a request wakes both', { skip: 
 
   await web1.sh('idunn move orders web2');
   await bothSleepOn(web2);
-  for (const service of ['orders', 'orders-postgres'])
-    assert.match(await web2.sh(`idunn history ${service}`), /arrive .*asleep/);
+  // The server wakes when the app's lease in it ends, so it may arrive awake.
+  assert.match(await web2.sh('idunn history orders'), /arrive .*asleep/);
   await order(web1);
   const count = `idunn exec orders-postgres -- psql -At -d orders -c "SELECT count(*) FROM orders WHERE part = 'web'"`;
   assert.equal((await web1.sh(count)).trim(), '2');
