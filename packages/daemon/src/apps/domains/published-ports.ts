@@ -17,9 +17,10 @@ import type { WebsiteChoice } from '@idunn/init';
 
 type FilePort = Omit<WebsiteChoice, 'isProxy'>;
 
-const isGranted = (grants: readonly string[], port: number): boolean =>
-  grantedPorts(grants).some((one) => one.port === port);
+const grantOf = (grants: readonly string[], port: number): FilePort['published'] =>
+  grantedPorts(grants).find((one) => one.port === port) ?? null;
 
+/** A grant may be narrower than the compose file, so callers pass the address of the grant if there was one. */
 function closedNote(target: string, to: string, { host, port }: NonNullable<FilePort['published']>): string {
   const grant = `port:${host.includes(':') ? `[${host}]` : host}:${port}`;
   return (
@@ -68,19 +69,19 @@ export function withReleasedPorts(
     const isReplaced = boundWebsites(binding).some((one) => websites.some((website) => website.to === one.to));
     if (websites.length === 0 || (left.length === 0 && isReplaced)) continue;
 
-    const hadGrant = isGranted(grants, published.port);
-    if (hadGrant && !left.some(isProtected)) {
+    const granted = grantOf(grants, published.port);
+    if (granted && !left.some(isProtected)) {
       notes.push(
         `Port ${published.port} stays open, because the compose file itself publishes ${to} there. ` +
           `To close it, take its grant out of compose.grants: idunn edit ${target}`,
       );
       continue;
     }
-    if (hadGrant) {
+    if (granted) {
       grants = withoutGrantedPort(grants, published.port);
       text = withSetting(text, 'compose', 'grants', tomlOf(grants));
     }
-    notes.push(closedNote(target, to, published));
+    notes.push(closedNote(target, to, granted ?? published));
     if (!isReplaced) text = withSetting(text, 'compose', 'other_ports', tomlOf('closed'));
   }
   return { text, notes };
@@ -97,10 +98,13 @@ export function withoutBypasses(
   const notes: string[] = [];
   for (const { service, port, published } of filePorts) {
     if (published === null || `${service}:${port}` !== to) continue;
-    if (served.includes(published.port) || !isGranted(grants, published.port)) continue;
+    const granted = grantOf(grants, published.port);
+    // At another address, the same port may lead to another container, which would lose its grant too.
+    const isShared = filePorts.filter((one) => one.published?.port === published.port).length > 1;
+    if (granted === null || isShared || served.includes(published.port)) continue;
     grants = withoutGrantedPort(grants, published.port);
     text = withSetting(text, 'compose', 'grants', tomlOf(grants));
-    notes.push(closedNote(binding.target, to, published));
+    notes.push(closedNote(binding.target, to, granted));
   }
   return { text, notes };
 }

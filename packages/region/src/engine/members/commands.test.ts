@@ -74,6 +74,18 @@ test('a move that is asked for while a service enters the region passes to the s
   assert.deepEqual(home()?.moves, [], 'the set follows a leader on another member anyway');
 });
 
+test('a move to the present home withdraws the requests of the whole set', async () => {
+  const { bench, one, home } = await region();
+  const needs = { memoryBytes: 100, beside: ['network:backend'] };
+  const store = aClaim('store', 'web2', { needs });
+  bench.claims = [aClaim('shop', 'web2', { needs, source: null, settled: false }), store];
+  await one.move('shop', 'web1');
+  bench.claims = [aClaim('shop', 'web2', { needs }), store];
+  assert.equal(codeOf(await one.move('shop', 'web2')), null);
+  await bench.pass(6_000);
+  assert.deepEqual(home()?.moves, []);
+});
+
 test('a move that cannot happen is refused with its cause', async () => {
   const { web1, one } = await region();
   await one.drain('web1');

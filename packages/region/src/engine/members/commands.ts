@@ -3,7 +3,7 @@ import { choose, whyNowhere } from '../../decisions/choose.ts';
 import { hasLeft, noSuchMember, withRaisedFloor, withWanted } from '../../decisions/membership.ts';
 import { planDrain, planRebalance, type RequestedMove, requestedMoveOf } from '../../decisions/planned-moves.ts';
 import { isAlive } from '../../decisions/room.ts';
-import { leaderOf, whyKept } from '../../decisions/sets.ts';
+import { leaderOf, setOf, whyKept } from '../../decisions/sets.ts';
 import { unprovenRuns } from '../../decisions/silence.ts';
 import { KEYS } from '../../model/keys.ts';
 import { memberSchema, type RegionMember, regionSchema } from '../../model/member.ts';
@@ -119,9 +119,11 @@ export function regionCommands(parts: CommandParts): Commands {
       if (home === undefined || named.home?.member !== home.member.name) return cannot('it is moving already');
       const from = home.member.name;
       // A move to the current home cancels the pending request to move.
-      if (to === from && requestedMoveOf(claim, peers.value) !== undefined) {
+      const set = setOf(claim, claims.all());
+      if (to === from && set.some((one) => requestedMoveOf(one, peers.value) !== undefined)) {
+        const names = set.map((one) => one.service);
         const withdrawn = await changeMember(parts, from, (member) =>
-          ok({ ...member, moves: member.moves.filter((request) => request.service !== claim.service) }),
+          ok({ ...member, moves: member.moves.filter((request) => !names.includes(request.service)) }),
         );
         return withdrawn.ok ? ok({ service, stamp: named.stamp, from, to }) : withdrawn;
       }
