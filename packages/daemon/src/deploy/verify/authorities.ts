@@ -62,11 +62,21 @@ function routeCheck({ incarnation, document }: Body, route: TargetView['route'],
     : { check, verdict: 'differs', detail: `${route.endpoint} leads to ${actual}; the record has ${backend}` };
 }
 
+/** A restart and an automatic rollback do not wait for the observer, so their receipt may come after the admission. */
+function unrecordedReadyCheck({ document, admittedAt, runningSince }: Body, view: TargetView): AuditCheck {
+  const check = CHECKS.readyReceipt;
+  const isRestarted = runningSince.wallMs !== admittedAt.wallMs;
+  const current = view.incarnations.find(({ activation }) => activation === document.activation)?.ready;
+  return isRestarted && current
+    ? { check, verdict: 'ok', detail: `${current.receipt}, which the observer gave after the restart` }
+    : { check, verdict: 'unknown', detail: 'no receipt is on record' };
+}
+
 /** Checks the observer's signed Ready receipt on which the process was admitted (I4). */
-export function readyCheck({ body, ready }: Dossier, observerPublicKey: string | null): AuditCheck[] {
+export function readyCheck({ body, ready }: Dossier, view: TargetView, observerPublicKey: string | null): AuditCheck[] {
   if (body === null) return [];
   const check = CHECKS.readyReceipt;
-  if (ready === null) return [{ check, verdict: 'unknown', detail: 'no receipt is on record' }];
+  if (ready === null) return [unrecordedReadyCheck(body, view)];
   if (ready.envelope === null) {
     return [{ check, verdict: 'unknown', detail: `only its digest is on record: ${ready.receipt}` }];
   }

@@ -50,7 +50,7 @@ const receipt = (signer = OBSERVER, about: object = {}) => {
 };
 
 /** What the checks read of a dossier, and no more. */
-const dossier = (change: { ready?: object | null; argv?: Digest | null } = {}): Dossier =>
+const dossier = (change: { ready?: object | null; argv?: Digest | null; startedMs?: number } = {}): Dossier =>
   ({
     record: {
       release: { executableDigest: digest('1'), entry: { artifact: 'server', path: 'main.js', digest: digest('3') } },
@@ -59,6 +59,8 @@ const dossier = (change: { ready?: object | null; argv?: Digest | null } = {}): 
     body: {
       incarnation: INCARNATION,
       epoch: 3,
+      admittedAt: { wallMs: 0 },
+      runningSince: { wallMs: change.startedMs ?? 0 },
       document: { activation: 'act-1', endpoint: { host: '127.0.0.1', port: 9000 } },
       handle: { identity, ...(change.argv === null ? {} : { argv: digest('2') }) },
     },
@@ -121,13 +123,24 @@ test('I4: a disagreement differs; a stale presence and a missing Ready are unkno
 
 test('I4: the receipt must be signed by the observer and be about this activation', () => {
   const key = publicKeyOf(OBSERVER.privateKey);
-  const checked = (ready: object | null): string[] => faults(readyCheck(dossier({ ready }), key));
+  const checked = (ready: object | null): string[] => faults(readyCheck(dossier({ ready }), admittedView, key));
   assert.deepEqual(checked(receipt()), []);
   assert.deepEqual(checked(receipt(FORGER)), ['ready receipt differs']);
   assert.deepEqual(checked(receipt(OBSERVER, { activation: 'act-9' })), ['ready receipt differs']);
   assert.deepEqual(checked({ ...receipt(), envelope: null }), ['ready receipt unknown']);
   assert.deepEqual(checked(null), ['ready receipt unknown']);
-  assert.deepEqual(faults(readyCheck(dossier(), null)), ['ready receipt unknown']);
+  assert.deepEqual(faults(readyCheck(dossier(), admittedView, null)), ['ready receipt unknown']);
+});
+
+test('a restarted process that was admitted before its receipt came passes with the observer’s current one', () => {
+  const restarted = dossier({ ready: null, startedMs: 5_000 });
+  const checked = (change: object): string[] => {
+    const incarnations = admittedView.incarnations.map((one) => ({ ...one, ...change }));
+    return faults(readyCheck(restarted, { ...admittedView, incarnations }, null));
+  };
+  assert.deepEqual(checked({}), []);
+  assert.deepEqual(checked({ ready: null }), ['ready receipt unknown']);
+  assert.deepEqual(checked({ activation: 'act-0' }), ['ready receipt unknown']);
 });
 
 test('the source is derived anew; an origin that cannot be read leaves it unknown', async () => {

@@ -117,7 +117,7 @@ async function hostChecks(
     ...runtimeChecks(dossier, observed, audit.entryPlace),
     ...companionChecks(dossier, audit.companions),
     ...authorityChecks(dossier, view, audit),
-    ...readyCheck(dossier, observer),
+    ...readyCheck(dossier, view, observer),
   ];
 }
 
