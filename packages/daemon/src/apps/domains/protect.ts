@@ -2,24 +2,15 @@
 
 import type { Requester } from '@idunn/authority';
 import type { RouteChange, SetAllowedRequest, SetPasswordRequest } from '@idunn/client';
-import {
-  type BindingDocument,
-  type BindingWebsite,
-  boundWebsites,
-  grantedPorts,
-  isProtected,
-  withWebsite,
-} from '@idunn/config';
+import { type BindingDocument, type BindingWebsite, boundWebsites, isProtected, withWebsite } from '@idunn/config';
 import { loginDigest, loginHash } from '@idunn/drivers';
-import { portsOf } from '@idunn/init';
 import { type Outcome, ok } from '@idunn/kernel';
+import { closeBypasses } from '../../projects/websites/bypasses.ts';
 import { applyEdit, othersThan, type RouteEdit } from './apply.ts';
-import { surveyLive } from './destination.ts';
 import { callersOf } from './edit.ts';
 import { findWebsite } from './find-website.ts';
-import { type DomainDeps, readLive } from './list.ts';
+import type { DomainDeps } from './list.ts';
 import { unprotectedNote } from './notes.ts';
-import { withoutBypasses } from './published-ports.ts';
 import { readRouted } from './routed.ts';
 
 interface Subject {
@@ -88,17 +79,6 @@ export async function protect(
     dns: [],
     deployment: applied.value,
   });
-}
-
-/**
- * A further website can have a grant that its user never chose for it, because the first `up` publishes its port before
- * it knows that the port answers HTTP. If the files cannot be read, the port stays, and `idunn doctor` names it.
- */
-async function closeBypasses(deps: DomainDeps, bound: BindingDocument, { key, to }: BindingWebsite) {
-  const { binding } = bound;
-  if (key === null || to === undefined || grantedPorts(binding.compose?.grants ?? []).length === 0) return null;
-  const survey = await surveyLive(deps, binding, (await readLive(deps, binding.target)).plan);
-  return survey.ok ? withoutBypasses(bound, to, portsOf(survey.value.services)) : null;
 }
 
 export async function setPassword(

@@ -1,5 +1,4 @@
-// Decides what becomes of the ports that the compose file publishes, when a further website gives them up or
-// gets a protection. Pure.
+// Decides what becomes of the ports that the compose file publishes, when a further website gives them up. Pure.
 
 import {
   type Binding,
@@ -17,11 +16,11 @@ import type { WebsiteChoice } from '@idunn/init';
 
 type FilePort = Omit<WebsiteChoice, 'isProxy'>;
 
-const grantOf = (grants: readonly string[], port: number): FilePort['published'] =>
+export const grantOf = (grants: readonly string[], port: number): FilePort['published'] =>
   grantedPorts(grants).find((one) => one.port === port) ?? null;
 
 /** A grant may be narrower than the compose file, so callers pass the address of the grant if there was one. */
-function closedNote(target: string, to: string, { host, port }: NonNullable<FilePort['published']>): string {
+export function closedNote(target: string, to: string, { host, port }: NonNullable<FilePort['published']>): string {
   const grant = `port:${host.includes(':') ? `[${host}]` : host}:${port}`;
   return (
     `Port ${port} of the compose file is closed. To publish ${to} there without any password: ` +
@@ -83,28 +82,6 @@ export function withReleasedPorts(
     }
     notes.push(closedNote(target, to, granted ?? published));
     if (!isReplaced) text = withSetting(text, 'compose', 'other_ports', tomlOf('closed'));
-  }
-  return { text, notes };
-}
-
-/** Closes the granted ports that lead past the router to `to`, where a website is about to be protected. */
-export function withoutBypasses(
-  { binding, document }: BindingDocument,
-  to: string,
-  filePorts: readonly FilePort[],
-): { text: string; notes: string[] } {
-  const served = listenAddresses(binding).map(({ port }) => port);
-  let [text, grants] = [document.text, binding.compose?.grants ?? []];
-  const notes: string[] = [];
-  for (const { service, port, published } of filePorts) {
-    if (published === null || `${service}:${port}` !== to) continue;
-    const granted = grantOf(grants, published.port);
-    // At another address, the same port may lead to another container, which would lose its grant too.
-    const isShared = filePorts.filter((one) => one.published?.port === published.port).length > 1;
-    if (granted === null || isShared || served.includes(published.port)) continue;
-    grants = withoutGrantedPort(grants, published.port);
-    text = withSetting(text, 'compose', 'grants', tomlOf(grants));
-    notes.push(closedNote(binding.target, to, granted));
   }
   return { text, notes };
 }
