@@ -16,8 +16,8 @@ async function withCrashes(calls: readonly string[], minutes: number, scenario: 
   return { ...report, members, keys: [...store.objects.keys()] };
 }
 
-test('a region without headroom grows by exactly one machine', async () => {
-  const { members } = await withCrashes(['survey', 'grow'], 5, { group: { launched: 1, least: 1 } });
+test('a region without a spare machine grows by exactly one', async () => {
+  const { members } = await withCrashes(['survey', 'grow'], 5, { group: { launched: 1, least: 2 } });
   assert.deepEqual(members, ['on active', 'on active', 'off -']);
 });
 
