@@ -78,7 +78,8 @@ async function app(context: TestContext) {
   const { repository, first } = await appRepository(join(await temporary(context), 'origin'));
   await repository.write('deployment/idunn/recipe.toml', RECIPE);
   await repository.write('docs/page', 'page');
-  for (let n = 0; n < 300; n++) await repository.write(`lib/${n}`, `file ${n}`);
+  // Idunn keeps no file of the clock's last ticks, and a fast machine stages a few hundred within those.
+  for (let n = 0; n < 2_000; n++) await repository.write(`lib/${n}`, `file ${n}`);
   const machine = async () => {
     const { release, fleet, calls } = await bench(context, { bindings: { app: bindingText(repository.path, first) } });
     const { cache, releases } = fleet.directories;
