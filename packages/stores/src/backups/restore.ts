@@ -2,7 +2,7 @@ import { mkdir, realpath, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { OwnerClaim, Replaced, ReplaceRequest } from '@idunn/authority';
 import { hasOwnUser, PROJECT_STORE, traitsOf } from '@idunn/config';
-import { messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { isErrno, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { outputOf, renameOrCopy } from '@idunn/kernel/programs';
 import { isThere } from '@idunn/kernel/state-files';
@@ -102,7 +102,9 @@ export class Restorer {
     } catch (error) {
       const hasBegun = isRestoring(state) || isRestoredBy(state, id);
       const reason = `The backup could not be put into ${state.root}: ${messageOf(error)}.`;
-      return refused(refusal(hasBegun ? 'restore-unfinished' : 'restore-failed', reason));
+      // The engine gives up an undo that has failed, but it waits for room.
+      const code = isErrno(error, 'ENOSPC', 'EDQUOT') ? 'backup-no-space' : 'restore-failed';
+      return refused(refusal(hasBegun ? 'restore-unfinished' : code, reason));
     }
   }
 
