@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { RegionMoves, Version } from '@idunn/client';
+import { REGION_FORMAT } from '@idunn/region';
 import { regionUpgrade } from '@idunn/schemas';
 import { makePackage, packed } from '../tests/e2e/lib/packages.ts';
 import { type Host, NO_REGION } from '../tests/e2e/lib/region.ts';
@@ -71,7 +72,7 @@ export const proof: Proof = {
         claims: [
           claim('the first run was killed before it reached the last member', wasHalfDone),
           claim('every member has a new daemon and a new router', now.every(isReplaced)),
-          claim('the floor rose', before.floor === undefined && floor === 3),
+          claim('the floor rose', before.floor === undefined && floor === REGION_FORMAT),
           claim(
             'the upgrade moved no service',
             after.services.every(({ stamp }) => stamp === 1),
