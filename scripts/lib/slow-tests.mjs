@@ -45,6 +45,6 @@ export const SLOW_UNITS = pathsOf({
   'replication/src/block-copies': 'block-copies',
   'replication/src/copies': 'contract',
   'stores/src': 'adopt/return-stores copy/copy postgres/undo/undo copy/trial/trial',
-  'stores/src/backups': 'findings round-trip parts/backup-in-parts paths/paths',
+  'stores/src/backups': 'findings restore round-trip parts/backup-in-parts paths/paths',
   'stores/src/exact': 'deltas deltas-random changes/changes changes/recovery',
 });

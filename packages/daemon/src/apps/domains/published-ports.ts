@@ -28,6 +28,17 @@ export function closedNote(target: string, to: string, { host, port }: NonNullab
   );
 }
 
+/** A binding's text, with the grants that it holds. */
+export interface GrantedText {
+  readonly text: string;
+  readonly grants: readonly string[];
+}
+
+export function withoutGrant({ text, grants }: GrantedText, port: number): GrantedText {
+  const rest = withoutGrantedPort(grants, port);
+  return { text: withSetting(text, 'compose', 'grants', tomlOf(rest)), grants: rest };
+}
+
 /** The further websites that have lost their port, or that are gone. */
 export function releasingWebsites(before: Binding, after: Binding): readonly BindingWebsite[] {
   const [ports, keys] = [listenAddresses(after).map(({ port }) => port), boundWebsites(after).map(({ key }) => key)];
@@ -76,10 +87,7 @@ export function withReleasedPorts(
       );
       continue;
     }
-    if (granted) {
-      grants = withoutGrantedPort(grants, published.port);
-      text = withSetting(text, 'compose', 'grants', tomlOf(grants));
-    }
+    if (granted) ({ text, grants } = withoutGrant({ text, grants }, published.port));
     notes.push(closedNote(target, to, granted ?? published));
     if (!isReplaced) text = withSetting(text, 'compose', 'other_ports', tomlOf('closed'));
   }

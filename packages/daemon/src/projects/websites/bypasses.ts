@@ -1,17 +1,10 @@
 // Closes the published ports that lead past the router to a website which is about to be protected.
 
-import {
-  type BindingDocument,
-  type BindingWebsite,
-  grantedPorts,
-  listenAddresses,
-  withoutGrantedPort,
-} from '@idunn/config';
-import { tomlOf, withSetting } from '@idunn/config/toml';
+import { type BindingDocument, type BindingWebsite, grantedPorts, listenAddresses } from '@idunn/config';
 import { portsOf } from '@idunn/init';
 import { surveyLive } from '../../apps/domains/destination.ts';
 import { type DomainDeps, readLive } from '../../apps/domains/list.ts';
-import { closedNote, grantOf } from '../../apps/domains/published-ports.ts';
+import { closedNote, grantOf, withoutGrant } from '../../apps/domains/published-ports.ts';
 
 /**
  * Returns the binding's new text. A further website can have a grant that its user never chose for it, because the
@@ -36,8 +29,7 @@ export async function closeBypasses(
     // At another address, the same port may lead to another container, which would lose its grant too.
     const isShared = filePorts.filter((one) => one.published?.port === published.port).length > 1;
     if (granted === null || isShared || served.includes(published.port)) continue;
-    grants = withoutGrantedPort(grants, published.port);
-    text = withSetting(text, 'compose', 'grants', tomlOf(grants));
+    ({ text, grants } = withoutGrant({ text, grants }, published.port));
     notes.push(closedNote(binding.target, to, granted));
   }
   return { text, notes };

@@ -23,13 +23,24 @@ async function liveProject({ store, containers }: ObservingDeps, target: string)
   return project && plan.route?.protocol === 'http' ? { plan, project } : null;
 }
 
+type LiveProject = Awaited<ReturnType<typeof liveProject>>;
+
 /** The published ports that could be websites. No database is asked, and no port that is known for another protocol. */
 export async function observePorts(
   deps: ObservingDeps,
   target: string,
   signal: AbortSignal,
 ): Promise<Outcome<ObservedPorts>> {
-  const { ports = [], services = [] } = (await liveProject(deps, target))?.project ?? {};
+  return probePorts(deps, target, await liveProject(deps, target), signal);
+}
+
+async function probePorts(
+  deps: ObservingDeps,
+  target: string,
+  live: LiveProject,
+  signal: AbortSignal,
+): Promise<Outcome<ObservedPorts>> {
+  const { ports = [], services = [] } = live?.project ?? {};
   const imageOf = (service: string) => services.find(({ name }) => name === service)?.image ?? null;
   const possible = ports.filter(({ service, port }) => mayAnswerHttp(imageOf(service), port));
   const asked = possible.length > PORT_LIMIT ? [] : possible;
@@ -71,7 +82,8 @@ export async function portChecks(deps: ObservingDeps, targets: readonly string[]
 }
 
 async function checkPorts(deps: ObservingDeps, target: string, signal: AbortSignal): Promise<DoctorCheck[]> {
-  const [observed, live] = [await observePorts(deps, target, signal), await liveProject(deps, target)];
+  const live = await liveProject(deps, target);
+  const observed = await probePorts(deps, target, live, signal);
   if (!observed.ok || live === null) return [];
   const guarded = websitesOf(live.plan.route).filter(isProtected);
   const isGuarded = (to: string): boolean =>

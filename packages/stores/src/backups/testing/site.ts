@@ -37,6 +37,7 @@ export function backupContext(t: TestContext, prepare?: (root: string) => () => 
     root,
     plan,
     driver,
+    lease,
     uploads: join(root, 'uploads'),
     take: async (isLive = true) => {
       const id = `backup-${++count}`;
