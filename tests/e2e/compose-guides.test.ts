@@ -90,7 +90,7 @@ test('the guides do what they say for a project', { skip }, async (t) => {
     await shop.must('exec', 'shop', 'worker', '--', 'touch', '/queue/broken');
     await until(
       () => shop.idunn('status', 'shop'),
-      ({ out }) => out.includes('degraded'),
+      ({ out }) => out.includes('keeps crashing'),
     );
     await follow(shop, 'troubleshooting', 'idunn status');
     await rm(join(await shop.stateRoot(), 'data/volumes/queue/broken'));

@@ -90,7 +90,7 @@ export { Loop } from './loop.ts';
 export { megabytes } from './megabytes.ts';
 export { isWithin } from './paths.ts';
 export { isPrivateAddress } from './private-address.ts';
-export { type Outcome, ok, type Refusal, refusal, refused } from './refusal.ts';
+export { isDiskFull, type Outcome, ok, type Refusal, refusal, refused } from './refusal.ts';
 export { RoundLoop } from './round-loop.ts';
 export { sideBySide } from './side-by-side.ts';
 export {

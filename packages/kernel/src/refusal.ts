@@ -26,6 +26,8 @@ export function refusal(code: Code, reason: string, more: { remedy?: string; det
   };
 }
 
+export const isDiskFull = ({ reason }: Refusal): boolean => NO_ROOM.test(reason);
+
 /** A result that is either a value or a refusal. */
 export type Outcome<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly refusal: Refusal };
 

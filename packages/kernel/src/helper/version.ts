@@ -1,5 +1,5 @@
 // Names the versions of Idunn. A tagged release is `0.3.0`. Any other commit adds its time in UTC and its
-// hash, as in `0.3.0+20270103T0320.6cc5d56c`, and uncommitted changes add `.modified`.
+// hash, as in `0.3.0+20270201T0900.0123abcd`, and uncommitted changes add `.modified`.
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

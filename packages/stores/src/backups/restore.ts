@@ -2,7 +2,7 @@ import { mkdir, realpath, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { OwnerClaim, Replaced, ReplaceRequest } from '@idunn/authority';
 import { hasOwnUser, PROJECT_STORE, traitsOf } from '@idunn/config';
-import { isErrno, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { isDiskFull, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { outputOf, renameOrCopy } from '@idunn/kernel/programs';
 import { isThere } from '@idunn/kernel/state-files';
@@ -77,7 +77,7 @@ export class Restorer {
     await this.#staging.discard(id);
     if (!replaced.ok && (await mayBeSwapped(database))) return unfinished(replaced.refusal);
     if (!isRestoring(state)) await removeTree(join(state.root, INCOMING));
-    if (!replaced.ok) return replaced;
+    if (!replaced.ok) return refused(withCodeOfFullDisk(replaced.refusal));
     const kept = (await database?.finish(!isThere(takenAs(oldFile)))) ?? ok([]);
     if (!kept.ok) return unfinished(kept.refusal);
     const keptIn = [...[takenAs(oldFile), replacedIn(state, id)].filter(isThere), ...kept.value];
@@ -102,9 +102,7 @@ export class Restorer {
     } catch (error) {
       const hasBegun = isRestoring(state) || isRestoredBy(state, id);
       const reason = `The backup could not be put into ${state.root}: ${messageOf(error)}.`;
-      // The engine gives up an undo that has failed, but it waits for room.
-      const code = isErrno(error, 'ENOSPC', 'EDQUOT') ? 'backup-no-space' : 'restore-failed';
-      return refused(refusal(hasBegun ? 'restore-unfinished' : code, reason));
+      return refused(refusal(hasBegun ? 'restore-unfinished' : 'restore-failed', reason));
     }
   }
 
@@ -166,6 +164,10 @@ const claimOf = ({ plan, epoch }: ReplaceRequest): OwnerClaim => ({
   stateId: stateOf(plan).stateId,
   highestEpoch: epoch,
 });
+
+/** Any write can meet a full disk. The engine gives up an undo that has failed, but it waits for room. */
+const withCodeOfFullDisk = (why: Refusal): Refusal =>
+  why.code !== 'restore-unfinished' && isDiskFull(why) ? { ...why, code: 'backup-no-space' } : why;
 
 const unfinished = (why: Refusal): Outcome<never> => refused({ ...why, code: 'restore-unfinished' });
 

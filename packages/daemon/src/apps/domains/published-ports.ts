@@ -31,7 +31,7 @@ export function closedNote(target: string, to: string, { host, port }: NonNullab
 /** A binding's text, with the grants that it holds. */
 export interface GrantedText {
   readonly text: string;
-  readonly grants: readonly string[];
+  readonly grants: string[];
 }
 
 export function withoutGrant({ text, grants }: GrantedText, port: number): GrantedText {

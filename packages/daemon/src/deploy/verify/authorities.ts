@@ -62,7 +62,10 @@ function routeCheck({ incarnation, document }: Body, route: TargetView['route'],
     : { check, verdict: 'differs', detail: `${route.endpoint} leads to ${actual}; the record has ${backend}` };
 }
 
-/** A restart and an automatic rollback do not wait for the observer, so their receipt may come after the admission. */
+/**
+ * An automatic restart and the return after a failed switch do not wait for the observer, so their receipt may come
+ * after the admission.
+ */
 function unrecordedReadyCheck({ document, admittedAt, runningSince }: Body, view: TargetView): AuditCheck {
   const check = CHECKS.readyReceipt;
   const isRestarted = runningSince.wallMs !== admittedAt.wallMs;
