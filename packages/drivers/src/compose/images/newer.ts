@@ -5,6 +5,7 @@ import type { ImageWork } from './call.ts';
 import { type EngineImage, inspectImage, tagImage } from './engine.ts';
 import { readImageList, registryDigest } from './list.ts';
 import { pullImage, type WantedImage } from './pull.ts';
+import { whilePulling } from './running-pulls.ts';
 
 /**
  * Finds a release's tags that now name another image, and maps each to that image's `REPOSITORY@DIGEST`. A tag that
@@ -27,7 +28,8 @@ export async function newerImages(
     const failures: Refusal[] = [];
     for (const { id, name, pulledAs, platform, isPublic } of byName.values()) {
       if (name === null || pulledAs === null || name.includes('@')) continue;
-      const newest = await pullWithoutMovingTag({ ...work, isPublic }, { name, platform }, id);
+      const pull = () => pullWithoutMovingTag({ ...work, isPublic }, { name, platform }, id);
+      const newest = await whilePulling(context, name, pull);
       if (!newest.ok && newest.refusal.code !== 'image-unavailable') return newest;
       if (!newest.ok) failures.push(newest.refusal);
       const digest = !newest.ok || newest.value.Id === id ? null : registryDigest(name, newest.value);

@@ -13,6 +13,7 @@ import { callCompose, type ImageWork, inPrivate } from './call.ts';
 import { type EngineImage, inspectImage, listImages } from './engine.ts';
 import { imagePlaces } from './names.ts';
 import { isServedToAnybody, noteAnswer } from './registry.ts';
+import { whilePulling } from './running-pulls.ts';
 
 const HOUR_MS = 3_600_000;
 const UNIT_MS: Readonly<Record<string, number>> = {
@@ -86,7 +87,10 @@ export async function obtainImage(
 }
 
 /** Pulls an image through Compose, which knows the machine's logins and credential helpers. */
-export async function pullImage(work: ImageWork, { name, platform }: WantedImage): Promise<Outcome<EngineImage>> {
+export const pullImage = (work: ImageWork, wanted: WantedImage): Promise<Outcome<EngineImage>> =>
+  whilePulling(work.context, wanted.name, () => pullAndNote(work, wanted));
+
+async function pullAndNote(work: ImageWork, { name, platform }: WantedImage): Promise<Outcome<EngineImage>> {
   const { context } = work;
   const [imagesBefore, previouslyTagged] = await Promise.all([
     listImages(context.engine),

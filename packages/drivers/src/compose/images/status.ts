@@ -8,6 +8,7 @@ import { inspectImage } from './engine.ts';
 import { readImageList } from './list.ts';
 import { pulledNames } from './pull.ts';
 import { hasNoRegistry } from './registry.ts';
+import { isBeingPulled } from './running-pulls.ts';
 
 /** `running` has the id of the image that each service's container runs. It outranks the release's list. */
 export async function imageStatus(
@@ -28,9 +29,10 @@ export async function imageStatus(
     // An update or a restore pins a registry's digest, and leaves Docker's tag where it was.
     const pin = pins.get(name);
     if (name.includes('@') || (pin !== undefined && !isDigest(pin))) continue;
+    if (isBeingPulled(context, name)) continue;
     const tagged = await inspectImage(context.engine, name);
     const now = tagged.ok ? tagged.value?.Id : undefined;
-    if (outranksTag(context, id, now)) continue;
+    if (isBeingPulled(context, name) || outranksTag(context, id, now)) continue;
     // Idunn's own pulls do not count. They were for another project, or for a version that failed or was rolled back.
     if (now !== undefined && now !== (running.get(service) ?? id) && (await pulledNames(context, now)) === null) {
       moved.set(name, now);
