@@ -37,12 +37,13 @@ export function keep(host: Server, room: string): string {
   return folder;
 }
 
-/** Writes every object of the bucket into one file. */
-export async function keepBucket({ settings }: Minio, file: string): Promise<void> {
+/** Writes the objects of the bucket into one file, except those of more than `mostBytes`. */
+export async function keepBucket({ settings }: Minio, file: string, mostBytes = Infinity): Promise<void> {
   const bucket = must(await createBucket(settings));
   const objects = [];
   for (const listed of mustSee(await bucket.list(''))) {
-    objects.push({ ...listed, base64: (await buffer(mustSee(await bucket.download(listed.key)))).toString('base64') });
+    const bytes = await buffer(mustSee(await bucket.download(listed.key)));
+    if (bytes.length <= mostBytes) objects.push({ ...listed, base64: bytes.toString('base64') });
   }
   bucket.close();
   writeFileSync(file, gzipSync(JSON.stringify(objects)));
