@@ -106,25 +106,22 @@ test('a service sleeps, and its first request wakes it', async (t) => {
 
   await t.test('no request fails in any phase, also if the daemon dies in it', async () => {
     const settings = join(fleet.work, 'state/route-settings/notes.json');
-    const reaches = (phase: RegExp) =>
-      until(
-        () => readFile(settings, 'utf8').catch(() => ''),
-        (text) => phase.test(text),
-        { againMs: 1 },
-      );
+    const phaseNow = async (): Promise<string> =>
+      JSON.parse(await readFile(settings, 'utf8').catch(() => '{}')).sleep?.phase ?? 'awake';
+    const reaches = (phase: RegExp) => until(phaseNow, (now) => phase.test(now), { againMs: 1 });
     for (const phase of [/drowsy|asleep/, /asleep/]) {
       await reaches(phase);
       await served();
-      await reaches(/^$/);
+      await reaches(/awake/);
       await reaches(phase);
       let answer: Promise<unknown> | undefined;
       await crash(() => void (answer = served()));
       await answer;
-      await reaches(/^$/);
+      await reaches(/awake/);
     }
     await asleep('notes');
     const answer = served();
-    await reaches(/waking|^$/);
+    await reaches(/waking|awake/);
     await crash();
     await answer;
   });
