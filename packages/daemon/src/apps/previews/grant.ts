@@ -16,12 +16,11 @@ import {
 import { loginDigest, loginHash } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { outputOf } from '@idunn/kernel/programs';
-import { accountOf } from '@idunn/release';
 import { containerUrls, envFileStandIn, storedText, templateValues } from '../../projects/previews.ts';
-import { grantBinding, recordGrant, USERADD } from '../new-service/add.ts';
+import { grantBinding, recordGrant } from '../new-service/add.ts';
 import { addressOf } from './address.ts';
 import { type GeneratedBinding, type PreviewOrder, previewBindings } from './bindings.ts';
+import { deleteUser } from './delete-user.ts';
 import type { PreviewDeps } from './deps.ts';
 import { bindingFileOf } from './members.ts';
 import type { PreviewMember, PreviewRecord } from './record.ts';
@@ -192,5 +191,5 @@ export async function revoke(deps: PreviewDeps, { target, user, root }: PreviewM
   // key only after a read that no longer finds the binding.
   await context.fleet.read();
   await context.keyring.remove(target);
-  if ((await accountOf(user)).kind !== 'absent') await outputOf('userdel', [user], USERADD);
+  await deleteUser(user, context.machine.timers);
 }
