@@ -103,7 +103,8 @@ async function staysDown(fleet: Fleet, ...targets: string[]): Promise<void> {
   const shown = await must(fleet, 'status', 'shop');
   assert.match(shown, /away +shop was restored on/);
   // An incident of the fleet may stand above, because both machines have backed it up.
-  assert.doesNotMatch(shown.slice(shown.search(/^shop /m)), /unhealthy|unreadable|\bstart|needs|could be lost/i);
+  const [ofApp] = /^shop .*/ms.exec(shown) ?? assert.fail(shown);
+  assert.doesNotMatch(ofApp, /unhealthy|unreadable|\bstart|needs|could be lost/i);
   assert.notEqual((await fleet.idunn('up', 'shop')).code, 0);
 }
 

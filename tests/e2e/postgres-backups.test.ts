@@ -151,7 +151,7 @@ test('the bucket brings a database back, but never over one that survived', { sk
   await idunn('up', 'orders');
   await idunn('offsite', 'init', ...access);
   await idunn('offsite', 'backup');
-  assert.match(await idunn('backup', 'orders', '--try'), /verified:.*off-site +fetched, decrypted, and identical/s);
+  assert.match(await idunn('backup', 'orders', '--try'), /verified:.*off-site +restic read .* every hash matches/s);
   await loseMachine();
   await recover();
   assert.equal(await count(), 1);

@@ -26,6 +26,7 @@ export function refusal(code: Code, reason: string, more: { remedy?: string; det
   };
 }
 
+/** Goes by the reason, which quotes the error of the OS, of SQLite or of a program. */
 export const isDiskFull = ({ reason }: Refusal): boolean => NO_ROOM.test(reason);
 
 /** A result that is either a value or a refusal. */
