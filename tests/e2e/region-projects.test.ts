@@ -1,6 +1,7 @@
 // The everyday life of a Compose project on two members, whose Dockers give an image different ids.
 import assert from 'node:assert/strict';
 import { appendFile, copyFile } from 'node:fs/promises';
+import { basename } from 'node:path';
 import { test } from 'node:test';
 import { GUESTBOOK, GUESTBOOK_COMPOSE, guestbookPage } from './lib/guestbook.ts';
 import type { Host } from './lib/region.ts';
@@ -118,9 +119,12 @@ test('a Compose project lives in a region', { skip: NO_PROJECT_REGION }, async (
   });
 
   await t.test('a rekey encrypts the package again, and deletes the old objects', async () => {
-    const [old] = await layers();
+    const before = await layers();
     await idunn('region rekey');
-    await until(stored, (keys) => !keys.includes(old ?? ''), { againMs: 1_000, limitMs: 120_000 });
+    // Only the live package is uploaded again. A layer that only the first version has stays under the old key.
+    const areReplaced = (keys: string[]): boolean =>
+      keys.some((key) => !before.includes(key)) && new Set(keys.map((key) => basename(key))).size === keys.length;
+    await until(layers, areReplaced, { againMs: 1_000, limitMs: 120_000 });
   });
 
   await t.test('it moves back, and rolls back to a release of the other machine', async () => {
