@@ -51,6 +51,16 @@ test('I10: a link that leads nowhere is unknown, not a directory that could be m
   assert.equal((await look({ directories: [path] })).directories[path]?.kind, 'unknown');
 });
 
+test('a directory that another deployment creates meanwhile is not mistaken for a dangling link', async (context) => {
+  const { root, look } = await bench(context);
+  const paths = Array.from({ length: 200 }, (_, at) => join(root, `service-${at}`));
+  const createAll = async (): Promise<void> => {
+    for (const path of paths) await mkdir(path);
+  };
+  const [{ directories }] = await Promise.all([look({ directories: paths }), createAll()]);
+  assert.deepEqual(new Set(paths.map((path) => directories[path]?.kind)), new Set(['seen']));
+});
+
 test('interpreters are digested through their links, programs only have to be executable', async (context) => {
   const { root, look } = await bench(context);
   const [real, link, text] = [join(root, 'real'), join(root, 'link'), join(root, 'text')];

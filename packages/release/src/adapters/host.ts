@@ -160,9 +160,11 @@ async function inspectSecret(path: string, uid: number): Promise<HostFacts['secr
  * parent's identity and its own name.
  */
 async function lineage(path: string): Promise<Lineage> {
+  // The entry is read first, because another deployment may create the path between the two calls.
+  const entry = await lstat(path).catch(absentAsNull);
   const real = await realpath(path).catch(absentAsNull);
   if (real !== null) return existingLineage(real);
-  if ((await lstat(path).catch(absentAsNull)) !== null) throw new Error(`${path} is a dangling link`);
+  if (entry?.isSymbolicLink()) throw new Error(`${path} is a dangling link`);
   if (isTop(path)) throw new Error(`there is no drive ${path}`);
   const parentLineage = await lineage(dirname(path));
   return [`${parentLineage[0]}/${ON_WINDOWS ? foldedName(basename(path)) : basename(path)}`, ...parentLineage];
