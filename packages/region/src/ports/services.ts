@@ -77,6 +77,8 @@ export interface StoredPackage {
 export interface Packages {
   /** Uploads the changed secrets of a service that is about to leave. Returns soon, whether or not that succeeds. */
   handOver?(service: string): Promise<void>;
+  /** Uploads the version that the data has without the claim's pin. Returns soon, whether or not that succeeds. */
+  sendDataVersion?(service: string): Promise<void>;
   /**
    * Uploads one of this machine's sealed releases to the bucket. For a release that came from a package, returns that
    * package.

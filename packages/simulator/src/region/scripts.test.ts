@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Tampering } from './daemon.ts';
 import { type RegionRunReport, runRegion } from './run.ts';
 import { at, plain, type RegionScenario, type RegionTimedEvent } from './scenario.ts';
 
@@ -80,3 +81,21 @@ for (const [first, last] of [
     assert.deepEqual(late, []);
   });
 }
+
+test('the home sends the data’s version before it removes a pin, and again if its daemon dies then', async () => {
+  const point = 'after send data version';
+  for (const strikes of [[], [{ point, what: 'kill-daemon', forMs: 500 } as const]]) {
+    const wasPinned: boolean[] = [];
+    const tampering: Tampering = (ports, daemon) => {
+      const sendDataVersion = (service: string): Promise<void> =>
+        daemon.call('send data version', async () => {
+          wasPinned.push(daemon.machine.world.store.claims.get(service)?.pinned !== undefined);
+        });
+      return { ...ports, packages: { ...ports.packages, sendDataVersion } };
+    };
+    const { violations, world } = await runRegion(plain({ timeline: [at(5_000, 'migrate')], strikes }), { tampering });
+    assert.deepEqual(violations, []);
+    assert.deepEqual(wasPinned, [true, ...strikes.map(() => true)]);
+    assert.equal(world.store.claims.get('shop')?.pinned, undefined);
+  }
+});

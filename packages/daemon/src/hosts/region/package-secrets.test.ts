@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { must, mustSee } from '@idunn/authority/testing';
+import { FORMAT_4 } from '@idunn/region';
 import { createPackages } from '@idunn/replication/packages';
 import { type PackageMachine, put, setToken } from '../../testing/package-machines.ts';
 import { options, region, releasesOf, SECRETS } from '../../testing/package-region.ts';
@@ -161,4 +162,26 @@ test('a certificate by ACME reaches every member, and replaces none that lasts l
   const longer = await issue(web2, 90);
   await issue(web1, 60);
   assert.equal(await web2.options.drivers.acme.text('shop.example.org'), longer);
+});
+
+test('the data’s version stays that of a pinned copy until the home is about to remove the pin', options, async (t) => {
+  const { machines, web1, web2, release } = await region(t);
+  let migratedBy = ['one'];
+  const dataVersion = async () => ({ revision: 'one', migratedBy });
+  const home = createPackages({ ...web1.options, records: { ...web1.options.records, dataVersion } });
+  const standby = createPackages({ ...web2.options, floor: () => FORMAT_4 });
+  const received = async () => {
+    await standby.refresh();
+    return (await standby.dataVersion('shop', release))?.migratedBy;
+  };
+  await home.refresh();
+
+  machines.claims = machines.claims.map((claim) => ({ ...claim, pinned: null }));
+  migratedBy = ['two', 'one'];
+  await home.refresh();
+  assert.deepEqual(await received(), ['one']);
+
+  await home.sendDataVersion('shop');
+  await home.refresh();
+  assert.deepEqual(await received(), ['two', 'one']);
 });
