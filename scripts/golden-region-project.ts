@@ -3,9 +3,7 @@
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { GUESTBOOK } from '../tests/e2e/lib/guestbook.ts';
-import type { Host } from '../tests/e2e/lib/region.ts';
-import { commitOn, stageProjectRegion } from '../tests/e2e/lib/region-projects.ts';
-import { until } from '../tests/e2e/lib/until.ts';
+import { commitOn, sleepsOn, stageProjectRegion } from '../tests/e2e/lib/region-projects.ts';
 import { keep, keepBucket } from './lib/golden.ts';
 
 await using ends = new AsyncDisposableStack();
@@ -13,12 +11,6 @@ const scope = { passed: true, after: (end: () => Promise<void>) => ends.defer(en
 const stage = await stageProjectRegion(scope, { dockers: ['debian', 'debian'] });
 const [web1, web2] = [stage.host('web1'), stage.host('web2')];
 const sign = (name: string) => web1.sh(`curl -sSf -m 120 -X POST 'localhost:8080/cgi-bin/entries?${name}'`);
-const sleepsOn = (home: Host) =>
-  until(
-    () => home.client().status('guestbook'),
-    (status) => status.ok && status.value.targets[0]?.health === 'asleep',
-    { againMs: 500, limitMs: 120_000 },
-  );
 
 // A Compose project with a built image and a volume. It enters the region, gets a second entry, and moves asleep.
 const directory = await commitOn(web1, 'guestbook', GUESTBOOK);
@@ -30,9 +22,9 @@ appendFileSync(binding, '\n[region]\n');
 await web1.sh('idunn up guestbook', { directory });
 await stage.safeOn(web1, 'guestbook');
 await sign('second');
-await sleepsOn(web1);
+await sleepsOn(web1, 'guestbook');
 await web1.sh('idunn move guestbook web2 --timeout 120');
-await sleepsOn(web2);
+await sleepsOn(web2, 'guestbook');
 
 await web1.sh('mkdir /root/kept; tar -czf /root/kept/format-4-keys.tar.gz -C /var/lib/idunn/main/state keys');
 const folder = keep(web1, 'daemon');

@@ -9,6 +9,7 @@ import { NO_COMPOSE_HOST } from './compose-host.ts';
 import type { Files } from './compose-project.ts';
 import type { Scope } from './fleet.ts';
 import { type Host, NO_REGION } from './region.ts';
+import { until } from './until.ts';
 
 export const NO_PROJECT_REGION: string | false = NO_REGION || NO_COMPOSE_HOST;
 
@@ -86,3 +87,11 @@ export async function containersOn(host: Host, name: string): Promise<readonly s
   const listed = await host.sh(`docker ps --all --filter label=idunn.compose.target=${name} ${format}`);
   return listed.split('\n').filter(Boolean).toSorted();
 }
+
+/** Asks the home, because another member may not have heard of the last wake yet. */
+export const sleepsOn = (home: Host, name: string): Promise<unknown> =>
+  until(
+    () => home.client().status(name),
+    (status) => status.ok && status.value.targets[0]?.health === 'asleep',
+    { againMs: 500, limitMs: 120_000 },
+  );

@@ -32,6 +32,7 @@ export async function imageStatus(
     if (isBeingPulled(context, name)) continue;
     const tagged = await inspectImage(context.engine, name);
     const now = tagged.ok ? tagged.value?.Id : undefined;
+    // Ask again, because a pull may have begun and moved the tag during the inspection.
     if (isBeingPulled(context, name) || outranksTag(context, id, now)) continue;
     // Idunn's own pulls do not count. They were for another project, or for a version that failed or was rolled back.
     if (now !== undefined && now !== (running.get(service) ?? id) && (await pulledNames(context, now)) === null) {
