@@ -185,8 +185,8 @@ test('a status says what the rehearsal of a migration found', { skip: needsGroup
   await rebindOrders(fleet, (text) => `${text}\n[forge]\nkind = "github"\napi = "${api}"\ntoken = { secret = "t" }\n`);
   assert.ok((await fleet.client.setSecrets('orders', { secrets: [{ name: 't', value: btoa('word') }] })).ok);
   const deployed = async (commit: string): Promise<string> => {
-    const { code, out, err } = await fleet.up('orders');
-    assert.equal(code, 0, out + err);
+    const { code, outcome } = await fleet.up('orders');
+    assert.equal(code, 0, JSON.stringify(outcome));
     return until(
       () => descriptions.get(commit) ?? '',
       (text) => text.startsWith('Deployed'),

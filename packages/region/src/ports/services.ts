@@ -75,10 +75,11 @@ export interface StoredPackage {
 
 /** A package is all that another machine needs to run a release: the signed build export, the binding, the secrets. */
 export interface Packages {
-  /** Uploads the changed secrets of a service that is about to leave. Returns soon, whether or not that succeeds. */
+  /**
+   * Uploads what a next home needs besides the data: changed secrets and the data's version. Returns soon, whether or
+   * not that succeeds.
+   */
   handOver?(service: string): Promise<void>;
-  /** Uploads the version that the data has without the claim's pin. Returns soon, whether or not that succeeds. */
-  sendDataVersion?(service: string): Promise<void>;
   /**
    * Uploads one of this machine's sealed releases to the bucket. For a release that came from a package, returns that
    * package.

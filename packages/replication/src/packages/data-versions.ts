@@ -1,7 +1,7 @@
 // Collects the data's version for each package that a claim may name when the next home takes it. The bundle and the
 // claim are two objects, so either may be the newer one when a home dies.
 
-import type { PackageDataVersion } from './carried.ts';
+import type { CarriedDataVersion, PackageDataVersion } from './carried.ts';
 import { claimOf, type PackagesOptions } from './context.ts';
 import { type HeldPackage, readInventory } from './inventory.ts';
 
@@ -15,6 +15,16 @@ export function joinDataVersions(
 ): readonly PackageDataVersion[] {
   const all = [...own, ...sent];
   return all.filter((one) => all.find((first) => first.package === one.package) === one).slice(0, VERSIONS_KEPT);
+}
+
+/**
+ * Whether `current` differs from `sent` at most by the migrations of later commits. Such a version may be sent before
+ * its data. If the data never follows, the next home skips only a release command that has run already.
+ */
+function addsOnlyLaterMigrations(current: CarriedDataVersion, sent: CarriedDataVersion | undefined): boolean {
+  const newest = sent?.migratedBy[0];
+  if (sent === undefined || newest === undefined || sent.lacks !== undefined) return false;
+  return current.revision === sent.revision && current.migratedBy.includes(newest);
 }
 
 /** `next` is a package that is about to be deployed. */
@@ -35,10 +45,13 @@ export async function gatherDataVersions(
   const [admitted] = await records.admittedSinceMove(service);
   const { held } = await readInventory(context.directories.state, service);
   const live = admitted ? held.find(({ releases }) => releases.includes(admitted.release))?.package : claim?.release;
-  // While the claim is pinned, its package comes with the copy from before the migration (R10).
-  const isPinned = claim?.pinned !== undefined && live === claim.release;
-  const current = live === undefined || isPinned ? null : await records.dataVersion(service, claim?.stamp ?? 1);
-  if (live !== undefined && current !== null) own.push({ package: live, version: current });
+  const current = live === undefined ? null : await records.dataVersion(service, claim?.stamp ?? 1);
+  if (live !== undefined && current !== null) {
+    // While the claim is pinned, its package comes with the copy from before the migration (R10).
+    const isPinned = claim?.pinned !== undefined && live === claim.release;
+    const before = sent.find((one) => one.package === live)?.version;
+    if (!isPinned || addsOnlyLaterMigrations(current, before)) own.push({ package: live, version: current });
+  }
 
   return joinDataVersions(own, sent);
 }

@@ -17,7 +17,7 @@ import { packagedIn } from './packaged.ts';
 import type { LocalPackage, RegionPackages } from './port.ts';
 import type { RegionKey } from './region-key.ts';
 import { changeKey, KEY_CHANGE, type Rekeyed } from './rekey.ts';
-import { importSecrets, publishSecrets, receiveSecrets } from './secrets.ts';
+import { importSecrets, receiveSecrets } from './secrets.ts';
 import { storePackage } from './store.ts';
 import { type InTurn, LIST_MS, PackageKeeper } from './sync.ts';
 import { liveVersions } from './versions.ts';
@@ -28,7 +28,6 @@ export interface PackageService extends RegionPackages {
   /** Exchanges secrets, certificates and the region key with the bucket now. */
   refresh(): Promise<void>;
   handOver(service: string): Promise<void>;
-  sendDataVersion(service: string): Promise<void>;
   /** Imports the newest secrets of a service that is arriving. Returns quickly, whether or not that succeeds. */
   takeOver(service: string): Promise<void>;
   /** The live version and the one before, on whichever machines they ran. */
@@ -47,8 +46,6 @@ export interface PackageService extends RegionPackages {
 
 /** How long a service that leaves or arrives waits for its last secrets to be stored or fetched. */
 const LAST_SECRETS_MS = 2_000;
-/** How long the removal of a pin waits for the data's version. Meanwhile a failover would lose the newest writes. */
-const DATA_VERSION_MS = 10_000;
 
 export function createPackages(options: PackagesOptions): PackageService {
   const { context } = options;
@@ -135,12 +132,6 @@ export function createPackages(options: PackagesOptions): PackageService {
     refresh: () => keeper.lookAtAll(),
     async handOver(service) {
       await within(timers, LAST_SECRETS_MS, keeper.lookAt(service));
-    },
-    async sendDataVersion(service) {
-      const withoutPins = { ...options, claims: () => options.claims().map(({ pinned: _, ...claim }) => claim) };
-      const sending = inTurn(service, () => publishSecrets(withoutPins, service, null));
-      // The keeper's next check repeats an upload that has failed, and reports it if it fails again.
-      await within(timers, DATA_VERSION_MS, sending);
     },
     async takeOver(service) {
       const taking = inTurn(service, () => takeSecrets(service));

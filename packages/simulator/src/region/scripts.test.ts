@@ -83,15 +83,15 @@ for (const [first, last] of [
 }
 
 test('the home sends the data’s version before it removes a pin, and again if its daemon dies then', async () => {
-  const point = 'after send data version';
+  const point = 'after hand over';
   for (const strikes of [[], [{ point, what: 'kill-daemon', forMs: 500 } as const]]) {
     const wasPinned: boolean[] = [];
     const tampering: Tampering = (ports, daemon) => {
-      const sendDataVersion = (service: string): Promise<void> =>
-        daemon.call('send data version', async () => {
+      const handOver = (service: string): Promise<void> =>
+        daemon.call('hand over', async () => {
           wasPinned.push(daemon.machine.world.store.claims.get(service)?.pinned !== undefined);
         });
-      return { ...ports, packages: { ...ports.packages, sendDataVersion } };
+      return { ...ports, packages: { ...ports.packages, handOver } };
     };
     const { violations, world } = await runRegion(plain({ timeline: [at(5_000, 'migrate')], strikes }), { tampering });
     assert.deepEqual(violations, []);

@@ -164,24 +164,29 @@ test('a certificate by ACME reaches every member, and replaces none that lasts l
   assert.equal(await web2.options.drivers.acme.text('shop.example.org'), longer);
 });
 
-test('the data’s version stays that of a pinned copy until the home is about to remove the pin', options, async (t) => {
+test('while the claim is pinned, the data’s version gains only the migrations of later commits', options, async (t) => {
   const { machines, web1, web2, release } = await region(t);
-  let migratedBy = ['one'];
-  const dataVersion = async () => ({ revision: 'one', migratedBy });
-  const home = createPackages({ ...web1.options, records: { ...web1.options.records, dataVersion } });
   const standby = createPackages({ ...web2.options, floor: () => FORMAT_4 });
-  const received = async () => {
+  const received = async (version: { revision: string; migratedBy: readonly string[] }, pin: object = {}) => {
+    machines.claim(web1, 1, release);
+    machines.claims = machines.claims.map((claim) => ({ ...claim, ...pin }));
+    const records = { ...web1.options.records, dataVersion: async () => version };
+    await createPackages({ ...web1.options, records }).refresh();
     await standby.refresh();
-    return (await standby.dataVersion('shop', release))?.migratedBy;
+    return standby.dataVersion('shop', release);
   };
-  await home.refresh();
 
-  machines.claims = machines.claims.map((claim) => ({ ...claim, pinned: null }));
-  migratedBy = ['two', 'one'];
-  await home.refresh();
-  assert.deepEqual(await received(), ['one']);
-
-  await home.sendDataVersion('shop');
-  await home.refresh();
-  assert.deepEqual(await received(), ['two', 'one']);
+  const live = { revision: 'b', migratedBy: ['b', 'a'] };
+  const withCanary = { revision: 'b', migratedBy: ['c', 'b', 'a'] };
+  const restored = { revision: 'a', migratedBy: ['a'], lacks: ['b'] };
+  for (const [before, migrated, expected] of [
+    [live, withCanary, withCanary],
+    [live, { ...withCanary, revision: 'c' }, live],
+    [live, { revision: 'b', migratedBy: [] }, live],
+    [restored, live, restored],
+    [restored, { ...withCanary, revision: 'a' }, restored],
+  ] as const) {
+    assert.deepEqual(await received(before), before);
+    assert.deepEqual(await received(migrated, { pinned: null }), expected);
+  }
 });

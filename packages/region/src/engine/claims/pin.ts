@@ -5,7 +5,7 @@ import { known } from '../../decisions/service/evidence.ts';
 import { standingOf } from '../../decisions/service/may-run.ts';
 import { mayUnpin, withSchemas } from '../../decisions/service/pinned.ts';
 import { serverToFlush } from '../../decisions/service/together.ts';
-import { type Claim, isPinned, unpinned } from '../../model/claim.ts';
+import { type Claim, unpinned } from '../../model/claim.ts';
 import type { Copy } from '../../model/field-schemas.ts';
 import { FORMAT_2 } from '../../model/member.ts';
 import type { SealedRef, StoredPackage } from '../../ports/services.ts';
@@ -30,7 +30,7 @@ export async function pin(context: ClaimsContext, state: ServiceState, service: 
   if (local?.isMigrating === true || (isEnteringRegion && local?.writer === undefined)) {
     return saveClaim(context, state, { ...claim, pinned: claim.pinned ?? null }, version);
   }
-  const matched = await uploadDataAndRelease(context, state, claim);
+  const matched = await uploadDataAndRelease(state, claim);
   return matched.ok
     ? saveClaim(context, state, { ...matched.value.claim, pinned: matched.value.copy }, version)
     : matched;
@@ -40,8 +40,11 @@ export async function pin(context: ClaimsContext, state: ServiceState, service: 
 export async function unpin(context: ClaimsContext, state: ServiceState, service: string): Promise<void> {
   const held = await heldClaim(state, service);
   if (!held.ok || !mayUnpin(state.evidence(), held.value.claim)) return;
-  const matched = await uploadDataAndRelease(context, state, held.value.claim, 'after-migration');
-  if (matched.ok) await saveClaim(context, state, unpinned(matched.value.claim), held.value.version);
+  const matched = await uploadDataAndRelease(state, held.value.claim, 'after-migration');
+  if (!matched.ok) return;
+  // The bucket may still have the version of the pinned copy, and the home may die as soon as the pin is gone.
+  await context.ports.packages.handOver?.(service);
+  await saveClaim(context, state, unpinned(matched.value.claim), held.value.version);
 }
 
 /** Refuses unless the region has format 2 or later, because an older member could not read a pinned claim. */
@@ -80,7 +83,6 @@ export async function heldClaim(
 
 /** Puts the data and the release that wrote it into the bucket. Returns the copy, and a claim for that release. */
 async function uploadDataAndRelease(
-  { ports }: ClaimsContext,
   state: ServiceState,
   claim: Claim,
   when?: 'after-migration',
@@ -104,11 +106,7 @@ async function uploadDataAndRelease(
   const beside = isAhead && claim.needs.beside && { beside: claim.needs.beside };
   const matching = { ...withRelease(withSchemas(evidence, claim, release), release), needs: { ...needs, ...beside } };
   const copy = await flush(state, matching, when);
-  if (!copy.ok) return copy;
-
-  // The bucket still has the version of the pinned copy, and the home may die as soon as the claim drops that copy.
-  if (isPinned(claim)) await ports.packages.sendDataVersion?.(claim.service);
-  return ok({ claim: matching, copy: copy.value });
+  return copy.ok ? ok({ claim: matching, copy: copy.value }) : copy;
 }
 
 async function ensurePackageStored(state: ServiceState, sealed: SealedRef): Promise<Outcome<StoredPackage>> {
