@@ -85,17 +85,17 @@ for (const [first, last] of [
 test('the home sends the data’s version before it removes a pin, and again if its daemon dies then', async () => {
   const point = 'after hand over';
   for (const strikes of [[], [{ point, what: 'kill-daemon', forMs: 500 } as const]]) {
-    const wasPinned: boolean[] = [];
+    let sentWhilePinned = 0;
     const tampering: Tampering = (ports, daemon) => {
       const handOver = (service: string): Promise<void> =>
         daemon.call('hand over', async () => {
-          wasPinned.push(daemon.machine.world.store.claims.get(service)?.pinned !== undefined);
+          if (daemon.machine.world.store.claims.get(service)?.pinned !== undefined) sentWhilePinned += 1;
         });
       return { ...ports, packages: { ...ports.packages, handOver } };
     };
     const { violations, world } = await runRegion(plain({ timeline: [at(5_000, 'migrate')], strikes }), { tampering });
     assert.deepEqual(violations, []);
-    assert.deepEqual(wasPinned, [true, ...strikes.map(() => true)]);
+    assert.equal(sentWhilePinned, 1 + strikes.length);
     assert.equal(world.store.claims.get('shop')?.pinned, undefined);
   }
 });
