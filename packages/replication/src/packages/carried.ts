@@ -26,6 +26,11 @@ export interface CarriedDataVersion {
 export interface PackageDataVersion {
   readonly package: Digest;
   readonly version: CarriedDataVersion;
+  /**
+   * Set while the claim is pinned. `version` is then that of the pinned copy, and this one is for the copies after it.
+   * `stamp` is the claim's, and `untilMs` the pinned copy's.
+   */
+  readonly afterPin?: { readonly stamp: number; readonly untilMs: number; readonly version: CarriedDataVersion };
 }
 
 /**

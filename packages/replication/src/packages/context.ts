@@ -13,8 +13,11 @@ export interface PackagesOptions {
   readonly afterCuts?: Region['afterCuts'];
   /** The members as last read. */
   readonly members: () => readonly Pick<RegionMember, 'name' | 'key' | 'wanted'>[];
-  readonly claims: () => readonly Pick<Claim, 'service' | 'stamp' | 'home' | 'release' | 'pinned' | 'wanted'>[];
+  readonly claims: () => readonly KnownClaim[];
 }
+
+export type KnownClaim = Pick<Claim, 'service' | 'stamp' | 'home' | 'release' | 'pinned' | 'wanted'> &
+  Partial<Pick<Claim, 'source'>>;
 
 export const claimOf = ({ claims }: PackagesOptions, service: string) =>
   claims().find((claim) => claim.service === service);

@@ -2,7 +2,7 @@
 // claim are two objects, so either may be the newer one when a home dies.
 
 import type { CarriedDataVersion, PackageDataVersion } from './carried.ts';
-import { claimOf, type PackagesOptions } from './context.ts';
+import { claimOf, type KnownClaim, type PackagesOptions } from './context.ts';
 import { type HeldPackage, readInventory } from './inventory.ts';
 
 /** The package that is about to go live, the live one, and the one before, which the claim may still name. */
@@ -17,14 +17,12 @@ export function joinDataVersions(
   return all.filter((one) => all.find((first) => first.package === one.package) === one).slice(0, VERSIONS_KEPT);
 }
 
-/**
- * Whether `current` differs from `sent` at most by the migrations of later commits. Such a version may be sent before
- * its data. If the data never follows, the next home skips only a release command that has run already.
- */
-function addsOnlyLaterMigrations(current: CarriedDataVersion, sent: CarriedDataVersion | undefined): boolean {
-  const newest = sent?.migratedBy[0];
-  if (sent === undefined || newest === undefined || sent.lacks !== undefined) return false;
-  return current.revision === sent.revision && current.migratedBy.includes(newest);
+/** The version of the copy that the claim's home has taken. */
+export function versionOfTaken({ version, afterPin }: PackageDataVersion, claim?: KnownClaim): CarriedDataVersion {
+  const taken = claim?.source?.copy;
+  // A copy under a later stamp may descend from the pinned one.
+  if (afterPin === undefined || taken?.stamp !== afterPin.stamp) return version;
+  return taken.untilMs === afterPin.untilMs ? version : afterPin.version;
 }
 
 /** `next` is a package that is about to be deployed. */
@@ -46,12 +44,13 @@ export async function gatherDataVersions(
   const { held } = await readInventory(context.directories.state, service);
   const live = admitted ? held.find(({ releases }) => releases.includes(admitted.release))?.package : claim?.release;
   const current = live === undefined ? null : await records.dataVersion(service, claim?.stamp ?? 1);
-  if (live !== undefined && current !== null) {
-    // While the claim is pinned, its package comes with the copy from before the migration (R10).
-    const isPinned = claim?.pinned !== undefined && live === claim.release;
-    const before = sent.find((one) => one.package === live)?.version;
-    if (!isPinned || addsOnlyLaterMigrations(current, before)) own.push({ package: live, version: current });
-  }
+  if (live === undefined || current === null) return joinDataVersions(own, sent);
 
+  const before = sent.find((one) => one.package === live);
+  if (claim?.pinned === undefined || live !== claim.release) own.push({ package: live, version: current });
+  else if (claim.pinned !== null && before !== undefined) {
+    // While the claim is pinned, its package comes with the copy from before the migration (R10).
+    own.push({ ...before, afterPin: { stamp: claim.stamp, untilMs: claim.pinned.untilMs, version: current } });
+  }
   return joinDataVersions(own, sent);
 }

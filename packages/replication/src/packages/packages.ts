@@ -6,6 +6,7 @@ import { createLanes, rebased } from '@idunn/release';
 import { type CarriedDataVersion, type LiveVersion, readCarried } from './carried.ts';
 import { followCommit } from './commits.ts';
 import { claimOf, isHome, orNotKept, type PackagesOptions } from './context.ts';
+import { versionOfTaken } from './data-versions.ts';
 import { carriesImages } from './encrypted.ts';
 import { fetchManifest } from './fetch.ts';
 import { checkPlanFitsFloor } from './floor.ts';
@@ -88,7 +89,8 @@ export function createPackages(options: PackagesOptions): PackageService {
     async dataVersion(service, release) {
       // An older Idunn could not read an arrival with it.
       if ((options.floor?.() ?? 1) < FORMAT_4) return undefined;
-      return (await readCarried(state, service))?.bundle.dataVersions?.find((one) => one.package === release)?.version;
+      const sent = (await readCarried(state, service))?.bundle.dataVersions?.find((one) => one.package === release);
+      return sent && versionOfTaken(sent, claimOf(options, service));
     },
     installEarlier: async (service, release) =>
       withImage(await inTurn(service, () => installEarlier(options, service, release)), release),

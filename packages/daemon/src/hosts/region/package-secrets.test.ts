@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { must, mustSee } from '@idunn/authority/testing';
-import { FORMAT_4 } from '@idunn/region';
+import { type Copy, FORMAT_4 } from '@idunn/region';
 import { createPackages } from '@idunn/replication/packages';
 import { type PackageMachine, put, setToken } from '../../testing/package-machines.ts';
 import { options, region, releasesOf, SECRETS } from '../../testing/package-region.ts';
@@ -164,29 +164,29 @@ test('a certificate by ACME reaches every member, and replaces none that lasts l
   assert.equal(await web2.options.drivers.acme.text('shop.example.org'), longer);
 });
 
-test('while the claim is pinned, the data’s version gains only the migrations of later commits', options, async (t) => {
+test('if a home dies around a pin, the next one gets the version of the copy that it takes', options, async (t) => {
   const { machines, web1, web2, release } = await region(t);
-  const standby = createPackages({ ...web2.options, floor: () => FORMAT_4 });
-  const received = async (version: { revision: string; migratedBy: readonly string[] }, pin: object = {}) => {
-    machines.claim(web1, 1, release);
-    machines.claims = machines.claims.map((claim) => ({ ...claim, ...pin }));
-    const records = { ...web1.options.records, dataVersion: async () => version };
-    await createPackages({ ...web1.options, records }).refresh();
-    await standby.refresh();
-    return standby.dataVersion('shop', release);
+  const copyUntil = (untilMs: number): Copy => ({ stamp: 1, untilMs, positions: {} });
+  const change = (changes: object): void => {
+    machines.claims = machines.claims.map((claim) => ({ ...claim, ...changes }));
   };
+  const send = (migratedBy: readonly string[]): Promise<void> => {
+    const dataVersion = async () => ({ revision: 'old', migratedBy });
+    return createPackages({ ...web1.options, records: { ...web1.options.records, dataVersion } }).refresh();
+  };
+  await send(['old']);
+  change({ pinned: copyUntil(1_000) });
+  await send(['canary', 'old']);
 
-  const live = { revision: 'b', migratedBy: ['b', 'a'] };
-  const withCanary = { revision: 'b', migratedBy: ['c', 'b', 'a'] };
-  const restored = { revision: 'a', migratedBy: ['a'], lacks: ['b'] };
-  for (const [before, migrated, expected] of [
-    [live, withCanary, withCanary],
-    [live, { ...withCanary, revision: 'c' }, live],
-    [live, { revision: 'b', migratedBy: [] }, live],
-    [restored, live, restored],
-    [restored, { ...withCanary, revision: 'a' }, restored],
-  ] as const) {
-    assert.deepEqual(await received(before), before);
-    assert.deepEqual(await received(migrated, { pinned: null }), expected);
-  }
+  const standby = createPackages({ ...web2.options, floor: () => FORMAT_4 });
+  await standby.refresh();
+  const taking = async (stamp: number, copy: Copy | null) => {
+    machines.claim(web2, stamp, release);
+    change({ source: { copy } });
+    return (await standby.dataVersion('shop', release))?.migratedBy;
+  };
+  assert.deepEqual(await taking(2, copyUntil(1_000)), ['old']);
+  assert.deepEqual(await taking(2, copyUntil(2_000)), ['canary', 'old']);
+  assert.deepEqual(await taking(2, null), ['old']);
+  assert.deepEqual(await taking(3, { ...copyUntil(3_000), stamp: 2 }), ['old']);
 });

@@ -42,7 +42,7 @@ export async function unpin(context: ClaimsContext, state: ServiceState, service
   if (!held.ok || !mayUnpin(state.evidence(), held.value.claim)) return;
   const matched = await uploadDataAndRelease(state, held.value.claim, 'after-migration');
   if (!matched.ok) return;
-  // The bucket may still have the version of the pinned copy, and the home may die as soon as the pin is gone.
+  // The bucket may still lack the version of the migrated data, and the home may die as soon as the pin is gone.
   await context.ports.packages.handOver?.(service);
   await saveClaim(context, state, unpinned(matched.value.claim), held.value.version);
 }
