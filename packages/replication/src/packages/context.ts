@@ -16,7 +16,7 @@ export interface PackagesOptions {
   readonly claims: () => readonly KnownClaim[];
 }
 
-export type KnownClaim = Pick<Claim, 'service' | 'stamp' | 'home' | 'release' | 'pinned' | 'wanted'> &
+type KnownClaim = Pick<Claim, 'service' | 'stamp' | 'home' | 'release' | 'pinned' | 'wanted'> &
   Partial<Pick<Claim, 'source'>>;
 
 export const claimOf = ({ claims }: PackagesOptions, service: string) =>

@@ -1,8 +1,9 @@
 // Collects the data's version for each package that a claim may name when the next home takes it. The bundle and the
 // claim are two objects, so either may be the newer one when a home dies.
 
+import type { Copy } from '@idunn/region';
 import type { CarriedDataVersion, PackageDataVersion } from './carried.ts';
-import { claimOf, type KnownClaim, type PackagesOptions } from './context.ts';
+import { claimOf, type PackagesOptions } from './context.ts';
 import { type HeldPackage, readInventory } from './inventory.ts';
 
 /** The package that is about to go live, the live one, and the one before, which the claim may still name. */
@@ -17,12 +18,11 @@ export function joinDataVersions(
   return all.filter((one) => all.find((first) => first.package === one.package) === one).slice(0, VERSIONS_KEPT);
 }
 
-/** The version of the copy that the claim's home has taken. */
-export function versionOfTaken({ version, afterPin }: PackageDataVersion, claim?: KnownClaim): CarriedDataVersion {
-  const taken = claim?.source?.copy;
+/** The version that the data has in one copy of it. */
+export function versionOfCopy({ version, afterPin }: PackageDataVersion, copy?: Copy | null): CarriedDataVersion {
   // A copy under a later stamp may descend from the pinned one.
-  if (afterPin === undefined || taken?.stamp !== afterPin.stamp) return version;
-  return taken.untilMs === afterPin.untilMs ? version : afterPin.version;
+  if (afterPin === undefined || copy?.stamp !== afterPin.stamp) return version;
+  return copy.untilMs === afterPin.untilMs ? version : afterPin.version;
 }
 
 /** `next` is a package that is about to be deployed. */
@@ -50,7 +50,8 @@ export async function gatherDataVersions(
   if (claim?.pinned === undefined || live !== claim.release) own.push({ package: live, version: current });
   else if (claim.pinned !== null && before !== undefined) {
     // While the claim is pinned, its package comes with the copy from before the migration (R10).
-    own.push({ ...before, afterPin: { stamp: claim.stamp, untilMs: claim.pinned.untilMs, version: current } });
+    const afterPin = { stamp: claim.stamp, untilMs: claim.pinned.untilMs, version: current };
+    own.push({ package: live, version: versionOfCopy(before, claim.pinned), afterPin });
   }
   return joinDataVersions(own, sent);
 }

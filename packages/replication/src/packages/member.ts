@@ -43,7 +43,7 @@ export interface MemberRecords {
   admitted(service: string): Promise<{ readonly plan: AnyPlan; readonly activation: string | undefined } | null>;
   /** What was admitted since the service came to this machine, the latest first. Empty unless it runs here. */
   admittedSinceMove(service: string): Promise<readonly { readonly plan: AnyPlan; readonly release: Digest }[]>;
-  /** `null` if this machine has recorded nothing about the service's data under that stamp. */
+  /** `null` during a migration, or if this machine has recorded nothing about the service's data under that stamp. */
   dataVersion(service: string, stamp: number): Promise<CarriedDataVersion | null>;
   /** The version that the data will have once the running deployment has made the plan live. */
   dataVersionOnceLive(plan: AnyPlan): Promise<CarriedDataVersion | null>;

@@ -6,7 +6,7 @@ import { createLanes, rebased } from '@idunn/release';
 import { type CarriedDataVersion, type LiveVersion, readCarried } from './carried.ts';
 import { followCommit } from './commits.ts';
 import { claimOf, isHome, orNotKept, type PackagesOptions } from './context.ts';
-import { versionOfTaken } from './data-versions.ts';
+import { versionOfCopy } from './data-versions.ts';
 import { carriesImages } from './encrypted.ts';
 import { fetchManifest } from './fetch.ts';
 import { checkPlanFitsFloor } from './floor.ts';
@@ -90,7 +90,7 @@ export function createPackages(options: PackagesOptions): PackageService {
       // An older Idunn could not read an arrival with it.
       if ((options.floor?.() ?? 1) < FORMAT_4) return undefined;
       const sent = (await readCarried(state, service))?.bundle.dataVersions?.find((one) => one.package === release);
-      return sent && versionOfTaken(sent, claimOf(options, service));
+      return sent && versionOfCopy(sent, claimOf(options, service)?.source?.copy);
     },
     installEarlier: async (service, release) =>
       withImage(await inTurn(service, () => installEarlier(options, service, release)), release),

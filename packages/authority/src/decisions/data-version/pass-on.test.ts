@@ -24,6 +24,12 @@ test('a machine passes on the version under its own stamp, and none from an earl
   assert.equal(versionToPassOn(stopped, 4, null), null);
 });
 
+test('a machine passes on no version while its migration may still be undone', () => {
+  const version = { revision: 'a', migratedBy: ['a'], lacks: [], migration: { transaction: 'tx-2', revision: 'b' } };
+  const cut = { transaction: 'tx-2', whole: true } as NonNullable<TargetRecord['cut']>;
+  assert.equal(versionToPassOn(recordsOf(version, { ...TARGET, highestEpoch: firstEpochOf(2), cut }), 2, null), null);
+});
+
 test('before a rollback goes live, its version already says that a later commit has migrated the data', () => {
   const records = recordsOf({ revision: 'later', migratedBy: ['later'], lacks: [] });
   const rollback = transaction({ phase: 'planned', plan: digest }, { request: { kind: 'rollback', to: null } });

@@ -16,8 +16,9 @@ const moved = ({ revision, migratedBy, lacks, breaks }: DataVersion): MovedVersi
 });
 
 /**
- * The version of the data under `stamp`, or `null` if this machine has recorded nothing about it. A record from an
- * earlier stay of the service is about other data. `running` is the transaction at the head of the queue.
+ * The version of the data under `stamp`, or `null` during a migration or if this machine has recorded nothing about it.
+ * A record from an earlier stay of the service is about other data. `running` is the transaction at the head of the
+ * queue.
  */
 export function versionToPassOn(
   records: DataRecords,
@@ -25,6 +26,8 @@ export function versionToPassOn(
   running: TransactionRecord | null,
 ): MovedVersion | null {
   if (awaitsDelivery(records.target, firstEpochOf(stamp))) return null;
+  // The migration may still be undone, and no other member takes the data until it is over (R10).
+  if (records.target.cut !== undefined) return null;
   const version = currentVersion(records);
   if (version.revision === null && version.restore === undefined) return null;
   // A rollout may last for days, and a failover ends it without any record.

@@ -189,4 +189,11 @@ test('if a home dies around a pin, the next one gets the version of the copy tha
   assert.deepEqual(await taking(2, copyUntil(2_000)), ['canary', 'old']);
   assert.deepEqual(await taking(2, null), ['old']);
   assert.deepEqual(await taking(3, { ...copyUntil(3_000), stamp: 2 }), ['old']);
+
+  // The next deployment replaces the pin before the home has removed it.
+  machines.claim(web1, 1, release);
+  change({ pinned: copyUntil(2_000) });
+  await send(['canary', 'old']);
+  await standby.refresh();
+  assert.deepEqual(await taking(2, copyUntil(2_000)), ['canary', 'old']);
 });
