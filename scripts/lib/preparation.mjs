@@ -52,10 +52,10 @@ export const installRestic = () => installFromConda('restic', { restic: 'restic=
 export const installNomad = () => installFromConda('nomad', { nomad: 'nomad=1.11' });
 
 /** Installs moto, an emulator of AWS. Its `server` extra would bring the libraries of every other service too. */
-export const installMoto = () => installFromPip('moto', ['moto==5.2.5', 'flask==3.1.2', 'flask-cors==6.0.1']);
+export const installMoto = () => installFromPip('moto', ['moto==5.2.7', 'flask==3.1.3', 'flask-cors==6.1.0']);
 
 /** Installs AWS's linter for CloudFormation templates. */
-export const installCfnLint = () => installFromPip('cfn-lint', ['cfn-lint==1.58.0']);
+export const installCfnLint = () => installFromPip('cfn-lint', ['cfn-lint==1.65.0']);
 
 function installFromPip(name, requirements) {
   const target = join(ROOT, 'node_modules/.cache', name);

@@ -110,6 +110,12 @@ const PATTERN_TEXTS: Readonly<Record<string, string>> = {
 };
 const patternText = (pattern: string): string => PATTERN_TEXTS[pattern] ?? code(pattern);
 
+/** A format's name stands for its own pattern. A URL has none of its own, so a pattern there is a further limit. */
+function formatTexts(format: string | undefined, patterns: readonly string[]): readonly string[] {
+  if (format === undefined || format.endsWith('_with')) return patterns.map(patternText);
+  return format === 'uri' && patterns.length > 0 ? patterns.map(patternText) : [format];
+}
+
 function limitsOf(form: Schema): readonly string[] {
   const patterns = [form, ...(form.allOf ?? [])].flatMap(({ pattern }) => pattern ?? []);
   const names = form.propertyNames === undefined ? [] : distinct(limitsOf(form.propertyNames));
@@ -119,7 +125,7 @@ function limitsOf(form: Schema): readonly string[] {
     range(form.minimum, form.maximum),
     range(form.minLength, form.maxLength, ' characters'),
     range(form.minItems, form.maxItems, ' items'),
-    ...(form.format === undefined || form.format.endsWith('_with') ? patterns.map(patternText) : [form.format]),
+    ...formatTexts(form.format, patterns),
     names.length === 0 ? '' : `names: ${names.join(', ')}`,
     items.length === 0 ? '' : `each: ${items.join(', ')}`,
   ];

@@ -5,7 +5,7 @@ import { ROOT } from './root.mjs';
 
 const TOOLS = join(ROOT, 'node_modules/.cache/wasm');
 const CRATES = {
-  'wasm-tools': ['wasm-tools@1.263.0', '--features', 'component'],
+  'wasm-tools': ['wasm-tools@1.264.0', '--features', 'component'],
   wasmtime: ['wasmtime-cli@36.0.20', '--features', 'run,serve,compile'],
 };
 const UNOPTIMISED = { CARGO_PROFILE_RELEASE_OPT_LEVEL: '0', CARGO_PROFILE_RELEASE_LTO: 'off' };

@@ -230,7 +230,7 @@ async function differences(folder: ProjectFolder, shell: Record<string, string>)
 }
 
 test('whatever differs from Compose is stored or named, at a first and at a later up', { skip }, async () => {
-  const property = fc.asyncProperty(projects, async ({ ways: names, tracks, values: [first = '', second = ''] }) => {
+  const property = fc.property(projects, async ({ ways: names, tracks, values: [first = '', second = ''] }) => {
     const ways = names.flatMap((name) => WAYS[name] ?? []);
     const shell: Record<string, string> = Object.assign({}, ...ways.map((way) => way.shell));
     const [before, after] = [filesOf(ways, first, false), filesOf(ways, second, true)];

@@ -185,7 +185,7 @@ releases = 2
     assert.equal(refusalOf(await deploy(recipe(`"${missing}"`))).code, 'image-unavailable');
     const written = ['first'];
     const deploying = admitted(recipe(`"${reference}"`));
-    for (let isOver = false; !isOver; ) {
+    for (let isOver = false; !isOver;) {
       isOver = await Promise.race([deploying.then(() => true), pause(WRITE_EVERY_MS, false)]);
       assert.match(await ask(`add-${written.length}`), /^(?:one|two) /);
       written.push(String(written.length));

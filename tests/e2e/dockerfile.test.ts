@@ -159,7 +159,7 @@ releases = 2
   await t.test('an upgrade reuses layers, and fails no write', async () => {
     const [made, written] = [await ask('file-made'), [] as string[]];
     const deploying = admitted({ 'app/version': 'two' });
-    for (let isOver = false; !isOver; ) {
+    for (let isOver = false; !isOver;) {
       isOver = await Promise.race([deploying.then(() => true), pause(WRITE_EVERY_MS, false)]);
       assert.match(await ask(`add-${written.length}`), /^(?:one|two)$/);
       written.push(String(written.length));

@@ -78,7 +78,7 @@ test('a Python program that knows nothing of Idunn is described, deployed, and l
   assert.equal(second.code, 0, JSON.stringify(second.outcome));
   assert.equal(((await (await fetch(`${url}/version`)).json()) as { version: string }).version, '1.1.0', 'F19');
   const kept: string[] = [];
-  for (let from: number | null = 0; from !== null; ) {
+  for (let from: number | null = 0; from !== null;) {
     const page = (await (await fetch(`${url}/entries?limit=1000&from=${from}`)).json()) as Page;
     kept.push(...page.entries.map(({ id }) => id));
     from = page.next;

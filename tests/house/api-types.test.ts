@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { API } from 'typescript/unstable/sync';
+import { createFileSystemLayer } from 'typescript/fs';
+import { API } from 'typescript/sync';
 import { ROOT } from './lib/repository.ts';
 
 /** What is cut from a file of schemas, and the error that the compiler owes for it. */
@@ -23,9 +24,10 @@ test('a schema that lacks a value or a field which the daemon sends does not com
   const views = join(ROOT, 'packages/daemon/src/access/api/views.ts');
   const config = join(ROOT, 'tsconfig.json');
   texts.set(config, JSON.stringify({ extends: './tsconfig.tests.json', include: [views] }));
-  const api = new API({ cwd: ROOT, fs: { readFile: (path) => texts.get(path) } });
+  const api = new API({ cwd: ROOT });
   t.after(() => api.close());
-  const project = api.updateSnapshot({ openProjects: [config] }).getProject(config);
+  const fileSystem = createFileSystemLayer([...texts]);
+  const project = api.createSnapshot({ openProjects: [config], fileSystem }).getConfiguredProject(config);
   const errors = project?.program.getSemanticDiagnostics(views).map(({ text }) => text) ?? [];
   assert.deepEqual(
     CUTS.filter(([, , owed]) => !errors.some((text) => owed.test(text))),

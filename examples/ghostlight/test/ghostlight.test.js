@@ -26,7 +26,7 @@ test('many events at once: each is answered, numbered and chained, and pages giv
   const answers = await Promise.all(ids.map((id) => call(origin, 'POST', '/events', { id, text: `text of ${id}` })));
   assert.ok(answers.every(({ status }) => status === 201));
   const events = [];
-  for (let from = 1; from !== null; ) {
+  for (let from = 1; from !== null;) {
     const { value } = await call(origin, 'GET', `/events?from=${from}&limit=70`);
     events.push(...value.events);
     from = value.next;

@@ -31,7 +31,7 @@ export async function askAgent(context: AgentHome, request: 'status' | 'leave'):
 
 /** True if an agent other than `before` attaches to the hub within `ATTACH_MS`. */
 export async function attachesSoon(context: AgentHome, before: AgentStatus | null): Promise<boolean> {
-  for (const untilMs = context.clock.monotonicMs() + ATTACH_MS; context.clock.monotonicMs() < untilMs; ) {
+  for (const untilMs = context.clock.monotonicMs() + ATTACH_MS; context.clock.monotonicMs() < untilMs;) {
     const now = await askAgent(context, 'status');
     if (now?.attached === true && now.pid !== before?.pid) return true;
     await pause(context.timers, LOOK_MS);

@@ -24,7 +24,7 @@ export function findWorkspace(
   if (appManifest === undefined) return null;
 
   const between = (from: string, to: string): string => posix.relative(`/${from}`, `/${to}`);
-  for (let root = prefix; root !== '.'; ) {
+  for (let root = prefix; root !== '.';) {
     root = posix.dirname(root);
     const manifest = manifests.get(root) ?? {};
     const yaml = texts.find(({ path }) => path === posix.join(root, 'pnpm-workspace.yaml'));

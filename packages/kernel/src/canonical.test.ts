@@ -50,8 +50,8 @@ test('what JSON would lose in silence is refused', () => {
   for (const value of lossy) assert.throws(() => canonicalJson(value), TypeError);
 });
 
-test('a canonical text is its own canonical form, and does not depend on the order of members', () => {
-  fc.assert(
+test('a canonical text is its own canonical form, and does not depend on the order of members', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       const text = canonicalJson(value);
       assert.equal(canonicalJson(JSON.parse(text)), text);
@@ -61,7 +61,7 @@ test('a canonical text is its own canonical form, and does not depend on the ord
   const members = fc.uniqueArray(fc.tuple(fc.string({ unit: 'grapheme' }), fc.integer()), {
     selector: ([name]) => name,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(members, (pairs) => {
       assert.equal(canonicalJson(Object.fromEntries(pairs)), canonicalJson(Object.fromEntries(pairs.toReversed())));
     }),

@@ -98,7 +98,7 @@ export function createResponder(options: ResponderOptions): Responder {
   }
 
   async function run(): Promise<Refusal | null> {
-    for (let delayMs = 0; !signal.aborted; ) {
+    for (let delayMs = 0; !signal.aborted;) {
       const beganAtMs = clock.monotonicMs();
       const { why, wasAttached } = await attend();
       if (why === null || why.code === 'agent-removed' || why.code === 'agent-replaced') return why;

@@ -75,15 +75,15 @@ test('a gap ends the session, and so does an end that does not read', () => {
   assert.deepEqual([deaf.frameOf(1), deaf.wire.isOpen], ['', false]);
 });
 
-test('any value arrives as it was sent', () => {
+test('any value arrives as it was sent', async () => {
   const { hub, frameOf } = ends();
   const arrives = fc.property(fc.jsonValue({ stringUnit: 'grapheme' }), (event) => {
     assert.equal(canonicalJson(hub.read(frameOf(event as Json))), canonicalJson({ kind: 'event', event }));
   });
-  fc.assert(arrives, SEEDED);
+  await fc.assert(arrives, SEEDED);
 });
 
-test('no text, signed value or damaged frame throws, or is read as another message', () => {
+test('no text, signed value or damaged frame throws, or is read as another message', async () => {
   const frame = ends().frameOf('true');
   const damaged = fc
     .tuple(fc.nat(frame.length), fc.nat(3), fc.string({ maxLength: 2, unit: 'binary' }))
@@ -98,7 +98,7 @@ test('no text, signed value or damaged frame throws, or is read as another messa
     const drops = Object.values(dropped).reduce((sum, count) => sum + count);
     assert.deepEqual([message, drops], message === null ? [null, 1] : [{ kind: 'event', event: 'true' }, 0]);
   });
-  fc.assert(isHarmless, { ...SEEDED, numRuns: 150 });
+  await fc.assert(isHarmless, { ...SEEDED, numRuns: 150 });
 });
 
 test('a name that cannot be signed is no opening', () => {

@@ -4,8 +4,7 @@ import type { RefusalAnswer } from './common.ts';
 
 /** A daemon's reply: a value, or a refusal with reason and remedy. An unreachable daemon is also a refusal. */
 export type Answer<T> =
-  | { readonly ok: true; readonly value: T }
-  | { readonly ok: false; readonly refusal: RefusalAnswer };
+  { readonly ok: true; readonly value: T } | { readonly ok: false; readonly refusal: RefusalAnswer };
 
 export const answered = <T>(value: T): Answer<T> => ({ ok: true, value });
 

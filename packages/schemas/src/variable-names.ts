@@ -1,14 +1,6 @@
 /** What a variable is for, by its name. */
 export type Purpose =
-  | 'port'
-  | 'host'
-  | 'state-path'
-  | 'state-root'
-  | 'state-file'
-  | 'state-url'
-  | 'secret'
-  | 'known'
-  | 'other';
+  'port' | 'host' | 'state-path' | 'state-root' | 'state-file' | 'state-url' | 'secret' | 'known' | 'other';
 
 /** A setting that concerns a secret but is not one. */
 const ABOUT_A_SECRET =

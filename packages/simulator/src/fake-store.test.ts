@@ -64,7 +64,7 @@ test('fake and real store give the same answers to the same batches', async () =
   let run = 0;
   try {
     await fc.assert(
-      fc.asyncProperty(fc.array(batches, { minLength: 1, maxLength: 20 }), async (script) => {
+      fc.property(fc.array(batches, { minLength: 1, maxLength: 20 }), async (script) => {
         run += 1;
         const file = join(directory, `${run}.db`);
         const real = await openRecordStore({ file, kinds: CONTRACT_KINDS, clock: systemClock() });

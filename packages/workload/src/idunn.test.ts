@@ -58,7 +58,8 @@ test('outside of Idunn the program is told so, and how to go on', async () => {
 });
 
 test('a program with state says which schema it means, or does not start', async (t) => {
-  await assert.rejects(managed(t, {}, { stateSchema: undefined as never }), code('workload-schema-undeclared'));
+  const undeclared = { stateSchema: undefined } as unknown as ConnectOptions;
+  await assert.rejects(managed(t, {}, undeclared), code('workload-schema-undeclared'));
 });
 
 test('I5: a second process of one activation is refused', async (t) => {

@@ -186,7 +186,7 @@ export class Deeds {
 function fill(file: string): void {
   const descriptor = openSync(file, 'a');
   try {
-    for (let bytes = 1 << 20; bytes >= 4_096; ) {
+    for (let bytes = 1 << 20; bytes >= 4_096;) {
       try {
         writeSync(descriptor, Buffer.alloc(bytes, 1));
       } catch (error) {

@@ -39,7 +39,7 @@ export class Library {
 
   /** Adds whole albums until they take `diskBytes`. */
   fill(diskBytes: number): void {
-    for (let taken = 0; taken < diskBytes; ) {
+    for (let taken = 0; taken < diskBytes;) {
       for (const mean of SIZES) {
         const bytes = Math.round(mean * (0.5 + Math.random()));
         this.#files.push(this.#write(bytes));

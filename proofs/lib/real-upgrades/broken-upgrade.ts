@@ -5,14 +5,7 @@ import { type App, newest, type Site } from './app.ts';
 
 /** What could notice the fault first, as a report of it suggests. */
 export type Kind =
-  | 'public errors'
-  | 'logged-in reads'
-  | 'comparison'
-  | 'rows'
-  | 'browser'
-  | 'login'
-  | 'jobs'
-  | 'nothing';
+  'public errors' | 'logged-in reads' | 'comparison' | 'rows' | 'browser' | 'login' | 'jobs' | 'nothing';
 
 /** An upgrade that starts and passes its health check, but that its users would call broken. */
 export interface BrokenUpgrade {

@@ -76,7 +76,7 @@ export class Writers {
 /** The ids of all writes that the service has, in its order. */
 export async function stored(host: Host, example: Example): Promise<readonly string[]> {
   const ids: string[] = [];
-  for (let from = 1; ; ) {
+  for (let from = 1; ;) {
     const page = JSON.parse(await ask(host, example, `?from=${from}&limit=1000`)) as Record<
       string,
       { seq: number; id: string }[]

@@ -26,7 +26,7 @@ const STATEMENTS = {
 
 function migrate(isDue) {
   for (const { at, kind } of changes.filter(isDue)) {
-    if (database.prepare('PRAGMA user_version').get().user_version >= at) continue;
+    if (Number(database.prepare('PRAGMA user_version').get().user_version) >= at) continue;
     database.exec(`BEGIN IMMEDIATE; ${STATEMENTS[kind](at)}; PRAGMA user_version = ${at}`);
     note(kind);
     database.exec('COMMIT');

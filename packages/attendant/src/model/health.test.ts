@@ -29,9 +29,9 @@ test('F11: a verdict takes as many readings of one kind in a row as the contract
   }
 });
 
-test('F11: whatever is read, a verdict that changes is the one of the last readings in a row', () => {
+test('F11: whatever is read, a verdict that changes is the one of the last readings in a row', async () => {
   const thresholds = fc.record({ successes: fc.integer({ min: 1, max: 5 }), failures: fc.integer({ min: 2, max: 5 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(thresholds, fc.array(fc.boolean(), { maxLength: 40 }), (limits, readings) => {
       let health = healthOf('unproven');
       for (const [index, good] of readings.entries()) {

@@ -52,7 +52,7 @@ export class Journal {
   async all<K extends KindName>(kind: K): Promise<readonly Versioned<RecordOf<K>>[]> {
     const { space } = keyOf(kind, '');
     const records: Versioned<RecordOf<K>>[] = [];
-    for (let after: string | undefined; ; ) {
+    for (let after: string | undefined; ;) {
       const page = await this.#store.list(space, kind, after === undefined ? { limit: PAGE } : { limit: PAGE, after });
       records.push(...page.map(({ value, generation }) => ({ value: value as unknown as RecordOf<K>, generation })));
       const last = page.at(-1);

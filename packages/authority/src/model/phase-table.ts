@@ -3,15 +3,7 @@ import { PHASES, type Phase } from './phase.ts';
 
 /** What the engine reads from the world before it calls a phase's decision. */
 export type EvidenceSource =
-  | 'freeze'
-  | 'observer'
-  | 'admitted'
-  | 'claim'
-  | 'successor'
-  | 'predecessor'
-  | 'others'
-  | 'rows'
-  | 'route';
+  'freeze' | 'observer' | 'admitted' | 'claim' | 'successor' | 'predecessor' | 'others' | 'rows' | 'route';
 
 export interface PhaseRow {
   readonly phase: Phase;

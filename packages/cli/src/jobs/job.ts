@@ -61,7 +61,7 @@ async function follow(
   untilMs: number,
   say: (text: string) => void,
 ): Promise<Answer<JobRun>> {
-  for (let attempt = 1; ; ) {
+  for (let attempt = 1; ;) {
     const listed = await client.jobs(submitted.target);
     if (!listed.ok) return listed;
     const job = listed.value.jobs.find((entry) => entry.job === submitted.job);

@@ -54,7 +54,7 @@ async function bringBackTogether(
 
   // An ordinary `up` would also start a provider, even one whose data is not restored yet. So a target that lacks a
   // provider is postponed to the next round, until a round makes no progress.
-  for (let previousCount = Number.POSITIVE_INFINITY; waiting.length < previousCount; ) {
+  for (let previousCount = Number.POSITIVE_INFINITY; waiting.length < previousCount;) {
     previousCount = waiting.length;
     const postponed: TargetRecovery[] = [];
     for (const recovery of waiting) {

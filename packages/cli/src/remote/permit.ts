@@ -20,8 +20,7 @@ export interface Asking {
 
 /** The request that is forwarded to the daemon. It is rebuilt from the checked values, so the two cannot differ. */
 export type Permitted =
-  | { readonly path: string; readonly body: 'none' | 'bytes' | { readonly json: unknown } }
-  | { readonly denied: string };
+  { readonly path: string; readonly body: 'none' | 'bytes' | { readonly json: unknown } } | { readonly denied: string };
 
 /** The requests that `up` makes under `/v1/targets/TARGET/`, each with its allowed parameters. */
 const TARGET_ROUTES: Readonly<Record<string, readonly string[]>> = {

@@ -156,7 +156,7 @@ test('a password with a dollar sign is stored and named; a reference to a line a
 });
 
 for (const [tool, { format, line, head = '', loses }] of Object.entries(WRITERS)) {
-  test(`${tool} comes back exactly with its format; without, exactly or with the line named`, () => {
+  test(`${tool} comes back exactly with its format; without, exactly or with the line named`, async () => {
     const property = fc.property(variables, (values) => {
       fc.pre(!values.some((value) => loses?.test(value)));
       const written = values.map((value, at) => [`Name_${at}`, value] as const);
@@ -170,13 +170,14 @@ for (const [tool, { format, line, head = '', loses }] of Object.entries(WRITERS)
         Object.fromEntries(written),
       );
     });
-    fc.assert(property, { seed: SEED, numRuns: 500 });
+    await fc.assert(property, { seed: SEED, numRuns: 500 });
   });
 }
 
-test('what the format shell accepts, a real shell reads alike', { skip: process.platform === 'win32' }, () => {
+test('what the format shell accepts, a real shell reads alike', { skip: process.platform === 'win32' }, async () => {
   const unit = fc.constantFrom(...'\\\\""\'\'$#=!{} \nab'.split(''), '$B');
-  const accepted = fc.sample(fc.string({ unit, maxLength: 8 }), { seed: SEED, numRuns: 3_000 }).flatMap((text) => {
+  const texts = await fc.sample(fc.string({ unit, maxLength: 8 }), { seed: SEED, numRuns: 3_000 });
+  const accepted = texts.flatMap((text) => {
     const { entries, faults } = parseEnvFile(Buffer.from(`B=above\nA=${text}\n`), 'shell');
     return faults.length === 0 && entries.length === 2 ? [{ text, value: entries[1]?.value }] : [];
   });

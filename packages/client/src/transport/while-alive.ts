@@ -20,7 +20,7 @@ export async function whileAlive<T>({ beat, work, silent, everyMs = PULSE_MS }: 
   const over = new AbortController();
   const { signal } = over;
   const silence = async (): Promise<T> => {
-    for (let beats = true; beats && !signal.aborted; ) {
+    for (let beats = true; beats && !signal.aborted;) {
       await pause(everyMs, signal);
       if (signal.aborted) break;
       beats = await Promise.race([beat(signal).then(() => true), pause(everyMs, signal).then(() => false)]);

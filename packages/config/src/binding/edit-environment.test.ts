@@ -44,9 +44,9 @@ test('setting a new variable and unsetting it leaves the file as it was', () => 
   assert.equal(withVariable(withVariable(text, 'C', { text: 'x' }), 'C', null), text);
 });
 
-test('any text comes back as it was given', () => {
+test('any text comes back as it was given', async () => {
   const awkward = fc.constantFrom('', 'a=b', '{endpoint-port}', `"'\\`, 'a\r\nb\n', '\u007f\u001b', '$& $1', '"""');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(awkward, fc.string({ unit: 'binary' })), (text) => {
       assert.deepEqual(valuesOf(withVariable('', 'A', { text })), { environment: { A: { text, always: true } } });
     }),

@@ -11,11 +11,7 @@ import type {
 
 /** The external manager that starts and supervises a program instead of the daemon. */
 export type ManagerContract =
-  | SystemdContract
-  | ContainerContract
-  | NomadContract
-  | KubernetesContract
-  | ProjectContract;
+  SystemdContract | ContainerContract | NomadContract | KubernetesContract | ProjectContract;
 
 /** The managers that run a program on one machine. */
 export type MachineManager = Exclude<ManagerContract, KubernetesContract | ProjectContract>['driver'];

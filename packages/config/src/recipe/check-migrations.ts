@@ -29,7 +29,7 @@ export function checkMigrations(document: Document, { migration = [], state }: S
 
     // Follow the chain of migrations until it reaches the schema that this build writes.
     const visited = new Set([index]);
-    for (let reached = to ?? state.schema; reached !== state.schema; ) {
+    for (let reached = to ?? state.schema; reached !== state.schema;) {
       const next = indexStartingFrom(reached);
       if (next === -1) return fault(`no migration leads on from "${reached}" to state.schema, "${state.schema}"`);
       if (visited.has(next)) return fault(`it leads into a cycle at "${reached}"`, next);

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { LadderAnswer } from '@idunn/client';
 import type { DirectoryOwner, Fleet } from '@idunn/config';
-import { type Clock, isCode, type Json, type Outcome, ok, parseJsonOrNull, refusal, refused } from '@idunn/kernel';
+import { type Clock, isCode, type Outcome, ok, parseJsonOrNull, refusal, refused } from '@idunn/kernel';
 import { ownInstallation } from '@idunn/kernel/helper';
 import { runToEnd } from '@idunn/kernel/programs';
 import { ladderAnswer, problem } from '@idunn/schemas';
@@ -45,7 +45,7 @@ export async function readLadder(
   }
   const remedy =
     why.code === 'ladder-file-unreadable' ? 'Make the file, or correct [ladder] in fleet.toml.' : why.remedy;
-  return refused(refusal(why.code, why.reason, { remedy, ...(why.detail ? { detail: why.detail as Json } : {}) }));
+  return refused(refusal(why.code, why.reason, { remedy, ...(why.detail ? { detail: why.detail } : {}) }));
 }
 
 /**

@@ -93,7 +93,7 @@ export async function readComposeTexts(
   const read: ComposeReader = (path) => cached(path) ?? void wanted.add(path);
   const buildEnvFiles = new Set<string>();
 
-  for (let done = 0; done < Math.min(wanted.size, READ_LIMITS.files); ) {
+  for (let done = 0; done < Math.min(wanted.size, READ_LIMITS.files);) {
     for (const path of [...wanted].slice(done, READ_LIMITS.files)) {
       done += 1;
       const mayRead = !posix.isAbsolute(path) && !cached(path) && (request !== undefined || isTracked(path));

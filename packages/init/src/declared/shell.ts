@@ -112,13 +112,13 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
 
     const list = (when: Truth): Truth => {
       let status: Truth = true;
-      for (; at < tokens.length && !CLOSES.test(tokens[at] ?? '') && !limits.arePassed; ) {
+      for (; at < tokens.length && !CLOSES.test(tokens[at] ?? '') && !limits.arePassed;) {
         if (take('\n') || take(';') || take('&')) continue;
         const [checksBefore, wasChecked] = [checks, may.beChecked];
         status = command(when);
         const firstTest = tested;
         for (let operator = tokens[at]; operator === '&&' || operator === '||'; operator = tokens[at]) {
-          for (at++; take('\n'); );
+          for (at++; take('\n'););
           // `a || b` is evaluated as `!(!a && !b)`.
           const flip = (one: Truth): Truth => (operator === '||' ? not(one) : one);
           if (firstTest && firstTest !== tested) firstTest.block.test = null;
@@ -167,7 +167,7 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
       } else if (take('case')) {
         const [subject = ''] = takeUntil(/^in$/);
         const [word = ''] = isUncertain(subject) ? [UNKNOWN] : wordsIn(subject, scope, '');
-        for (let isReached = when; at < tokens.length && !limits.arePassed && !take('esac'); ) {
+        for (let isReached = when; at < tokens.length && !limits.arePassed && !take('esac');) {
           if (take('\n') || take(';;')) continue;
           const patterns = takeUntil(/^\)$/).flatMap((one) => wordsIn(one, scope, ''));
           const fits = (one: string): boolean => one === '*' || one === word || posix.matchesGlob(word, one);

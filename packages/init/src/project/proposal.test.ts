@@ -131,7 +131,7 @@ test('an open admin tool is not shown to be the main website beside a protected 
   assert.equal(proposeWebsites(survey).isMainShown, false);
 });
 
-test('whatever a file declares, its proposal has each address once, and drops no protection', () => {
+test('whatever a file declares, its proposal has each address once, and drops no protection', async () => {
   const anyRoute = fc
     .tuple(
       fc.constantFrom('web', 'api'),
@@ -146,7 +146,7 @@ test('whatever a file declares, its proposal has each address once, and drops no
       ),
     )
     .map(([name, domain, path, more]) => route(name, domain + path, more));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyRoute, { maxLength: 6 }), fc.boolean(), (routes, takesDomains) => {
       const survey = surveyOf(...routes);
       const { websites } = proposeWebsites(survey);

@@ -92,7 +92,7 @@ export async function drive(
   first: Adoption,
   driver: Driver,
 ): Promise<{ readonly adoption: Adoption; readonly stuck: RefusalAnswer | null }> {
-  for (let adoption = first; ; ) {
+  for (let adoption = first; ;) {
     await driver.record(adoption);
     const { phase } = adoption;
     if (phase === 'adopted') return { adoption, stuck: null };

@@ -73,7 +73,7 @@ export function parseInstructions(source: string): ParsedDockerfile {
 
   const escapeCharacter = directives.get('escape') === '`' ? '`' : '\\';
   const instructions: Instruction[] = [];
-  for (let at = 0; at < lines.length; ) {
+  for (let at = 0; at < lines.length;) {
     const line = at + 1;
     let joined = lines[at++] ?? '';
     if (isSkipped(joined)) continue;

@@ -58,7 +58,7 @@ function firstInvalidByte(
   source: Uint8Array,
 ): { readonly at: number; readonly byte: number | undefined } {
   let offset = 0;
-  for (let from = 0; ; ) {
+  for (let from = 0; ;) {
     const at = text.indexOf(REPLACEMENT_CHARACTER, from);
     offset += Buffer.byteLength(text.slice(from, at));
     const isInSource = source[offset] === 0xef && source[offset + 1] === 0xbf && source[offset + 2] === 0xbd;

@@ -61,7 +61,7 @@ function next(pattern: RegExp, text: string, from: number): RegExpExecArray | nu
 
 function readAttributes(html: string, from: number): { attributes: Attributes; end: number } {
   const attributes = new Map<string, string>();
-  for (let end = from; ; ) {
+  for (let end = from; ;) {
     const [whole = '', name, ...values] = next(ATTRIBUTE, html, end) ?? [];
     end += whole.length;
     if (name === undefined) return { attributes, end };

@@ -60,7 +60,7 @@ function appendLine(file: string, draft: AuditDraft): Outcome<AuditLine> {
 
     const lines = [...(recovery === null ? [] : [asLine(recovery)]), text];
     const bytes = Buffer.from(`${unfinished ? '\n' : ''}${lines.join('\n')}\n`);
-    for (let at = 0; at < bytes.length; ) at += writeSync(log, bytes, at);
+    for (let at = 0; at < bytes.length;) at += writeSync(log, bytes, at);
     fsyncSync(log);
     return ok(line);
   } finally {
@@ -87,7 +87,7 @@ interface End {
 function readLogEnd(log: number): End | null {
   const { size } = fstatSync(log);
   const tail = Buffer.alloc(Math.min(size, TAIL_BYTES));
-  for (let at = 0; at < tail.length; ) {
+  for (let at = 0; at < tail.length;) {
     const read = readSync(log, tail, at, tail.length - at, size - tail.length + at);
     if (read === 0) return null;
     at += read;

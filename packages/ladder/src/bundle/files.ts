@@ -23,7 +23,7 @@ export const createFile = (path: string, mode = 0o600): Promise<FileHandle> => o
 
 /** Writes a whole chunk, even if the system accepts only part of it at a time. */
 export async function writeAll(file: FileHandle, chunk: Uint8Array): Promise<void> {
-  for (let at = 0; at < chunk.length; ) at += (await file.write(chunk, at)).bytesWritten;
+  for (let at = 0; at < chunk.length;) at += (await file.write(chunk, at)).bytesWritten;
 }
 
 /** Renames a complete, synced file, and makes the new name durable. */

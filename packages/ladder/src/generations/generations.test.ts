@@ -61,9 +61,9 @@ test('generations come newest first, of the slot’s name and its namespace, and
   );
 });
 
-test('over random times: a name is read back as its minute, and order is that of time', () => {
+test('over random times: a name is read back as its minute, and order is that of time', async () => {
   const time = fc.integer({ min: 0, max: Date.UTC(9999, 11, 31) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(time, { maxLength: 6 }), (times) => {
       const names = times.map((atMs) => ladder.generationName('qa', atMs));
       const made = ladder.generationsOf(qa, names).map(({ madeAtMs }) => madeAtMs);

@@ -41,9 +41,9 @@ function referencesTo({ name, namespace, hosts, guarded }: ladder.Slot): readonl
   ];
 }
 
-test('over random baselines and configurations no merge lowers a guarded slot, by any reference to it', () => {
+test('over random baselines and configurations no merge lowers a guarded slot, by any reference to it', async () => {
   let loaded = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(looseSlots, looseSlots, fc.boolean(), (declared, configured, report) => {
       const baseline = ladder.createRegistry(declared);
       const config = ladder.createRegistry(configured);
@@ -70,9 +70,9 @@ test('over random baselines and configurations no merge lowers a guarded slot, b
   assert.ok(loaded > 50, `only ${loaded} merges were loaded`);
 });
 
-test('no ladder with a circle, an ambiguity or unguarded production is ever a registry', () => {
+test('no ladder with a circle, an ambiguity or unguarded production is ever a registry', async () => {
   let refused = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(someSlots, (slots) => {
       const registry = ladder.createRegistry(slots);
       if (!registry.ok) refused += 1;
@@ -106,7 +106,7 @@ test('no reference by any identity reaches a change of a guarded slot without bo
     BOTH_KEYS,
   );
   await fc.assert(
-    fc.asyncProperty(looseSlots, keys, async (declared, given) => {
+    fc.property(looseSlots, keys, async (declared, given) => {
       const made = ladder.createRegistry(declared);
       if (!made.ok) return;
       const registry = made.value;

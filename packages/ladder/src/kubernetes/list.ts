@@ -46,7 +46,7 @@ async function once(
   query: Readonly<Record<string, string>>,
 ): Promise<Outcome<KubeList<unknown>> | 'expired'> {
   const items: unknown[] = [];
-  for (let token = ''; ; ) {
+  for (let token = ''; ;) {
     const next = token === '' ? {} : { continue: token };
     const asked = await ask(api, { method: 'GET', path, query: { ...query, limit: String(PAGE), ...next } });
     if (asked.kind === 'expired') return 'expired';

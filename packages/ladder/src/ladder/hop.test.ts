@@ -81,8 +81,8 @@ const acyclic = fc
       ),
   );
 
-test('over random ladders: legal is exactly an edge, data mirrors code, rank rises along every edge', () => {
-  fc.assert(
+test('over random ladders: legal is exactly an edge, data mirrors code, rank rises along every edge', async () => {
+  await fc.assert(
     fc.property(acyclic, (some) => {
       const ranks = rank(some);
       for (const from of some.slots) {

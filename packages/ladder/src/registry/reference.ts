@@ -2,10 +2,7 @@ import { canonicalHost, canonicalHostOfUrl, withoutCredentials } from '../ladder
 
 /** A reference to a slot. Bare text is not enough, so the caller must say what kind of text it is. */
 export type TargetRef =
-  | { readonly slot: string }
-  | { readonly namespace: string }
-  | { readonly host: string }
-  | { readonly url: string };
+  { readonly slot: string } | { readonly namespace: string } | { readonly host: string } | { readonly url: string };
 
 export type ReferenceKind = 'slot' | 'namespace' | 'host' | 'url';
 

@@ -126,7 +126,7 @@ async function write(store: RecordStore, mutations: readonly Mutation[]): Promis
 const PAGE = 1_000;
 
 async function* everyRecord(store: RecordStore, kind: 'incarnation' | 'anchor'): AsyncGenerator<StoredRecord> {
-  for (let after = ''; ; ) {
+  for (let after = ''; ;) {
     const page = await store.list('journal', kind, { after, limit: PAGE });
     yield* page;
     const last = page.at(-1);

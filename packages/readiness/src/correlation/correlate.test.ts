@@ -142,7 +142,7 @@ test('I4: each disagreement has its code, is shown beside what is present, and b
   }
 });
 
-test('I4, I5: Ready is exactly the conjunction of its rules', () => {
+test('I4, I5: Ready is exactly the conjunction of its rules', async () => {
   const inputs = fc.record({
     state: fc.constantFrom('warming', 'active', 'degraded', 'failed'),
     epoch: fc.option(fc.integer({ min: 1, max: 9 })),
@@ -151,7 +151,7 @@ test('I4, I5: Ready is exactly the conjunction of its rules', () => {
     current: fc.constantFrom('activation-1', 'activation-2'),
     isObserved: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(inputs, ({ state, epoch, pid, ageMs, current, isObserved }) => {
       const { obstacles, present } = correlate({
         ...agreed,

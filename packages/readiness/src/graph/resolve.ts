@@ -168,7 +168,7 @@ class Resolver {
    */
   #refuse(target: string, why: Refusal): Outcome<never> {
     const steps: string[] = [];
-    for (let at = target; !this.#requested.has(at); ) {
+    for (let at = target; !this.#requested.has(at);) {
       const [first] = this.#reached.get(at) ?? [];
       if (first === undefined) throw new Error(`nobody needs ${at}`);
       steps.push(`${first[0]} → needs ${needText(first[1])} → `);

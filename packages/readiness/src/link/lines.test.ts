@@ -5,9 +5,9 @@ import { lineReader, lineSplitter } from './lines.ts';
 
 fc.configureGlobal({ seed: 1 });
 
-test('lines come out whole, however the stream was cut', () => {
+test('lines come out whole, however the stream was cut', async () => {
   const line = fc.string({ unit: 'grapheme', maxLength: 20 }).map((text) => text.replaceAll('\n', ' '));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(line), fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1 }), (lines, sizes) => {
       const bytes = Buffer.from(lines.map((text) => `${text}\n`).join(''));
       const splitter = lineSplitter();

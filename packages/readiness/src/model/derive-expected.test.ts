@@ -50,11 +50,11 @@ test('I4: no further field can enter Expected, at any depth', () => {
   }
 });
 
-test('I4: no field of Expected takes an absolute or climbing path, wherever a word is', () => {
+test('I4: no field of Expected takes an absolute or climbing path, wherever a word is', async () => {
   const paths = fc
     .array(fc.stringMatching(/^[a-z.]{1,8}$/), { minLength: 1, maxLength: 5 })
     .chain((parts) => fc.constantFrom(`/${parts.join('/')}`, `../${parts.join('/')}`, `a/../${parts.join('/')}`));
-  fc.assert(
+  await fc.assert(
     fc.property(paths, (path) => {
       const places = [
         { ...expected, fleet: path },

@@ -94,7 +94,7 @@ test('a presence with a field too many, a state of its own, or too long a detail
   }
 });
 
-test('I4: no change to an envelope is ever accepted', () => {
+test('I4: no change to an envelope is ever accepted', async () => {
   const honest = signPresence(samplePresence());
   const flip = (base64: string, at: number, bit: number): string => {
     const bytes = Buffer.from(base64, 'base64');
@@ -103,7 +103,7 @@ test('I4: no change to an envelope is ever accepted', () => {
     return bytes.toString('base64');
   };
   const mutations = fc.record({ part: fc.constantFrom(-1, 0, 1), at: fc.nat(4096), bit: fc.nat(7) });
-  fc.assert(
+  await fc.assert(
     fc.property(mutations, ({ part, at, bit }) => {
       const mutated: Envelope =
         part === -1
@@ -120,12 +120,12 @@ test('I4: no change to an envelope is ever accepted', () => {
   );
 });
 
-test('I5: whatever comes in whatever order, the accepted sequences and epochs only rise', () => {
+test('I5: whatever comes in whatever order, the accepted sequences and epochs only rise', async () => {
   const words = fc.array(
     fc.record({ sequence: fc.integer({ min: 1, max: 8 }), epoch: fc.option(fc.integer({ min: 1, max: 4 })) }),
     { maxLength: 12 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(words, (said) => {
       let trail = NO_TRAIL;
       for (const { sequence, epoch } of said) {

@@ -138,7 +138,7 @@ test('only the activation that is current can be demoted', () => {
   assert.equal(publications.incarnation(key)?.current?.activation.activation, activation.activation);
 });
 
-test('I7: whatever is asked about a candidate, the incumbent beside it keeps what it has', () => {
+test('I7: whatever is asked about a candidate, the incumbent beside it keeps what it has', async () => {
   const candidate = sampleExpected({ health: { kind: 'idunn', freshnessMs: 6_000 } });
   const candidateKey = incarnationKey(candidate);
   const ids = fc.constantFrom('activation-1', 'activation-2', 'activation-3');
@@ -148,7 +148,7 @@ test('I7: whatever is asked about a candidate, the incumbent beside it keeps wha
     ids.map((id) => ({ kind: 'demote', incarnation: candidateKey, activation: id }) as const),
     fc.constant({ kind: 'withdraw', incarnation: candidateKey } as const),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(request, { maxLength: 12 }), (requests) => {
       const publications = publicationsAfter(anchored, published, activated);
       const incumbent = publications.incarnation(key);

@@ -18,8 +18,7 @@ export type GroupMember = Pick<RegionMember, 'identity' | 'address'>;
 
 /** `because` is the rest of a sentence that begins with the member's name. */
 export type GroupVerdict =
-  | { readonly kind: 'confirmed' }
-  | { readonly kind: 'leaving' | 'standby' | 'foreign'; readonly because: string };
+  { readonly kind: 'confirmed' } | { readonly kind: 'leaving' | 'standby' | 'foreign'; readonly because: string };
 
 /** A provider's group, which launches the region's machines. Every call is safe to repeat. */
 export interface MachineGroup {

@@ -73,7 +73,7 @@ export class ArchiveReader implements AsyncDisposable {
   }
 
   async *#take(bytes: number): AsyncGenerator<Uint8Array> {
-    for (let left = bytes; left > 0; ) {
+    for (let left = bytes; left > 0;) {
       if (this.#rest.length === 0) this.#rest = await this.#next();
       const piece = this.#rest.subarray(0, left);
       this.#rest = this.#rest.subarray(piece.length);

@@ -25,9 +25,9 @@ test('I11: links are followed as the kernel would, step by step', () => {
   assert.ok(!inside({ a: 'b', b: 'a' }, 'a'));
 });
 
-test('I11: a link that stays inside has no more ways up than ways down, for any target without links in it', () => {
+test('I11: a link that stays inside goes up no more often than down, for any target without links in it', async () => {
   const part = fc.constantFrom('..', '.', 'd', 'e');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part, { minLength: 1, maxLength: 8 }), fc.integer({ min: 0, max: 3 }), (parts, depth) => {
       const directory = Array.from({ length: depth }, (_, n) => `n${n}`);
       let level = depth;

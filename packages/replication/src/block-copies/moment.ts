@@ -48,7 +48,7 @@ export async function fetchBlocksAt(
 /** A machine that joined after a rekey cannot read the oldest lists. That is an error only if one of them is needed. */
 async function lastBefore(remote: BucketSeries, atMs: number, signal: AbortSignal): Promise<ListHeader | null> {
   let last: number | null = null;
-  for (let among = await remote.lists(); among.length > 0; ) {
+  for (let among = await remote.lists(); among.length > 0;) {
     const middle = Math.floor(among.length / 2);
     const position = among[middle]?.position ?? 0;
     const isBefore = ((await remote.readableHeader(position, signal))?.untilMs ?? atMs) <= atMs;

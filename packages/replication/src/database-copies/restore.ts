@@ -42,7 +42,7 @@ export async function chainAt(
   const pieces = await shelf.list();
   const ordered = pieces.toSorted((a, b) => a.to - b.to);
   let limit = 0;
-  for (let [low, high] = [0, ordered.length - 1]; low <= high; ) {
+  for (let [low, high] = [0, ordered.length - 1]; low <= high;) {
     const middle = (low + high) >> 1;
     const head = await shelf.head(ordered[middle] as StoredPiece);
     if (head.untilMs > atMs) high = middle - 1;

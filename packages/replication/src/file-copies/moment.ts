@@ -69,7 +69,7 @@ function flawsOf({ entries }: FileList, store: FilesMoment): Pick<FetchedFiles, 
  */
 async function lastBefore(lists: Lists, atMs: number, signal: AbortSignal): Promise<FileList | null> {
   let last: FileList | null = null;
-  for (let among = await lists.all(); among.length > 0; ) {
+  for (let among = await lists.all(); among.length > 0;) {
     const middle = Math.floor(among.length / 2);
     const list = await lists.read(among[middle]?.position ?? 0, signal);
     if (list.untilMs <= atMs) last = list;

@@ -66,7 +66,7 @@ export class Fields {
     const end = text.length - 2;
     let lines = '';
     let passedFrom = from;
-    for (let at = from; at < end; ) {
+    for (let at = from; at < end;) {
       const colon = text.indexOf(':', at);
       const next = text.indexOf('\n', colon) + 1;
       const known = knownAt(text, at, colon);

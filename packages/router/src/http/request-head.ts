@@ -26,10 +26,7 @@ export interface RequestHead {
 }
 
 export type RequestFault =
-  | 'request-malformed'
-  | 'request-ambiguous'
-  | 'request-unforwardable'
-  | 'request-upgrade-unsupported';
+  'request-malformed' | 'request-ambiguous' | 'request-unforwardable' | 'request-upgrade-unsupported';
 
 /**
  * Parses a complete head, given as Latin-1. Rejects anything that a service could parse differently from the router.

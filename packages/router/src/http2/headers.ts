@@ -41,7 +41,7 @@ export const trailersOf = (raw: readonly string[]): string | null => readTrailer
 /** Converts field lines to alternating names and values. */
 function toFlatList(lines: string): string[] {
   const list: string[] = [];
-  for (let at = 0; at < lines.length; ) {
+  for (let at = 0; at < lines.length;) {
     const colon = lines.indexOf(':', at);
     const next = lines.indexOf('\n', colon) + 1;
     const name = lines.slice(at, colon).toLowerCase();

@@ -8,8 +8,7 @@ import { whyWebsitesConflict } from './websites.ts';
 
 /** The process that must own a member's listener, and its Unix socket if it uses one instead of a port. */
 export type MemberProcess =
-  | 'gone'
-  | { readonly pid: number; readonly startTime: string; readonly bootId: string; readonly socket?: string };
+  'gone' | { readonly pid: number; readonly startTime: string; readonly bootId: string; readonly socket?: string };
 
 /** Routers of earlier builds kept members without their process. */
 export type StagedMember = RouteMember & { readonly process?: MemberProcess };

@@ -14,10 +14,10 @@ function frame(opcode: number, bytes: number, masked: boolean): Buffer {
   return Buffer.concat([head, length, Buffer.alloc(masked ? 4 : 0, 0x88), Buffer.alloc(bytes, 0x88)]);
 }
 
-test('frames end where they end, however the bytes are cut', () => {
+test('frames end where they end, however the bytes are cut', async () => {
   const sizes = constantFrom(0, 1, 125, 126, 127, 65_535, 65_536);
   const oneFrame = record({ opcode: constantFrom(0, 1, 2, 9, 10), bytes: sizes, masked: boolean() });
-  check(
+  await check(
     property(array(oneFrame, { minLength: 1, maxLength: 5 }), array(nat(9_000), { maxLength: 40 }), (list, cuts) => {
       const whole = list.map(({ opcode, bytes, masked }) => frame(opcode, bytes, masked));
       const ends = new Set<number>();
@@ -28,7 +28,7 @@ test('frames end where they end, however the bytes are cut', () => {
       let at = 0;
       for (const cut of [...cuts.map((size) => size + 1), bytes.length]) {
         const chunk = bytes.subarray(at, at + cut);
-        for (let place = 0; place < chunk.length; ) {
+        for (let place = 0; place < chunk.length;) {
           place = frames.walk(chunk, place);
           if (frames.between) seen.add(at + place);
         }

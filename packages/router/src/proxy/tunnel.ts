@@ -98,7 +98,7 @@ export class Tunnel {
     if (this.#muted) return;
     const frames = this.#frames;
     if (frames === null) return this.#send(chunk);
-    for (let end = 0; end < chunk.length; ) {
+    for (let end = 0; end < chunk.length;) {
       end = frames.walk(chunk, end);
       if (!this.#told || !frames.between) continue;
       this.#send(chunk.subarray(0, end));

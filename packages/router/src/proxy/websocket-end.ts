@@ -43,5 +43,5 @@ export function watchWebSocketEnd(client: Detached, backend: Detached, report: (
 }
 
 function walk(frames: Frames, chunk: Buffer): void {
-  for (let at = 0; at < chunk.length; ) at = frames.walk(chunk, at);
+  for (let at = 0; at < chunk.length;) at = frames.walk(chunk, at);
 }

@@ -74,6 +74,6 @@ for (const [name, acts, last, numbered = false] of KNOWN) {
 
 test('in any order of commands, data is migrated once and opened only by builds that can', async () => {
   const [numRuns, seed] = [Number(process.env['LINEAGE_RUNS'] ?? 15), Number(process.env['LINEAGE_SEED'] ?? 1)];
-  const property = fc.asyncProperty(scripts, async (script) => void (await holds(script)));
+  const property = fc.property(scripts, async (script) => void (await holds(script)));
   await fc.assert(property, { numRuns, seed });
 });

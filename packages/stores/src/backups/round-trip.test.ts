@@ -18,7 +18,7 @@ const RUNS = { seed: Number(process.env['SEED'] ?? 1), numRuns: Number(process.e
 const storesIn = (root: string): readonly string[] => STATE.stores.flatMap(({ path }) => describe(root, path));
 
 test('generated trees and databases come back from a backup equal, and the state stays as it was', async () => {
-  const property = fc.asyncProperty(trees, databases, async (tree, database) => {
+  const property = fc.property(trees, databases, async (tree, database) => {
     await using ends = new AsyncDisposableStack();
     const top = ends.adopt(mkdtempSync(join(tmpdir(), 'idunn round trip ')), removeTree);
     const [from, to, file, back] = [join(top, 'state'), join(top, 'copy'), join(top, 'backup'), join(top, 'back')];

@@ -36,7 +36,7 @@ export function cloneLogged(from: SourceFile, to: string): boolean {
   if (file === null || !clone(openSync(file.path, 'r'), to, WHOLE_FILE)) return false;
   const log = beside(from, '-wal');
   const head = (): string | undefined => bytesAt(log, LOG_HEAD_BYTES)?.toString('hex');
-  for (let before: string | undefined; before !== head(); ) {
+  for (let before: string | undefined; before !== head();) {
     before = head();
     using pinned = pinSource(log);
     if (pinned !== null) copyFileSync(pinned.path, `${to}-wal`, constants.COPYFILE_FICLONE);

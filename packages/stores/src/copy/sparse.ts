@@ -32,7 +32,7 @@ export function writeSparse(descriptor: number, bytes: Uint8Array, position: num
   const writeUpTo = (end: number): void => {
     while (written < end) written += writeSync(descriptor, bytes, written, end - written, position + written);
   };
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     const end = Math.min(bytes.length, offset + BLOCK_BYTES - ((position + offset) % BLOCK_BYTES));
     if (ZEROS.compare(bytes, offset, end, 0, end - offset) === 0) {
       writeUpTo(offset);

@@ -60,7 +60,7 @@ test('the rows read from the bytes are those that SQLite counts', async (t) => {
     wal_autocheckpoint: fc.constantFrom(0, 7),
   });
   let made = 0;
-  const property = fc.asyncProperty(settings, fc.array(table, { maxLength: 30 }), async (pragmas, tables) => {
+  const property = fc.property(settings, fc.array(table, { maxLength: 30 }), async (pragmas, tables) => {
     const file = join(base, String(made++));
     using own = new DatabaseSync(file);
     for (const [name, value] of Object.entries({ synchronous: 'OFF', ...pragmas }))

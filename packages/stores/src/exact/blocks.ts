@@ -35,7 +35,7 @@ export function copyBlocks(source: number, target: number, watch: BlockWatch, wr
   if (size === 0 || cloneFile(source, target, written)) return;
 
   const hasHoles = isSparse(status);
-  for (let position = 0; position < size; ) {
+  for (let position = 0; position < size;) {
     // Skip a range only if it is a hole in both files.
     if (hasHoles) position = Math.min(nextData(source, position, size), nextData(target, position, size));
     const length =
@@ -111,6 +111,6 @@ export const punchHole = (file: number, position: number, length: number): boole
   systemCalls()?.fallocate(file, PUNCH_HOLE, BigInt(position), BigInt(length)) === 0;
 
 function write(target: number, from: number, end: number, position: number): void {
-  for (let offset = from; offset < end; )
+  for (let offset = from; offset < end;)
     offset += writeSync(target, sourceBuffer, offset, end - offset, position + offset);
 }

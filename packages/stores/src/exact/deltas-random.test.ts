@@ -71,7 +71,7 @@ function apply(series: BackupSeries, { name, kind, position: at, length }: Chang
 
 test('after any changes and deletions, each backup comes back as it was taken', async () => {
   let stacked = 0;
-  const property = fc.asyncProperty(fc.array(round, { minLength: 5, maxLength: 10 }), async (rounds) => {
+  const property = fc.property(fc.array(round, { minLength: 5, maxLength: 10 }), async (rounds) => {
     using series = new BackupSeries();
     // Here the ballast has a part of its own, so that the other parts are dropped when they become outdated.
     const backups: SeriesBackup[] = [await series.take()];

@@ -53,7 +53,7 @@ export async function* statementsOf(bytes: DumpBytes): AsyncGenerator<string> {
   let hasEscapes = true;
 
   function* completeStatements(): Generator<string> {
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const delimiter = matchAt(DELIMITER, text, at);
       if (delimiter?.[1]) tokens = tokensFor(delimiter[1]);
       const skipped = delimiter ?? matchAt(BETWEEN, text, at);

@@ -75,7 +75,7 @@ export function readOwnerClaim(root: string): Evidence<OwnerClaim> {
  * present (I10).
  */
 export function claimedAbove(root: string): string | null {
-  for (let at = realpathSync(root); at !== dirname(at); ) {
+  for (let at = realpathSync(root); at !== dirname(at);) {
     at = dirname(at);
     const claim = readClaimFile(at);
     if (claim.kind !== 'absent') return at;

@@ -4,10 +4,7 @@ import type { LeasePort } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
 
 export type WorkerMethod =
-  | Exclude<keyof LeasePort, 'openRole' | 'lockOut' | 'writers'>
-  | 'exchange'
-  | 'finishExchange'
-  | 'release';
+  Exclude<keyof LeasePort, 'openRole' | 'lockOut' | 'writers'> | 'exchange' | 'finishExchange' | 'release';
 
 export interface WorkerCall {
   readonly id: number;

@@ -24,12 +24,12 @@ test('a relinquish of what is not held changes nothing', () => {
   assert.deepEqual(onRelinquish(NO_LEASE, request), NO_LEASE);
 });
 
-test('I1: whatever comes in whatever order, an epoch that the row refused is never written under again', () => {
+test('I1: whatever comes in whatever order, an epoch that the row refused is never written under again', async () => {
   const event = fc.record({
     kind: fc.constantFrom('grant', 'relinquish', 'refused', 'named'),
     epoch: fc.integer({ min: 1, max: 6 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(event, { maxLength: 30 }), (events) => {
       let lease: Lease = NO_LEASE;
       let refused = 0;

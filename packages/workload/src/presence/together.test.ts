@@ -5,8 +5,8 @@ import { repeatDelayMs } from './together.ts';
 
 fc.configureGlobal({ seed: 1 });
 
-test('a long period ends at a moment that all programs share, less than five seconds early and never late', () => {
-  fc.assert(
+test('a long period ends at a moment that all programs share, under five seconds early and never late', async () => {
+  await fc.assert(
     fc.property(fc.double({ min: 0, max: 1e10, noNaN: true }), fc.integer({ min: 50_000 }), (nowMs, everyMs) => {
       const delayMs = repeatDelayMs(nowMs, everyMs);
       assert.ok(delayMs <= everyMs && delayMs > everyMs - 5_000, `${delayMs}`);

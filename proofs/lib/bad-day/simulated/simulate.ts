@@ -148,7 +148,7 @@ class SimulatedServer implements Server {
   readonly #ask: Ask = async <T>(question: (engine: EngineApi, daemon: WatchingDaemon) => Promise<T | undefined>) => {
     const { time } = this.simulation;
     const answers: T[] = [];
-    for (const untilMs = time.nowMs + ASK.limitMs; time.nowMs < untilMs; ) {
+    for (const untilMs = time.nowMs + ASK.limitMs; time.nowMs < untilMs;) {
       const { engine } = this.simulation;
       if (engine !== null && engine === this.#started && this.#daemon !== null) {
         void question(engine, this.#daemon).then((answer) => answer === undefined || answers.push(answer));

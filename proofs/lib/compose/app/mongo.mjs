@@ -31,7 +31,7 @@ function encode(document) {
 /** An array becomes an object whose keys are its indexes. Of the numbers, only doubles are read. */
 function decode(bytes) {
   const document = {};
-  for (let at = 4; bytes[at] !== 0; ) {
+  for (let at = 4; bytes[at] !== 0;) {
     const [type, start] = [bytes[at], bytes.indexOf(0, at + 1) + 1];
     const name = bytes.toString('utf8', at + 1, start - 1);
     at = start + (SIZE[type] ?? bytes.readInt32LE(start) + (type === TYPE.string ? 4 : 0));

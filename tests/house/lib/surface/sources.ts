@@ -2,7 +2,7 @@ import { globSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CALLS, type CallName } from '@idunn/schemas/calls';
 import * as shapes from '@idunn/schemas/shapes';
-import type { Node } from 'typescript/unstable/ast';
+import type { Node } from 'typescript/ast';
 import {
   isCallExpression,
   isPropertyAccessExpression,
@@ -10,8 +10,8 @@ import {
   isPropertySignatureDeclaration,
   isShorthandPropertyAssignment,
   isStringLiteral,
-} from 'typescript/unstable/ast/is';
-import { API, type Checker, type Program, type Symbol, SymbolFlags, type Type } from 'typescript/unstable/sync';
+} from 'typescript/ast/is';
+import { API, type Checker, type Program, type Symbol, SymbolFlags, type Type } from 'typescript/sync';
 import { type Manifest, ROOT } from '../repository.ts';
 import type { IsSurface } from './public.ts';
 import { type Entries, isInside, oneOf, type Surface, type Tree } from './tree.ts';
@@ -51,7 +51,7 @@ export function sourceSurface(
   const api = new API({ cwd: ROOT });
   try {
     const config = join(import.meta.dirname, 'tsconfig.json');
-    const project = api.updateSnapshot({ openProjects: [config] }).getProject(config);
+    const project = api.createSnapshot({ openProjects: [config] }).getConfiguredProject(config);
     if (project === undefined) throw new Error(`${config} is no project`);
     const { checker, program } = project;
     const reader = new TypeReader(checker);

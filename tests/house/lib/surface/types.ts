@@ -7,7 +7,7 @@ import {
   SymbolFlags,
   type Type,
   TypeFlags,
-} from 'typescript/unstable/sync';
+} from 'typescript/sync';
 import { alternativesOf, type Inside, oneOf, type Tree } from './tree.ts';
 
 /** An exported list of so many words has a name of its own; a shorter one may be two types' by chance. */
@@ -95,7 +95,7 @@ export class TypeReader {
     const checker = this.#checker;
     const fields = checker
       .getPropertiesOfType(type)
-      .filter((field) => !isLibrary(field) && field.name !== 'prototype' && !field.name.startsWith('__#'));
+      .filter((field) => !isLibrary(field) && field.name !== 'prototype' && !field.name.startsWith('#'));
     const types = fields.length === 0 ? [] : checker.getTypeOfSymbol(fields);
     const values = checker.getIndexInfosOfType(type)[0]?.valueType;
     const [call] = checker.getSignaturesOfType(type, SignatureKind.Call);

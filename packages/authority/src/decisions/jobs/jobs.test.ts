@@ -21,7 +21,7 @@ function settle(state: JobState | null, nowMs: number, more: Partial<JobsEvidenc
     ...hostWith(),
     ...more,
   };
-  for (let starts = 0; ; ) {
+  for (let starts = 0; ;) {
     const decision = decideJobs(e);
     if (decision.kind === 'rest') return { state: e.states[0], starts, wakeInMs: decision.wakeInMs };
     if (decision.starts !== null) starts += 1;

@@ -38,7 +38,7 @@ const anySide = fc.record({ good: fc.nat(2_000), clientErrors: few, serverErrors
 const part = fc.double({ min: 0, max: 1, noNaN: true });
 const anyPass = fc.record({ success: part, successDrop: part, clientErrorsRise: part, p95Ratio: fc.constant(1) });
 
-test('I14: a pass needs a window that is over, drained and full, with enough clients on both sides', () => {
+test('I14: a pass needs a window that is over, drained and full, with enough clients on both sides', async () => {
   const whole = fc.tuple(anySide, few, fc.nat(200)).map(([counts, open, clients]) => ({ ...counts, open, clients }));
   const mostly = fc.nat(4).map((drawn) => drawn > 0);
   let passes = 0;
@@ -51,18 +51,18 @@ test('I14: a pass needs a window that is over, drained and full, with enough cli
       assert.ok(one.open === 0 && one.clients >= 20 && one.good + one.clientErrors + one.serverErrors >= 200);
     }
   });
-  fc.assert(property, { ...SEEDED, numRuns: 2_000 });
+  await fc.assert(property, { ...SEEDED, numRuns: 2_000 });
   assert.ok(passes > 50, `${passes} passes`);
 });
 
-test('one or two bad answers break no rule, however strict', () => {
+test('one or two bad answers break no rule, however strict', async () => {
   const kind = fc.constantFrom('serverErrors', 'failed', 'clientErrors', 'clientLeft', 'open');
   const property = fc.property(anyPass, fc.nat(300), kind, fc.nat(2), fc.boolean(), (pass, good, bad, count, over) => {
     const slow = { firstByte: [[10, good] as const, [9_000, count] as const] };
     const counts = tally({ good, [bad]: count, ...slow });
     return judge({ ...RULES, minRequests: 1, pass }, counts, { over, drained: over }).verdict !== 'broken';
   });
-  fc.assert(property, SEEDED);
+  await fc.assert(property, SEEDED);
 });
 
 test('bad news counts at once, with the missing and the open answers taken as good', () => {
@@ -146,7 +146,7 @@ test('two samples of one service pass, and break no comparison while they grow',
   assert.ok(passes >= 28, `${passes} of 30`);
 });
 
-test('neither the rounding of buckets nor less than a millisecond breaks p95_ratio', () => {
+test('neither the rounding of buckets nor less than a millisecond breaks p95_ratio', async () => {
   const ms = fc.double({ min: 0.1, max: 5_000, noNaN: true });
   const ratio = fc.double({ min: 1, max: 3, noNaN: true });
   const times = fc.array(fc.oneof(ms, fc.double({ min: 0.1, max: 2, noNaN: true })), { minLength: 1, maxLength: 5 });
@@ -155,7 +155,7 @@ test('neither the rounding of buckets nor less than a millisecond breaks p95_rat
     const slower = base.map((one) => Math.max(one * p95Ratio, one + 0.999));
     return judge(only({ p95Ratio }), tally(timed(slower), timed(base)), ENDED).verdict === 'pass';
   });
-  fc.assert(property, { ...SEEDED, numRuns: 150 });
+  await fc.assert(property, { ...SEEDED, numRuns: 150 });
 });
 
 test('without evidence there is no verdict, and the answer says why', () => {

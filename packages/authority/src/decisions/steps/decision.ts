@@ -19,14 +19,7 @@ export interface Entered {
 }
 
 type Content =
-  | 'plan'
-  | 'incarnation'
-  | 'activation'
-  | 'takeover'
-  | 'set-aside'
-  | 'ready-proof'
-  | 'data-version'
-  | 'restore-group';
+  'plan' | 'incarnation' | 'activation' | 'takeover' | 'set-aside' | 'ready-proof' | 'data-version' | 'restore-group';
 
 /** Content, proofs and consents that are written with the step. Never the records that the engine maintains itself. */
 export type ExtraWrite =

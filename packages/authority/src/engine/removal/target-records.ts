@@ -14,7 +14,7 @@ export async function recordsOf(
   target: string | null,
 ): Promise<readonly StoredRecord[]> {
   const records: StoredRecord[] = [];
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const page = await store.list(space, kind, after === undefined ? { limit: PAGE } : { limit: PAGE, after });
     records.push(...page.filter(({ value }) => target === null || belongsTo(value['target'], target)));
     after = page.at(-1)?.key.id;

@@ -104,7 +104,7 @@ export class ReleaseCommands implements ReleasesApi {
     const { core } = this.#at;
     const over = Promise.withResolvers<'over'>();
     const cancel = core.ports.timers.after(withinMs, () => over.resolve('over'));
-    for (let isOver = false; ; ) {
+    for (let isOver = false; ;) {
       const view = this.#view(this.registry.get(stored.value.value.build) ?? stored.value);
       if (isOver || this.#isEnding || isSettled(view)) {
         cancel();

@@ -19,7 +19,7 @@ test('brief pages miss nothing among the runs of a frequent job', async () => {
   const history = async ({ before = Infinity, limit = 0 }) =>
     all.filter(({ sequence }) => sequence < before).slice(0, limit);
   const pages: number[][] = [];
-  for (let before: number | null | undefined = 40_000; before; ) {
+  for (let before: number | null | undefined = 40_000; before;) {
     const { entries, next } = await historyPage({ history }, { brief: 'true', limit: 2, before });
     pages.push(entries.map(({ sequence }) => sequence));
     before = next;

@@ -34,7 +34,7 @@ const at = (nowMs: number, facts: Partial<NameFacts>) =>
 /** The times of the tries from the first on, while all of them fail. */
 function tries(certificate: IssuedCertificate | null, untilMs: number): { atMs: number; validations: number }[] {
   const all = [];
-  for (let next = at(0, { certificate }); next.atMs < untilMs; ) {
+  for (let next = at(0, { certificate }); next.atMs < untilMs;) {
     all.push({ atMs: next.atMs, validations: next.challenges.length });
     next = at(next.atMs, { certificate, failure: failed(next.atMs, all.length) });
   }

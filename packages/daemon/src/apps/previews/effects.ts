@@ -198,7 +198,7 @@ async function clear(
 
   // The engine refuses to remove a service that another still needs. Retry it in the next round, and give up if a whole
   // round removes nothing.
-  for (let remaining = members; remaining.length > 0; ) {
+  for (let remaining = members; remaining.length > 0;) {
     const stillInUse: PreviewMember[] = [];
     for (const member of remaining) {
       const removed = await removeMember(work, member, wish.by);

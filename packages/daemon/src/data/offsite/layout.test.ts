@@ -43,13 +43,13 @@ test('a machine that begins a new folder does not upload again what the old fold
   assert.deepEqual(hoursOf(toUpload([at(NEW, 'shop', 1), at(NEW, 'shop', 900)], stored, NEW, 3, NOW_MS)), [900]);
 });
 
-test('a machine deletes only its own, never the newest of a subject, and uploads nothing twice', () => {
+test('a machine deletes only its own, never the newest of a subject, and uploads nothing twice', async () => {
   const backups = (source: fc.Arbitrary<string>) =>
     fc.array(
       fc.tuple(source, fc.constantFrom('shop', 'main.fleet'), fc.nat(300)).map((one) => at(...one)),
       { maxLength: 80, size: 'max' },
     );
-  fc.assert(
+  await fc.assert(
     fc.property(
       backups(fc.constantFrom(OLD, NEW)),
       backups(fc.constant(NEW)),

@@ -80,7 +80,7 @@ export async function newestIncarnation(
 ): Promise<StoredIncarnation | null> {
   const { space } = keyOf('incarnation', '');
   let newest: StoredIncarnation | null = null;
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const page = await store.list(space, 'incarnation', after === undefined ? { limit: PAGE } : { limit: PAGE, after });
     for (const { value } of page) {
       const record = value as unknown as StoredIncarnation;

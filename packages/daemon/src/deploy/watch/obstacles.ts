@@ -77,8 +77,7 @@ export interface WayBack {
 
 /** How the old version did with real requests, on a copy of the data as it is now. */
 export type OldVersionTrial =
-  | { readonly kind: 'passed' }
-  | { readonly kind: 'failed' | 'not-tried'; readonly because: string };
+  { readonly kind: 'passed' } | { readonly kind: 'failed' | 'not-tried'; readonly because: string };
 
 export const PASSED: OldVersionTrial = { kind: 'passed' };
 

@@ -108,7 +108,7 @@ test('a death after any step of storing or installing is mended by a repeat', op
   while ((await dying(web1, stores).store('shop', sealed).catch(died)) === null) stores++;
   const { release } = must(await web1.packages.store('shop', sealed));
   let installs = 0;
-  for (let answer = null; answer === null; ) {
+  for (let answer = null; answer === null;) {
     const machine = await machines.add(`fresh${++installs}`);
     answer = await dying(machine, installs).install('shop', release).catch(died);
     const local = must(await machine.packages.local('shop', release));

@@ -151,7 +151,7 @@ const slotOf = (bytes: Buffer, at: number): Buffer => bytes.subarray(at * SLOT_B
 /** Reads the samples of the steps `first` to `last`: in two pieces if they pass the ring's end. */
 async function piecesOf(file: FileHandle, ring: Ring, first: number, last: number) {
   const pieces: { from: number; position: number; bytes: Buffer }[] = [];
-  for (let from = Math.max(0, first, last + 1 - ring.slots); from <= last; ) {
+  for (let from = Math.max(0, first, last + 1 - ring.slots); from <= last;) {
     const count = Math.min(last + 1 - from, ring.slots - (from % ring.slots));
     const [position, bytes] = [(ring.first + (from % ring.slots)) * SLOT_BYTES, Buffer.alloc(count * SLOT_BYTES)];
     await file.read(bytes, 0, bytes.length, position);

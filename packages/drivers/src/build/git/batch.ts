@@ -59,7 +59,7 @@ export class BatchReader {
   }
 
   async skip(count: number): Promise<void> {
-    for (let left = count; left > 0; ) {
+    for (let left = count; left > 0;) {
       if (this.#rest.length === 0) this.#rest = await this.#next();
       const taken = Math.min(left, this.#rest.length);
       this.#rest = this.#rest.subarray(taken);

@@ -27,7 +27,7 @@ export async function resolveSubmodules(
   const gitlinks: Gitlink[] = [];
   const listings: Listing[] = [];
   // Each level's submodules, then those that were found in them.
-  for (let level = listing.gitlinks; level.length > 0; ) {
+  for (let level = listing.gitlinks; level.length > 0;) {
     const foreign: RecordedLink[] = [];
     for (const link of level) if (!grantOf(reading, link.path) && !(await wasPushed(reading, link))) foreign.push(link);
     if (foreign.length > 0) return notAdmitted(foreign, reading.pushed !== null);

@@ -32,7 +32,7 @@ export function parseTree(
   const folded = new Map<string, string>();
   const names = new Set<string>();
   let previousSortKey: Buffer | null = null;
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     const space = bytes.indexOf(0x20, offset);
     const end = bytes.indexOf(0, space);
     if (space === -1 || end === -1 || end + 1 + idBytes > bytes.length)

@@ -118,7 +118,7 @@ export function connect({
   /** `path` is relative to the repository, or a Location from the registry. The response's `url` is the final URL. */
   async function ask(path: string, request: RegistryRequest): Promise<IncomingMessage> {
     let url = new URL(path, base);
-    for (let redirects = 0, isLoggedIn = false; redirects <= REDIRECTS; ) {
+    for (let redirects = 0, isLoggedIn = false; redirects <= REDIRECTS;) {
       const isRegistryOrigin = url.origin === base.origin;
       const answer = await exchange(url, request, isRegistryOrigin ? authorization : null).catch((error: unknown) => {
         if (!isRegistryOrigin || base.protocol === 'http:' || !isErrno(error, 'EPROTO')) throw error;

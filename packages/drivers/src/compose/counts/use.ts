@@ -63,7 +63,7 @@ export async function useOf(
   const isOpenIn = (side: ProjectSide): Promise<boolean> => holdsOpen(usersIn(side), join(side.data, root, path));
   if (await isOpenIn(sides.copy)) return 'used';
   if (!hasBegunElsewhere || usersIn(sides.copy).length === 0 || !(await isOpenIn(sides.live))) return 'untouched';
-  for (const untilMs = clock.monotonicMs() + OPEN_WAIT.limitMs; clock.monotonicMs() < untilMs && !signal.aborted; ) {
+  for (const untilMs = clock.monotonicMs() + OPEN_WAIT.limitMs; clock.monotonicMs() < untilMs && !signal.aborted;) {
     await pause(timers, OPEN_WAIT.lookMs, signal);
     if (await isOpenIn(sides.copy)) return 'used';
   }

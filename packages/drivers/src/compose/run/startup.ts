@@ -93,7 +93,7 @@ export class Startup {
     const [{ clock }, { feed, signal }] = [this.#context, this.#given];
     const untilMs = clock.monotonicMs() + START_LIMIT_MS;
     let launchedAtMs = clock.monotonicMs();
-    for (let ageMs = 0; !signal.aborted && clock.monotonicMs() < untilMs; ) {
+    for (let ageMs = 0; !signal.aborted && clock.monotonicMs() < untilMs;) {
       const containers = await feed.containers(ageMs);
       if (!containers.ok) return containers;
       const spared = containers.value.filter(({ id }) => this.#given.spared.includes(id));

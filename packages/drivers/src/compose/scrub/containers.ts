@@ -46,7 +46,7 @@ export const inside =
 export async function untilAnswering(copy: RunningCopy, server: CopiedServer): Promise<void> {
   const [{ clock, timers }, { service }] = [copy.context, server];
   let failure: unknown = new Error(`${service} does not listen on the copy`);
-  for (const untilMs = clock.monotonicMs() + SERVER_WAIT.limitMs; clock.monotonicMs() < untilMs; ) {
+  for (const untilMs = clock.monotonicMs() + SERVER_WAIT.limitMs; clock.monotonicMs() < untilMs;) {
     copy.signal.throwIfAborted();
     if (await listensOutward((await requireRunning(copy, service)).pid)) {
       try {

@@ -163,7 +163,7 @@ async function tryInRounds(trial: Trial, signal: AbortSignal): Promise<Outcome<M
   const common = { state, hasNetwork, changed: shape.changed, runsOneOffs: change.migrations.length > 0, progress };
   const countsData = orders?.countsData === true;
   let timeoutMs = Math.min(rehearsal.timeoutMs, memo.untried?.kind === 'late' ? SHORT_TIMEOUT_MS : Infinity);
-  for (let leftOut: LeftOut = leftOutOrReason; ; ) {
+  for (let leftOut: LeftOut = leftOutOrReason; ;) {
     const start = { ...common, project, health: plan.health, leftOut, timeoutMs };
     const tried = await attempt(copy, { ...start, upgrade, countsData }, signal, async (started, stop) => ({
       steady: started.steady,

@@ -106,7 +106,7 @@ export async function untilIdle(
   const timers = workTimers(context.timers);
   const crashLoops = projects.map((project) => watchCrashLoops(context, project));
   let before: CpuSample = [];
-  for (let idleSamples = 0; idleSamples < IDLE.samples; ) {
+  for (let idleSamples = 0; idleSamples < IDLE.samples;) {
     await pause(timers, idleMs / IDLE.samples, signal);
     if (signal.aborted) return;
     const after = (await Promise.all(projects.map((project) => usageOf(context, project)))).flat();

@@ -54,7 +54,7 @@ export class ClusterApi {
   /** All pages come from one snapshot. If that expires in between, the server answers 410 and the list begins again. */
   async list<K extends KubeKind>(kind: K, labels: KubeLabels): Promise<Outcome<KubeListing<KubeKinds[K]>>> {
     const items: KubeKinds[K][] = [];
-    for (let token = ''; ; ) {
+    for (let token = ''; ;) {
       const query = { labelSelector: selectorOf(labels), limit: String(PAGE_OBJECTS), continue: token };
       const reply = await this.send({ path: this.path(kind), query });
       if (reply.status === 410 && token !== '') return this.list(kind, labels);

@@ -153,7 +153,7 @@ export class Cluster implements MachineLink {
 
   async #stayConnected(): Promise<void> {
     const { clock, timers, log } = this.#options;
-    for (let retryMs: number = RETRY_MS.first; !this.#closed.signal.aborted; ) {
+    for (let retryMs: number = RETRY_MS.first; !this.#closed.signal.aborted;) {
       const [session, begunMs] = [new AbortController(), clock.monotonicMs()];
       this.#session = session;
       await this.#serve(session.signal).catch((fault: unknown) => session.abort(fault));

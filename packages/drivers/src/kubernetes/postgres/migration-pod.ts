@@ -32,7 +32,7 @@ export async function runMigrationPod(
     pod === undefined || lastEndOf(pod) !== undefined || hasEnded(pod) || isDeleted(pod) || isOnLostNode(pod);
   const isStuck = (pod = readPod()): boolean => pod !== undefined && !isOver(pod) && obstacleOf(pod) !== null;
 
-  for (let isCreated = false; !signal.aborted && leftMs() > 0; ) {
+  for (let isCreated = false; !signal.aborted && leftMs() > 0;) {
     try {
       const created = isCreated ? null : await runOnce(cluster, name, template);
       if (created?.ok === false) return `did not start: ${created.refusal.reason}`;

@@ -101,7 +101,7 @@ function copyFrom(
   const to = openSync(copy, flags, 0o600);
   try {
     const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
-    for (let position = from; position - from < most; ) {
+    for (let position = from; position - from < most;) {
       const bytes = readSync(log, chunk, 0, chunk.length, position);
       if (bytes === 0) return;
       writeSync(to, chunk, 0, bytes);

@@ -119,7 +119,7 @@ async function scrub(file: string, redactor: Redactor): Promise<void> {
   let changed = false;
   let held = '';
   const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
-  for (let position = 0, written = 0; ; ) {
+  for (let position = 0, written = 0; ;) {
     const { bytesRead } = await source.read(chunk, 0, chunk.length);
     const text = held + chunk.toString('latin1', 0, bytesRead);
     const clean = redactor.redact(text);

@@ -244,7 +244,7 @@ class Attendants implements AttendantDriver {
     const all: Attended[] = [];
     if (this.#lines.size === 0) return seen(all);
     if (only !== undefined) return this.#attendedOf(new Set(only));
-    for (let after = ''; ; ) {
+    for (let after = ''; ;) {
       const page = read(listSchema, await this.#link.call('list', { after }, ANSWER_MS));
       if (page.kind !== 'seen') return page;
       const last = page.value.at(-1);

@@ -86,7 +86,7 @@ export class FileDigests {
 async function digestOf(handle: FileHandle, size: number): Promise<Digest> {
   const hash = createHash('sha256');
   const piece = Buffer.allocUnsafe(Math.min(size + 1, PIECE_BYTES));
-  for (let position = 0; ; ) {
+  for (let position = 0; ;) {
     const { bytesRead } = await handle.read(piece, 0, piece.length, position);
     hash.update(piece.subarray(0, bytesRead));
     position += bytesRead;

@@ -57,7 +57,7 @@ export function descendants(identity: ProcessIdentity, from: Standpoint): readon
 
 /** Whether `pid` is `ancestor` or one of its descendants. */
 export function descendsFrom(pid: number, ancestor: number): boolean {
-  for (let current = pid; current > 1; ) {
+  for (let current = pid; current > 1;) {
     if (current === ancestor) return true;
     const stat = readStat(current);
     if (stat.kind !== 'seen') return false;

@@ -27,12 +27,7 @@ export interface ExecOrders extends Omit<LaunchRequest, 'requestId' | 'start'> {
  * Why Idunn stopped a command: its activation lost the lease, was stopped or died, or the caller or daemon went away.
  */
 export type ExecCause =
-  | 'fenced'
-  | 'service-stopped'
-  | 'service-died'
-  | 'caller-gone'
-  | 'daemon-stopped'
-  | 'connection-lost';
+  'fenced' | 'service-stopped' | 'service-died' | 'caller-gone' | 'daemon-stopped' | 'connection-lost';
 
 export interface ExecEnd {
   /** A signal is reported as 128 plus its number, as a shell does. `null` if the exit is unknown. */

@@ -18,11 +18,7 @@ export interface Packet {
 export type Match = boolean | 'listed' | 'unknown';
 
 export type RuleVerdict =
-  | 'accept'
-  | 'drop'
-  | 'return'
-  | 'unknown'
-  | { readonly chain: string; readonly returns: boolean };
+  'accept' | 'drop' | 'return' | 'unknown' | { readonly chain: string; readonly returns: boolean };
 
 export interface FirewallRule {
   readonly matches: readonly Match[];

@@ -175,7 +175,7 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
   /** Sends the router the processes of the members that it inherited from a router of an earlier build. */
   async function identify(): Promise<void> {
     if (processOf === undefined) return;
-    for (const left = [...(link.hello?.unidentified ?? [])]; left.length > 0; ) {
+    for (const left = [...(link.hello?.unidentified ?? [])]; left.length > 0;) {
       const processes: Record<string, MemberProcess> = {};
       for (const activation of left.splice(0, IDENTIFIED_AT_ONCE)) {
         const process = await processOf(activation);

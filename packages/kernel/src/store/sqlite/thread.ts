@@ -39,7 +39,7 @@ function openStore({ file, holder, maxBytes }: ThreadData): { lock: StoreLock; s
 /** Consecutive commits share one transaction and one sync. Every other request runs alone, in order. */
 function carryOut(turn: readonly ThreadRequest[], lock: StoreLock, store: Database): readonly ThreadAnswer[] {
   const answers: ThreadAnswer[] = [];
-  for (let next = 0; next < turn.length; ) {
+  for (let next = 0; next < turn.length;) {
     const group = commitsFrom(turn, next);
     answers.push(...commitTogether(group, store));
     const single = group.length === 0 ? turn[next] : undefined;

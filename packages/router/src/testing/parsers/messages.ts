@@ -84,6 +84,6 @@ export function altered(draw: Draw, text: string): string {
 export function inPieces(draw: Draw, text: string): readonly string[] {
   const most = draw.chance(10) ? 1 : 60;
   const pieces: string[] = [];
-  for (let at = 0; at < text.length; ) pieces.push(text.slice(at, (at += 1 + draw.below(most))));
+  for (let at = 0; at < text.length;) pieces.push(text.slice(at, (at += 1 + draw.below(most))));
   return pieces;
 }

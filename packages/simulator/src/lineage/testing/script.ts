@@ -174,7 +174,7 @@ class Operator {
     const taken = await this.#ask((engine) => engine.submit(command));
     if (!taken.ok) return null;
     const { transaction } = taken.value;
-    for (const untilMs = time.nowMs + PATIENCE_MS; time.nowMs < untilMs; ) {
+    for (const untilMs = time.nowMs + PATIENCE_MS; time.nowMs < untilMs;) {
       const { length } = told;
       const view = await this.#ask((engine) => engine.transaction(transaction));
       if (view?.result !== null) return view?.result ?? null;
@@ -186,7 +186,7 @@ class Operator {
 
   async #ask<T>(question: (engine: EngineApi) => Promise<T>): Promise<T> {
     const simulation = this.#simulation;
-    for (const answers: T[] = []; ; ) {
+    for (const answers: T[] = []; ;) {
       if (simulation.engine !== null) void question(simulation.engine).then((answer) => answers.push(answer));
       await simulation.time.run(() => answers.length > 0, simulation.time.nowMs + 50);
       if (answers[0] !== undefined) return answers[0];

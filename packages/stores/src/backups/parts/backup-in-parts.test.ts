@@ -147,7 +147,7 @@ test('a database among the uploads is copied each time, with the rows that are o
 test('generated trees come back equal from every backup, while parts are added and dropped', async (t) => {
   const site = deployed(t);
   const taken: (readonly [file: string, content: readonly string[]])[] = [];
-  for (const [round, tree] of fc.sample(trees, { seed: SEED, numRuns: 4 }).entries()) {
+  for (const [round, tree] of (await fc.sample(trees, { seed: SEED, numRuns: 4 })).entries()) {
     const directory = join(site.uploads, `${round % 2}`);
     await removeTree(directory);
     site.write(`${round % 2}/new`, cipherText(1_100_001 + round));

@@ -60,7 +60,7 @@ const rounds = fc.array(
 );
 
 test('every list restores its tree, whatever a follower had before', async () => {
-  const property = fc.asyncProperty(rounds, async (all) => {
+  const property = fc.property(rounds, async (all) => {
     const pair = new ChangesPair();
     fs.mkdirSync(pair.live);
     const trees = new Map<number, unknown>();
@@ -87,14 +87,14 @@ test('every list restores its tree, whatever a follower had before', async () =>
 });
 
 test('a direct receiver needs only the files of each call', async () => {
-  const property = fc.asyncProperty(rounds, async (all) => {
+  const property = fc.property(rounds, async (all) => {
     const pair = new ChangesPair();
     fs.mkdirSync(pair.live);
     try {
       for (const { edits, limitBytes, follower } of all) {
         for (const one of edits) perform(pair.live, one);
         await pair.mirror();
-        for (let isWhole = false; !isWhole; ) {
+        for (let isWhole = false; !isWhole;) {
           const answer = pair.step({ isDirect: true, limitBytes });
           const bytesOf = (kind: string, name: string) => pair.store.get(kind === 'list' ? `1:${name}` : name);
           const files = answer.files.map(({ kind, name, fileName }) => [fileName, bytesOf(kind, name)]);

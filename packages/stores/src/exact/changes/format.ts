@@ -103,7 +103,7 @@ export function* encodeList(header: ListHeader, records: Iterable<string>, key: 
 
 function* framesOf(list: Buffer): Generator<Buffer> {
   if (!list.subarray(0, MAGIC.length).equals(MAGIC)) throw new Error('a list is damaged, or of a later Idunn');
-  for (let offset = MAGIC.length; offset + LENGTH_BYTES <= list.length; ) {
+  for (let offset = MAGIC.length; offset + LENGTH_BYTES <= list.length;) {
     const start = offset + LENGTH_BYTES;
     offset = start + list.readUInt32BE(offset);
     yield list.subarray(start, offset);

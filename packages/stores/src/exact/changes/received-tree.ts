@@ -87,7 +87,7 @@ export class ReceivedTree implements Disposable {
     const { descriptor, size } = this.#open;
     const length = Math.min(bytes.length, size - position);
     if (isZeros && punchHole(descriptor, position, length)) return;
-    for (let done = 0; done < length; ) done += writeSync(descriptor, bytes, done, length - done, position + done);
+    for (let done = 0; done < length;) done += writeSync(descriptor, bytes, done, length - done, position + done);
   }
 
   /** Makes the further names of files, and gives the touched entries their metadata. Call it after the last write. */

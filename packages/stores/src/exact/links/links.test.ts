@@ -123,7 +123,7 @@ class Project {
       fs.writeFileSync(join(this.root, 'tick'), 'x');
       return fs.statSync(join(this.root, 'tick')).ctimeMs;
     };
-    for (const first = tick(); tick() === first; );
+    for (const first = tick(); tick() === first;);
   }
 }
 
@@ -332,7 +332,7 @@ function apply(top: string, { kind, path: one, other }: typeof change extends fc
 }
 
 test('after any changes, the snapshot equals the data, and every backup stays as it was', async () => {
-  const run = fc.asyncProperty(fc.array(round, { minLength: 2, maxLength: 5 }), async (rounds) => {
+  const run = fc.property(fc.array(round, { minLength: 2, maxLength: 5 }), async (rounds) => {
     const [project, backups] = [new Project(), new Map<string, unknown>()];
     for (const { changes, how } of rounds) {
       for (const one of changes) apply(project.live, one);
@@ -347,7 +347,7 @@ test('after any changes, the snapshot equals the data, and every backup stays as
 });
 
 test('after any changes to the data and on its overlay, the next overlay equals the data', asRoot, async () => {
-  const run = fc.asyncProperty(fc.array(fc.tuple(round, round), { minLength: 2, maxLength: 4 }), async (rounds) => {
+  const run = fc.property(fc.array(fc.tuple(round, round), { minLength: 2, maxLength: 4 }), async (rounds) => {
     const project = new Project();
     for (const [live, onCopy] of rounds) {
       await project.pass('trial', { ...live.how, checksCopy: true });

@@ -137,7 +137,7 @@ class Splitter {
   /** Takes a line, and returns the statements that end in it, without their comments. */
   split(line: string): readonly string[] {
     const statements: string[] = [];
-    for (let at = 0; at < line.length; ) {
+    for (let at = 0; at < line.length;) {
       if (this.#open.length > 0) {
         at = this.#close(line, at);
         continue;

@@ -32,16 +32,7 @@ export const isServed = (page: ReplayedPage | undefined): boolean =>
   page?.landing !== undefined && page.landing.to === undefined && page.landing.status < 300;
 
 export type PageClass =
-  | 'tried'
-  | 'vanished'
-  | 'outdated'
-  | 'unreached'
-  | 'flaky'
-  | 'turnedAway'
-  | 'alike'
-  | 'unsure'
-  | 'offline'
-  | 'broken';
+  'tried' | 'vanished' | 'outdated' | 'unreached' | 'flaky' | 'turnedAway' | 'alike' | 'unsure' | 'offline' | 'broken';
 
 export function classifyPage({ visit, candidate, live }: PageComparison): PageClass {
   const { fault, status, location, tries } = candidate;

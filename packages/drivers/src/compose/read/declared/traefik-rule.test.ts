@@ -58,11 +58,11 @@ const satisfies = (alternatives: Alternatives, request: Request): boolean =>
     all.every(({ name, value, isNegated }) => (Object(request)[name] === value) !== isNegated),
   );
 
-test('the alternatives of a rule match exactly the requests that the rule matches', () => {
+test('the alternatives of a rule match exactly the requests that the rule matches', async () => {
   const requests = [...HOSTS, 'c.example'].flatMap((host) =>
     [...PATHS, '/'].map((path) => ({ host, pathprefix: path })),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(rule, ({ text, matches }) => {
       const alternatives = parseRule(text);
       assert.ok(alternatives, text);
@@ -72,8 +72,8 @@ test('the alternatives of a rule match exactly the requests that the rule matche
   );
 });
 
-test('a rule that has lost a quote or a parenthesis is unreadable, and no text throws', () => {
-  fc.assert(
+test('a rule that has lost a quote or a parenthesis is unreadable, and no text throws', async () => {
+  await fc.assert(
     fc.property(rule, fc.nat(), ({ text }, number) => {
       const places = Array.from(text.matchAll(/[()`"]/g), ({ index }) => index);
       const at = places[number % places.length] ?? 0;
@@ -82,7 +82,7 @@ test('a rule that has lost a quote or a parenthesis is unreadable, and no text t
     SEEDED,
   );
   const junk = fc.string({ unit: fc.constantFrom('Host', '(', ')', '`', '"', '\\', '!', '&&', '||', ',', ' ', 'a') });
-  fc.assert(
+  await fc.assert(
     fc.property(junk, (text) => parseRule(text)?.length !== 0),
     SEEDED,
   );

@@ -40,7 +40,7 @@ export function openTerminal(size: WindowSize, runs: RunsAs | null, timers: Time
 
   /** Writes to the descriptor directly, because Node's stream blocks the whole process when the terminal is full. */
   async function write(bytes: Buffer): Promise<boolean> {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       if (reader.destroyed) return false;
       try {
         at += writeSync(master, bytes, at);

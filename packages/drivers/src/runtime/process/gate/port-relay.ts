@@ -25,7 +25,7 @@ const forwards = orders === undefined ? [] : await relayLoopback(orders);
 for (;;) await forwardConnections(await whenListening());
 
 async function whenListening(): Promise<string> {
-  for (let checks = 0; ; ) {
+  for (let checks = 0; ;) {
     // Leave out the ports on which this relay itself listens for its forwards.
     const listeners = listening().filter(
       (listener) => listener.port === port || !forwards.some((other) => other.port === listener.port),

@@ -55,7 +55,7 @@ export async function appendLayer(
 function* blocksOf(file: Buffer, table: Buffer): Generator<Buffer> {
   using files = new DisposableStack();
   const source = files.adopt(openSync(file, 'r'), closeSync);
-  for (let row = 0; row < rowsIn(table); ) {
+  for (let row = 0; row < rowsIn(table);) {
     const chunk = Buffer.alloc(Math.min(CHUNK_BYTES, (rowsIn(table) - row) * BLOCK_BYTES));
     for (let offset = 0; offset < chunk.length; offset += BLOCK_BYTES)
       readSync(source, chunk, offset, BLOCK_BYTES, numberAt(table, row++) * BLOCK_BYTES);
