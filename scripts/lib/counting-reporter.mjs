@@ -8,6 +8,8 @@ import { inspect } from 'node:util';
  */
 export default async function* counting(source) {
   const begun = new Map();
+  // Node counts neither a skipped suite nor its tests, which it never sees.
+  let skippedSuites = 0;
   for await (const { type, data } of source) {
     if (type === 'test:dequeue') begun.set(keyOf(data), data);
     if (type === 'test:complete') {
@@ -21,6 +23,7 @@ export default async function* counting(source) {
       yield `✖ ${data.name} (${whereOf(data)})\n${indented(textOf(data.details.error.cause ?? data.details.error))}\n`;
     }
     if (type === 'test:pass' && data.skip) {
+      if (data.details.type === 'suite') skippedSuites += 1;
       const reason = data.skip === true ? 'this user or machine does not meet its condition' : data.skip;
       yield `#skipped in ${whereOf(data).replace(/:\d+$/, '')}: ${reason}\n`;
     }
@@ -30,7 +33,8 @@ export default async function* counting(source) {
     // The summary without a file is that of the whole run.
     if (type === 'test:summary' && data.file === undefined) {
       const { passed, failed, cancelled, skipped, todo } = data.counts;
-      yield `#counts ${JSON.stringify({ passed, failed: failed + cancelled, skipped: skipped + todo })}\n`;
+      const counts = { passed, failed: failed + cancelled, skipped: skipped + todo + skippedSuites };
+      yield `#counts ${JSON.stringify(counts)}\n`;
     }
   }
 }

@@ -128,6 +128,15 @@ test('a file that needs a missing package does not run, and its tests count as s
   assert.deepEqual(log.mock.calls[0]?.arguments, ['skipped tests/e2e/telemetry.test.ts: it needs absent']);
 });
 
+test('a skipped suite counts as skipped', () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'idunn-suite-'));
+  const file = join(directory.path, 'skipped.test.mjs');
+  writeFileSync(file, "import { describe } from 'node:test'; describe('one', { skip: 'no root' }, () => {});");
+  const runner = [join(ROOT, 'scripts/lib/run-in-one-process.mjs'), '60000', file];
+  const { stdout } = spawnSync(process.execPath, runner, { encoding: 'utf8', env: {} });
+  assert.match(stdout, /^#counts \{"passed":0,"failed":0,"skipped":1\}$/m);
+});
+
 test('a runner that exits with 0 before it has counted has failed, and so has one that ends badly after it', () => {
   const counts = `#counts ${JSON.stringify(PASSED)}\n`;
   assert.deepEqual(tallyOf({ ok: true, stdout: counts }), PASSED);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { execFile, execFileSync } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { copyFileSync, existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, describe, test } from 'node:test';
@@ -12,28 +12,27 @@ const ENTER = fileURLToPath(new URL('lib/bare-debian.sh', import.meta.url));
 const NAMESPACES = ['--mount', '--propagation', 'private', '--pid', '--fork', '--kill-child'];
 const ADVICE = /lacks the library libatomic\.so\.1[^]*Debian, Ubuntu: +(apt-get .* libatomic1)\n/;
 
+/** Debian's own Node is a small program beside libraries, and one from version 25 on needs libatomic itself. */
+const runsBare = (node: string): boolean => !/libatomic|libnode/.test(spawnSync('ldd', [node]).stdout.toString());
+const NODE = USERS_PATH.split(':')
+  .map((directory) => join(directory, 'node'))
+  .find((file) => existsSync(file) && existsSync(join(dirname(file), 'npm')) && runsBare(file));
+
 function whyNot(): string | false {
   if (process.getuid?.() !== 0) return 'debootstrap needs root';
   if (!existsSync(DEBOOTSTRAP)) return 'the Debian package debootstrap is not installed';
-  const node = USERS_PATH.split(':')
-    .map((directory) => join(directory, 'node'))
-    .find((file) => existsSync(file));
-  // Debian's own Node is a small program beside libraries, and one from version 25 on needs libatomic itself.
-  const libraries = node === undefined ? '' : execFileSync('ldd', [node], { encoding: 'utf8' });
-  return (
-    (libraries === '' || /libatomic|libnode/.test(libraries)) && 'this machine’s Node would not run in a bare root'
-  );
+  return NODE === undefined && 'no Node on the PATH would run in a bare root';
 }
 
 describe('a bare Debian with Git, Node and npm', { skip: whyNot() }, () => {
   const user = new User();
   after(() => user.leave());
   const root = join(user.work, 'root');
-  const where = async (program: string) => realpathSync(await user.run(ROOT, 'sh', '-c', `command -v ${program}`));
+  const where = (program: string) => realpathSync(join(dirname(NODE ?? ''), program));
 
   /** Runs a script as the root's administrator. What it starts ends with it. */
   async function inside(script: string, network: 'own' | 'shared' = 'shared') {
-    const programs = [await where('node'), dirname(dirname(await where('npm')))];
+    const programs = [where('node'), dirname(dirname(where('npm')))];
     const words = [...NAMESPACES, ...(network === 'own' ? ['--net'] : []), 'sh', ENTER, root, ROOT, ...programs];
     const registry = await user.run(ROOT, 'npm', 'config', 'get', 'registry');
     const env = { PATH: '/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/root', npm_config_registry: registry };
