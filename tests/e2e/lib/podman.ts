@@ -9,6 +9,7 @@ import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import type { Scope } from './fleet.ts';
+import { librariesOf } from './libraries.ts';
 import type { Server } from './server.ts';
 import { until } from './until.ts';
 
@@ -226,8 +227,7 @@ export async function makeImage(work: string, options: ImageOptions): Promise<st
   await mkdir(root);
   await chmod(root, 0o755);
   const programs = ['/bin/sh', ...(options.programs ?? [])];
-  const libraries =
-    (await run('ldd', [...programs, ...(options.librariesOf ?? [])])).stdout.match(/(?<=\s)\/\S+(?= \()/g) ?? [];
+  const libraries = await librariesOf([...programs, ...(options.librariesOf ?? [])]);
   await run('cp', ['--parents', '--dereference', ...new Set([...programs, ...libraries]), root]);
   for (const [path, source] of Object.entries(options.copies ?? {})) {
     await mkdir(dirname(join(root, path)), { recursive: true });

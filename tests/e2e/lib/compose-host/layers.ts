@@ -2,10 +2,11 @@ import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { createReadStream, existsSync, statSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
-import { dirname, join, normalize } from 'node:path';
+import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { DOCKER_TOOLS } from '../../../../scripts/lib/docker-tools.mjs';
+import { librariesOf } from '../libraries.ts';
 
 const run = promisify(execFile);
 
@@ -68,7 +69,7 @@ async function writeLayer(source: LayerSource, directory: string): Promise<void>
 
 async function fill(root: string, { programs = {}, copies = {}, texts = {}, script = '' }: LayerSource): Promise<void> {
   await mkdir(root);
-  const libraries = (await Promise.all(Object.values(programs).map(librariesOf))).flat();
+  const libraries = await librariesOf(Object.values(programs));
   const files = { ...Object.fromEntries(libraries.map((file) => [file, file])), ...programs, ...copies };
   for (const [path, file] of Object.entries(files)) {
     await cp(file, join(root, path), { recursive: true, dereference: true });
@@ -78,9 +79,4 @@ async function fill(root: string, { programs = {}, copies = {}, texts = {}, scri
     await writeFile(join(root, path), text, { mode: text.startsWith('#!') ? 0o755 : 0o644 });
   }
   await run('sh', ['-ec', script], { cwd: root });
-}
-
-async function librariesOf(program: string): Promise<readonly string[]> {
-  const { stdout } = await run('ldd', [program]);
-  return [...stdout.matchAll(/(\/\S+) \(0x/g)].map(([, path = '']) => normalize(path));
 }
