@@ -16,6 +16,7 @@ import { type ImageEntry, localId, readImageList, readSealedImages } from './lis
 import { imagePlaces, repositoryOf } from './names.ts';
 import { pulledFile, pulledNames } from './pull.ts';
 import { askRegistry, hasNoRegistry } from './registry.ts';
+import { unlessPulling } from './running-pulls.ts';
 
 /** How long the copy of one image may take. */
 const KEEP_MS = 3_600_000;
@@ -193,7 +194,8 @@ export class ProjectImages {
     for (const [target, images] of used) if (!spared.includes(target)) await this.#removeNames(target, images);
     const ids = new Set([...used.values()].flat().map(({ id }) => id));
     for (const id of await digestsIn(this.#places.pulled)) {
-      if (!ids.has(id) && spared.length + this.#sealing.length === 0) await this.#removePulled(id);
+      if (ids.has(id) || spared.length + this.#sealing.length > 0) continue;
+      await unlessPulling(this.#context, () => this.#removePulled(id));
     }
   }
 
