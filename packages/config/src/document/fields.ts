@@ -157,3 +157,7 @@ export const slotName = z
   );
 
 export const launchWord = z.union([word, z.strictObject({ slot: slotName })], 'a text, or { slot = "…" }');
+
+/** Zod's `protocol` option refuses forms that browsers and earlier releases accept, such as `https:/host`. */
+export const httpsUrl = (error: string): z.ZodURL =>
+  z.url({ error, abort: true }).refine((url) => new URL(url).protocol === 'https:', { error, abort: true });

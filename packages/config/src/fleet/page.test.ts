@@ -23,3 +23,10 @@ test('TLS needs both files and the origin', () => {
   assert.ok(!isTaken(at('0.0.0.0'), ORIGIN, ...PAIR.slice(1)));
   assert.ok(!isTaken(at('127.0.0.1'), ...PAIR));
 });
+
+test('an origin is read as a browser reads it', () => {
+  for (const origin of ['https:/idunn.example.org', 'https:idunn.example.org']) {
+    assert.ok(isTaken(at('0.0.0.0'), `origin = "${origin}"`), origin);
+  }
+  assert.ok(!isTaken(at('0.0.0.0'), 'origin = "idunn.example.org"'));
+});

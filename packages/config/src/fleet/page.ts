@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import { z } from 'zod';
-import { absolutePath, port } from '../document/fields.ts';
+import { absolutePath, httpsUrl, port } from '../document/fields.ts';
 
 const isLoopback = (host: string): boolean => host.startsWith('127.') || host === '::1';
 
@@ -15,8 +15,7 @@ export const pageTable = z
       port,
     }),
     /** The address in the browser, if TLS terminates here or at a proxy. */
-    origin: z
-      .url({ protocol: /^https$/, error: 'an https URL', abort: true })
+    origin: httpsUrl('an https URL')
       .max(300)
       .refine((url) => new URL(url).href === `${new URL(url).origin}/`, 'only scheme, host and port')
       .optional(),

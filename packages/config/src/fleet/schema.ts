@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { id, port, positive, target, word } from '../document/fields.ts';
+import { httpsUrl, id, port, positive, target, word } from '../document/fields.ts';
 import { catalogueTables } from './catalogues.ts';
 import { checkersTable } from './checkers.ts';
 import { clusterTables } from './clusters.ts';
@@ -86,7 +86,7 @@ export const fleetShape = {
   containers: containersTable.optional(),
   acme: z
     .strictObject({
-      directory: z.url({ protocol: /^https$/, error: 'the https URL of an ACME directory' }).max(2_048),
+      directory: httpsUrl('the https URL of an ACME directory').max(2_048),
       agree_to_terms: z.literal(true, 'true, once you agree to the terms of service of the authority'),
       contact: z.email('an e-mail address').max(254).optional(),
       /** A lego to use instead of the one that Idunn downloads, and further options for it. */
