@@ -171,12 +171,22 @@ async function copyPart(
   return ok(flaws);
 }
 
+/** Node's recursive `readdir` would follow a link to a directory, out of the copy and into the user's own files. */
+async function linksBelow(directory: string): Promise<readonly string[]> {
+  const links: string[] = [];
+  for (const found of await readdir(directory, { withFileTypes: true })) {
+    const path = join(directory, found.name);
+    if (found.isSymbolicLink()) links.push(path);
+    else if (found.isDirectory()) links.push(...(await linksBelow(path)));
+  }
+  return links;
+}
+
 /** Replaces a symlinked binding or policy with its file. Returns a note for each symlink that remains. */
 async function settleLinks(from: string, to: string, entry: string): Promise<readonly string[]> {
   const notes: string[] = [];
-  for (const found of await readdir(join(to, entry), { recursive: true, withFileTypes: true })) {
-    if (!found.isSymbolicLink()) continue;
-    const name = relative(to, join(found.parentPath, found.name));
+  for (const link of await linksBelow(join(to, entry))) {
+    const name = relative(to, link);
     const isRead = entry === 'bindings' || entry === 'policies';
     if (isRead && statSync(join(from, name), { throwIfNoEntry: false })?.isFile() === true) {
       await unlink(join(to, name));
