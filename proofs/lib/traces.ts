@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { type Dirent, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join, relative } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
@@ -18,11 +18,18 @@ const orNone = <T>(look: () => readonly T[]): readonly T[] => {
   }
 };
 
+/** The fleet runs meanwhile, so a directory may vanish before it is read. */
+const entriesBelow = (directory: string): readonly Dirent[] =>
+  readdirSync(directory, { withFileTypes: true }).flatMap((entry) => [
+    entry,
+    ...(entry.isDirectory() ? orNone(() => entriesBelow(join(directory, entry.name))) : []),
+  ]);
+
 const CACHE_TOPS = /^cache\/(?:git|git\/reader-\d+|exports|inputs|last-builds|tool-caches)$/;
 
 /** Every file and directory that Idunn has made for a fleet. Empty directories at the top of its own do not count. */
 export function filesOf({ work }: Fleet): readonly string[] {
-  return readdirSync(work, { recursive: true, withFileTypes: true })
+  return entriesBelow(work)
     .map((entry) => ({ path: relative(work, join(entry.parentPath, entry.name)), isDirectory: entry.isDirectory() }))
     .filter(({ path, isDirectory }) => !(isDirectory && CACHE_TOPS.test(path)))
     .map(({ path }) => `file ${path}`)
@@ -53,11 +60,11 @@ export const openFilesOf = ({ directory, runtime, work }: Fleet): readonly strin
 /** Every record and helper's file that names a target: the daemon's, the observer's, the router's, the attendant's. */
 export function mentionsOf({ work }: Fleet, target: string): readonly string[] {
   const state = join(work, 'state');
-  const names = readdirSync(state, { recursive: true, encoding: 'utf8' });
+  const names = entriesBelow(state).map((entry) => relative(state, join(entry.parentPath, entry.name)));
   const files = names.filter((name) => name.endsWith('.json'));
   return [
     ...files
-      .filter((name) => readFileSync(join(state, name), 'utf8').includes(target))
+      .filter((name) => orNone(() => [readFileSync(join(state, name), 'utf8')]).some((text) => text.includes(target)))
       .map((name) => `text in ${name}`),
     ...names.filter((name) => name.endsWith('.sqlite')).flatMap((name) => rowsIn(join(state, name), target)),
   ];
