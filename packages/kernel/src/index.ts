@@ -143,6 +143,7 @@ export { holdLock, type LockAttempt } from './system/process-lock.ts';
 export { replaceFile, syncToDisk, type Written } from './system/replace-file.ts';
 export { SMALL_HEAP } from './system/small-heap.ts';
 export { returnSpareMemory } from './system/spare-memory.ts';
+export { backUpDatabase } from './system/sqlite-backup.ts';
 export { type DatabaseVerdict, verdictOn } from './system/sqlite-verdict.ts';
 export { systemTimers } from './system/timers.ts';
 export { flushDirectory, openToFlush, refuseLink, renameOver } from './system/windows-files.ts';

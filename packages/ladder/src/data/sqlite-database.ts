@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { backup, DatabaseSync } from 'node:sqlite';
-import { verdictOn } from '@idunn/kernel';
+import { DatabaseSync } from 'node:sqlite';
+import { backUpDatabase, verdictOn } from '@idunn/kernel';
 import type { Watermark } from './watermark.ts';
 
 /** The tables that give the watermark. */
@@ -11,9 +11,6 @@ export interface SqliteWatermark {
   /** Tables whose rows are counted. */
   readonly count: readonly string[];
 }
-
-/** Copy in one step, so that a busy writer cannot keep restarting the copy. */
-const ALL_PAGES = 2_147_483_647;
 
 /** How long one statement waits for another connection. */
 export const BUSY_TIMEOUT_MS = 5_000;
@@ -32,7 +29,7 @@ export function reading<T>(file: string, read: (database: DatabaseSync) => T): T
 export async function copyDatabase(from: string, to: string): Promise<void> {
   const source = new DatabaseSync(from, { readOnly: true, timeout: BUSY_TIMEOUT_MS });
   try {
-    await backup(source, to, { rate: ALL_PAGES });
+    await backUpDatabase(source, to);
   } finally {
     source.close();
   }
@@ -48,11 +45,22 @@ export async function replaceDatabase(from: string, to: string): Promise<void> {
   const destinationExists = existsSync(to);
   const mustLeaveWal =
     destinationExists && pragma(to, 'journal_mode') === 'wal' && pragma(to, 'page_size') !== pragma(from, 'page_size');
+  if (destinationExists) requireUnlocked(to);
   if (mustLeaveWal) setJournal(to, 'DELETE');
   try {
     await copyDatabase(from, to);
   } finally {
     if (mustLeaveWal) setJournal(to, 'WAL');
+  }
+}
+
+/** Throws if another connection holds a lock, because the copy would wait for it without a limit. */
+function requireUnlocked(file: string): void {
+  const database = new DatabaseSync(file);
+  try {
+    database.exec('BEGIN EXCLUSIVE; ROLLBACK');
+  } finally {
+    database.close();
   }
 }
 

@@ -1,12 +1,10 @@
 import { existsSync } from 'node:fs';
-import { backup, type DatabaseSync } from 'node:sqlite';
-import { resultCodeOf } from '@idunn/kernel';
+import type { DatabaseSync } from 'node:sqlite';
+import { backUpDatabase, resultCodeOf } from '@idunn/kernel';
 import { isEncrypted, isLogged, openDatabase, type SourceFile } from '@idunn/kernel/state-files';
 import { catchLogged, catchRolledBack, staysOpen, tryLogged } from './catch-bytes.ts';
 import { cloneLogged, sharesBlocks } from './clone.ts';
 
-/** Copy all pages in one step, so that one read transaction gives a consistent snapshot. */
-const ALL_PAGES = 2_147_483_647;
 /** The busy timeout for a WAL database that is recovering. */
 const PATIENCE_MS = 5_000;
 /** A short timeout, because a program in `locking_mode=EXCLUSIVE` never releases its lock. */
@@ -58,7 +56,7 @@ async function backUp(from: SourceFile, to: string): Promise<boolean> {
   database.exec('BEGIN; SELECT count(*) FROM sqlite_schema');
   const isCloned = mayClone && cloneLogged(from, to);
   database.exec('COMMIT');
-  if (!isCloned) await backup(database, to, { rate: ALL_PAGES });
+  if (!isCloned) await backUpDatabase(database, to);
   return true;
 }
 

@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
-import { backup, DatabaseSync } from 'node:sqlite';
+import { DatabaseSync } from 'node:sqlite';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { canonicalJson } from '../../canonical.ts';
+import { backUpDatabase } from '../../system/sqlite-backup.ts';
 import { conflictOf, type EncodedBatch, raised } from '../batch.ts';
 import { chained, EMPTY_HISTORY, following, readEntry } from '../history.ts';
 import type { CommitResult, RecordKey, Space } from '../port.ts';
@@ -47,9 +48,6 @@ export interface Database {
   backup(file: string): Promise<void>;
   close(): void;
 }
-
-/** More pages than any database has, so that SQLite's backup copies everything in one step. */
-const ALL_PAGES = 2 ** 31 - 1;
 
 /** Entries that are verified before a waiting commit may run: a few milliseconds of work. */
 const VERIFIED_AT_ONCE = 100;
@@ -186,7 +184,7 @@ export function database(file: string, { mayCreate, maxBytes }: { mayCreate: boo
 async function copy(file: string, to: string): Promise<void> {
   const source = new DatabaseSync(file, { readOnly: true });
   try {
-    await backup(source, to, { rate: ALL_PAGES });
+    await backUpDatabase(source, to);
   } finally {
     source.close();
   }
