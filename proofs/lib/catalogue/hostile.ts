@@ -55,9 +55,13 @@ export async function tryGreedyTemplates(world: World, admin: Tab, decoys: Decoy
 /** The router publishes a TCP port, so Docker would not list it. */
 async function isOpen(port: number): Promise<boolean> {
   const socket = connect(port, '127.0.0.1');
-  const connected = await once(socket, 'connect').catch(() => null);
+  // Nothing listens behind the port, so the router resets what it has accepted. That may arrive before `connect`.
+  const wasAccepted = await once(socket, 'connect').then(
+    () => true,
+    (error: NodeJS.ErrnoException) => error.code === 'ECONNRESET',
+  );
   socket.destroy();
-  return connected !== null;
+  return wasAccepted;
 }
 
 /** Returns, for each thing that the template `snoop` tried, whether it got it. */
