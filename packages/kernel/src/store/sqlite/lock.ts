@@ -42,7 +42,13 @@ export function takeLock(file: string, holder: LockHolder): StoreLock {
     committed('INSERT OR REPLACE INTO holder (id, pid, since) VALUES (1, ?, ?)', holder.pid, holder.since);
     return {
       storeWasHere,
-      rememberStore: () => committed('INSERT INTO store (since) VALUES (?)', holder.since),
+      rememberStore() {
+        try {
+          committed('INSERT INTO store (since) VALUES (?)', holder.since);
+        } catch (error) {
+          throw isBusy(error) ? locked(database) : error;
+        }
+      },
       release: () => database.close(),
     };
   } catch (error) {
