@@ -57,10 +57,13 @@ export async function metered<T>(
   }
 }
 
+/** Node's recursive `readdir` would also count what lies behind a symbolic link. */
 async function bytesIn(directory: string): Promise<number> {
   let bytes = 0;
-  for (const entry of await readdir(directory, { withFileTypes: true, recursive: true })) {
-    if (entry.isFile()) bytes += (await stat(join(entry.parentPath, entry.name))).size;
+  for (const entry of await readdir(directory, { withFileTypes: true })) {
+    const path = join(directory, entry.name);
+    if (entry.isDirectory()) bytes += await bytesIn(path);
+    else if (entry.isFile()) bytes += (await stat(path)).size;
   }
   return bytes;
 }

@@ -1,7 +1,7 @@
 // Backs up the fleet itself: its configuration, records and keys.
 
-import { existsSync, readdirSync, statSync } from 'node:fs';
-import { copyFile, mkdir, readdir, realpath, rename, stat, unlink } from 'node:fs/promises';
+import { existsSync, lstatSync, readdirSync, statSync } from 'node:fs';
+import { copyFile, mkdir, realpath, rename, stat, unlink } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
 import { WHOLE_FLEET } from '@idunn/authority';
 import type { FleetBackup } from '@idunn/client';
@@ -132,15 +132,20 @@ const pathsOf = (parts: readonly Part[]): readonly string[] =>
 
 const stampOf = (parts: readonly Part[]): string => stampOfPaths(pathsOf(parts));
 
+/** Node's recursive `readdir` would follow a link to a directory, into files that are no part of the fleet. */
+const pathsBelow = (directory: string): readonly string[] =>
+  readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
+    const path = join(directory, entry.name);
+    return entry.isDirectory() ? [path, ...pathsBelow(path)] : path;
+  });
+
 function stampOfPaths(paths: readonly string[]): string {
   const stamp = (path: string): unknown => {
     const status = statSync(path, { throwIfNoEntry: false });
     return [path, status?.ino, status?.size, status?.mtimeMs];
   };
   const below = (path: string): readonly string[] =>
-    statSync(path, { throwIfNoEntry: false })?.isDirectory() === true
-      ? readdirSync(path, { recursive: true, encoding: 'utf8' }).map((name) => join(path, name))
-      : [];
+    statSync(path, { throwIfNoEntry: false })?.isDirectory() === true ? pathsBelow(path) : [];
   return JSON.stringify(paths.flatMap((path) => [path, ...below(path)].toSorted()).map(stamp));
 }
 
@@ -171,21 +176,10 @@ async function copyPart(
   return ok(flaws);
 }
 
-/** Node's recursive `readdir` would follow a link to a directory, out of the copy and into the user's own files. */
-async function linksBelow(directory: string): Promise<readonly string[]> {
-  const links: string[] = [];
-  for (const found of await readdir(directory, { withFileTypes: true })) {
-    const path = join(directory, found.name);
-    if (found.isSymbolicLink()) links.push(path);
-    else if (found.isDirectory()) links.push(...(await linksBelow(path)));
-  }
-  return links;
-}
-
 /** Replaces a symlinked binding or policy with its file. Returns a note for each symlink that remains. */
 async function settleLinks(from: string, to: string, entry: string): Promise<readonly string[]> {
   const notes: string[] = [];
-  for (const link of await linksBelow(join(to, entry))) {
+  for (const link of pathsBelow(join(to, entry)).filter((path) => lstatSync(path).isSymbolicLink())) {
     const name = relative(to, link);
     const isRead = entry === 'bindings' || entry === 'policies';
     if (isRead && statSync(join(from, name), { throwIfNoEntry: false })?.isFile() === true) {
