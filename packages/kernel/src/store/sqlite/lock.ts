@@ -35,6 +35,7 @@ export function takeLock(file: string, holder: LockHolder): StoreLock {
     const { pid, since } = holderOf(database) ?? {};
     if (pid !== holder.pid || since !== holder.since) throw locked(database);
   };
+  const faultOf = (error: unknown): unknown => (isBusy(error) ? locked(database) : error);
   try {
     database.exec('BEGIN IMMEDIATE');
     database.exec(TABLES);
@@ -46,13 +47,13 @@ export function takeLock(file: string, holder: LockHolder): StoreLock {
         try {
           committed('INSERT INTO store (since) VALUES (?)', holder.since);
         } catch (error) {
-          throw isBusy(error) ? locked(database) : error;
+          throw faultOf(error);
         }
       },
       release: () => database.close(),
     };
   } catch (error) {
-    const fault = isBusy(error) ? locked(database) : error;
+    const fault = faultOf(error);
     database.close();
     throw fault;
   }
