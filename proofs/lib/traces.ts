@@ -2,6 +2,7 @@ import { type Dirent, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join, relative } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { isErrno } from '@idunn/kernel';
 import { fleetProcesses } from '../../scripts/lib/end-fleet.mjs';
 import type { Fleet } from '../../tests/e2e/lib/fleet.ts';
 
@@ -10,15 +11,20 @@ export const OPERATORS = /^(?:repo|fleet|world)(?:\/|$)/;
 /** The fleet's, and made when first needed: its key for secrets, and the empty marks of activations that have ended. */
 const SHARED = /^(?:run\/gone(?:\/|$)|state\/secrets\.key$)/;
 
-const orNone = <T>(look: () => readonly T[]): readonly T[] => {
+const FILE_IS_GONE = ['ENOENT', 'ENOTDIR'];
+/** Linux denies access to the descriptors of a process that is ending. */
+const PROCESS_IS_GONE = ['ENOENT', 'ESRCH', 'EACCES'];
+
+/** The fleet runs meanwhile, so something may vanish before it is read. Any other error could hide a trace. */
+export function orNone<T>(look: () => readonly T[], codes: readonly string[] = FILE_IS_GONE): readonly T[] {
   try {
     return look();
-  } catch {
-    return [];
+  } catch (error) {
+    if (isErrno(error, ...codes)) return [];
+    throw error;
   }
-};
+}
 
-/** The fleet runs meanwhile, so a directory may vanish before it is read. */
 const entriesBelow = (directory: string): readonly Dirent[] =>
   readdirSync(directory, { withFileTypes: true }).flatMap((entry) => [
     entry,
@@ -50,12 +56,16 @@ export const workloadsOf = ({ directory, runtime }: Fleet): readonly string[] =>
     what === 'workload' ? `process ${pid}` : [],
   );
 
-/** Files of the state that a program of the fleet holds open. */
-export const openFilesOf = ({ directory, runtime, work }: Fleet): readonly string[] =>
+/** What each descriptor of the fleet's programs leads to: a path, or a name such as `socket:[4711]`. */
+export const descriptorsOf = ({ directory, runtime }: Fleet): readonly string[] =>
   fleetProcesses({ fleet: directory, runtime })
-    .flatMap(({ pid }) => orNone(() => readdirSync(`/proc/${pid}/fd`)).map((fd) => `/proc/${pid}/fd/${fd}`))
-    .flatMap((link) => orNone(() => [readlinkSync(link)]))
-    .flatMap((path) => (path.startsWith(join(work, 'world')) ? `open file ${path}` : []));
+    .map(({ pid }) => `/proc/${pid}/fd`)
+    .flatMap((links) => orNone(() => readdirSync(links), PROCESS_IS_GONE).map((name) => join(links, name)))
+    .flatMap((link) => orNone(() => [readlinkSync(link)], PROCESS_IS_GONE));
+
+/** Files of the state that a program of the fleet holds open. */
+export const openFilesOf = (fleet: Fleet): readonly string[] =>
+  descriptorsOf(fleet).flatMap((path) => (path.startsWith(join(fleet.work, 'world')) ? `open file ${path}` : []));
 
 /** Every record and helper's file that names a target: the daemon's, the observer's, the router's, the attendant's. */
 export function mentionsOf({ work }: Fleet, target: string): readonly string[] {

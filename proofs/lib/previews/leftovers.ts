@@ -1,8 +1,7 @@
 // Everything on the machine that a preview may have. The same look runs before, during and after the previews.
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { fleetProcesses } from '../../../scripts/lib/end-fleet.mjs';
-import { groupsOf, mentionsOf } from '../traces.ts';
+import { descriptorsOf, groupsOf, mentionsOf, orNone } from '../traces.ts';
 import type { Branch } from './branches.ts';
 import { linesOf } from './bytes.ts';
 import { about, ask, productionOf, run, type Stage } from './stage.ts';
@@ -18,15 +17,6 @@ const KEPT = /^record (?:operation|receipts|release|transaction)$/;
 const linesIn = (file: string): string[] => readFileSync(file, 'utf8').split('\n').filter(Boolean);
 const accountsIn = (file: string): [string, number][] =>
   linesIn(file).map((line) => [line.split(':')[0] ?? '', Number(line.split(':')[2])]);
-
-/** A process or a descriptor may end while it is read. */
-function orNone<T>(look: () => readonly T[]): readonly T[] {
-  try {
-    return look();
-  } catch {
-    return [];
-  }
-}
 
 export function noteUsers({ fleet }: Stage, users: Users): void {
   const [directory, uids] = [join(fleet.directory, 'bindings'), new Map(accountsIn('/etc/passwd'))];
@@ -47,10 +37,8 @@ export async function processesOf(users: Users): Promise<{ name: string; rssMiB:
   });
 }
 
-function listeningPorts({ fleet: { directory, runtime } }: Stage): string[] {
-  const links = fleetProcesses({ fleet: directory, runtime })
-    .flatMap(({ pid }) => orNone<string>(() => readdirSync(`/proc/${pid}/fd`)).map((fd) => `/proc/${pid}/fd/${fd}`))
-    .flatMap((link) => orNone(() => [readlinkSync(link)]));
+function listeningPorts({ fleet }: Stage): string[] {
+  const links = descriptorsOf(fleet);
   return ['tcp', 'tcp6']
     .flatMap((table) => orNone(() => linesIn(`/proc/net/${table}`)))
     .map((line) => line.trim().split(/\s+/))
