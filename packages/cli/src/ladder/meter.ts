@@ -57,7 +57,7 @@ export async function metered<T>(
   }
 }
 
-/** Node's recursive `readdir` would also count what lies behind a symbolic link. */
+/** Sums the sizes of the files below a directory. Unlike Node's recursive `readdir`, it follows no symbolic link. */
 async function bytesIn(directory: string): Promise<number> {
   let bytes = 0;
   for (const entry of await readdir(directory, { withFileTypes: true })) {

@@ -1,6 +1,7 @@
 // Backs up the fleet itself: its configuration, records and keys.
 
-import { existsSync, lstatSync, readdirSync, statSync } from 'node:fs';
+import { isUtf8 } from 'node:buffer';
+import { existsSync, lstatSync, readdirSync, type Stats, statSync } from 'node:fs';
 import { copyFile, mkdir, realpath, rename, stat, unlink } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
 import { WHOLE_FLEET } from '@idunn/authority';
@@ -132,21 +133,32 @@ const pathsOf = (parts: readonly Part[]): readonly string[] =>
 
 const stampOf = (parts: readonly Part[]): string => stampOfPaths(pathsOf(parts));
 
-/** Node's recursive `readdir` would follow a link to a directory, into files that are no part of the fleet. */
+/**
+ * Lists what a copy of the directory holds. Like the copy, it enters no linked directory, as Node's recursive `readdir`
+ * would, and leaves out names that are not UTF-8.
+ */
 const pathsBelow = (directory: string): readonly string[] =>
-  readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
-    const path = join(directory, entry.name);
-    return entry.isDirectory() ? [path, ...pathsBelow(path)] : path;
-  });
+  readdirSync(directory, { withFileTypes: true, encoding: 'buffer' })
+    .filter(({ name }) => isUtf8(name))
+    .flatMap((entry) => {
+      const path = join(directory, entry.name.toString());
+      return entry.isDirectory() ? [path, ...pathsBelow(path)] : path;
+    });
 
 function stampOfPaths(paths: readonly string[]): string {
-  const stamp = (path: string): unknown => {
-    const status = statSync(path, { throwIfNoEntry: false });
-    return [path, status?.ino, status?.size, status?.mtimeMs];
+  const mayVanish = { throwIfNoEntry: false } as const;
+  const stamp = (path: string, status?: Stats): unknown => [path, status?.ino, status?.size, status?.mtimeMs];
+  // The backup may hold the file that a link leads to. Of a linked directory it holds only the link.
+  const stampBelow = (path: string): unknown => {
+    const status = statSync(path, mayVanish);
+    return stamp(path, status?.isFile() === true ? status : lstatSync(path, mayVanish));
   };
-  const below = (path: string): readonly string[] =>
-    statSync(path, { throwIfNoEntry: false })?.isDirectory() === true ? pathsBelow(path) : [];
-  return JSON.stringify(paths.flatMap((path) => [path, ...below(path)].toSorted()).map(stamp));
+  const stampsAt = (top: string): readonly unknown[] => {
+    const status = statSync(top, mayVanish);
+    const below = status?.isDirectory() === true ? pathsBelow(top) : [];
+    return [stamp(top, status), ...below.toSorted().map(stampBelow)];
+  };
+  return JSON.stringify(paths.flatMap(stampsAt));
 }
 
 /** Follows a symlink at the top, because configuration is often kept in a repository elsewhere. */
