@@ -45,9 +45,9 @@ export async function replaceDatabase(from: string, to: string): Promise<void> {
   const destinationExists = existsSync(to);
   const mustLeaveWal =
     destinationExists && pragma(to, 'journal_mode') === 'wal' && pragma(to, 'page_size') !== pragma(from, 'page_size');
-  if (destinationExists) requireUnlocked(to);
   if (mustLeaveWal) setJournal(to, 'DELETE');
   try {
+    if (destinationExists) requireUnlocked(to);
     await copyDatabase(from, to);
   } finally {
     if (mustLeaveWal) setJournal(to, 'WAL');
