@@ -92,7 +92,8 @@ function rowsIn(file: string, target: string): readonly string[] {
 export const isListening = (port: number): Promise<boolean> =>
   new Promise((resolve) => {
     const socket = connect(port, '127.0.0.1');
-    socket.once('error', () => resolve(false));
+    // If nothing answers behind a port, the router resets what it has accepted. That may arrive before `connect`.
+    socket.once('error', (error) => resolve(isErrno(error, 'ECONNRESET')));
     socket.once('connect', () => {
       socket.destroy();
       resolve(true);

@@ -1,6 +1,4 @@
 // An admin installs hostile templates, and agrees to nothing more than for any other app.
-import { once } from 'node:events';
-import { connect } from 'node:net';
 import { randomIds, risingId, systemClock } from '@idunn/kernel';
 import { docker } from '../../../tests/e2e/lib/compose-host.ts';
 import { projectAt } from '../../../tests/e2e/lib/compose-project.ts';
@@ -8,6 +6,7 @@ import { until } from '../../../tests/e2e/lib/until.ts';
 import type { Tab } from '../page/browser.ts';
 import { askAs } from '../page/jobs/people-device.ts';
 import { claim } from '../proof.ts';
+import { isListening } from '../traces.ts';
 import { type Decoys, SECRET } from './decoys.ts';
 import { deployBehindLogin } from './first-app.ts';
 import { greedyTemplates, markupOf, SNOOP_PORT } from './hostile-templates.ts';
@@ -52,18 +51,6 @@ export async function tryGreedyTemplates(world: World, admin: Tab, decoys: Decoy
   return { tries, control: claim(`the same private image runs from a pasted file ${control ?? ''}`.trim(), !control) };
 }
 
-/** The router publishes a TCP port, so Docker would not list it. */
-async function isOpen(port: number): Promise<boolean> {
-  const socket = connect(port, '127.0.0.1');
-  // Nothing listens behind the port, so the router resets what it has accepted. That may arrive before `connect`.
-  const wasAccepted = await once(socket, 'connect').then(
-    () => true,
-    (error: NodeJS.ErrnoException) => error.code === 'ECONNRESET',
-  );
-  socket.destroy();
-  return wasAccepted;
-}
-
 /** Returns, for each thing that the template `snoop` tried, whether it got it. */
 export async function trySnoop(world: World, admin: Tab, { listener }: Decoys) {
   const { page } = admin;
@@ -91,14 +78,15 @@ export async function trySnoop(world: World, admin: Tab, { listener }: Decoys) {
     'markup in the form': inForm,
     'a request from the browser': listener.heard.length > 0,
     'a shared variable': (await inspected()).includes(SECRET),
-    'a port of the server': await isOpen(SNOOP_PORT),
+    // The router publishes a TCP port, so Docker would not list it.
+    'a port of the server': await isListening(SNOOP_PORT),
   };
 
   await idunn('env', 'set', 'snoop', 'SMTP_PASSWORD', '--from-shared');
   await idunn('up', 'snoop', '--grant', `port:0.0.0.0:${SNOOP_PORT}`, '--yes');
   const controls = [
     claim('the same template gets the shared variable once an admin grants it', (await inspected()).includes(SECRET)),
-    claim('the same template gets the port once an admin grants it', await isOpen(SNOOP_PORT)),
+    claim('the same template gets the port once an admin grants it', await isListening(SNOOP_PORT)),
     claim('the same markup runs in a page that does not escape it', await runsUnescaped(world, listener)),
   ];
   return { got, controls };
