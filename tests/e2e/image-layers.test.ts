@@ -166,7 +166,9 @@ for (const [engine, skip, start] of [
 }
 
 test('an image that userns-remap cannot save whole is not deployed', { skip: NO_DOCKER }, async (t) => {
-  const { deploy } = await serviceOn(t, (scope) => startDocker(scope, 231_072));
+  const { fleet, deploy } = await serviceOn(t, (scope) => startDocker(scope, 231_072));
+  // Docker cannot start a RUN in this image, because it may not write into an /etc with an unmapped owner.
+  await fleet.commit({ 'app/Dockerfile': DOCKERFILE.replaceAll(/^RUN .*\n/gm, '') });
   await assert.rejects(deploy('one'), /cannot save \S+ of the image.*COPY and RUN tar/);
 });
 
