@@ -13,17 +13,16 @@ import { contextIn, openGoldenFleet, openGoldenStore } from '../testing/golden-f
 import { ALL_KINDS } from './context.ts';
 import { openFleet } from './fleet/fleet-source.ts';
 
-const PROJECT_KINDS = ['data-version', 'followed-tags', 'service-move', 'watch-findings'];
+const PROJECT_KINDS = ['data-version', 'followed-tags', 'watch-findings'];
+const MOVE_KINDS = { '6cc5d56c': 'service-move', a39c0851: 'app-move' };
 
 for (const release of GOLDEN_PROJECT_RELEASES) {
   const fleetBackup = goldenFile(release, 'project-fleet-backup.tar.gz');
 
   test(`the records of a project, a staging and a move of ${release} open whole`, async (t) => {
     const { kinds } = await openGoldenStore(t, release, 'project-records.sqlite', ALL_KINDS);
-    assert.deepEqual(
-      kinds.filter((kind) => PROJECT_KINDS.includes(kind)),
-      PROJECT_KINDS,
-    );
+    const missing = [...PROJECT_KINDS, MOVE_KINDS[release]].filter((kind) => !kinds.includes(kind));
+    assert.deepEqual(missing, []);
   });
 
   test(`a project of ${release} keeps its binding, plan and secret, and its staging its own`, async (t) => {

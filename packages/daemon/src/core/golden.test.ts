@@ -35,6 +35,8 @@ const LATER_KINDS = {
   '56900372': [],
   '5ad3813b': ['restriction-agreed'],
   '53424c07': ['restriction-agreed', 'known-operations', 'later-incident', 'watch'],
+  a39c0851: `data-version known-operations later-incident real-ip replaced-desired restriction-agreed switch watch
+    watch-findings watch-processes`.split(/\s+/),
 };
 
 const { signal } = new AbortController();

@@ -6,7 +6,7 @@ import type { TestContext } from 'node:test';
 import { removeTree } from '@idunn/kernel/ownership';
 
 /** The releases for which `scripts/golden-files.ts` has written a folder of golden files. */
-export const GOLDEN_RELEASES = ['56900372', '5ad3813b', '53424c07'] as const;
+export const GOLDEN_RELEASES = ['56900372', '5ad3813b', '53424c07', 'a39c0851'] as const;
 
 /** Those whose folder also has the files of `scripts/golden-data.ts`. */
 export const GOLDEN_DATA_RELEASES = GOLDEN_RELEASES.slice(1);
@@ -15,10 +15,13 @@ export const GOLDEN_DATA_RELEASES = GOLDEN_RELEASES.slice(1);
 export const GOLDEN_APP_RELEASES = GOLDEN_RELEASES.slice(2);
 
 /** The releases whose folder has the files of `scripts/golden-project.ts`. */
-export const GOLDEN_PROJECT_RELEASES = ['6cc5d56c'] as const;
+export const GOLDEN_PROJECT_RELEASES = ['6cc5d56c', 'a39c0851'] as const;
+
+/** The releases whose folder has the files of `scripts/golden-region-project.ts`. */
+export const GOLDEN_REGION_PROJECT_RELEASES = ['a39c0851'] as const;
 
 /** The commits whose folder has the file of `scripts/golden-restic.ts`. */
-export const GOLDEN_RESTIC_RELEASES = ['954f487d'] as const;
+export const GOLDEN_RESTIC_RELEASES = ['954f487d', 'a39c0851'] as const;
 
 /** The script's first commit and the two files of its program, which are the same in every release. */
 export const GOLDEN_APP = {

@@ -54,7 +54,7 @@ users: [{ name: c, user: { token: t } }]`,
 }
 
 /** The releases that changed what Idunn stores in a cluster. */
-const RELEASES = ['5ad3813b'];
+const RELEASES = ['5ad3813b', 'a39c0851'];
 
 for (const release of RELEASES) {
   test(`a cluster’s objects of ${release} are adopted as they are, after the daemon’s reboot`, async (t) => {

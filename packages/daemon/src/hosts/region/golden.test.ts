@@ -1,13 +1,23 @@
 import assert from 'node:assert/strict';
-import { copyFileSync, readFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { test } from 'node:test';
+import { buffer } from 'node:stream/consumers';
+import { type TestContext, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import type { ReleaseRecord } from '@idunn/authority';
 import { mustSee } from '@idunn/authority/testing';
-import { GOLDEN_APP, GOLDEN_APP_RELEASES, GOLDEN_RELEASES, goldenDirectory } from '@idunn/drivers/testing';
-import { absent, type Shape, seen } from '@idunn/kernel';
+import { traitsOf } from '@idunn/config';
+import {
+  BLOB,
+  decompressed,
+  GOLDEN_APP,
+  GOLDEN_APP_RELEASES,
+  GOLDEN_REGION_PROJECT_RELEASES,
+  GOLDEN_RELEASES,
+  goldenDirectory,
+} from '@idunn/drivers/testing';
+import { absent, digestBytes, ok, type Shape, seen } from '@idunn/kernel';
 import { given } from '@idunn/kernel/testing';
 import {
   type BlobBucket,
@@ -24,8 +34,17 @@ import {
   restrictionsSchema,
 } from '@idunn/region';
 import { releaseDirectory } from '@idunn/release';
-import { PACKAGE_KEYS } from '@idunn/replication/packages';
-import { CopyingMachine, fetchManifest, importSecrets } from '@idunn/replication/testing';
+import { PACKAGE_KEYS, readRegionKeys } from '@idunn/replication/packages';
+import {
+  blobsOf,
+  buildBucketOf,
+  CopyingMachine,
+  downloadCommit,
+  downloadImages,
+  fetchManifest,
+  importSecrets,
+  readCarried,
+} from '@idunn/replication/testing';
 import { openKeyring } from '@idunn/system';
 import { digestsIn, goldenFile, NOTES_STORES, notesAfter, notesIn } from '../../testing/golden.ts';
 import { PackageMachines } from '../../testing/package-machines.ts';
@@ -74,7 +93,7 @@ async function recordsOf<T>(bucket: BlobBucket, prefix: string, schema: Shape<T>
 
 for (const release of GOLDEN_RELEASES) {
   const bucket = bucketOf(release);
-  const format = { '56900372': 1, '5ad3813b': 2, '53424c07': 3 }[release];
+  const format = { '56900372': 1, '5ad3813b': 2, '53424c07': 3, a39c0851: 4 }[release];
   const claimOfNotes = async () =>
     (await recordsOf(bucket, KEYS.claim('notes'), claimSchema))[0] ?? assert.fail('no claim');
 
@@ -205,5 +224,82 @@ for (const release of GOLDEN_APP_RELEASES) {
       await entry.replace(entries[entry.name]?.text ?? '');
     }
     assert.partialDeepStrictEqual(adopted, [['site', { actor: 'user:root', reason: 'a new look' }]]);
+  });
+}
+
+for (const release of GOLDEN_REGION_PROJECT_RELEASES) {
+  const bucket = bucketOf(release, 'format-4-bucket.json.gz');
+  const theClaim = async () => (await recordsOf(bucket, KEYS.claims, claimSchema))[0] ?? assert.fail('no claim');
+  const keysIn = (t: TestContext): string => goldenDirectory(t, goldenFile(release, 'format-4-keys.tar.gz'));
+
+  async function newMember(t: TestContext) {
+    const machines = new PackageMachines(t, bucket);
+    const { context, fleet, options } = await machines.add('spare');
+    // Under root, Git runs as another user, who must be able to enter the fleet's directory.
+    chmodSync(fleet, 0o755);
+    copyFileSync(join(keysIn(t), 'keys/region'), join(context.directories.state, 'keys/region'));
+    machines.members = await recordsOf(bucket, KEYS.members, memberSchema);
+    const manifest = given(await fetchManifest(options, 'guestbook', (await theClaim()).release));
+    return { ...context.directories, options, manifest, builds: buildBucketOf(options, manifest.plan) };
+  }
+
+  test(`a bucket of ${release} gives a project that moved while it slept`, async () => {
+    assert.equal((await recordsOf(bucket, KEYS.region, regionSchema))[0]?.format, 4);
+    assert.ok(REGION_FORMATS.includes(4));
+    const source = { how: 'released', from: 'web1', asleep: true };
+    assert.partialDeepStrictEqual(await theClaim(), { stamp: 2, home: { member: 'web2' }, source });
+    const [, beat] = await recordsOf(bucket, KEYS.beats, beatSchema);
+    assert.partialDeepStrictEqual(beat?.services, [{ asleep: true, sending: { round: { everyMs: 60_000 } } }]);
+  });
+
+  test(`a bucket of ${release} gives the project’s volume before and after its move`, async (t) => {
+    const { release: digest } = await theClaim();
+    const keys = await readRegionKeys(keysIn(t));
+    const { state } = (await newMember(t)).manifest.plan;
+    const stores = state?.stores ?? [];
+    const settings = { stores, isExact: traitsOf(state).hasPlainCopy, regionKeys: async () => keys };
+    for (const stamp of [1, 2]) {
+      const { copies, root } = new CopyingMachine(goldenDirectory(t), bucket, settings);
+      await using ends = new AsyncDisposableStack();
+      ends.defer(() => copies.end(5_000));
+      const copy = given(await copies.newest('guestbook', stamp));
+      given(await copies.install('guestbook', { stamp: 3, copy, marker: null, released: false, release: digest }));
+      assert.equal(readFileSync(join(root, 'data/volumes/entries/all'), 'utf8'), 'first\nsecond\n');
+    }
+  });
+
+  test(`a bucket of ${release} gives a member the project’s encrypted build, commit and data version`, async (t) => {
+    const { state, options, manifest, builds } = await newMember(t);
+    const { plan, build, provenance } = manifest;
+    const archive = mustSee(await builds.download(PACKAGE_KEYS.build('guestbook', build)));
+    const mover = await options.drivers.mover();
+    const sealed = given(await mover.seal(plan, { build, provenance, archive }, async () => undefined));
+    assert.deepEqual([sealed.build, sealed.revision], [build, plan.source.commit]);
+    given(await downloadCommit(options, plan));
+    assert.ok(await options.drivers.source.hasPushed('guestbook', plan.source.commit));
+    const [{ version } = assert.fail()] = (await readCarried(state, 'guestbook'))?.bundle.dataVersions ?? [];
+    assert.equal(version.revision?.split('+')[0], plan.source.commit);
+    assert.deepEqual(version.migratedBy, [version.revision]);
+  });
+
+  test(`a bucket of ${release} gives a member the files of the project’s images`, async (t) => {
+    const { options, manifest } = await newMember(t);
+    const blobs = blobsOf(manifest);
+    const checked: string[] = [];
+    const containers: typeof options.drivers.containers = {
+      ...options.drivers.containers,
+      async receiveImages(_target, _release, { download }) {
+        for (const blob of blobs) {
+          const [, hex, bytes] = BLOB.exec(blob) ?? assert.fail(blob);
+          // The script leaves out the one large layer, which has BusyBox.
+          if (Number(bytes) > 100_000) continue;
+          assert.equal(digestBytes(await buffer(decompressed(download(blob)))), `sha256:${hex}`);
+          checked.push(blob);
+        }
+        return ok(null);
+      },
+    };
+    given(await downloadImages({ ...options, drivers: { ...options.drivers, containers } }, manifest, manifest.build));
+    assert.deepEqual([blobs.length, checked.length], [6, 5]);
   });
 }

@@ -18,6 +18,7 @@ export interface MachineOptions extends Partial<CopiesOptions> {
   readonly stores?: readonly StateStore[];
   readonly isExact?: boolean;
   readonly roundEveryMs?: number;
+  readonly regionKeys?: () => Promise<readonly string[]>;
 }
 
 /** One machine's copies of the service `shop`, over real files and a real WAL reader. */
@@ -52,7 +53,7 @@ export class CopyingMachine {
 
   #create(): CopiesDriver {
     const files = createFileCopies(this.options);
-    const blocks = createBlockCopies({ ...this.options, regionKeys, snapshots: this.snapshots });
+    const blocks = createBlockCopies({ regionKeys, ...this.options, snapshots: this.snapshots });
     return createCopies({ ...this.options, files, blocks });
   }
 
