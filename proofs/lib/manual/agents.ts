@@ -54,7 +54,7 @@ export const agents: Chapter = [
     page,
     begins: 'idunn status files',
     before: `pid_of files > /tmp/pid; as_raven systemctl --user stop idunn-main.raven.service
-      eventually "status_has silent"`,
+      eventually "idunn machine list | grep silent"`,
     shows: /files +\? unknown .* on raven\n.* raven has been silent for .* Nothing was stopped or started/,
     after: `as_raven node idunn-agent install; eventually 'status_has "files .* healthy .* pid $(cat /tmp/pid) "'`,
   },
