@@ -7,7 +7,7 @@ import { type TestContext, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import type { ReleaseRecord } from '@idunn/authority';
 import { mustSee } from '@idunn/authority/testing';
-import { traitsOf } from '@idunn/config';
+import { isStaticPlan, traitsOf } from '@idunn/config';
 import {
   BLOB,
   decompressed,
@@ -255,9 +255,9 @@ for (const release of GOLDEN_REGION_PROJECT_RELEASES) {
   test(`a bucket of ${release} gives the project’s volume before and after its move`, async (t) => {
     const { release: digest } = await theClaim();
     const keys = await readRegionKeys(keysIn(t));
-    const { state } = (await newMember(t)).manifest.plan;
-    const stores = state?.stores ?? [];
-    const settings = { stores, isExact: traitsOf(state).hasPlainCopy, regionKeys: async () => keys };
+    const { plan } = (await newMember(t)).manifest;
+    const state = (isStaticPlan(plan) ? null : plan.state) ?? assert.fail('the plan has no state');
+    const settings = { stores: state.stores, isExact: traitsOf(state).hasPlainCopy, regionKeys: async () => keys };
     for (const stamp of [1, 2]) {
       const { copies, root } = new CopyingMachine(goldenDirectory(t), bucket, settings);
       await using ends = new AsyncDisposableStack();
