@@ -53,7 +53,7 @@ users: [{ name: c, user: { token: t } }]`,
   return kubeconfig;
 }
 
-/** The releases that changed what Idunn stores in a cluster. */
+/** The releases whose folder has the files of `scripts/golden-cluster.ts`. */
 const RELEASES = ['5ad3813b', 'a39c0851'];
 
 for (const release of RELEASES) {
