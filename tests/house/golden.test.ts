@@ -34,7 +34,7 @@ test('a reader is held to its golden file: one that is missing, or comes out oth
 
 test('no golden file was edited since it was released', () => {
   // These commits added the files that 56900372, 5ad3813b, 53424c07 and a39c0851 wrote, after their surface.
-  const later = ['4b51d792', '3db4395c', '4dd67fb9', '27168638'];
+  const later = ['4b51d792', '3db4395c', '4dd67fb9', '82ec9187'];
   assert.deepEqual(editedSinceRelease(ROOT, NO_RELEASE ? [] : [...RELEASES, ...later]), []);
 });
 
