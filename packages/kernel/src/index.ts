@@ -20,6 +20,18 @@ export {
   type Timers,
   untimelyFrom,
 } from './clock.ts';
+export {
+  acceptFlags,
+  asking,
+  CONSENT_KINDS,
+  type ConsentKind,
+  consentTo,
+  isLasting,
+  kindOfConsent,
+  type Question,
+  questionsOf,
+  unanswered,
+} from './consent.ts';
 export { decryptFor, encryptFor } from './crypto/cipher.ts';
 export {
   type Envelope,

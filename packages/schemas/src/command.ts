@@ -54,6 +54,9 @@ const artifacts = z.exactOptional(
 /** The one pair of contract documents for which a breaking change is allowed, as a refusal identified it. */
 const allowance = { allowBreaking: z.exactOptional(sha256) };
 
+/** Consents, as the `questions` of a refusal name them. The daemon stores a lasting one in the binding. */
+export const acceptShape = { accept: z.exactOptional(z.array(z.string().min(1).max(4_200)).max(256)) };
+
 const choices = {
   artifacts,
   /** Runs every build step again, even if its result is cached. */
@@ -77,6 +80,7 @@ const choices = {
   /** A trial of this commit has confirmed the guesses in its recipe, or none is possible. */
   triedCommit: z.exactOptional(z.string().max(64)),
   ...allowance,
+  ...acceptShape,
 };
 
 export const commandRequest = z.discriminatedUnion('kind', [
@@ -97,11 +101,12 @@ export const commandRequest = z.discriminatedUnion('kind', [
     withCode: z.exactOptional(z.literal(true)),
     /** Also restores each part of the app whose backup was taken with this one. */
     withParts: z.exactOptional(z.literal(true)),
+    ...acceptShape,
   }),
   z.strictObject({ ...asked, kind: z.literal('scale'), replicas: z.int().min(1).max(1_000) }),
   z.strictObject({ ...asked, kind: z.literal('down') }),
-  z.strictObject({ ...asked, kind: z.literal('rollback'), to: retained, ...allowance }),
-  z.strictObject({ ...asked, kind: z.literal('remove'), deleteState: z.boolean() }),
+  z.strictObject({ ...asked, kind: z.literal('rollback'), to: retained, ...allowance, ...acceptShape }),
+  z.strictObject({ ...asked, kind: z.literal('remove'), deleteState: z.boolean(), ...acceptShape }),
   /** These end another transaction: `cancel` before its fence, `expire` in a phase that is taking too long. */
   z.strictObject({ ...withdrawn, kind: z.literal('cancel') }),
   z.strictObject({ ...withdrawn, kind: z.literal('expire') }),

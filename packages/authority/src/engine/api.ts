@@ -29,6 +29,8 @@ export type Command = Requester & {
    * release is live; otherwise `state-changed`.
    */
   readonly expect?: Preconditions;
+  /** Consents to what the command would otherwise ask. Only `up`, `rollback`, `restore` and `remove` ask. */
+  readonly accept?: readonly string[];
 } & (
     | Readonly<UpRequest>
     /** Deploys a retained release again: the one that `to` names, or else the one before the latest. */

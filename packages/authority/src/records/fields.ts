@@ -30,3 +30,6 @@ export const refusalSchema = z.strictObject({
 }) as z.ZodType<Refusal>;
 
 export const requesterShape = { actor: nameSchema, tenant: nameSchema, reason: z.exactOptional(nameSchema) };
+
+/** The operator's consents: those of the command, and the lasting ones of the binding. */
+export const acceptShape = { accept: z.exactOptional(z.array(z.string()).readonly()) };

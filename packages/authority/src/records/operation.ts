@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { digestSchema, epochSchema, momentSchema, nameSchema, requesterShape } from './fields.ts';
+import { acceptShape, digestSchema, epochSchema, momentSchema, nameSchema, requesterShape } from './fields.ts';
 import { preconditionsSchema } from './preconditions.ts';
 import { restoreRequestSchema } from './restore.ts';
 import { steerRequestSchema } from './rollout.ts';
@@ -22,7 +22,7 @@ export const operationSchema = z.strictObject({
     scaleRequestSchema,
     steerRequestSchema,
     z.strictObject({ kind: z.literal('down') }),
-    z.strictObject({ kind: z.literal('remove'), deleteState: z.boolean() }),
+    z.strictObject({ kind: z.literal('remove'), deleteState: z.boolean(), ...acceptShape }),
     z.strictObject({ kind: z.enum(['cancel', 'expire']), transaction: nameSchema }),
   ]),
   expect: z.exactOptional(preconditionsSchema),

@@ -1,11 +1,12 @@
 import { z } from 'zod';
-import { epochSchema, nameSchema } from './fields.ts';
+import { acceptShape, epochSchema, nameSchema } from './fields.ts';
 
 export const restoreRequestSchema = z.strictObject({
   kind: z.literal('restore'),
   file: z.string().min(1).max(4_096),
   keepsDatabase: z.literal(true).exactOptional(),
   fromService: nameSchema.exactOptional(),
+  ...acceptShape,
 });
 
 /** The intent of a restore, durable before any process stops (I6). */

@@ -1,7 +1,15 @@
 import { MARKS } from '@idunn/kernel/messages';
 import { z } from 'zod';
 import { OUTCOMES } from '../model/phase.ts';
-import { digestSchema, incarnationSchema, momentSchema, nameSchema, refusalSchema, requesterShape } from './fields.ts';
+import {
+  acceptShape,
+  digestSchema,
+  incarnationSchema,
+  momentSchema,
+  nameSchema,
+  refusalSchema,
+  requesterShape,
+} from './fields.ts';
 import { handoverSchema } from './handover.ts';
 import { migrationSchema, migrationViewSchema } from './migration.ts';
 import { arriveRequestSchema, leaveRequestSchema } from './move.ts';
@@ -164,7 +172,7 @@ export const transactionSchema = z.strictObject({
     scaleRequestSchema,
     replicateRequestSchema,
     z.strictObject({ kind: z.literal('down') }),
-    z.strictObject({ kind: z.literal('remove'), deleteState: z.boolean() }),
+    z.strictObject({ kind: z.literal('remove'), deleteState: z.boolean(), ...acceptShape }),
     leaveRequestSchema,
     arriveRequestSchema,
     /**

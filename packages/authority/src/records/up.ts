@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { digestSchema, nameSchema } from './fields.ts';
+import { acceptShape, digestSchema, nameSchema } from './fields.ts';
 
 /** `allowBreaking` is the digest of the one pair of contract documents between which a breaking change is allowed. */
 const allowance = { allowBreaking: z.exactOptional(digestSchema) };
@@ -34,6 +34,7 @@ export const upRequestSchema = z.strictObject({
   /** The release serves this percentage of the traffic beside the live one, until an operator ends that. */
   split: z.exactOptional(z.number()),
   ...allowance,
+  ...acceptShape,
 });
 export type UpRequest = z.infer<typeof upRequestSchema>;
 
@@ -41,4 +42,5 @@ export const rollbackRequestSchema = z.strictObject({
   kind: z.literal('rollback'),
   to: nameSchema.nullable(),
   ...allowance,
+  ...acceptShape,
 });

@@ -1,6 +1,6 @@
 // The schema of a binding: the operator's file that says where a service comes from, and what it may use.
 
-import { LINUX_CAPABILITIES, TOOL_NAMES } from '@idunn/kernel';
+import { isLasting, LINUX_CAPABILITIES, TOOL_NAMES } from '@idunn/kernel';
 import { DEFAULTS_NAME } from '@idunn/kernel/defaults';
 import { z } from 'zod';
 import {
@@ -263,6 +263,11 @@ export const bindingShape = {
   tenant: tenantName.optional(),
   /** The app that this server or sibling is deployed, shown, backed up and removed with. */
   part_of: target.optional(),
+  /** The lasting consents that the operator has given with `--accept`. */
+  accept: z
+    .array(z.string().refine(isLasting, 'a lasting consent, such as "no-backup:/srv/media"'))
+    .max(LIST_LIMIT)
+    .optional(),
   source,
   compose: composeTable.optional(),
   prebuilt: prebuiltTable.optional(),

@@ -88,6 +88,8 @@ export const endsTarget = ({ kind }: { readonly kind: string }): boolean => kind
 const allowanceOf = ({ allowBreaking }: Extract<Command, { kind: 'up' | 'rollback' }>) =>
   allowBreaking === undefined ? {} : { allowBreaking };
 
+const consentsOf = ({ accept = [] }: Command) => (accept.length === 0 ? {} : { accept });
+
 export function requestOf(
   command: Command,
 ): Exclude<TransactionRecord['request'], { kind: 'continuity' | 'replicate' } | MoveRequest> {
@@ -109,9 +111,10 @@ export function requestOf(
         ...(command.goLive && { goLive: command.goLive }),
         ...(command.split === undefined ? {} : { split: command.split }),
         ...allowanceOf(command),
+        ...consentsOf(command),
       };
     case 'rollback':
-      return { kind: 'rollback', to: command.to, ...allowanceOf(command) };
+      return { kind: 'rollback', to: command.to, ...allowanceOf(command), ...consentsOf(command) };
     case 'takeover':
       return { kind: 'takeover', confirm: command.confirm };
     case 'restore':
@@ -120,6 +123,7 @@ export function requestOf(
         file: command.file,
         ...(command.keepsDatabase && { keepsDatabase: true }),
         ...(command.fromService !== undefined && { fromService: command.fromService }),
+        ...consentsOf(command),
       };
     case 'restart':
       return { kind: 'restart' };
@@ -128,7 +132,7 @@ export function requestOf(
     case 'down':
       return { kind: 'down' };
     case 'remove':
-      return { kind: 'remove', deleteState: command.deleteState };
+      return { kind: 'remove', deleteState: command.deleteState, ...consentsOf(command) };
   }
 }
 

@@ -1,0 +1,92 @@
+// The questions that Idunn asks before a loss or a leak, and the consents that answer them.
+
+import type { Code } from './catalogue/index.ts';
+import type { Json } from './json.ts';
+import { type Refusal, refusal } from './refusal.ts';
+
+/**
+ * What an operator can consent to. A consent that lasts is stored in the binding's `accept`, so Idunn asks once. Any
+ * other covers only the command that carries it.
+ */
+export const CONSENT_KINDS = {
+  /** The new version empties or deletes this table or folder. */
+  loss: 'once',
+
+  /** No version of the service can be tried on a copy. */
+  unrehearsed: 'lasting',
+
+  /** This storage is in no backup. */
+  'no-backup': 'lasting',
+
+  /** No copy of this folder fits, so its snapshots are hard links to the live files. */
+  'hard-links': 'lasting',
+
+  /** A restore or an undo may overwrite and delete in this folder, which Idunn does not own. */
+  overwrite: 'once',
+
+  /** The change goes ahead although Idunn could not undo it. */
+  'no-undo': 'once',
+
+  /** A container's own files at this path are dropped whenever the container is replaced. */
+  drop: 'lasting',
+
+  /** Idunn leaves out this part of the compose file. */
+  ignore: 'lasting',
+
+  /** The build runs on the machine itself, without a sandbox. */
+  'host-build': 'lasting',
+} as const satisfies Record<string, 'once' | 'lasting'>;
+
+export type ConsentKind = keyof typeof CONSENT_KINDS;
+
+/** A consent as `--accept` takes it: the kind, and after a colon the one thing that it covers. */
+export const consentTo = (kind: ConsentKind, subject?: string): string =>
+  subject === undefined ? kind : `${kind}:${subject}`;
+
+/** `undefined` if the text is no consent. */
+export function kindOfConsent(consent: string): ConsentKind | undefined {
+  const [kind = ''] = consent.split(':', 1);
+  return Object.hasOwn(CONSENT_KINDS, kind) ? (kind as ConsentKind) : undefined;
+}
+
+export function isLasting(consent: string): boolean {
+  const kind = kindOfConsent(consent);
+  return kind !== undefined && CONSENT_KINDS[kind] === 'lasting';
+}
+
+export type Question = {
+  /** From `consentTo`. */
+  readonly consent: string;
+  /** What would be lost or exposed, in whole sentences with names and sizes. */
+  readonly danger: string;
+};
+
+export const unanswered = (questions: readonly Question[], accepted: readonly string[] = []): Question[] =>
+  questions.filter(({ consent }) => !accepted.includes(consent));
+
+/** The flags that give these consents, quoted for a shell. */
+export const acceptFlags = (consents: readonly string[]): string =>
+  consents
+    .map(
+      (consent) => `--accept ${/^[\w@%+=:,./-]+$/.test(consent) ? consent : `'${consent.replaceAll("'", "'\\''")}'`}`,
+    )
+    .join(' ');
+
+/**
+ * A refusal that consent lifts. The command and the page ask its questions, and repeat the request with the answers.
+ * `otherwise` names the safe way out, in whole sentences.
+ */
+export function asking(
+  code: Code,
+  questions: readonly Question[],
+  { otherwise, detail }: { readonly otherwise?: string; readonly detail?: { readonly [key: string]: Json } } = {},
+): Refusal {
+  const flags = acceptFlags(questions.map(({ consent }) => consent));
+  const remedy = [otherwise, `To go on all the same, repeat the command with ${flags}`].filter(Boolean).join(' ');
+  const reason = questions.map(({ danger }) => danger).join('\n');
+  return refusal(code, reason, { remedy, detail: { ...detail, questions: [...questions] } });
+}
+
+/** Empty for a refusal that no consent lifts. */
+export const questionsOf = (why: { readonly detail?: unknown } | null | undefined): readonly Question[] =>
+  (Object(why?.detail) as { questions?: readonly Question[] }).questions ?? [];
