@@ -19,7 +19,7 @@ const ROOT = join(import.meta.dirname, '../../..');
 /** The first release. The functions here take it unless they are given another. */
 export const RELEASE = 'a3f8b42';
 /** Every released commit, oldest first. */
-export const RELEASES = [RELEASE, '56900372', '5ad3813b', '53424c07', '6cc5d56c'] as const;
+export const RELEASES = [RELEASE, '56900372', '5ad3813b', '53424c07', '6cc5d56c', 'a39c0851'] as const;
 export type Release = (typeof RELEASES)[number];
 
 /** Why a release cannot be had; `false` when it can. */
