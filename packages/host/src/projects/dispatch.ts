@@ -7,7 +7,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import type { DriverChoice, PlanPart, Recorded } from '../drivers/port.ts';
 import type { HostOptions } from '../options.ts';
 import type { HostRouter } from '../routes/router.ts';
-import { createPortRoutes, PORT_MEMBER } from './port-routes.ts';
+import { createPortRoutes, isPortMember } from './port-routes.ts';
 import type { Projects } from './projects.ts';
 import { backendsOf, type ContainerMembers, withContainers } from './route.ts';
 import type { ProjectRuntime } from './runtime.ts';
@@ -77,7 +77,7 @@ export async function dispatchProjects(
   const closePorts = async (target: string) => (projects.has(target) ? ports.remove(target) : ok('none'));
 
   return {
-    isContainer: (activation) => activation === PORT_MEMBER || (noteOf(activation)?.phase ?? 'ended') !== 'ended',
+    isContainer: (activation) => isPortMember(activation) || (noteOf(activation)?.phase ?? 'ended') !== 'ended',
     choose: (programs, ofProjects) => ({
       all: [programs, ofProjects],
       ofPlan: (planned) => (isPlannedProject(planned) ? ofProjects : programs),

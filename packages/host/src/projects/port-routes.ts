@@ -1,8 +1,9 @@
 // Serves the published TCP ports of Compose projects, each as a route of the built-in router.
 import { isDeepStrictEqual } from 'node:util';
 import type { RouteMember } from '@idunn/authority';
-import type { PublishedPort, RouteContract } from '@idunn/config';
-import type { PortRoutes } from '@idunn/drivers/compose';
+import { isLoopback, type PublishedPort, type RouteContract } from '@idunn/config';
+import { TRANSPARENT_MEMBER } from '@idunn/config/model/stand-ins';
+import type { PortRoutes, ServedPort } from '@idunn/drivers/compose';
 import { digestJson, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { HostRouter } from '../routes/router.ts';
 
@@ -10,11 +11,11 @@ import type { HostRouter } from '../routes/router.ts';
  * Stands in for the activation in the member of each port route. It is constant, because a container and the
  * connections to it outlive activations.
  */
-export const PORT_MEMBER = 'published-port';
+const PORT_MEMBER = 'published-port';
+
+export const isPortMember = (activation: string): boolean => [PORT_MEMBER, TRANSPARENT_MEMBER].includes(activation);
 
 const HOLD = { termMs: 120_000, holdMs: 60_000, holdRequests: 1_024, holdBytes: 16 * 1_024 ** 2 } as const;
-
-type ServedPort = PublishedPort & { readonly host: string };
 
 /** The spaces keep these names apart from those of services' routes, which never contain one. */
 const prefixOf = (target: string): string => `${target} port `;
@@ -28,9 +29,9 @@ function contractOf(target: string, port: PublishedPort): RouteContract {
   return { name: nameOf(target, port), listen: port.listen, protocol: 'tcp', idleMs: 0, ...plain, ...holds };
 }
 
-const memberOf = (target: string, { host, port }: ServedPort): RouteMember => ({
-  incarnation: `${target}@${digestJson([host, port])}`,
-  activation: PORT_MEMBER,
+const memberOf = (target: string, { host, port }: ServedPort, isTransparent: boolean): RouteMember => ({
+  incarnation: `${target}@${digestJson([host, port, ...(isTransparent ? [TRANSPARENT_MEMBER] : [])])}`,
+  activation: isTransparent ? TRANSPARENT_MEMBER : PORT_MEMBER,
   backend: { host, port },
 });
 
@@ -50,6 +51,16 @@ export interface HostPortRoutes extends PortRoutes {
 export function createPortRoutes(routerOf: () => HostRouter, warn: (text: string) => void): HostPortRoutes {
   /** By route name. A later daemon needs no record of them, because it opens every port again. */
   const waiting = new Map<string, { readonly target: string; readonly port: ServedPort }>();
+  /** Each start of a project checks again, because a reload of the machine's firewall may have dropped the rules. */
+  let hasStandIns: Promise<boolean> | undefined;
+
+  async function setUpStandIns(): Promise<boolean> {
+    const { claimStandIns, translateStandIns } = await import('@idunn/drivers/firewall');
+    const claimed = await claimStandIns();
+    const done = claimed.ok ? await translateStandIns() : claimed;
+    if (!done.ok) warn(`Containers do not see the addresses of their TCP clients. ${done.refusal.reason}`);
+    return claimed.ok;
+  }
 
   /** The names of all routes of a target. The router is the only record of them. */
   async function routesOf(target: string): Promise<Outcome<readonly string[]>> {
@@ -74,7 +85,9 @@ export function createPortRoutes(routerOf: () => HostRouter, warn: (text: string
   }
 
   async function open(target: string, port: ServedPort): Promise<Outcome<unknown>> {
-    const [routes, name, member] = [routerOf().port, nameOf(target, port), memberOf(target, port)];
+    const hasOutsideClients = !isLoopback(port.listen.host) && port.routesElsewhere !== true;
+    const isTransparent = hasOutsideClients && (await (hasStandIns ??= setUpStandIns()));
+    const [routes, name, member] = [routerOf().port, nameOf(target, port), memberOf(target, port, isTransparent)];
     const served = await routes.read(name);
     if (served.kind === 'seen' && served.value.members[0]?.incarnation === member.incarnation)
       return routes.release(name);
@@ -106,6 +119,7 @@ export function createPortRoutes(routerOf: () => HostRouter, warn: (text: string
     remove: (target) => removeExcept(target, []),
     hold: (target, ports) => hold(ports.map((port) => nameOf(target, port))),
     async prepare(target, ports) {
+      hasStandIns = undefined;
       const routes = await removeExcept(
         target,
         ports.map((port) => nameOf(target, port)),

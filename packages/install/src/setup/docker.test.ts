@@ -9,9 +9,12 @@ function offered(id: string, version: string, more: Partial<DockerFacts> = {}): 
 }
 
 test('each distribution gets its own packages, and one without a recent Compose gets advice', () => {
-  assert.equal(offered('debian', '13'), 'install docker.io, docker-cli, apparmor, docker-compose, docker-buildx');
-  assert.equal(offered('ubuntu', '22.04'), 'install docker.io, apparmor, docker-compose-v2, docker-buildx');
-  assert.equal(offered('fedora', '43'), 'install moby-engine, docker-cli, docker-compose, docker-buildx');
+  assert.equal(
+    offered('debian', '13'),
+    'install docker.io, docker-cli, apparmor, nftables, docker-compose, docker-buildx',
+  );
+  assert.equal(offered('ubuntu', '22.04'), 'install docker.io, apparmor, nftables, docker-compose-v2, docker-buildx');
+  assert.equal(offered('fedora', '43'), 'install moby-engine, docker-cli, nftables, docker-compose, docker-buildx');
   assert.match(offered('debian', '12'), /too old.*docs\.docker\.com\/engine\/install\/debian/);
   assert.match(offered('arch', ''), /^Install them as/);
   assert.equal(offered('arch', '', { missing: [] }), 'complete');

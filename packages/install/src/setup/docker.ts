@@ -24,19 +24,20 @@ type Packages = Readonly<Record<DockerPart, readonly string[]>>;
 
 /**
  * docker-cli and apparmor are listed because Debian only recommends them, and recommended packages are not installed.
+ * With nftables, a container sees the addresses of its TCP clients.
  */
 const DEBIAN: Packages = {
-  Docker: ['docker.io', 'docker-cli', 'apparmor'],
+  Docker: ['docker.io', 'docker-cli', 'apparmor', 'nftables'],
   Compose: ['docker-compose'],
   buildx: ['docker-buildx'],
 };
 const UBUNTU: Packages = {
-  Docker: ['docker.io', 'apparmor'],
+  Docker: ['docker.io', 'apparmor', 'nftables'],
   Compose: ['docker-compose-v2'],
   buildx: ['docker-buildx'],
 };
 const FEDORA: Packages = {
-  Docker: ['moby-engine', 'docker-cli'],
+  Docker: ['moby-engine', 'docker-cli', 'nftables'],
   Compose: ['docker-compose'],
   buildx: ['docker-buildx'],
 };

@@ -1,7 +1,9 @@
 import type { LookupFunction, Socket } from 'node:net';
+import { TRANSPARENT_MEMBER } from '@idunn/config/model/stand-ins';
 import type { Timers } from '@idunn/kernel';
 import { connectPinned, failConnect, isStillHeld, type Listener, listenerOf, lives } from '@idunn/kernel/ownership';
 import { type MemberProcess, memberOf, type StagedMember } from '../model/snapshot.ts';
+import { connectAsClient } from './client-source.ts';
 import { BackendSocket, connectFailure } from './socket.ts';
 
 /** Why a member gets no requests. */
@@ -70,14 +72,18 @@ export class BackendAddress {
     return this.#looking;
   }
 
-  /** Starts a connection. If it fails because the member is not listening, `absent` is called first. */
-  connect(absent: (absence: Absence) => void): Socket {
-    const { backend, process } = this.#member;
+  /**
+   * Starts a connection. If it fails because the member is not listening, `absent` is called first. `client` is the
+   * address that a stream comes from.
+   */
+  connect(absent: (absence: Absence) => void, client?: string): Socket {
+    const { activation, backend, process } = this.#member;
     const socket = new BackendSocket(this.#timers);
     if (process === undefined) {
       // A connection to an exited container gets no reply. By the time it fails, the daemon may have reported the exit.
       socket.once('error', () => this.ended && absent(this.ended));
-      return socket.connect(backend);
+      const isTransparent = activation === TRANSPARENT_MEMBER && client !== undefined;
+      return isTransparent ? connectAsClient(socket, backend, client) : socket.connect(backend);
     }
     const fail = (absence: Absence): Error => {
       absent(absence);

@@ -81,8 +81,8 @@ export class Member implements Upstream {
     this.#http1.openAhead(count, () => this.address.connect(ignore));
   }
 
-  stream(_: StreamEnds, reached: () => void): Socket {
-    return this.connect().once('connect', reached);
+  stream({ client }: StreamEnds, reached: () => void): Socket {
+    return this.address.connect((absence) => this.markAbsent(absence), client.address).once('connect', reached);
   }
 
   markAbsent(absence: Absence): void {

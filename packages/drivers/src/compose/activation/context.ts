@@ -3,12 +3,19 @@ import type { Outcome } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
 import type { ActivationNotes, NotedAddress } from './notes.ts';
 
+export interface ServedPort extends PublishedPort {
+  /** The container's address. */
+  readonly host: string;
+  /** The container's default route does not lead to the machine, so it could not answer a client's own address. */
+  readonly routesElsewhere?: boolean;
+}
+
 /** The router's routes for a project's published TCP ports, and its hold of the websites. */
 export interface PortRoutes {
   /** Makes these the target's only port routes. A route that holds connections keeps holding them until `open`. */
-  prepare(target: string, ports: readonly (PublishedPort & { readonly host: string })[]): Promise<Outcome<unknown>>;
+  prepare(target: string, ports: readonly ServedPort[]): Promise<Outcome<unknown>>;
   /** Lets connections through to the container, also those that have waited. */
-  open(target: string, port: PublishedPort & { readonly host: string }): Promise<Outcome<unknown>>;
+  open(target: string, port: ServedPort): Promise<Outcome<unknown>>;
   /** Makes new connections to these ports wait. */
   hold(target: string, ports: readonly PublishedPort[]): Promise<void>;
   /** Lets exactly these websites answer while the others wait for the next publication. */

@@ -1,5 +1,5 @@
 export { removeFromEngine } from './clear.ts';
-export type { PortRoutes } from './context.ts';
+export type { PortRoutes, ServedPort } from './context.ts';
 export { openProjectDriver, type ProjectDriver } from './driver.ts';
 export type { NotedAddress } from './notes.ts';
 export type { ProjectHandle } from './supervisor.ts';

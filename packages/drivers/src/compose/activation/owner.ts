@@ -8,6 +8,7 @@ import type { WebsiteOverlap } from '../overlap/generations.ts';
 import type { StartOrders } from '../ports.ts';
 import { containersOf, type ProjectContainer } from '../run/engine-api.ts';
 import { ContainerFeed } from '../run/feed.ts';
+import { routesElsewhere } from '../run/gateway.ts';
 import { listenersOf } from '../run/listeners.ts';
 import { prepareProject } from '../run/prepare.ts';
 import { startFollowing } from '../run/start.ts';
@@ -197,7 +198,8 @@ export class ActivationOwner {
         break;
       await pause(compose.timers, PORT_WAIT.lookMs, signal);
     }
-    const opened = signal.aborted ? null : await ports.open(target, port);
+    const served = { ...port, routesElsewhere: await routesElsewhere(container?.pid ?? 0) };
+    const opened = signal.aborted ? null : await ports.open(target, served);
     if (opened?.ok === false) compose.warn(`Port ${port.listen.port} is not served: ${opened.refusal.reason}`, target);
   }
 
