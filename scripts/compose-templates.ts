@@ -117,11 +117,11 @@ async function bind(
   ];
   const names: string[] = [];
   const text = websites.reduce(
-    (written, { to, site, prefixes, stripsPrefix, allow, passwordFor }, at) => {
+    (written, { to, site, prefixes, matchesText, stripsPrefix, allow, passwordFor }, at) => {
       const name = freeWebsiteName(to, names);
       names.push(name);
       const listen = { host: '127.0.0.1', port: FIRST_PORT + websites.findIndex((one) => one.site === site) };
-      const paths = prefixes.length > 0 && { prefixes, strip_prefix: stripsPrefix };
+      const paths = prefixes.length > 0 && { prefixes, match_as_text: matchesText, strip_prefix: stripsPrefix };
       const password = passwordFor && { user: 'nobody', hash: `scrypt:${'0'.repeat(32)}:${'0'.repeat(64)}` };
       return withWebsite(written, at === 0 ? null : name, { to, listen, ...paths, allow, password });
     },

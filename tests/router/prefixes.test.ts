@@ -180,3 +180,39 @@ test('the released router, which cannot be replaced yet, takes no prefix', { ski
   assert.equal(!staged.ok && staged.refusal.code, 'router-outdated');
   value(await fleet.driver.release('web'));
 });
+
+test('a prefix can match as text, and the app can get another in its place', async () => {
+  const base = await contractOf();
+  const [web, api] = [await echo(shared, 'web'), await echo(shared, 'api')];
+  const rules = { prefixes: ['/v'], matchAsText: true, stripPrefix: true, addPrefix: '/in/2' } as const;
+  await shared.serve({ ...base, name: `web-${base.listen.port}`, addPrefix: '/site' }, [web.member], 'web');
+  await shared.serve({ ...base, name: `api-${base.listen.port}`, ...rules }, [api.member], 'api');
+  const get = (path: string) => ask(base.listen.port, { path });
+  assert.equal((await get('/v/users?q')).body, 'api /in/2/users?q /v');
+  assert.equal((await get('/v1')).body, 'api /in/2/1 /v');
+  assert.equal((await get('/x')).body, 'web /site/x -');
+  for (const path of ['/v../secret', '/v%2e%2e/secret', '/../secret']) assert.equal((await get(path)).status, 400);
+});
+
+test('a protected path covers the paths that begin alike, if the open website leads to the same app', async () => {
+  for (const isSameApp of [true, false]) {
+    const base = await contractOf();
+    const [web, other] = [await echo(shared, 'web'), await echo(shared, 'other')];
+    const { listen, names } = base;
+    const staff = {
+      name: 'staff',
+      listen,
+      names,
+      tls: null,
+      redirect: null,
+      prefixes: ['/staff'],
+      allow: ['192.0.2.1'],
+    };
+    const member = { ...web.member, websites: { staff: (isSameApp ? web : other).member.backend } };
+    await shared.serve({ ...base, name: `app-${listen.port}`, websites: [staff] }, [member], `app-${listen.port}`);
+    const statuses = ['/', '/staff/x', '/staff.php', '/Staff.php'].map(
+      async (path) => (await ask(listen.port, { path })).status,
+    );
+    assert.deepEqual(await Promise.all(statuses), isSameApp ? [200, 403, 403, 400] : [200, 403, 200, 200]);
+  }
+});

@@ -210,7 +210,9 @@ export {
   FIRST_WEBSITE,
   isProtected,
   isUnderPrefix,
+  prefixFor,
   type RoutedWebsite,
+  rewrittenTarget,
   websitesOf,
 } from './model/websites.ts';
 export { GIT_SCOPE_RULE, type GitCredentialKind, isInGitScope, parseGitScope } from './names/git-scope.ts';

@@ -18,7 +18,11 @@ export const declaredRoute = z.object({
   domain: z.string().nullable(),
   /** The route's path prefix, such as `/api`. Empty if it has none. */
   path: z.string(),
+  /** The path also matches a part of a segment. */
+  matchesText: z.exactOptional(z.literal(true)),
   stripsPath: z.exactOptional(z.literal(true)),
+  /** What the proxy puts in front of the path, after any stripping. */
+  addsPath: z.exactOptional(z.string()),
   /** The domain to which the proxy redirects this one. */
   redirectsTo: z.exactOptional(z.string()),
   /** Coolify names no domain. Its routes with the same `site` share one. */
@@ -45,16 +49,25 @@ export const declaredProxy = z.object({
   redirectsToHttps: z.boolean(),
 });
 
+/** A setting that Idunn cannot read or apply. */
+export const unreadSetting = z.object({
+  text: z.string(),
+  /** Its name in the consent `ignore:NAME`. Omitted if visitors meet the same as under the file's own proxy. */
+  name: z.exactOptional(z.string()),
+  /** The project's own container that applies it. */
+  proxy: z.exactOptional(z.string()),
+});
+
 export const projectDeclarations = z.object({
   routes: z.array(declaredRoute),
-  /** A sentence for each setting that Idunn cannot read or apply. `proxy` is the container that applies it. */
-  unread: z.array(z.object({ text: z.string(), proxy: z.exactOptional(z.string()) })),
+  unread: z.array(unreadSetting),
   proxies: z.array(declaredProxy),
 });
 
 export type DeclaredProtection = z.infer<typeof declaredProtection>;
 export type DeclaredRoute = z.infer<typeof declaredRoute>;
 export type DeclaredProxy = z.infer<typeof declaredProxy>;
+export type UnreadSetting = z.infer<typeof unreadSetting>;
 export type ProjectDeclarations = z.infer<typeof projectDeclarations>;
 
 const word = z.string().min(1).max(1_024);
@@ -69,7 +82,9 @@ export const proposedWebsite = z.strictObject({
   nameRedirects: z.record(word, word).optional(),
   /** The website's path prefixes. Empty if it serves every path. */
   prefixes: words,
+  matchesText: z.boolean().optional(),
   stripsPrefix: z.boolean().optional(),
+  addsPrefix: word.optional(),
   site: z.string().max(1_024),
   /** Its address, if it has no domain. With `mayMove`, or without a port, it gets a free port where necessary. */
   listen: z

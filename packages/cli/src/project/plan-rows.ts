@@ -46,12 +46,13 @@ export function websitePlanRows({ route, launch }: PlanAnswer): Row[] {
   const first = { ...route, container: { ...project.website, health: undefined } };
   const further = route.websites.map((website) => ({ ...website, container: project.websites?.[website.name] }));
   return [first, ...further].map(
-    ({ names, listen, prefixes = [''], stripPrefix, password, login, allow, container }) => {
+    ({ names, listen, prefixes = [''], stripPrefix, addPrefix, password, login, allow, container }) => {
       const hosts = names.length > 0 ? names : [`${listen.host}:${listen.port}`];
       const addresses = hosts.flatMap((host) => prefixes.map((prefix) => host + prefix));
       const facts = [
         `${addresses.join(', ')} to ${[container?.service, container?.port].filter(Boolean).join(':')}`,
         stripPrefix && 'without the path',
+        addPrefix && `under ${addPrefix}`,
         container?.health && `health path ${container.health}`,
         websiteProtection({ hasPassword: password !== undefined, hasLogin: login !== undefined, allow: allow ?? null }),
       ];

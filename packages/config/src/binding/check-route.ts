@@ -17,7 +17,16 @@ export function checkRoute(document: Document, binding: Sections<BindingShape>):
     ]),
     ...(route === undefined ? [] : checkProtocol(document, route)),
     ...checkFurtherWebsites(document, binding),
+    ...checkProjectKeys(document, binding),
   ];
+}
+
+/** Only the built-in router applies these keys, and only a project is sure to have that router. */
+function checkProjectKeys(document: Document, { route, compose }: Sections<BindingShape>): ConfigFault[] {
+  if (compose !== undefined && route?.protocol === 'http') return [];
+  return (['match_as_text', 'add_prefix'] as const)
+    .filter((key) => route?.[key] !== undefined)
+    .map((key) => faultsIn(document, ['route'])(key, 'it is for the websites of a Compose project', 'listen'));
 }
 
 /** Returns a function that makes the fault for a field of `table`, and points to a related one. */

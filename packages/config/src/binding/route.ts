@@ -62,7 +62,10 @@ export const route = z.strictObject({
   allow: addressRanges.min(1).optional(),
   /** The path prefixes that distinguish the route from others with the same names. */
   prefixes: z.array(pathPrefix('prefixes')).min(1).max(64).optional(),
+  /** A prefix also matches a part of a segment, as Traefik's `PathPrefix` does. */
+  match_as_text: z.boolean().optional(),
   strip_prefix: z.boolean().optional(),
+  add_prefix: pathPrefix('add_prefix').optional(),
   sticky: z.union([z.boolean(), z.string().regex(/^cookie:[\w!#$%&'*+.^`|~-]{1,128}$/, STICKY)], STICKY).optional(),
   tls: z
     .strictObject({
@@ -103,7 +106,9 @@ export const websiteAddress = route.pick({
   names: true,
   name_redirects: true,
   prefixes: true,
+  match_as_text: true,
   strip_prefix: true,
+  add_prefix: true,
   tls: true,
   redirect: true,
   password: true,

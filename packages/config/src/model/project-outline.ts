@@ -1,4 +1,4 @@
-import type { CommonName, DeclaredRoute } from '@idunn/schemas';
+import type { CommonName, DeclaredRoute, UnreadSetting } from '@idunn/schemas';
 import type { ProjectContract, StateContract } from './plan.ts';
 
 /** What a plan holds of a project. */
@@ -13,7 +13,9 @@ export interface ProjectOutline {
   readonly freedPorts?: readonly number[];
   /** The networks and volumes that it shares, or that other projects name too. They enter no plan. */
   readonly commonNames?: readonly CommonName[];
-  /** The routes that the files declare for other proxies. Set only if one of them has a domain or a protection. */
+  /** The routes that the files declare for other proxies. Set only if one has a domain, a path or a protection. */
   readonly declared?: readonly DeclaredRoute[];
+  /** What the files tell a proxy that does not run, and what the router does not do in its place. */
+  readonly unread?: readonly UnreadSetting[];
   readonly warnings: readonly string[];
 }

@@ -13,18 +13,40 @@ export const isProtected = (website: { readonly [Key in 'password' | 'login' | '
 /** Whether a website's prefix includes a path. It matches whole segments, and the empty prefix includes every path. */
 export const isUnderPrefix = (path: string, prefix: string): boolean => `${path}/`.startsWith(`${prefix}/`);
 
+type PathRules = Pick<RouteWebsite, 'prefixes' | 'matchAsText' | 'stripPrefix' | 'addPrefix'>;
+
+/** Which paths a website gets, and how its app gets them. */
+export const pathRulesOf = ({ prefixes, matchAsText, stripPrefix, addPrefix }: PathRules): PathRules => ({
+  ...(prefixes && { prefixes }),
+  ...(matchAsText && { matchAsText }),
+  ...(stripPrefix && { stripPrefix }),
+  ...(addPrefix && { addPrefix }),
+});
+
+/** The longest of a website's prefixes that includes a path. It is empty for a website that has every path. */
+export const prefixFor = ({ prefixes = [''], matchAsText }: PathRules, path: string): string | undefined =>
+  prefixes
+    .filter((prefix) => (matchAsText ? path.startsWith(prefix) : isUnderPrefix(path, prefix)))
+    .toSorted((one, other) => other.length - one.length)[0];
+
+/** A path and its query as the app gets them. `prefix` is the one that has matched. */
+export function rewrittenTarget({ stripPrefix, addPrefix = '' }: PathRules, prefix: string, target: string): string {
+  if (stripPrefix !== true) return addPrefix + target;
+  const rest = target.slice(prefix.length);
+  return addPrefix + (rest[0] === '/' ? rest : `/${rest}`);
+}
+
 /** All websites of a route, beginning with the first. Code that reads a route's addresses, names or TLS uses this. */
 export function websitesOf(route: RouteContract | null | undefined): readonly RoutedWebsite[] {
   if (route === null || route === undefined) return [];
-  const { listen, names, nameRedirects, prefixes, stripPrefix, tls, redirect, password, login, allow } = route;
+  const { listen, names, nameRedirects, tls, redirect, password, login, allow } = route;
   const first: RoutedWebsite = {
     listen,
     names,
     tls,
     redirect,
     ...(nameRedirects && { nameRedirects }),
-    ...(prefixes && { prefixes }),
-    ...(stripPrefix && { stripPrefix }),
+    ...pathRulesOf(route),
     ...(password && { password }),
     ...(login && { login }),
     ...(allow && { allow }),

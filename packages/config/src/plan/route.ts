@@ -49,7 +49,9 @@ const compileAddress = (website: Omit<BoundWebsite, 'to' | 'health'>): Omit<Rout
   ...(website.login && { login: website.login }),
   ...(website.allow && { allow: website.allow }),
   ...(website.prefixes && { prefixes: website.prefixes }),
+  ...(website.match_as_text === true && { matchAsText: true }),
   ...(website.strip_prefix === true && { stripPrefix: true }),
+  ...(website.add_prefix !== undefined && { addPrefix: website.add_prefix }),
   tls: website.tls === undefined ? null : compileTls(website.tls),
   redirect: website.redirect ?? null,
 });

@@ -5,7 +5,7 @@ import { grantedPorts } from '../model/openings.ts';
 import type { Plan, ProjectContract, PublishedPort, RouteContract, RouteWebsite } from '../model/plan.ts';
 import { projectOf } from '../model/project.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
-import { isProtected } from '../model/websites.ts';
+import { isProtected, pathRulesOf } from '../model/websites.ts';
 import { listenAddresses } from '../plan/host-facts.ts';
 import { withdrawnFrom } from './outline.ts';
 
@@ -24,16 +24,14 @@ export function withCurrentWebsites(plan: Plan, today: RouteContract, binding: B
     Object.hasOwn(containers, website.name) || (website.prefixes !== undefined && isProtected(website));
   const websites = today.websites?.filter(isKept) ?? [];
 
-  const { websites: _route, prefixes: _prefixes, stripPrefix: _strip, ...route } = plan.route;
+  const { websites: _route, prefixes: _p, matchAsText: _m, stripPrefix: _s, addPrefix: _a, ...route } = plan.route;
   const { websites: _containers, ...manager } = project;
-  const { prefixes, stripPrefix } = today;
   const hasContainers = Object.keys(containers).length > 0;
   return {
     ...plan,
     route: {
       ...route,
-      ...(prefixes && { prefixes }),
-      ...(stripPrefix && { stripPrefix }),
+      ...pathRulesOf(today),
       ...(websites.length > 0 && { websites }),
     },
     launch: {

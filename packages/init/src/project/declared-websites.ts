@@ -32,7 +32,15 @@ export function declaredWebsites({ services, declared }: SurveyedProject): reado
     return first ? { route: first, protections: [...new Set(kinds.map(String))].toSorted() } : [];
   });
   const groups = Map.groupBy(merged, ({ route, protections }) =>
-    JSON.stringify([destinationOf(route), route.site, route.path, route.stripsPath, protections]),
+    JSON.stringify([
+      destinationOf(route),
+      route.site,
+      route.path,
+      route.matchesText,
+      route.stripsPath,
+      route.addsPath,
+      protections,
+    ]),
   );
 
   const websites: ProposedWebsite[] = [];
@@ -49,7 +57,9 @@ export function declaredWebsites({ services, declared }: SurveyedProject): reado
       names: [...names, ...Object.keys(nameRedirects)],
       ...(Object.keys(nameRedirects).length > 0 && { nameRedirects }),
       prefixes,
+      ...(route.matchesText && { matchesText: true }),
       ...(route.stripsPath && { stripsPrefix: true }),
+      ...(route.addsPath && { addsPrefix: route.addsPath }),
       site: route.site ?? siteAmong(websites, names, prefixes),
     });
   }

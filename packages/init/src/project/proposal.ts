@@ -33,7 +33,10 @@ export function proposeWebsites(survey: SurveyedProject, grants: readonly string
     websites: withPorts(websites),
     isMainShown: isShown,
     notes: [
-      ...(survey.declared?.unread ?? []).flatMap(({ text, proxy }) => (proxy === undefined ? text : [])),
+      // Planning asks about each setting that has a name.
+      ...(survey.declared?.unread ?? []).flatMap(({ text, name, proxy }) =>
+        (name ?? proxy) === undefined ? text : [],
+      ),
       ...assumed.map((name) => `The file names no port of ${name}, so Idunn takes ${ASSUMED_PORT}.`),
     ],
   };

@@ -4,7 +4,7 @@ import type { ProjectOutline } from '@idunn/config';
 import type { Host } from '@idunn/host';
 import type { Outcome } from '@idunn/kernel';
 import type { CommitReader, ProjectOrder } from '@idunn/release';
-import { databaseList, declaredRoute, projectStatus, projectSurvey } from '@idunn/schemas';
+import { databaseList, declaredRoute, projectStatus, projectSurvey, unreadSetting } from '@idunn/schemas';
 import { plan as shownPlan } from '@idunn/schemas/plan';
 import { compose, projectFiles, projectState, publishedPort } from '@idunn/schemas/project';
 import { z } from 'zod';
@@ -73,6 +73,7 @@ const outline = typed<ProjectOutline>(
     freedPorts: list(count).exactOptional(),
     commonNames: projectSurvey.shape.commonNames,
     declared: list(declaredRoute).exactOptional(),
+    unread: list(unreadSetting).exactOptional(),
     warnings: list(text),
   } satisfies ShapeOf<ProjectOutline>),
 );

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compileRoute, type Fleet, type ProjectOutline, parseBinding, type SourceFacts } from '@idunn/config';
-import { ok } from '@idunn/kernel';
+import { ok, questionsOf } from '@idunn/kernel';
 import type { DeclaredRoute } from '@idunn/schemas';
 import type { ReleaseServicePorts } from '../service/ports.ts';
 import { createDeclarationCheck } from './declarations.ts';
@@ -13,8 +13,9 @@ const LOGIN = { ...OPEN, protections: [{ kind: 'basicauth' }] };
 const OFFICE = { ...OPEN, protections: [{ kind: 'ipallowlist', allow: ['10.0.0.0/8'] }] };
 const PASSWORD = `password = { user = "ada", hash = "scrypt:${'0'.repeat(32)}:${'0'.repeat(64)}" }`;
 
-function binding(route = '', compose = '') {
+function binding(route = '', compose = '', accept: readonly string[] = []) {
   const text = `schema = "idunn.binding/v1"\ntarget = "shop"
+accept = ${JSON.stringify(accept)}
 [source]\npush = true\nminimum_revision = "${'1'.repeat(40)}"
 [state]\nroot = "/data"\n[compose]\nwebsite = "web:80"\n${compose}\n[route]\nlisten = { port = 8080 }\n${route}\n`;
   const parsed = parseBinding(text, '/shop.toml');
@@ -30,6 +31,12 @@ function project(before: readonly DeclaredRoute[], servedWith = binding()) {
   const check = createDeclarationCheck({ served, fleet: () => fleet }, async () => ok(before));
   return {
     incidents: () => check.droppedWhileServing('shop', signal),
+    /** The consents that a deployment of this tree asks for. */
+    asks: async (tree: string, read: Partial<ProjectOutline>, bound = servedWith): Promise<readonly string[]> => {
+      const outline = { contract: { website: WEBSITE }, warnings: [], ...read } as unknown as ProjectOutline;
+      const checked = await check.check(bound, { tree } as SourceFacts, outline, {}, signal);
+      return checked.ok ? [] : questionsOf(checked.refusal).map(({ consent }) => consent);
+    },
     deploy: async (declared: readonly DeclaredRoute[], bound = servedWith, website = WEBSITE): Promise<string> => {
       const outline = { contract: { website }, declared, warnings: [] } as unknown as ProjectOutline;
       const checked = await check.check(bound, { tree: 'new' } as SourceFacts, outline, {}, signal);
@@ -76,4 +83,19 @@ test('a commit claims no domain, and the one that adds it gets the command', asy
     /^This commit .* add shop a\.example\/api --to api:80 --strip-prefix$/,
   );
   assert.equal(await project([OPEN, api]).deploy([OPEN, api]), '');
+});
+
+test('a rule that the router does not apply asks once, and never keeps the serving files from starting', async () => {
+  const { asks } = project([OPEN]);
+  const unread = [{ name: 'traefik:middleware:slow', text: 'It is lost.' }];
+  assert.deepEqual(await asks('new', { unread }), ['ignore:traefik:middleware:slow']);
+  assert.deepEqual(await asks('new', { unread }, binding('', '', ['ignore:traefik:middleware:slow'])), []);
+  assert.deepEqual(await asks('old', { unread }), []);
+});
+
+test('a commit that rewrites the paths of a website asks, until the binding does the same', async () => {
+  const { asks } = project([OPEN]);
+  const declared = [{ ...OPEN, addsPath: '/v2' }];
+  assert.deepEqual(await asks('new', { declared }), ['ignore:rewrite:web']);
+  assert.deepEqual(await asks('new', { declared }, binding('add_prefix = "/v2"')), []);
 });

@@ -17,6 +17,7 @@ import {
 import { type Outcome, ok, refused } from '@idunn/kernel';
 import type { DeclaredRoute, ProjectGrant } from '@idunn/schemas';
 import type { ReleaseServicePorts } from '../service/ports.ts';
+import { whyIgnored } from './ignored.ts';
 import { droppedBy, droppedWarning, refuseDropped, whyDropped } from './protections.ts';
 
 type Routes = readonly DeclaredRoute[];
@@ -72,6 +73,9 @@ export function createDeclarationCheck(ports: Pick<ReleaseServicePorts, 'served'
       // A restore only brings back what has served.
       const stopping = restored ? [] : newlyDropped(binding, dropped, before);
       if (stopping.length > 0) return refused(refuseDropped(target, stopping));
+      const ignored = restored || isCopy(binding) ? null : whyIgnored(binding, outline);
+      // The files that serve must be able to start again without an answer.
+      if (ignored !== null && (await ports.served(target))?.plan.source.tree !== tree) return refused(ignored);
 
       accepted.set(target, { tree, routes });
       const added = unclaimed.filter((one) => before?.routes.every((old) => addressOf(old) !== addressOf(one)));

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { posix } from 'node:path';
 import { test } from 'node:test';
-import { beginsLikeHost, isAmbiguous, longestMatch, PREFIX, stripped } from './prefix.ts';
+import { rewrittenTarget } from '@idunn/config/model/websites';
+import { beginsLikeHost, isAmbiguous, longestMatch, PREFIX } from './prefix.ts';
 
 const PREFIXES = ['/api/v2', '/api', ''].map((prefix) => ({ prefix }));
 const ownerOf = (target: string): string | undefined => longestMatch(PREFIXES, target)?.prefix;
@@ -18,7 +19,7 @@ test('the longest prefix that ends with a segment takes a target', () => {
 test('a stripped target is a path with its query', () => {
   const targets = ['/api', '/api/', '/api?q=/a', '/api/a%2Fb?q'];
   assert.deepEqual(
-    targets.map((target) => stripped('/api', target)),
+    targets.map((target) => rewrittenTarget({ stripPrefix: true }, '/api', target)),
     ['/', '/', '/?q=/a', '/a%2Fb?q'],
   );
 });

@@ -1,25 +1,22 @@
 /** Something that serves the paths under a prefix. `''` matches every path. */
 export interface Prefixed {
   readonly prefix: string;
+  /** The prefix also matches a part of a segment. */
+  readonly isText?: () => boolean;
 }
 
 /** A valid path prefix. It has no `.` or `..` segment and nothing that needs encoding, so it has only one spelling. */
 export const PREFIX = /^(?:\/(?!\.\.?(?:\/|$))[\w.~-]+)+$/;
 
-/** Finds the longest prefix that matches whole segments of the target. The list must be sorted longest first. */
+/** Finds the longest prefix that matches the target. The list must be sorted longest first. */
 export const longestMatch = <T extends Prefixed>(longestFirst: readonly T[], target: string): T | undefined =>
-  longestFirst.find(({ prefix }) => isUnder(prefix, target));
+  longestFirst.find((one) => isUnder(one, target));
 
-function isUnder(prefix: string, target: string): boolean {
+function isUnder({ prefix, isText }: Prefixed, target: string): boolean {
   if (prefix === '') return true;
+  if (!target.startsWith(prefix)) return false;
   const next = target[prefix.length];
-  return (next === undefined || next === '/' || next === '?') && target.startsWith(prefix);
-}
-
-/** Removes a matching prefix from the target. The result still begins with a slash. */
-export function stripped(prefix: string, target: string): string {
-  const rest = target.slice(prefix.length);
-  return rest[0] === '/' ? rest : `/${rest}`;
+  return next === undefined || next === '/' || next === '?' || isText?.() === true;
 }
 
 /** A URL parser reads what follows two leading slashes as a host, and only the rest as the path. */
@@ -48,12 +45,12 @@ export function isAmbiguous(longestFirst: readonly Prefixed[], target: string): 
  * Whether a service could read the target as being under this prefix. Express and ASP.NET ignore case, and some servers
  * drop what follows a NUL, or the dots and spaces that end a segment.
  */
-export function mayBeUnder(prefix: string, target: string): boolean {
+export function mayBeUnder(prefix: string, target: string, isText = false): boolean {
   const [path = ''] = target.split('?', 1);
   return [path, withoutParameters(path)].some((text) => {
     const reading = withoutParameters(decoded(text).replaceAll('\\', '/')).replace(/\/+/g, '/');
     const rest = reading.slice(prefix.length);
-    return reading.slice(0, prefix.length).toLowerCase() === prefix.toLowerCase() && SEGMENT_END.test(rest);
+    return reading.slice(0, prefix.length).toLowerCase() === prefix.toLowerCase() && (isText || SEGMENT_END.test(rest));
   });
 }
 

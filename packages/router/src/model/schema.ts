@@ -38,7 +38,9 @@ const website = {
   redirect: address.nullable(),
   allow: ranges.min(1).exactOptional(),
   prefixes: z.array(name.regex(PREFIX)).min(1).max(LIMITS.prefixesPerRoute).exactOptional(),
+  matchAsText: z.literal(true).exactOptional(),
   stripPrefix: z.literal(true).exactOptional(),
+  addPrefix: name.regex(PREFIX).exactOptional(),
 };
 
 export const contractSchema: z.ZodType<RouteContract> = z.strictObject({

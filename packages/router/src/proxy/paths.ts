@@ -1,19 +1,26 @@
+import { rewrittenTarget } from '@idunn/config/model/websites';
 import { without } from '../http/fields.ts';
 import type { RequestHead } from '../http/request-head.ts';
-import { beginsLikeHost, isAmbiguous, longestMatch, mayBeUnder, stripped } from '../model/prefix.ts';
+import { beginsLikeHost, isAmbiguous, longestMatch, mayBeUnder, type Prefixed } from '../model/prefix.ts';
 import { refuse } from './own-answer.ts';
 import type { ClientSide } from './sides.ts';
 import type { LiveWebsite } from './website.ts';
 import type { WebsiteRoute } from './website-route.ts';
 
-interface Mount {
-  readonly prefix: string;
+interface Mount extends Prefixed {
   readonly website: LiveWebsite;
 }
 
 /** Matches a client's own `X-Forwarded-Prefix`. Underscores count too, because CGI and WSGI treat them like dashes. */
 const CLAIMED_PREFIX = /^x[-_]forwarded[-_]prefix:/im;
 const SPELLINGS = new Set(['x-forwarded-prefix', 'x_forwarded-prefix', 'x-forwarded_prefix', 'x_forwarded_prefix']);
+
+const sharesBackend = (one: LiveWebsite, other: LiveWebsite): boolean =>
+  one.balancer.members.some(({ identity: { backend } }) =>
+    other.balancer.members.some(
+      ({ identity }) => identity.backend.host === backend.host && identity.backend.port === backend.port,
+    ),
+  );
 
 /**
  * The websites of one host name, selected by path prefix. A served website stays here even without members, so the
@@ -35,8 +42,11 @@ export class Paths {
   }
 
   add(website: LiveWebsite, prefixes: readonly string[]): void {
-    this.hasPrefixes ||= prefixes.length > 0;
-    for (const prefix of prefixes.length === 0 ? [''] : prefixes) this.#mounts.push({ prefix, website });
+    this.hasPrefixes ||= prefixes.length > 0 || website.address?.addPrefix !== undefined;
+    for (const prefix of prefixes.length === 0 ? [''] : prefixes) {
+      const isText = (): boolean => website.address?.matchAsText === true || this.#guardsPart(website, prefix);
+      this.#mounts.push({ prefix, website, isText });
+    }
     this.#mounts.sort((a, b) => b.prefix.length - a.prefix.length || (a.prefix < b.prefix ? 1 : -1));
     this.main = this.#mounts.at(-1)?.website ?? website;
   }
@@ -60,8 +70,10 @@ export class Paths {
     if (reachable?.has(website.route) !== true) return refuse(client, 'request-misdirected');
 
     const strips = website.address?.stripPrefix === true;
-    const target = strips && observed === undefined ? stripped(prefix, head.target) : head.target;
-    if (observed === undefined && (beginsLikeHost(target) || this.#isAmbiguous(mount, head.target))) {
+    const target = observed === undefined ? rewrittenTarget(website.address ?? {}, prefix, head.target) : head.target;
+    // Stripping a part of a segment can leave a dot segment, as of `/api../x`.
+    const isUnclear = beginsLikeHost(target) || (target !== head.target && isAmbiguous([], target));
+    if (observed === undefined && (isUnclear || this.#isAmbiguous(mount, head.target))) {
       return refuse(client, 'request-path-ambiguous');
     }
 
@@ -80,8 +92,17 @@ export class Paths {
       website.route === chosen.website.route &&
       website.isProtected &&
       prefix.length >= chosen.prefix.length &&
-      mayBeUnder(prefix, target);
+      mayBeUnder(prefix, target, this.#guardsPart(website, prefix));
     return isAmbiguous(this.#mounts, target) || this.#mounts.some(isSlippedPast);
+  }
+
+  /**
+   * Whether a website protects a part of an app whose rest another website serves. Its prefix then covers every path
+   * that begins alike, because `/admin.php` and `/administrator` are as private as `/admin` (D5).
+   */
+  #guardsPart(website: LiveWebsite, prefix: string): boolean {
+    if (!website.isProtected || website.address?.stripPrefix === true) return false;
+    return this.#mounts.some((other) => other.prefix.length < prefix.length && sharesBackend(website, other.website));
   }
 
   /**

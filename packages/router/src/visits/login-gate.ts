@@ -80,9 +80,10 @@ export class LoginGate {
     return isOpenPath(this.#address.login?.open ?? [], this.#askedBy(head));
   }
 
-  /** Puts a stripped prefix back. The router that stripped it, which may be another, has named it in a header. */
-  #askedBy({ target, lines }: RequestHead): string {
-    const { stripPrefix, prefixes = [] } = this.#address;
+  /** Undoes the rewriting of a path. The router that stripped a prefix, which may be another, has named it in a header. */
+  #askedBy({ target: rewritten, lines }: RequestHead): string {
+    const { stripPrefix, addPrefix = '', prefixes = [] } = this.#address;
+    const target = rewritten.slice(addPrefix.length);
     if (stripPrefix !== true) return target;
     const named = fieldOf(lines, 'x-forwarded-prefix');
     return `${prefixes.find((prefix) => prefix === named) ?? prefixes[0] ?? ''}${target}`;

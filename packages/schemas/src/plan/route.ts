@@ -38,7 +38,9 @@ export const routeWebsite = z.object({
   names: z.array(z.string()),
   nameRedirects: z.record(z.string(), z.string()).optional(),
   prefixes: z.array(z.string()).optional(),
+  matchAsText: z.literal(true).optional(),
   stripPrefix: z.literal(true).optional(),
+  addPrefix: z.string().optional(),
   tls: routeTls.nullable(),
   redirect: listenAddress.nullable(),
   password: password.optional(),
@@ -85,8 +87,12 @@ export const route = z.object({
    * those names matches.
    */
   prefixes: z.array(z.string()).optional(),
+  /** A prefix also matches a part of a segment: `/admin` matches `/admin.php`. */
+  matchAsText: z.literal(true).optional(),
   /** The service gets the path without its prefix, and the prefix in `X-Forwarded-Prefix`. */
   stripPrefix: z.literal(true).optional(),
+  /** The service gets the path with this in front, after any stripping. */
+  addPrefix: z.string().optional(),
   /** What pins a client to one replica: `client` (its address) or `cookie:NAME`. If omitted, clients are not pinned. */
   sticky: z.string().optional(),
   /** Requests follow the service to another machine. If omitted, they stay on this one. */

@@ -1,6 +1,6 @@
 // Says what a new project's websites have become, and which commands are left to run.
 import type { DeepReadonly, ProjectSettings } from '@idunn/client';
-import { domainCommands, needsProtection } from '@idunn/init';
+import { domainCommands } from '@idunn/init';
 import type { ProposedWebsite } from '@idunn/schemas';
 import { renderWebsite } from '../render.ts';
 import type { ChosenWebsites } from './chosen.ts';
@@ -39,17 +39,7 @@ export function renderWebsites(
     ...(hasFirstCommand ? [] : advice),
     ...(commands.length > 0 ? ['For visitors, add the domains:', ...commands.map((command) => `  ${command}`)] : []),
     ...websites.flatMap((website, at) => renderProtection(target, website, nameAt(at))),
-    ...websites.flatMap((website) => renderUncoveredPaths(website, websites)),
   ];
-}
-
-/** Traefik and Caddy match a prefix as text. The router matches whole segments, and so protects fewer paths. */
-function renderUncoveredPaths(website: ProposedWebsite, all: readonly ProposedWebsite[]): string[] {
-  const hasOpenWay = all.some((one) => one.to === website.to && one.site === website.site && !needsProtection(one));
-  return (needsProtection(website) && hasOpenWay ? website.prefixes : []).map(
-    (prefix) =>
-      `warning: Idunn protects ${prefix} and ${prefix}/…, but no other path that begins alike, such as ${prefix}.php.`,
-  );
 }
 
 function renderProtection(target: string, { allow, passwordFor }: ProposedWebsite, name: string): string[] {

@@ -146,7 +146,7 @@ function copyBinding(order: PreviewOrder, member: PreviewMember, { binding, docu
       ...pick(written['route'], ROUTE_KEYS),
       ...(binding === app
         ? {
-            ...pick(written['route'], 'prefixes strip_prefix allow'),
+            ...pick(written['route'], 'prefixes match_as_text strip_prefix add_prefix allow'),
             ...order.route,
             internal: isAppLinkedTo(order) ? memberAddress : undefined,
           }

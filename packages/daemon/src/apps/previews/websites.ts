@@ -35,8 +35,9 @@ export function copiedWebsites(
   gateOf: (website: BindingWebsite) => object = ({ password, login }) => ({ password, login }),
 ): Readonly<Record<string, object>> {
   const entries = [...hostsOfCopy(production)].flatMap(([website, host]) => {
-    const { key, to, health, prefixes, strip_prefix, allow } = website;
-    const copy = { to, health, prefixes, strip_prefix, ...gateOf(website), allow, ...placeOf(host) };
+    const { key, to, health, prefixes, match_as_text, strip_prefix, add_prefix, allow } = website;
+    const paths = { prefixes, match_as_text, strip_prefix, add_prefix };
+    const copy = { to, health, ...paths, ...gateOf(website), allow, ...placeOf(host) };
     return key === null ? [] : [[key, copy] as const];
   });
   return Object.fromEntries(entries);

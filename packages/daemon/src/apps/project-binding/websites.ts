@@ -85,7 +85,9 @@ export async function withProposedWebsites(
       ...(website.names.length > 0 && !isFirst && { tls: ACME }),
       ...(website.nameRedirects && { name_redirects: website.nameRedirects }),
       ...(prefixes.length > 0 && { prefixes }),
+      ...(website.matchesText && { match_as_text: true }),
       ...(website.stripsPrefix && { strip_prefix: true }),
+      ...(website.addsPrefix && { add_prefix: website.addsPrefix }),
       ...(website.allow && { allow: website.allow }),
       ...(website.passwordFor && { password: await unknownPassword(context) }),
     };

@@ -1,6 +1,6 @@
 // Lists the addresses under which visitors know a service. The copy gets a host name for each. Pure.
 import { isIP } from 'node:net';
-import { isUnderPrefix, type RouteContract, type RoutedWebsite, websitesOf } from '@idunn/config';
+import { prefixFor, type RouteContract, type RoutedWebsite, rewrittenTarget, websitesOf } from '@idunn/config';
 
 /** A browser follows twenty redirects, and entering a copy under a public domain takes one for each address. */
 export const SITES_LIMIT = 16;
@@ -77,13 +77,15 @@ export interface CopyDestination {
 export function destinationOf({ websites }: LiveSite, url: string): CopyDestination | null {
   const [path = ''] = url.split('?');
   const [match] = websites
-    .flatMap((website) => (website.prefixes ?? ['']).map((prefix) => ({ website, prefix })))
-    .filter(({ prefix }) => isUnderPrefix(path, prefix))
+    .flatMap((website) => {
+      const prefix = prefixFor(website, path);
+      return prefix === undefined ? [] : { website, prefix };
+    })
     .toSorted((a, b) => b.prefix.length - a.prefix.length);
   if (match === undefined) return null;
   const { website, stripPrefix } = match.website;
-  if (stripPrefix !== true) return { website, url, strippedPrefix: null };
-  return { website, url: url.slice(match.prefix.length).replace(/^\/?/, '/'), strippedPrefix: match.prefix };
+  const strippedPrefix = stripPrefix === true ? match.prefix : null;
+  return { website, url: rewrittenTarget(match.website, match.prefix, url), strippedPrefix };
 }
 
 /** The path at which a visitor begins. */

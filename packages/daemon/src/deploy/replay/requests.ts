@@ -1,7 +1,7 @@
 // Chooses the requests that a version answers on its copy.
 
 import type { InspectionOrders, ReplayedBuilds } from '@idunn/authority';
-import { healthOfWebsite, type Plan, projectWebsites, websitesOf } from '@idunn/config';
+import { healthOfWebsite, type Plan, prefixFor, projectWebsites, rewrittenTarget, websitesOf } from '@idunn/config';
 import { whyUnsupported } from '../../apps/routes/features.ts';
 import type { ReplayDeps } from './deps.ts';
 import { chooseLoggedIn } from './logins.ts';
@@ -91,10 +91,7 @@ export function requestOf(
   { route }: Plan,
 ): InspectionOrders['requests'][number] {
   const address = websitesOf(route).find((one) => one.website === website);
-  const prefixes = address?.stripPrefix === true ? (address.prefixes ?? []) : [];
-  const [prefix] = prefixes
-    .filter((candidate) => `${path}/`.startsWith(`${candidate}/`))
-    .toSorted((a, b) => b.length - a.length);
+  const prefix = address?.stripPrefix === true ? prefixFor(address, path) : undefined;
   const headers = {
     Host: host || 'localhost',
     'User-Agent': 'Mozilla/5.0 (compatible; idunn-replay)',
@@ -108,7 +105,7 @@ export function requestOf(
   const timeoutMs = Math.ceil(REQUEST_TIMEOUT.leastMs + REQUEST_TIMEOUT.timesLive * durationMs);
   return {
     method,
-    path: (path.slice(prefix?.length) || '/') + (login?.query ?? ''),
+    path: rewrittenTarget(address ?? {}, prefix ?? '', path) + (login?.query ?? ''),
     headers: login?.headers ?? headers,
     ...(login && { isPrivate: true }),
     timeoutMs,

@@ -9,7 +9,7 @@ import { about, changesOf } from './changes.ts';
 import { checksIn } from './check-services.ts';
 import { invalid } from './config.ts';
 import { unroutedWarnings, whyLacking } from './coolify/variables.ts';
-import { withoutServices } from './declared/left-out.ts';
+import { declaredInOutline, withoutServices } from './declared/left-out.ts';
 import { declarationWarnings } from './declared/warnings.ts';
 import { type TrackedAt, tableOf } from './grants/findings.ts';
 import { type GrantJudgement, judgeModel, whyRefused } from './grants/judge.ts';
@@ -112,9 +112,7 @@ export function outlineOf(
       GRACE_LIMIT_MS,
       Object.values(model.services).reduce((sum, service) => sum + longestStopMsOf(service), 0),
     ),
-    ...(declared?.routes.some(({ domain, protections }) => domain !== null || protections.length > 0) && {
-      declared: declared.routes,
-    }),
+    ...declaredInOutline(declared),
     warnings: [
       ...declarationWarnings(order, declared, written, routed),
       ...bypassWarnings(order, model, judged),

@@ -5,8 +5,8 @@ import { addressList, domainIn, mayProtect, prefixIn } from './reading.ts';
 
 export interface SiteReading {
   /** `isPartial` means that Idunn cannot tell which requests go there. */
-  readonly proxies: { path: string; stripsPath: boolean; upstream: string; isPartial: boolean }[];
-  readonly protections: { path: string; protection: DeclaredProtection }[];
+  readonly proxies: { path: string; isText: boolean; stripsPath: boolean; upstream: string; isPartial: boolean }[];
+  readonly protections: { path: string; isText: boolean; protection: DeclaredProtection }[];
   /** The names of the directives that Idunn's router does not apply. */
   readonly lost: Set<string>;
   redirectsTo?: string;
@@ -15,6 +15,8 @@ export interface SiteReading {
 /** Where in a site a directive applies. */
 interface Scope {
   readonly path: string;
+  /** The path also matches a part of a segment, as `/admin*` does. */
+  readonly isText: boolean;
   readonly stripsPath: boolean;
   readonly isPartial: boolean;
   readonly depth: number;
@@ -42,7 +44,7 @@ export function readSite(site: Directive, snippets: ReadonlyMap<string, Directiv
     const [name = '', ...rest] = directive.words;
     const matcher = /^[/*@]/.test(rest[0] ?? '') ? rest.shift() : undefined;
     const scope = narrowed(outer, matcher);
-    const protect = (protection: DeclaredProtection) => reading.protections.push({ path: scope.path, protection });
+    const protect = (protection: DeclaredProtection) => reading.protections.push({ ...scope, protection });
     const snippet = name === 'import' ? snippets.get(`(${rest[0]})`) : undefined;
     const redirect = name === 'redir' ? /^https:\/\/([^/{]+)\{uri\}$/.exec(rest[0] ?? '')?.[1] : undefined;
     const guard = wordsIn(directive).find((word) => PROTECTS.test(word));
@@ -67,7 +69,8 @@ export function readSite(site: Directive, snippets: ReadonlyMap<string, Directiv
     else if (!APPLIED.includes(name) && !name.startsWith('@') && !isRefusal(directive)) reading.lost.add(name);
   }
 
-  for (const directive of site.block) read(directive, { path: '', stripsPath: false, isPartial: false, depth: 0 });
+  for (const directive of site.block)
+    read(directive, { path: '', isText: false, stripsPath: false, isPartial: false, depth: 0 });
   // Without its rewrites, the container would get paths that it does not expect.
   if (['rewrite', 'uri'].some((name) => reading.lost.has(name)))
     for (const one of reading.proxies) one.isPartial = true;
@@ -80,7 +83,8 @@ function narrowed(outer: Scope, matcher: string | undefined): Scope {
   if (matcher === undefined || matcher === '*' || matcher === '/*') return { ...outer, depth };
   const path = outer.stripsPath ? null : prefixIn(matcher.replace(/\*$/, ''));
   const isPartial = outer.isPartial || path === null || !matcher.endsWith('*');
-  return { ...outer, depth, path: path ?? outer.path, isPartial };
+  const isText = path === null ? outer.isText : /[^/]\*$/.test(matcher);
+  return { ...outer, depth, path: path ?? outer.path, isText, isPartial };
 }
 
 const isRefusal = ({ words: [name = '', ...rest] }: Directive): boolean =>

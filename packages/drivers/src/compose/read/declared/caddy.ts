@@ -4,7 +4,7 @@ import type { DeclaredRoute } from '@idunn/release';
 import type { ComposeModel } from '../../model.ts';
 import { readSite, type SiteReading } from './caddy-site.ts';
 import { caddyLabels, type Directive } from './caddyfile.ts';
-import { domainIn, joined, labelsOf, listIn, type ProxyReading, portIn } from './reading.ts';
+import { domainIn, dropped, joined, labelsOf, listIn, type ProxyReading, portIn } from './reading.ts';
 
 const BY = 'Caddy';
 /** The global options that change nothing for visitors. */
@@ -56,7 +56,9 @@ interface BlockReading extends ProxyReading {
 
 function readBlock(model: ComposeModel, owner: string, block: Directive, site: SiteReading): BlockReading {
   const lost = [...site.lost].filter((name) => isSite(block) || !HARMLESS_OPTIONS.includes(name));
-  const unread = lost.map((name) => `Idunn does not apply what ${owner} tells Caddy with ${name}.`);
+  const unread = lost.map((name) =>
+    dropped(['caddy', owner, name], `Idunn does not apply what ${owner} tells Caddy with ${name}.`),
+  );
   // `:80` is every name. Any other address that is no domain is a pattern, a path or a port of its own.
   const hosts = addressesOf(block).map((one) => one.replace(/^https?:\/\//, '').replace(/:(?:80|443)$/, ''));
   const places = hosts.map((host) => ({ domain: domainIn(host), isPartial: host !== '' && domainIn(host) === null }));
@@ -72,7 +74,10 @@ function readBlock(model: ComposeModel, owner: string, block: Directive, site: S
     routes.push({ by: BY, service: owner, port: null, domain: null, path: '', protections, isPartial: true });
   } else if (routes.some(({ isPartial }) => isPartial) || redirectsTo !== undefined || block.words[0] === 'import')
     unread.push(
-      `Idunn cannot follow all of the site ${hosts[0]} that ${owner} gives Caddy, and proposes only the rest.`,
+      dropped(
+        ['caddy', owner, hosts[0] || 'site'],
+        `Idunn cannot follow all of the site ${hosts[0]} that ${owner} gives Caddy, and proposes only the rest.`,
+      ),
     );
   return { routes, unread, redirects: [] };
 }
@@ -103,6 +108,7 @@ function routesOf(site: SiteReading, backends: readonly (Backend | null)[], owne
         ...(backends[at] ?? { service: owner, port: null }),
         domain: null,
         path,
+        ...([proxy, ...applying].some((one) => one.path === path && one.isText) && { matchesText: true }),
         ...(proxy.stripsPath && path !== '' && { stripsPath: true }),
         protections: applying.map(({ protection }) => protection),
         ...((proxy.isPartial || backends[at] === null) && { isPartial: true }),
@@ -129,7 +135,8 @@ function withRedirects(readings: readonly BlockReading[]): ProxyReading {
     ...redirects.map(([from, to]) => {
       const route = routes.find(({ domain, path }) => domain === to && path === '');
       if (route !== undefined) return { routes: [{ ...route, domain: from, redirectsTo: to }], unread: [] };
-      return { routes: [], unread: [`Idunn does not apply Caddy’s redirect from ${from} to ${to}.`] };
+      const text = `Idunn does not apply Caddy’s redirect from ${from} to ${to}.`;
+      return { routes: [], unread: [dropped(['caddy', 'redir', from], text)] };
     }),
   ]);
 }

@@ -3,7 +3,7 @@ import type { DeclaredRoute } from '@idunn/release';
 import type { ComposeModel } from '../../model.ts';
 import type { TemplateSite } from '../coolify/sites.ts';
 import { itemsOf, tableOf, textOf } from '../grants/findings.ts';
-import { namedPorts, type ProxyReading, portIn, prefixIn } from './reading.ts';
+import { matchOf, namedPorts, type ProxyReading, portIn, prefixIn } from './reading.ts';
 
 /** Coolify strips a site's path from each request, except for these images. */
 const KEEPS_PATH = /ghost|appwrite/;
@@ -19,7 +19,7 @@ export function readCoolify(model: ComposeModel, sites: readonly TemplateSite[])
     .map(({ service, port, label, path: written }): DeclaredRoute => {
       const path = prefixIn(written || '/') ?? '';
       const strips = path !== '' && !KEEPS_PATH.test(model.services[service]?.image ?? '');
-      const place = { domain: null, path, ...(strips && { stripsPath: true as const }), site: label };
+      const place = { domain: null, path, ...matchOf(path), ...(strips && { stripsPath: true as const }), site: label };
       return { by: 'Coolify', service, port: port ?? portShown(model, service), ...place, protections: [] };
     });
   return { routes, unread: [] };

@@ -16,10 +16,21 @@ const USES = `${ROUTER}.web.middlewares`;
 const read = (services: Services, caddyfile?: string) => declarationsOf({ services }, [], () => caddyfile);
 
 /** Such as `a.example/api > api:80 strips basicauth`. A partial route begins with `?`. */
-const lineOf = ({ domain, path, service, port, stripsPath, redirectsTo, protections, isPartial }: DeclaredRoute) =>
+const lineOf = ({
+  domain,
+  path,
+  service,
+  port,
+  stripsPath,
+  redirectsTo,
+  protections,
+  isPartial,
+  ...more
+}: DeclaredRoute) =>
   [
-    `${isPartial ? '?' : ''}${domain ?? '*'}${path} > ${redirectsTo ?? `${service}:${port}`}`,
+    `${isPartial ? '?' : ''}${domain ?? '*'}${path}${more.matchesText ? '*' : ''} > ${redirectsTo ?? `${service}:${port}`}`,
     ...(stripsPath ? ['strips'] : []),
+    ...(more.addsPath ? [`adds ${more.addsPath}`] : []),
     ...protections.map(({ kind, allow }) => (allow ? `${kind}=${allow.join()}` : kind)),
   ].join(' ');
 const routesOf = (services: Services, caddyfile?: string) => read(services, caddyfile).routes.map(lineOf);
@@ -68,7 +79,7 @@ test('the router that only redirects HTTP to HTTPS is no website beside the one 
       [`${DEFINES}.secure.redirectscheme.scheme`]: 'https',
     };
     const hook = { [`${ROUTER}.web.rule`]: 'Host(`a.example`) && PathPrefix(`/hook`)' };
-    assert.deepEqual(routesOf(labelled({ ...plain, ...hook })), ['a.example/hook > web:3000']);
+    assert.deepEqual(routesOf(labelled({ ...plain, ...hook })), ['a.example/hook* > web:3000']);
     assert.deepEqual(routesOf(labelled(plain)), ['a.example > web:3000']);
   }
 });
@@ -138,7 +149,7 @@ test('what Idunn cannot follow is said, without its values, and is not proposed'
     [{ [`${ROUTER}.web.rule`]: 'Host(`a.example`) && Header(`X-Token`, `hunter2`)' }, /\(header\)/],
     [{ [`${ROUTER}.web.rule`]: 'Host(`a.example`) && !PathPrefix(`/metrics`)' }, /\(!pathprefix\)/],
     [{ [`${ROUTER}.web.rule`]: 'Host(`a.example`) && Path(`/one`)' }, /\(path\)/],
-    [{ [USES]: 'add', [`${DEFINES}.add.addprefix.prefix`]: '/hunter2' }, /rewrites paths/],
+    [{ [USES]: 'add', [`${DEFINES}.add.replacepath.path`]: '/hunter2' }, /rewrites paths/],
     [{ 'traefik.http.services.web.loadbalancer.server.scheme': 'h2c' }, /HTTP\/2/],
   ] as const;
   for (const [labels, said] of expected) {
@@ -150,6 +161,64 @@ test('what Idunn cannot follow is said, without its values, and is not proposed'
     assert.match(unread[0]?.text ?? '', said);
     assert.doesNotMatch(JSON.stringify(unread), /hunter2/);
   }
+});
+
+test('a prefix matches as text unless it ends in a slash, and prefixes are stripped and added in order', () => {
+  const defined = {
+    [`${DEFINES}.cut.stripprefix.prefixes`]: '/v',
+    [`${DEFINES}.put.addprefix.prefix`]: '/in/2',
+    [`${DEFINES}.both.chain.middlewares`]: 'cut',
+  };
+  const rule = { [`${ROUTER}.web.rule`]: 'Host(`a.example`) && PathPrefix(`/v`)' };
+  const through = (names: string) => routesOf(labelled({ ...defined, ...rule, [USES]: names })).join();
+  assert.equal(through('both,put'), 'a.example/v* > web:3000 strips adds /in/2');
+  assert.equal(through('put'), 'a.example/v* > web:3000 adds /in/2');
+  assert.equal(through('put,cut'), '?a.example/v* > web:3000');
+  const environment = { VIRTUAL_HOST: 'a.example', VIRTUAL_PATH: '/v', VIRTUAL_DEST: '/in/' };
+  assert.deepEqual(routesOf({ web: { environment } }), ['a.example/v* > web:null strips adds /in']);
+  const caddy = { caddy: 'a.example', 'caddy.reverse_proxy': '{{upstreams}}', 'caddy.basic_auth': '/staff*' };
+  assert.deepEqual(routesOf({ web: { labels: caddy } }), [
+    'a.example > web:80',
+    'a.example/staff* > web:80 basic_auth',
+  ]);
+});
+
+test('an open path below a protected router with a higher priority is no website', () => {
+  const labels = { ...HOST, [USES]: 'sso@file', [`${ROUTER}.open.rule`]: 'Host(`a.example`) && PathPrefix(`/pub/`)' };
+  assert.deepEqual(routesOf(labelled(labels)), ['a.example > web:3000 sso@file', 'a.example/pub > web:3000']);
+  assert.deepEqual(routesOf(labelled({ ...labels, [`${ROUTER}.web.priority`]: '100' })), [
+    'a.example > web:3000 sso@file',
+  ]);
+});
+
+test('each setting that changes what visitors get has a name for its consent, and the usual ones have none', () => {
+  const namesOf = (labels: Record<string, string>) =>
+    read(labelled({ ...HOST, ...labels }))
+      .unread.map(({ name }) => name)
+      .join();
+  const using = (options: Record<string, string>) =>
+    namesOf({
+      [USES]: 'm',
+      ...Object.fromEntries(Object.entries(options).map(([key, to]) => [`${DEFINES}.m.${key}`, to])),
+    });
+  const redirect = (regex: string, to: string) =>
+    using({ 'redirectregex.regex': regex, 'redirectregex.replacement': to });
+  const lost = [
+    using({ 'ratelimit.average': '5' }),
+    using({ 'headers.framedeny': 'true' }),
+    redirect('^https://(.*)/.well-known/caldav', 'https://$${1}/dav'),
+  ];
+  assert.deepEqual(new Set(lost), new Set(['traefik:middleware:m']));
+  assert.equal(namesOf({ [USES]: 'https-headers@file' }), 'traefik:middleware:https-headers@file');
+  assert.equal(namesOf({ [`${ROUTER}.web.entrypoints`]: 'office' }), 'traefik:router:web:entrypoints');
+  assert.equal(namesOf({ [`${ROUTER}.web.tls.options`]: 'strict@file' }), 'traefik:router:web:tls.options');
+  const usual = [
+    using({ 'headers.customrequestheaders.X-Forwarded-Proto': 'https' }),
+    redirect('^https?://www\\.(.+)', 'https://$${1}'),
+    redirect('^http://(.*)', 'https://$${1}'),
+    namesOf({ [USES]: 'gzip,redirect-to-https@file', [`${ROUTER}.web.entrypoints`]: 'websecure' }),
+  ];
+  assert.deepEqual(usual, ['', '', '', '']);
 });
 
 test('nginx-proxy’s variables', () => {
@@ -167,7 +236,7 @@ test('nginx-proxy’s variables', () => {
   };
   assert.deepEqual(routesOf({ web: { environment: several, expose: ['7'] } }), [
     'b.example > web:7',
-    'c.example/x > web:9',
+    'c.example/x* > web:9',
   ]);
 });
 

@@ -9,7 +9,7 @@ import { hasAutomaticHttps, readCaddyfile, readCaddyLabels } from './caddy.ts';
 import { type Directive, parseCaddyfile } from './caddyfile.ts';
 import { readCoolify } from './coolify.ts';
 import { readNginxProxy } from './nginx-proxy.ts';
-import { labelsOf, type ProxyReading, variableOf } from './reading.ts';
+import { dropped, labelsOf, type ProxyReading, variableOf } from './reading.ts';
 import { readTraefik } from './traefik.ts';
 
 /** The text of a file that Git tracks, by its path in the tree. */
@@ -44,7 +44,7 @@ export function declarationsOf(
   const appliedBy = ({ proxy }: Found) => proxy && { proxy: proxy.service };
   return {
     routes: found.flatMap((one) => one.reading.routes.map((route) => ({ ...route, ...appliedBy(one) }))),
-    unread: found.flatMap((one) => one.reading.unread.map((text) => ({ text, ...appliedBy(one) }))),
+    unread: found.flatMap((one) => one.reading.unread.map((setting) => ({ ...setting, ...appliedBy(one) }))),
     proxies: found.flatMap(({ proxy }) => proxy ?? []),
   };
 }
@@ -66,7 +66,8 @@ function withOwnProxy(model: ComposeModel, { title, read, runs, companion }: (ty
     service.build !== undefined ||
     /providers[._](?:file|http)|configfile|defaultrule|entrypoints[._][\w-]+[._]http[._]middlewares/i.test(settings) ||
     mountTargets(service).some((target) => OWN_SETTINGS.test(target));
-  const unread = [...reading.unread, ...(hasOwnSettings ? [`${name} has settings that Idunn does not read.`] : [])];
+  const own = hasOwnSettings ? [dropped(['settings', name], `${name} has settings that Idunn does not read.`)] : [];
+  const unread = [...reading.unread, ...own];
   const companions = services.flatMap(([other, one]) => (companion?.test(programOf(other, one)) ? other : []));
   const hasRedirect = services.some(([, one]) => labelsOf(one).some(([key]) => key.includes('.redirectscheme.')));
   const redirectsToHttps = {

@@ -1,4 +1,5 @@
 // Takes the containers that the binding leaves out, such as a proxy that the router replaces, out of a project. Pure.
+import type { ProjectOutline } from '@idunn/config';
 import type { ProjectDeclarations } from '@idunn/release';
 import type { ComposeModel } from '../../model.ts';
 
@@ -35,4 +36,16 @@ export function withoutProxies(declared: ProjectDeclarations, leftOut: readonly 
     unread: declared.unread.map(freed),
     proxies: declared.proxies.filter(({ service }) => !leftOut.includes(service)),
   };
+}
+
+/** What planning compares with the binding. A proxy that runs in the project applies its own settings. */
+export function declaredInOutline(
+  declared: ProjectDeclarations | undefined,
+): Pick<ProjectOutline, 'declared' | 'unread'> {
+  const routes = declared?.routes ?? [];
+  const unread = declared?.unread.filter(({ name, proxy }) => name !== undefined && proxy === undefined) ?? [];
+  const matters = routes.some(
+    ({ domain, path, addsPath, protections }) => (domain ?? addsPath ?? path) !== '' || protections.length > 0,
+  );
+  return { ...(matters && { declared: routes }), ...(unread.length > 0 && { unread }) };
 }

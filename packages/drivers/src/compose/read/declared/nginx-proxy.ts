@@ -5,9 +5,11 @@ import type { ComposeModel, ModelService } from '../../model.ts';
 import { tableOf, textOf } from '../grants/findings.ts';
 import {
   domainIn,
+  dropped,
   joined,
   labelsOf,
   listIn,
+  matchOf,
   namedPorts,
   type ProxyReading,
   portIn,
@@ -28,7 +30,8 @@ function readContainer(name: string, service: ModelService): ProxyReading {
   const protections = protectionsOf(service);
   const whole = { by: BY, service: name, port: null, domain: null, path: '', protections, isPartial: true } as const;
   const hosts = virtualHostsOf(service);
-  if (hosts === null) return { routes: [whole], unread: [`Idunn cannot read VIRTUAL_HOST_MULTIPORTS of ${name}.`] };
+  const unreadable = dropped(['nginx-proxy', name], `Idunn cannot read VIRTUAL_HOST_MULTIPORTS of ${name}.`);
+  if (hosts === null) return { routes: [whole], unread: [unreadable] };
   if (hosts.length === 0) return { routes: protections.length === 0 ? [] : [whole], unread: [] };
 
   // Without any port in the file, the image decides: its only exposed port, or else 80.
@@ -36,16 +39,17 @@ function readContainer(name: string, service: ModelService): ProxyReading {
   const defaultPort = second === undefined ? only : 80;
   return joined(
     hosts.map(({ host, path: written, port, dest, proto }) => {
-      const [domain, path] = [domainIn(host), prefixIn(written || '/')];
+      const [domain, path, added] = [domainIn(host), prefixIn(written || '/'), prefixIn(dest || '/')];
       const obstacle =
         (domain === null && 'is no plain domain') ||
         (path === null && 'has a pattern as its path') ||
-        (!['', '/'].includes(dest) && 'rewrites paths') ||
+        (added === null && 'rewrites paths') ||
         (!['', 'http'].includes(proto) && 'does not speak plain HTTP');
       const route = { by: BY, service: name, port: portIn(port) ?? defaultPort, domain, path: path ?? '', protections };
-      if (obstacle === false)
-        return { routes: [{ ...route, ...(dest && path ? { stripsPath: true } : {}) }], unread: [] };
-      const unread = [`A virtual host of ${name} ${obstacle}, so Idunn proposes no website for it.`];
+      const rewrite = { ...(dest && path && { stripsPath: true as const }), ...(added && { addsPath: added }) };
+      if (obstacle === false) return { routes: [{ ...route, ...matchOf(written), ...rewrite }], unread: [] };
+      const text = `A virtual host of ${name} ${obstacle}, so Idunn proposes no website for it.`;
+      const unread = [dropped(['nginx-proxy', name, host], text)];
       return { routes: [{ ...route, isPartial: true }], unread };
     }),
   );

@@ -2,20 +2,27 @@
 import { isIP } from 'node:net';
 import { isHostName } from '@idunn/config';
 import type { DeclaredProtection, DeclaredRoute } from '@idunn/release';
+import type { UnreadSetting } from '@idunn/schemas';
 import { type ModelService, unescaped } from '../../model.ts';
 import { tableOf } from '../grants/findings.ts';
 
 /** A sentence never quotes a setting's value, because that may be a hash or a token. */
 export interface ProxyReading {
   readonly routes: readonly DeclaredRoute[];
-  readonly unread: readonly string[];
+  readonly unread: readonly UnreadSetting[];
 }
 
 export type Label = readonly [key: string, value: string];
 
 export const joined = (readings: readonly ProxyReading[]): ProxyReading => ({
   routes: readings.flatMap(({ routes }) => routes),
-  unread: [...new Set(readings.flatMap(({ unread }) => unread))],
+  unread: [...new Map(readings.flatMap(({ unread }) => unread).map((one) => [one.text, one])).values()],
+});
+
+/** A setting without which visitors would meet something else. The words name it in a consent. */
+export const dropped = (words: readonly string[], text: string): UnreadSetting => ({
+  name: words.map((word) => word.replaceAll(/[^\w.@/-]/g, '_').slice(0, 64)).join(':'),
+  text,
 });
 
 export const labelsOf = ({ labels, deploy }: ModelService): readonly Label[] =>
@@ -52,6 +59,10 @@ export function prefixIn(text: string): string | null {
   const path = text.replace(/\/$/, '');
   return text.startsWith('/') && /^(?:\/(?!\.\.?(?:\/|$))[\w.~-]+)*$/.test(path) && path.length <= 256 ? path : null;
 }
+
+/** Traefik, nginx and Caddy compare a prefix as text, so only one that ends in a slash means whole segments. */
+export const matchOf = (written: string): Pick<DeclaredRoute, 'matchesText'> =>
+  written === '' || written.endsWith('/') ? {} : { matchesText: true };
 
 const RANGE_LIMIT = 256;
 

@@ -1,5 +1,5 @@
 // Reads what the middlewares of a Traefik router do to a request. Pure.
-import type { DeclaredProtection } from '@idunn/release';
+import type { DeclaredProtection, DeclaredRoute } from '@idunn/release';
 import { addressList, domainIn, type Label, listIn, mayProtect, prefixIn } from './reading.ts';
 
 export interface Middleware {
@@ -9,12 +9,14 @@ export interface Middleware {
   readonly options: ReadonlyMap<string, string>;
 }
 
+type PathChange = Pick<DeclaredRoute, 'stripsPath' | 'addsPath'>;
+
 const LOGINS = ['basicauth', 'digestauth', 'forwardauth', 'plugin'];
 const ADDRESS_LISTS = ['ipallowlist', 'ipwhitelist'];
 /** The router does these by itself, or a website's settings say them. */
-const APPLIED = ['chain', 'compress', 'redirectscheme', 'stripprefix', 'redirectregex'];
+const APPLIED = ['chain', 'compress', 'retry', 'redirectscheme', 'stripprefix', 'addprefix', 'redirectregex'];
 /** Without these, the container would get paths that it does not expect. */
-const REWRITES = ['addprefix', 'replacepath', 'replacepathregex', 'stripprefixregex'];
+const REWRITES = ['replacepath', 'replacepathregex', 'stripprefixregex'];
 
 export const withoutProvider = (name: string): string => name.replace(/@(?:docker|swarm)$/, '').toLowerCase();
 
@@ -30,17 +32,23 @@ export function definedMiddlewares(labels: readonly Label[]): readonly Middlewar
   return [...found.values()];
 }
 
-/** The middlewares with these names, and the members of each chain among them. */
+/** The middlewares with these names, and the members of each chain among them, in the order in which they apply. */
 export function resolveMiddlewares(names: readonly string[], defined: readonly Middleware[]): readonly Middleware[] {
-  const wanted = new Set(names.map(withoutProvider));
+  const seen = new Set<string>();
   const resolved: Middleware[] = [];
-  // The loop also visits the members of a chain, which it adds to the set.
-  for (const name of wanted) {
+  const pending = names.map(withoutProvider).toReversed();
+  for (let name = pending.pop(); name !== undefined; name = pending.pop()) {
+    if (seen.has(name)) continue;
+    seen.add(name);
     const found = defined.filter((one) => one.name === name);
     resolved.push(...(found.length > 0 ? found : [{ name, kind: null, options: new Map() }]));
     for (const { kind, options } of found)
       if (kind === 'chain')
-        for (const one of listIn(options.get('middlewares') ?? '')) wanted.add(withoutProvider(one));
+        pending.push(
+          ...listIn(options.get('middlewares') ?? '')
+            .map(withoutProvider)
+            .toReversed(),
+        );
   }
   return resolved;
 }
@@ -55,21 +63,37 @@ export function protectionOf({ name, kind, options }: Middleware): readonly Decl
 export const redirectsToHttps = ({ name, kind }: Middleware): boolean =>
   kind === null ? /redirect/.test(name) && /https/.test(name) && !mayProtect(name) : kind === 'redirectscheme';
 
-/** Whether the middleware does something that is lost under Idunn's router, and is no protection. */
-export const isLost = (middleware: Middleware): boolean =>
-  protectionOf(middleware).length === 0 &&
-  (middleware.kind === null ? !/https|gzip|compress/.test(middleware.name) : !APPLIED.includes(middleware.kind));
+/** The router sets these request headers by itself. */
+const USUAL_HEADER = /^(?:customrequestheaders|sslproxyheaders)\.x-forwarded-(?:proto|host)$|^sslredirect$/;
 
-/** What the middlewares do to the paths under `path`. */
-export function pathChange(middlewares: readonly Middleware[], path: string): 'none' | 'strips' | 'other' {
-  const stripped = middlewares
-    .filter(({ kind }) => kind === 'stripprefix')
-    .flatMap(({ options }) => listIn(options.get('prefixes') ?? '').map(prefixIn));
+/** Whether the middleware does something that is lost under Idunn's router, and is no protection. */
+export function isLost(middleware: Middleware): boolean {
+  const { name, kind, options } = middleware;
+  if (protectionOf(middleware).length > 0) return false;
+  if (kind === null)
+    return !(redirectsToHttps(middleware) || /^(?:https(?:-?only)?|gzip|compress\w*)(?:@|$)/.test(name));
+  return kind === 'headers' ? ![...options.keys()].every((key) => USUAL_HEADER.test(key)) : !APPLIED.includes(kind);
+}
+
+/** What the middlewares do to the paths under `path`, in their order. `null` if no website can do the same. */
+export function pathChange(middlewares: readonly Middleware[], path: string): PathChange | null {
   const overlaps = (one: string | null): boolean =>
-    one === null || (one !== '' && (`${one}/`.startsWith(`${path}/`) || path.startsWith(`${one}/`)));
-  if (middlewares.some(({ kind }) => REWRITES.includes(kind ?? ''))) return 'other';
-  if (path !== '' && stripped.includes(path)) return 'strips';
-  return stripped.some(overlaps) ? 'other' : 'none';
+    one === null || (one !== '' && (one.startsWith(path) || path.startsWith(`${one}/`)));
+  const change: PathChange = {};
+  for (const { kind, options } of middlewares) {
+    if (REWRITES.includes(kind ?? '')) return null;
+    if (kind === 'addprefix') {
+      const added = prefixIn(options.get('prefix') ?? '');
+      if (added === null) return null;
+      if (added !== '') change.addsPath = added + (change.addsPath ?? '');
+    } else if (kind === 'stripprefix') {
+      const stripped = listIn(options.get('prefixes') ?? '').map(prefixIn);
+      if (change.addsPath !== undefined) return null;
+      if (path !== '' && stripped.includes(path)) change.stripsPath = true;
+      else if (stripped.some(overlaps)) return null;
+    }
+  }
+  return change;
 }
 
 const SAMPLE_PATH = '/a/b';
@@ -82,18 +106,29 @@ const isCheap = (pattern: string): boolean =>
  * Tries a `redirectregex` on a URL of the domain. Returns the domain to which it sends the same path, or `null` if it
  * does anything else. A domain that is not redirected is its own result.
  */
-export function redirectOf({ options }: Middleware, domain: string): string | null {
+export function redirectOf({ options }: Middleware, domain: string, scheme = 'https'): string | null {
   const [pattern, replacement] = [options.get('regex') ?? '', options.get('replacement') ?? ''];
   if (!isCheap(pattern) || domain.length > 64) return null;
   try {
-    const to = `https://${domain}${SAMPLE_PATH}`.replace(
+    const to = `${scheme}://${domain}${SAMPLE_PATH}`.replace(
       RegExp(pattern),
       replacement.replaceAll(/\$\{(\d)\}/g, '$$0$1'),
     );
     const url = URL.parse(to);
-    return url?.pathname === SAMPLE_PATH && url.port === '' ? domainIn(url.hostname) : null;
+    return url?.protocol === 'https:' && url.pathname === SAMPLE_PATH && url.port === ''
+      ? domainIn(url.hostname)
+      : null;
   } catch {
     // The pattern has syntax that only Go knows.
     return null;
   }
+}
+
+/**
+ * Whether a `redirectregex` that leaves a domain's sample URL alone is about `www.` or HTTPS. Any other is about some
+ * paths, such as `/.well-known/caldav`.
+ */
+export function isAboutHost(middleware: Middleware, domain: string): boolean {
+  const twin = domain.startsWith('www.') ? domain.slice('www.'.length) : `www.${domain}`;
+  return redirectOf(middleware, twin) === domain || redirectOf(middleware, domain, 'http') === domain;
 }

@@ -1,14 +1,17 @@
 // Reads Traefik's labels as its Docker provider does: routers, their services and their middlewares. Pure.
 import type { DeclaredProtection, DeclaredRoute } from '@idunn/release';
+import type { UnreadSetting } from '@idunn/schemas';
 import type { ComposeModel } from '../../model.ts';
 import {
   addressList,
   domainIn,
+  dropped,
   isNamedPrivate,
   joined,
   type Label,
   labelsOf,
   listIn,
+  matchOf,
   namedPorts,
   type ProxyReading,
   portIn,
@@ -16,6 +19,7 @@ import {
 } from './reading.ts';
 import {
   definedMiddlewares,
+  isAboutHost,
   isLost,
   type Middleware,
   pathChange,
@@ -25,10 +29,15 @@ import {
   resolveMiddlewares,
   withoutProvider,
 } from './traefik-middlewares.ts';
+import { type RankedReading, withoutOutranked } from './traefik-priority.ts';
 import { type Matcher, parseRule } from './traefik-rule.ts';
 import { type TraefikSettings, traefikSettings } from './traefik-settings.ts';
 
 const BY = 'Traefik';
+const NOT_ENABLED = 'lacks the label traefik.enable=true';
+const PUBLIC_ENTRY_POINT = /web|http|secure|ssl|tls|external|public|default|^wan$/;
+/** The router does these in its own way. A project has no sticky sessions, which one container does not need. */
+const APPLIED_OPTION = /^loadbalancer\.(?:server\.(?:port|scheme)$|healthcheck|responseforwarding|sticky)/;
 
 type Options = ReadonlyMap<string, string>;
 
@@ -54,6 +63,8 @@ interface Backend {
   readonly obstacle?: string;
   /** Traefik's `noop@internal`, for a router that only redirects. */
   readonly isNone?: true;
+  /** The options of its Traefik service that Idunn's router lacks. */
+  readonly lost?: readonly string[];
 }
 
 export function readTraefik(model: ComposeModel): ProxyReading {
@@ -66,17 +77,16 @@ export function readTraefik(model: ComposeModel): ProxyReading {
   const all = containers.flatMap(({ labels }) => labels);
   const defined = definedMiddlewares(all);
   const used = all.flatMap(([key, value]) => (/^traefik\..*\.middlewares$/.test(key) ? listIn(value) : []));
-  return joined(
-    containers.flatMap((container) => [
-      ...routersOf(container, defined, settings).flatMap((router) => {
-        const backend = backendOf(container, router.options, containers);
-        const isIgnored = settings.needsEnabling && enablingOf(container) === undefined;
-        const obstacle = isIgnored && { obstacle: 'lacks the label traefik.enable=true' };
-        return backend === null ? [] : readRouter(router, { ...backend, ...obstacle });
-      }),
-      readOtherLabels(container, defined, used.map(withoutProvider)),
-    ]),
+  const ranked = containers.flatMap((container) =>
+    routersOf(container, defined, settings).flatMap((router): RankedReading[] => {
+      const backend = backendOf(container, router.options, containers);
+      const isIgnored = settings.needsEnabling && enablingOf(container) === undefined;
+      const obstacle = isIgnored && { obstacle: NOT_ENABLED };
+      return backend === null ? [] : [{ ...router, reading: readRouter(router, { ...backend, ...obstacle }) }];
+    }),
   );
+  const others = containers.map((container) => readOtherLabels(container, defined, used.map(withoutProvider)));
+  return joined([...withoutOutranked(ranked), ...others]);
 }
 
 const enablingOf = ({ labels }: Container): string | undefined => labels.find(([key]) => key === 'traefik.enable')?.[1];
@@ -134,7 +144,10 @@ function backendOf(own: Container, router: Options, containers: readonly Contain
     return { service, port: null, obstacle: 'names none of the file’s Traefik services' };
   const port = portIn(options?.get('loadbalancer.server.port')) ?? owner.lowestPort;
   const isPlain = (options?.get('loadbalancer.server.scheme') ?? 'http') === 'http';
-  return { service, port, ...(!isPlain && { obstacle: 'speaks TLS or HTTP/2 to its container' }) };
+  const lost = [...(options ?? [])].flatMap(([key, value]) =>
+    APPLIED_OPTION.test(key) || (key === 'loadbalancer.passhostheader' && value === 'true') ? [] : key,
+  );
+  return { service, port, lost, ...(!isPlain && { obstacle: 'speaks TLS or HTTP/2 to its container' }) };
 }
 
 function protectionsOf({ options, entryPoints, middlewares }: Router): readonly DeclaredProtection[] {
@@ -145,6 +158,18 @@ function protectionsOf({ options, entryPoints, middlewares }: Router): readonly 
     ...(checksClients ? [{ kind: 'tls.options' }] : []),
     ...(isPrivate ? [{ kind: 'entrypoints' }] : []),
   ];
+}
+
+/** The settings of a router and its service that may keep visitors out, or change what they get. */
+function lostOptions(router: Router, { lost = [] }: Backend): readonly UnreadSetting[] {
+  const { name, options, entryPoints } = router;
+  const isSpecial = entryPoints.length > 0 && !entryPoints.some((one) => PUBLIC_ENTRY_POINT.test(one));
+  const kinds = protectionsOf(router).map(({ kind }) => kind);
+  return [...lost, ...(isSpecial ? ['entrypoints'] : []), ...(options.has('tls.options') ? ['tls.options'] : [])]
+    .filter((key) => !kinds.includes(key))
+    .map((key) =>
+      dropped(['traefik', 'router', name, key], `Idunn does not apply ${key} of Traefik’s router ${name}.`),
+    );
 }
 
 function readRouter(router: Router, backend: Backend): ProxyReading {
@@ -165,33 +190,46 @@ function readRouter(router: Router, backend: Backend): ProxyReading {
       (alternatives === null ? 'has a rule that Idunn cannot read' : undefined) ??
       backend.obstacle ??
       place.obstacle ??
-      (change === 'other' ? 'rewrites paths' : undefined);
+      (change === null ? 'rewrites paths' : undefined);
     // A router that only sends all of HTTP to HTTPS is no website, and no loss.
     if (isOnlyRedirect && (obstacle !== undefined || domain === null || backend.isNone)) return joined([]);
+    const ofRouter = (text: string): UnreadSetting =>
+      obstacle === NOT_ENABLED ? { text } : dropped(['traefik', 'router', router.name], text);
     if (backend.isNone && (!redirectsTo || obstacle !== undefined))
-      return { routes: [], unread: [`Idunn does not apply Traefik’s router ${router.name}, which has no container.`] };
+      return {
+        routes: [],
+        unread: [ofRouter(`Idunn does not apply Traefik’s router ${router.name}, which has no container.`)],
+      };
     const route: DeclaredRoute = {
       by: BY,
       service,
       port,
       domain,
       path,
-      ...(change === 'strips' && { stripsPath: true }),
+      ...(place.matchesText && { matchesText: true }),
+      ...change,
       ...(redirectsTo && { redirectsTo }),
       protections: [...protections, ...place.protections],
       ...((obstacle !== undefined || rule === undefined) && { isPartial: true }),
     };
-    const lost = [...middlewares.filter(isLost), ...redirects.filter((_, at) => targets[at] === null)];
-    const unread =
-      obstacle === undefined
-        ? lost.map(({ name, kind }) => `Idunn does not apply Traefik’s middleware ${name}${kind ? ` (${kind})` : ''}.`)
-        : [`Traefik’s router ${router.name} ${obstacle}, so Idunn proposes no website for it.`];
-    return { routes: [route], unread };
+    if (obstacle !== undefined) {
+      const text = `Traefik’s router ${router.name} ${obstacle}, so Idunn proposes no website for it.`;
+      return { routes: [route], unread: [ofRouter(text)] };
+    }
+    const isLostRedirect = (one: Middleware, at: number): boolean =>
+      domain === null || targets[at] === null || (targets[at] === domain && !isAboutHost(one, domain));
+    const lost = [...middlewares.filter(isLost), ...redirects.filter(isLostRedirect)].map(({ name, kind }) =>
+      dropped(
+        ['traefik', 'middleware', name],
+        `Idunn does not apply Traefik’s middleware ${name}${kind ? ` (${kind})` : ''}.`,
+      ),
+    );
+    return { routes: [route], unread: [...lost, ...lostOptions(router, backend)] };
   });
   return joined(readings);
 }
 
-interface Place {
+interface Place extends Pick<DeclaredRoute, 'matchesText'> {
   readonly domain: string | null;
   readonly path: string;
   readonly protections: readonly DeclaredProtection[];
@@ -214,6 +252,7 @@ function placeOf(matchers: readonly Matcher[], isProtected: boolean): Place {
   return {
     domain,
     path: path ?? '',
+    ...(path !== null && paths[0]?.name === 'pathprefix' && matchOf(paths[0].value)),
     protections: [
       ...clients.map(({ value }) => addressList('clientip', [value])),
       ...(excludesClients ? [{ kind: 'clientip' }] : []),
@@ -245,9 +284,16 @@ function readOtherLabels(
   return {
     routes: protections.length === 0 ? [] : [whole],
     unread: [
-      ...(has(/^traefik\.(?:.+\.)?frontend\./) ? [`Idunn does not read the labels of Traefik 1 on ${service}.`] : []),
+      ...(has(/^traefik\.(?:.+\.)?frontend\./)
+        ? [dropped(['traefik', 'frontend', service], `Idunn does not read the labels of Traefik 1 on ${service}.`)]
+        : []),
       ...(has(/^traefik\.(?:tcp|udp)\./)
-        ? [`Idunn does not apply Traefik’s TCP and UDP routers of ${service}, or their address lists.`]
+        ? [
+            dropped(
+              ['traefik', 'tcp', service],
+              `Idunn does not apply Traefik’s TCP and UDP routers of ${service}, or their address lists.`,
+            ),
+          ]
         : []),
     ],
   };
