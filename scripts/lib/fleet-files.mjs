@@ -105,6 +105,8 @@ export function writeAlmanac({ fleet, work, repository, minimumRevision, python,
     join(fleet, 'bindings/almanac.toml'),
     `schema = "idunn.binding/v1"
 target = "almanac"
+# This example is Idunn's own, so it may be rehearsed on a machine without bubblewrap.
+accept = ["host-rehearsal"]
 
 ${builtBy({ repository, minimumRevision, interpreter: 'python3', path: python })}
 

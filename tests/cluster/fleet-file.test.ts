@@ -84,8 +84,7 @@ test('a repository without a Dockerfile gets a remedy that works', { skip: skip 
   await says(fleet, init, /shop\.toml/);
   await fleet.commit({});
   const binding = join(fleet.directory, 'bindings/shop.toml');
-  const written = `${await readFile(binding, 'utf8')}[continuity]\nfailed_after_ms = false\n`;
-  await writeFile(binding, `node = "prod"\nreplicas = 2\n${written}`);
+  await writeFile(binding, `node = "prod"\nreplicas = 2\n${await readFile(binding, 'utf8')}`);
   await fleet.daemon();
   await says(fleet, 'plan shop', /Commit a Dockerfile\. Then run idunn init --overwrite, and commit the new recipe/);
   await fleet.commit({ 'shop/Dockerfile': 'FROM node:26\nCOPY . /app\nCMD ["node", "/app/server.js"]\n' });

@@ -17,7 +17,7 @@ async function portOf(fleet: Fleet, target: string): Promise<number> {
   return Number(/^listen = .*port = (\d+)/m.exec(await readFile(bindingOf(fleet, target), 'utf8'))?.[1]);
 }
 
-test('a new service gets X-Real-IP from its first answer on, unless its binding says no', async (t) => {
+test('a service gets X-Real-IP from its first answer on, unless its binding says no', async (t) => {
   const fleet = await makeFleet(t);
   await fleet.daemon();
   await addNotes(fleet);

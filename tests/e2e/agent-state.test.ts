@@ -26,14 +26,14 @@ async function urlOf(fleet: Fleet, target: string): Promise<string> {
 const machineStateOf = async (fleet: Fleet, target: string) =>
   must(await fleet.client.status()).targets.find((one) => one.target === target)?.machine?.state;
 
-/** Ghostlight without a route, with its state on raven. The agent is attached, and has no power. */
+/** Ghostlight without a route, with its state on raven. The agent is attached, and has no power, not even for backups. */
 async function ghostlightOnRaven(t: TestContext) {
   const raven = await makeFleetWithAgent(t);
   const { fleet, home } = raven;
   const root = join(home, 'data/world');
   await fleet.edit('deployment/idunn/recipe.toml', (text) => text.replace('routed = true\n', ''));
   await raven.place('ghostlight', (text) =>
-    text.replace(/^root = .*/m, `root = "${root}"`).replace(/\[route\]\n.*\n/, ''),
+    text.replace(/^root = .*/m, `root = "${root}"\nbackup_schedule = false`).replace(/\[route\]\n.*\n/, ''),
   );
   const relay = makeRelay(t);
   await raven.add(relay.via);
@@ -48,7 +48,11 @@ async function ghostlightOnRaven(t: TestContext) {
     write: async (id: string, text = id) => json(await urlOf(fleet, 'ghostlight'), '/events', { id, text }),
     ids: async () => (await journal(await urlOf(fleet, 'ghostlight'))).map(({ id }) => id),
     backups: async () => must(await fleet.client.backups('ghostlight')).backups,
-    setState: (lines: string) => fleet.bind((text) => text.replace('[state]\n', `[state]\n${lines}\n`)),
+    setState: (lines: string) =>
+      fleet.bind((text) => {
+        const others = lines.includes('backup_schedule') ? text.replace('backup_schedule = false\n', '') : text;
+        return others.replace('[state]\n', `[state]\n${lines}\n`);
+      }),
   };
 }
 
@@ -176,7 +180,7 @@ test('the backups of an agent’s machine go off-site once its owner grants that
   const before = await ids();
   const key = join(fleet.work, 'offsite.key');
   await succeeds('offsite', 'init', minio.url, '--credentials-file', minio.credentialsFile, '--key', key);
-  assert.match(await succeeds('offsite', 'backup'), /runs on raven, and has no state.backup_schedule/);
+  assert.match(await succeeds('offsite', 'backup'), /runs on raven, and its state.backup_schedule is off/);
 
   await grant(['ghostlight'], ['backups', 'restore']);
   await setState('backup_schedule = "0 0 1 1 *"');

@@ -72,7 +72,7 @@ test('a new service builds in the sandbox, and reaches only what its binding add
   assert.equal(await page(), 'a file, a private server');
 });
 
-test('where bubblewrap cannot make a sandbox, it builds on the machine with a warning', async (t) => {
+test('where bubblewrap cannot make a sandbox, it builds on the machine only with consent', async (t) => {
   const { fleet, said, page } = await newSite(t);
   const programs = join(fleet.work, 'bin');
   await mkdir(programs);
@@ -81,7 +81,7 @@ test('where bubblewrap cannot make a sandbox, it builds on the machine with a wa
   const { PATH } = process.env;
   process.env['PATH'] = `${programs}:${PATH}`;
   await fleet.daemon().finally(() => Object.assign(process.env, { PATH }));
-  for (const command of ['plan', 'up'])
-    assert.match(await said(0, command, 'site'), /The build runs without a sandbox/);
+  assert.match(await said(3, 'up', 'site', '--yes'), /would run without a sandbox[^]*--accept host-build/);
+  await said(0, 'up', 'site', '--accept', 'host-build');
   assert.equal(await page(), 'a file, a private server');
 });

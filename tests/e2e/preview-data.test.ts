@@ -119,7 +119,7 @@ protocol = "http"\nrouted = true`,
 [[state.store]]\nid = "files"\nkind = "files"\npath = "data"\n`,
       interpreter: { name: 'node', path: realpathSync(process.execPath) },
       port: port++,
-      binding: `[state]\nroot = "${root}"\n${url ? `${kind} = { secret = "server" }` : ''}
+      binding: `[state]\nroot = "${root}"\nbackup_schedule = false\n${url ? `${kind} = { secret = "server" }` : ''}
 [environment]\nPORT = "{endpoint-port}"\nDB = "{state-${slot}:db}"\nFILES = "{state-path:files}"\n`,
     });
     if (target !== 'shop') await asPreview(target);

@@ -49,7 +49,7 @@ protocol = "http"\nrouted = true`,
 [release_command]\npath = "release.mjs"\ninterpreter = "node"\nargs = ["{state-root}"]\nskip_if_unchanged = true\n`,
       interpreter: { name: 'node', path: realpathSync(process.execPath) },
       port,
-      binding: `[state]\nroot = "${root}"\ntransition = "migrate"\n${line}`,
+      binding: `[state]\nroot = "${root}"\nbackup_schedule = false\ntransition = "migrate"\n${line}`,
     });
     let version = 0;
     /** Deploys a new version, and says what happened to the live data. */

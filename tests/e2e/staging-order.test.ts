@@ -82,9 +82,13 @@ test('a build climbs from qa through staging to a guarded production, and data c
     assert.equal((await visit(staging))['id'], (await visit(mail))['id'], 'staging keeps the promoted build');
   });
 
-  await t.test('a ladder of an earlier release works without keys, until it gets the guard', async () => {
-    for (const { name } of [staging, qa])
-      await writeFile(fileOf(name), (await readFile(fileOf(name), 'utf8')).replace('guard_production = true\n', ''));
+  await t.test('a ladder of an earlier release has the guard, until each staging turns it off', async () => {
+    const edit = async (change: (text: string) => string): Promise<void> => {
+      for (const { name } of [staging, qa]) await writeFile(fileOf(name), change(await readFile(fileOf(name), 'utf8')));
+    };
+    await edit((text) => text.replace('guard_production = true\n', ''));
+    assert.match(await ladder('add qa'), /Production is guarded/);
+    await edit((text) => `guard_production = false\n${text}`);
     assert.match(await ladder('add qa'), /Production has no guard/);
     await ladder('add staging');
     assert.match(await ladder('promote qa production --allow-skip'), /skipping staging/);

@@ -7,6 +7,7 @@ const SOCKETS = /Unix sockets and named pipes/;
 const NOTICES = [
   ['5ad3813b', [/cancels builds/, /lower CPU priority/, /replays recent/, SOCKETS]],
   ['53424c07', [SOCKETS]],
+  ['a39c0851', [/backed up at once/]],
 ] as const;
 
 for (const [release, notices] of NOTICES) {

@@ -42,9 +42,9 @@ export {
   type TargetPlace,
 } from './combinations/places.ts';
 export { launchHas, runtimeHas } from './combinations/runtimes.ts';
-export { behaviourChanges } from './compatibility/changes.ts';
+export { behaviourChanges, changesOnReturn } from './compatibility/changes.ts';
 export { inputWarnings } from './compatibility/warnings.ts';
-export { faultAt, isFault, parseDocument } from './document/document.ts';
+export { faultAt, isDefault, isFault, parseDocument } from './document/document.ts';
 export {
   type ConfigFault,
   type ConfigLocation,
@@ -233,7 +233,7 @@ export { covers, type Purl, parsePurl } from './names/purl.ts';
 export { IMAGE_FORM, parseImageName, parsePackageName, REPOSITORY_FORM } from './names/reference.ts';
 export { foldedName, unsafePath } from './names/tree-path.ts';
 export { checkAdmission } from './plan/admit.ts';
-export { isAutoSandbox, unsandboxedWarnings, withMirrorsOf } from './plan/auto-runner.ts';
+export { isAutoSandbox, withMirrorsOf } from './plan/auto-runner.ts';
 export type { BoundInputs } from './plan/bound.ts';
 export { checkCapacity } from './plan/check-capacity.ts';
 export { checkEnd, checkPorts, withPortsFreed } from './plan/check-holding.ts';
@@ -286,6 +286,7 @@ export { boundPostgres, boundServerState, carriesLogin } from './plan/server-sto
 export { needsOfBinding, type ServiceNeeds } from './plan/service-needs.ts';
 export { differsOnlyInOverlap, lacksSharedWriters, writersOfFiles } from './plan/shared-writers.ts';
 export { sitePlaces } from './plan/site-places.ts';
+export { sandboxChanges, sandboxQuestions, whyUnsandboxed } from './plan/unsandboxed.ts';
 export {
   explicitWaits,
   holdMsFor,

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { withDefaults } from '@idunn/kernel/defaults';
+import { parse } from 'smol-toml';
 import type { Facts } from './facts.ts';
 import type { Proposal, Wishes } from './model.ts';
 import { propose } from './propose.ts';
@@ -205,7 +207,7 @@ test('a service with state gets daily backups', () => {
   const isScheduled = (text: string): boolean => {
     const facts = factsOf({ 'package.json': '{}', 'web.js': text });
     const binding = bindingText(proposed(facts, 'node', 'web.js'), facts, { stateRoot: '/srv/state', port: 8080 });
-    return binding.text.includes('\nbackup_schedule = "0 3 * * *"\n');
+    return Object(withDefaults(parse(binding.text)).value['state'])['backup_schedule'] === '0 3 * * *';
   };
   assert.deepEqual(
     [isScheduled("import Database from 'better-sqlite3'; open('a.db');"), isScheduled('')],

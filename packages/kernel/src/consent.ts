@@ -35,6 +35,9 @@ export const CONSENT_KINDS = {
 
   /** The build runs on the machine itself, without a sandbox. */
   'host-build': 'lasting',
+
+  /** A new version runs on its copy without a sandbox, and so reaches the network and the machine's files. */
+  'host-rehearsal': 'lasting',
 } as const satisfies Record<string, 'once' | 'lasting'>;
 
 export type ConsentKind = keyof typeof CONSENT_KINDS;

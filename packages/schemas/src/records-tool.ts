@@ -44,7 +44,7 @@ export const maintenanceRequest = z.discriminatedUnion('kind', [
  */
 const serviceChange = z.object({
   service: z.string().nullable(),
-  kind: z.enum(['refused', 'warning', 'behaviour', 'unchecked']),
+  kind: z.enum(['refused', 'question', 'warning', 'behaviour', 'unchecked']),
   text: z.string(),
 });
 
@@ -153,8 +153,8 @@ export interface FleetRecovery {
 export interface MaintenanceOrders {
   /** Reads the files, and a copy of the records. */
   check: { ask: null; answer: FleetCheck };
-  /** Compares this version with the release `since`, for each service. */
-  changes: { ask: { readonly since: string }; answer: readonly z.infer<typeof serviceChange>[] };
+  /** Compares this version with the release `since`, for each service. With `back`, the fleet returns to that one. */
+  changes: { ask: { readonly since: string; readonly back?: true }; answer: readonly z.infer<typeof serviceChange>[] };
   /** Saves a verified copy of the records as a build left them. */
   saveRecords: { ask: { readonly build: string }; answer: null };
   /** What `returnRecords` would lose, as `SUBJECT KIND`; `null` if the build has no copy. */

@@ -87,7 +87,7 @@ export async function ravenUnderWine(scope: Scope) {
     );
     return `schema = "idunn.binding/v1"\ntarget = "ghostlight"\ncapabilities = ["ghostlight.world"]\n${shared}
 [runner.build]\nkind = "host-native"\nallowed_programs = { node = '${wine.node}' }\n
-[state]\nroot = 'C:\\Idunn Grüße\\data\\world'\n\n[endpoint]\n`;
+[state]\nroot = 'C:\\Idunn Grüße\\data\\world'\nbackup_schedule = false\n\n[endpoint]\n`;
   });
   await fleet.daemon();
 

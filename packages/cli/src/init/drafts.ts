@@ -99,7 +99,7 @@ async function draftOf(proposal: AnyProposal | ProposedServer, place: ProposalPl
   const bindingFile = bindingFileOf(fleet.directory, proposal.target);
   const oldRecipe = wiring?.recipe === undefined ? place.recipe : (place.recipes?.[wiring.recipe] ?? null);
   const before = await textAt(bindingFile);
-  const proposed = { recipe: shortened(files.recipe, oldRecipe), binding: shortened(files.binding, before) };
+  const proposed = { recipe: shortened(files.recipe, oldRecipe), binding: shortened(files.binding) };
   const merged =
     print || place.again === undefined
       ? answered({ ...proposed, doubts: [] })

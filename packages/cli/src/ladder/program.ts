@@ -72,7 +72,7 @@ function addCommand(ladder: Command, environment: Environment, finish: Finish): 
     .option('--on <server>', 'USER@SERVER, or a machine of the fleet (default: production’s)')
     .option('--domain <name>', 'its domain, with HTTPS')
     .option('--promotes-to <name>', 'the environment that gets its builds (default: production)', slotName)
-    .option('--guard', 'guard production; a service’s first staging does so by itself')
+    .option('--guard', 'guard production again, after guard_production = false')
     .option('--agree-to-terms', 'accept the terms of Let’s Encrypt, for the fleet’s first domain')
     .action(async (name: string, _options, command: Command) => {
       const { addStaging } = await import('./staging/add.ts');

@@ -32,6 +32,7 @@ export function renderChecked({ check, lost }: MoveCheck, { storeFormat }: KeptV
 
 const HEADINGS: Readonly<Record<ServiceChange['kind'], string>> = {
   refused: 'These services keep running, but the new version deploys them only once you correct this:',
+  question: 'These services keep running, and their next new version waits until you consent to this:',
   warning: 'Since 0.2.0 this is accepted, with a warning:',
   behaviour: 'This will behave differently:',
   unchecked: 'This could not be checked:',

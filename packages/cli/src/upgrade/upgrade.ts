@@ -25,7 +25,6 @@ import { EXIT } from '../exit.ts';
 import { beginUpdate } from '../region/update.ts';
 import { confirmName } from '../render/confirm.ts';
 import { printJson, printLines } from '../render/print.ts';
-import { offerGuard } from './offer-guard.ts';
 import { renderChanges, renderChecked, renderMove, renderUpgrade } from './render.ts';
 
 export interface UpgradeOptions extends CommonOptions {
@@ -163,11 +162,7 @@ async function changeVersion(context: Context, versions: string, options: Upgrad
   const intent = { id: environment.freshId('upgrade'), reason: options.reason ?? null, ...move.value };
   const ending = await carryOut(effects, lost === null ? intent : { ...intent, mayForget: true });
   const end = { ...compared, recordsAside };
-  if (ending.outcome === 'done') {
-    const exit = report({ ...end, outcome: 'done', outdated: [...ending.outdated] });
-    if (!back) await offerGuard(context);
-    return exit;
-  }
+  if (ending.outcome === 'done') return report({ ...end, outcome: 'done', outdated: [...ending.outdated] });
   if (ending.outcome === 'failed' && ending.second !== null && !context.json) refuse(environment, false, ending.second);
   return report({ ...end, outcome: ending.outcome, refusal: ending.refusal });
 }

@@ -43,7 +43,6 @@ test('all faults come at once, each with its line', () => {
     '11:1 invalid-value state.root: an absolute path, without "..", ".", // or a slash at its end',
     '13:12 invalid-value route.listen.port: too big: expected number to be <=65535',
     '14:1 unknown-field unknown field route.shell',
-    '1:1 missing-field [endpoint] is missing: a route needs one behind it',
   ]);
 });
 

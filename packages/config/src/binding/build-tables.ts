@@ -27,7 +27,7 @@ const registry = z
   .regex(/^[a-z0-9][a-z0-9.-]*(?::\d+)?(?:\/[a-z0-9][\w.-]*)*$/, 'a registry such as "docker.io", or "ghcr.io/acme"');
 
 export const runner = z.strictObject({
-  /** `auto` is the sandbox with an open network where the machine has one, and `host-native` elsewhere. */
+  /** `auto` is the sandbox with an open network where the machine has one. Elsewhere it needs consent. */
   kind: z.enum(['auto', 'host-native', 'bubblewrap', 'container', 'dockerfile']),
   /** With `container`: the image by digest. */
   image: word.optional(),

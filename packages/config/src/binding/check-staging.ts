@@ -2,7 +2,7 @@ import { type Document, faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
 
 const REMEDIES = {
-  guard_production: 'Delete the line. To guard production, run idunn ladder add NAME --guard.',
+  guard_production: 'Delete the line. Every staging guards its production by default.',
   promotes_to: 'Delete the line. To order stagings, run idunn ladder add NAME --promotes-to UPPER.',
 } as const;
 

@@ -158,17 +158,6 @@ function checkEndpoint(document: Document, binding: Sections<BindingShape>): Con
       );
     }
   }
-  if ('route' in document.value && !('endpoint' in document.value || 'compose' in document.value)) {
-    faults.push(
-      faultAt(
-        document,
-        ['endpoint'],
-        'missing-field',
-        '[endpoint] is missing: a route needs one behind it',
-        document.place(['route']),
-      ),
-    );
-  }
   return faults;
 }
 
@@ -187,7 +176,7 @@ function checkBackups(document: Document, { state }: Sections<BindingShape>): Co
   );
   const isInside = `${state.backup_root}/`.startsWith(`${state.root}/`);
   return [
-    ...idle.map((field) => not(field, 'it is for scheduled backups, and there is no backup_schedule')),
+    ...idle.map((field) => not(field, 'it is for scheduled backups, and there are none')),
     ...(isInside ? [not('backup_root', 'it lies in the data directory, and would be lost with it')] : []),
   ];
 }

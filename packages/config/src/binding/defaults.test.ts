@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { faultAt } from '../document/document.ts';
+import { checkBindingForAgent } from '../plan/other-machine.ts';
 import { parseBinding } from './parse.ts';
 
 const bindingWith = (top: string, state = '') =>
@@ -17,29 +18,47 @@ const parsed = (top: string, state?: string) => {
 const choicesOf = (top: string, state?: string) => {
   const { binding } = parsed(top, state);
   const { backup_schedule, backup_keep } = binding.state ?? {};
-  return [backup_schedule, backup_keep, binding.watch?.roll_back, binding.route?.trusted_proxies];
+  return [backup_schedule, backup_keep, binding.watch?.roll_back, binding.continuity.failed_after_ms];
 };
-const NAMED = 'defaults = "2027"';
+const OF_0_3 = 'defaults = "2027"';
 
-test('only a binding that names the set gets its defaults', () => {
-  assert.deepEqual(choicesOf(NAMED), ['0 3 * * *', 7, true, []]);
-  assert.deepEqual(choicesOf('endpoint = {}'), [undefined, undefined, undefined, undefined]);
+test('a binding has the same defaults, whichever version wrote it', () => {
+  for (const top of [OF_0_3, 'endpoint = {}', '']) assert.deepEqual(choicesOf(top), ['0 3 * * *', 7, true, 60_000]);
 });
 
 test('a written value beats a default, and false turns it off', () => {
-  assert.deepEqual(choicesOf(`${NAMED}\nwatch.duration = "1m"`, 'backup_keep = 2'), ['0 3 * * *', 2, true, []]);
-  const off = choicesOf(`${NAMED}\nwatch.roll_back = false`, 'backup_schedule = false');
-  assert.deepEqual(off, [undefined, undefined, false, []]);
-  assert.equal(bindingWith(`${NAMED}\nroute.trusted_proxies = false`).ok, false);
+  assert.deepEqual(choicesOf('watch.duration = "1m"', 'backup_keep = 2'), ['0 3 * * *', 2, true, 60_000]);
+  const off = choicesOf('watch.roll_back = false\ncontinuity.failed_after_ms = false', 'backup_schedule = false');
+  assert.deepEqual(off, [undefined, undefined, false, undefined]);
+  assert.equal(bindingWith('route.trusted_proxies = false').ok, false);
+});
+
+test('a copy of production gets no backups, and a project is not restarted as a whole', () => {
+  assert.deepEqual(choicesOf('staging_of = "store"'), [undefined, undefined, true, 60_000]);
+  assert.deepEqual(choicesOf('compose = {}'), ['0 3 * * *', 7, true, undefined]);
+});
+
+test('a route believes programs of its machine only if a proxy there is likely', () => {
+  const PUBLIC = 'route.listen.host = "0.0.0.0"';
+  const trusted = (top: string) => parsed(top).binding.route?.trusted_proxies;
+  assert.deepEqual([PUBLIC, OF_0_3].map(trusted), [[], []]);
+  assert.deepEqual(['', `${PUBLIC}\ncompose = {}`].map(trusted), [undefined, undefined]);
+});
+
+test('a default that a machine lacks does not stop a deployment there, and the written value does', () => {
+  const isRefused = (state: string): boolean =>
+    checkBindingForAgent(parsed('node = "raven"', state), ['agent', 'windows']).some(
+      ({ field }) => field === 'state.backup_schedule',
+    );
+  assert.deepEqual(['', 'backup_schedule = "0 3 * * *"'].map(isRefused), [false, true]);
 });
 
 test('an unknown set, and a value in the place of a table, are refused by name', () => {
   assert.match(JSON.stringify(bindingWith('defaults = "2030"')), /defaults: .*2027/);
-  assert.match(JSON.stringify(bindingWith(`${NAMED}\nwatch = 3`)), /watch: /);
+  assert.match(JSON.stringify(bindingWith('watch = 3')), /watch: /);
 });
 
-test('a fault in a default shows the line that brings it, and the way out', () => {
-  const fault = faultAt(parsed(NAMED).document, ['continuity', 'failed_after_ms'], 'invalid-value', 'not here');
-  assert.equal(fault.text, NAMED);
-  assert.match(fault.message, /reference\/defaults\.md/);
+test('a fault in a default says that it is one', () => {
+  const fault = faultAt(parsed('').document, ['continuity', 'failed_after_ms'], 'invalid-value', 'not here');
+  assert.match(fault.message, /set by default .*reference\/defaults\.md/);
 });

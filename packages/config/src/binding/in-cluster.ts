@@ -42,6 +42,7 @@ export function placedIn(
       mount: [],
       devices: [],
     },
+    continuity: { ...bound.binding.continuity, failed_after_ms: undefined },
     endpoint: endpoint && { host: '0.0.0.0' },
     rollout: setsDrain ? rollout : { ...rollout, drain_ms: DRAIN_MS },
     route: route && { ...route, listen: { host, port: route.tls === undefined ? route.listen.port : PORT_BEHIND_TLS } },

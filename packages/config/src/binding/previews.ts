@@ -58,6 +58,6 @@ export const previewShape = {
   /** The name of the environment that a staging promotes to. Without it, that is production. */
   promotes_to: target.optional(),
   /** It cannot be `false`, because no staging may lower the guard that another has raised. */
-  guard_production: z.literal(true, 'true. To remove the guard, delete this line from each staging').optional(),
+  guard_production: z.boolean().optional(),
   copy: copy.optional(),
 } as const;

@@ -254,6 +254,7 @@ const region = z.strictObject({
 export const bindingShape = {
   schema: z.literal('idunn.binding/v1'),
   target,
+  /** Version 0.3.0 wrote it. It stands only for `route.trusted_proxies = []`. */
   defaults: z.literal(DEFAULTS_NAME).optional(),
   node: id.default(OWN_NODE),
   replicas: positive(1_000).default(1),

@@ -75,9 +75,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     'file-store': 'Keep the data in PostgreSQL. With SQLite or files, use several servers as a region.',
     'shared-writers': ONE_WRITER,
     mysql: `${OWN_DATABASE} Or keep the data in PostgreSQL.`,
-    'failed-after':
-      'Take continuity.failed_after_ms out of the binding, or set it to false if the binding names defaults. ' +
-      'A pod that fails its probe gets no requests.',
+    'failed-after': 'Take continuity.failed_after_ms out of the binding. A pod that fails its probe gets no requests.',
     backoff: 'Take it out of [continuity] of the binding. Kubernetes restarts pods with its own backoff.',
     embedded: 'Use kind = "http" in [health] of the recipe.',
     socket: 'Let the program listen on a port.',

@@ -7,10 +7,11 @@ import type { AnyPlan } from '../model/site.ts';
 import { isWasmtime } from '../plan/component.ts';
 import { explicitWaits } from '../plan/waits.ts';
 import { restrictsBothDays } from '../schedule/schedule.ts';
+import { gainedDefaults, lostDefaults } from './new-defaults.ts';
 import { schedulesOf } from './warnings.ts';
 
 /** The releases of Idunn, oldest first. Three call themselves 0.1.0 and two 0.2.0, so each is named by its commit. */
-const RELEASES = ['a3f8b42', '56900372', '5ad3813b', '53424c07', '6cc5d56c'] as const;
+const RELEASES = ['a3f8b42', '56900372', '5ad3813b', '53424c07', '6cc5d56c', 'a39c0851'] as const;
 
 type Binding = BindingDocument['binding'];
 type Changes = (bound: BindingDocument, live: AnyPlan | null) => readonly (string | false)[];
@@ -91,17 +92,9 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
     hasProcessMemoryLimit(binding) &&
       'From its next start or build, a process under memory_bytes may use at most as much swap again. ' +
         'If it needs more, raise that limit.',
-    guardOffer(binding),
   ],
+  a39c0851: gainedDefaults,
 };
-
-function guardOffer({ target, staging_of: service, part_of, guard_production }: Binding): string | false {
-  if (service === undefined || part_of !== undefined || guard_production) return false;
-  return (
-    `Idunn can now guard ${service}, so that a promotion to it needs --allow-guarded and IDUNN_ALLOW_GUARDED=1. ` +
-    `It has no guard until you run idunn ladder add ${target.slice(service.length + 1)} --guard --service ${service}`
-  );
-}
 
 function serverChange({ source, target }: Binding): string | false {
   const server = parseServer(source.server);
@@ -137,8 +130,11 @@ const hasTestRestores = ({ state }: Binding): boolean =>
   state?.backup_schedule !== undefined && state.backup_try_days !== 0;
 
 /** The oldest release that a version can stand for. Versions have named their commit only since `6cc5d56c`. */
-const releaseOf = (version: string): string =>
-  version === '0.2.0' ? '53424c07' : version.startsWith('0.2.0+') ? '6cc5d56c' : version;
+function releaseOf(version: string): string {
+  if (version === '0.2.0') return '53424c07';
+  if (version.startsWith('0.2.0+')) return '6cc5d56c';
+  return /^0\.3\.0(?:\+|$)/.test(version) ? 'a39c0851' : version;
+}
 
 /** How a service behaves differently than under `since`, a release's commit or a version. Empty for a later release. */
 export function behaviourChanges(since: string, bound: BindingDocument, live: AnyPlan | null): readonly string[] {
@@ -146,3 +142,7 @@ export function behaviourChanges(since: string, bound: BindingDocument, live: An
   const releasesSince = first === -1 ? [] : RELEASES.slice(first);
   return releasesSince.flatMap((release) => CHANGED_AFTER[release](bound, live)).filter((text) => text !== false);
 }
+
+/** How a service behaves differently after a return to the version `to`. */
+export const changesOnReturn = (to: string, bound: BindingDocument): readonly string[] =>
+  to === '0.1.0' || RELEASES.some((release) => release === releaseOf(to)) ? lostDefaults(bound) : [];

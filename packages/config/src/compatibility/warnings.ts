@@ -1,7 +1,6 @@
 import { isClusterBinding } from '../binding/in-cluster.ts';
 import type { Binding } from '../binding/schema.ts';
 import type { AnyPlan } from '../model/site.ts';
-import { unsandboxedWarnings } from '../plan/auto-runner.ts';
 import { rulesOf } from '../proxies/check.ts';
 import { type Schedule, scheduleWarnings } from '../schedule/schedule.ts';
 
@@ -21,7 +20,6 @@ export const inputWarnings = (binding: Binding, plan: AnyPlan | null): readonly 
     scheduleWarnings(schedule).map((text) => `${name}: ${text}`),
   ),
   ...compressionWarnings(binding),
-  ...(plan === null ? [] : unsandboxedWarnings(binding, plan)),
 ];
 
 /**

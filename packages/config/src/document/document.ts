@@ -10,7 +10,7 @@ export interface Document {
   readonly file: string;
   readonly text: string;
   readonly value: Readonly<Record<string, unknown>>;
-  /** The fields of `value` that come from the set of defaults which the file names. */
+  /** The fields of `value` that the file does not write itself. */
   readonly implied?: readonly Path[];
   /** The field's location. For a missing field, the location of the nearest enclosing table or value. */
   place(path: Path): ConfigLocation;
@@ -60,7 +60,7 @@ export function parseDocument(source: string | Uint8Array, file: string): Docume
   }
 }
 
-/** Parses a recipe or a binding. Every check then sees the defaults that it names as if they were written. */
+/** Parses a recipe or a binding. Every check then sees its defaults as if they were written. */
 export function parseWithDefaults(source: string | Uint8Array, file: string): Document | ConfigFault {
   const document = parseDocument(source, file);
   return isFault(document) ? document : { ...document, ...withDefaults(document.value) };
@@ -74,6 +74,10 @@ function isDeeper(value: unknown, levels: number): boolean {
 
 export const isFault = (result: Document | ConfigFault): result is ConfigFault => 'code' in result;
 
+/** Whether the field has its value by default. */
+export const isDefault = ({ implied = [] }: Document, path: Path): boolean =>
+  implied.some((one) => fieldName(one) === fieldName(path));
+
 /** Builds faults that point into one document. */
 export function faultAt(
   document: Document,
@@ -84,8 +88,7 @@ export function faultAt(
 ): ConfigFault {
   const field = fieldName(path);
   // A remedy may say to take the field out, and the file has no such line.
-  const isImplied = document.implied?.some((one) => fieldName(one) === field) === true;
-  const origin = isImplied ? `; the line "defaults" sets ${field} (docs/reference/defaults.md)` : '';
-  const fault = { ...document.place(isImplied ? ['defaults'] : path), code, field, message: message + origin };
+  const origin = isDefault(document, path) ? `; ${field} is set by default (docs/reference/defaults.md)` : '';
+  const fault = { ...document.place(path), code, field, message: message + origin };
   return related === undefined ? fault : { ...fault, related };
 }

@@ -1,4 +1,4 @@
-import { type Document, faultAt } from './document.ts';
+import { type Document, faultAt, isDefault } from './document.ts';
 import type { ConfigFault } from './fault.ts';
 import { type Path } from './path.ts';
 
@@ -17,11 +17,14 @@ export const isNot =
   (value: unknown): boolean =>
     !supported.includes(value);
 
-/** Returns a fault for every use of an unsupported feature, so none is silently ignored. */
+/**
+ * Returns a fault for every use of an unsupported feature, so none is silently ignored. A default is no use: nobody
+ * asked for it, so it must not stop a deployment.
+ */
 export function unsupportedFaults(document: Document, features: readonly Unsupported[]): readonly ConfigFault[] {
   return features.flatMap(({ at, when, feature }) =>
     matches(document.value, at).flatMap(({ path, value }) =>
-      when === undefined || when(value)
+      (when === undefined || when(value)) && !isDefault(document, path)
         ? [faultAt(document, path, 'feature-not-yet-supported', `${feature}: not supported`)]
         : [],
     ),

@@ -1,22 +1,28 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { questionsOf } from '@idunn/kernel';
 import { binding, change, docsExample, factsFor, fleetOf, hostFacts, recipe, valueOf } from '../testing/documents.ts';
-import { isAutoSandbox, unsandboxedWarnings, withMirrorsOf } from './auto-runner.ts';
+import { isAutoSandbox, withMirrorsOf } from './auto-runner.ts';
 import { compilePlan } from './compile.ts';
 import type { HostFacts } from './host-facts.ts';
+import { whyUnsandboxed } from './unsandboxed.ts';
 
-function planned(kind: string, facts: Partial<HostFacts>, more = '') {
-  const bound = binding(change(docsExample('binding'), 'kind = "host-native"', `kind = "${kind}"`) + more);
+const BY_INIT = '\n# The only programs that steps may start. Steps run on this machine, never as root.\n';
+
+function planned(kind: string, facts: Partial<HostFacts>, more = '', top = '') {
+  const bound = binding(top + change(docsExample('binding'), 'kind = "host-native"', `kind = "${kind}"`) + more);
   const asked = recipe();
   const inputs = { fleet: fleetOf(bound), machine: 'local', binding: bound, recipe: asked, facts: factsFor(asked) };
-  const plan = valueOf(compilePlan({ ...inputs, hostFacts: hostFacts(facts) }));
-  return { grant: plan.runners['build'] ?? assert.fail(), warnings: unsandboxedWarnings(bound.binding, plan) };
+  const onMachine = { ...inputs, hostFacts: hostFacts(facts) };
+  const plan = valueOf(compilePlan(onMachine));
+  const questions = questionsOf(whyUnsandboxed(plan, onMachine, null)).map(({ consent }) => consent);
+  return { grant: plan.runners['build'] ?? assert.fail(), questions, again: whyUnsandboxed(plan, onMachine, plan) };
 }
 
 test('auto is the sandbox where the machine has one, and reaches the binding’s hosts and the machine’s mirrors', () => {
-  const { grant, warnings } = planned('auto', { sandboxesSteps: true }, '\n[network.build]\nhosts = ["npm.lan:4873"]');
+  const { grant, questions } = planned('auto', { sandboxesSteps: true }, '\n[network.build]\nhosts = ["npm.lan:4873"]');
   assert.ok(grant.kind === 'bubblewrap' && isAutoSandbox(grant));
-  assert.deepEqual(warnings, []);
+  assert.deepEqual(questions, []);
   const mirrors = [
     { host: 'npm.lan', port: 4_873 },
     { host: 'pypi.lan', port: 80 },
@@ -25,15 +31,21 @@ test('auto is the sandbox where the machine has one, and reaches the binding’s
   assert.deepEqual([network?.hosts, network?.preview], [mirrors, { isOpen: true, mirrors }]);
 });
 
-test('without a sandbox, or on an older agent, auto runs on the machine and warns', () => {
+test('without a sandbox, or on an older agent, only a new commit asks, and only until the binding consents', () => {
   for (const facts of [{ sandboxesSteps: false }, {}]) {
-    const { grant, warnings } = planned('auto', facts);
-    assert.equal(grant.kind, 'host-native');
-    assert.match(warnings.join(), /without a sandbox/);
+    const { grant, questions, again } = planned('auto', facts);
+    assert.deepEqual([grant.kind, questions, again], ['host-native', ['host-build'], null]);
+    assert.deepEqual(planned('auto', facts, '', 'accept = ["host-build"]\n').questions, []);
   }
 });
 
-test('an existing binding keeps its runner', () => {
-  const { grant, warnings } = planned('host-native', { sandboxesSteps: true });
-  assert.deepEqual([grant.kind, warnings], ['host-native', []]);
+test('host-native stays if the operator wrote it or consents, and not if an earlier init wrote it', () => {
+  const kindWith = (more: string, top?: string) =>
+    planned('host-native', { sandboxesSteps: true }, more, top).grant.kind;
+  assert.deepEqual(
+    [kindWith(''), kindWith(BY_INIT, 'accept = ["host-build"]\n'), kindWith(BY_INIT)],
+    ['host-native', 'host-native', 'bubblewrap'],
+  );
+  assert.deepEqual(planned('host-native', {}).questions, []);
+  assert.deepEqual(planned('host-native', {}, BY_INIT).questions, ['host-build']);
 });

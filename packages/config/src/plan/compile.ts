@@ -171,9 +171,7 @@ function compileCommon(inputs: PlanInputs, recipe: Recipe) {
   };
   const built = withDockerfile(build, recipe, binding, prebuilt === undefined && inputs.package === undefined);
   const confine = (name: string, runner: RunnerGrant): RunnerGrant =>
-    binding.preview_of === undefined
-      ? sandboxedIfAuto(name, runner, binding, inputs.hostFacts)
-      : confinedForPreview(runner, binding);
+    binding.preview_of === undefined ? sandboxedIfAuto(name, runner, inputs) : confinedForPreview(runner, binding);
   return {
     ...compileBound(inputs, recipe.service?.protocol),
     inputs: recipe.external_input.map(({ id, url, sha256, max_bytes }) => ({ id, url, sha256, maxBytes: max_bytes })),

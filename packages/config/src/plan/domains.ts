@@ -24,7 +24,7 @@ export const HOST_VARIABLES: Readonly<Record<'hosts' | 'origins' | 'url' | 'host
   host: /^(?:(?:DEFAULT_)?DOMAIN|PHX_HOST)$/,
 };
 
-/** The fields of a route that `idunn domain` and `idunn password` change. */
+/** The fields of a route that `idunn domain` and `idunn password` change. The trusted proxies follow its address. */
 const DOMAIN_FIELDS = new Set([
   'names',
   'nameRedirects',
@@ -37,6 +37,7 @@ const DOMAIN_FIELDS = new Set([
   'tls',
   'redirect',
   'firewall',
+  'trustedProxies',
 ]);
 
 const pick = (from: object | null | undefined, keeps: (key: string) => boolean): object =>

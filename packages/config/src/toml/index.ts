@@ -5,7 +5,6 @@ export { withLineReplaced, withLiteral, withoutCommentLines, withoutTopLevel } f
 export {
   entryFor,
   isTable,
-  namesDefaults,
   sectionsOf,
   type TomlEntry,
   type TomlSection,

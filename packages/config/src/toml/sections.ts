@@ -102,8 +102,6 @@ export const isTable = (value: unknown): value is Readonly<Record<string, unknow
 export const valueIn = (sections: Sections, section: string, key: string): unknown =>
   sections.find(({ name }) => name === section)?.entries.find((entry) => entry.key === key)?.value;
 
-export const namesDefaults = (sections: Sections): boolean => valueIn(sections, '', 'defaults') !== undefined;
-
 /** Rewrites a key's lines, or removes them if `value` is `null`. A `reason` replaces the comments above the key. */
 export function withKey(sections: Sections, name: string, key: string, value: unknown, reason: string): Sections {
   const section = sections.find((one) => one.name === name);

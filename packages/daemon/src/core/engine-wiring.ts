@@ -12,7 +12,6 @@ import {
   type RemovalPort,
   standingStops,
 } from '@idunn/authority';
-import { unsandboxedWarnings } from '@idunn/config';
 import { chooseObserver } from '@idunn/drivers';
 import { createTrustJudge, uidOf } from '@idunn/release';
 import type { Rehearsed } from '../apps/adopt/rehearsed.ts';
@@ -110,7 +109,6 @@ export async function wireEngine(
         const warnings = [
           await rolledBackWarning(context, plan, retained, ...rest),
           homelessJobsWarning(binding, plan),
-          ...(binding === undefined || retained !== undefined ? [] : unsandboxedWarnings(binding, plan)),
         ];
         return warnings.filter(Boolean).join('\n') || null;
       },

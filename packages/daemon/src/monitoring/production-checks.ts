@@ -52,7 +52,7 @@ export function productionChecks(
     const [first] = lacking;
     if (stateful.length === 0) return good(check, 'no service declares data to back up');
     if (first === undefined) return unlessFailing(check, 'backup-', 'scheduled for every service with data');
-    const remedy = `Run idunn backup ${first}, and add backup_schedule = "0 3 * * *" to [state] with idunn edit.`;
+    const remedy = `Run idunn backup ${first}, and take backup_schedule = false out of [state] with idunn edit.`;
     return note(check, `none is scheduled for ${named(lacking)}`, remedy);
   }
 

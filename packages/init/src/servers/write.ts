@@ -2,7 +2,6 @@
 
 import {
   keyOf,
-  namesDefaults,
   quoted,
   sectionsOf,
   type TomlSection,
@@ -106,16 +105,15 @@ export function withServer(
   if (store !== null && valueIn(sections, 'state', 'root') === undefined) {
     // Without state, the app's builds overlapped during a deployment. With PostgreSQL they can continue to.
     const overlaps = store === 'postgres' && valueIn(sections, 'route', 'protocol') !== 'tcp';
-    const undo = namesDefaults(sections) ? '' : '\nrequire_undo = true';
-    const more = `\ntransition = "migrate"${undo}${overlaps ? '\noverlap = true' : ''}`;
-    const [, state] = sectionsOf(`\n${stateText(stateRoot, more, namesDefaults(sections))}`);
+    const more = `\ntransition = "migrate"${overlaps ? '\noverlap = true' : ''}`;
+    const [, state] = sectionsOf(`\n${stateText(stateRoot, more)}`);
     // Remove the alternate user: two users would run the service by turns, and only one can own the data.
     if (!overlaps) sections = withKey(sections, 'workload', 'alternate_user', null, '');
     if (state !== undefined) sections = withSection(sections, state, () => false);
   }
   if (store !== null) {
-    const impliesUndo = namesDefaults(sections) && valueIn(sections, 'state', 'transition') === 'migrate';
-    if (!impliesUndo && valueIn(sections, 'state', store) === undefined)
+    // A migration requires an undo by default. A change that the app makes at its start needs the line.
+    if (valueIn(sections, 'state', 'transition') !== 'migrate' && valueIn(sections, 'state', store) === undefined)
       sections = withDefault(sections, 'state', 'require_undo', true);
     // Remove the settings of the database that this server replaces.
     sections = withKey(sections, 'state', 'own_database', null, '');

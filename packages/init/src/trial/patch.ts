@@ -1,7 +1,6 @@
 // Applies a trial's edits to the recipe and the binding in place.
 
 import {
-  namesDefaults,
   sectionsOf,
   textOfSections,
   valueIn,
@@ -55,16 +54,11 @@ export function patchedBinding(text: string, corrections: readonly TrialCorrecti
     if (edit.kind === 'variable') sections = withKey(sections, 'environment', edit.name, edit.value, reason);
     if (edit.kind === 'generated') {
       sections = withKey(sections, 'environment', edit.name, { secret: edit.name }, reason);
-      sections = withTable(
-        sections,
-        `secret.${edit.name}`,
-        { ...(!namesDefaults(sections) && { stored: true }), generate: true },
-        '',
-      );
+      sections = withTable(sections, `secret.${edit.name}`, { generate: true }, '');
     }
     if (edit.kind !== 'table' || edit.section.startsWith('step')) continue;
     if (valueIn(sections, 'state', 'root') === undefined) {
-      const [, state] = sectionsOf(`\n${stateText(stateRoot, '', namesDefaults(sections))}`);
+      const [, state] = sectionsOf(`\n${stateText(stateRoot)}`);
       // Remove the alternate user: two users would run the service by turns, and only one can own the data.
       const single = withKey(sections, 'workload', 'alternate_user', null, '');
       sections = state === undefined ? single : withSection(single, state, () => false);

@@ -116,7 +116,7 @@ test('variables that an app names one by one end in one list, and a signing key 
       : { crash: name === 'MAIL_URL' ? `could not find '${name}'` : `Error: ${name} is required` };
   });
   assert.deepEqual(asked, ['STRIPE_SECRET', 'MAIL_URL']);
-  assert.deepEqual(binding.secret, { JWT_SECRET: { stored: true, generate: true } });
+  assert.deepEqual(binding.secret, { JWT_SECRET: { generate: true } });
   assert.deepEqual(recipe.service.required_environment, ['PORT', 'JWT_SECRET', ...asked]);
 });
 

@@ -88,8 +88,8 @@ export function bindingText(
     steps.length === 0
       ? null
       : lines(
-          '# The only programs that steps may start. Steps never run as root. With "auto", they run in a sandbox',
-          '# if the machine has bubblewrap. With "host-native", they see the machine’s files and ports.',
+          '# The only programs that steps may start. Steps never run as root. With "auto", they run in a sandbox.',
+          '# With "host-native", they see the machine’s files and ports.',
           registries.length > 0 &&
             `# They download from ${registries.join(', ')}. To allow only that, see docs/guides/builds.md.`,
           '[runner.build]',
@@ -114,9 +114,6 @@ export function bindingText(
     service === null ? SITE_WORKLOAD : workloadText(service, place),
     service === null || cluster !== undefined ? null : rehearsalText(service.health.kind === 'http'),
     interpreters.includes('java') ? SLOW_START : null,
-    // A cluster gets no restart setting, because Kubernetes decides when a pod restarts.
-    service === null || cluster !== undefined ? null : RESTART_IF_HUNG,
-    service === null || cluster !== undefined ? null : ROLL_BACK,
     service === null ? null : '# Private ports come from [ports] of fleet.toml.\n[endpoint]',
     ...routeText(place, isStream),
   ]);
@@ -166,17 +163,11 @@ export function routeText(place: BindingResources, isStream: boolean): readonly 
   ];
 }
 
-export const stateText = (root: string, more = '', hasDefaults = false): string =>
-  `# The data directory. Deployments keep it.\n[state]\nroot = ${quoted(root)}${more}${hasDefaults ? '' : BACKUPS}`;
+export const stateText = (root: string, more = ''): string =>
+  `# The data directory. Deployments keep it, and Idunn backs it up each day.\n[state]\nroot = ${quoted(root)}${more}`;
 
-/** The schedule of `BACKUPS` in words. It runs at the same time as `[offsite]`, so that one backup serves both. */
+/** The default schedule in words. It runs at the same time as `[offsite]`, so that one backup serves both. */
 export const DAILY_BACKUPS = 'every day at 03:00 UTC, keeping the last 7';
-
-const BACKUPS = [
-  `\n# Backups: ${DAILY_BACKUPS}. idunn offsite init sends them off this machine.`,
-  'backup_schedule = "0 3 * * *"',
-  'backup_keep = 7',
-].join('\n');
 
 export const ROLL_BACK =
   '# Go back by itself if errors clearly rise just after a deployment.\n[watch]\nroll_back = true';
@@ -198,19 +189,11 @@ const SLOW_START = [
   'ready_ms = 180_000',
 ].join('\n');
 
-export const RESTART_IF_HUNG = [
-  "# Restart it when it hangs: this long after the recipe's health.freshness_ms has passed without a good check.",
-  '[continuity]',
-  'failed_after_ms = 60_000',
-].join('\n');
-
 const SITE_WORKLOAD = [
   '# Idunn serves the files behind [route]. For a web server of your own, see docs/guides/static.md.',
   '[workload]',
   'driver = "static-release"',
 ].join('\n');
-
-const REQUIRE_UNDO = '# Refuse a migration whose failure Idunn could not undo.\nrequire_undo = true';
 
 /** The secret that holds Idunn's own URL of the database server. */
 export const SERVER_SECRET = 'postgres';
@@ -223,7 +206,6 @@ function postgresText(service: Proposal | null): string | null {
     `postgres = { secret = ${quoted(SERVER_SECRET)} }`,
     '# A migration runs first on a copy, and then after a backup: docs/guides/postgres.md.',
     'transition = "migrate"',
-    REQUIRE_UNDO,
     ...(service.postgres.overlap
       ? [
           '# The old build serves on while the new one starts, unless the migration would break it. Both then write for',
@@ -236,10 +218,9 @@ function postgresText(service: Proposal | null): string | null {
 
 function migrationsText(proposal: AnyProposal): string {
   if (proposal.kind === 'static' || (proposal.migrations ?? proposal.releaseCommand) === undefined) return '';
-  const line =
-    proposal.migrations === 'own' ? 'backup_on_deploy = true\nbackup_in_parts = true' : 'transition = "migrate"';
+  const line = proposal.migrations === 'own' ? 'backup_on_deploy = true' : 'transition = "migrate"';
   const comment = '# A new release starts after a backup, which comes back if it fails: docs/guides/migrations.md.';
-  return ['', comment, line, REQUIRE_UNDO].join('\n');
+  return ['', comment, line].join('\n');
 }
 
 function workloadText(

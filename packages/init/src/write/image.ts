@@ -14,15 +14,7 @@ import {
 import { volumeStore } from '@idunn/kernel/text';
 import type { AskedVariable, ProposedHealth, Store, Variable } from '../model.ts';
 import { POSTGRES_STORE } from '../postgres/logins.ts';
-import {
-  type BindingResources,
-  environmentText,
-  RESTART_IF_HUNG,
-  ROLL_BACK,
-  rehearsalText,
-  routeText,
-  stateText,
-} from './binding.ts';
+import { type BindingResources, environmentText, ROLL_BACK, rehearsalText, routeText, stateText } from './binding.ts';
 import { comment, lines, listOf, paragraphs, setting } from './toml.ts';
 
 /** What is known of a ready-made image. Each plan reads from the image what is left out here. */
@@ -110,7 +102,6 @@ function bindingWith(recipe: string, service: ImageService, place: BindingResour
       protocol === null && 'network = "bridge"',
       user && `user = ${quoted(user)}`,
     ),
-    RESTART_IF_HUNG,
     rehearsalText(protocol === 'http'),
     ROLL_BACK,
     protocol === 'http' ? DEADLINES : null,
@@ -170,8 +161,7 @@ const overlaid = (sections: readonly TomlSection[], fresh: readonly TomlSection[
 
 const BACK_UP_FIRST = `
 # A new image is rehearsed on a copy, and starts after a backup, which comes back if it fails.
-backup_on_deploy = true
-backup_in_parts = true`;
+backup_on_deploy = true`;
 
 type MountedStore = Store & { readonly mount: string };
 

@@ -94,8 +94,3 @@ test('an edited value stays and is named when its proposal changes, unless a fla
 test('a file that is no TOML is not replaced', () => {
   assert.equal(mergedText('target = ', EARLIER, NEXT, always), null);
 });
-
-test('a service that builds on the machine is not moved into the sandbox', () => {
-  const [file, next] = ['host-native', 'auto'].map((kind) => `[runner.build]\nkind = "${kind}"\n`) as [string, string];
-  for (const earlier of [file, next, null]) assert.equal(mergedText(file, earlier, next, always), file);
-});

@@ -25,10 +25,7 @@ const OF_ONE_PROPOSAL = [
  * the new proposal replaces values, and removes only what contradicts it. Returns `null` if the file is invalid TOML,
  * or writes its tables in another syntax.
  */
-export function mergedText(file: string, earlier: string | null, proposed: string, keeps: Keeps): string | null {
-  // A build that works on the machine may fail in the sandbox, so only the operator moves it there.
-  const isBare = /^kind = "host-native"/m.test(file);
-  const proposal = isBare ? proposed.replace(/^kind = "auto"/m, 'kind = "host-native"') : proposed;
+export function mergedText(file: string, earlier: string | null, proposal: string, keeps: Keeps): string | null {
   if (file === earlier || file === '') return proposal;
   try {
     const [current, next] = [sectionsOf(file), sectionsOf(proposal)];

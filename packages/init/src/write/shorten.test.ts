@@ -48,7 +48,7 @@ test('a short file means the same as the long one', () => {
     RECIPE,
     RECIPE.replace('path = "."', 'path = "apps/shop"').replace('["npm"]', '["npm", "sh"]'),
     RECIPE.replace('[[artifact]]', '[[artifact]]\nid = "docs"\npath = "docs"\nkind = "directory"\n$&'),
-    ...(['http', 'tcp', null] as const).map((protocol) =>
+    ...(['http', 'tcp'] as const).map((protocol) =>
       imageBindingText({ ...image, protocol }, { stateRoot: '/srv/wiki', port: 80 }),
     ),
   ];
@@ -79,13 +79,12 @@ test('a trial’s patch and a new server write no line that the binding’s defa
     { kind: 'table', section: 'state.store#a', values: {} },
     { kind: 'generated', name: 'KEY' },
   ];
-  const old = 'schema = "idunn.binding/v1"\n';
   for (const change of [
     (text: string) => withServer(text, server, {}, '/s'),
     (text: string) => patchedBinding(text, [{ what: 'it writes', edits } as TrialCorrection], '/s'),
   ]) {
-    const short = change(`${old}defaults = "2027"\n`);
+    const short = change('schema = "idunn.binding/v1"\n');
     assert.doesNotMatch(short, /backup_|require_undo|stored/);
-    assert.partialDeepStrictEqual(meaningOf(short), meaningOf(change(old)));
+    assert.partialDeepStrictEqual(meaningOf(short), { state: { backup_schedule: '0 3 * * *' } });
   }
 });

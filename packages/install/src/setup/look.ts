@@ -53,10 +53,17 @@ export async function lookAtSetup(environment: InstallEnvironment, place: SetupP
     accounts: await existingAccounts([...wantedAccounts(bindings), ...createdAccounts].map(({ name }) => name)),
     paths: await existingPaths([...paths, ...createdAccounts.flatMap((account) => account.state ?? [])]),
     lingers: await exists(`/var/lib/systemd/linger/${user.name}`),
+    bubblewrapFrom: await bubblewrapFrom(),
     lowestPort: await lowestPort(),
     daemon: daemon.value,
     scopeActive: (await properties(unit, `idunn-${fleet.id}.scope`, 'ActiveState'))?.['ActiveState'] === 'active',
   });
+}
+
+async function bubblewrapFrom(): Promise<SetupFacts['bubblewrapFrom']> {
+  if ((await runSystemProgram(['bwrap', '--version'])).code === 0) return undefined;
+  for (const manager of ['apt-get', 'dnf'] as const) if (await exists(`/usr/bin/${manager}`)) return manager;
+  return undefined;
 }
 
 /**

@@ -80,6 +80,8 @@ export interface SetupFacts {
   readonly accounts: ReadonlySet<string>;
   readonly paths: ReadonlySet<string>;
   readonly lingers: boolean;
+  /** The package manager that can install bubblewrap. Absent if the machine has bubblewrap, or neither of these. */
+  readonly bubblewrapFrom?: 'apt-get' | 'dnf' | undefined;
   /** The lowest port that every user may listen on. */
   readonly lowestPort: { readonly now: number; readonly atBoot: number };
   /** The running daemon. `idle`: no target runs. `keptBy`: another unit that runs it. */

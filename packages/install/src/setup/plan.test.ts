@@ -15,6 +15,15 @@ const said = (machine: FakeServer): string =>
     .changes.map(({ what }) => what)
     .join('\n');
 
+test('root installs a missing bubblewrap, after the daemon runs', () => {
+  const lastChange = (isRoot: boolean): string => {
+    const planned = planSetup({ ...new FakeServer(isRoot).facts(), bubblewrapFrom: 'apt-get' }, null);
+    return JSON.stringify(planned.ok && planned.value.changes.at(-1));
+  };
+  assert.match(lastChange(true), /install bubblewrap.*packages=bubblewrap; .*apt-get/);
+  assert.doesNotMatch(lastChange(false) + said(new FakeServer(true)), /bubblewrap/);
+});
+
 const STARTS: Readonly<Record<string, () => FakeServer>> = {
   'a bare machine of root': () =>
     Object.assign(new FakeServer(true), { bindings: [needs('a', { users: ['a', 'a2'] })] }),

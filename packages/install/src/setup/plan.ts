@@ -1,4 +1,5 @@
 import { type Answer, answered, declined } from '@idunn/client';
+import { APT_INSTALL } from '../system/apt.ts';
 import { fleetLine, systemctl } from '../system/unit.ts';
 import { createAccount, wantedAccounts, withAccounts } from './accounts.ts';
 import {
@@ -45,6 +46,8 @@ export function planSetup(facts: SetupFacts, allowPort: number | null): Answer<S
     ...(needsEnvironmentFile ? [writeEnvironment(facts)] : []),
     ...unitChanges(facts),
     ...daemonChanges(facts),
+    // This comes last, so that a server without its mirror still gets a daemon.
+    ...(system && facts.bubblewrapFrom ? [installBubblewrap(facts.bubblewrapFrom)] : []),
   ];
   return answered({ changes, kept: [] });
 }
@@ -81,6 +84,15 @@ export function forbiddenPort({ unit, bindings, lowestPort }: SetupFacts, extraP
   const lowest = Math.min(extraPort ?? Infinity, ...bindings.flatMap(({ ports }) => ports));
   return unit.manager === 'user' && lowest < Math.max(lowestPort.now, lowestPort.atBoot) ? lowest : null;
 }
+
+const installBubblewrap = (manager: 'apt-get' | 'dnf'): SetupChange => ({
+  what: 'install bubblewrap, the sandbox of builds and rehearsals',
+  actions: [
+    manager === 'dnf'
+      ? { kind: 'run', argv: ['dnf', 'install', '-q', '-y', 'bubblewrap'] }
+      : { kind: 'run', argv: ['sh', '-c', `packages=bubblewrap; ${APT_INSTALL}`] },
+  ],
+});
 
 const createFleet = (directory: string, id: string, text: string): SetupChange => ({
   what: `create the fleet ${id}`,

@@ -12,7 +12,7 @@ export async function changesOf(
   versions: string,
   move: VersionMove,
 ): Promise<ServiceChange[]> {
-  if (move.back) return move.to.version === '0.1.0' ? refusedBefore(context, move) : [];
+  if (move.back) return changesOnReturn(context, move);
   const since = await formerRelease(context, versions, move);
   const changes = await maintain(context.located.directory, 'changes', { since });
   if (changes.ok) return [...changes.value];
@@ -20,12 +20,15 @@ export async function changesOf(
   return [{ service: null, kind: 'unchecked', text }];
 }
 
-/** Warnings for a downgrade to 0.1.0, which refused what 0.2.0 accepts with a warning. */
-async function refusedBefore({ located }: InstallContext, { from, to }: VersionMove): Promise<ServiceChange[]> {
-  const changes = await maintain(located.directory, 'changes', { since: (from ?? to).version });
-  return (changes.ok ? changes.value : [])
-    .filter(({ kind }) => kind === 'warning')
-    .map((change) => ({ ...change, text: `${change.text} The older version may refuse to deploy this.` }));
+/** What the older version does differently. 0.1.0 also refused what later versions accept with a warning. */
+async function changesOnReturn({ located }: InstallContext, { to }: VersionMove): Promise<ServiceChange[]> {
+  const changes = await maintain(located.directory, 'changes', { since: to.version, back: true });
+  return (changes.ok ? changes.value : []).flatMap((change) => {
+    if (change.kind !== 'warning') return change;
+    return to.version === '0.1.0'
+      ? { ...change, text: `${change.text} The older version may refuse to deploy this.` }
+      : [];
+  });
 }
 
 /**

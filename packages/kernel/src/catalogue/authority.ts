@@ -262,8 +262,8 @@ export const authorityErrors = entries({
   'presence-lapsed': userRetryable({
     reason: 'The service’s process is running, but its heartbeat is overdue.',
     remedy:
-      'Check idunn logs; idunn restart replaces the process. Set continuity.failed_after_ms in the binding to ' +
-      'replace it automatically.',
+      'Check idunn logs; idunn restart replaces the process. After continuity.failed_after_ms of the binding, Idunn ' +
+      'replaces it by itself.',
   }),
   'verdict-missing': systemRetryable({
     reason: 'The observer is back, but has not confirmed the service’s health in time.',

@@ -1,4 +1,4 @@
-import { DEFAULTS_NAME, type DefaultPath, defaultsOf, type TomlTable } from './set.ts';
+import { type DefaultPath, defaultsOf, type TomlTable } from './set.ts';
 
 export interface FilledFile {
   readonly value: TomlTable;
@@ -6,22 +6,22 @@ export interface FilledFile {
   readonly implied: readonly DefaultPath[];
 }
 
-/** A file without `defaults` turns these settings off by omitting them. A file with `defaults` writes `false`. */
-const OFF_IF_FALSE: DefaultPath = ['backup_schedule', 'failed_after_ms'];
+/** `false` turns these settings off. The filled file then lacks them. */
+const OFF_IF_FALSE = { state: 'backup_schedule', continuity: 'failed_after_ms' } as const;
 
-/** Fills in the defaults that a recipe or a binding names. A file that names no known set is returned unchanged. */
+/** Fills in the defaults of a recipe or a binding. */
 export function withDefaults(file: TomlTable): FilledFile {
-  if (file['defaults'] !== DEFAULTS_NAME) return { value: file, implied: [] };
   const value = structuredClone(file);
   const implied: DefaultPath[] = [];
   for (const [path, usual] of defaultsOf(file)) {
     const [table, key] = [ensureTable(value, path.slice(0, -1)), path.at(-1) ?? ''];
-    if (table === null) continue;
-    if (table[key] === false && OFF_IF_FALSE.includes(key)) delete table[key];
-    else if (table[key] === undefined) {
-      table[key] = usual;
-      implied.push(path);
-    }
+    if (table === null || table[key] !== undefined) continue;
+    table[key] = usual;
+    implied.push(path);
+  }
+  for (const [name, key] of Object.entries(OFF_IF_FALSE)) {
+    const table: Record<string, unknown> = Object(value[name]);
+    if (table[key] === false) delete table[key];
   }
   return { value, implied };
 }

@@ -1,5 +1,9 @@
-// The set of defaults that a recipe or a binding may name. Files rely on it, so a change needs a set with another name.
+// The defaults that depend on what else a file says. Every binding has them, whichever version wrote it.
 
+/**
+ * A recipe with `defaults` of this value is written in the short form. Commits rely on its meaning, so a change needs
+ * another name.
+ */
 export const DEFAULTS_NAME = '2027';
 
 export type TomlTable = Readonly<Record<string, unknown>>;
@@ -13,6 +17,7 @@ const tablesOf = (value: unknown): readonly TomlTable[] => (Array.isArray(value)
 /** The defaults that apply to a file as it is written. */
 export function* defaultsOf(file: TomlTable): Defaults {
   if (file['schema'] === 'idunn.binding/v1') return yield* ofBinding(file);
+  if (file['defaults'] !== DEFAULTS_NAME) return;
   yield* ofSteps(tablesOf(file['step']));
   if (file['service'] !== undefined) yield* ofService(file);
 }
@@ -40,28 +45,43 @@ function* ofService({ service, health }: TomlTable): Defaults {
   yield [['health', 'freshness_ms'], 90_000];
 }
 
-function* ofBinding({ source, secret, route, workload, state }: TomlTable): Defaults {
+function* ofBinding(file: TomlTable): Defaults {
+  const { source, secret, route, workload, state, compose } = file;
   for (const [name, table] of Object.entries(tableOf(secret))) {
     if (tableOf(table)['generate'] === true) yield [['secret', name, 'stored'], true];
   }
+  // An added server is backed up and watched with its app.
+  if (tableOf(source)['server'] !== undefined) return;
   const isHttp = route !== undefined && tableOf(route)['protocol'] !== 'tcp';
-  if (isHttp) yield [['route', 'trusted_proxies'], []];
+  if (isHttp && !mayBeBehindLocalProxy(file)) yield [['route', 'trusted_proxies'], []];
   if (tableOf(workload)['driver'] === 'static-release') return;
+  // The data of a preview or a staging is a copy.
+  if (state !== undefined && (file['preview_of'] ?? file['staging_of']) === undefined) yield* ofBackups(tableOf(state));
+  if (isHttp) yield [['rehearsal', 'replay'], 'stop'];
+  if (isHttp) yield [['watch', 'roll_back'], true];
+  // A project is not restarted for an error on `/`, because its databases would restart too.
+  if (compose !== undefined) return;
   yield [['continuity', 'failed_after_ms'], 60_000];
-  if (state !== undefined) yield* ofState(tableOf(state));
+  if (tableOf(state)['backup_on_deploy'] === true) yield [['state', 'backup_in_parts'], true];
+  if (tableOf(state)['transition'] === 'migrate') yield [['state', 'require_undo'], true];
   if (route !== undefined) yield [['endpoint'], {}];
-  if (!isHttp) return;
-  yield [['rehearsal', 'replay'], 'stop'];
-  yield [['watch', 'roll_back'], true];
-  if (tableOf(source)['image'] === undefined) return;
+  if (!isHttp || tableOf(source)['image'] === undefined) return;
   yield [['deadlines', 'relinquish_ms'], 10_000];
   yield [['deadlines', 'handover_ms'], 20_000];
   yield [['deadlines', 'route_ms'], 60_000];
 }
 
-function* ofState(state: TomlTable): Defaults {
+function* ofBackups(state: TomlTable): Defaults {
   yield [['state', 'backup_schedule'], '0 3 * * *'];
   if (state['backup_schedule'] !== false) yield [['state', 'backup_keep'], 7];
-  if (state['backup_on_deploy'] === true) yield [['state', 'backup_in_parts'], true];
-  if (state['transition'] === 'migrate') yield [['state', 'require_undo'], true];
+}
+
+/**
+ * Visitors reach a route on loopback only through a proxy on this machine, and a project often keeps the proxy that it
+ * had under Docker. Without its headers, the app would take every visitor for a local client. Version 0.3.0 wrote
+ * `defaults` in place of `trusted_proxies = []`, and such a route must not become more open.
+ */
+function mayBeBehindLocalProxy({ route, compose, defaults }: TomlTable): boolean {
+  const { host = '127.0.0.1' } = tableOf(tableOf(route)['listen']);
+  return defaults === undefined && (compose !== undefined || /^(?:127\.|::1$|localhost$)/.test(String(host)));
 }

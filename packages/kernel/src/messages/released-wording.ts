@@ -149,6 +149,8 @@ export const MARKS = {
   generated: 'Written by',
   generatedByInit: 'Written by idunn init',
   guess: '# Guess:',
+  hostNativeByFirstInit: 'They run on this machine as Idunn’s user.',
+  hostNativeByInit: 'Steps run on this machine, never as root.',
   noState: 'No [state]',
   ownUrl: "# Idunn's own URL",
 } as const;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { behaviourChanges, faultsOf, type HostFacts, inputWarnings, parseFleet } from '@idunn/config';
+import { behaviourChanges, changesOnReturn, faultsOf, type HostFacts, inputWarnings, parseFleet } from '@idunn/config';
 import { binding, change, docsExample, examplePlan, faultLines, fleetOf, hostFacts } from '@idunn/config/testing';
 import { seen } from '@idunn/kernel';
 import { whyNotReplanned } from './replan.ts';
@@ -36,13 +36,14 @@ test('a change is named only to those who come from before it, and only where it
     assert.doesNotMatch(named('56900372', cron), /weekday/, cron);
   }
   assert.doesNotMatch(named('5ad3813b', '0 0 */2 * 1'), /weekday/);
-  assert.equal(named('0.3.0', '0 0 */2 * 1'), '');
+  assert.equal(named('0.4.0', '0 0 */2 * 1'), '');
 });
 
 test('each default of 0.2.0 that can stop a service is named, unless the service does not have it', () => {
   const named = (bound = binding(), since = '5ad3813b'): string => behaviourChanges(since, bound, null).join('\n');
   assert.match(named(), /cancels builds[^]*CPU priority[^]*replays recent[^]*Unix sockets/);
-  assert.doesNotMatch(named(), /Each week|Dockerfile|architecture|providers|agent/);
+  assert.doesNotMatch(named(), /Dockerfile|architecture|providers|agent\.toml/);
+  assert.doesNotMatch(named(backedUp('backup_schedule = false')), /Each week/);
   assert.match(named(backedUp('backup_schedule = "@daily"')), /backup_try_days = 0/);
   assert.doesNotMatch(named(backedUp('backup_schedule = "@daily"\nbackup_try_days = 0')), /Each week/);
   assert.doesNotMatch(named(binding(`${PLAIN}\n[rehearsal]\nnetwork = true\n`)), /replays recent/);
@@ -53,6 +54,15 @@ test('of the two releases that call themselves 0.2.0, only the earlier one lacks
   const isNamed = (since: string): boolean => /Unix sockets/.test(behaviourChanges(since, binding(), null).join());
   const versions = ['53424c07', '6cc5d56c', '0.2.0+20270104T0900.0123abcd', '0.3.0'];
   assert.deepEqual(versions.filter(isNamed), ['53424c07']);
+});
+
+test('a default is named to a service that gains it, and the loss of its backups on the way back', () => {
+  const named = (text: string): string => behaviourChanges('0.3.0', binding(text), null).join('\n');
+  assert.match(named(PLAIN), /backed up at once[^]*X-Real-IP[^]*stops the deployment[^]*rolls it back[^]*hangs/);
+  const ofNewService = `defaults = "2027"\n${PLAIN}`;
+  assert.doesNotMatch(named(ofNewService), /backed up|stops the deployment|rolls it back|hangs/);
+  assert.match(changesOnReturn('0.3.0', binding()).join(), /no daily backups/);
+  assert.deepEqual([...changesOnReturn('0.3.0', binding(ofNewService)), ...changesOnReturn('0.4.0', binding())], []);
 });
 
 test('the live commit is planned again against the binding and this machine', async () => {

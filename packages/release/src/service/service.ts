@@ -14,6 +14,7 @@ import {
   type SealedRelease,
   servicePlan,
   whyNotAdmitted,
+  whyUnsandboxed,
   withChoices,
   withPinsOf,
   withPortsFreed,
@@ -143,6 +144,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     if (stageFaults.length > 0) return refusedFaults(stageFaults);
 
     const served = (await ports.served(target))?.plan ?? null;
+    const unsandboxed = recipe === undefined ? null : whyUnsandboxed(draft, inputs, served);
+    if (unsandboxed !== null) return refused(unsandboxed);
     const original = draft.previewOf ?? bound.binding.staging_of;
     const production = original === undefined ? null : await ports.served(original);
     const chosen = withChoices(withPinsOf(draft, production?.plan), bound.binding, choices, served);

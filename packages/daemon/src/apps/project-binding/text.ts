@@ -60,11 +60,6 @@ export function draftText(target: string, request: ProjectDraft, stateRoot: stri
   return `${DRAFT_LINE}${lines.join('\n')}\n`;
 }
 
-/** What protects a website: the replay of its requests, and the rollback on errors. An older binding lacks these. */
-const PROTECTIONS = [
-  ['rehearsal', 'replay', '"stop"'],
-  ['watch', 'roll_back', 'true'],
-] as const;
 /**
  * The setting that restarts a hung project. It is written only with a declared health path, because an error on `/` is
  * no reason to restart the databases.
@@ -114,10 +109,7 @@ export function changedText(
   if (request.keepsLfsPointers) set('source', 'lfs_pointers', 'keep');
   if (listen !== undefined && binding.route === undefined) set('route', 'listen', listen);
   if (route?.protocol === 'tcp') set('route', 'protocol', 'tcp');
-  else if (listen !== undefined && binding.route === undefined) {
-    settings.push(...PROTECTIONS);
-    set('route', 'compress', true);
-  }
+  else if (listen !== undefined && binding.route === undefined) set('route', 'compress', true);
   const moved = listen && binding.route ? withListen(bound, null, listen) : document.text;
   const text = settings.reduce((edited, setting) => withSetting(edited, ...setting), moved);
   return request.completes === true ? withoutCommentLines(text, DRAFT_LINE) : text;

@@ -1,5 +1,13 @@
 import { posix } from 'node:path';
-import { askedEntry, type HomePort, lastServed, type Requester } from '@idunn/authority';
+import {
+  admissionsOf,
+  askedEntry,
+  flipsOf,
+  type HomePort,
+  lastServed,
+  type Requester,
+  type TargetRecord,
+} from '@idunn/authority';
 import type { RouteMaintenance } from '@idunn/client';
 import { boundWebsites, compileRoute, errorPagesIn, type RouteContract, websitesOf } from '@idunn/config';
 import type { Sleep } from '@idunn/drivers';
@@ -14,11 +22,13 @@ import type { Hosts } from '../../hosts/machines/hosts.ts';
 import { asRefused, notAttached, placesOfMachine } from '../../hosts/machines/refusals.ts';
 import { whyUnsupported } from './features.ts';
 import { samplesLogins } from './logins.ts';
-import { hasNeverServed, setsRealIp } from './real-ip.ts';
 
 type Maintenance = WantedRouteSettings['maintenance'];
 
 const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
+
+const hasNeverServed = (record: TargetRecord): boolean =>
+  lastServed(record) === null && admissionsOf(record).length + flipsOf(record).length === 0;
 
 /**
  * Decides each target's maintenance, error pages and access log, and sends them to its machine. The settings file on
@@ -179,10 +189,9 @@ export class RouteSettingsKeeper {
     const isLogged = bound ? bound.route?.access_log !== false : this.#stored(target)?.accessLog !== false;
     const isHidden = bound ? (bound.preview_of ?? bound.staging_of) !== undefined : this.#stored(target)?.noindex;
     // A removed service gets none of the following, so that it leaves no settings file behind.
-    const record = await readRecord(this.#context.store, 'target', target);
-    const exists = record !== null;
-    const realIp =
-      exists && (bound ? await setsRealIp(this.#context.store, record, bound) : this.#stored(target)?.realIp);
+    const exists = (await readRecord(this.#context.store, 'target', target)) !== null;
+    const setsRealIp = bound?.route?.protocol === 'http' && bound.route.real_ip !== false;
+    const realIp = exists && (bound ? setsRealIp : this.#stored(target)?.realIp);
     const noindex = isHidden && exists;
     const [{ route, machine }, pages] = await Promise.all([this.placeOf(target), this.#pagesOf(target)]);
     const compress = exists && (bound ? bound.route?.compress : this.#stored(target)?.compress);

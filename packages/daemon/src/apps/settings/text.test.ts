@@ -55,7 +55,8 @@ test('a change and its undoing leave every other line as it was', () => {
     backups: { cron: '0 1 * * *', timeZone: 'Europe/Oslo', keep: 3 },
   });
   const backups = { cron: null, timeZone: 'Europe/Oslo', keep: 3 };
-  assert.equal(editedText(changed, { healthPath: null, compress: false, backups }), APP);
+  const withoutBackups = APP.replace('[endpoint]', 'backup_schedule = false\n$&');
+  assert.equal(editedText(changed, { healthPath: null, compress: false, backups }), withoutBackups);
   assert.equal(refusedIfStale(changed, changed.digest), null);
   assert.equal(refusedIfStale(changed, parsed(APP).digest)?.ok, false);
 });

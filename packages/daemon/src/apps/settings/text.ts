@@ -37,7 +37,7 @@ export function editedText(bound: BindingDocument, request: Request): string {
 
   if (backups) {
     const zone = backups.cron === null || backups.timeZone === 'UTC' ? null : backups.timeZone;
-    set('state', { backup_schedule: backups.cron, backup_time_zone: zone, backup_keep: backups.keep });
+    set('state', { backup_schedule: backups.cron ?? false, backup_time_zone: zone, backup_keep: backups.keep });
     // Without a schedule, `backup_keep` is valid only for a service whose deployments take backups.
     if (backups.cron === null && !parseBinding(text, document.file).ok)
       text = withSetting(text, 'state', 'backup_keep', null);

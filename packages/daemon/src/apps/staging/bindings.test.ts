@@ -80,8 +80,8 @@ test('a staging requires production’s login', () => {
 test('an upgrade names the guard for a staging that lacks it, and not for its parts', () => {
   const [redis, app] = staged(SHOP, REDIS);
   assert.ok(redis && app);
-  const changes = (bound: BindingDocument): string => behaviourChanges('6cc5d56c', bound, null).join();
-  assert.match(changes(app.bound), /idunn ladder add qa --guard --service shop/);
+  const changes = (bound: BindingDocument): string => behaviourChanges('0.3.0', bound, null).join();
+  assert.match(changes(app.bound), /promotion to shop needs --allow-guarded/);
   const guarded = parsed(`guard_production = true\n${app.bound.document.text}`);
   for (const bound of [redis.bound, guarded, SHOP]) assert.doesNotMatch(changes(bound), /guard/);
 });

@@ -41,10 +41,10 @@ export function checkRequest(ladder: StagingLadder, request: StagingRequest): Ou
   return refused(keysRefused(ladder, 'Repeat the command with both. An older Idunn ignores them, so upgrade it.'));
 }
 
-/** The keys of a new staging. It brings no guard to a ladder without one, because that would stop existing scripts. */
+/** The keys of a new staging. It brings no guard to a ladder whose operator has turned it off. */
 export function ladderKeys(work: StagingWork): object {
   const [{ isGuarded, next }, { upper, guard }] = [ladderOf(work, work.app.binding.target), work.request];
-  return { promotes_to: upper, guard_production: guard || isGuarded || next.size === 0 || undefined };
+  return { promotes_to: upper, guard_production: guard || isGuarded || next.size === 0 };
 }
 
 /** Writes what `ladder add` changes in an existing ladder. Every staging gets the guard, so it outlasts any of them. */

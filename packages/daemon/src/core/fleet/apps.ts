@@ -79,7 +79,9 @@ export function previewStatus(
     ...(previewOf && { previewOf }),
     ...(stagingOf && { stagingOf }),
     ...(promotesTo && { promotesTo }),
-    ...(binding?.guard_production && { guardsProduction: true }),
+    ...(stagingOf &&
+      binding?.part_of === undefined &&
+      binding?.guard_production !== false && { guardsProduction: true }),
     ...(previews && { allowsPreviews: true }),
   };
 }

@@ -1,4 +1,4 @@
-import type { Binding, Fleet, Schedule } from '@idunn/config';
+import { type Binding, type Fleet, isDefault, type Schedule } from '@idunn/config';
 import type { BackupLocation } from '@idunn/host';
 import { backupOfServer, snapshotTaker } from '../../core/fleet/apps.ts';
 import { isCopiedByRestic, isCovered } from '../offsite/settings.ts';
@@ -9,7 +9,6 @@ const KEEP = 7;
 const KEEP_WITH_BUCKET = 2;
 
 const TRY_DAYS = 7;
-/** The schedule that `init` writes. */
 const DAILY: Schedule = { cron: '0 3 * * *', timeZone: 'UTC' };
 
 /** Where and when a target is backed up. This is no part of a plan, so a change needs no deployment. */
@@ -34,18 +33,20 @@ export function backupSettings(target: string, binding?: Binding): BackupSetting
 }
 
 /**
- * The settings that the scheduler uses. A target without a schedule gets that of `[offsite]`, or a daily one
- * beside restic's own copies. Failing that, a Redis that is not backed up with an app is backed up daily.
+ * The settings that the scheduler uses. With age, `[offsite]` uploads the scheduled backups, so its schedule replaces
+ * the default one. A target without any schedule gets that of `[offsite]` too, or a daily one beside restic's own
+ * copies. Failing that, a Redis that is not backed up with an app is backed up daily.
  */
 export function scheduledSettings(settings: BackupSettings, fleet: Fleet, target: string): BackupSettings {
-  const binding = fleet.bindings.get(target)?.binding;
+  const { binding, document } = fleet.bindings.get(target) ?? {};
   if (snapshotTaker(fleet, target) !== null) return { ...settings, schedule: null };
-  if (settings.schedule !== null) return settings;
-  if (fleet.offsite !== undefined && isCovered(fleet, target)) {
+  const yields = fleet.offsite?.format !== 'restic' && document && isDefault(document, ['state', 'backup_schedule']);
+  if ((settings.schedule === null || yields) && fleet.offsite !== undefined && isCovered(fleet, target)) {
     const keep = binding?.state?.backup_keep ?? KEEP_WITH_BUCKET;
     const schedule = fleet.offsite.format === 'restic' ? DAILY : fleet.offsite.schedule;
     return { ...settings, schedule, keep, isImplied: true };
   }
+  if (settings.schedule !== null) return settings;
   const isAlone = backupOfServer(binding) === 'snapshot' && binding?.preview_of === undefined;
   return isAlone ? { ...settings, schedule: DAILY, isImplied: true } : settings;
 }

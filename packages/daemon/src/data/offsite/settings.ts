@@ -14,8 +14,8 @@ export const NOT_CONFIGURED: Outcome<never> = refused(
 );
 
 /**
- * Whether a target's backups go to the bucket. A service on an agent's machine needs a backup schedule in its binding,
- * because the machine's owner may not have granted backups. A staging needs such a schedule too.
+ * Whether a target's backups go to the bucket. A staging needs a backup schedule for that, and so does a service on an
+ * agent's machine, whose owner may not have granted backups.
  */
 export function isCovered(fleet: Fleet, target: string): boolean {
   const binding = fleet.bindings.get(target)?.binding;
@@ -75,7 +75,7 @@ export function lacksOf(fleet: Fleet): string[] {
     const isExcluded = fleet.offsite?.exclude.includes(target) === true;
     const why = isExcluded
       ? 'offsite.exclude names it'
-      : `it runs on ${binding.node}, and has no state.backup_schedule`;
+      : `it runs on ${binding.node}, and its state.backup_schedule is off`;
     const files = pathsIn(binding).filter(
       ({ field, path }) => !/^source\.origin$|root$|^interpreter/.test(field) && !path.startsWith(`${fleet.root}/`),
     );

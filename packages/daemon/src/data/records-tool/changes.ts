@@ -5,15 +5,19 @@ import {
   type AnyPlan,
   type BindingDocument,
   behaviourChanges,
+  changesOnReturn,
   FALLBACK_RECIPE,
   type Fleet,
   faultsOf,
   GENERATED_RECIPE,
+  hostQuestions,
   inputWarnings,
+  sandboxChanges,
+  sandboxQuestions,
 } from '@idunn/config';
 import { cachedSource, draftFacts, linuxSystem } from '@idunn/host';
-import { digestBytes, type Outcome, ok } from '@idunn/kernel';
-import { heldPackage, whyNotReplanned } from '@idunn/release';
+import { acceptFlags, digestBytes, type Outcome, ok } from '@idunn/kernel';
+import { type HostPort, heldPackage, whyNotReplanned } from '@idunn/release';
 import { RECORDS } from '../../core/context.ts';
 import { openFleet } from '../../core/fleet/fleet-source.ts';
 import { MACHINE } from '../../hosts/machine.ts';
@@ -27,7 +31,7 @@ const GIT_LIMIT_MS = 30_000;
 /** Reads each binding and live recipe with this version, and names what differs from the release `since`. */
 export async function serviceChanges(
   context: MaintenanceContext,
-  { since }: { readonly since: string },
+  { since, back }: { readonly since: string; readonly back?: true },
 ): Promise<Outcome<readonly ServiceChange[]>> {
   const opened = await openFleet(context.directory, context.account);
   if (!opened.ok) return opened;
@@ -41,21 +45,34 @@ export async function serviceChanges(
     const add = (kind: ServiceChange['kind'], texts: readonly string[]): void =>
       void changes.push(...texts.map((text) => ({ service, kind, text })));
     const plan = (Array.isArray(plans.value) && plans.value.find(({ target }) => target === service)) || null;
-    add('behaviour', behaviourChanges(since, bound, plan));
+    add('behaviour', back ? changesOnReturn(since, bound) : behaviourChanges(since, bound, plan));
     add('warning', inputWarnings(bound.binding, plan));
-    if (plan === null) continue;
+    if (plan === null || back) continue;
+    const isHere = plan.machine === MACHINE && bound.binding.node === MACHINE;
+    const inputs = { fleet, binding: bound, hostFacts: isHere ? await sandboxFacts(host, fleet, bound) : {} };
+    add('behaviour', sandboxChanges(plan, inputs));
+    const questions = isHere ? sandboxQuestions(plan, inputs) : [];
+    add(
+      'question',
+      questions.map(({ consent, danger }) => `${danger} To consent: ${acceptFlags([consent])}`),
+    );
     const recipe = await liveRecipe(context, fleet, bound, plan);
     if (recipe === null || digestBytes(recipe) !== plan.source.recipeDigest) {
       add('unchecked', ['The live recipe is not on this machine. Check it afterwards with idunn plan.']);
       continue;
     }
-    const isHere = plan.machine === MACHINE && bound.binding.node === MACHINE;
     const refusal = await whyNotReplanned(fleet, bound, { plan, recipe }, isHere ? host : null);
     if (refusal === null) continue;
     const faults = faultsOf(refusal).map(({ file, line, message }) => `${file}:${line}: ${message}`);
     add('refused', faults.length > 0 ? faults : [refusal.reason]);
   }
   return ok(changes);
+}
+
+/** A step's sandbox is assumed to work wherever that of a rehearsal does. */
+async function sandboxFacts(host: HostPort, fleet: Fleet, bound: BindingDocument) {
+  const { unconfined = null } = await host.look(hostQuestions(fleet, bound));
+  return { unconfined, sandboxesSteps: unconfined === null };
 }
 
 /**

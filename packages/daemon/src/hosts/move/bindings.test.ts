@@ -37,11 +37,11 @@ async function backupsAfterMove(t: TestContext, text: string, exclude: string[] 
 }
 
 test('a service that only [offsite] backs up keeps its backups on an agent', async (t) => {
-  assert.deepEqual(await backupsAfterMove(t, BINDING), [true, HOURLY, 2]);
+  assert.deepEqual(await backupsAfterMove(t, BINDING), [true, HOURLY, 7]);
 });
 
-test('a move keeps a binding’s own schedule, and gives an excluded service none', async (t) => {
+test('a move keeps a binding’s own schedule, and gives an excluded service the default', async (t) => {
   const own = await backupsAfterMove(t, `${BINDING}backup_schedule = "0 1 * * *"\n`);
   assert.deepEqual(own, [true, { cron: '0 1 * * *', timeZone: 'UTC' }, 7]);
-  assert.deepEqual(await backupsAfterMove(t, BINDING, ['shop']), [false, null, 7]);
+  assert.deepEqual(await backupsAfterMove(t, BINDING, ['shop']), [false, { cron: '0 3 * * *', timeZone: 'UTC' }, 7]);
 });

@@ -52,8 +52,8 @@ const OUT_OF_REACH = new RegExp(
 
 const ADVICE =
   'The step ran in a sandbox. If it needs a private host, add hosts = ["HOST:PORT"] under [network.build] in the ' +
-  'binding. For a path of the machine, add mount = [{ source = "/PATH" }] under [runner.build]. ' +
-  'With kind = "host-native" there, it runs without a sandbox.';
+  'binding. For a path of the machine, write kind = "auto" and mount = [{ source = "/PATH" }] under [runner.build]. ' +
+  'To build without a sandbox, write kind = "host-native" there, and deploy with --accept host-build.';
 
 /** Adds the ways out to a failure that the sandbox may have caused. Nobody chose this sandbox, so it can surprise. */
 export function withSandboxAdvice(outcome: Outcome<RunReport>): Outcome<RunReport> {

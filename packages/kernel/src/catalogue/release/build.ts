@@ -53,8 +53,10 @@ export const buildErrors = entries({
     remedy: 'Install bubblewrap, for example with apt-get install bubblewrap, or bind another kind of runner.',
   }),
   'sandbox-not-makeable': userRetryable({
-    reason: 'Bubblewrap is installed and cannot make a sandbox on this machine.',
-    remedy: 'Allow user namespaces for this user (sysctl user.max_user_namespaces, AppArmor), or run Idunn as root.',
+    reason: 'This machine cannot make a sandbox.',
+    remedy:
+      'Install bubblewrap. Allow user namespaces for this user (sysctl user.max_user_namespaces, AppArmor), or run ' +
+      'Idunn as root.',
   }),
   'step-output-limit': userRetryable({
     reason: 'A build step wrote more output than its limit.',
