@@ -111,7 +111,7 @@ export { type DatabaseFindings, databaseFindingsSchema, FINDINGS_LIMIT, onlyRein
 export { RECEIPT_LIMIT } from './records/receipts.ts';
 export { type BarredBuilds, type ReleaseRecord, releaseSchema } from './records/release.ts';
 export { handleSchema } from './records/replica.ts';
-export { askedEntry, requesterIn } from './records/requester.ts';
+export { askedEntry, isUnattended, POLL_ACTOR, requesterIn, TAGS_ACTOR } from './records/requester.ts';
 export type { RolloutRecord } from './records/rollout.ts';
 export type { SiteFlip } from './records/site.ts';
 export {

@@ -231,9 +231,13 @@ export const HOLD_IN_CLUSTER = 'Kubernetes goes on restarting and replacing pods
 export {
   hasMark,
   isGeneralRemedy,
+  isLasting,
   MARKS,
   matchesAny,
   missingVariablesOf,
+  needsOperator,
+  type Question,
+  questionsOf,
   SENTENCES,
   startsWithMark,
   subcodeOf,

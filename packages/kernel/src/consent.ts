@@ -1,9 +1,5 @@
 // The questions that Idunn asks before a loss or a leak, and the consents that answer them.
 
-import type { Code } from './catalogue/index.ts';
-import type { Json } from './json.ts';
-import { type Refusal, refusal } from './refusal.ts';
-
 /**
  * What an operator can consent to. A consent that lasts is stored in the binding's `accept`, so Idunn asks once. Any
  * other covers only the command that carries it.
@@ -57,6 +53,10 @@ export function isLasting(consent: string): boolean {
   return kind !== undefined && CONSENT_KINDS[kind] === 'lasting';
 }
 
+/** Whether only an operator may give these consents. A service's developers decide only about its own rows and files. */
+export const needsOperator = (consents: unknown): boolean =>
+  Array.isArray(consents) && consents.some((consent) => kindOfConsent(String(consent)) !== 'loss');
+
 export type Question = {
   /** From `consentTo`. */
   readonly consent: string;
@@ -74,21 +74,6 @@ export const acceptFlags = (consents: readonly string[]): string =>
       (consent) => `--accept ${/^[\w@%+=:,./-]+$/.test(consent) ? consent : `'${consent.replaceAll("'", "'\\''")}'`}`,
     )
     .join(' ');
-
-/**
- * A refusal that consent lifts. The command and the page ask its questions, and repeat the request with the answers.
- * `otherwise` names the safe way out, in whole sentences.
- */
-export function asking(
-  code: Code,
-  questions: readonly Question[],
-  { otherwise, detail }: { readonly otherwise?: string; readonly detail?: { readonly [key: string]: Json } } = {},
-): Refusal {
-  const flags = acceptFlags(questions.map(({ consent }) => consent));
-  const remedy = [otherwise, `To go on all the same, repeat the command with ${flags}`].filter(Boolean).join(' ');
-  const reason = questions.map(({ danger }) => danger).join('\n');
-  return refusal(code, reason, { remedy, detail: { ...detail, questions: [...questions] } });
-}
 
 /** Empty for a refusal that no consent lifts. */
 export const questionsOf = (why: { readonly detail?: unknown } | null | undefined): readonly Question[] =>

@@ -22,12 +22,12 @@ export {
 } from './clock.ts';
 export {
   acceptFlags,
-  asking,
   CONSENT_KINDS,
   type ConsentKind,
   consentTo,
   isLasting,
   kindOfConsent,
+  needsOperator,
   type Question,
   questionsOf,
   unanswered,
@@ -102,7 +102,7 @@ export { Loop } from './loop.ts';
 export { megabytes } from './megabytes.ts';
 export { isWithin } from './paths.ts';
 export { isPrivateAddress } from './private-address.ts';
-export { isDiskFull, type Outcome, ok, type Refusal, refusal, refused } from './refusal.ts';
+export { asking, isDiskFull, type Outcome, ok, type Refusal, refusal, refused } from './refusal.ts';
 export { RoundLoop } from './round-loop.ts';
 export { sideBySide } from './side-by-side.ts';
 export {

@@ -1,5 +1,6 @@
 import type { Code } from './catalogue/index.ts';
 import { catalogue } from './catalogue/index.ts';
+import { acceptFlags, type Question } from './consent.ts';
 import type { Json } from './json.ts';
 
 /** A result that changed nothing, with the reason and the remedy. It is a value, and is never thrown across a port. */
@@ -24,6 +25,21 @@ export function refusal(code: Code, reason: string, more: { remedy?: string; det
     remedy: more.remedy ?? catalogue[NO_ROOM.test(reason) ? 'disk-full' : code].remedy,
     ...(more.detail === undefined ? {} : { detail: more.detail }),
   };
+}
+
+/**
+ * A refusal that consent lifts. The command and the page ask its questions, and repeat the request with the answers.
+ * `otherwise` names the safe way out, in whole sentences.
+ */
+export function asking(
+  code: Code,
+  questions: readonly Question[],
+  { otherwise, detail }: { readonly otherwise?: string; readonly detail?: { readonly [key: string]: Json } } = {},
+): Refusal {
+  const flags = acceptFlags(questions.map(({ consent }) => consent));
+  const remedy = [otherwise, `To go on all the same, repeat the command with ${flags}`].filter(Boolean).join(' ');
+  const reason = questions.map(({ danger }) => danger).join('\n');
+  return refusal(code, reason, { remedy, detail: { ...detail, questions: [...questions] } });
 }
 
 /** Goes by the reason, which quotes the error of the OS, of SQLite or of a program. */

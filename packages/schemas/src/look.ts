@@ -14,8 +14,10 @@ export const waitingStatus = z.object({
   actor: z.string(),
   reason: z.exactOptional(z.string()),
   since: instant,
-  /** What the rehearsal found. Such a version goes live only with `deployAnyway`. */
+  /** What the rehearsal found. Such a version goes live only with `deployAnyway`, or else with `needs`. */
   stoppedBy: z.exactOptional(z.string()),
+  /** The consents that `accept` must give. */
+  needs: z.exactOptional(z.array(z.string())),
   commitSubject: z.exactOptional(z.string()),
   /** The state of the copy on which people can try this version. Omitted while none runs. */
   copy: z.exactOptional(z.enum(['starting', 'running'])),

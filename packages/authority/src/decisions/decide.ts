@@ -1,6 +1,7 @@
 import { startedInBoot } from '../ports/handle.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import { issue, launchCandidate, publishExpected } from './candidate/candidate.ts';
+import { waitIfAsked } from './candidate/look.ts';
 import { materialize, planDeployment, seal } from './candidate/preparing.ts';
 import { prepareHandover } from './candidate/warming.ts';
 import { preconditionsFail } from './checks/preconditions.ts';
@@ -78,7 +79,7 @@ function decidePhase(tx: TransactionRecord, e: DeployEvidence): Decision {
     case 'materialized':
       return orAbort(e, state, materialize(tx, e, state));
     case 'sealed':
-      return suggestMigration(tx, e, orAbort(e, state, seal(tx, e, state)));
+      return suggestMigration(tx, e, orAbort(e, state, waitIfAsked(tx, e, state.subject, seal(tx, e, state))));
     case 'expected-published':
       return orAbort(e, state, publishExpected(tx, e, state));
     case 'activation-issued':

@@ -89,6 +89,8 @@ export interface FleetPorts {
   readonly trust?: TrustPort | undefined;
   /** If omitted, jobs come only from plans, and none from a binding. */
   readonly boundJobs?: BoundJobsPort | undefined;
+  /** The lasting consents of the target's binding. Intake adds them to each command. */
+  readonly consents?: ((target: string) => readonly string[]) | undefined;
   /** If omitted, no target sleeps. */
   readonly sleep?: SleepPort | undefined;
   /**
@@ -144,6 +146,7 @@ export function fleetPortsOf(ports: FleetPorts | EnginePorts, machine: string): 
     probe,
     fullDisk: ports.fullDisk,
     boundJobs: ports.boundJobs,
+    consents: ports.consents,
     sleep: ports.sleep,
     watch: ports.watch,
     secrets: ports.secrets,

@@ -18,3 +18,10 @@ export const askedEntry = (
   { actor, tenant, reason }: Requester,
   entry: Pick<HistoryDraft, 'kind' | 'subject' | 'atMs'> & { readonly body: { readonly [name: string]: Json } },
 ): HistoryDraft => ({ ...entry, actor, tenant, body: reason === undefined ? entry.body : { ...entry.body, reason } });
+
+/** The actors of the deployments that the daemon begins by itself: for a new commit, and for a new image. */
+export const POLL_ACTOR = 'poll';
+export const TAGS_ACTOR = 'follow-tags';
+
+/** Nobody is there to answer a question. */
+export const isUnattended = ({ actor }: Pick<Requester, 'actor'>): boolean => [POLL_ACTOR, TAGS_ACTOR].includes(actor);

@@ -19,5 +19,7 @@ export const waitingSchema = z.strictObject({
   migration: z.strictObject({ from: z.string(), migrations: z.array(z.int()).readonly() }).exactOptional(),
   /** The finding that would have stopped an ordinary deployment. */
   stoppedBy: z.string().max(FINDING_CHARACTERS).exactOptional(),
+  /** The consents without which it does not go live. `stoppedBy` has their questions. */
+  needs: z.array(z.string()).readonly().exactOptional(),
 });
 export type WaitingVersion = z.infer<typeof waitingSchema>;

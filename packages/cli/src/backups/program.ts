@@ -2,7 +2,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { backupPath, momentName, pathInBackup, targetName } from '../program/arguments.ts';
 import { orHere } from '../program/here.ts';
-import { type Finish, reason, withCommandOptions } from '../program/options.ts';
+import { accept, type Finish, reason, withCommandOptions } from '../program/options.ts';
 import { noPreconditions } from '../program/preconditions.ts';
 
 const WHAT = 'a service; use --fleet instead for Idunn’s own records, keys and configuration';
@@ -108,6 +108,7 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
         new Option('--with-parts', 'also restore its Redis to the same time, without being asked').conflicts('at'),
       )
       .option('--from-service <name>', 'restore a backup of that other service', targetName)
+      .addOption(accept)
       .addOption(
         new Option('--path <path>', 'restore only this volume, folder or file; idunn backup --files lists them')
           .argParser(pathInBackup)

@@ -75,7 +75,7 @@ export async function restore(environment: Environment, target: string, options:
   // Keep the file while the restore is still running, because the daemon may not have read it yet.
   if (restoreExit !== EXIT.going && options.detach !== true) await file.value.discard?.();
 
-  const [restored] = outcomes;
+  const restored = outcomes.at(-1);
   if (restoreExit !== EXIT.done || restored === undefined) return restoreExit;
   const partsExit = await reportParts(context, restored, parts.value, options);
   const appExit = await awaitStart(context, restored, options, changed);

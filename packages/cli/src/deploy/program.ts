@@ -8,7 +8,7 @@ import { firstUpOptions, imageOptions } from '../init/image-options.ts';
 import { linkOptions } from '../links/options.ts';
 import { retainedName, splitPercent, standingName, subjectName, targetName } from '../program/arguments.ts';
 import { orHere } from '../program/here.ts';
-import { allowBreakingOption, type Finish, verbose, withCommandOptions } from '../program/options.ts';
+import { accept, allowBreakingOption, type Finish, verbose, withCommandOptions } from '../program/options.ts';
 import { noPreconditions } from '../program/preconditions.ts';
 import { projectOptions, SETTINGS } from '../project/options.ts';
 import { artifactOption } from './artifact-option.ts';
@@ -30,6 +30,7 @@ export function upCommand(idunn: Command, environment: Environment, finish: Fini
       .addOption(new Option('--update-tools', 'take the newest patch of each language and tool').conflicts('at'))
       .addOption(new Option('--allow-root', 'from now on, a container’s root may be the machine’s').conflicts('at'))
       .addOption(allowBreakingOption().conflicts('at'))
+      .addOption(accept)
       .addOption(
         new Option(
           '--new-state',
@@ -79,6 +80,7 @@ export function upCommand(idunn: Command, environment: Environment, finish: Fini
       onlyForOne(
         command,
         'artifact',
+        'accept',
         'allowBreaking',
         'newState',
         'withoutUndo',

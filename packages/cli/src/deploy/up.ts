@@ -181,8 +181,8 @@ export async function deploy(
   };
 
   // A batch cannot carry these options, so the providers must be deployed beforehand.
-  const { allowBreaking, newState, withoutUndo, deployAnyway, look, watch, split } = options;
-  const noBatch = [allowBreaking, newState, withoutUndo, deployAnyway, look, watch, split].some(Boolean);
+  const { accept, allowBreaking, newState, withoutUndo, deployAnyway, look, watch, split } = options;
+  const noBatch = [accept, allowBreaking, newState, withoutUndo, deployAnyway, look, watch, split].some(Boolean);
   const parts = await readParts(context, [target]);
   if (!noBatch && !parts.every(staysAsItIs)) {
     const { upWithParts } = await import('../batches/batch.ts');

@@ -9,7 +9,7 @@ import {
   subjectName,
   targetName,
 } from '../program/arguments.ts';
-import { type Finish, plain, reason, withCommandOptions } from '../program/options.ts';
+import { accept, type Finish, plain, reason, withCommandOptions } from '../program/options.ts';
 
 /** The commands that scale or end a service, or end a fleet. */
 export function downCommands(idunn: Command, environment: Environment, finish: Finish): void {
@@ -51,6 +51,7 @@ export function downCommands(idunn: Command, environment: Environment, finish: F
       .argument('<service>', 'a service', targetName)
       .option('--confirm <name>', 'the service’s name, instead of typing it')
       .option('--delete-state', 'also delete its stores')
+      .addOption(accept)
       .option('--with-parts', 'also remove its servers and other parts, without being asked')
       .option('--backup', 'take it down and back up its data first')
       .option('--no-backup', 'do not offer a backup')

@@ -8,6 +8,7 @@ import type {
 } from '@idunn/client';
 import { isSplitInForce } from '@idunn/client/words';
 import { shellQuoted } from '@idunn/install/shell';
+import { acceptFlags } from '@idunn/kernel';
 import { type Context } from '../context.ts';
 import type { PreconditionOptions } from '../program/preconditions.ts';
 import { duration } from '../render/format.ts';
@@ -19,6 +20,8 @@ import { type Reporter, type ReportKind, reporterFor } from './reporter.ts';
 export interface FollowOptions extends PreconditionOptions {
   /** Why the command is given. */
   readonly reason?: string;
+  /** The consents that the request carries. */
+  readonly accept?: readonly string[];
   /** Return once the command is durable, without following it. */
   readonly detach?: boolean;
   /** Follow for at most this many seconds. */
@@ -137,7 +140,8 @@ function leave(
     server?.idunn ?? (located.by === '--socket' ? `idunn --socket ${shellQuoted(located.directory)}` : 'idunn');
   const { expect } = request;
   const guards = expect === undefined ? '' : ` --if-generation ${expect.generation} --if-state ${expect.stateVersion}`;
-  const again = `${request.kind} ${about}${repeatFlags(request)}${guards} --operation-id ${request.operationId}`;
+  const consents = 'accept' in request ? ` ${acceptFlags(request.accept)}` : '';
+  const again = `${request.kind} ${about}${repeatFlags(request)}${consents}${guards} --operation-id ${request.operationId}`;
   if (json) printJson(environment, stillGoing(target, transaction, environment.nowMs()));
   else {
     environment.err.write(

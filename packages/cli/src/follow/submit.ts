@@ -6,7 +6,7 @@ import {
   type RefusalAnswer,
 } from '@idunn/client';
 import { trialIn } from '@idunn/client/steps';
-import { pause } from '@idunn/kernel';
+import { pause, type Question, questionsOf, unanswered } from '@idunn/kernel';
 import { snapshotFindings } from '@idunn/schemas/traits';
 import { awaitCertificates } from '../certificates/certificate.ts';
 import { type Context, refuse, withSuggestion } from '../context.ts';
@@ -23,13 +23,48 @@ import { showsStages } from './reporter.ts';
 
 /**
  * Submits one command and follows its transaction. Repeating an operation id follows the original transaction (F24).
- * `onRefusal` maps refusal codes to handlers, which run instead of printing the refusal.
+ * `onRefusal` maps refusal codes to handlers, which run instead of printing the refusal. If the command ends with
+ * questions, a person at a terminal answers them, and the command runs again with those consents.
  */
 export async function run(
   context: Context,
   request: CommandRequest,
   options: FollowOptions,
-  onRefusal: Readonly<Record<string, (why: RefusalAnswer) => Promise<number>>> = {},
+  onRefusal: RefusalHandlers = {},
+): Promise<number> {
+  if (!takesConsent(request)) return runOnce(context, request, options, onRefusal, () => undefined);
+  const accept = [...(request.accept ?? []), ...(options.accept ?? [])];
+  let questions: readonly Question[] = [];
+  const exit = await runOnce(
+    context,
+    { ...request, ...(accept.length > 0 && { accept }) },
+    options,
+    onRefusal,
+    (why) => {
+      questions = unanswered(questionsOf(why), accept);
+    },
+  );
+  if (questions.length === 0) return exit;
+  const given = await (await import('./consent.ts')).askConsent(context, questions, options);
+  if (given === null) return exit;
+  // The preconditions have passed once, and the failed attempt has raised the state's version.
+  const { expect: _expect, ...again } = { ...request, operationId: context.environment.freshId('op') };
+  return run(context, again, { ...options, accept: [...(options.accept ?? []), ...given] }, onRefusal);
+}
+
+type RefusalHandlers = Readonly<Record<string, (why: RefusalAnswer) => Promise<number>>>;
+
+const takesConsent = (
+  request: CommandRequest,
+): request is Extract<CommandRequest, { kind: 'up' | 'rollback' | 'restore' | 'remove' }> =>
+  ['up', 'rollback', 'restore', 'remove'].includes(request.kind);
+
+async function runOnce(
+  context: Context,
+  request: CommandRequest,
+  options: FollowOptions,
+  onRefusal: RefusalHandlers,
+  onFailure: (why: RefusalAnswer) => void,
 ): Promise<number> {
   const { environment, client } = context;
   const leftOutNote = request.kind === 'up' && request.ref === null ? leftOut(context, [request.target]) : '';
@@ -37,6 +72,7 @@ export async function run(
   const receipt = await askUntilAnswered(context, request.operationId, () => client.command(body));
   if (!receipt.ok) {
     const why = receipt.refusal;
+    onFailure(why);
     return onRefusal[why.code]?.(why) ?? reject(context, 'target' in request ? request.target : null, why);
   }
 
@@ -52,6 +88,7 @@ export async function run(
     const findings = snapshotFindings(event.migration);
     hasWarned = findings !== undefined && event.warnings !== undefined;
     isFirstOfProject = trialIn(event.migration) === 'no data' || findings?.movesFrom !== undefined;
+    if (event.refusal) onFailure(event.refusal);
     options.onOutcome?.(event);
   };
   const accepted = { request: body, target, transaction };

@@ -30,7 +30,8 @@ export async function look(context: Context, target: string, options: UpOptions)
   if (choice.ok && choice.value === 'discard') return discard(context, target, waiting.value, options);
   if (choice.ok && choice.value === 'go-live') {
     // The question has named the finding, so the answer overrides it.
-    const anyway = waiting.value.stoppedBy !== undefined && ({ deployAnyway: true } as const);
+    const { needs, stoppedBy } = waiting.value;
+    const anyway = needs ? { accept: needs } : stoppedBy !== undefined && ({ deployAnyway: true } as const);
     // The id and the preconditions belonged to the first of the two deployments.
     const { operationId: _id, ifGeneration: _generation, ifState: _state, ...asked } = options;
     return goLive(context, target, waiting.value, { ...asked, ...anyway });

@@ -1,4 +1,5 @@
 import type { LookAddress, OutcomeEvent, TargetStatus, WaitingStatus } from '@idunn/client';
+import { acceptFlags } from '@idunn/kernel';
 import type { Context } from '../context.ts';
 import { ago } from '../render/format.ts';
 import { printable } from '../render/print.ts';
@@ -30,6 +31,9 @@ export function addressLines(
   ];
 }
 
+const overruling = ({ needs, stoppedBy }: WaitingStatus): string =>
+  needs ? ` ${acceptFlags(needs)}` : stoppedBy === undefined ? '' : ' --deploy-anyway';
+
 export function waitingAdvice({ server }: Pick<Context, 'server'>, target: string, waiting: WaitingStatus): string[] {
   const up = `${server?.idunn ?? 'idunn'} up ${target}`;
   // A newer version may wait by the time that the user decides.
@@ -37,7 +41,7 @@ export function waitingAdvice({ server }: Pick<Context, 'server'>, target: strin
   return [
     `${target} at ${commitOf(waiting.revision)} still waits, and the live version stays as it is.`,
     `  look again:  ${up} --look`,
-    `  go live:     ${up} --go-live ${ref}${waiting.stoppedBy === undefined ? '' : ' --deploy-anyway'}`,
+    `  go live:     ${up} --go-live ${ref}${overruling(waiting)}`,
     `  discard it:  ${up} --discard ${ref}`,
   ];
 }
@@ -45,11 +49,13 @@ export function waitingAdvice({ server }: Pick<Context, 'server'>, target: strin
 /** For `idunn status`. */
 export function waitingLines({ target, waiting }: TargetStatus, nowMs: number, style: Style): string[] {
   if (waiting === undefined) return [];
-  const { revision, commitSubject, reason = commitSubject, since, stoppedBy, copy } = waiting;
+  const { revision, commitSubject, reason = commitSubject, since, stoppedBy, needs, copy } = waiting;
   const what = [commitOf(revision), reason && `(${printable(reason)})`].filter(Boolean).join(' ');
   return [
-    `${style.note('waits for a look:')} ${what}, prepared ${ago(since, nowMs)}${copy ? `; its copy is ${copy}` : ''}`,
-    ...(stoppedBy === undefined ? [] : [`  The rehearsal would have stopped it: ${printable(stoppedBy)}`]),
-    `  Run idunn up ${target} with --look, --go-live or --discard.`,
+    `${style.note(needs ? 'waits for consent:' : 'waits for a look:')} ${what}, prepared ${ago(since, nowMs)}${copy ? `; its copy is ${copy}` : ''}`,
+    ...(stoppedBy === undefined
+      ? []
+      : [`  ${needs ? '' : 'The rehearsal would have stopped it: '}${printable(stoppedBy)}`]),
+    `  Run idunn up ${target} with --look, --go-live${needs ? printable(overruling(waiting)) : ''} or --discard.`,
   ];
 }

@@ -18,6 +18,11 @@ export const timeout = new Option(
 export const plain = new Option('--plain', 'print a plain line for each phase, even on a terminal');
 export const verbose = new Option('--verbose', 'also show Idunn’s internal details');
 
+export const accept = new Option(
+  '--accept <consent>',
+  'consent to the one loss or risk that a question named; may be repeated',
+).argParser((consent, earlier: readonly string[] | undefined) => [...(earlier ?? []), consent]);
+
 /** Adds the options of every command that asks for a transaction and follows it. */
 export const withTransactionOptions = (command: Command): Command =>
   (command.options.includes(verbose) ? command : command.addOption(verbose))

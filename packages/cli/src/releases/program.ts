@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { packageCommands } from '../packages/program.ts';
 import { retainedName, targetName } from '../program/arguments.ts';
-import { allowBreakingOption, type Finish, verbose, withCommandOptions } from '../program/options.ts';
+import { accept, allowBreakingOption, type Finish, verbose, withCommandOptions } from '../program/options.ts';
 import { buildStatusCommands } from './build-status-program.ts';
 
 export function releaseCommands(idunn: Command, environment: Environment, finish: Finish): void {
@@ -17,6 +17,7 @@ export function releaseCommands(idunn: Command, environment: Environment, finish
         retainedName,
       )
       .addOption(allowBreakingOption())
+      .addOption(accept)
       .addOption(verbose),
   ).action(async (target: string, _options, command: Command) => {
     const { rollback } = await import('../deploy/rollback.ts');

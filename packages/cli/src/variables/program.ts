@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { retainedName, targetName } from '../program/arguments.ts';
-import { detach, type Finish, plain, reason, timeout, verbose } from '../program/options.ts';
+import { accept, detach, type Finish, plain, reason, timeout, verbose } from '../program/options.ts';
 import type * as Commands from './env.ts';
 
 const EXAMPLES = `
@@ -26,6 +26,7 @@ const withChangeOptions = (command: Command): Command =>
       '--force',
       'also change a variable that Idunn fills in or that is shared, or unset one that the recipe requires',
     )
+    .addOption(accept)
     .addOption(reason)
     .addOption(detach)
     .addOption(timeout)

@@ -84,6 +84,7 @@ const TITLES: Readonly<Record<string, string>> = {
   'link.added': 'Linked to {name}',
   'link.removed': 'Removed the link {name}',
   'network.shared': 'Shared the network {name}',
+  'consent.given': 'Accepted {consent}',
   'domain.added': 'Added the domain {name}',
   'domain.removed': 'Removed the domain {name}',
   'job.added': 'Added the job {job}',

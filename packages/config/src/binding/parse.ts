@@ -3,6 +3,7 @@ import { type Document, isFault, parseWithDefaults } from '../document/document.
 import { refusedFaults } from '../document/fault.ts';
 import { parseSections } from '../document/sections.ts';
 import { checkCompose, withProjectDefaults } from '../project/binding.ts';
+import { withoutTopLevel } from '../toml/lines.ts';
 import { checkBinding } from './checks.ts';
 import { checkForge } from './forge.ts';
 import { checkPoll, checkWatchPaths, withPushPolling } from './poll.ts';
@@ -14,7 +15,7 @@ import { checkSharedVariables } from './shared-variables.ts';
 export interface BindingDocument {
   readonly binding: Binding;
   readonly document: Document;
-  /** SHA-256 over the exact bytes. */
+  /** SHA-256 over the exact bytes, except for `accept`: a consent must not outdate the version that waits for it. */
   readonly digest: Digest;
 }
 
@@ -34,5 +35,6 @@ export function parseBinding(source: string | Uint8Array, file: string): Outcome
   ];
   if (all.length > 0) return refusedFaults(all);
   const binding = withProjectDefaults(withServerGrants(withPushPolling(sections as Binding), document), document);
-  return ok({ binding, document, digest: digestBytes(source) });
+  const digest = digestBytes(binding.accept === undefined ? source : withoutTopLevel(document.text, 'accept'));
+  return ok({ binding, document, digest });
 }

@@ -104,6 +104,7 @@ export async function wireEngine(
       secrets: context.secrets.previous,
       isResuming: (target) => drivers.moves.isResuming(target),
       boundJobs: boundJobsPort(fleet),
+      consents: (target) => fleet.last.fleet.bindings.get(target)?.binding.accept ?? [],
       async planWarning(plan, retained, ...rest) {
         const binding = fleet.last.fleet.bindings.get(plan.target)?.binding;
         const warnings = [

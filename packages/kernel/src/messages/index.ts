@@ -1,3 +1,4 @@
+export { isLasting, needsOperator, type Question, questionsOf } from '../consent.ts';
 export { COPY_STEP, type Subcode, subcode, type WaitCode, type WaitFacts } from './codes.ts';
 export { missingVariablesOf, subcodeOf, unknownNameOf, waitFacts } from './facts.ts';
 export {

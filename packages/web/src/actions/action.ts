@@ -1,5 +1,5 @@
 import type { TargetStatus, WaitingStatus } from '@idunn/client';
-import { short } from '@idunn/client/words';
+import { needsOperator, type Question, short } from '@idunn/client/words';
 
 export type Action =
   /**
@@ -18,6 +18,13 @@ export type Action =
   | { readonly kind: 'restart' | 'scale' | 'down' | 'maintenance' | 'end-maintenance'; readonly target: string }
   /** `waiting` is the version that the user saw, so that a newer one is never taken in its place. */
   | { readonly kind: 'go-live' | 'discard'; readonly target: string; readonly waiting: WaitingStatus }
+  /** Sends a command again, with consent to the questions that it has ended with. */
+  | {
+      readonly kind: 'consent';
+      readonly target: string;
+      readonly command: Readonly<Record<string, unknown>>;
+      readonly questions: readonly Question[];
+    }
   /** `to` names the release to roll back to. The default is the previous release. */
   | { readonly kind: 'rollback'; readonly target: string; readonly to?: string }
   | { readonly kind: 'cancel' | 'expire'; readonly target: string; readonly transaction: string }
@@ -44,6 +51,7 @@ const LABELS = {
   up: 'Deploy',
   'go-live': 'Go live',
   discard: 'Discard',
+  consent: 'Accept and go on',
   rollback: 'Roll back',
   restart: 'Restart',
   scale: 'Scale',
@@ -90,8 +98,11 @@ export const startOf = ({ target, down, data }: TargetStatus): Action | null =>
  * The service whose developers may take the action, or `undefined` if only an operator may. Developers may not clear a
  * freeze or hold, which an operator may have set. Nor may they advance a rollout past the operator's policy.
  */
-export const scopeOf = (action: Action): string | undefined =>
-  action.kind === 'advance' || ('verb' in action && action.verb === 'clear') ? undefined : (action.target ?? undefined);
+export function scopeOf(action: Action): string | undefined {
+  if (action.kind === 'advance' || ('verb' in action && action.verb === 'clear')) return undefined;
+  if (action.kind === 'consent' && needsOperator(action.questions.map(({ consent }) => consent))) return undefined;
+  return action.kind === 'go-live' && needsOperator(action.waiting.needs) ? undefined : (action.target ?? undefined);
+}
 
 export function subjectOf(action: Action): string {
   if ('build' in action) return `build ${short(action.build)}`;

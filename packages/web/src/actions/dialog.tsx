@@ -1,3 +1,4 @@
+import { noteSent } from './sent.ts';
 import './actions.css';
 import type { BatchAnswer, OperationReceiptAnswer, RefusalAnswer, StopChangeAnswer } from '@idunn/client';
 import { type FormEvent, type ReactNode, useEffect, useRef, useState } from 'react';
@@ -60,6 +61,7 @@ export function Dialog({ action, order, isRisky = false, onClose, children }: Di
     setUncertain(!answer.ok && UNCERTAIN.has(answer.refusal.code) ? request : null);
     if (!answer.ok) return;
     const { value } = answer;
+    if ('transaction' in value) noteSent(value.transaction, request.body);
     // The user has closed the dialog meanwhile.
     if (dialog.current === null) return;
     if ('transaction' in value) navigate(`/services/${target}?transaction=${value.transaction}`);

@@ -1,10 +1,12 @@
 // Chooses the dialog for each action, and defines the simpler dialogs.
+
 import { nameOfActor } from '@idunn/client/timeline';
 import { HOLD_IN_CLUSTER } from '@idunn/client/words';
 import { useState } from 'react';
 import { Ago } from '../components/index.ts';
 import { useTarget, useTargets } from '../live/index.ts';
 import type { ActionOf } from './action.ts';
+import { Consent } from './consent.tsx';
 import { RERUNS_MIGRATION } from './consequences.ts';
 import { Dialog, type FormProps } from './dialog.tsx';
 import { KeepBack } from './keep-back.tsx';
@@ -42,6 +44,7 @@ export default function ActionDialog({ action, onClose }: FormProps) {
   if (kind === 'up') return <Deploy action={{ ...action, kind }} onClose={onClose} />;
   if (kind === 'rollback') return <Rollback action={action} onClose={onClose} />;
   if (kind === 'go-live' || kind === 'discard') return <DecideWaiting action={action} onClose={onClose} />;
+  if (kind === 'consent') return <Consent action={action} onClose={onClose} />;
   if (kind === 'scale') return <Scale action={{ ...action, kind }} onClose={onClose} />;
   if (kind === 'pause' || kind === 'resume' || kind === 'advance' || kind === 'abort') {
     return <Steer action={{ ...action, kind }} onClose={onClose} />;

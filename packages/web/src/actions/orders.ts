@@ -35,12 +35,33 @@ export function lookOrder(target: string, commit: string, noCache: boolean): Ord
 }
 
 export function waitingOrder({ kind, target, waiting }: ActionOf<'go-live' | 'discard'>): Order {
-  const { release, replaces, ref, stoppedBy } = waiting;
+  const { release, replaces, ref, stoppedBy, needs } = waiting;
   const words = ['up', target, `--${kind}`];
   if (kind === 'discard') return { path: `/v1/targets/${target}/look/discard`, body: { release }, words };
   const body = { kind: 'up', target, ref, goLive: { release, replaces } };
+  if (needs !== undefined) return withConsents({ path: COMMANDS, body, words }, needs);
   if (stoppedBy === undefined) return { path: COMMANDS, body, words };
   return { path: COMMANDS, body: { ...body, deployAnyway: true }, words: [...words, '--deploy-anyway'] };
+}
+
+function withConsents({ path, body, words }: Order, consents: readonly string[]): Order {
+  const accept = [...((body['accept'] as string[] | undefined) ?? []), ...consents];
+  return { path, body: { ...body, accept }, words: [...words, ...accept.flatMap((consent) => ['--accept', consent])] };
+}
+
+const FLAGS = { ref: '--ref', to: '--to', file: '--from', path: '--path' };
+
+/** The id and the preconditions belonged to the attempt that asked. */
+export function consentOrder({ target, command, questions }: ActionOf<'consent'>): Order {
+  const { operationId: _id, expect: _expect, ...body } = command;
+  const flags = Object.entries(FLAGS).flatMap(([key, flag]) =>
+    typeof body[key] === 'string' ? [flag, body[key]] : [],
+  );
+  const order = { path: COMMANDS, body, words: [String(body['kind']), target, ...flags] };
+  return withConsents(
+    order,
+    questions.map(({ consent }) => consent),
+  );
 }
 
 /** Pins the release, because "the previous one" changes with each admission. */

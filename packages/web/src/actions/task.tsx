@@ -5,6 +5,8 @@ import { after } from '../clock.ts';
 import { newOperationId, UNCERTAIN } from '../components/form.tsx';
 import { Refusal } from '../components/index.ts';
 import { markSeen, showTask, type TaskState } from '../components/tasks.ts';
+import { ActionButton } from './action-button.tsx';
+import { consentAction, noteSent } from './sent.ts';
 
 export { type TaskState, useTask } from '../components/tasks.ts';
 
@@ -37,6 +39,11 @@ export function TaskNotice({ task }: { readonly task: TaskState | undefined }) {
     <div className="stack" role="status">
       <p className={`notice ${task.tone}`}>{task.text}</p>
       {task.refusal && <Refusal refusal={task.refusal} />}
+      {task.consent && (
+        <div className="row">
+          <ActionButton action={task.consent} small />
+        </div>
+      )}
     </div>
   );
 }
@@ -44,7 +51,7 @@ export function TaskNotice({ task }: { readonly task: TaskState | undefined }) {
 const pause = (): Promise<void> => new Promise((resolve) => void after(LOOK_AGAIN_MS, resolve));
 
 /** A command's result. On a failure, `isOpen` means that the command may still take effect, or has done so in part. */
-type CommandEnd = Answer<TransactionAnswer> & { readonly isOpen?: boolean };
+type CommandEnd = Answer<TransactionAnswer> & Pick<TaskState, 'consent'> & { readonly isOpen?: boolean };
 
 /** Sends a command, and waits for its end. */
 export async function runCommand(command: object): Promise<CommandEnd> {
@@ -55,7 +62,9 @@ export async function runCommand(command: object): Promise<CommandEnd> {
     if (attempt === SEND_ATTEMPTS) return { ...receipt, isOpen: true };
     receipt = await pause().then(send);
   }
-  return receipt.ok ? awaitTransaction(receipt.value.transaction) : receipt;
+  if (receipt.ok) noteSent(receipt.value.transaction, body);
+  const end = receipt.ok ? await awaitTransaction(receipt.value.transaction) : receipt;
+  return end.ok ? end : { ...end, consent: consentAction(body, end.refusal) };
 }
 
 export async function awaitTransaction(id: string): Promise<CommandEnd> {

@@ -12,7 +12,9 @@ export function DecideWaiting({ action, onClose }: FormProps<ActionOf<'go-live' 
     <Dialog action={action} order={waitingOrder(action)} isRisky={isRisky} onClose={onClose}>
       {isRisky && (
         <p className="notice warn">
-          <Prose text={`The rehearsal would have stopped this version: ${waiting.stoppedBy}`} />
+          <Prose
+            text={`${waiting.needs ? '' : 'The rehearsal would have stopped this version: '}${waiting.stoppedBy}`}
+          />
         </p>
       )}
       {kind === 'go-live' ? (

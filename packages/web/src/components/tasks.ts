@@ -1,11 +1,14 @@
 import type { RefusalAnswer } from '@idunn/client';
 import { useSyncExternalStore } from 'react';
+import type { ActionOf } from '../actions/action.ts';
 
 /** The progress or outcome of a task that takes several requests. `tone` is `info` while the task runs. */
 export interface TaskState {
   readonly tone: 'info' | 'good' | 'warn' | 'bad';
   readonly text: string;
   readonly refusal?: RefusalAnswer;
+  /** Repeats the command, with consent to the refusal's questions. */
+  readonly consent?: ActionOf<'consent'> | undefined;
 }
 
 const tasks = new Map<string, TaskState>();

@@ -1,18 +1,19 @@
-// A deployment that ends after its rehearsal, so that a person can look at it, and the one that then takes it live.
+// A deployment that ends after its rehearsal, so that a person can look at it or answer its questions, and the one
+// that then takes it live.
 
 import type { Plan } from '@idunn/config';
-import { type Refusal, refusal } from '@idunn/kernel';
+import { questionsOf, type Refusal, refusal } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import type { ReplaySummary } from '../../ports/replay-port.ts';
 import type { Deployable } from '../../records/replica.ts';
-import { requesterIn } from '../../records/requester.ts';
+import { isUnattended, requesterIn } from '../../records/requester.ts';
 import { lastServed, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { FINDING_CHARACTERS, type WaitingVersion } from '../../records/waiting.ts';
 import { withCandidate } from '../checks/retention.ts';
-import { conclude, enter, type Persist, resultAbout } from '../steps/decision.ts';
+import { conclude, type Decision, enter, type Persist, resultAbout } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
-import { type FallibleSteps, fail, type Steps } from '../steps/steps.ts';
+import { decideBy, type FallibleSteps, fail, type Steps } from '../steps/steps.ts';
 
 export const asksForLook = ({ request }: Pick<TransactionRecord, 'request'>): boolean =>
   request.kind === 'up' && request.look === true;
@@ -38,16 +39,42 @@ export function* endIfWaiting(tx: TransactionRecord, { target: { waiting } }: De
   if (asksForLook(tx) && waiting !== undefined) yield conclude(tx.state, 'done', resultAbout(waiting.subject, null));
 }
 
-/** Ends the deployment, and records in the same write that its release waits (I6). */
+/** Ends a look, and records in the same write that its release waits (I6). */
 export function* endForLook(
   tx: TransactionRecord,
   e: DeployEvidence,
   subject: Deployable,
   replayed: ReplaySummary | null,
 ): FallibleSteps {
+  if (!asksForLook(tx)) return;
+  if (tx.migration?.kind === 'fresh-root') yield fail(noLook(tx.target, 'it would begin with new data'));
+  yield* endWaiting(tx, e, subject, replayed ?? {});
+}
+
+/** Makes a version that meets a question wait, if nobody is there to answer. Passes on every other decision. */
+export function* waitIfAsked(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  subject: Deployable | null,
+  steps: FallibleSteps<Decision>,
+): FallibleSteps<Decision> {
+  const next = decideBy(steps);
+  if (next.kind !== 'failure') return next;
+  const needs = questionsOf(next.why).map(({ consent }) => consent);
+  if (subject !== null && needs.length > 0 && isUnattended(tx))
+    yield* endWaiting(tx, e, subject, { stoppedBy: next.why.reason, needs });
+  return yield next;
+}
+
+/** Returns if no version has served, because a waiting version needs one that it replaces. */
+function* endWaiting(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  subject: Deployable,
+  { note, warnings = [], stoppedBy, needs }: Partial<ReplaySummary> & Pick<WaitingVersion, 'needs'>,
+): Steps {
   const [{ request, migration }, live] = [tx, lastServed(e.target)];
-  if (request.kind !== 'up' || request.look !== true || live === null) return;
-  if (migration?.kind === 'fresh-root') yield fail(noLook(tx.target, 'it would begin with new data'));
+  if (request.kind !== 'up' || live === null) return;
   const waiting: WaitingVersion = {
     subject,
     replaces: live.release,
@@ -56,11 +83,11 @@ export function* endForLook(
     ...requesterIn(tx),
     since: e.now,
     ...(migration && { migration: { from: migration.from, migrations: migration.migrations } }),
-    ...(replayed?.stoppedBy && { stoppedBy: replayed.stoppedBy.slice(0, FINDING_CHARACTERS) }),
+    ...(stoppedBy && { stoppedBy: stoppedBy.slice(0, FINDING_CHARACTERS) }),
+    ...(needs && { needs }),
   };
-  const entered = [{ phase: 'complete', ...(replayed?.note && { note: replayed.note }) }] as const;
-  const changes = { entered, target: { waiting }, warnings: replayed?.warnings ?? [] };
-  yield conclude({ phase: 'complete' }, 'done', resultAbout(subject, null), changes);
+  const entered = [{ phase: 'complete', ...(note && { note }) }] as const;
+  yield conclude({ phase: 'complete' }, 'done', resultAbout(subject, null), { entered, target: { waiting }, warnings });
 }
 
 /** The version that the request takes live, or `null` for any other deployment. Fails if it no longer waits. */

@@ -2,6 +2,7 @@ import { refusedCell } from '@idunn/config';
 import {
   canonicalJson,
   type HistoryDraft,
+  isLasting,
   type Moment,
   type Mutation,
   moment,
@@ -161,6 +162,11 @@ async function whyQueueClosed(
   return refusal('target-being-removed', `${last.value.id} is removing ${target}.`);
 }
 
+const withConsents = (ports: FleetPorts, command: Command): Command => ({
+  ...command,
+  accept: [...new Set([...(command.accept ?? []), ...(ports.consents?.(targetOf(command.target)) ?? [])])],
+});
+
 async function accept(
   context: IntakeContext,
   command: Command,
@@ -171,7 +177,7 @@ async function accept(
   const now = moment(ports.clock);
   const transaction = ports.ids.fresh('tx');
   const intake = { transaction, machine: target.machine, ahead: await aheadOf(journal, target), now };
-  const { operation, history, ...records } = commandRecords(command, intake);
+  const { operation, history, ...records } = commandRecords(withConsents(ports, command), intake);
   const queued = { ...target, queue: [...target.queue, transaction] };
   const mutations = [
     ...(await withReplacedDesired(journal, command, records.mutations)),
@@ -228,8 +234,10 @@ async function queueParts(
       file,
       operationId: command.operationId,
       ...requesterIn(command),
+      ...(command.accept && { accept: command.accept }),
     } as const;
-    const records = commandRecords(partCommand, { transaction, machine: record.machine, ahead: [], now });
+    const intake = { transaction, machine: record.machine, ahead: [], now };
+    const records = commandRecords(withConsents(ports, partCommand), intake);
     mutations.push(
       ...records.mutations.filter(({ key }) => key.kind !== 'operation'),
       put('target', target, { ...record, queue: [...record.queue, transaction] }, stored?.generation ?? 'absent'),
@@ -294,8 +302,11 @@ export function repeated(
   { value, generation }: Versioned<OperationRecord>,
   submitted: SubmittedRequest,
 ): Outcome<OperationReceipt> {
-  const fingerprint = ({ request, target, actor, tenant, expect }: SubmittedRequest): string =>
-    canonicalJson({ ...request, of: target, by: roleOf(actor), tenant, expect: expect ?? null });
+  const fingerprint = ({ request, target, actor, tenant, expect }: SubmittedRequest): string => {
+    // The record also has the binding's consents, which the requester has not sent.
+    const accept = 'accept' in request ? request.accept.filter((consent) => !isLasting(consent)) : [];
+    return canonicalJson({ ...request, accept, of: target, by: roleOf(actor), tenant, expect: expect ?? null });
+  };
   if (fingerprint(submitted) === fingerprint(value)) return ok(receiptOf(value, generation, true));
   // Do not reveal the name of another tenant's target.
   const where = submitted.tenant === value.tenant ? ` on ${value.target}` : '';

@@ -3,7 +3,7 @@ import type { WaitingVersion } from '../../records/waiting.ts';
 import type { TargetView } from '../target-api.ts';
 
 export function waitingView(waiting: WaitingVersion, plan: Plan | null): NonNullable<TargetView['waiting']> {
-  const { subject, replaces, transaction, actor, reason, since, stoppedBy } = waiting;
+  const { subject, replaces, transaction, actor, reason, since, stoppedBy, needs } = waiting;
   return {
     release: subject.release,
     replaces,
@@ -14,5 +14,6 @@ export function waitingView(waiting: WaitingVersion, plan: Plan | null): NonNull
     ...(reason !== undefined && { reason }),
     since: new Date(since.wallMs).toISOString(),
     ...(stoppedBy !== undefined && { stoppedBy }),
+    ...(needs && { needs: [...needs] }),
   };
 }

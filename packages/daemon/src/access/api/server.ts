@@ -4,6 +4,7 @@ import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import { subcode } from '@idunn/kernel/messages';
 import { PROGRESS_HEADER } from '@idunn/schemas/answer';
 import { type FastifyBaseLogger, type FastifyInstance, type FastifyReply, fastify, LogController } from 'fastify';
+import { storeConsents } from '../../apps/consents.ts';
 import { domainRoutes } from '../../apps/domains/routes.ts';
 import { execRoutes } from '../../apps/exec/routes.ts';
 import { terminalRoutes } from '../../apps/exec/terminal-routes.ts';
@@ -157,6 +158,9 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
       const pageRefusal = await whyNotFromPage(parts.drafting.context, command);
       if (pageRefusal !== null) return refused(pageRefusal);
     }
+
+    const consented = 'accept' in command ? await storeConsents(parts, command) : null;
+    if (consented?.ok === false) return consented;
 
     const previousRelease = command.kind === 'rollback' && (await fetchPrevious(parts, command));
     if (previousRelease && !previousRelease.ok) return previousRelease;

@@ -1,7 +1,7 @@
 // Decides which API calls a session of the dashboard may make, and which role each call needs.
 
 import type { PageRole } from '@idunn/client';
-import { isTimelyOperationId, type Refusal, refusal } from '@idunn/kernel';
+import { isTimelyOperationId, needsOperator, type Refusal, refusal } from '@idunn/kernel';
 import { isOfferedLogin } from '../../apps/certificates/dns-providers.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -50,11 +50,9 @@ const roleForOwnBackup = (request: Routed): RequiredRole =>
 /** The role that a restore needs. An app's steward may not restore a part that another app uses too. */
 function roleForRestore(request: Routed): RequiredRole {
   const role = roleForBackup(request);
-  return role !== null &&
-    'withParts' in request.body &&
-    request.coversAllParts?.(String(request.body['target'])) !== true
-    ? 'operate'
-    : role;
+  const { body } = request;
+  const hasOthersParts = 'withParts' in body && request.coversAllParts?.(String(body['target'])) !== true;
+  return role !== null && (hasOthersParts || needsOperator(body['accept'])) ? 'operate' : role;
 }
 
 /** Every route that a session may call, and the role that it needs. All else is refused. */
@@ -254,10 +252,10 @@ async function roleForCommand(request: Routed): Promise<RequiredRole> {
     return stewardOf(target?.replace(/~\d+$/, ''));
   }
   if (kind === 'restore')
-    return only('kind operationId target file path withCode withParts reason expect', roleForRestore)(request);
+    return only('kind operationId target file path withCode withParts reason expect accept', roleForRestore)(request);
   if ('newState' in request.body || 'withoutUndo' in request.body || 'triedCommit' in request.body) return null;
   if ('upgradeDatabase' in request.body) return null;
-  const overrules = 'allowBreaking' in request.body || 'split' in request.body;
+  const overrules = 'allowBreaking' in request.body || 'split' in request.body || needsOperator(request.body['accept']);
   if (kind === 'takeover' || (overrules && isOneOf(kind, 'up', 'rollback'))) {
     return bringsArtifacts(request.body) ? null : 'operate';
   }

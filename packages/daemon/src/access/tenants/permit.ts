@@ -1,6 +1,6 @@
 // Decides which API calls a tenant may make, and checks that the tenant owns what each call is about.
 
-import { isTimelyOperationId, type Refusal, refusal } from '@idunn/kernel';
+import { isTimelyOperationId, needsOperator, type Refusal, refusal } from '@idunn/kernel';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -84,6 +84,7 @@ export const TENANT_ROUTES: Readonly<Record<string, (asked: TenantRequest) => Su
     if ('allowBreaking' in asked.body) return null;
     // A split overrules the stages of the operator's policy.
     if ('split' in asked.body) return null;
+    if (needsOperator(asked.body['accept'])) return null;
     return ['up', 'restart', 'rollback', 'scale', 'down'].some((one) => one === kind) ? unlessFetching(asked) : null;
   },
 };

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
-import type { EngineEvent } from '@idunn/authority';
+import { type EngineEvent, TAGS_ACTOR } from '@idunn/authority';
 import type { LookPort } from '@idunn/host';
 import { ok, randomIds } from '@idunn/kernel';
 import { FakeTime } from '@idunn/kernel/testing';
-import { TAGS_ACTOR } from '../../projects/followed-tags/record.ts';
 import type { LookDeps } from './begin.ts';
 import { type LookOpening, Looks } from './looks.ts';
 import { mayReplaceWaiting } from './unattended.ts';

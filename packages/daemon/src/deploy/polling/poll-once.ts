@@ -4,6 +4,7 @@ import {
   flipsOf,
   isStopped,
   keyOf,
+  POLL_ACTOR,
   releaseUp,
   servedSite,
   sleepingArrivalOf,
@@ -69,7 +70,7 @@ export async function pollOnce(deps: PollDeps, binding: Binding, signal: AbortSi
       if (!intended.ok) return intended;
     }
     const news = source.image === undefined ? `a new commit on ${source.ref}` : `a new image for ${source.image}`;
-    const by = { actor: 'poll', tenant: 'local', reason: isRetry ? 'its rollback was a false alarm' : news };
+    const by = { actor: POLL_ACTOR, tenant: 'local', reason: isRetry ? 'its rollback was a false alarm' : news };
     const command = { kind: 'up', target, ref: commit, operationId, ifGeneration: state.generation } as const;
     const receipt = await deps.submit({ ...command, ...by }, signal);
     if (!receipt.ok && receipt.refusal.code === 'intake-uncertain') return ok('busy');

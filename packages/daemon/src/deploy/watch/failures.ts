@@ -1,8 +1,7 @@
-import { type EngineApi, type EngineEvent, recordsOf } from '@idunn/authority';
+import { type EngineApi, type EngineEvent, recordsOf, TAGS_ACTOR } from '@idunn/authority';
 import { errorLineOf, withoutOutput } from '@idunn/client/words';
 import { type RecordStore, type Timers, Turns } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
-import { TAGS_ACTOR } from '../../projects/followed-tags/record.ts';
 import { FAILURE_KIND, type FailureRecord, keyIn } from './record.ts';
 
 /** How long a client has to begin following a command, which may have failed before the client connects. */

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { askedEntry, type EngineApi, type EngineEvent, WHOLE_FLEET } from '@idunn/authority';
+import { askedEntry, type EngineApi, type EngineEvent, TAGS_ACTOR, WHOLE_FLEET } from '@idunn/authority';
 import type { DoctorCheck } from '@idunn/client';
 import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from '../../access/api/deps.ts';
@@ -9,7 +9,6 @@ import type { Drivers } from '../../core/drivers.ts';
 import type { TriedCommits } from '../../deploy/tried-commits.ts';
 import { admittedOf, builtLast } from '../../deploy/verify/dossier.ts';
 import { redactOn } from '../../hosts/machines/redact.ts';
-import { TAGS_ACTOR } from '../../projects/followed-tags/record.ts';
 import { followingTimeOf } from '../../projects/followed-tags/time.ts';
 import { announcer } from './announcer.ts';
 import { appErrorOf } from './app-error.ts';

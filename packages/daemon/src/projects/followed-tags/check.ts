@@ -1,9 +1,9 @@
 // Checks whether the image tags of a Compose project point to newer images, and submits the update.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Command } from '@idunn/authority';
+import { type Command, TAGS_ACTOR } from '@idunn/authority';
 import { type Clock, type Digest, type Ids, type Outcome, ok, risingId } from '@idunn/kernel';
-import { TAGS_ACTOR, type TagsRecord } from './record.ts';
+import { type TagsRecord } from './record.ts';
 
 /** These failures say nothing about the images, so the next check tries them again. */
 const WORTH_RETRYING: ReadonlySet<string> = new Set(['image-unavailable', 'update-not-tried', 'phase-deadline']);

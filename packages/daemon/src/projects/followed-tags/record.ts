@@ -38,6 +38,3 @@ export const TAGS_KIND: RecordKind = {
 };
 
 export const keyOfTags = (target: string): RecordKey => ({ space: TAGS_KIND.space, kind: TAGS_KIND.kind, id: target });
-
-/** The actor that the history names for an automatic update. */
-export const TAGS_ACTOR = 'follow-tags';

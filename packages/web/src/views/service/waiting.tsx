@@ -15,7 +15,7 @@ interface WaitingProps {
 
 /** The version that waits for a look, with the buttons that open its copy and decide about it. */
 export function Waiting({ target, waiting }: WaitingProps) {
-  const { revision, commitSubject, reason, actor, since, transaction, stoppedBy, copy } = waiting;
+  const { revision, commitSubject, reason, actor, since, transaction, stoppedBy, needs, copy } = waiting;
   const may = mayOperate(useSession(), target);
   const [opened, setOpened] = useState<Answer<LookAddress> | 'opening' | null>(null);
   const answer = opened === 'opening' ? null : opened;
@@ -26,7 +26,7 @@ export function Waiting({ target, waiting }: WaitingProps) {
   return (
     <section className="card" aria-label="Waiting version">
       <div className="row spread">
-        <h2>A new version waits for a look</h2>
+        <h2>A new version waits for {needs ? 'your consent' : 'a look'}</h2>
         <span className="row actions">
           {may && (
             <button type="button" className="primary" disabled={opened === 'opening'} onClick={open}>
@@ -46,7 +46,7 @@ export function Waiting({ target, waiting }: WaitingProps) {
       </p>
       {stoppedBy && (
         <p className="notice warn">
-          <Prose text={`The rehearsal would have stopped it: ${stoppedBy}`} />
+          <Prose text={`${needs ? '' : 'The rehearsal would have stopped it: '}${stoppedBy}`} />
         </p>
       )}
       <p className="muted">

@@ -15,6 +15,7 @@ import { stepWords } from '@idunn/schemas/traits';
 import type { ReactNode } from 'react';
 import { actionsIn } from '../../actions/action.ts';
 import { ActionButton } from '../../actions/action-button.tsx';
+import { consentAction, sentIn } from '../../actions/sent.ts';
 import { adviceFor } from '../../components/advice.ts';
 import { Advice, Ago, durationText, Prose, Refusal } from '../../components/index.ts';
 import { mayOperate, useSession } from '../../session.ts';
@@ -26,6 +27,7 @@ import { Report } from './report.tsx';
 import { Steps } from './steps.tsx';
 
 const STARTS_CODE = /^(?:deploy|rollback|restart|continuity|takeover|arrive)$/;
+const ASKED_ADVICE = 'Correct the cause, and try again. If you mean it, accept and go on.';
 const STOPPED_ADVICE = 'Correct the cause, and deploy again. If you expect what the rehearsal saw, deploy anyway.';
 
 interface DeploymentProps {
@@ -52,7 +54,10 @@ export function Deployment({ id, isAlone, isExplained, isOfSettings, children, d
   const words = stepWords(result?.migration);
   const remedy = remedyFor(target, result?.refusal?.remedy ?? '');
   const { override } = Object(result?.refusal?.detail) as { override?: { ref?: string; noCache?: true } };
-  const advice = override ? STOPPED_ADVICE : adviceFor(result?.refusal?.code ?? '', remedy);
+  // Another tab, the command line or a push may have begun a deployment, whose commit is enough to repeat it.
+  const again = tx.kind === 'deploy' ? { kind: 'up', target, ref: tx.revision, ...override } : undefined;
+  const consent = consentAction(sentIn(tx.id) ?? again, result?.refusal);
+  const advice = consent ? ASKED_ADVICE : override ? STOPPED_ADVICE : adviceFor(result?.refusal?.code ?? '', remedy);
   const doing = waitingOn && ordinaryWait(waitingOn);
   const copying = result === null ? copyUnderWay(log) : null;
   const spared: DeploymentStep[] = visitors?.wereUnaffected
@@ -95,9 +100,9 @@ export function Deployment({ id, isAlone, isExplained, isOfSettings, children, d
           <strong>What to do:</strong> <Prose text={advice ?? remedy} /> {likelyCause(result.refusal)}
         </p>
       )}
-      {override && (
+      {(consent ?? override) && (
         <div className="row">
-          <ActionButton action={{ kind: 'up', target, ...override, isForced: true }} small />
+          <ActionButton action={consent ?? { kind: 'up', target, ...override, isForced: true }} small />
         </div>
       )}
       {result === null && (

@@ -1,0 +1,39 @@
+// Stores the lasting consents of a command in its service's binding, so that Idunn asks only once.
+
+import type { Requester } from '@idunn/authority';
+import { inline, withTopLevel } from '@idunn/config/toml';
+import { isLasting, kindOfConsent, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { rewriteBinding } from '@idunn/release';
+import type { ApiParts } from '../access/api/deps.ts';
+import { parseEdited } from './domains/apply.ts';
+import { recordGrant } from './new-service/add.ts';
+
+export async function storeConsents(
+  { drafting }: Pick<ApiParts, 'drafting'>,
+  { target, accept = [], ...by }: Requester & { readonly target: string; readonly accept?: readonly string[] },
+): Promise<Outcome<unknown>> {
+  const unknown = accept.find((consent) => kindOfConsent(consent) === undefined);
+  if (unknown !== undefined) {
+    const remedy = 'Run the command without --accept. If Idunn has a question, it names the consent.';
+    return refused(refusal('request-invalid', `Idunn knows no consent ${JSON.stringify(unknown)}.`, { remedy }));
+  }
+  const lasting = new Set(accept.filter(isLasting));
+  if (lasting.size === 0 || drafting === undefined) return ok(null);
+
+  const { context } = drafting;
+  const reading = await context.fleet.readFor(target);
+  if (!reading.ok) return reading;
+  const bound = reading.value.fleet.bindings.get(target);
+  const stored = bound?.binding.accept ?? [];
+  const added = [...lasting].filter((consent) => !stored.includes(consent));
+  if (bound === undefined || added.length === 0) return ok(null);
+
+  const text = withTopLevel(bound.document.text, 'accept', inline([...stored, ...added]));
+  const edited = parseEdited(drafting, bound, text);
+  if (!edited.ok) return edited;
+  // The history comes first, so that no consent exists without an entry (I6).
+  for (const consent of added)
+    await recordGrant(context, by, { kind: 'consent.given', subject: target, body: { consent } });
+  const written = await rewriteBinding(bound, text);
+  return written.ok ? context.fleet.readFor(target) : written;
+}
