@@ -19,11 +19,13 @@ const QUICK_COPIES = ['undo'];
 /** A short copy may be over before the proof has seen it. */
 const ATTEMPTS = 3;
 const LEAST_WRITES = 100;
+const CONSENT = 'hard-links:uploads';
 const DAMAGE = /migration \d+ has done its damage/;
 
 export const proof: Proof = {
   name: 'large-data',
-  promise: 'Data that fills 60 % of its disk keeps all its safety, also if the disk fills up or the daemon dies.',
+  promise:
+    'Data that fills 60 % of its disk keeps its rehearsals, undos and restores by consent to hard links, also if the disk fills up or the daemon dies.',
   skip: noSite('ext4') || NO_MINIO || NO_RESTIC,
   async run(run) {
     await enterComposeHost();
@@ -59,6 +61,7 @@ async function measure(scope: Scope, { quick, note }: ProofRun): ReturnType<Proo
   const claims: Claim[] = [];
   let faults = 0;
   async function everything(): Promise<true> {
+    claims.push(await consent(stage));
     claims.push(await protection(stage, 'at first'), await undo(stage), await deletedUpload(stage));
     await site.project.must('offsite', 'init', ...access);
     await site.project.must('offsite', 'backup');
@@ -99,6 +102,16 @@ async function measure(scope: Scope, { quick, note }: ProofRun): ReturnType<Proo
       ...claims,
     ],
   };
+}
+
+/** No copy of this much data fits, so Idunn may keep only hard links to it. */
+async function consent(stage: Stage): Promise<Claim> {
+  const { isLive, outcome } = await stage.deploy();
+  const hasAsked = !isLive && outcome.includes(CONSENT);
+  if (!hasAsked) stage.note(outcome);
+  await stage.site.project.must('up', NAME, '--accept', CONSENT);
+  const isEqual = await stage.check('the consent to hard links');
+  return claim('Idunn asked before a deployment relied on hard links', hasAsked && isEqual);
 }
 
 async function protection(stage: Stage, when: string): Promise<Claim> {

@@ -41,14 +41,17 @@ const migratingBy = (line: string) => ({
   ),
 });
 
-/** A live guestbook whose photos fill 60 % of the disk that has its data and its backups. */
-async function withPhotos(t: TestContext, editBinding = (text: string) => text) {
+const CONSENT = 'hard-links:entries';
+const consenting = (binding: string): string => `accept = ["${CONSENT}"]\n${binding}`;
+
+/** A live guestbook whose photos fill 60 % of the disk that has its data and its backups, unless that is larger. */
+async function withPhotos(t: TestContext, editBinding = consenting, diskMb = DISK_MB) {
   let unmount = (): void => {};
   t.after(() => unmount());
   const fleet = await composeFleet(t);
   const disk = join(fleet.directory, 'data');
   await mkdir(disk, { recursive: true });
-  execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${DISK_MB}m,mode=0755`, 'tmpfs', disk]);
+  execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${diskMb}m,mode=0755`, 'tmpfs', disk]);
   unmount = () => void execFileSync('umount', ['--lazy', disk]);
   await fleet.daemon();
   const project = await addProject(fleet, 'guestbook', { ...GUESTBOOK, ...websiteUnless('[ -e /entries/migrated ]') });
@@ -76,6 +79,27 @@ async function withPhotos(t: TestContext, editBinding = (text: string) => text) 
   return { project, binding, addToState, freeMb, log };
 }
 
+test('where one copy fits, no write in place reaches a backup, and a restore needs no second copy', {
+  skip,
+}, async (t) => {
+  // The photos and their copy leave less room than a third one would need.
+  const { project, freeMb } = await withPhotos(t, (text) => text, 1_250);
+  const before = await dataOf(project);
+  await project.commit({ ...migratingBy('touch migrated; rm photos/45; echo new 1<> photos/2'), ...FAILS_LIVE });
+  const failed = await project.idunn('up', 'guestbook');
+  assert.match(failed.err + failed.out, /web exited with code 3/);
+  assert.doesNotMatch(failed.err + failed.out, /not rehearsed|no backup/);
+  assert.equal(await dataOf(project), before);
+
+  assert.doesNotMatch(await project.must('backup', 'guestbook'), /hard links/);
+  const { file } = JSON.parse(await project.must('backup', 'guestbook', '--list', '--json')).backups[0];
+  await inSidecar(project, 'cd /entries; echo bad 1<> photos/3; rm photos/4');
+  await project.must('restore', 'guestbook', '--from', file);
+  assert.equal(await dataOf(project), before);
+  assert.equal((await inSidecar(project, 'stat -c %h /entries/photos/* | sort -u')).trim(), '1');
+  assert.ok((await freeMb()) > 250, 'the snapshot and all backups share one copy');
+});
+
 test('it is rehearsed, undone, backed up, tested and restored without a second copy', { skip }, async (t) => {
   const { project, freeMb } = await withPhotos(t);
   const before = await dataOf(project);
@@ -86,11 +110,11 @@ test('it is rehearsed, undone, backed up, tested and restored without a second c
   assert.doesNotMatch(failed.err + failed.out, /not rehearsed|no backup/);
   assert.deepEqual([await shown(project), await dataOf(project)], ['one: first', before]);
 
-  const described = /hold entries \(\d+(?:\.\d)? MiB in \d+ files\) as hard links.* entries\/photos\/2, and copies/s;
+  const described = /No copy of entries \(\d+(?:\.\d)? MiB in \d+ files\) fits.* entries\/photos\/2, and copies/s;
   for (const command of ['status', 'plan'])
     assert.match((await project.must(command, 'guestbook')).replaceAll(/\s+/g, ' '), described);
 
-  assert.match(await project.must('backup', 'guestbook'), /no independent copy/);
+  assert.match(await project.must('backup', 'guestbook'), /no backup of .* hard links/s);
   const { file } = JSON.parse(await project.must('backup', 'guestbook', '--list', '--json')).backups[0];
   assert.match(file, /_manual\.parts$/);
   assert.match(await project.must('backup', 'guestbook', '--try'), /verified|started/);
@@ -112,12 +136,23 @@ test('it is rehearsed, undone, backed up, tested and restored without a second c
   assert.doesNotMatch(readFileSync('/proc/self/mountinfo', 'utf8'), /idunn-copy/);
 });
 
-test('an older project is linked once it has no room, and needs consent if it edits many files', {
+test('hard links need consent, and more of it if the project edits many files', {
   skip,
 }, async (t) => {
-  const { project, addToState } = await withPhotos(t, (text) => text.replace('link_large_folders = true\n', ''));
+  const { project, addToState } = await withPhotos(t, (text) =>
+    text.replace('[state]\n', '[state]\nlink_large_folders = true\n'),
+  );
   await project.commit(guestbookPage('two'));
-  assert.doesNotMatch(await project.must('up', 'guestbook'), /not rehearsed|no backup/);
+  for (const command of ['up', 'backup']) {
+    const asked = await project.idunn(command, 'guestbook');
+    assert.notEqual(asked.code, 0);
+    assert.match(
+      (asked.err + asked.out).replaceAll(/\s+/g, ' '),
+      /no backup.*offsite init.* --accept hard-links:entries/,
+    );
+  }
+  assert.doesNotMatch(await project.must('up', 'guestbook', '--accept', CONSENT), /not rehearsed|no backup/);
+  await project.must('backup', 'guestbook');
 
   await project.commit(migratingBy('for file in photos/[12]*; do echo new 1<> $$file; done'));
   const before = await dataOf(project);
@@ -150,11 +185,11 @@ test('the packing of a backup stops before it fills the disk of the data', { ski
   const { project, addToState, freeMb, log } = await withPhotos(t);
   await addToState('folders."entries/videos" = "copy"');
   await inSidecar(project, 'rm -r /entries/photos');
-  // Beside the video and the snapshot's copy, the archive would fit with less than the reserve to spare.
+  // Beside the video and the snapshot's copy, the archive would fit, but leave the app no room to grow.
   const videoMb = Math.floor((await freeMb()) / 3) - 5;
   await inSidecar(project, `mkdir /entries/videos; head -c ${videoMb * 1_024 ** 2} /dev/urandom > /entries/videos/1`);
   await project.commit(guestbookPage('two'));
   await project.must('up', 'guestbook');
-  await until(log, (text) => /stopped to protect the running services.*data\/backups/.test(text), { againMs: 500 });
-  assert.ok((await freeMb()) > 100, 'the unfinished archive is deleted');
+  await until(log, (text) => /data\/backups.*of which Idunn leaves \d+ MB for the apps/.test(text), { againMs: 500 });
+  assert.ok((await freeMb()) > 100, 'no part of the archive stays');
 });

@@ -56,7 +56,7 @@ test('data that fits only once is started, deployed at the operator’s risk, an
   const { code, err, out } = await project.idunn('up', 'guestbook');
   assert.notEqual(code, 0);
   assert.match(err + out, SIZES);
-  assert.match(err + out, /idunn up guestbook --without-undo/);
+  assert.match(err + out, /--accept\s+no-undo/);
   assert.equal(await shown(project), 'one: first');
 
   assert.match(await project.must('up', 'guestbook', '--without-undo'), NO_BACKUP);

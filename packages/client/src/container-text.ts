@@ -56,6 +56,8 @@ export const websiteProtection = ({
 export const unprotectedText = (paths: readonly string[]): string =>
   `No backup holds ${paths.join(', ')}: host paths and external volumes are not copied.`;
 
+const OFFSITE_IS_NEEDED = 'A real backup needs an off-site place, which idunn offsite init sets up.';
+
 /** Says how snapshots and local backups hold a large folder, and what they therefore bring back. */
 export function largeFolderText({
   name,
@@ -65,22 +67,24 @@ export function largeFolderText({
   edited,
   isOftenEdited,
 }: DeepReadonly<LargeFolder>): string {
-  if (heldAs === 'copy')
+  if (heldAs === 'copy' && files === 0)
     return isOftenEdited
       ? `${name} is copied, because files such as ${edited[0]} change in place.`
       : `${name} is copied.`;
   const folder = files === 0 ? name : `${name} (${bytes(size)} in ${files} ${files === 1 ? 'file' : 'files'})`;
+  const holders = 'Snapshots, and backups on the same disk,';
   const offsite = 'Only an off-site backup survives the disk.';
-  if (heldAs === 'clone') return `Snapshots, and backups on the same disk, share the blocks of ${folder}. ${offsite}`;
+  if (heldAs === 'copy') return `${holders} share one copy of ${folder}. ${offsite}`;
+  if (heldAs === 'clone') return `${holders} share the blocks of ${folder}. ${offsite}`;
   const more = edited.length > 1 ? ` and ${edited.length - 1} more` : '';
   const inPlace = isOftenEdited
     ? 'The app changes many in place, and the binding accepts that.'
     : `Idunn has seen that of ${edited[0]}${more}, and copies those.`;
   return [
-    `Snapshots, and backups on the same disk, hold ${folder} as hard links.`,
+    `No copy of ${folder} fits on the disk, so Idunn keeps only hard links to it, which are no backup.`,
     'They bring back a deleted or replaced file, but not one that is changed in place.',
     ...(edited.length > 0 ? [inPlace] : []),
-    offsite,
+    OFFSITE_IS_NEEDED,
   ].join(' ');
 }
 
@@ -115,6 +119,10 @@ export const backupLimits = ({ project, linked }: Pick<BackupAnswer, 'project' |
   ...(typeof project?.frozenMs === 'number'
     ? ['It holds what the app had saved to disk, and nothing that was only in memory.']
     : []),
-  ...(linked ? [`It shares ${bytes(linked.bytes)} with the live data, so it is no independent copy.`] : []),
+  ...(linked === undefined || linked.liveBytes === 0
+    ? []
+    : [
+        `It is no backup of ${bytes(linked.liveBytes ?? linked.bytes)} that it holds only as hard links to the live files. ${OFFSITE_IS_NEEDED}`,
+      ]),
   ...(project?.unprotected.length ? [unprotectedText(project.unprotected)] : []),
 ];

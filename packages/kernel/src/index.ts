@@ -139,7 +139,7 @@ export { entriesBeyond, formatOf, lockStore, returnToCopy, saveCopy, undoReturn 
 export { openRecordStore, type SqliteRecordStore } from './store/sqlite/open.ts';
 export { monotonicClock, systemClock } from './system/clock.ts';
 export { namesIn } from './system/directory-names.ts';
-export { freeBytesAt, freeBytesAtSync, freeRoomAt, freeRoomAtSync } from './system/disk-room.ts';
+export { bytesForCopiesAtSync, freeBytesAt, freeBytesAtSync, freeRoomAt, freeRoomAtSync } from './system/disk-room.ts';
 export { findProgram, isExecutable } from './system/find-program.ts';
 export { hashFile } from './system/hash-file.ts';
 export { randomIds } from './system/ids.ts';

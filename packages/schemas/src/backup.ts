@@ -65,8 +65,13 @@ export const backup = z.object({
       frozenMs: z.number().nullable(),
     }),
   ),
-  /** The files that the backup shares with the live data in the directory `root`. `bytes` above is without them. */
-  linked: z.exactOptional(z.object({ files: z.int(), bytes: z.int(), root: z.string() })),
+  /**
+   * The files of large folders, which the backup holds unpacked. `bytes` above is without them. `liveBytes` of them are
+   * hard links to the live data in the directory `root`. Without that figure, all may be.
+   */
+  linked: z.exactOptional(
+    z.object({ files: z.int(), bytes: z.int(), root: z.string(), liveBytes: z.exactOptional(z.int()) }),
+  ),
   /** The app's parts whose data is outside the app's stores. Each names its backup that was taken with this one. */
   parts: z.exactOptional(
     z.array(z.object({ target: z.string(), file: z.string().nullable(), bytes: z.exactOptional(z.int()) })),

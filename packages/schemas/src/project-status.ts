@@ -41,10 +41,10 @@ export const largeFolder = z.object({
   name: z.string(),
   /**
    * How snapshots and local backups hold its files. A `clone` shares only blocks with the live file. A `hard-link` is
-   * the live file, so it keeps a file that is deleted or replaced, but not one that is changed in place.
+   * the live file, so it is no backup of one that is changed in place. Idunn makes those only if no `copy` fits.
    */
   heldAs: z.enum(['hard-link', 'clone', 'copy']),
-  /** The number of the folder's files that the copy links instead of copying them. */
+  /** The number of the folder's files that the snapshot and the backups share with each other. */
   files: z.number(),
   bytes: z.number(),
   /** The first files that were seen changed in place. Since then, they are copied instead of linked. */

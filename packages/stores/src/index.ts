@@ -20,6 +20,7 @@ export { discardFetched, fetchedIn, SNAPSHOT_FACTS, SNAPSHOT_IMAGES } from './ba
 export {
   type BackupFacts,
   type BackupManifest,
+  hasLiveFiles,
   hasSoundDatabases,
   isInside,
   MANIFEST,
@@ -52,7 +53,15 @@ export { outermost } from './copy/stores.ts';
 export { type OverlayUse, orWithoutOverlays } from './copy/trial/fallback.ts';
 export { type ConfinedBy, type OverlaidCopy, unmountBelow, withOverlays } from './copy/trial/overlays.ts';
 export { onTrialCopy, removeTrialCopy, type TrialCopy } from './copy/trial/trial-copy.ts';
-export { lowerLayerOf, mountLayers, removeLinks, setLowerLayer, unmountLayers } from './exact/links/layers.ts';
+export {
+  lowerLayerOf,
+  mountLayers,
+  removeLinks,
+  removeUnshared,
+  setLowerLayer,
+  unmountLayers,
+} from './exact/links/layers.ts';
+export { snapshotIn } from './exact/links/place.ts';
 export { examineMysql } from './mysql/fitness.ts';
 export { withMysql } from './mysql/lease.ts';
 export { createMysqlStore } from './mysql/store.ts';

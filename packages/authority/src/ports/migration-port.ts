@@ -1,5 +1,5 @@
 import type { Plan, RehearsalContract } from '@idunn/config';
-import type { Digest, Evidence, Outcome, Refusal } from '@idunn/kernel';
+import type { Digest, Evidence, Outcome, Question, Refusal } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
 import type { ReleaseProgress } from '@idunn/release';
 import { z } from 'zod';
@@ -128,6 +128,8 @@ export interface MigrationRehearsal extends ReplayedStart {
   readonly undo?: UndoOutlook;
   /** Why the backup before this change would not fit. An older agent refuses the rehearsal instead. */
   readonly noRoomForBackup?: Refusal;
+  /** One question for each folder of which no copy fits, so that the backup would hold only hard links to it. */
+  readonly hardLinked?: readonly Question[];
 }
 
 /**

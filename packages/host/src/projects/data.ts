@@ -7,7 +7,7 @@ import { type Digest, messageOf, type Outcome, restoreSourceOf } from '@idunn/ke
 import { withCopyProgress } from '@idunn/kernel/helper';
 import type { BackupFile, SqliteLease, StorePort } from '@idunn/stores';
 import type { SnapshotRequest, TreeSnapshot } from '@idunn/stores/changes';
-import { directoryFinder, type OpenedBackups } from '../backups/backups.ts';
+import { backupDirectory, directoryFinder, type OpenedBackups } from '../backups/backups.ts';
 import type { WithStateCopy } from '../backups/port.ts';
 import type { LinuxServiceDriver } from '../drivers/port.ts';
 import type { HostOptions } from '../options.ts';
@@ -101,7 +101,12 @@ export function openProjectData(
   });
 
   const backupsOf = (files: DataDriver['backups']): DataDriver['backups'] => ({
-    take: ({ release, ...request }, signal) => takeFrom(storeOf(release), request, signal),
+    async take({ release, ...request }, signal) {
+      const taken = await takeFrom(storeOf(release), request, signal);
+      const directory = backupDirectory(directories, request);
+      if (taken.ok) void (await load()).store.unshareBackups(request.target, request.state.root, directory);
+      return taken;
+    },
     check: (target, request, signal) =>
       reading(target, request.file, signal, () => files.check(target, request, signal)),
     browse: (request, signal) =>

@@ -8,6 +8,6 @@ export { pinSync, type SyncPinned } from '../ownership/pin.ts';
 export { SQLITE_HEADER } from '../ownership/sqlite-header.ts';
 export { removeTree } from '../ownership/tree.ts';
 export { systemClock } from '../system/clock.ts';
-export { freeBytesAt, freeBytesAtSync } from '../system/disk-room.ts';
+export { bytesForCopiesAtSync, freeBytesAt, freeBytesAtSync } from '../system/disk-room.ts';
 export { type FileSystem, hasFileSystem, SHARING_BLOCKS } from '../system/file-system-types.ts';
 export { syncToDisk } from '../system/replace-file.ts';

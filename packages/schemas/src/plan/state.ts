@@ -56,7 +56,7 @@ export const state = z.object({
   /** Which folders a copy of a project's data links, and does not copy. */
   folderLinks: z.exactOptional(
     z.object({
-      /** Whether large folders are linked. Without it, they are only if the disk has no room for a copy. */
+      /** Large folders are linked unless this is false. */
       large: z.exactOptional(z.boolean()),
       /** The operator's choice for single folders, by their names in the compose file. */
       folders: z.exactOptional(z.record(z.string(), z.enum(['link', 'copy']))),

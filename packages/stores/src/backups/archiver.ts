@@ -3,7 +3,8 @@ import { text } from 'node:stream/consumers';
 import { traitsOf } from '@idunn/config/traits';
 import { isErrno, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { placeLinked } from '../exact/links/place.ts';
-import { packExact } from '../exact/pack.ts';
+import { unshareBackups, unshareSetAside } from '../exact/links/unshare.ts';
+import { CHECK_ONLY, packExact } from '../exact/pack.ts';
 import { packExactParts } from '../exact/pack-parts.ts';
 import { unpackExact } from '../exact/unpack.ts';
 import { neutraliseSqlite } from '../scrub/sqlite.ts';
@@ -42,8 +43,16 @@ async function follow(orders: ArchiverOrders): Promise<Outcome<ArchiverResult<Ar
     case 'place-linked':
       return placeLinked(orders).then(ok, (error: unknown) => {
         if (!isErrno(error, 'ENOSPC', 'EDQUOT')) throw error;
-        return refused(refusal('backup-no-space', 'The disk has no room for the links to the backup’s files.'));
+        return refused(refusal('backup-no-space', 'The disk has no room for the files of the backup’s large folders.'));
       });
+    case 'unshare-set-aside':
+      unshareSetAside(orders);
+      return ok('written');
+    case 'unshare-backups':
+      await unshareBackups(orders);
+      return ok('written');
+    case 'check-exact':
+      return ok(await readArchive(orders.file, CHECK_ONLY));
     case 'browse':
       return browseBackup(orders);
     case 'stage-path':

@@ -71,8 +71,13 @@ export const manifestSchema = z.object({
   /** In a scrubbed backup: how many rows each statement has changed. */
   changedRows: z.exactOptional(z.array(z.object({ what: z.string(), rows: z.number().nullable() }))),
   project: z.exactOptional(projectSchema),
-  /** The files that a backup in parts shares with the live data in the state root `root`. */
-  linked: z.exactOptional(z.object({ files: z.int(), bytes: z.int(), root: z.string() })),
+  /**
+   * The files that a backup in parts holds unpacked. `liveBytes` of them are hard links to the live data in the state
+   * root `root`. Without that figure, all may be.
+   */
+  linked: z.exactOptional(
+    z.object({ files: z.int(), bytes: z.int(), root: z.string(), liveBytes: z.exactOptional(z.int()) }),
+  ),
   entries: z.int().nonnegative(),
   contentBytes: z.int().nonnegative(),
   /** How many of the content bytes are holes in sparse files, which need no space. */
@@ -83,6 +88,10 @@ export const manifestSchema = z.object({
 export type BackupManifest = z.infer<typeof manifestSchema>;
 export type Content = Pick<BackupManifest, 'entries' | 'contentBytes' | 'digest'>;
 export type BackupFacts = Omit<BackupManifest, keyof Content>;
+
+/** Whether some files of the backup may be hard links to the live data, and so change with it. */
+export const hasLiveFiles = ({ linked }: Pick<BackupManifest, 'linked'>): boolean =>
+  linked !== undefined && linked.liveBytes !== 0;
 
 /** The fields of a manifest that say how far the data is migrated. */
 export const migrationFacts = ({ migratedBy, afterFailure }: MigrationFacts): MigrationFacts => ({
@@ -151,8 +160,11 @@ export interface EntryDetails {
   readonly gid: number;
   /** The tar header as it was read, for a restore that keeps more than the fields above. */
   readonly header?: Header;
-  /** Set for a file that the backup shares with the live data. `isEdited` says that it was changed in place since. */
-  readonly linked?: Readonly<{ file: Buffer; isEdited: boolean }>;
+  /**
+   * Set for a file that the backup holds unpacked. Unless it `isCopy`, it may be the live file. `isEdited` says that it
+   * was changed in place since.
+   */
+  readonly linked?: Readonly<{ file: Buffer; isCopy: boolean; isEdited: boolean }>;
 }
 
 /** The pax comment that marks a sparse file. Every tar silently ignores comments. */

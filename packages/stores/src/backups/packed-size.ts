@@ -1,6 +1,6 @@
 // Estimates an archive's size from samples, so that one which cannot fit is refused before it fills the disk.
 import { deflateRawSync } from 'node:zlib';
-import { freeBytesAtSync, megabytes } from '@idunn/kernel/trees';
+import { bytesForCopiesAtSync, freeBytesAtSync, megabytes } from '@idunn/kernel/trees';
 
 const SAMPLE = { bytes: 65_536, everyBytes: 4_194_304 } as const;
 /** Small files compress better together than their samples do, so only this share of the estimate must be free. */
@@ -23,11 +23,16 @@ export class PackedSize {
     this.bytes += samples * SAMPLE.everyBytes * ratio;
   }
 
-  /** Throws `NoRoomForArchive` if the archive will not fit into the directory. */
-  checkRoomIn(directory: string): void {
+  /**
+   * Throws `NoRoomForArchive` unless the archive fits into the directory, and leaves the apps room to grow.
+   * `freedBytes` of that disk are deleted once the archive is written.
+   */
+  checkRoomIn(directory: string, freedBytes = 0): void {
     const freeBytes = freeBytesAtSync(directory);
-    if (this.bytes * CERTAIN_SHARE <= freeBytes) return;
-    const [needed, free] = [this.bytes, freeBytes].map(megabytes);
-    throw new NoRoomForArchive(`it needs about ${needed} in ${directory}, and ${free} are free`);
+    const usableBytes = Math.min(freeBytes, bytesForCopiesAtSync(directory, freedBytes));
+    if (this.bytes * CERTAIN_SHARE <= usableBytes) return;
+    const [needed, free, kept] = [this.bytes, freeBytes, freeBytes - usableBytes].map(megabytes);
+    const rest = usableBytes < freeBytes ? `, of which Idunn leaves ${kept} for the apps` : '';
+    throw new NoRoomForArchive(`it needs about ${needed} in ${directory}, and ${free} are free${rest}`);
   }
 }

@@ -141,8 +141,9 @@ export class Restorer {
     const [{ id, file }, manifest] = [request, this.#staging.manifestOf(request.id)];
     if (manifest === undefined) return (await request.addLinked?.(to)) ?? ok([]);
     if (manifest.linked === undefined) return ok([]);
-    const [context, setAside] = [this.#deps.scratch.contextOf(id, signal), replacedIn(stateOf(request.plan), id)];
-    return runArchiver({ kind: 'place-linked', from: { backup: file }, to, setAside }, context);
+    const state = stateOf(request.plan);
+    const orders = { from: { backup: file }, to, stateRoot: state.root, setAside: replacedIn(state, id) };
+    return runArchiver({ kind: 'place-linked', ...orders }, this.#deps.scratch.contextOf(id, signal));
   }
 
   /** Locks every role out. Only the owner may do that, so an existing claim is renewed or taken over first (I1). */

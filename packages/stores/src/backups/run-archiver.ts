@@ -2,6 +2,7 @@ import type { StateContract } from '@idunn/config';
 import { type ChangedRows, type Outcome, refusal, refused } from '@idunn/kernel';
 import { type CopyContext, type Failed, runProgram } from '@idunn/kernel/helper';
 import type { PlaceOrders } from '../exact/links/place.ts';
+import type { SetAsideOrders, UnshareOrders } from '../exact/links/unshare.ts';
 import type { ExactPartsOrders } from '../exact/pack-parts.ts';
 import type { LinkedUse } from '../exact/unpack.ts';
 import type { NamedStatements } from '../scrub/sqlite.ts';
@@ -32,6 +33,10 @@ export type ArchiverOrders =
       readonly linked?: LinkedUse | undefined;
     }
   | ({ readonly kind: 'place-linked' } & PlaceOrders)
+  | ({ readonly kind: 'unshare-set-aside' } & SetAsideOrders)
+  | ({ readonly kind: 'unshare-backups' } & UnshareOrders)
+  /** Reads all of a project's backup, and keeps nothing. */
+  | { readonly kind: 'check-exact'; readonly file: string }
   | ({ readonly kind: 'browse' } & BrowseOrders)
   | ({ readonly kind: 'stage-path' } & StageOrders)
   | { readonly kind: 'add-missing'; readonly state: StateContract; readonly id: string }
@@ -59,6 +64,9 @@ export type ArchiverResult<Orders extends ArchiverOrders> = {
   'pack-exact-parts': BackupManifest;
   unpack: BackupManifest;
   'place-linked': readonly string[];
+  'unshare-set-aside': 'written';
+  'unshare-backups': 'written';
+  'check-exact': BackupManifest;
   browse: BrowsedBackup;
   'stage-path': StagedPath;
   'add-missing': 'written';
@@ -85,6 +93,9 @@ const FAILURES = {
   'pack-exact-parts': ['backup-failed', 'The backup could not be packed'],
   unpack: ['backup-unreadable', 'The backup could not be unpacked'],
   'place-linked': ['restore-failed', 'The linked files could not be put back'],
+  'unshare-set-aside': ['backup-failed', 'The replaced data could not get its own files'],
+  'unshare-backups': ['backup-failed', 'The earlier backups could not get their own files'],
+  'check-exact': ['backup-damaged', 'The backup is not intact'],
   browse: ['backup-unreadable', 'The backup could not be listed'],
   'stage-path': ['restore-failed', 'The path could not be unpacked'],
   'add-missing': ['restore-failed', 'Not all missing files could be put back'],

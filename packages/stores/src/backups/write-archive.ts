@@ -1,4 +1,4 @@
-import { constants, readFileSync, readlinkSync } from 'node:fs';
+import { constants, readFileSync, readlinkSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -35,11 +35,21 @@ export interface ArchiveSource {
 }
 
 /** Packs a private copy of a state into an empty file, and makes that durable. */
-export const writeArchive = (copy: string, to: string, facts: Facts): Promise<void> =>
-  writeSources(() => sourcesIn(copy), to, facts);
+export function writeArchive(copy: string, to: string, facts: Facts): Promise<void> {
+  const isOnSameDisk = statSync(copy).dev === statSync(to).dev;
+  return writeSources(() => sourcesIn(copy), to, facts, { freesSources: isOnSameDisk });
+}
 
-/** Packs the sources into an archive. `sources` is read twice, because the manifest with the digest comes first. */
-export async function writeSources(sources: () => Iterable<ArchiveSource>, to: string, facts: Facts): Promise<void> {
+/**
+ * Packs the sources into an archive. `sources` is read twice, because the manifest with the digest comes first. With
+ * `freesSources`, they lie on the archive's disk and are deleted afterwards.
+ */
+export async function writeSources(
+  sources: () => Iterable<ArchiveSource>,
+  to: string,
+  facts: Facts,
+  { freesSources = false } = {},
+): Promise<void> {
   const [content, size] = [new ContentDigest(), new PackedSize()];
   let holeBytes = 0;
   const meter = copyMeter('reading the data', () => sizeOf(sources()));
@@ -54,7 +64,7 @@ export async function writeSources(sources: () => Iterable<ArchiveSource>, to: s
       if (details.isSparse) holeBytes += holesIn(chunk);
     }
   }
-  size.checkRoomIn(dirname(to));
+  size.checkRoomIn(dirname(to), freesSources ? content.contentBytes - holeBytes : 0);
   const manifest = { ...facts, ...content.end(), ...(holeBytes === 0 ? {} : { holeBytes }) };
   const packed = copyMeter('packing the backup', () => manifest.contentBytes + manifest.entries * HEADER_BYTES);
   await writeEntries(to, manifest, (add) => addSources(add, sources()), packed);

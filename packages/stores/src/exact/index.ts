@@ -1,10 +1,11 @@
 export { type BlockWatch, hasSameBytes } from './blocks.ts';
 export { linkTree } from './link-tree.ts';
 export { editedInLayers } from './links/copied-up.ts';
-export { canClone, factsIn, factsOf, linkedIn } from './links/linked-file.ts';
+export { canClone, factsIn, factsOf, factsOfOriginal, linkedIn } from './links/linked-file.ts';
 export type { LinkOrders } from './links/linker.ts';
+export { looksCopied } from './links/own-file.ts';
 export { formerOwnersFile } from './links/owners.ts';
-export { type LinkRules, linkableFiles } from './links/rules.ts';
+export { isInFolders, type LinkRules, linkableFiles } from './links/rules.ts';
 export { applyMetadata, metadataOf } from './metadata.ts';
 export { mirror, type PassOrders } from './mirror.ts';
 export {

@@ -13,13 +13,13 @@ import {
   type Stats,
   symlinkSync,
 } from 'node:fs';
-import { isDeepStrictEqual } from 'node:util';
 import { MARKS } from '@idunn/kernel/messages';
 import { isErrno, pinSync, type SyncPinned } from '@idunn/kernel/trees';
 import { ENTRIES_LIMIT } from '../copy/walk.ts';
-import { type BlockWatch, copyBlocks, hasSameBytes } from './blocks.ts';
+import { type BlockWatch, copyBlocks } from './blocks.ts';
 import { removeEntry, statusOf } from './entries.ts';
 import { Linker, type LinkOrders } from './links/linker.ts';
+import { areEqualFiles, isCopyOf, looksAlike } from './links/own-file.ts';
 import { applyMetadata, makeFifo, metadataOf, moveMicroseconds, shuffleMicroseconds } from './metadata.ts';
 import { type MirrorEntry, SETTLED_AFTER_MS, stampOf } from './mirror-index.ts';
 import { bytesOf, PATH_LIMIT_BYTES, type RawPath, rawPath, readable } from './names.ts';
@@ -87,9 +87,6 @@ interface ListedDirectory {
   readonly isTrusted: boolean;
   readonly isBelowLinks: boolean;
 }
-
-const looksAlike = (one: Stats, other: Stats): boolean =>
-  (['size', 'mode', 'uid', 'gid', 'mtimeMs'] as const).every((key) => Math.floor(one[key]) === Math.floor(other[key]));
 
 class Pass {
   changes = 0;
@@ -287,7 +284,7 @@ class Pass {
     using source = pinSync(name);
     if (source?.status.ino !== seen.ino || (source.status.mode ^ seen.mode) & constants.S_IFMT) return null;
     const present = statusOf(copy);
-    if (present !== undefined && this.#mayStayLinked(name, source, copy, present))
+    if (present !== undefined && this.#mayStayLinked(name, copy, present))
       return this.#finish(name, source.status, path);
     // Writing into a file with several names would change the others too.
     const isWritable = ({ nlink, ino }: Stats): boolean => this.#orders.mayOverwrite?.(ino) ?? nlink === 1;
@@ -324,15 +321,10 @@ class Pass {
   }
 
   /** Whether a file that `linkTree` shares still equals its original. A new copy of it would take room. */
-  #mayStayLinked(name: Buffer, source: SyncPinned, copy: Buffer, present: Stats): boolean {
-    if (!this.#orders.mayBeLinked || !present.isFile() || present.nlink === 1) return false;
-    // A hard link to the original itself is no copy.
-    if (present.ino === source.status.ino) return false;
+  #mayStayLinked(name: Buffer, copy: Buffer, present: Stats): boolean {
+    if (!this.#orders.mayBeLinked || present.nlink === 1) return false;
     // Two names of the copy may share an inode although their originals no longer do.
-    if (this.#stillLinked.has(present.ino)) return false;
-    if (!looksAlike(present, source.status)) return false;
-    if (!isDeepStrictEqual(metadataOf(name, source.status), metadataOf(copy, present))) return false;
-    if (!areEqualFiles(source.path, copy)) return false;
+    if (this.#stillLinked.has(present.ino) || !isCopyOf(name, copy)) return false;
     this.#stillLinked.add(present.ino);
     return true;
   }
@@ -361,12 +353,6 @@ class Pass {
   #note(path: RawPath, text: string): void {
     if (this.flaws.length < FLAWS_LIMIT) this.flaws.push(`${readable(path.slice(1, 500))} ${text}`);
   }
-}
-
-function areEqualFiles(one: string, other: Buffer): boolean {
-  using files = new DisposableStack();
-  const open = (file: string | Buffer): number => files.adopt(openSync(file, 'r'), closeSync);
-  return hasSameBytes(open(one), open(other));
 }
 
 function aimOf(link: Buffer): Buffer | null {

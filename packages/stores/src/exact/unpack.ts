@@ -11,13 +11,23 @@ import {
 import { dirname } from 'node:path';
 import type { StateContract } from '@idunn/config';
 import { isErrno, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { type ArchiveEntry, type BackupManifest, STATE, withWarnings } from '../backups/manifest.ts';
+import {
+  type ArchiveEntry,
+  type BackupManifest,
+  type EntryDetails,
+  hasLiveFiles,
+  STATE,
+  withWarnings,
+} from '../backups/manifest.ts';
+import { liveStatus } from '../backups/paths/live.ts';
 import { readArchive } from '../backups/read-archive.ts';
 import { schemaIn } from '../backups/schema-in.ts';
 import { oddStore, whyNoRoom, whyUnfit } from '../backups/unpack.ts';
 import { writeSparse } from '../copy/sparse.ts';
 import { metadataIn } from './headers.ts';
 import { editedWarnings } from './links/edited.ts';
+import { canClone } from './links/linked-file.ts';
+import { hasOwner } from './links/owners.ts';
 import { mayLinkBack } from './links/place.ts';
 import { applyMetadata, type Metadata, makeFifo } from './metadata.ts';
 import { bytesOf, decodeName, decodePath, rawPath } from './names.ts';
@@ -41,7 +51,7 @@ export async function unpackExact(
   fromService?: string,
   linked?: LinkedUse,
 ): Promise<Outcome<BackupManifest>> {
-  const links = { areLeftOut: false, edited: [] as string[] };
+  const links = { areLeftOut: false, edited: [] as string[], copiedBytes: 0, mustCopy: false };
   const directories = new Map<string, Metadata>();
   const found: { unfit: Refusal | null; warnings: string[] } = { unfit: null, warnings: [] };
   const placeOf = (path: string): Buffer => bytesOf(`${rawPath(to)}/${decodePath(path)}`);
@@ -60,13 +70,18 @@ export async function unpackExact(
       isExact: true,
       begin(read) {
         links.areLeftOut = linked === 'none' || (linked === 'link-back' && mayLinkBack(read, file, state));
+        links.mustCopy =
+          links.areLeftOut && linked === 'link-back' && !hasLiveFiles(read) && !canClone(file, state.root);
         const contentBytes = read.contentBytes - (links.areLeftOut ? (read.linked?.bytes ?? 0) : 0);
         found.unfit = whyUnfit(read, state, fromService) ?? whyNoRoom({ ...read, contentBytes }, to);
         return found.unfit === null;
       },
       async entry(entry, details, chunks) {
         if (details.linked?.isEdited === true) links.edited.push(entry.path);
-        if (details.linked !== undefined && links.areLeftOut) return;
+        if (details.linked !== undefined && links.areLeftOut) {
+          if (links.mustCopy && !isStillLive(state, entry, details)) links.copiedBytes += entry.size;
+          return;
+        }
         const place = placeOf(entry.path);
         if (entry.type === 'file') await writeContent(place, details.isSparse, chunks);
         else for await (const chunk of chunks) void chunk;
@@ -79,6 +94,10 @@ export async function unpackExact(
       },
     });
     if (found.unfit !== null) return refused(found.unfit);
+    // The linked files come back only once the service has stopped, so a lack of room for them must show now.
+    const rest = { ...manifest, contentBytes: links.copiedBytes, holeBytes: 0 };
+    const noRoom = links.copiedBytes === 0 ? null : whyNoRoom(rest, `${state.root}/.`);
+    if (noRoom !== null) return refused(noRoom);
     const odd = oddStore(to, state);
     if (odd !== null) throw new Error(odd);
     for (const [path, metadata] of [...directories].toReversed()) finish(path, metadata);
@@ -94,6 +113,16 @@ export async function unpackExact(
     }
     return refused(refusal('backup-damaged', `${file} is not an intact backup: ${messageOf(error)}.`));
   }
+}
+
+/** Whether the live data seems to have a file as the backup has it. A restore then keeps that file. */
+function isStillLive(
+  state: StateContract,
+  { path, size }: ArchiveEntry,
+  { mtime, mode, uid, gid }: EntryDetails,
+): boolean {
+  const live = liveStatus(state, path);
+  return live?.size === size && Math.floor(live.mtimeMs) === mtime.getTime() && hasOwner(live, { mode, uid, gid });
 }
 
 export async function writeContent(place: Buffer, isSparse: boolean, chunks: AsyncIterable<Uint8Array>): Promise<void> {

@@ -1,5 +1,5 @@
 import { lstatSync, readdirSync, type Stats } from 'node:fs';
-import { isErrno, pinSync } from '@idunn/kernel/trees';
+import { isErrno, pinSync, type SyncPinned } from '@idunn/kernel/trees';
 import { ENTRIES_LIMIT } from '../copy/walk.ts';
 import { bytesOf, PATH_LIMIT_BYTES, type RawPath, rawPath } from './names.ts';
 
@@ -33,6 +33,28 @@ export function* walkTree(
       yield* visit(bytesOf(`${inner.path}/${below}`), `${path}/${below}`);
   }
   yield* visit(Buffer.from(`${directory}/${name}`), rawPath(name));
+}
+
+/** A name in a pinned directory. */
+export const nameIn = ({ path }: Pick<SyncPinned, 'path'>, name: RawPath): Buffer => bytesOf(`${path}/${name}`);
+
+/** Pins what lies at a path below `root`. `null` if nothing does, or if the way there leads through no directory. */
+export function pinBelow(root: string, path: RawPath): SyncPinned | null {
+  let entry = pinSync(`${root}/.`);
+  for (const name of path.split('/').filter((one) => one !== '.' && one !== '')) {
+    using above = entry;
+    if (above?.status.isDirectory() !== true) return null;
+    entry = pinSync(nameIn(above, name));
+  }
+  return entry;
+}
+
+/** Like `pinBelow`, but `null` for anything but a directory. */
+export function pinDirectoryBelow(root: string, path: RawPath): SyncPinned | null {
+  const entry = pinBelow(root, path);
+  if (entry?.status.isDirectory() === true) return entry;
+  entry?.[Symbol.dispose]();
+  return null;
 }
 
 /** The sorted names in a directory, or none if it has been removed. */

@@ -35,6 +35,8 @@ export interface SnapshotOrder {
   readonly shared?: string;
   /** Takes the place of `shared` if the copy has linked files, for which a single file might have no room. */
   readonly sharedIfLinked?: string;
+  /** The operator's consents. */
+  readonly accept?: readonly string[];
   /** The backup is deleted unread, so it needs no copy of the shared parts. */
   readonly isRehearsed?: boolean;
   /** Whether its programs may be running, possibly with a database server in a file store. */
@@ -57,7 +59,7 @@ export interface StoreSnapshot
   extends Partial<Pick<BackupFacts, 'rows' | 'flaws' | 'losses' | 'warnings' | 'unverified' | 'project'>> {
   /** It is packed exactly as it is, in place of the order's `copy`. */
   readonly exactCopy?: HeldCopy;
-  /** Whether that copy shares files with the live data. */
+  /** Whether that copy has linked files, which a backup in parts holds unpacked. */
   readonly hasLinks?: boolean;
   /** A file in `work`, which belongs at the top of the copy under the same name. */
   readonly dump?: string;

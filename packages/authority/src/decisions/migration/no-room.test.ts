@@ -1,29 +1,49 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Plan } from '@idunn/config';
-import { refusal } from '@idunn/kernel';
+import { questionsOf, refusal } from '@idunn/kernel';
+import type { MigrationRehearsal } from '../../ports/migration-port.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import type { DataRecords } from '../data-version/version.ts';
+import type { DeployEvidence } from '../steps/evidence.ts';
 import { judgeNoRoom } from './no-room.ts';
 
-const FULL = refusal('backup-no-space', 'A copy needs 9 MB; 1 MB is free.', { remedy: 'Free space.' });
-const STOPPED = { target: { admitted: null, stranded: null, down: { last: { revision: 'old' } } } } as DataRecords;
+const FULL = {
+  noRoomForBackup: refusal('backup-no-space', 'A copy needs 9 MB; 1 MB is free.', { remedy: 'Free space.' }),
+};
+const LINKED = { hardLinked: [{ consent: 'hard-links:uploads', danger: 'No copy of uploads fits.' }] };
+const STOPPED = { target: { admitted: null, stranded: null, down: { last: { revision: 'old' } } } };
+const SERVING = {
+  target: { admitted: { revision: 'old', document: { activation: 'one' } }, stranded: null },
+  slots: {},
+};
+const replacing = (...replaced: string[]) => ({ database: { containers: { replaced } } });
 
-function judged(commit: string, request: object) {
-  const tx = { target: 'photos', request } as TransactionRecord;
-  return judgeNoRoom(tx, STOPPED, { source: { commit }, launch: {} } as Plan, FULL);
+/** The consents that are asked for, or else the warnings. */
+function judged(evidence: object, commit: string, request: object, rehearsal: object): string {
+  const [tx, plan] = [{ target: 'photos', request } as TransactionRecord, { source: { commit }, launch: {} } as Plan];
+  const outcome = judgeNoRoom(tx, evidence as DeployEvidence, plan, rehearsal as MigrationRehearsal);
+  if (outcome.ok) return outcome.value.join();
+  return ['asks', ...questionsOf(outcome.refusal).map(({ consent }) => consent)].join(' ');
 }
 
 test('a start of the same code, a rollback and a waiver go on, with the sizes in a warning', () => {
   const outcomes = [
-    judged('old', { kind: 'up' }),
-    judged('older', { kind: 'rollback' }),
-    judged('new', { kind: 'up', withoutUndo: true }),
+    judged(STOPPED, 'old', { kind: 'up' }, { ...FULL, ...replacing('web') }),
+    judged(SERVING, 'older', { kind: 'rollback' }, FULL),
+    judged(SERVING, 'new', { kind: 'up', withoutUndo: true }, FULL),
+    judged(SERVING, 'new', { kind: 'up', accept: ['no-undo'] }, FULL),
   ];
-  for (const outcome of outcomes) assert.match(outcome.ok ? outcome.value : '', /no backup.*needs 9 MB/);
+  for (const outcome of outcomes) assert.match(outcome, /no backup.*needs 9 MB/);
 });
 
-test('new code is refused, with the flag that lets it go on', () => {
-  const outcome = judged('new', { kind: 'up' });
-  assert.match(outcome.ok ? '' : outcome.refusal.remedy, /^Free space\. .* idunn up photos --without-undo$/);
+test('new code is asked about, and so is a changed variable while the service runs', () => {
+  assert.equal(judged(STOPPED, 'new', { kind: 'up' }, FULL), 'asks no-undo');
+  assert.equal(judged(SERVING, 'old', { kind: 'up' }, { ...FULL, ...replacing('web') }), 'asks no-undo');
+  assert.match(judged(SERVING, 'old', { kind: 'up' }, { ...FULL, ...replacing() }), /no backup/);
+});
+
+test('hard links need the consent that names their folder, unless that would keep the service down', () => {
+  const accepting = (...accept: string[]) => judged(SERVING, 'new', { kind: 'up', accept }, LINKED);
+  assert.deepEqual([accepting('hard-links:videos'), accepting('hard-links:uploads')], ['asks hard-links:uploads', '']);
+  assert.match(judged(STOPPED, 'old', { kind: 'up' }, LINKED), /^No copy of uploads fits.*off-site/);
 });

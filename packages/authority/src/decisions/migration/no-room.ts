@@ -1,23 +1,46 @@
-// Decides whether a deployment goes on if the disk has no room for its backup.
+// Decides whether a deployment goes on if the disk has no room for its backup, or only for hard links.
 import { codeVersionOfPlan, type Plan } from '@idunn/config';
-import { type Outcome, ok, type Refusal, refused } from '@idunn/kernel';
+import { asking, consentTo, type Outcome, ok, type Question, refused, unanswered } from '@idunn/kernel';
+import type { MigrationRehearsal } from '../../ports/migration-port.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import { backupVersionOf, type DataRecords } from '../data-version/version.ts';
+import { isAdmittedServing } from '../checks/strategy.ts';
+import { backupVersionOf } from '../data-version/version.ts';
+import type { DeployEvidence } from '../steps/evidence.ts';
+
+const OFFSITE = 'Enlarge the disk for a real copy, and set up off-site backups with idunn offsite init.';
 
 /**
- * Returns the warning with which the deployment goes on. Lack of room must not keep a service down, or on a bad
- * release. So only new code needs the operator's consent.
+ * Lack of room must not keep a service down, or on a bad release. So only new code needs consent, and a change to the
+ * containers of a service that runs.
  */
-export function judgeNoRoom(
-  { target, request }: Pick<TransactionRecord, 'target' | 'request'>,
-  records: DataRecords,
+function needsConsent(
+  { request }: TransactionRecord,
+  e: DeployEvidence,
   plan: Plan,
-  why: Refusal,
-): Outcome<string> {
-  const isNewCode = request.kind === 'up' && backupVersionOf(records).revision !== codeVersionOfPlan(plan);
-  if (isNewCode && !request.withoutUndo) {
-    const risk = `To deploy without a backup, and so without an undo: idunn up ${target} --without-undo`;
-    return refused({ ...why, remedy: `${why.remedy} ${risk}` });
+  { database }: MigrationRehearsal,
+): boolean {
+  if (request.kind !== 'up' || request.withoutUndo || request.accept?.includes(consentTo('no-undo'))) return false;
+  const isNewCode = backupVersionOf(e).revision !== codeVersionOfPlan(plan);
+  return isNewCode || (isAdmittedServing(e) && database?.containers?.replaced.length !== 0);
+}
+
+/** Returns the warnings with which the deployment goes on. */
+export function judgeNoRoom(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  plan: Plan,
+  rehearsal: MigrationRehearsal,
+): Outcome<readonly string[]> {
+  const { noRoomForBackup: why, hardLinked = [] } = rehearsal;
+  if (why !== undefined) {
+    if (!needsConsent(tx, e, plan, rehearsal))
+      return ok([`Idunn took no backup before this deployment, so it cannot undo it. ${why.reason} ${why.remedy}`]);
+    const danger = `${why.reason} Without that snapshot, Idunn could not undo this deployment.`;
+    const question: Question = { consent: consentTo('no-undo'), danger };
+    return refused(asking(why.code, [question], { otherwise: why.remedy }));
   }
-  return ok(`Idunn took no backup before this deployment, so it cannot undo it. ${why.reason} ${why.remedy}`);
+  const open = unanswered(hardLinked, 'accept' in tx.request ? tx.request.accept : []);
+  if (open.length > 0 && needsConsent(tx, e, plan, rehearsal))
+    return refused(asking('backup-no-space', open, { otherwise: OFFSITE }));
+  return ok(open.map(({ danger }) => `${danger} ${OFFSITE}`));
 }

@@ -229,13 +229,12 @@ export function* rehearseMigration(
   const rehearsed = maySkip && isIdle ? withoutCommand(tried, database) : tried;
   const found = database === undefined ? rehearsed : withFindings(e, plan, rehearsed, database);
 
-  const { noRoomForBackup } = outcome.value;
-  const noRoom = noRoomForBackup && !found.withoutBackup ? judgeNoRoom(tx, e, plan, noRoomForBackup) : null;
+  const noRoom = found.withoutBackup ? null : judgeNoRoom(tx, e, plan, outcome.value);
   if (noRoom?.ok === false) return yield fail(noRoom.refusal);
-  const next: Migration = noRoom === null ? found : { ...found, withoutBackup: true };
+  const next: Migration = outcome.value.noRoomForBackup ? { ...found, withoutBackup: true } : found;
   const warnings = [
     ...(outcome.value.warnings ?? []),
-    ...(noRoom === null ? [] : [noRoom.value]),
+    ...(noRoom?.value ?? []),
     ...(yield* judgeUndo(tx, plan, next, undo)),
   ];
   const changes = { foreignMs: programMs, ...(warnings.length > 0 && { warnings }) };

@@ -42,9 +42,6 @@ export function draftText(target: string, request: ProjectDraft, stateRoot: stri
     `root = ${quoted(stateRoot)}`,
     'backup_schedule = "0 3 * * *"',
     'backup_keep = 7',
-    'backup_scheduled_in_parts = true',
-    // An older agent would refuse the whole plan.
-    ...(request.machine === undefined ? ['link_large_folders = true'] : []),
     '',
     rehearsalText(true),
     '',

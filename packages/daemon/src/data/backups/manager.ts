@@ -11,7 +11,7 @@ import {
 } from '@idunn/authority';
 import { type Plan, type StateContract, traitsOf } from '@idunn/config';
 import type { CopyReader, HostBackupRequest, HostBackups, LocatedBackups } from '@idunn/host';
-import { type Digest, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Digest, type Json, kindOfConsent, megabytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import {
   type BackupFile,
@@ -26,6 +26,7 @@ import type { Drivers } from '../../core/drivers.ts';
 import { backupOfServer, onlyDataIn, snapshotParts } from '../../core/fleet/apps.ts';
 import { readDataRecords, readRecord, readServicePlan } from '../../core/records.ts';
 import { asRefused, notAttached, whyMachineRefuses } from '../../hosts/machines/refusals.ts';
+import { isCovered } from '../offsite/settings.ts';
 import { projectBuild } from './project-build.ts';
 import { type BackupSettings, backupSettings, inPartsFor } from './settings.ts';
 import { whyUnfitToCopy } from './unfit-data.ts';
@@ -44,7 +45,7 @@ export interface BackupOrder {
   readonly to?: string | undefined;
 }
 
-/** `missed`: why a server that belongs with the backup has no snapshot. */
+/** `missed`: what the backup leaves unprotected, such as a server that belongs with it and has no snapshot. */
 export type TakenBackup = BackupFile & { readonly missed?: readonly string[] };
 
 /** What the backups of an app and of its servers share. */
@@ -55,6 +56,14 @@ interface Occasion {
 }
 
 type StatefulPlan = Plan & { readonly state: StateContract };
+
+/** Hard links to the live files are no backup, so such a service needs an off-site place. */
+const onlyLinked = ({ manifest: { target, linked } }: BackupFile): readonly string[] =>
+  linked?.liveBytes
+    ? [
+        `${megabytes(linked.liveBytes)} of ${target} are in no backup, because no copy fits on its disk. idunn offsite init sets up backups elsewhere.`,
+      ]
+    : [];
 
 /** Decides which backups are taken and deleted, and records that in the history. The target's host does the work. */
 export class BackupKeeper {
@@ -125,6 +134,8 @@ export class BackupKeeper {
     const occasion = { takenAt, ...(notes.length > 0 && { snapshots: notes }) };
     const taken = await this.#take(order, signal, settings, occasion).catch(asRefused);
     const missed = [...snapshots].flatMap(([target, snapshot]) => (snapshot.ok ? [] : snapshotNote(target, snapshot)));
+    if (taken.ok && order.kind === 'scheduled' && !isCovered(fleet, order.target))
+      missed.push(...onlyLinked(taken.value));
     if (taken.ok) return missed.length === 0 ? taken : ok({ ...taken.value, missed });
 
     // An app that has no data directory yet may still have data in its Redis.
@@ -212,8 +223,12 @@ export class BackupKeeper {
     const { target, kind, by } = order;
     return this.request<BackupFile>(order, signal, settings, occasion, async (request, backups) => {
       const mayShare = traitsOf(request.state).hasPlainCopy && order.to === undefined;
-      const isInParts = mayShare && inPartsFor(this.#context.fleet.last.fleet, target, kind === 'scheduled');
-      const tried = await backups.take({ ...request, ...(isInParts && { isInParts }) }, signal);
+      const { fleet } = this.#context.fleet.last;
+      const isInParts = mayShare && inPartsFor(fleet, target, kind === 'scheduled');
+      // An older agent refuses the field, and has never asked for these consents.
+      const accept = fleet.bindings.get(target)?.binding.accept?.filter((one) => kindOfConsent(one) === 'hard-links');
+      const sharing = isInParts && { isInParts, ...(accept?.[0] !== undefined && { accept }) };
+      const tried = await backups.take({ ...request, ...sharing }, signal);
       const isTooOld = isInParts && !tried.ok && tried.refusal.code === 'agent-too-old';
       const taken = isTooOld ? await backups.take(request, signal) : tried;
       if (!taken.ok) return taken;

@@ -1,6 +1,6 @@
 import type { EngineApi, IncidentCode } from '@idunn/authority';
 import { nextTime, type Schedule } from '@idunn/config';
-import { type Clock, RoundLoop, type Timers } from '@idunn/kernel';
+import { type Clock, questionsOf, RoundLoop, type Timers } from '@idunn/kernel';
 import { isObstacle } from '@idunn/stores';
 import { type BackupKeeper, IDUNN } from './manager.ts';
 import type { BackupSettings } from './settings.ts';
@@ -148,7 +148,11 @@ export class BackupScheduler {
     const mayBeEmpty = watched.isFirst === true || watched.settings.isImplied === true;
     const isIdle = !taken.ok && taken.refusal.code === 'nothing-to-back-up' && mayBeEmpty;
     watched.isFirst = false;
-    if (!taken.ok && !isIdle) return this.#failed(target, watched, taken.refusal.reason);
+    if (!taken.ok && !isIdle) {
+      // Nobody is there to answer a question, so the incident must say how.
+      const { reason, remedy } = taken.refusal;
+      return this.#failed(target, watched, questionsOf(taken.refusal).length > 0 ? `${reason} ${remedy}` : reason);
+    }
     watched.dueMs = after(watched, clock.wallMs());
     watched.failure = null;
     watched.obstacles = (taken.ok ? taken.value.manifest.warnings : undefined)?.filter(isObstacle) ?? [];

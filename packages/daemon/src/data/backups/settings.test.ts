@@ -13,6 +13,6 @@ const fleetWith = (format: string) =>
 test('a backup that goes off-site as it is stays one file, also if it is taken by hand', () => {
   for (const isScheduled of [true, false]) {
     assert.equal(inPartsFor(fleetWith('age'), 'shop', isScheduled), undefined);
-    assert.equal(inPartsFor(fleetWith('restic'), 'shop', isScheduled), 'if-linked');
+    assert.equal(inPartsFor(fleetWith('restic'), 'shop', isScheduled), isScheduled || 'if-linked');
   }
 });

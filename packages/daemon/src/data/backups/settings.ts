@@ -58,5 +58,5 @@ export function scheduledSettings(settings: BackupSettings, fleet: Fleet, target
 export function inPartsFor(fleet: Fleet, target: string, isScheduled: boolean): true | 'if-linked' | undefined {
   if (isCovered(fleet, target) && !isCopiedByRestic(fleet, target)) return undefined;
   if (!isScheduled) return 'if-linked';
-  return fleet.bindings.get(target)?.binding.state?.backup_scheduled_in_parts === true || 'if-linked';
+  return fleet.bindings.get(target)?.binding.state?.backup_scheduled_in_parts !== false || 'if-linked';
 }

@@ -5,6 +5,7 @@ import {
   bytesOf,
   factsIn,
   factsOf,
+  factsOfOriginal,
   hasSameBytes,
   type MirrorEntry,
   type RawPath,
@@ -28,8 +29,8 @@ export function isAsCopied({ from, to }: MirrorPaths, top: MirrorEntry, mapped: 
     if (status.isSocket()) continue;
     entries += 1;
     const facts = linkedIn.get(dirname(path))?.get(basename(path));
-    // A clone's facts end in the ctime of its original.
-    if (facts === factsOf(status) || facts === `${factsOf(status)} ${status.ctimeMs}`) continue;
+    // A copy's facts end in the ctime of its original.
+    if (facts === factsOf(status) || facts === factsOfOriginal(status)) continue;
     const names = path.split('/').slice(1);
     const entry = names.reduce<MirrorEntry | undefined>((above, name) => above?.children?.get(name), top);
     if (entry?.original !== stampOf(status)) return false;

@@ -6,7 +6,16 @@ import { grantIdOf, type Replaced, type ReplaceRequest } from '@idunn/authority'
 import type { StateContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused, replaceFile, syncToDisk } from '@idunn/kernel';
 import { isThere, OWN_FILES } from '@idunn/kernel/state-files';
-import { backupAt, isRestoredBy, isRestoring, replacedIn, restoringOnly, runArchiver, stateOf } from '@idunn/stores';
+import {
+  backupAt,
+  isRestoredBy,
+  isRestoring,
+  LINKED_TREE,
+  replacedIn,
+  restoringOnly,
+  runArchiver,
+  stateOf,
+} from '@idunn/stores';
 import { INDEX_FILE } from '@idunn/stores/exact';
 import { readIfThere, unlinkIfThere } from '@idunn/system/files';
 import { dataDirectory } from '../names.ts';
@@ -63,6 +72,20 @@ export async function replaceFromBackup(
     return refused(refusal('restore-unfinished', `The undo cannot be recorded in ${state.root}: ${marked.because}.`));
   const finished = await replaceLease(store, request, signal);
   return finished.ok && linked.value.length > 0 ? ok({ ...finished.value, warnings: linked.value }) : finished;
+}
+
+/** Gives the data that a restore has set aside its own files. Call it before anything starts on the restored data. */
+export async function unshareSetAside(
+  store: ProjectStore,
+  request: ReplaceRequest,
+  signal: AbortSignal,
+): Promise<Outcome<unknown>> {
+  const [{ id, file }, state] = [request, stateOf(request.plan)];
+  const places = { stateRoot: state.root, setAside: replacedIn(state, id) };
+  const unshare = (from: { root: string } | { backup: string }) =>
+    runArchiver({ kind: 'unshare-set-aside', from, ...places }, store.deps.backup.scratch.contextOf(id, signal));
+  const ofUnpacked = await onUnpacked(store, request, (root) => unshare({ root }));
+  return ofUnpacked ?? (isThere(join(file, LINKED_TREE)) ? unshare({ backup: file }) : ok(null));
 }
 
 /** Finishes an undo whose data is in place already. */
@@ -122,5 +145,8 @@ async function linkBack(
 ): Promise<Outcome<readonly string[]>> {
   if (!isThere(join(copy, INDEX_FILE))) return ok([]);
   const context = store.deps.backup.scratch.contextOf(request.id, signal);
-  return runArchiver({ kind: 'place-linked', from: { root: copy }, ...how }, context);
+  return runArchiver(
+    { kind: 'place-linked', from: { root: copy }, stateRoot: stateOf(request.plan).root, ...how },
+    context,
+  );
 }

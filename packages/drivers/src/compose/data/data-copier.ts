@@ -11,6 +11,7 @@ import {
   editedInLayers,
   INDEX_FILE,
   indexIn,
+  isInFolders,
   linkedIn,
   linkTree,
   mirror,
@@ -26,11 +27,11 @@ import {
 } from '@idunn/stores/exact';
 import { needsAnotherPass, type ServerCost } from './budget.ts';
 import { isAsCopied } from './compare.ts';
-import { isLarge, sizesIn } from './folders/survey.ts';
+import { isLarge, sizesIn, unfitFolders } from './folders/survey.ts';
 import { whileFrozen } from './freeze.ts';
 import { inodesOpenForWriting, mappedInodes } from './freezer.ts';
 import type { CopiedPass, CopierAnswer, CopierOrders, CopierStep } from './orders.ts';
-import { roomOfTree, SPARE_BYTES, whyNoRoom } from './room.ts';
+import { roomOfTree, roomToGrowAt, SPARE_BYTES, whyNoRoom } from './room.ts';
 
 /** After this many entries or chunks, the copier checks that the daemon still lives and that the disk has room. */
 const CHECK_EVERY = 64;
@@ -41,7 +42,10 @@ const LOOK_MS = 0.005;
 const POSTGRES_FILES = ['PG_VERSION', 'postmaster.pid', 'global'];
 
 const orders = JSON.parse(await text(process.stdin)) as CopierOrders;
-const { from, to, index, socket, containers, spareBytes = SPARE_BYTES } = orders;
+const { from, to, index, socket, containers } = orders;
+// A snapshot stays, so it leaves the apps room to grow. Its last pass must not fail for that, because visitors wait.
+const isGrowingSnapshot = orders.mayBeLinked === true && orders.kind === 'approach';
+const { spareBytes = isGrowingSnapshot ? roomToGrowAt(dirname(to)) : SPARE_BYTES } = orders;
 const clock = systemClock();
 const counters = { calls: 0, readBytes: 0, grownBytes: 0 };
 const flaws = new Set(systemCalls() === null ? ['this Node.js cannot copy extended attributes'] : []);
@@ -54,23 +58,45 @@ const written = new Set<RawPath>();
 const onWritten = (path: RawPath): void => void (written.size <= SYNCED_SINGLY && written.add(path));
 const snapshot = orders.leavesLinked === true ? indexIn(dirname(from)) : undefined;
 const leftOut = snapshot && new Map([...linkedIn(snapshot)].map(({ path, files }) => [path, files]));
-const links = { rules: orders.linking?.rules, large: [] as RawPath[], edited: [] as RawPath[], isClone: false };
+const hardLinked = orders.linking?.hardLinked ?? [];
+const otherCopies = orders.linking?.otherCopies.filter((data) => data !== (apartIn ?? to)) ?? [];
+const links = {
+  rules: orders.linking?.rules,
+  hardLinked,
+  large: [] as RawPath[],
+  edited: [] as RawPath[],
+  isClone: false,
+};
 // Only a first copy knows beforehand how much it will read.
 const meter = copyMeter('copying the data', () =>
   copiedTree === undefined ? roomOfTree(from, { rules: links.rules, leftOut }) : null,
 );
 
-/** Adds the large folders to those that are linked. Only the first step of a copy looks for them. */
+/** Adds the large folders to those that are linked, and finds those of which no copy fits. A copy does that once. */
 function chooseLinks(): void {
   if (orders.linking === undefined) return;
-  const { rules, candidates, needsShortage } = orders.linking;
-  const looks = orders.kind === 'approach' && orders.isNear !== true && (!needsShortage || copiedTree === undefined);
-  const large = looks ? candidates.filter((folder) => isLarge(from, folder, rules)) : [];
-  if (large.length > 0 && (!needsShortage || whyNoRoom(orders, spareBytes, { rules }) !== null)) links.large = large;
-  const linked = [...rules.linked, ...links.large];
-  links.rules = linked.length === 0 ? undefined : { ...rules, linked };
-  links.isClone = linked.length > 0 && canClone(from, dirname(from));
+  const isFirstStep = orders.kind === 'approach' && orders.isNear !== true;
+  const { rules: known, candidates } = orders.linking;
+  links.large = isFirstStep ? candidates.filter((folder) => isLarge(from, folder, known)) : [];
+  const rules = { ...known, linked: [...known.linked, ...links.large] };
+  links.rules = rules.linked.length === 0 ? undefined : rules;
+  links.isClone = rules.linked.length > 0 && canClone(from, dirname(from));
+  // A folder that has its copy is not measured again. If that outgrows the disk, the next try has no index.
+  const mayChange = copiedTree === undefined || (isFirstStep && links.large.length + hardLinked.length > 0);
+  if (links.rules === undefined || links.isClone) links.hardLinked = [];
+  else if (mayChange)
+    links.hardLinked = unfitFolders({
+      data: from,
+      rules,
+      copies: [apartIn ?? to, ...otherCopies],
+      usableBytes: freeBytesAtSync(dirname(from)) - roomToGrowAt(dirname(from)),
+      restBytes: () => roomOfTree(from, { rules }),
+    });
 }
+
+/** Whether a linked folder has copies or clones. Unlike hard links, those lack a later write in place. */
+const hasCopiedFolders = (): boolean =>
+  links.rules?.linked.some((folder) => !isInFolders(links.hardLinked, folder)) ?? false;
 
 /**
  * For an undo over the live data. A live file may have links in backups and in a rehearsal's copy, which would keep its
@@ -109,10 +135,18 @@ async function copyPass(checksCopy: boolean, isLast = containers.length === 0): 
   const skipped = new Set(orders.skipped?.map((path) => rawPath(`/${path}`)));
   const { rules, isClone } = links;
   // A rehearsal can do without the last seconds' writes in place. A snapshot cannot, and must know of each.
-  const needsEach = isClone && apartIn === undefined;
-  const looksAtEach = checksCopy ? isClone || apartIn === undefined : isLast && needsEach;
+  const needsEach = hasCopiedFolders() && apartIn === undefined;
+  const looksAtEach = checksCopy ? hasCopiedFolders() || apartIn === undefined : isLast && needsEach;
   const passOptions = {
-    links: rules && { rules, isClone, looksAtEach, open: inodesOpenForWriting(containers), apartIn },
+    links: rules && {
+      rules,
+      isClone,
+      hardLinked: links.hardLinked,
+      otherCopies,
+      looksAtEach,
+      open: inodesOpenForWriting(containers),
+      apartIn,
+    },
     leftOut,
     mayOverwrite: leftOut && overwritable(leftOut),
     beganMs,
@@ -147,7 +181,7 @@ async function approach(isNear = false): Promise<CopiedPass> {
     // Without a container nothing writes, so another pass would read next to nothing.
     if (containers.length === 0) return { ...copied, nextMs: 0 };
     // A pass that has looked at each linked file says nothing about the length of the freeze, which skips those.
-    const isMeasured = !checksCopy || copied.linkedBytes === 0 || links.isClone;
+    const isMeasured = !checksCopy || copied.linkedBytes === 0 || (hasCopiedFolders() && copied.isWhole);
     if ((copied.isWhole && isMeasured) || !needsAnotherPass(durationsMs)) return copied;
   }
 }
@@ -181,7 +215,8 @@ async function runOrders(): Promise<CopierAnswer> {
     if (orders.isDurable) syncCopy(to, null);
     return { kind: 'done' };
   }
-  if (orders.kind === 'find-edited') return { kind: 'edited', paths: [...editedInLayers(to)].slice(0, EDITED_NAMED) };
+  if (orders.kind === 'find-edited')
+    return { kind: 'edited', paths: [...editedInLayers(to, from)].slice(0, EDITED_NAMED) };
   if (orders.kind === 'base-backup') {
     // Mark the directory as stale first. After an interruption, a snapshot must not trust the half-written copy.
     if (index !== null && copiedTree !== undefined) {

@@ -14,6 +14,7 @@ import {
   replaceFile,
   syncToDisk,
 } from '@idunn/kernel';
+import type { CopyContext } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere } from '@idunn/kernel/state-files';
 import {
@@ -128,25 +129,11 @@ export async function pack(
     if (isWaiting && !isThere(dataDirectory({ root: copy }))) {
       context.warn(`${file} is deleted, because ${copy} had gone before it was packed`, target);
       await removeBackup(file);
-    } else if (isWaiting) {
-      const { entries: _, contentBytes: __, digest: ___, ...facts } = manifest;
-      const orders = {
-        root: copy,
-        file,
-        facts,
-        shared: sharedIn(dirname(file), facts),
-        renewsParts: !isSetAside(job),
-        links: job.links,
-      };
-      const packed = await runArchiver(
-        { kind: 'pack-exact-parts', ...orders },
-        scratch.contextOf(`pack-${target}`, signal),
-      );
-      if (!packed.ok) {
-        // The archiver may have been stopped after its last step.
-        if (isUnpacked((await backupAt(file)).manifest)) await dropUnfinishedParts(orders);
-        return notPacked(file, packed.refusal.reason.replace(/^[^:]*: |\.$/g, ''), packed.refusal.code);
-      }
+    } else if (manifest !== null) {
+      const helper = scratch.contextOf(`pack-${target}`, signal);
+      const packed = isWaiting ? await packParts(job, manifest, helper) : ok(null);
+      const whole = packed.ok && isSetAside(job) ? await verifyOrRepack(job, manifest, helper) : packed;
+      if (!whole.ok) return notPacked(file, whole.refusal.reason.replace(/^[^:]*: |\.$/g, ''), whole.refusal.code);
     }
     // Delete the data that a restore has set aside only if a backup now contains it.
     if (isSetAside(job) ? manifest !== null : !holdsSnapshot(job)) await removeLinks(copy);
@@ -156,6 +143,40 @@ export async function pack(
   } catch (error) {
     return notPacked(file, messageOf(error));
   }
+}
+
+async function packParts(job: PackingJob, manifest: BackupManifest, helper: CopyContext): Promise<Outcome<unknown>> {
+  const {
+    entries: _entries,
+    contentBytes: _bytes,
+    digest: _digest,
+    holeBytes: _holes,
+    linked: _linked,
+    ...facts
+  } = manifest;
+  const { copy: root, file, links } = job;
+  const orders = { root, file, facts, shared: sharedIn(dirname(file), facts), renewsParts: !isSetAside(job), links };
+  const packed = await runArchiver({ kind: 'pack-exact-parts', ...orders }, helper);
+  // The archiver may have been stopped after its last step.
+  if (!packed.ok && isUnpacked((await backupAt(file)).manifest)) await dropUnfinishedParts(orders);
+  return packed;
+}
+
+/**
+ * The backup of replaced data is the undo of its restore, and that data is deleted next. So all of the backup is read
+ * first, also what it shares with others. If that is damaged, nothing is shared any more.
+ */
+async function verifyOrRepack(
+  job: PackingJob,
+  manifest: BackupManifest,
+  helper: CopyContext,
+): Promise<Outcome<unknown>> {
+  const check = () => runArchiver({ kind: 'check-exact', file: job.file }, helper);
+  const checked = await check();
+  if (checked.ok || helper.signal.aborted || !isThere(dataDirectory({ root: job.copy }))) return checked;
+  await removeTree(sharedIn(dirname(job.file), manifest));
+  const packed = await packParts(job, manifest, helper);
+  return packed.ok ? check() : packed;
 }
 
 export const isUnpacked = ({ digest, project }: BackupManifest): boolean => digest === project?.unpackedDigest;

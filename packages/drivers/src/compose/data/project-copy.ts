@@ -40,7 +40,7 @@ export interface ProjectCopyRequest extends MirrorPaths {
 
 export interface FinishedCopy extends DataCopy {
   readonly entries: number;
-  /** How many of its bytes are in linked files, and take no room. */
+  /** How many of its bytes are in linked files, which the project's copies share. */
   readonly linkedBytes: number;
   /** Whether a container was running, and so may have had data only in memory. */
   readonly wasLive: boolean;
@@ -222,7 +222,8 @@ export class ProjectDataCopy {
       how,
     );
     if (answer.kind === 'copied') this.#cpuMs += answer.cpuMs ?? 0;
-    if (answer.kind === 'copied' && answer.folders !== undefined) await links?.note(answer.folders);
+    if (answer.kind === 'copied' && answer.folders !== undefined)
+      await links?.note(answer.folders, apartIn === undefined);
     return answer;
   }
 

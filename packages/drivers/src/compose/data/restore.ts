@@ -6,7 +6,7 @@ import { isThere } from '@idunn/kernel/state-files';
 import { aboutOld, fileNameOf, inParts, replacedIn, stateOf } from '@idunn/stores';
 import { dataDirectory, livePlacement, projectDirectory } from '../names.ts';
 import { stopProject } from '../run/stop.ts';
-import { replaceFromBackup } from './copy-back.ts';
+import { replaceFromBackup, unshareSetAside } from './copy-back.ts';
 import { factsOfCopy } from './facts.ts';
 import { FolderLinks } from './folders/seen.ts';
 import { listUnpacked } from './packing.ts';
@@ -32,6 +32,9 @@ export async function replaceProjectData(
   if (!replaced.ok) return replaced;
   const aside = replacedIn(state, id);
   if (!isThere(dataDirectory({ root: aside }))) return replaced;
+  // Without this, the site must still come back. The backup of that data then says what it shares, and gets its files later.
+  const unshared = await unshareSetAside(store, request, signal);
+  if (!unshared.ok) context.warn(unshared.refusal.reason, target);
   return listSetAside(store, request, aside).then(
     (file) => ok({ ...replaced.value, keptIn: [file] }),
     (error: unknown) => {

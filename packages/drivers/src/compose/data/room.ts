@@ -1,15 +1,19 @@
 import { type Stats, statfsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import { type FileSystem, freeBytesAtSync, hasFileSystem } from '@idunn/kernel/trees';
+import { bytesForCopiesAtSync, type FileSystem, freeBytesAtSync, hasFileSystem } from '@idunn/kernel/trees';
 import { roomOf } from '@idunn/stores/copy/sparse';
 import { type LinkRules, linkableFiles, type NameFilter, type PassOrders, walkTree } from '@idunn/stores/exact';
 import type { MirrorPaths, NoSpace } from './orders.ts';
 
-/** What a copy leaves free for the running containers. */
+/** What any copy leaves free for the running containers, even one that is deleted soon. */
 export const SPARE_BYTES = 128 * 1_024 ** 2;
 const BLOCK_BYTES = 4_096;
 /** The file systems on which a copy may need no room at all. */
 const CLONING: readonly FileSystem[] = ['xfs', 'btrfs', 'bcachefs'];
+
+/** What a copy that stays must leave free on the disk of a directory, so that the apps have room to grow. */
+export const roomToGrowAt = (directory: string): number =>
+  Math.max(SPARE_BYTES, freeBytesAtSync(directory) - bytesForCopiesAtSync(directory));
 
 /** The files that a copy does not copy. */
 export interface Uncopied {

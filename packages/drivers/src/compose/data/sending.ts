@@ -6,6 +6,7 @@ import { removeTree } from '@idunn/kernel/ownership';
 import { isThere, OWN_FILES } from '@idunn/kernel/state-files';
 import { type BackupFacts, backupAt, fileNameOf, inParts, positionOf } from '@idunn/stores';
 import { type CutChanges, cutChanges, outboxIn } from '@idunn/stores/changes';
+import { INDEX_FILE } from '@idunn/stores/exact';
 import { unlinkIfThere } from '@idunn/system/files';
 import { factsOfCopy } from './facts.ts';
 import { holdsSnapshot, listUnpacked, packingJobs } from './packing.ts';
@@ -115,7 +116,7 @@ async function prepareSnapshot(
 ): Promise<Outcome<{ readonly bytes: number } | null>> {
   const { target, state, of } = order;
   if (typeof of === 'string') {
-    if (of === 'same' && isThere(snapshotPaths(state).to)) return ok(null);
+    if (of === 'same' && isThere(join(snapshotRoot(state), INDEX_FILE))) return ok(null);
     // Unlike a round of a region, this one is never restored. So it freezes nothing.
     return update(store, order, false, signal, (copy) => copy.approach());
   }

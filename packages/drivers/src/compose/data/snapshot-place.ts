@@ -4,6 +4,7 @@
 import { join } from 'node:path';
 import type { StateContract } from '@idunn/config';
 import { OWN_FILES } from '@idunn/kernel/state-files';
+import { snapshotIn } from '@idunn/stores';
 import { INDEX_FILE } from '@idunn/stores/exact';
 import { dataDirectory } from '../names.ts';
 import type { MirrorPaths } from './orders.ts';
@@ -11,7 +12,7 @@ import type { MirrorPaths } from './orders.ts';
 type Rooted = Pick<StateContract, 'root'>;
 
 /** The directory of a project's snapshot. It has the layout of a state root. */
-export const snapshotRoot = ({ root }: Rooted): string => join(root, `${OWN_FILES}snapshot`);
+export const snapshotRoot = ({ root }: Rooted): string => snapshotIn(root);
 
 export const snapshotPaths = (state: Rooted): MirrorPaths => ({
   from: dataDirectory(state),

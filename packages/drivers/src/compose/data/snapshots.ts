@@ -25,6 +25,8 @@ import { dataDirectory } from '../names.ts';
 import { endUpgrade, upgradeLive } from '../postgres/live.ts';
 import { FREEZE_BUDGET_MS } from './budget.ts';
 import { factsOfCopy } from './facts.ts';
+import { hardLinkQuestions } from './folders/choose.ts';
+import { readSeen } from './folders/seen.ts';
 import { folderWarnings } from './folders/warnings.ts';
 import { holdsSnapshot, listUnpacked, packingJobs } from './packing.ts';
 import { ProjectDataCopy, seconds } from './project-copy.ts';
@@ -94,7 +96,10 @@ export class ProjectSnapshots {
     // The data is restored only if the old version fails on the new data. Without findings, assume that it does.
     const mayNeedUndo = (rehearsed.database?.breaksOld.length ?? 1) > 0;
     const undo = mayNeedUndo && obstacle !== null && { undo: { obstacles: [obstacle], losses: [] } };
-    return ok({ ...rehearsed, expectedGapMs: rehearsed.expectedGapMs + Math.round(nextMs), ...undo, ...warnings });
+    const folders = await readSeen(context, plan.target);
+    const hardLinked = hardLinkQuestions(state.folderLinks, folders, folders.hardLinked);
+    const expectedGapMs = rehearsed.expectedGapMs + Math.round(nextMs);
+    return ok({ ...rehearsed, expectedGapMs, ...undo, ...warnings, ...(hardLinked.length > 0 && { hardLinked }) });
   }
 
   backUp(grant: MigrationGrant, callerSignal: AbortSignal): Promise<Outcome<MigrationBackup>> {

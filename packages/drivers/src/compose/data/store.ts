@@ -3,22 +3,44 @@
 import { dirname, join } from 'node:path';
 import type { LeasePort } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
-import { type Digest, messageOf, type Outcome, ok, type Refusal, refused } from '@idunn/kernel';
+import {
+  acceptFlags,
+  asking,
+  type Digest,
+  messageOf,
+  type Outcome,
+  ok,
+  type Refusal,
+  refused,
+  unanswered,
+} from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere } from '@idunn/kernel/state-files';
-import { type BackupDriver, type HeldCopy, removeLinks, type StorePort } from '@idunn/stores';
-import { namesIn } from '@idunn/system/files';
+import {
+  type BackupDriver,
+  type HeldCopy,
+  hasLiveFiles,
+  listBackups,
+  removeLinks,
+  removeUnshared,
+  runArchiver,
+  type StorePort,
+} from '@idunn/stores';
+import { INDEX_FILE } from '@idunn/stores/exact';
+import { namesIn, unlinkIfThere } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { addPlainProject } from '../move/move-out.ts';
 import { stagingRoot } from '../move/note.ts';
 import { dropTrialCopy } from '../trial/copy.ts';
 import { factsOfCopy } from './facts.ts';
-import { FolderLinks, largeFoldersOf } from './folders/seen.ts';
+import { hardLinkQuestions } from './folders/choose.ts';
+import { FolderLinks, largeFoldersOf, readSeen } from './folders/seen.ts';
+import { deviceOf } from './folders/warnings.ts';
 import { SnapshotHolds } from './holds.ts';
 import { isSetAside, type PackingJob, pack, packingJobs, writeJob } from './packing.ts';
 import { type ProjectCopyRequest, ProjectDataCopy } from './project-copy.ts';
-import { withCopiedFolders } from './refusals.ts';
+import { ROOM_OR_OFFSITE, withCopiedFolders } from './refusals.ts';
 import { snapshotPaths, snapshotRoot } from './snapshot-place.ts';
 
 export interface ProjectStoreDeps {
@@ -58,9 +80,11 @@ export class ProjectStore {
   /** The store port for `BackupDriver.take`, which calls `snapshot` under the state's lock. */
   storeOf(release: Digest | undefined): Pick<StorePort, 'snapshot'> {
     return {
-      snapshot: async ({ state, launch, about, shared, sharedIfLinked }, { signal }) => {
+      snapshot: async ({ state, launch, about, shared, sharedIfLinked, accept }, { signal }) => {
         const copied = await this.updateSnapshot({ target: about.target, state }, signal, (copy) => copy.complete());
         if (!copied.ok) return copied;
+        const unaccepted = await this.#whyNoHardLinks(about.target, state, shared ?? sharedIfLinked, accept);
+        if (unaccepted !== null) return refused(unaccepted);
         const facts = await factsOfCopy(this.deps.context, { state, release }, copied.value);
         const root = snapshotRoot(state);
         const lacks = await addPlainProject(this.deps.context, { target: about.target, release, launch, root }, signal);
@@ -76,7 +100,7 @@ export class ProjectStore {
 
   /**
    * Lets `update` change the snapshot. Call it under the state's lock. If the disk runs short, the snapshot is deleted,
-   * so that the running containers get that room back.
+   * so that the running containers get that room back. Only the files that backups have too stay for the next one.
    */
   async updateSnapshot<T>(
     { target, state, isDurable = false, isPaused = false, writtenIn }: SnapshotUpdate,
@@ -91,7 +115,8 @@ export class ProjectStore {
     for (let isLastTry = isPaused; ; isLastTry = true) {
       const updated = await update(new ProjectDataCopy(context, request, signal));
       if (updated.ok || !lacksRoom(updated.refusal)) return updated;
-      await removeLinks(snapshotRoot(state));
+      await unlinkIfThere(join(snapshotRoot(state), INDEX_FILE));
+      await removeUnshared(snapshotRoot(state));
       if (isLastTry || signal.aborted) {
         const why = withCopiedFolders(updated.refusal, await largeFoldersOf(context, target, state));
         return refused(withWaiting(why, await packingJobs(context, target)));
@@ -129,6 +154,27 @@ export class ProjectStore {
     }
   }
 
+  /**
+   * Gives the backups in a directory their own files, where they have hard links to the live data and a copy now fits.
+   * Call it after a snapshot, whose copies they then share. Never rejects.
+   */
+  async unshareBackups(target: string, stateRoot: string, directory: string): Promise<void> {
+    const [{ context, backup }, { signal }] = [this.deps, this.#closed];
+    const unshare = async (stop: AbortSignal): Promise<Outcome<unknown>> => {
+      const { hardLinked } = await readSeen(context, target);
+      const orders = { kind: 'unshare-backups', target, stateRoot, directory, hardLinked } as const;
+      return runArchiver(orders, backup.scratch.contextOf(`unshare-${target}`, stop));
+    };
+    try {
+      if (!(await listBackups(directory, target)).backups.some(({ manifest }) => hasLiveFiles(manifest))) return;
+      const inTurn = (stop: AbortSignal) => this.#inPackingTurn(stateRoot, () => unshare(stop));
+      const unshared = await context.inBackground('backup', signal, inTurn, { directories: [directory] });
+      if (!unshared.ok && !signal.aborted) context.warn(unshared.refusal.reason, target);
+    } catch (error) {
+      context.warn(`the earlier backups could not get their own files: ${messageOf(error)}`, target);
+    }
+  }
+
   /** Deletes the snapshot and the rehearsal's copy of a removed project. Its backups stay, so they are packed first. */
   async dropSnapshot(target: string, state: Pick<StateContract, 'root'>): Promise<void> {
     const [{ context, backup }, { signal }] = [this.deps, this.#closed];
@@ -148,6 +194,23 @@ export class ProjectStore {
     this.#closed.abort();
   }
 
+  /** A backup in parts on the data's disk takes the snapshot's hard links as they are. Any other has every byte. */
+  async #whyNoHardLinks(
+    target: string,
+    state: StateContract,
+    shared: string | undefined,
+    accept: readonly string[] | undefined,
+  ): Promise<Refusal | null> {
+    if (shared === undefined || (await deviceOf(dirname(shared))) !== (await deviceOf(state.root))) return null;
+    const seen = await readSeen(this.deps.context, target);
+    const folders = seen.hardLinked.filter((folder) => !seen.unasked.includes(folder));
+    const questions = unanswered(hardLinkQuestions(state.folderLinks, seen, folders), accept);
+    if (questions.length === 0) return null;
+    const flags = acceptFlags(questions.map(({ consent }) => consent));
+    const why = asking('backup-no-space', questions);
+    return { ...why, remedy: `${ROOM_OR_OFFSITE} To go on with hard links: idunn up ${target} ${flags}` };
+  }
+
   async #free(target: string, state: Pick<StateContract, 'root'>, signal: AbortSignal): Promise<Outcome<unknown>> {
     const unmoved = await this.holds.free(target, state, signal);
     if (!unmoved.ok) return unmoved;
@@ -164,6 +227,8 @@ export class ProjectStore {
     const directories = [...new Set(jobs.map(({ file }) => dirname(file)))];
     const packed = await context.inBackground('backup', signal, (stop) => this.#packAll(jobs, stop), { directories });
     if (!packed.ok && !signal.aborted) context.warn(packed.refusal.reason, target);
+    const newest = jobs.at(-1);
+    if (newest !== undefined) await this.unshareBackups(target, newest.stateRoot, dirname(newest.file));
   }
 
   /** A failure is only a warning. Whoever stops the packing knows why, and gets a refusal. */

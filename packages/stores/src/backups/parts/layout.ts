@@ -11,7 +11,7 @@ import { DELTA_LIST } from './deltas/format.ts';
  *   changes.tar.gz   whatever no shared part holds.
  *   ID.tar.gz        the shared parts: hard links to archives of plain files, which never change.
  *   deltas.json      and ID.blocks: the blocks in which a project's large files differ from those in the shared parts.
- *   linked.json.gz   and linked/: the files that a project's backup shares with the live data.
+ *   linked.json.gz   and linked/: the files of a project's large folders, unpacked. Backups share those too.
  *
  * The file system counts the links, so deleting one backup cannot harm another.
  */

@@ -4,25 +4,12 @@ import { basename, dirname } from 'node:path';
 import { type StateContract, traitsOf } from '@idunn/config';
 import { isErrno } from '@idunn/kernel';
 import { pinSync, type SyncPinned } from '@idunn/kernel/ownership';
-import { bytesOf, decodePath, type RawPath, rawPath } from '../../exact/names.ts';
+import { decodePath, type RawPath, rawPath } from '../../exact/names.ts';
+import { nameIn, pinBelow } from '../../exact/walk.ts';
 
 /** The bytes of a path of a backup. Only a project's backup encodes its names. */
 export const rawPathIn = (state: StateContract, path: string): RawPath =>
   traitsOf(state).keepsFileOwners ? decodePath(path) : rawPath(path);
-
-/** A name in a pinned directory. */
-export const nameIn = ({ path }: Pick<SyncPinned, 'path'>, name: RawPath): Buffer => bytesOf(`${path}/${name}`);
-
-/** Pins what lies at a path below `root`. `null` if nothing does, or if the way there leads through no directory. */
-export function pinBelow(root: string, path: RawPath): SyncPinned | null {
-  let entry = pinSync(`${root}/.`);
-  for (const name of path.split('/').filter((one) => one !== '.')) {
-    using above = entry;
-    if (above?.status.isDirectory() !== true) return null;
-    entry = pinSync(nameIn(above, name));
-  }
-  return entry;
-}
 
 /** The status of what lies in the live data at a path of a backup, or `null`. */
 export function liveStatus(state: StateContract, path: string): Stats | null {

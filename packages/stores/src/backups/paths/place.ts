@@ -9,12 +9,13 @@ import { isThere, OWN_FILES, RESTORED, RESTORING } from '@idunn/kernel/state-fil
 import { z } from 'zod';
 import { syncCopy } from '../../exact/mirror-index.ts';
 import { readable } from '../../exact/names.ts';
+import { nameIn, pinBelow } from '../../exact/walk.ts';
 import { syncDirectory, writeDraft } from '../../sqlite-lease/claim-file.ts';
 import type { AfterRename } from '../../sqlite-lease/exchange.ts';
 import { readMarker, writeMarker } from '../../sqlite-lease/marker-file.ts';
 import { isInside } from '../manifest.ts';
 import { isAt } from './ancestors.ts';
-import { nameIn, pinBelow, pinOwn, rawPathIn } from './live.ts';
+import { pinOwn, rawPathIn } from './live.ts';
 
 /*
  * How a path is replaced, while the service is stopped.

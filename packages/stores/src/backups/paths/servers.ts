@@ -3,9 +3,10 @@ import { basename, dirname } from 'node:path';
 import { PROJECT_STORE, type StateContract } from '@idunn/config';
 import { parseJsonOrNull, readPlainFileSync } from '@idunn/kernel';
 import { z } from 'zod';
+import { nameIn, pinBelow } from '../../exact/walk.ts';
 import { isAt } from './ancestors.ts';
 import { type ArchiveContents, type ContentsEntry, LEDGER_FILE, TEXT_LIMIT_BYTES, VERSION_FILE } from './contents.ts';
-import { liveStatus, nameIn, pinBelow, rawPathIn } from './live.ts';
+import { liveStatus, rawPathIn } from './live.ts';
 
 /** The Compose driver records which image has used each server's directory last. */
 const ledgerSchema = z.object({ postgresImages: z.record(z.string(), z.string()) });

@@ -8,7 +8,7 @@ import { fileChunks } from '@idunn/kernel/helper';
 import { pinSync } from '@idunn/kernel/trees';
 import { z } from 'zod';
 import { type ArchiveEntry, type EntryDetails, STATE } from '../../backups/manifest.ts';
-import { LINKED_LIST, LINKED_TREE, type PartList } from '../../backups/parts/layout.ts';
+import { LINKED_LIST, LINKED_TREE, PART_LIST, type PartList, partListSchema } from '../../backups/parts/layout.ts';
 import type { ArchiveSink } from '../../backups/read-tar.ts';
 import { isSparse } from '../../copy/sparse.ts';
 import { paxOf } from '../headers.ts';
@@ -24,6 +24,7 @@ const count = z.int().nonnegative();
 /** One line of the list: a directory of the archive, and its files. The inode is 0 for a file with only one name. */
 const lineSchema = z.object({
   directory: z.string(),
+  areCopies: z.boolean().default(false),
   files: z.array(z.tuple([z.string(), count, z.int(), count, count, count, z.number()])),
 });
 
@@ -31,6 +32,8 @@ export interface LinkedPart {
   readonly part: PartList[number];
   readonly files: number;
   readonly bytes: number;
+  /** How many of the bytes may be in hard links to the live data. */
+  readonly liveBytes: number;
 }
 
 /**
@@ -40,8 +43,8 @@ export interface LinkedPart {
 export function linkIntoBackup(root: string, backup: string, linked: readonly LinkedDirectory[]): LinkedPart | null {
   const [from, to] = [rawPath(join(root, DATA)), rawPath(join(backup, LINKED_TREE, DATA))];
   const several = inodesWithSeveralNames(linked);
-  const [lines, size] = [[] as Buffer[], { files: 0, bytes: 0 }];
-  for (const { path, files } of linked) {
+  const [lines, size] = [[] as Buffer[], { files: 0, bytes: 0, liveBytes: 0 }];
+  for (const { path, files, areCopies } of linked) {
     mkdirSync(bytesOf(to + path), { recursive: true, mode: 0o700 });
     try {
       for (const name of files.keys()) linkSync(bytesOf(`${from}${path}/${name}`), bytesOf(`${to}${path}/${name}`));
@@ -51,10 +54,11 @@ export function linkIntoBackup(root: string, backup: string, linked: readonly Li
     }
     const listed = [...files].map(([name, { size: bytes, mtimeMs, mode, uid, gid, inode }]) => {
       size.bytes += bytes;
+      if (!areCopies) size.liveBytes += bytes;
       return [encodePath(name), bytes, mtimeMs, mode, uid, gid, several.has(inode) ? inode : 0];
     });
     size.files += files.size;
-    lines.push(Buffer.from(`${JSON.stringify({ directory: encodePath(DATA + path), files: listed })}\n`));
+    lines.push(Buffer.from(`${JSON.stringify({ directory: encodePath(DATA + path), areCopies, files: listed })}\n`));
   }
   const list = gzipSync(Buffer.concat(lines), { level: 1 });
   writeFileSync(join(backup, LINKED_LIST), list, { mode: 0o600 });
@@ -83,32 +87,41 @@ export function* linkedInBackup(backup: string, digest: string): Generator<Linke
       if (name.includes('/')) throw new Error(`${name} is no name of a file`);
       return [decodePath(name), { size, mtimeMs, mode, uid, gid, inode }];
     });
-    yield { path: directory.slice(DATA.length), files: new Map(files) };
+    yield { path: directory.slice(DATA.length), files: new Map(files), areCopies: line.areCopies };
   }
+}
+
+/** Like `linkedInBackup`, for any backup in parts. */
+export function linkedDirectoriesOf(backup: string): readonly LinkedDirectory[] {
+  const parts = partListSchema.parse(JSON.parse(readFileSync(join(backup, PART_LIST), 'utf8')));
+  const list = parts.find(({ name }) => name === LINKED_LIST);
+  return list === undefined ? [] : [...linkedInBackup(backup, list.digest)];
 }
 
 /** Gives a backup's linked files to `take`, as if an archive had them. A file is read only if `take` reads it. */
 export async function readLinked(backup: string, digest: string, take: ArchiveSink['entry']): Promise<void> {
   const [top, firstNames] = [rawPath(join(backup, LINKED_TREE, DATA)), new Map<number, string>()];
-  for (const { path: directory, files } of linkedInBackup(backup, digest))
+  for (const { path: directory, files, areCopies } of linkedInBackup(backup, digest))
     for (const [name, recorded] of files) {
       const [file, path] = [bytesOf(`${top}${directory}/${name}`), encodePath(`${DATA}${directory}/${name}`)];
       const status = lstatSync(file, { throwIfNoEntry: false });
-      if (status?.isFile() !== true) throw new Error(`${readable(directory.slice(1))}/${readable(name)} is missing`);
+      const shown = (): string => `${readable(directory.slice(1))}/${readable(name)}`;
+      if (status?.isFile() !== true) throw new Error(`${shown()} is missing`);
+      if (areCopies && status.size !== recorded.size) throw new Error(`${shown()} has another size than its list says`);
       const linkname = firstNames.get(recorded.inode) ?? null;
       if (recorded.inode !== 0 && linkname === null) firstNames.set(recorded.inode, `${STATE}/${path}`);
       const content = linkname === null ? { type: 'file', size: status.size } : { type: 'link', size: 0 };
       const entry = { path, mode: recorded.mode & 0o777, linkname, ...content } as ArchiveEntry;
-      await take(entry, detailsOf(file, status, recorded), contentOf(file, entry.size));
+      await take(entry, detailsOf(file, status, recorded, areCopies), contentOf(file, entry.size));
     }
 }
 
-function detailsOf(file: Buffer, status: Stats, recorded: LinkedFile): EntryDetails {
+function detailsOf(file: Buffer, status: Stats, recorded: LinkedFile, isCopy: boolean): EntryDetails {
   const [{ mode, uid, gid }, isEdited] = [recorded, hasOtherContent(recorded, status)];
   const mtime = new Date(isEdited ? Math.floor(status.mtimeMs) : recorded.mtimeMs);
   const pax = paxOf({ ...metadataOf(file, status), uid, gid });
   const header = { name: '', mode, uid, gid, pax } as NonNullable<EntryDetails['header']>;
-  return { mtime, mode, isSparse: isSparse(status), uid, gid, header, linked: { file, isEdited } };
+  return { mtime, mode, isSparse: isSparse(status), uid, gid, header, linked: { file, isCopy, isEdited } };
 }
 
 async function* contentOf(file: Buffer, size: number): AsyncGenerator<Uint8Array> {

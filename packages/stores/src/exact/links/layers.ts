@@ -23,6 +23,12 @@ export async function removeLinks(tree: string): Promise<void> {
   if (isThere(tree)) await run('/', 'rm', '-rf', '--one-file-system', '--', tree).catch(() => removeTree(tree));
 }
 
+/** Frees all the room that a tree takes. Its files that have another name stay, and so need no new copy later. */
+export async function removeUnshared(tree: string): Promise<void> {
+  const isUnshared = ['(', '-type', 'd', '-empty', '-o', '!', '-type', 'd', '-links', '1', ')'];
+  if (isThere(tree)) await run('/', 'find', tree, '-xdev', ...isUnshared, '-delete').catch(() => removeLinks(tree));
+}
+
 /** The directory of the linked files that belong to a copy of a project's data; `null` if it has none. */
 export const lowerLayerOf = (data: string): Promise<string | null> =>
   readlink(join(dirname(data), LOWER)).catch(() => null);

@@ -22,11 +22,20 @@ export interface LinkedFile {
 export interface LinkedDirectory {
   readonly path: RawPath;
   readonly files: ReadonlyMap<RawPath, LinkedFile>;
+  /** Its files are copies or clones. Otherwise they may be hard links to the live data. */
+  readonly areCopies: boolean;
 }
 
 /** Describes a file as text, which is much quicker to store and compare than an object. */
 export const factsOf = ({ ino, size, mtimeMs, mode, uid, gid }: Stats): string =>
   `${ino} ${size} ${Math.floor(mtimeMs)} ${mode & 0o7777} ${uid} ${gid}`;
+
+/** The facts of an original whose copy is current. No program can set a ctime, so that shows every change. */
+export const factsOfOriginal = (status: Stats): string => `${factsOf(status)} ${status.ctimeMs}`;
+
+const FACTS_OF_ORIGINAL = /^[^/]*\/(?:[^ /]* ){6}/;
+/** Whether a directory's list is of copies or clones. Their facts have a further word, for the ctime. */
+export const isOfCopies = (list: string): boolean => FACTS_OF_ORIGINAL.test(list);
 
 export function fileOf(facts: string): LinkedFile {
   const [inode = 0, size = 0, mtimeMs = 0, mode = 0, uid = 0, gid = 0] = facts.split(' ').map(Number);
@@ -44,8 +53,10 @@ export function factsIn(list: string | undefined): Map<RawPath, string> {
 
 /** Yields the directories of a mirror's index that have linked files. */
 export function* linkedIn({ linked, children }: MirrorEntry, path: RawPath = ''): Generator<LinkedDirectory> {
-  if (linked !== undefined && linked.files > 0)
-    yield { path, files: new Map([...factsIn(linked.list)].map(([name, facts]) => [name, fileOf(facts)])) };
+  if (linked !== undefined && linked.files > 0) {
+    const files = new Map([...factsIn(linked.list)].map(([name, facts]) => [name, fileOf(facts)]));
+    yield { path, files, areCopies: isOfCopies(linked.list) };
+  }
   for (const [name, child] of children ?? []) yield* linkedIn(child, `${path}/${name}`);
 }
 

@@ -20,11 +20,13 @@ import { mountLayers, setLowerLayer, unmountLayers } from './layers.ts';
 import { canClone } from './linked-file.ts';
 import { mayLinkBack, placeLinked } from './place.ts';
 import { linkableFiles } from './rules.ts';
+import { unshareBackups, unshareSetAside } from './unshare.ts';
 
 const SEED = Number(process.env['IDUNN_TEST_SEED'] ?? 98);
 /** A time at which every file counts as settled. */
 const LATER_MS = 2 ** 48;
 const UPLOADS = '/volumes/uploads';
+const SNAPSHOT = '.idunn-snapshot';
 const isClone = canClone(tmpdir(), tmpdir());
 const onlyHardLinks = { skip: isClone && 'this file system has clones' };
 const onlyClones = { skip: !isClone && 'this file system has no clones' };
@@ -38,6 +40,8 @@ class Project {
   readonly live = join(this.root, 'data');
   readonly state = { ...someState, root: this.root };
   readonly #known = new Map<string, MirrorEntry>();
+  /** Whether the disk has room for a copy of the uploads. */
+  fits = false;
   #backups = 0;
 
   constructor(t?: TestContext) {
@@ -62,13 +66,15 @@ class Project {
   }
 
   /** Runs one pass into the copy `name`. The copy `trial` has its links apart. */
-  async pass(name = 'snapshot', { checksCopy = true, hasIndex = true, copied = [] as string[], open = [0] } = {}) {
+  async pass(name = SNAPSHOT, { checksCopy = true, hasIndex = true, copied = [] as string[], open = [0] } = {}) {
     const [to, apartIn] = [join(this.root, name, 'data'), name === 'trial' ? join(this.root, 'links') : undefined];
     fs.mkdirSync(dirname(to), { recursive: true });
     const links = {
       rules: { linked: [UPLOADS], copied },
       isClone,
-      looksAtEach: checksCopy || (isClone && !apartIn),
+      hardLinked: this.fits || isClone ? [] : [UPLOADS],
+      otherCopies: [join(this.root, name === 'trial' ? `${SNAPSHOT}/data` : 'links')],
+      looksAtEach: checksCopy || ((this.fits || isClone) && !apartIn),
       open: new Set(open),
       apartIn,
     };
@@ -95,8 +101,8 @@ class Project {
     return directory;
   }
 
-  async backUp(directory = this.root, root = join(this.root, 'snapshot')): Promise<string> {
-    const file = join(directory, `${++this.#backups}.parts`);
+  async backUp(directory = this.root, root = join(this.root, SNAPSHOT)): Promise<string> {
+    const file = join(directory, `${facts.target}_${++this.#backups}.parts`);
     fs.mkdirSync(file);
     const [shared, links] = [join(directory, 'shared'), { linked: [UPLOADS], copied: [] }];
     await packExactParts({ root, file, facts, shared, renewsParts: true, links });
@@ -109,7 +115,7 @@ class Project {
     assert.ok(unpacked.ok, JSON.stringify(unpacked));
     const data = join(root, 'data');
     if (unpacked.value.linked)
-      await placeLinked({ from: { backup: file }, to: data, setAside: join(this.root, 'aside') });
+      await placeLinked({ from: { backup: file }, to: data, stateRoot: this.root, setAside: join(this.root, 'aside') });
     return { data, warnings: unpacked.value.warnings ?? [] };
   }
 
@@ -143,7 +149,7 @@ test('a copy links uploads, and copies what programs write in place', onlyHardLi
   for (const path of [...copied, 'wal/archive_status/x']) project.write(path, 'rows');
   project.write('nameless1', Buffer.concat([Buffer.from('SQLite format 3\0')], 4_096));
   const open = [fs.statSync(project.at('open.jpg')).ino];
-  const { to, linkedBytes } = await project.pass('snapshot', { open, copied: [`${UPLOADS}/named.jpg`] });
+  const { to, linkedBytes } = await project.pass(SNAPSHOT, { open, copied: [`${UPLOADS}/named.jpg`] });
   assert.deepEqual(content(to), content(project.live));
   assert.deepEqual(
     [...copied, 'nameless1', 'a/photo.jpg'].filter((path) => project.isLinked(path, to)),
@@ -173,7 +179,7 @@ test('a file that is edited in place is reported, and has a copy from then on', 
 test('a file that is no longer to be linked gets a copy, also without an index', onlyHardLinks, async (t) => {
   const project = new Project(t);
   await project.pass();
-  const { to } = await project.pass('snapshot', { hasIndex: false, copied: [UPLOADS] });
+  const { to } = await project.pass(SNAPSHOT, { hasIndex: false, copied: [UPLOADS] });
   assert.equal(project.isLinked('a/photo.jpg', to), false);
 });
 
@@ -213,7 +219,7 @@ test('the last pass gives a clone what was written in place since the first', on
   const project = new Project(t);
   await project.pass();
   project.write('a/photo.jpg', 'a better photo');
-  const { to } = await project.pass('snapshot', { checksCopy: false });
+  const { to } = await project.pass(SNAPSHOT, { checksCopy: false });
   assert.deepEqual(content(to), content(project.live));
 });
 
@@ -267,7 +273,7 @@ test('a restore that cannot link every file changes no live owner', asRoot, asyn
   const to = join(project.root, 'incoming');
   for (const name of ['a', 'b']) fs.mkdirSync(project.at(name, to), { recursive: true });
   fs.rmSync(project.at('b/photo.jpg', join(file, 'linked/data')));
-  await assert.rejects(placeLinked({ from: { backup: file }, to }), /ENOENT/);
+  await assert.rejects(placeLinked({ from: { backup: file }, to, stateRoot: project.root }), /ENOENT/);
   assert.equal(fs.statSync(project.at('a/photo.jpg')).uid, 7);
 });
 
@@ -301,7 +307,7 @@ test('a program on an overlay changes nothing live, and its edits in place are f
   fs.chownSync(at('b/owned.jpg'), 7, 7);
   fs.closeSync(fs.openSync(at('b/opened.jpg'), 'r+'));
   fs.renameSync(at('b'), at('c'));
-  assert.deepEqual([...editedInLayers(data)], [`${UPLOADS}/a/photo.jpg`]);
+  assert.deepEqual([...editedInLayers(data, project.live)], isClone ? [] : [`${UPLOADS}/a/photo.jpg`]);
   assert.deepEqual(content(project.live), before);
 
   await unmountLayers(data);
@@ -309,9 +315,110 @@ test('a program on an overlay changes nothing live, and its edits in place are f
   assert.deepEqual(content(await project.mounted()), before);
 });
 
+const inodeOf = (file: string): number => fs.statSync(file).ino;
+const inBackup = (file: string): string => join(file, 'linked/data');
+
+/** Changes a file's bytes, and keeps its size and its time. */
+function overwrite(file: string): void {
+  const { size, atime, mtime } = fs.statSync(file);
+  fs.writeFileSync(file, Buffer.alloc(size, '#'), { flag: 'r+' });
+  fs.utimesSync(file, atime, mtime);
+}
+
+test('where a copy fits, a write in place changes no backup, and the next one has it', async (t) => {
+  const project = Object.assign(new Project(t), { fits: true });
+  await project.pass('trial');
+  await project.pass();
+  const [first, before] = [await project.backUp(), content(project.live)];
+  assert.equal(fs.statSync(project.at('a/photo.jpg')).nlink, 1);
+  assert.equal((await readManifest(first)).linked?.liveBytes, 0);
+
+  overwrite(project.at('a/photo.jpg'));
+  await project.pass(SNAPSHOT, { checksCopy: false });
+  const [second, after] = [await project.backUp(), content(project.live)];
+  assert.deepEqual(content((await project.restore(first, 'link-back')).data), before);
+  assert.deepEqual(content((await project.restore(second)).data), after);
+});
+
+test('a rehearsal, the snapshot and all backups share one copy, also after a lost index', onlyHardLinks, async (t) => {
+  const project = Object.assign(new Project(t), { fits: true });
+  const copies = [join(project.root, 'links')];
+  await project.pass('trial');
+  for (const hasIndex of [true, true, false]) {
+    copies.push((await project.pass(SNAPSHOT, { hasIndex })).to, inBackup(await project.backUp()));
+    fs.chmodSync(project.at('a/photo.jpg'), fs.statSync(project.at('a/photo.jpg')).mode);
+  }
+  assert.equal(new Set(copies.map((copy) => inodeOf(project.at('a/photo.jpg', copy)))).size, 1);
+});
+
+test('a backup shares no copy that has been damaged or deleted', async (t) => {
+  for (const harm of [fs.truncateSync, fs.unlinkSync]) {
+    const project = Object.assign(new Project(t), { fits: true });
+    const { to } = await project.pass();
+    await project.backUp();
+    harm(project.at('a/photo.jpg', to));
+    await project.pass();
+    assert.deepEqual(content((await project.restore(await project.backUp())).data), content(project.live));
+  }
+});
+
+test('a restore keeps the unchanged live files, and then shares nothing with them', onlyHardLinks, async (t) => {
+  const project = Object.assign(new Project(t), { fits: true });
+  for (const name of ['edited', 'deleted']) project.write(`a/${name}.jpg`, name);
+  await project.pass();
+  const [file, then] = [await project.backUp(), content(project.live)];
+  overwrite(project.at('a/edited.jpg'));
+  fs.rmSync(project.at('a/deleted.jpg'));
+  const [replaced, kept] = [content(project.live), inodeOf(project.at('a/photo.jpg'))];
+
+  const [{ data }, setAside] = [await project.restore(file, 'link-back'), join(project.root, 'aside')];
+  fs.mkdirSync(setAside);
+  fs.renameSync(project.live, join(setAside, 'data'));
+  fs.renameSync(data, project.live);
+  for (const _ of [1, 2]) unshareSetAside({ from: { backup: file }, stateRoot: project.root, setAside });
+  assert.deepEqual([content(project.live), inodeOf(project.at('a/photo.jpg'))], [then, kept]);
+
+  for (const name of fs.readdirSync(project.at('a'))) overwrite(project.at(`a/${name}`));
+  assert.deepEqual(content((await project.restore(file)).data), then);
+  assert.deepEqual(content((await project.restore(await project.backUp(project.root, setAside))).data), replaced);
+});
+
+test('backups with hard links get their own files once a copy fits', onlyHardLinks, async (t) => {
+  const project = new Project(t);
+  project.write('a/moved.jpg', 'moved later');
+  await project.pass();
+  const [files, then] = [[await project.backUp(), await project.backUp()], content(project.live)];
+  const orders = { target: facts.target, stateRoot: project.root, directory: project.root };
+  await unshareBackups({ ...orders, hardLinked: [UPLOADS] });
+  assert.ok(files.every((file) => project.isLinked('a/photo.jpg', inBackup(file))));
+
+  fs.renameSync(project.at('a/moved.jpg'), project.at('moved.jpg'));
+  project.fits = true;
+  const { to } = await project.pass();
+  await unshareBackups({ ...orders, hardLinked: [] });
+  for (const name of ['a/photo.jpg', 'moved.jpg']) overwrite(project.at(name));
+  for (const file of files) {
+    assert.deepEqual(content((await project.restore(file, 'link-back')).data), then);
+    assert.equal((await readManifest(file)).linked?.liveBytes, 0);
+    assert.equal(inodeOf(project.at('a/photo.jpg', inBackup(file))), inodeOf(project.at('a/photo.jpg', to)));
+  }
+  assert.equal(fs.statSync(project.at('a/moved.jpg', inBackup(files[0] ?? ''))).nlink, 2);
+});
+
+test('a rehearsal takes no file that a symbolic link in the snapshot leads to', onlyHardLinks, async (t) => {
+  const project = Object.assign(new Project(t), { fits: true });
+  const [secrets, planted] = [join(project.root, 'secrets'), project.at('a', join(project.root, SNAPSHOT, 'data'))];
+  fs.cpSync(project.at('a'), secrets, { recursive: true, preserveTimestamps: true });
+  fs.mkdirSync(dirname(planted), { recursive: true });
+  fs.symlinkSync(secrets, planted);
+  await project.pass('trial');
+  assert.equal(fs.statSync(join(secrets, 'photo.jpg')).nlink, 1);
+});
+
 const path = fc.array(fc.constantFrom('1', '2', 'c.log'), { minLength: 1, maxLength: 3 }).map((all) => all.join('/'));
 const change = fc.record({ kind: fc.constantFrom('put', 'put', 'delete', 'move', 'database'), path, other: path });
 const round = fc.record({
+  fits: fc.boolean(),
   changes: fc.array(change, { maxLength: 5 }),
   how: fc.constantFrom({ checksCopy: false }, { checksCopy: false }, { checksCopy: true }, { hasIndex: false }),
 });
@@ -334,9 +441,10 @@ function apply(top: string, { kind, path: one, other }: typeof change extends fc
 test('after any changes, the snapshot equals the data, and every backup stays as it was', async () => {
   const run = fc.property(fc.array(round, { minLength: 2, maxLength: 5 }), async (rounds) => {
     const [project, backups] = [new Project(), new Map<string, unknown>()];
-    for (const { changes, how } of rounds) {
+    for (const { changes, how, fits } of rounds) {
+      project.fits = fits;
       for (const one of changes) apply(project.live, one);
-      assert.deepEqual(content((await project.pass('snapshot', how)).to), content(project.live));
+      assert.deepEqual(content((await project.pass(SNAPSHOT, how)).to), content(project.live));
       if (backups.size < 2) backups.set(await project.backUp(), content(project.live));
     }
     for (const [file, then] of backups)
@@ -350,6 +458,7 @@ test('after any changes to the data and on its overlay, the next overlay equals 
   const run = fc.property(fc.array(fc.tuple(round, round), { minLength: 2, maxLength: 4 }), async (rounds) => {
     const project = new Project();
     for (const [live, onCopy] of rounds) {
+      project.fits = live.fits;
       await project.pass('trial', { ...live.how, checksCopy: true });
       for (const one of live.changes) apply(project.live, one);
       await project.pass('trial', { checksCopy: false });

@@ -13,6 +13,7 @@ import { removeLinks } from './layers.ts';
 import { factsOf, fileOf, hasOtherContent, type LinkedDirectory, type LinkedFile, linkedIn } from './linked-file.ts';
 import { type FormerOwners, formerOwnersOf, hasOwner, type OwnerAndMode, ownerOf, withFormerOwner } from './owners.ts';
 import { type LinkRules, linkableFiles } from './rules.ts';
+import { sharedInodesIn } from './unshare.ts';
 
 const DATA = PROJECT_STORE.path;
 
@@ -52,7 +53,7 @@ export async function packLinks({ root, file, facts, links }: LinkingOrders): Pr
   }
   const byPath = new Map(directories.map(({ path, files }) => [DATA + path, files]));
   const namesIn: NameFilter = (path, names) => names.filter((name) => byPath.get(path)?.has(name) !== true);
-  const shared = { files: linked.files, bytes: linked.bytes, root: dirname(root) };
+  const shared = { files: linked.files, bytes: linked.bytes, root: dirname(root), liveBytes: linked.liveBytes };
   return { linked, namesIn, owners, facts: { ...facts, linked: shared } };
 }
 
@@ -62,7 +63,12 @@ function linkableIn(root: string, rules: LinkRules | undefined, owners: FormerOw
     const files = found.get(dirname(path)) ?? new Map<RawPath, LinkedFile>();
     found.set(dirname(path), files.set(basename(path), fileOf(factsOf(withFormerOwner(status, owners)))));
   }
-  return [...found].map(([path, files]) => ({ path, files }));
+  const live = found.size === 0 ? new Set<number>() : sharedInodesIn(join(dirname(root), DATA));
+  return [...found].map(([path, files]) => ({
+    path,
+    files,
+    areCopies: ![...files.values()].some(({ inode }) => live.has(inode)),
+  }));
 }
 
 /** Finds what has happened to hard-linked files since the copy. */

@@ -1,41 +1,43 @@
 // Puts linked files back into a project's data, for a restore or an undo. No program may run on that data meanwhile.
-import {
-  closeSync,
-  constants,
-  linkSync,
-  lstatSync,
-  openSync,
-  readFileSync,
-  type Stats,
-  statSync,
-  unlinkSync,
-} from 'node:fs';
+import { linkSync, lstatSync, readFileSync, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { PROJECT_STORE, type StateContract } from '@idunn/config';
-import { copyMeter, removeTree } from '@idunn/kernel/trees';
-import type { BackupManifest, EntryDetails } from '../../backups/manifest.ts';
-import { LINKED_LIST, LINKED_TREE, PART_LIST, partListSchema } from '../../backups/parts/layout.ts';
-import { copyBlocks } from '../blocks.ts';
+import { OWN_FILES } from '@idunn/kernel/state-files';
+import { copyMeter } from '@idunn/kernel/trees';
+import { type BackupManifest, type EntryDetails, hasLiveFiles, MANIFEST } from '../../backups/manifest.ts';
+import { LINKED_TREE } from '../../backups/parts/layout.ts';
+import { removeEntry, statusOf } from '../entries.ts';
 import { applyMetadata, metadataOf } from '../metadata.ts';
 import { indexIn, syncCopy } from '../mirror-index.ts';
 import { bytesOf, encodePath, type RawPath, rawPath } from '../names.ts';
 import { editedWarnings } from './edited.ts';
-import { linkedInBackup } from './in-backup.ts';
+import { linkedDirectoriesOf } from './in-backup.ts';
 import { canClone, hasOtherContent, type LinkedDirectory, type LinkedFile, linkedIn, linkFile } from './linked-file.ts';
+import { copyFile, isSameFile } from './own-file.ts';
 import { hasOwner, type OwnerAndMode, ownerOf, recordFormerOwners } from './owners.ts';
+import { UnchangedFiles } from './unchanged.ts';
+
+const DATA = PROJECT_STORE.path;
+
+/** The directory of a project's snapshot. It has the layout of a state root. */
+export const snapshotIn = (stateRoot: string): string => join(stateRoot, `${OWN_FILES}snapshot`);
+
+/** A backup in parts, or a copy that has the layout of a state root and its index. */
+export type LinkedSource = { readonly backup: string } | { readonly root: string };
 
 export interface PlaceOrders {
-  /** A backup in parts, or a copy that has the layout of a state root and its index. */
-  readonly from: { readonly backup: string } | { readonly root: string };
-  /** The data directory, which has every directory already. */
+  readonly from: LinkedSource;
+  /** The data directory, which has every directory already. It may be the present one. */
   readonly to: string;
-  /** Where the present data will lie, if it is kept. */
+  /** The root of the present data. Its files that equal the backup's are kept, which takes no room. */
+  readonly stateRoot: string;
+  /** Where the present data will lie, if it is kept. Call `unshareSetAside` once it does. */
   readonly setAside?: string | undefined;
 }
 
 /**
- * Whether a backup's linked files may become the live ones again. Only the data that they were linked from may get
- * them, because two services must never share a file.
+ * Whether a backup's linked files may be left to `placeLinked`. Only the data that they were linked from may get hard
+ * links back, because two services must never share a file.
  */
 export function mayLinkBack({ linked, stateId }: BackupManifest, backup: string, state: StateContract): boolean {
   if (linked?.root !== state.root || stateId !== state.stateId || state.folderLinks?.large === false) return false;
@@ -44,40 +46,44 @@ export function mayLinkBack({ linked, stateId }: BackupManifest, backup: string,
 
 /**
  * Returns a function that links one file of a backup into `to` while the service may run. That returns false for a file
- * that must be copied, as one whose owner or mode has changed: the old ones would apply to the live file too.
+ * that must be copied: the backup's own copy, or a file whose old owner or mode would apply to the live one too.
  */
 export function linkerBack(backup: string, to: string): (details: EntryDetails, place: Buffer) => boolean {
   const isClone = canClone(backup, to);
   return ({ linked, uid, gid, mode }, place) => {
-    if (linked === undefined || !hasOwner(lstatSync(linked.file), { mode, uid, gid })) return false;
+    if (linked === undefined || (linked.isCopy && !isClone) || !hasOwner(lstatSync(linked.file), { mode, uid, gid }))
+      return false;
     return linkFile(linked.file, place, isClone);
   };
 }
 
 /** Returns warnings. It is safe to repeat. */
-export async function placeLinked({ from, to, setAside }: PlaceOrders): Promise<readonly string[]> {
-  const data = join('root' in from ? from.root : join(from.backup, LINKED_TREE), PROJECT_STORE.path);
-  const directories = [...linkedOf(from)];
+export async function placeLinked({ from, to, stateRoot, setAside }: PlaceOrders): Promise<readonly string[]> {
+  const { data, directories } = readSource(from);
+  const unchanged = new UnchangedFiles(stateRoot, 'root' in from ? from.root : snapshotIn(stateRoot));
   const meter = copyMeter('linking the files', () => directories.reduce((sum, one) => sum + bytesIn(one), 0));
   const [isClone, edited, firstNames] = [canClone(data, to), [] as string[], new Map<number, Buffer>()];
   const [toChange, formerOwners] = [[] as (readonly [path: RawPath, LinkedFile])[], new Map<number, OwnerAndMode>()];
-  for (const { path, files } of directories) {
+  for (const { path, files, areCopies } of directories) {
     const directory = bytesOf(rawPath(to) + path);
     const status = lstatSync(directory);
     if (!status.isDirectory()) throw new Error(`${directory.toString()} is no directory`);
+    // A clone takes no room either, and is quicker than a comparison.
+    using live = areCopies && !isClone ? unchanged.in(path) : null;
     for (const [name, recorded] of files) {
       const [source, place] = [data, to].map((top) => bytesOf(`${rawPath(top)}${path}/${name}`)) as [Buffer, Buffer];
       const present = lstatSync(source);
-      if (hasOtherContent(recorded, present)) edited.push(encodePath(`${PROJECT_STORE.path}${path}/${name}`));
-      await placeFile({ source, place, first: firstNames.get(recorded.inode) }, present, isClone);
+      if (hasOtherContent(recorded, present)) edited.push(encodePath(`${DATA}${path}/${name}`));
+      const first = firstNames.get(recorded.inode);
+      const equal = first ?? (hasOwner(present, recorded) ? live?.take(name, source) : undefined);
+      await placeFile({ source, place, equal }, present, isClone ? 'clone' : areCopies ? 'copy' : 'hard-link');
       if (!isSameFile(lstatSync(place), present))
         applyMetadata(place, { ...metadataOf(source, present), ...ownerOf(recorded) });
       else if (!hasOwner(present, recorded)) {
         toChange.push([`${path}/${name}`, recorded]);
         formerOwners.set(present.ino, ownerOf(present));
       }
-      // Only a backup's list tells which inodes have several names. Hard links keep them together anyway.
-      if ('backup' in from && recorded.inode !== 0) firstNames.set(recorded.inode, place);
+      if (recorded.inode !== 0) firstNames.set(recorded.inode, place);
       meter(recorded.size);
     }
     // A new entry has moved the directory's time.
@@ -96,33 +102,29 @@ export async function placeLinked({ from, to, setAside }: PlaceOrders): Promise<
 
 const bytesIn = ({ files }: LinkedDirectory): number => [...files.values()].reduce((sum, { size }) => sum + size, 0);
 
-function linkedOf(from: PlaceOrders['from']): Iterable<LinkedDirectory> {
+/** The linked files of a source, and the data directory in which they lie. */
+export function readSource(from: LinkedSource): Readonly<{ data: string; directories: readonly LinkedDirectory[] }> {
   if ('root' in from) {
     const top = indexIn(from.root);
-    return top === undefined ? [] : linkedIn(top);
+    return { data: join(from.root, DATA), directories: top === undefined ? [] : [...linkedIn(top)] };
   }
-  const parts = partListSchema.parse(JSON.parse(readFileSync(join(from.backup, PART_LIST), 'utf8')));
-  const list = parts.find(({ name }) => name === LINKED_LIST);
-  return list === undefined ? [] : linkedInBackup(from.backup, list.digest);
+  // A backup that got its own files later says so only in its manifest, because the digest covers the list.
+  const isOwn = !hasLiveFiles(JSON.parse(readFileSync(join(from.backup, MANIFEST), 'utf8')) as BackupManifest);
+  const directories = linkedDirectoriesOf(from.backup).map((one) => ({ ...one, areCopies: isOwn || one.areCopies }));
+  return { data: join(from.backup, LINKED_TREE, DATA), directories };
 }
 
+/** `equal` is a file that the data may have in place of `source`: an earlier name of it, or the unchanged live file. */
 async function placeFile(
-  { source, place, first }: Readonly<{ source: Buffer; place: Buffer; first: Buffer | undefined }>,
+  { source, place, equal }: Readonly<{ source: Buffer; place: Buffer; equal: Buffer | undefined }>,
   present: Stats,
-  isClone: boolean,
+  way: 'clone' | 'copy' | 'hard-link',
 ): Promise<void> {
-  const there = lstatSync(place, { throwIfNoEntry: false });
-  if (isSameFile(there, present)) return;
-  if (there?.isDirectory() === true) await removeTree(place);
-  else if (there !== undefined) unlinkSync(place);
-  if (first !== undefined) linkSync(first, place);
-  else if (!linkFile(source, place, isClone)) copyFile(source, place);
-}
-
-const isSameFile = (one: Stats | undefined, other: Stats): boolean => one?.ino === other.ino && one.dev === other.dev;
-
-function copyFile(source: Buffer, place: Buffer): void {
-  using files = new DisposableStack();
-  const from = files.adopt(openSync(source, constants.O_RDONLY | constants.O_NOFOLLOW), closeSync);
-  copyBlocks(from, files.adopt(openSync(place, 'wx+', 0o600), closeSync), { onChunk: () => {} });
+  const there = statusOf(place);
+  if (equal === undefined ? way === 'hard-link' && isSameFile(there, present) : isSameFile(there, lstatSync(equal)))
+    return;
+  await removeEntry(place);
+  if (equal !== undefined) return linkSync(equal, place);
+  if (way !== 'copy' && linkFile(source, place, way === 'clone')) return;
+  if (!copyFile(source, place)) throw new Error(`${source.toString()} is missing`);
 }

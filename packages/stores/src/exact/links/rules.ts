@@ -13,6 +13,10 @@ export interface LinkRules {
   readonly copied: readonly RawPath[];
 }
 
+/** Whether a path is one of the folders, or lies in one. */
+export const isInFolders = (folders: readonly RawPath[], path: RawPath): boolean =>
+  folders.some((folder) => `${path}/`.startsWith(`${folder}/`));
+
 /** The endings of databases, logs and disk images, which programs write in place. */
 const WRITTEN_IN_PLACE =
   /(?:\.(?:db|sqlite3?|rdb|duckdb|bolt|[lm]db|ibd|[lm]df|couch|aof|wal|log|qcow2|vmdk|vdi)|-(?:wal|shm|journal))$/i;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describeFolders, EDITED_LIMIT, rulesOf, seenSchema, withEdited } from './choose.ts';
+import { describeFolders, EDITED_LIMIT, hardLinkQuestions, rulesOf, seenSchema, withEdited } from './choose.ts';
 
 const UPLOADS = '/volumes/uploads';
 const seen = seenSchema.parse({ large: [UPLOADS], sizes: { [UPLOADS]: { files: 3, bytes: 9 } } });
@@ -9,9 +9,21 @@ const heldAs = (...given: Parameters<typeof describeFolders>) => describeFolders
 
 test('a large folder is linked unless the binding forbids it', () => {
   assert.deepEqual(rulesOf(undefined, seen).linked, [UPLOADS]);
-  assert.deepEqual(heldAs({ large: true }, { ...seen, isClone: true }), ['clone']);
+  assert.deepEqual(heldAs({ large: true }, { ...seen, hardLinked: [], isClone: true }), ['clone']);
+  assert.deepEqual(heldAs({ large: true }, { ...seen, hardLinked: [] }), ['copy']);
   assert.deepEqual(heldAs({ large: false }, seen), ['copy']);
   assert.deepEqual(heldAs({ large: true, folders: { 'uploads/': 'copy' } }, seen), ['copy']);
+});
+
+test('an earlier release’s hard links count as unasked, until a copy has fitted', () => {
+  assert.deepEqual([seen.hardLinked, seen.unasked], [[UPLOADS], [UPLOADS]]);
+  assert.deepEqual(seenSchema.parse({ ...seen, hardLinked: [] }).unasked, []);
+});
+
+test('only the operator’s own word for a folder is a consent to its hard links', () => {
+  const asked = (settings: Parameters<typeof hardLinkQuestions>[0]) =>
+    hardLinkQuestions(settings, seen, seen.hardLinked).map(({ consent }) => consent);
+  assert.deepEqual([asked({ large: true }), asked({ folders: { uploads: 'link' } })], [['hard-links:uploads'], []]);
 });
 
 test('a few files that are edited in place are copied, and many take their folder along', () => {

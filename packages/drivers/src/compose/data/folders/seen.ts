@@ -9,6 +9,8 @@ import { type RawPath, rawPath } from '@idunn/stores/exact';
 import { makeDirectory, namesIn, readIfThere } from '@idunn/system/files';
 import type { ComposeContext } from '../../context.ts';
 import { projectDirectory } from '../../names.ts';
+import { LINKS_PREFIX } from '../../trial/drop-layers.ts';
+import { snapshotPaths } from '../snapshot-place.ts';
 import { describeFolders, nameOf, rulesOf, type SeenFolders, seenSchema, withEdited } from './choose.ts';
 import type { FoundFolders, LinkingOrders } from './survey.ts';
 
@@ -33,6 +35,7 @@ export class FolderLinks {
   readonly #target: string;
   readonly #state: Linked;
   #large: readonly RawPath[] = [];
+  #hardLinked: readonly RawPath[] | undefined;
 
   constructor(context: ComposeContext, target: string, state: Linked) {
     this.#context = context;
@@ -48,13 +51,16 @@ export class FolderLinks {
     const rules = rulesOf(settings, seen);
     const isOpen = (folder: RawPath): boolean => !seen.large.includes(folder) && !rules.copied.includes(folder);
     const candidates = settings?.large === false ? [] : (await this.#folders()).filter(isOpen);
-    return { rules, candidates, needsShortage: settings?.large === undefined && seen.large.length === 0 };
+    const hardLinked = this.#hardLinked ?? seen.hardLinked;
+    return { rules, candidates, hardLinked, otherCopies: await this.#copies() };
   }
 
-  /** Records what a copy or a rehearsal has found. */
-  note({ large = [], edited = [], ...measured }: Partial<FoundFolders>): Promise<void> {
+  /** Records what a copy or a rehearsal has found. Only the snapshot's hard links matter to others. */
+  note({ large = [], edited = [], hardLinked, ...rest }: Partial<FoundFolders>, isOfSnapshot = false): Promise<void> {
     const [context, target] = [this.#context, this.#target];
+    const measured = { ...rest, ...(isOfSnapshot && hardLinked && { hardLinked }) };
     this.#large = [...this.#large, ...large];
+    this.#hardLinked = hardLinked ?? this.#hardLinked;
     return turns.take(fileOf(context, target), async () => {
       const before = await readSeen(context, target);
       const grown = { ...before, ...measured, large: [...new Set([...before.large, ...large])] };
@@ -68,6 +74,13 @@ export class FolderLinks {
       await makeDirectory(projectDirectory(context, target));
       await replaceFile(fileOf(context, target), `${JSON.stringify(seen, null, 2)}\n`);
     });
+  }
+
+  /** Where the snapshot and the rehearsals keep their linked files. */
+  async #copies(): Promise<readonly string[]> {
+    const { root } = this.#state;
+    const ofTrials = (await namesIn(root)).filter((name) => name.startsWith(LINKS_PREFIX));
+    return [snapshotPaths(this.#state).to, ...ofTrials.map((name) => join(root, name))];
   }
 
   /** The volumes and the outermost mounted paths. */

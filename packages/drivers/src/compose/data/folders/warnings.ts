@@ -6,7 +6,7 @@ import { PROJECT_NAMES } from '@idunn/stores';
 import type { ComposeContext } from '../../context.ts';
 import { largeFoldersOf } from './seen.ts';
 
-const deviceOf = (path: string): Promise<number | null> =>
+export const deviceOf = (path: string): Promise<number | null> =>
   stat(path).then(
     ({ dev }) => dev,
     () => null,
@@ -19,7 +19,7 @@ export async function folderWarnings(
   state: StateContract,
   defaultBackups: string | null,
 ): Promise<string[]> {
-  const linked = (await largeFoldersOf(context, target, state)).filter(({ heldAs }) => heldAs !== 'copy');
+  const linked = (await largeFoldersOf(context, target, state)).filter(({ files }) => files > 0);
   const warnings = linked
     .filter(({ heldAs, isOftenEdited }) => heldAs === 'hard-link' && isOftenEdited)
     .map(({ name }) => `An undo cannot bring back files in ${name} that are changed in place.`);
@@ -38,7 +38,7 @@ export async function folderWarnings(
       `The backups in ${defaultBackups} are on another disk than the data. ` +
         `So they need room there for all of ${linked.map(({ name }) => name).join(', ')}, ` +
         'and a whole restore needs that room again on both disks. ' +
-        'To have the files linked, set backup_root under [state] to a directory on the data’s disk. ' +
+        'To have them share the snapshot’s files, set backup_root under [state] to a directory on the data’s disk. ' +
         'To keep the copies without this warning, set it to the present directory.',
     );
   return warnings;
