@@ -119,7 +119,7 @@ test('a target on another machine is deployed, upgraded, rolled back, read, veri
 
   await ask('down', 'ghostlight');
   await Promise.all([
-    ask('remove', 'ghostlight', '--delete-state', '--confirm', 'ghostlight'),
+    ask('remove', 'ghostlight', '--delete-state', '--no-backup', '--confirm', 'ghostlight'),
     ask('remove', 'echo', '--confirm', 'echo'),
   ]);
   assert.deepEqual(await readdir(state), []);

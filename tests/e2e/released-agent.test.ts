@@ -118,7 +118,7 @@ test(`the agent of ${RELEASE} under this daemon`, { skip: lacksRelease(RELEASE) 
     assert.deepEqual(await running(), before);
     await succeeds('up', 'ghostlight', 'echo');
     assert.deepEqual(await ids(), ['one', 'two']);
-    await succeeds('remove', 'ghostlight', '--delete-state', '--confirm', 'ghostlight');
+    await succeeds('remove', 'ghostlight', '--delete-state', '--no-backup', '--confirm', 'ghostlight');
     assert.deepEqual(await readdir(root), []);
   });
 });

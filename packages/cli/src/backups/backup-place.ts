@@ -3,7 +3,7 @@ import { dirname, join, resolve } from 'node:path';
 import type { Removal } from '@idunn/client';
 
 /** Whether the service is on another machine. Its paths then have the form MACHINE:PATH, without a leading slash. */
-export const isOnAgent = ({ stores, leaves }: Removal): boolean =>
+const isOnAgent = ({ stores, leaves }: Removal): boolean =>
   [...stores, ...leaves.map(({ path }) => path)].some((path) => !path.startsWith('/'));
 
 /** Why a backup cannot be written to this file or directory. `null` if no obstacle is found. */

@@ -46,11 +46,11 @@ test('a place that cannot take the backup is refused before the target is stoppe
   assert.equal(isStopped(), true);
 });
 
-test('without a backup option, a script deletes only a state on an agent, and Ctrl-C deletes none', async (t) => {
-  for (const [store, isScript, removes, message] of [
-    ['raven:/srv/app.db', true, true, /without a backup/],
-    ['raven:/srv/app.db', false, false, /Add --backup or --no-backup/],
-    ['/srv/app.db', true, false, /Add --backup or --no-backup/],
+test('without a backup option, neither a script nor Ctrl-C deletes a state, also on an agent', async (t) => {
+  for (const [store, isScript] of [
+    ['raven:/srv/app.db', true],
+    ['raven:/srv/app.db', false],
+    ['/srv/app.db', true],
   ] as const) {
     const removal = {
       schema: 'idunn.removal/v1',
@@ -64,11 +64,8 @@ test('without a backup option, a script deletes only a state on an agent, and Ct
     });
     const words = ['remove', 'ghostlight', '--confirm', 'ghostlight', '--delete-state'];
     await run(environment(words, { isUnattended: () => isScript }));
-    assert.match(err.join(''), message);
-    assert.equal(
-      asked.some(({ what }) => what.startsWith('POST')),
-      removes,
-    );
+    assert.match(err.join(''), /Add --backup or --no-backup/);
+    assert.ok(!asked.some(({ what }) => what.startsWith('POST')));
   }
 });
 

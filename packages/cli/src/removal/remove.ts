@@ -2,7 +2,7 @@ import type { Removal } from '@idunn/client';
 import { parseServer, refusal, SERVERS } from '@idunn/kernel';
 import { type AppPart, readParts } from '../apps/members.ts';
 import { takeBackup } from '../backups/backup.ts';
-import { isOnAgent, whyNoPlace } from '../backups/backup-place.ts';
+import { whyNoPlace } from '../backups/backup-place.ts';
 import { type Context, openContext, refuse, withSuggestion } from '../context.ts';
 import type { OperationOptions } from '../deploy/restart.ts';
 import type { Environment } from '../edge/environment.ts';
@@ -172,11 +172,6 @@ async function wantsBackup(
   if (stores.length === 0 && database === undefined) return false;
   if (backupTo !== undefined || backup !== undefined) return backup ?? true;
   if (confirm !== undefined && !deleteState) return false;
-  if (environment.isUnattended?.() === true && isOnAgent(removal) && database === undefined) {
-    // Scripts that were written for agents without backups pass neither option, and must keep working.
-    environment.err.write(`Deleting the state of ${target} without a backup, because --backup was not given.\n`);
-    return false;
-  }
   return askForBackup(environment, target, deleteState);
 }
 
