@@ -23,7 +23,7 @@ export const backupErrors = entries({
     remedy: 'Remove the cause and run idunn backup. A scheduled backup is tried again within five minutes.',
   }),
   'backup-unrestorable': systemRetryable({
-    reason: 'A backup failed its test restore, or this machine could not restore it now.',
+    reason: 'A backup failed its test restore or lacks some data, or this machine could not restore it now.',
     remedy: 'Remove the cause, take a backup, and run idunn backup SERVICE --try. The schedule also checks again.',
   }),
   'backup-overdue': systemRetryable({

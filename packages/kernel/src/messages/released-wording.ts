@@ -130,6 +130,7 @@ export const MARKS = {
   leftOut: 'is left out',
   restoreObstacle: 'A restore here would be refused.',
   snapshot: ' backed up with it',
+  unsaved: 'it may lack the latest writes to ',
   // An agent's answers and progress.
   keptDatabase: 'the database ',
   loginOpen: 'none of its processes runs, but its login may be open: ',

@@ -11,7 +11,7 @@ import {
 } from '@idunn/authority';
 import { type Plan, type StateContract, traitsOf } from '@idunn/config';
 import type { CopyReader, HostBackupRequest, HostBackups, LocatedBackups } from '@idunn/host';
-import { type Digest, type Json, kindOfConsent, megabytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Digest, type Json, kindOfConsent, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import {
   type BackupFile,
@@ -27,6 +27,7 @@ import { backupOfServer, onlyDataIn, snapshotParts } from '../../core/fleet/apps
 import { readDataRecords, readRecord, readServicePlan } from '../../core/records.ts';
 import { asRefused, notAttached, whyMachineRefuses } from '../../hosts/machines/refusals.ts';
 import { isCovered } from '../offsite/settings.ts';
+import { gapsOf } from './gaps.ts';
 import { projectBuild } from './project-build.ts';
 import { type BackupSettings, backupSettings, inPartsFor } from './settings.ts';
 import { whyUnfitToCopy } from './unfit-data.ts';
@@ -56,14 +57,6 @@ interface Occasion {
 }
 
 type StatefulPlan = Plan & { readonly state: StateContract };
-
-/** Hard links to the live files are no backup, so such a service needs an off-site place. */
-const onlyLinked = ({ manifest: { target, linked } }: BackupFile): readonly string[] =>
-  linked?.liveBytes
-    ? [
-        `${megabytes(linked.liveBytes)} of ${target} are in no backup, because no copy fits on its disk. idunn offsite init sets up backups elsewhere.`,
-      ]
-    : [];
 
 /** Decides which backups are taken and deleted, and records that in the history. The target's host does the work. */
 export class BackupKeeper {
@@ -134,8 +127,8 @@ export class BackupKeeper {
     const occasion = { takenAt, ...(notes.length > 0 && { snapshots: notes }) };
     const taken = await this.#take(order, signal, settings, occasion).catch(asRefused);
     const missed = [...snapshots].flatMap(([target, snapshot]) => (snapshot.ok ? [] : snapshotNote(target, snapshot)));
-    if (taken.ok && order.kind === 'scheduled' && !isCovered(fleet, order.target))
-      missed.push(...onlyLinked(taken.value));
+    if (taken.ok && order.kind === 'scheduled')
+      missed.push(...gapsOf(taken.value.manifest, isCovered(fleet, order.target)));
     if (taken.ok) return missed.length === 0 ? taken : ok({ ...taken.value, missed });
 
     // An app that has no data directory yet may still have data in its Redis.

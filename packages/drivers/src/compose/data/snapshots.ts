@@ -87,6 +87,7 @@ export class ProjectSnapshots {
     if (nextMs > FREEZE_BUDGET_MS) progress?.({ step: 'snapshot', text });
     const added = [
       ...(nextMs > FREEZE_BUDGET_MS ? [`${text}.`] : []),
+      ...(this.#saveNotes.get(plan.target) ?? []).map((note) => `The deployment has a snapshot, but ${note}.`),
       ...(await folderWarnings(context, plan.target, state, backupRoot === undefined ? directory : null)),
     ];
     const warnings = added.length > 0 && { warnings: [...(rehearsed.warnings ?? []), ...added] };

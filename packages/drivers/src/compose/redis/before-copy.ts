@@ -1,5 +1,6 @@
 // Makes the Redis and Valkey servers of a project save, so that a copy of its files holds their data.
 
+import { MARKS } from '@idunn/kernel/messages';
 import { z } from 'zod';
 import { readJson } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
@@ -34,7 +35,7 @@ export async function saveBeforeCopy(
   const saves = (containers.ok ? containers.value : []).flatMap((container) =>
     redisProcesses(processesOf(container)).map(async (server) => {
       const because = await whyUnsaved(context, { container, server, from }, signal);
-      return because === null ? [] : [`it may lack the latest writes to ${container.service}: ${because}`];
+      return because === null ? [] : [`${MARKS.unsaved}${container.service}: ${because}`];
     }),
   );
   return [...new Set((await Promise.all(saves)).flat())];
