@@ -30,6 +30,7 @@ import {
 import { INDEX_FILE } from '@idunn/stores/exact';
 import { namesIn, unlinkIfThere } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
+import { countLiveRows } from '../counts/of-backup.ts';
 import { addPlainProject } from '../move/move-out.ts';
 import { stagingRoot } from '../move/note.ts';
 import { dropTrialCopy } from '../trial/copy.ts';
@@ -81,6 +82,8 @@ export class ProjectStore {
   storeOf(release: Digest | undefined): Pick<StorePort, 'snapshot'> {
     return {
       snapshot: async ({ state, launch, about, shared, sharedIfLinked, accept }, { signal }) => {
+        // The count comes first, so that the copy cannot be older than the rows that its manifest expects.
+        const rows = await countLiveRows(this.deps.context, about.target, signal);
         const copied = await this.updateSnapshot({ target: about.target, state }, signal, (copy) => copy.complete());
         if (!copied.ok) return copied;
         const unaccepted = await this.#whyNoHardLinks(about.target, state, shared ?? sharedIfLinked, accept);
@@ -93,7 +96,8 @@ export class ProjectStore {
         const hasLinks = copied.value.linkedBytes > 0;
         const isInParts = shared !== undefined || (hasLinks && sharedIfLinked !== undefined);
         const exactCopy = isInParts ? { ...held, read } : held;
-        return ok({ ...facts, flaws: [...facts.flaws, ...lacks], exactCopy, hasLinks });
+        const project = { ...facts.project, ...(Object.keys(rows).length > 0 && { rows }) };
+        return ok({ project, flaws: [...facts.flaws, ...lacks], exactCopy, hasLinks });
       },
     };
   }

@@ -1,5 +1,5 @@
-// The test restore of a project's backup. Idunn does not know the project's databases, so it checks the backup by
-// starting the project on its data.
+// The test restore of a project's backup. It starts the project on the backup's data, and counts the rows of its
+// databases there.
 import { join } from 'node:path';
 import { type Outcome, ok, type Refusal } from '@idunn/kernel';
 import { subcodeOf } from '@idunn/kernel/messages';
@@ -12,10 +12,13 @@ import {
   setLowerLayer,
   stateOf,
 } from '@idunn/stores';
+import type { PlaceReading } from '@idunn/stores/counts';
 import { makeDirectory } from '@idunn/system/files';
 import { type BackupFindings, type BackupTrialRequest, unloaded } from '../../runtime/rehearsal/migrate/try-backup.ts';
 import type { ComposeContext } from '../context.ts';
+import { countRestored, judgeRows, type RowVerdict } from '../counts/of-backup.ts';
 import { dataDirectory } from '../names.ts';
+import type { RunnableProject } from '../ports.ts';
 import { whyNotMounted } from '../trial/layers.ts';
 import { readMemo } from '../trial/memo.ts';
 import { startOnCopy } from '../trial/start-on-copy.ts';
@@ -24,7 +27,8 @@ import type { ProjectStore } from './store.ts';
 /** How much of the failed container's last output a verdict quotes. */
 const QUOTED = { lines: 3, characters: 500 } as const;
 
-type Verdict = Pick<BackupFindings, 'outcome' | 'reason' | 'isUnfit'> & { readonly warnings?: readonly string[] };
+type Verdict = Pick<BackupFindings, 'outcome' | 'reason' | 'isUnfit'> &
+  Partial<Pick<RowVerdict, 'tables' | 'rows'>> & { readonly warnings?: readonly string[] };
 
 export async function tryProjectBackup(
   store: ProjectStore,
@@ -44,12 +48,12 @@ export async function tryProjectBackup(
       if (!counted.ok) return counted;
       const judged = await judge(context, request, { manifest, data: dataDirectory({ root }) }, signal);
       if (!judged.ok) return judged;
-      const { warnings = [], ...verdict } = judged.value;
+      const { warnings = [], tables = 0, rows = 0, ...verdict } = judged.value;
       const notes = [...manifest.flaws, ...(manifest.warnings ?? []).filter((one) => !isObstacle(one)), ...warnings];
       const { unprotected = [] } = manifest.project ?? {};
       const files = counted.value.files + (manifest.linked?.files ?? 0);
       if (unprotected.length > 0) notes.push(`No backup holds ${unprotected.join(', ')}.`);
-      return ok({ ...about, ...verdict, counts: { tables: 0, rows: 0, files }, notes });
+      return ok({ ...about, ...verdict, counts: { tables, rows, files }, notes });
     });
   });
   return tried.ok ? tried : unloaded(file, about, tried.refusal);
@@ -77,8 +81,13 @@ async function judge(
     const unmounted = await whyNotMounted(context, { target, data });
     if (unmounted !== null) return ok({ outcome: 'loaded', reason: `The project was not started: ${unmounted}.` });
   }
-  const started = await startOnCopy(context, { target, release, launch, health, data }, signal);
-  if (started.ok) return ok({ outcome: 'verified', reason: null, warnings: started.value.warnings });
+  const { rows: recorded = {}, unprotected = [] } = manifest.project ?? {};
+  let found: readonly PlaceReading[] = [];
+  const whileRunning = async (project: RunnableProject, stop: AbortSignal): Promise<void> => {
+    found = await countRestored(context, project, recorded, stop);
+  };
+  const started = await startOnCopy(context, { target, release, launch, health, data, whileRunning }, signal);
+  if (started.ok) return ok({ ...verdictOnRows(judgeRows(recorded, found), unprotected), ...started.value });
   const because = signal.aborted ? null : whyStartFailed(started.refusal);
   if (because === null) return started;
   if (Object(started.refusal.detail)['lacksServices'] === true)
@@ -97,6 +106,20 @@ async function judge(
       reason: `The project did not start without the network and the machine, which a test restore lacks: ${because}`,
     });
   return ok({ outcome: 'failed', reason: `The project does not start on it: ${because}`, isUnfit: true });
+}
+
+/** A database may lie in what the backups leave out. It is then rightly empty, but not verified either. */
+function verdictOnRows({ emptied, uncounted, ...counts }: RowVerdict, unprotected: readonly string[]): Verdict {
+  if (emptied.length > 0) {
+    const reason = `The project starts on it, but without the rows that ${emptied.join(' and ')} had at the time.`;
+    return { ...counts, outcome: unprotected.length > 0 ? 'loaded' : 'failed', reason };
+  }
+  if (uncounted.length === 0) return { ...counts, outcome: 'verified', reason: null };
+  return {
+    ...counts,
+    outcome: 'loaded',
+    reason: `The project starts on it, but Idunn could not count the rows of ${uncounted.join(' and ')}.`,
+  };
 }
 
 /** Says why the start failed. Returns `null` if the start was not attempted, or was stopped from outside. */
