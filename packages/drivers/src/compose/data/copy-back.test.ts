@@ -1,13 +1,24 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { ReplaceRequest } from '@idunn/authority';
-import { PROJECT_STORE } from '@idunn/config';
+import { PROJECT_STORE, type StateContract } from '@idunn/config';
 import { ok, systemTimers } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { type BackupDriver, setLowerLayer } from '@idunn/stores';
+import { type BackupDriver, runArchiver, setLowerLayer } from '@idunn/stores';
 import type { ComposeContext } from '../context.ts';
 import { replaceFromBackup } from './copy-back.ts';
 import { listUnpacked } from './packing.ts';
@@ -74,7 +85,7 @@ async function withSnapshot(t: TestContext) {
     };
     return replaceFromBackup(store, { id: 'tx', plan, file, digest: manifest.digest } as ReplaceRequest, t.signal);
   };
-  return { home, state, store, file, undo, photo: join(restored, PHOTO) };
+  return { context, manifest, home, state, store, file, undo, photo: join(restored, PHOTO) };
 }
 
 test('an undo brings back a linked file that was deleted', asRoot, async (t) => {
@@ -97,3 +108,46 @@ test('the removal of a project deletes the links of its rehearsal', asRoot, asyn
   await store.dropSnapshot('shop', state);
   assert.equal(existsSync(links), false);
 });
+
+test(
+  'replaced data is deleted only once its backup can be read, also if a shared archive has rotted',
+  asRoot,
+  async (t) => {
+    const { context, manifest, home, state, store, file } = await withSnapshot(t);
+    assert.ok((await store.packWaiting('shop', t.signal, file)).ok);
+    const [dump, update] = [
+      join(state.root, 'data/volumes/uploads/dump.log'),
+      { target: 'shop', state: state as unknown as StateContract },
+    ];
+    writeFileSync(dump, randomBytes(20 * 1_024 ** 2));
+    assert.ok((await store.updateSnapshot(update, t.signal, (copy) => copy.approach())).ok);
+    const pack = async (copy: string, takenAt: string): Promise<string> => {
+      const order = { takenBy: 'tx', directory: home, stateRoot: state.root, copy };
+      const listed = await listUnpacked(context, order, {
+        ...manifest,
+        takenAt,
+        project: manifest.project ?? assert.fail(),
+      });
+      assert.deepEqual(await store.packWaiting('shop', t.signal, listed.file), ok(null));
+      return listed.file;
+    };
+    const earlier = await pack(snapshotRoot(state), '2026-01-02T00:00:00.000Z');
+    const archive = join(
+      earlier,
+      readdirSync(earlier).find((name) => /^[\da-f-]{36}\.tar\.gz$/.test(name)) ?? assert.fail(),
+    );
+    // The archive keeps its size and its time, so only reading it shows the damage.
+    const rot =
+      'touch -r "$0" "$1"; printf rotten | dd of="$0" bs=1 seek=99999 conv=notrunc status=none; touch -r "$1" "$0"';
+    execFileSync('sh', ['-c', rot, archive, join(home, 'time')]);
+
+    const aside = join(state.root, '.idunn-replaced-tx');
+    mkdirSync(aside);
+    renameSync(join(state.root, 'data'), join(aside, 'data'));
+    const replaced = await pack(aside, '2026-01-03T00:00:00.000Z');
+    const isIntact = async (backup: string): Promise<boolean> =>
+      (await runArchiver({ kind: 'check-exact', file: backup }, store.deps.backup.scratch.contextOf('check', t.signal)))
+        .ok;
+    assert.deepEqual([await isIntact(earlier), await isIntact(replaced), existsSync(aside)], [false, true, false]);
+  },
+);

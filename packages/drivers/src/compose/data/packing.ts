@@ -53,6 +53,8 @@ const jobSchema = z.object({
   copy: z.string(),
   /** The transaction has ended, so no undo will need the unpacked files. */
   hasEnded: z.literal(true).exactOptional(),
+  /** The backup has been read whole. Its `copy` may be half deleted, and must not be packed again. */
+  isVerified: z.literal(true).exactOptional(),
   /** For data that a restore has set aside: the files that its backup links. */
   links: z.object({ linked: z.array(z.string()).readonly(), copied: z.array(z.string()).readonly() }).optional(),
 });
@@ -129,11 +131,12 @@ export async function pack(
     if (isWaiting && !isThere(dataDirectory({ root: copy }))) {
       context.warn(`${file} is deleted, because ${copy} had gone before it was packed`, target);
       await removeBackup(file);
-    } else if (manifest !== null) {
+    } else if (manifest !== null && job.isVerified !== true) {
       const helper = scratch.contextOf(`pack-${target}`, signal);
       const packed = isWaiting ? await packParts(job, manifest, helper) : ok(null);
       const whole = packed.ok && isSetAside(job) ? await verifyOrRepack(job, manifest, helper) : packed;
       if (!whole.ok) return notPacked(file, whole.refusal.reason.replace(/^[^:]*: |\.$/g, ''), whole.refusal.code);
+      if (isSetAside(job)) await writeJob(context, { ...job, isVerified: true });
     }
     // Delete the data that a restore has set aside only if a backup now contains it.
     if (isSetAside(job) ? manifest !== null : !holdsSnapshot(job)) await removeLinks(copy);

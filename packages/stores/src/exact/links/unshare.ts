@@ -1,9 +1,11 @@
 // Ends the sharing of files between the live data and what must never change: backups, and data that a restore has set
 // aside.
+
 import { linkSync, lstatSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { PROJECT_STORE } from '@idunn/config';
 import { bytesForCopiesAtSync, replaceFile } from '@idunn/kernel';
+import { isThere } from '@idunn/kernel/state-files';
 import { listBackups } from '../../backups/directory.ts';
 import { type BackupManifest, hasLiveFiles, MANIFEST } from '../../backups/manifest.ts';
 import { LINKED_TREE } from '../../backups/parts/layout.ts';
@@ -76,15 +78,23 @@ export async function unshareBackups(orders: UnshareOrders): Promise<void> {
   const copies = new OwnCopies(orders);
   for (const { file, manifest } of backups) {
     if (manifest.linked?.root !== orders.stateRoot || !hasLiveFiles(manifest)) continue;
-    const liveBytes = copies.giveTo(file);
-    if (liveBytes === manifest.linked.liveBytes) continue;
-    syncCopy(file, null);
-    // The text is kept whole, because the manifest's schema would drop a later release's fields.
-    const stored = JSON.parse(readFileSync(join(file, MANIFEST), 'utf8')) as BackupManifest;
-    const text = JSON.stringify({ ...stored, linked: { ...stored.linked, liveBytes } }, null, 2);
-    const written = await replaceFile(join(file, MANIFEST), `${text}\n`);
-    if (written.kind !== 'durable') throw new Error(written.because);
+    try {
+      const liveBytes = copies.giveTo(file);
+      if (liveBytes !== manifest.linked.liveBytes) await recordLiveBytes(file, liveBytes);
+    } catch (error) {
+      // Retention may delete a backup meanwhile.
+      if (isThere(join(file, MANIFEST))) throw error;
+    }
   }
+}
+
+async function recordLiveBytes(backup: string, liveBytes: number): Promise<void> {
+  syncCopy(backup, null);
+  // The text is kept whole, because the manifest's schema would drop a later release's fields.
+  const stored = JSON.parse(readFileSync(join(backup, MANIFEST), 'utf8')) as BackupManifest;
+  const text = JSON.stringify({ ...stored, linked: { ...stored.linked, liveBytes } }, null, 2);
+  const written = await replaceFile(join(backup, MANIFEST), `${text}\n`);
+  if (written.kind !== 'durable') throw new Error(written.because);
 }
 
 /** One copy of each live file for all backups. It is the snapshot's if that has one. */
