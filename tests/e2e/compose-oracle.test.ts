@@ -1,4 +1,4 @@
-// Generates projects, and lets the real Compose judge: `up` must store or name whatever the server would lack.
+// Generates projects, and lets the real Compose judge: `up` must store, ask about or name whatever the server would lack.
 // IDUNN_TEST_RUNS and IDUNN_TEST_SEED try more projects, and other ones.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -241,7 +241,7 @@ test('whatever differs from Compose is stored or named, at a first and at a late
 
     let output = '';
     async function judge(isFirst: boolean): Promise<void> {
-      output += await folder.up({ isFirst, shell });
+      output += await folder.upAnyway({ isFirst, shell });
       const found = await differences(folder, shell);
       const aboutStored = /^(?:Storing|Removing|$)/;
       const warnings = output.split('\n').filter((line) => !aboutStored.test(line));
@@ -261,7 +261,7 @@ test('whatever differs from Compose is stored or named, at a first and at a late
     await judge(false);
 
     const { writes } = folder.server;
-    assert.doesNotMatch(await folder.up({ shell }), /warning|Storing/);
+    assert.doesNotMatch(await folder.up({ shell }), /warning|refused|Storing/);
     assert.equal(folder.server.writes, writes, 'an unchanged folder stores nothing');
   });
   await fc.assert(property, RUNS);

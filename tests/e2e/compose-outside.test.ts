@@ -52,7 +52,10 @@ test('ignored files, owners and a submodule are deployed, and env set has an eff
   const inWeb = async (line: string) => (await shop.idunn('exec', 'shop', 'web', '--', 'sh', '-c', line)).out;
   const seen = () => inWeb('echo $KEY $MORE $(cat /app.yml /settings.yml)');
 
-  assert.match(await shop.firstUp(), /--store compose\.override\.yaml/);
+  const asked = await shop.idunn('up', 'shop', '--yes', '--allow-root');
+  assert.notEqual(asked.code, 0);
+  assert.match(asked.err, /--store compose\.override\.yaml/);
+  await shop.must('up', 'shop', '--yes', '--allow-root', '--accept', 'ignore:compose.override.yaml');
   assert.equal(await (await fetch(await shop.url())).text(), 'themed');
   assert.equal(await seen(), 'first-key first-file initial\n');
   assert.equal(await inWeb('echo saved >> /settings.yml && stat -c "%u %a" /tls.key'), '0 600\n');

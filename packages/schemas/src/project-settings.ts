@@ -131,6 +131,8 @@ export const projectInputs = z.object({
   modes: z.record(z.string(), z.string()),
   takesOver: z.boolean(),
   keepsLfsPointers: z.boolean(),
+  /** The binding's lasting consents. */
+  accept: z.exactOptional(z.array(z.string())),
 });
 export type ProjectInputs = z.infer<typeof projectInputs>;
 

@@ -62,7 +62,7 @@ async function refFromHere(context: Context, target: string, options: UpOptions,
     commit === undefined ? await refToDeploy(context, target, { ...options, isCompared }, meaning) : answered(commit);
   if (!ref.ok || !isCompared) return ref;
   const { compareFolder } = await import('../project/outside/compare.ts');
-  const compared = await compareFolder({ context, target, clone: meaning.clone, options });
+  const compared = await compareFolder({ context, target, clone: meaning.clone, options, ref: ref.value });
   return compared.ok ? ref : compared;
 }
 
@@ -86,7 +86,9 @@ export async function up(environment: Environment, target: string, options: UpOp
   if (given?.ok === false) return reject(context, target, given.refusal);
 
   const { artifact } = options;
-  const entered = image === null ? await enter(context, target, options) : null;
+  const accept = [...(options.accept ?? [])];
+  const asking = { ...options, onConsent: (consents: readonly string[]) => void accept.push(...consents) };
+  const entered = image === null ? await enter(context, target, asking) : null;
   if (entered?.ok === false) return reject(context, target, entered.refusal);
   const { meaning = { kind: 'other' } as const, commit } = entered?.value ?? {};
   const granted = await grantForDeployment(context, [target], options);
@@ -98,7 +100,7 @@ export async function up(environment: Environment, target: string, options: UpOp
     if (!prepared.ok) return reject(context, target, prepared.refusal);
   }
 
-  const ref = await refFromHere(context, target, options, { meaning, ...(commit !== undefined && { commit }) });
+  const ref = await refFromHere(context, target, asking, { meaning, ...(commit !== undefined && { commit }) });
   if (!ref.ok) return reject(context, target, ref.refusal);
   if (options.grant || options.link || options.unlink) {
     const { applyLinks } = await import('../links/apply.ts');
@@ -127,7 +129,8 @@ export async function up(environment: Environment, target: string, options: UpOp
   }
 
   const isNewApp = options.app !== undefined && (commit !== undefined || (await wasNeverLive(context, target)));
-  const { exit, failure = '' } = await deploy(context, deployment, meaning, options);
+  const consented = { ...options, ...(accept.length > 0 && { accept }) };
+  const { exit, failure = '' } = await deploy(context, deployment, meaning, consented);
   if (options.app !== undefined) {
     if (exit === EXIT.done && isNewApp) await (await import('../catalogue/add.ts')).tellLogin(context, target);
     return exit;

@@ -11,6 +11,9 @@ export interface ProjectOptions {
   readonly allowRoot?: true;
   readonly compose?: readonly string[];
   readonly grant?: readonly string[];
+  readonly accept?: readonly string[];
+  /** Gets the consents that the user gives at the terminal before the deployment begins. */
+  readonly onConsent?: (consents: readonly string[]) => void;
   readonly store?: readonly string[];
   readonly machine?: string;
   /** Each is `none`, or `[ADDRESS=]CONTAINER[:PORT]`. */

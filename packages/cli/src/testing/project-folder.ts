@@ -26,6 +26,8 @@ export class MemoryServer {
   profiles: string[] = [];
   keepsLfsPointers = false;
   writes = 0;
+  /** The commit of a service that was taken down. */
+  downAt: string | undefined;
   readonly variables = new Map<string, string>();
   readonly secrets = new Map<string, Buffer>();
   readonly untracked = new Map<string, { secret: string } | { variables: string[] }>();
@@ -37,6 +39,7 @@ export class MemoryServer {
   }
 
   readonly client = {
+    status: async () => answered({ targets: [{ down: { revision: this.downAt } }] }),
     projectInputs: async (_target: string, { salt }: { salt: string }) => {
       const untracked = [...this.untracked].filter(([path]) => path !== MOUNT_MODES_FILE);
       return answered<ProjectInputs>({
@@ -129,10 +132,18 @@ export class ProjectFolder implements Disposable {
       context,
       target: 'shop',
       clone: projectClone(this.top, this.top),
+      ref: this.shell('git rev-parse HEAD').trim(),
       options: how.options ?? { yes: true },
       ...(how.isFirst && { uploadAnswers: new Map() }),
     });
     return compared.ok ? output : `${output}refused: ${compared.refusal.reason}. ${compared.refusal.remedy}\n`;
+  }
+
+  /** The same, but gives each consent that the command asks for. Also returns what it asked. */
+  async upAnyway(how: FolderUp = {}): Promise<string> {
+    const output = await this.up(how);
+    const accept = Array.from(output.matchAll(/--accept (\S+)/g), ([, consent = '']) => consent);
+    return accept.length === 0 ? output : output + (await this.up({ ...how, options: { yes: true, accept } }));
   }
 
   [Symbol.dispose](): void {

@@ -4,6 +4,7 @@ import { isTable } from '@idunn/config/toml';
 import { type Document, isNode, isPair, parseAllDocuments, visit } from 'yaml';
 import { type ComposeVariables, envFileOf, interpolate, unsetMark, valueOf } from './interpolate.ts';
 import { type ComposeService, type ComposeTable, listed, longForm, serviceOf, tableOf } from './service.ts';
+import { dataOf } from './yaml-data.ts';
 
 export interface ComposeText {
   /** Relative to the inspected directory, as all paths here. */
@@ -216,12 +217,7 @@ function interpolated(file: string, document: Document, variables: ComposeVariab
       node.value = interpolate(written ?? '', variables);
     },
   });
-  // The round trip through JSON throws for an alias that contains itself.
-  return {
-    file,
-    data: tableOf(JSON.parse(JSON.stringify(document.toJS()))),
-    replaced,
-  };
+  return { file, data: tableOf(dataOf(document)), replaced };
 }
 
 function without(table: ComposeTable, [key = '', ...rest]: readonly string[]): ComposeTable {

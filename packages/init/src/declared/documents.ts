@@ -3,6 +3,7 @@
 import { messageOf } from '@idunn/kernel';
 import { parseAllDocuments } from 'yaml';
 import { z } from 'zod';
+import { dataOf } from '../compose/yaml-data.ts';
 import { purposeOf } from '../guess/environment.ts';
 import type { DeclaredVariable } from './model.ts';
 
@@ -10,7 +11,7 @@ import type { DeclaredVariable } from './model.ts';
 export const yamlOf = (text: string): readonly unknown[] =>
   parseAllDocuments(text, { merge: true, uniqueKeys: false, logLevel: 'error' }).map((document) => {
     if (document.errors[0] !== undefined) throw document.errors[0];
-    return JSON.parse(JSON.stringify(document.toJS()));
+    return dataOf(document);
   });
 
 /** Like `yamlOf`, but returns no documents if the text is malformed. */

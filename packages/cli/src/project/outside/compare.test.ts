@@ -9,7 +9,8 @@ const FIRST = { isFirst: true };
 const compose = (web: string) => ({ 'compose.yaml': `services:\n  web: {image: busybox, ${web}}\n` });
 const storing = (...store: string[]) => ({ options: { store } });
 /** The command at the end of a message. */
-const adviceIn = (output: string): string => /: ((?:git|printf) .*)$/m.exec(output)?.[1] ?? assert.fail(output);
+const adviceIn = (output: string): string =>
+  /: ((?:git|printf) .*?)(?:\. To go on all the same.*)?$/m.exec(output)?.[1] ?? assert.fail(output);
 
 test('an ordinary project gets no warning, and an unchanged one not a word', async () => {
   using folder = new ProjectFolder(
@@ -36,7 +37,7 @@ test('up stores a changed line of .env, and never undoes env set', async () => {
   assert.deepEqual(Object.fromEntries(folder.server.variables), { KEY: 'rotated', MODE: 'b' });
 
   folder.write({ '.env': 'KEY=leaked\nMODE=b\nlog.level=info\n' });
-  assert.match(await folder.up(), /warning: The server lacks \.env\..* also replaces the server’s KEY of \.env: /);
+  assert.match(await folder.up(), /refused: The server lacks \.env\..* also replaces the server’s KEY of \.env: /);
   assert.equal(folder.server.stored('.env'), undefined, 'the whole file has the leaked key');
   await folder.up(storing('.env'));
   assert.equal(folder.server.variables.get('KEY'), 'leaked');
@@ -49,29 +50,29 @@ test('up does not advise undoing env unset', async () => {
   assert.equal(await folder.up(), 'The server keeps its own setting of DEBUG of .env, and not this folder’s.\n');
 });
 
-test('another clone stores nothing by itself, and neither does a command that cannot ask', async () => {
+test('another clone asks and stores nothing by itself, and a script in the first folder stores', async () => {
   const files = compose('env_file: .env, volumes: ["./app.yml:/app.yml"]');
   using mine = new ProjectFolder(files, { '.env': 'KEY=real\n', 'app.yml': 'real' });
   await mine.up(FIRST);
   using theirs = new ProjectFolder(files, { '.env': 'KEY=test\nDEBUG=1\n', 'app.yml': 'test' }, mine.server);
   const { writes } = mine.server;
-  assert.match(await theirs.up(), /another version of KEY of \.env, app\.yml .*\n.*lacks DEBUG of \.env/);
-  assert.doesNotMatch(await theirs.up(), /warning/);
-  mine.write({ 'app.yml': 'newer' });
-  assert.match(await mine.up({ options: {} }), /another version of app\.yml.*--store app\.yml/);
+  assert.match(await theirs.up(), /refused: .*another version of KEY of \.env .*lacks DEBUG of \.env.*\n.*app\.yml/);
+  assert.match(await theirs.upAnyway(), /--accept ignore:\.env --accept ignore:app\.yml\n/);
+  assert.doesNotMatch(await theirs.up(), /warning|refused/);
   assert.equal(mine.server.writes, writes);
-  await mine.up();
+  mine.write({ 'app.yml': 'newer' });
+  assert.equal(await mine.up({ options: {} }), 'Storing app.yml.\n');
   assert.equal(mine.server.stored('app.yml'), 'newer');
 });
 
-test('a later edit in another clone is only named, until that clone has stored the file', async () => {
+test('a later edit in another clone is a question, until that clone has stored the file', async () => {
   const files = compose('env_file: .env');
   using mine = new ProjectFolder(files, { '.env': 'HOST=db\nMAIL=on\n' });
   await mine.up(FIRST);
   using theirs = new ProjectFolder(files, { '.env': 'HOST=db\nMAIL=on\n' }, mine.server);
   await theirs.up();
   theirs.write({ '.env': 'HOST=localhost\nDEBUG=1\n' });
-  assert.match(await theirs.up(), /another version of HOST of \.env.*--store \.env/);
+  assert.match(await theirs.up(), /refused: .*another version of HOST of \.env.*--store \.env/);
   assert.deepEqual(Object.fromEntries(mine.server.variables), { HOST: 'db', MAIL: 'on' });
 
   await theirs.up(storing('.env'));
@@ -82,7 +83,7 @@ test('a later edit in another clone is only named, until that clone has stored t
 test('an override is stored only on request, and leaves with its file', async () => {
   const override = 'services:\n  web: {volumes: ["./a.conf:/a.conf:ro"]}\n';
   using folder = new ProjectFolder(compose('init: true'), { 'compose.override.yaml': override, 'a.conf': 'a' });
-  assert.match(await folder.up(FIRST), /also read compose\.override\.yaml.*--store compose\.override\.yaml\n$/);
+  assert.match(await folder.upAnyway(FIRST), /^refused: Compose would also read .*--store compose\.override\.yaml/);
   await folder.up(storing('compose.override.yaml'));
   assert.deepEqual(folder.server.files, ['compose.yaml', 'compose.override.yaml']);
   assert.match(await folder.up(), /^(?:Storing a\.conf\.\n)?$/);
@@ -106,8 +107,12 @@ test('nothing outside the folder is read, and data is named once', async () => {
     'data/a': 'a',
   });
   symlinkSync('../files/a', join(folder.top, 'key'));
-  const output = await folder.up(FIRST);
-  for (const words of [/lacks key.* cannot read it/, /files of \.\.\/files/, /not sent: data\./])
+  const output = await folder.upAnyway(FIRST);
+  for (const words of [
+    /^refused: .*lacks key.* cannot read it.*--accept ignore:key\n/,
+    /files of \.\.\/files/,
+    /not sent: data\./,
+  ])
     assert.match(output, words);
   assert.equal(folder.server.stored('key'), undefined);
   assert.equal(await folder.up(), 'The server differs from this folder in key.\n');
@@ -140,7 +145,8 @@ test('a build gets .env and the files that it names, and the rest is named', asy
     { '.env': 'VITE_URL=a\n', '.npmrc': 'a', 'dist/a.js': 'a', 'master.key': 'a' },
   );
   folder.write({ 'new.js': '' });
-  const output = await folder.up(FIRST);
+  const output = await folder.upAnyway(FIRST);
+  assert.match(output, /^refused: The build copies dist,.* with --accept ignore:dist\n/);
   assert.deepEqual(
     [folder.server.stored('.npmrc'), folder.server.untracked.get('.env')],
     ['a', { variables: ['VITE_URL'] }],
@@ -229,10 +235,57 @@ test('the advice for Git LFS and for hidden changes works as printed', async () 
   assert.equal(folder.shell('git show HEAD:www/c'), 'changed\n');
 });
 
-test('a later profile is added, and another COMPOSE_FILE is named', async () => {
+test('a later profile is added, and another COMPOSE_FILE is a question', async () => {
   using folder = new ProjectFolder({ ...compose('init: true'), 'other.yaml': 'services: {a: {image: a}}' }, {});
   await folder.up(FIRST);
   await folder.up({ shell: { COMPOSE_PROFILES: 'mail' } });
   assert.deepEqual(folder.server.profiles, ['mail']);
-  assert.match(await folder.up({ shell: { COMPOSE_FILE: 'other.yaml' } }), /: idunn up shop --compose other\.yaml\n$/);
+  assert.match(
+    await folder.up({ shell: { COMPOSE_FILE: 'other.yaml' } }),
+    /^refused: .*: idunn up shop --compose other\.yaml\./,
+  );
+});
+
+test('files are found behind anchors that many services share', async () => {
+  const needs = [1, 2, 3, 4, 5, 6, 7, 8].map((number) => `db${number}: {<<: *up}`).join(', ');
+  const workers = Array.from({ length: 80 }, (_, number) => `  worker${number}: {<<: *base}\n`).join('');
+  const text = `x-up: &up {condition: service_started}
+x-base: &base {image: busybox, env_file: .env, volumes: ["./a.conf:/a.conf:ro"], depends_on: {${needs}}}
+services:\n${workers}`;
+  using folder = new ProjectFolder({ 'compose.yaml': text }, { '.env': 'KEY=a\n', 'a.conf': 'a' });
+  await folder.up(FIRST);
+  assert.deepEqual([folder.server.variables.get('KEY'), folder.server.stored('a.conf')], ['a', 'a']);
+});
+
+test('a file that Idunn cannot read is a question, unless Git tracks everything', async () => {
+  const levels = [1, 2, 3, 4, 5, 6, 7, 8].map((level) => `x-${level}: &l${level} [${`*l${level - 1}, `.repeat(9)}]\n`);
+  const files = { 'compose.yaml': `x-0: &l0 [a]\n${levels.join('')}services: {web: {image: busybox}}` };
+  using tracked = new ProjectFolder(files, {});
+  assert.equal(await tracked.up(FIRST), '');
+  using ignored = new ProjectFolder(files, { '.env': 'KEY=a\n' });
+  assert.match(await ignored.up(FIRST), /^refused: .*repeat too much.* \.env\..*--accept ignore:untracked-files\n$/);
+});
+
+test('a file behind a link is stored unless the commit has both, and one outside the folder is a question', async () => {
+  const files = compose('env_file: .env, volumes: ["./a.conf:/a:ro", "./b.conf:/b:ro", "./c.conf:/c:ro", "./d:/d:ro"]');
+  using folder = new ProjectFolder(
+    { ...files, 'tracked.conf': 'tracked' },
+    { '.env': '', 'a.conf': '', 'ignored.conf': 'ignored', 'prod/d.conf': 'd', '../env': 'KEY=a\n' },
+  );
+  folder.shell('ln -s ignored.conf b.conf && ln -s tracked.conf c.conf && ln -s prod d');
+  folder.shell('ln -sf tracked.conf a.conf && ln -sf ../env .env && git add -A && git commit -qm links');
+  assert.match(await folder.upAnyway(FIRST), /^refused: The server lacks \.env,.* with --accept ignore:\.env\n/);
+  assert.deepEqual(
+    ['a.conf', 'b.conf', 'c.conf', 'prod/d.conf'].map((path) => folder.server.stored(path)),
+    ['tracked', 'ignored', undefined, 'd'],
+  );
+});
+
+test('up after down starts the same commit, and leaves its question to the next up', async () => {
+  using folder = new ProjectFolder(compose('environment: [KEY]'), {});
+  await folder.up(FIRST);
+  folder.server.downAt = folder.shell('git rev-parse HEAD').trim();
+  assert.match(await folder.up({ shell: { KEY: 'a' } }), /^warning: Compose would use KEY of your shell/);
+  folder.server.downAt = undefined;
+  assert.match(await folder.up({ shell: { KEY: 'a' } }), /^refused: .*--accept ignore:shell:KEY\n$/);
 });

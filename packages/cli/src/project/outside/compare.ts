@@ -1,10 +1,11 @@
-// Compares what Compose makes of the user's folder with what the server will run, and stores or names each difference.
+// Compares what Compose makes of the user's folder with what the server will run, and stores each difference or asks.
 import { join, posix, relative, resolve } from 'node:path';
-import { type Answer, answered, declined } from '@idunn/client';
+import { type Answer, answered, declined, type RefusalAnswer } from '@idunn/client';
 import { besideProject, fingerprintOf, type ProjectVariables, readEnvFile, readProjectIn } from '@idunn/init';
-import { messageOf } from '@idunn/kernel';
+import { asking, messageOf, type Question, unanswered } from '@idunn/kernel';
 import type { Context } from '../../context.ts';
 import type { ProjectClone } from '../../edge/project-clone.ts';
+import { askConsent } from '../../follow/consent.ts';
 import { someFiles } from '../../render/format.ts';
 import { printLines } from '../../render/print.ts';
 import { isWithin } from '../folder/collect.ts';
@@ -17,6 +18,7 @@ import { gitInputs, withoutLfs } from './git.ts';
 import { type FolderInput, type InputVerdict, verdictOn } from './input.ts';
 import { openMemory } from './memory.ts';
 import { modeInputs } from './modes.ts';
+import { questionAboutUnread, questionsAbout } from './questions.ts';
 import { renderDifferences, renderStored, renderUnencrypted } from './render.ts';
 import { composeFilesInput, localFiles, profileInputs, profilesIn, serverFiles, shellInputs } from './settings.ts';
 import { storeChanges } from './store.ts';
@@ -27,6 +29,8 @@ interface Request {
   readonly target: string;
   readonly clone: ProjectClone;
   readonly options: ProjectOptions;
+  /** What this `up` deploys. */
+  readonly ref?: string | null;
   /** Only at a first `up`: the user's answer for each file that was offered. This comparison adds to it. */
   readonly uploadAnswers?: Map<string, boolean>;
 }
@@ -61,37 +65,62 @@ export async function compareFolder(request: Request): Promise<Answer<readonly s
   const dialogue = dialogueOf(environment, options);
   const listed = await listInputs(request, basis, chosen, dialogue);
   if (!listed.ok || listed.value === null) return listed.ok ? answered([]) : listed;
-  const { env } = listed.value;
+  const { env, refused } = listed.value;
 
   // A take-over gets its files and owners from the old project, because those fit its data.
   const isTakeOver = uploadAnswers !== undefined && server.value.takesOver;
   const suppliedBefore = uploadAnswers === undefined ? memory.supplied : isTakeOver ? [] : ['.'];
   const inputs = listed.value.inputs.map((input) => namedUnlessSupplied(input, suppliedBefore));
-  const decided = isTakeOver ? answered(new Map()) : await decide(request, basis, inputs, chosen, dialogue);
-  if (!decided.ok) return decided;
-  const having = (verdict: InputVerdict) => inputs.filter((input) => decided.value.get(input) === verdict);
-  const changes = having('store').flatMap((input) => input.changes);
-  const stored =
-    changes.length === 0 ? null : await storeChanges({ context, target }, server.value, env.files, changes);
-  if (stored?.ok === false) return stored;
-
+  const judged = isTakeOver ? answered(new Map<FolderInput, InputVerdict>()) : judge(basis, inputs, chosen);
+  if (!judged.ok) return judged;
+  const having = (verdict: InputVerdict) => inputs.filter((input) => judged.value.get(input) === verdict);
   const toStore = (paths: readonly string[]) =>
     commandWith(
       environment,
       paths.flatMap((path) => ['--store', basis.typed(path)]),
     );
+
+  const fresh = having('new').filter(({ key }) => key !== refused);
+  const consent = await needConsent(request, basis, questionsAbout(fresh, [...fresh, ...having('known')], toStore));
+  if (!consent.ok) return consent;
+  const unwanted = await offerToStore(request, having('store'), chosen, dialogue);
+  if (!unwanted.ok) return unwanted;
+  for (const input of unwanted.value) judged.value.set(input, 'new');
+  const changes = having('store').flatMap((input) => input.changes);
+  const stored =
+    changes.length === 0 ? null : await storeChanges({ context, target }, server.value, env.files, changes);
+  if (stored?.ok === false) return stored;
+
   printLines(environment.err, [
     ...renderUnencrypted(having('store')),
     ...renderDifferences(having('new'), having('known'), toStore),
   ]);
-  // If nobody could be asked, the next `up` offers the same inputs again.
   const remembered = inputs.flatMap((input) => {
-    const isOpen = dialogue === null && decided.value.get(input) === 'new' && verdictOn(input, basis.seen) === 'store';
+    const isOpen = consent.value === 'postponed' && fresh.includes(input);
     const fingerprint = isOpen ? basis.seen?.[input.key] : input.here;
     return fingerprint ? [[input.key, fingerprint]] : [];
   });
   await memory.save(Object.fromEntries(remembered), [...new Set([...suppliedBefore, ...chosen])]);
   return answered(isTakeOver ? [] : env.paths);
+}
+
+/** Refuses while a question is open. No question keeps a site down, so `up` after `down` leaves them to the next `up`. */
+async function needConsent(
+  { context, target, options, ref }: Request,
+  { server }: Basis,
+  questions: readonly Question[],
+): Promise<Answer<'given' | 'postponed'>> {
+  const open = unanswered(questions, [...(server.accept ?? []), ...(options.accept ?? [])]);
+  if (open.length === 0) return answered('given');
+  const status = ref ? await context.client.status(target) : null;
+  if (status?.ok && status.value.targets[0]?.down?.revision === ref) return answered('postponed');
+  // `askConsent` shows the dangers of several questions itself.
+  const dialogue = open.length === 1 ? dialogueOf(context.environment, options) : null;
+  if (dialogue?.isScript === false) dialogue.say(...open.map(({ danger }) => danger));
+  const given = await askConsent(context, open, options);
+  if (given === null) return { ok: false, refusal: asking('compose-invalid', open) as RefusalAnswer };
+  options.onConsent?.(given);
+  return answered('given');
 }
 
 /** Only the folder that supplied a path may change it by itself. Another clone may have values for development. */
@@ -100,12 +129,14 @@ function namedUnlessSupplied(input: FolderInput, supplied: readonly string[]): F
   return input.handling === 'store' && !isSupplied ? { ...input, handling: 'name' } : input;
 }
 
-/** Reads the folder. The answer is `null` if Idunn's reader cannot. Compose on the server then has the last word. */
+/** Reads the folder. The answer is `null` if Idunn's reader cannot, and the deployment may go on all the same. */
 async function listInputs(request: Request, basis: Basis, chosen: readonly string[], dialogue: Dialogue | null) {
   const { context, target, clone, options } = request;
   const { environment, client } = context;
   const uncommitted = await clone.uncommitted();
   let found: ReturnType<typeof readInputs>;
+  /** The key of an input that the user has just said no to. */
+  let refused: string | undefined;
   try {
     found = readInputs(request, basis, { uncommitted, chosen }, (paths) => paths.some((path) => chosen.includes(path)));
     const offer = found.inputs.find(({ key, handling }) => key === 'compose files' && handling === 'ask');
@@ -113,12 +144,15 @@ async function listInputs(request: Request, basis: Basis, chosen: readonly strin
       const agreed = await dialogue.confirm(`Git does not track ${offer.label}. Is it meant for the server?`, false);
       if (!agreed.ok) return agreed;
       if (agreed.value) found = readInputs(request, basis, { uncommitted, chosen }, () => true);
+      else if (!dialogue.isScript) refused = offer.key;
     }
   } catch (error) {
     const reason = `Idunn cannot compare this folder with the server: ${messageOf(error)}`;
     if (options.store !== undefined) return declined('compose-invalid', reason, 'Correct that, and try again.');
-    printLines(environment.err, [`warning: ${reason}.`]);
-    return answered(null);
+    const untracked = basis.folder.isPlain ? [] : [...basis.folder.untrackedAt('.')];
+    const questions = untracked.length === 0 ? [] : [questionAboutUnread(reason, untracked)];
+    const consent = await needConsent(request, basis, questions);
+    return consent.ok ? answered(null) : consent;
   }
 
   const git = await gitInputs(found.comparison, clone);
@@ -131,7 +165,7 @@ async function listInputs(request: Request, basis: Basis, chosen: readonly strin
     const kept = await client.changeProject(target, { keepsLfsPointers: true });
     if (!kept.ok) return kept;
   }
-  return answered({ inputs: [...found.inputs, ...git.inputs], env: found.env });
+  return answered({ inputs: [...found.inputs, ...git.inputs], env: found.env, refused });
 }
 
 /** `adds` says whether the server is to run these untracked compose files too. Throws for a malformed file. */
@@ -183,34 +217,43 @@ function readInputs(
   return { comparison, env, inputs };
 }
 
-/** Judges each input, and asks for consent to store. An input that the user declines becomes a `new` difference. */
-async function decide(
-  { context, clone, uploadAnswers }: Request,
-  { seen }: Basis,
+const selects = (root: string, { path, changes }: FolderInput): boolean =>
+  path !== undefined && changes.length > 0 && isWithin(path, root);
+
+const isChosen = (input: FolderInput, chosen: readonly string[]): boolean =>
+  input.isChosen === true || chosen.some((root) => selects(root, input));
+
+/** `chosen` has the paths of `--store`. */
+function judge(
+  { seen, isFirst }: Basis,
   inputs: readonly FolderInput[],
   chosen: readonly string[],
-  dialogue: Dialogue | null,
-): Promise<Answer<ReadonlyMap<FolderInput, InputVerdict>>> {
-  const selects = (root: string, { path, changes }: FolderInput): boolean =>
-    path !== undefined && changes.length > 0 && isWithin(path, root);
+): Answer<Map<FolderInput, InputVerdict>> {
   const unknown = chosen.find((root) => !inputs.some((input) => selects(root, input)));
   if (unknown !== undefined) {
     const reason = `Idunn has nothing to store for ${unknown}: it is tracked, unused, or data`;
     return declined('request-invalid', reason, 'Run the command without --store. It names what differs.');
   }
 
-  const isChosen = (input: FolderInput): boolean =>
-    input.isChosen === true || chosen.some((root) => selects(root, input));
   const verdicts = new Map<FolderInput, InputVerdict>();
   for (const input of inputs) {
     const verdict = verdictOn(input, seen);
     // At a first `up`, the server has another value only because the user typed it.
-    const isTyped = uploadAnswers !== undefined && input.key.startsWith('variable ') && verdict === 'new';
-    verdicts.set(input, verdict === 'same' || isTyped ? 'same' : isChosen(input) ? 'store' : verdict);
+    const isTyped = isFirst && input.key.startsWith('variable ') && verdict === 'new';
+    verdicts.set(input, verdict === 'same' || isTyped ? 'same' : isChosen(input, chosen) ? 'store' : verdict);
   }
+  return answered(verdicts);
+}
 
-  const stored = inputs.filter((input) => verdicts.get(input) === 'store' && input.handling !== 'quiet');
-  const offered = stored.filter((input) => !isChosen(input));
+/** Lets a user at a terminal decline to store these inputs, and returns the declined ones. */
+async function offerToStore(
+  { context, clone, uploadAnswers }: Request,
+  inputs: readonly FolderInput[],
+  chosen: readonly string[],
+  dialogue: Dialogue | null,
+): Promise<Answer<readonly FolderInput[]>> {
+  const stored = inputs.filter((input) => input.handling !== 'quiet');
+  const offered = stored.filter((input) => !isChosen(input, chosen));
   const answers = uploadAnswers ?? new Map<string, boolean>();
   const paths = [...new Set(offered.map(({ path, label }) => path ?? label))].filter((path) => !answers.has(path));
   if (dialogue !== null && paths.length > 0) {
@@ -223,10 +266,9 @@ async function decide(
     if (!agreed.ok) return agreed;
     for (const path of paths) answers.set(path, agreed.value);
   }
-  const isDeclined = (input: FolderInput): boolean =>
-    offered.includes(input) && !answers.get(input.path ?? input.label);
-  for (const input of inputs) if (isDeclined(input)) verdicts.set(input, 'new');
-  const accepted = stored.filter((input) => !isDeclined(input) && (uploadAnswers === undefined || isChosen(input)));
+  const unwanted = offered.filter((input) => answers.get(input.path ?? input.label) === false);
+  const isTold = (input: FolderInput): boolean => uploadAnswers === undefined || isChosen(input, chosen);
+  const accepted = stored.filter((input) => !unwanted.includes(input) && isTold(input));
   if (!context.json) printLines(context.environment.err, renderStored(accepted));
-  return answered(verdicts);
+  return answered(unwanted);
 }

@@ -1,6 +1,6 @@
 // The inputs that are files: what Compose reads, mounts or builds, and the commit lacks.
 import { posix } from 'node:path';
-import type { FolderBuild, FolderMount } from '@idunn/init';
+import { besideProject, type FolderBuild, type FolderMount } from '@idunn/init';
 import { shellLine } from '@idunn/install/shell';
 import { ignoring } from '@idunn/kernel/dockerfile';
 import { SECRET_LIMIT_BYTES } from '@idunn/kernel/text';
@@ -164,19 +164,22 @@ function obsoleteInput(
   return [{ key, label: path, path, here: null, there: stored.fingerprint, changes, handling: 'store' }];
 }
 
-/** Idunn reads nothing outside the folder (I11), so it can only name these paths. */
+/** Idunn reads nothing outside the folder (I11), so it can only name these paths, and links to such places. */
 function besideInputs(comparison: FolderComparison): readonly FolderInput[] {
-  const { folder, reading } = comparison;
+  const { folder, project, reading } = comparison;
   const hasFiles = (path: string): boolean => filesOf(comparison, folder.fromHome(path)).length > 0;
-  const mounts = reading.mounts.map(({ path }) => path).filter((path) => isBeside(path) && hasFiles(path));
-  const envFiles = reading.envFiles.map(({ path }) => path).filter((path) => isBeside(path) && hasFiles(path));
+  const mounts = reading.mounts.filter(({ path }) => isBeside(path) && hasFiles(path));
+  const envFiles = [besideProject(project, '.env'), ...reading.envFiles.map(({ path }) => path)];
+  const isUnreadable = (path: string): boolean =>
+    isInFolder(path) && isUntracked(comparison, path) && folder.status(path)?.isFile() === true && !folder.bytes(path);
   const ofMount =
     'The server does not get the files of {}, which lies outside the project. ' +
     'Move them into the project, or put them on the server and mount them by an absolute path.';
   const ofEnvFile = 'Idunn does not read {}, which lies outside the project. Move it into the project.';
   return [
-    ...mounts.map((path) => named(path, 'name-once', ofMount)),
-    ...envFiles.map((path) => named(path, 'name', ofEnvFile)),
+    ...mounts.map(({ path, isConfiguration }) => named(path, isConfiguration ? 'name' : 'name-once', ofMount)),
+    ...envFiles.filter((path) => isBeside(path) && hasFiles(path)).map((path) => named(path, 'name', ofEnvFile)),
+    ...envFiles.filter(isUnreadable).map((path) => notStorable(comparison, path)),
   ];
 }
 
@@ -194,7 +197,9 @@ function mountInputs(
   handled: readonly string[],
 ): readonly FolderInput[] {
   const { folder, reading } = comparison;
-  const { path: root, isWritable, isConfiguration } = mount;
+  const { isWritable, isConfiguration } = mount;
+  // The server follows a tracked link to a directory, so the files belong at its destination.
+  const root = folder.status(mount.path)?.isDirectory() ? folder.inCommit(mount.path) : mount.path;
   if (!isInFolder(root)) return [];
   if (folder.status(root)?.isFile()) {
     if (folder.tracks(root)) return [];
@@ -284,6 +289,7 @@ function buildInputs(
     ...forgotten.map((path) => ({
       ...named(path, 'name', notCommitted),
       changes: fileInput(comparison, path, 'name').changes,
+      mayBeUnused: true,
     })),
     ...required
       .filter((path) => !isAmong(forgotten, path))

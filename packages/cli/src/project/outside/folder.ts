@@ -1,5 +1,5 @@
 // The user's folder as Compose sees it: its files, and which of them the commit lacks.
-import { lstatSync, readdirSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs';
+import { lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync, type Stats, statSync } from 'node:fs';
 import { join, posix, relative } from 'node:path';
 import type { DeepReadonly, ProjectInputs } from '@idunn/client';
 import type { FoundProjectFiles, ProjectReading, ProjectVariables } from '@idunn/init';
@@ -7,6 +7,8 @@ import { pathBelow } from '../folder/find.ts';
 import type { SeenInputs } from './input.ts';
 
 const TEXT_LIMIT_BYTES = 1_048_576;
+/** As in Linux. */
+const LINK_LIMIT = 40;
 
 /** All that the lists of inputs are made from. */
 export interface FolderComparison {
@@ -51,9 +53,23 @@ export class WorkFolder {
       for (let at = posix.dirname(path); !this.#directories.has(at); at = posix.dirname(at)) this.#directories.add(at);
   }
 
-  /** Whether Git has this file, or a file in this directory. A link counts as its destination. */
+  /** Whether the commit has this file, or a file in this directory. It must also have each link on the way there. */
   tracks(path: string): boolean {
-    return [path, this.#realPath(path) ?? path].some((one) => this.#tracked.has(one) || this.#directories.has(one));
+    const reached = this.inCommit(path);
+    return this.#tracked.has(reached) || this.#directories.has(reached);
+  }
+
+  /** Where a path leads once the links that Git tracks are followed. */
+  inCommit(path: string, linksLeft = LINK_LIMIT): string {
+    const names = path.split('/');
+    for (let length = 1; length <= names.length && linksLeft > 0; length++) {
+      const head = names.slice(0, length).join('/');
+      const link = this.#tracked.has(head) ? orNull(() => readlinkSync(join(this.top, head))) : null;
+      if (link === null) continue;
+      const from = posix.isAbsolute(link) ? '/' : posix.dirname(head);
+      return this.inCommit(posix.join(from, link.replaceAll('\\', '/'), ...names.slice(length), '.'), linksLeft - 1);
+    }
+    return path;
   }
 
   /** Rewrites a path that begins with `~`, so that it is relative to the folder. */

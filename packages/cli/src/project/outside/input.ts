@@ -24,11 +24,14 @@ export interface FolderInput {
   readonly changes: readonly InputChange[];
   /**
    * `store`: it is configuration, so Idunn stores it. `quiet`: the same, without a question or a word. `ask`: Idunn
-   * stores it only if the user says so. `name`: Idunn names it at each `up`. `name-once`: only when it is new.
+   * stores it only if the user says so. `name`: Idunn cannot store it by itself, and goes on without it only by
+   * consent. `name-once`: it looks like data or a build's output, so Idunn only names it when it is new.
    */
   readonly handling: 'store' | 'quiet' | 'ask' | 'name' | 'name-once';
   /** The user has asked for it with this command, so Idunn stores it without a question. */
   readonly isChosen?: boolean;
+  /** Only a pattern such as `COPY . .` takes it, so Idunn goes on without it unasked. */
+  readonly mayBeUnused?: boolean;
   /** A container may write to this file, so the server keeps it with the data. */
   readonly isWritable?: boolean;
   /** Says what differs. `{}` stands for the labels of all inputs that have the same sentence. */

@@ -29,13 +29,13 @@ const sentenceOf = ({ warning, there }: FolderInput): string =>
 /** The server's version may be the newer one, as after `idunn env set`. */
 const wouldReplace = ({ there, changes }: FolderInput): boolean => there !== null && changes.length > 0;
 
-/** A new difference gets a warning. Those that the user knows get a reminder. */
-export function renderDifferences(
-  fresh: readonly FolderInput[],
-  known: readonly FolderInput[],
-  toStore: (paths: readonly string[]) => string,
-): readonly string[] {
-  const adviceFor = (inputs: readonly FolderInput[]): string => {
+/** The command that stores these paths. */
+export type StoreCommand = (paths: readonly string[]) => string;
+
+/** Says how to store some of `all` the differences. */
+const adviserOf =
+  (all: readonly FolderInput[], toStore: StoreCommand) =>
+  (inputs: readonly FolderInput[]): string => {
     const paths = [...new Set(inputs.flatMap(({ path, changes }) => (changes.length > 0 && path) || []))];
     if (paths.length === 0) return '';
     const what = paths.length > NAMED_IN_COMMAND || inputs.some(({ changes }) => changes.length === 0) ? 'some' : 'it';
@@ -43,14 +43,31 @@ export function renderDifferences(
     if (inputs.some(wouldReplace))
       return ` The server keeps its own. Only if this folder’s should replace that: ${command}`;
     // `--store` takes a whole env file, with the variables that the server has changed.
-    const replaced = [...fresh, ...known].filter((input) => wouldReplace(input) && paths.includes(input.path ?? ''));
+    const replaced = all.filter((input) => wouldReplace(input) && paths.includes(input.path ?? ''));
     const also = replaced.length === 0 ? '' : `, which also replaces the server’s ${labelsOf(replaced)}`;
     return ` To store ${what} from here${also}: ${command}`;
   };
-  const warnings = Array.from(
-    Map.groupBy(fresh, sentenceOf),
-    ([sentence, alike]) => `warning: ${sentence.replace('{}', () => labelsOf(alike))}${adviceFor(alike)}`,
+
+/** Says what differs in these inputs, and how to store them. `all` has every difference. */
+export const describeDifferences = (
+  inputs: readonly FolderInput[],
+  all: readonly FolderInput[],
+  toStore: StoreCommand,
+): readonly string[] =>
+  Array.from(
+    Map.groupBy(inputs, sentenceOf),
+    ([sentence, alike]) => sentence.replace('{}', () => labelsOf(alike)) + adviserOf(all, toStore)(alike),
   );
+
+/** A new difference gets a warning. Those that the user knows get a reminder. */
+export function renderDifferences(
+  fresh: readonly FolderInput[],
+  known: readonly FolderInput[],
+  toStore: StoreCommand,
+): readonly string[] {
+  const all = [...fresh, ...known];
+  const adviceFor = adviserOf(all, toStore);
+  const warnings = describeDifferences(fresh, all, toStore).map((text) => `warning: ${text}`);
   const repeated = known.filter(({ handling }) => handling !== 'name-once' && handling !== 'quiet');
   // The folder has not changed these, so advice to store them could undo an `idunn env set` or `env unset`.
   const mayBeNewer = (input: FolderInput): boolean =>

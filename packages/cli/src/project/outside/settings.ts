@@ -74,7 +74,7 @@ export function composeFilesInput(
   }
   const command = shellLine(['idunn', 'up', target, ...here.flatMap((file) => ['--compose', typed(file)])]);
   const warning = `COMPOSE_FILE names {}, and the server runs ${there.join(' with ')}. To switch: ${command}`;
-  return { ...common, label: here.join(' with '), changes: [], handling: 'name-once', warning };
+  return { ...common, label: here.join(' with '), changes: [], handling: 'name', warning };
 }
 
 /** No input removes a profile, because Compose too leaves the containers of other profiles running. */

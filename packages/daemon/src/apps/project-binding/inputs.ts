@@ -48,5 +48,6 @@ export async function projectInputs(
     modes: readMountModes(String(modes ?? '')),
     takesOver: takeOver !== undefined,
     keepsLfsPointers: binding.source.lfs_pointers === 'keep',
+    accept: [...(binding.accept ?? [])],
   });
 }
