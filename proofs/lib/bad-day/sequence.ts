@@ -1,5 +1,6 @@
 // The generator of sequences, for real servers and for the simulator.
 import { type Dice, dice } from '@idunn/simulator';
+import { chosenSeeds } from '../seeds.ts';
 
 export const STORES = ['sqlite', 'postgres', 'mysql', 'compose'] as const;
 export type Store = (typeof STORES)[number];
@@ -83,8 +84,5 @@ export function chosenSequences(defaults: { readonly stores: readonly Store[]; r
   const names = process.env['IDUNN_STORES']?.split(',') ?? defaults.stores;
   const stores = STORES.filter((store) => names.includes(store));
   if (stores.length !== names.length) throw new Error(`IDUNN_STORES may name ${STORES.join(', ')}`);
-  const [, from, to = from] = /^(\d+)(?:-(\d+))?$/.exec(process.env['IDUNN_SEEDS'] ?? defaults.seeds) ?? [];
-  if (from === undefined) throw new Error('IDUNN_SEEDS must be a number or a range, such as 1-500');
-  const seeds = Array.from({ length: Number(to) - Number(from) + 1 }, (_, index) => Number(from) + index);
-  return seeds.flatMap((seed) => stores.map((store) => sequenceOf(store, seed)));
+  return chosenSeeds(defaults.seeds).flatMap((seed) => stores.map((store) => sequenceOf(store, seed)));
 }

@@ -61,8 +61,8 @@ export class WorkFolder {
 
   /** Where a path leads once the links that Git tracks are followed. */
   inCommit(path: string, linksLeft = LINK_LIMIT): string {
-    const names = path.split('/');
-    for (let length = 1; length <= names.length && linksLeft > 0; length++) {
+    const names = linksLeft === 0 ? [] : path.split('/');
+    for (let length = 1; length <= names.length; length++) {
       const head = names.slice(0, length).join('/');
       const link = this.#tracked.has(head) ? orNull(() => readlinkSync(join(this.top, head))) : null;
       if (link === null) continue;
