@@ -49,8 +49,16 @@ test('it warns of fewer', () => {
   const api = PATHS.map((path) => page(`/api${path}`, GONE, own(path, 'application/json')));
   assert.match(judged(pages, page('/'), ...api), /^warning/);
   assert.match(judged(pages, ...api), /^stop/);
-  assert.match(judged(pages, page('/'), ...each(GONE, SHELL)), /^warning/);
-  assert.match(judged(pages, page('/'), ...each(GONE, own('catch-all'))), /^warning/);
+});
+
+test('a catch-all is one page only if scanners got it, or if the site has other pages left', () => {
+  for (const live of [SHELL, own('catch-all')]) {
+    assert.match(judged(pages, page('/', own('installer'), live), ...each(GONE, live)), /^stop: .* 3 of 4/);
+    const probes = ['/.env', '/wp-admin', '/backup.zip', '/old'].map((path) => page(path, GONE, live));
+    assert.match(judged(pages, page('/'), ...probes), /^warning/);
+    const guesses = ['/old', '/new', '/test', '/site'].map((path) => page(path, GONE, live));
+    assert.match(judged(pages, ...PATHS.map((path) => page(path)), ...guesses), /^warning/);
+  }
 });
 
 test('pages that were answered, but found no time to be followed, count as kept', () => {

@@ -9,6 +9,8 @@ const PATIENCE_MS = { stop: 15_000, warning: 2_000 } as const;
 /** These match whole words only, so neither `/authors` nor `/lessons` is a login. */
 const LOGIN = /(?<![a-z])(?:log[-_]?[io]n|sign[-_]?in|o?auth(?:orize)?|sso|sessions?\/new)(?![a-z])/i;
 const INSTALLER = /(?<![a-z])(?:install(?:er|ation)?|setup|wizard|onboard(?:ing)?)(?![a-z])/i;
+/** What scanners look for: files, hidden folders, and the consoles of well-known software. */
+const PROBE = /\.[a-z]|\/(?:wp|wordpress|php|pma|cgi-bin|actuator|owa|console|server-status|telescope|_)/i;
 /** Any other 4xx of a single page may come from the query that the access log lacks. */
 const GONE = new Set([401, 403, 404, 410]);
 
@@ -53,11 +55,17 @@ function findingsOn(target: string, website: string | undefined, all: readonly P
   const keepsWebPages = kept.some((page) => isHtml(page.candidate) && isKept(page));
   const counts = ({ candidate, live }: PageComparison): boolean => !keepsWebPages || isHtml(live ?? candidate);
   const keptPatterns = new Set(kept.filter(counts).map(patternOf));
+  // A single-page app or a catch-all page answers every path that a scanner tries. All of those are one page. But if
+  // hardly any other page is left, they were the site: only those that no visitor would ask for are one page then.
+  const hasOwnPages = keptPatterns.size >= LEAST_PATTERNS;
+  function patternOnLive(page: PageComparison): string {
+    const catchAll = page.live?.landing?.isShell ? 'shell' : merged.get(page.visit)?.way;
+    return catchAll !== undefined && (hasOwnPages || PROBE.test(page.visit.path)) ? catchAll : patternOf(page);
+  }
   const lostPatterns = new Set(
     [...lostSet]
       .filter(counts)
-      // A single-page app or a catch-all page answers every path that a scanner tries. All of those are one page.
-      .map((page) => (page.live?.landing?.isShell ? 'shell' : (merged.get(page.visit)?.way ?? patternOf(page))))
+      .map(patternOnLive)
       .filter((one) => !keptPatterns.has(one)),
   );
   const isMost = lostPatterns.size >= LEAST_PATTERNS && lostPatterns.size > keptPatterns.size;
