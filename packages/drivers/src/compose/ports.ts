@@ -105,6 +105,8 @@ export interface StartOrders {
     address: { readonly host: string; readonly port: number },
     website: ProjectWebsite,
   ) => Promise<boolean>;
+  /** Called once the data is in place, and before any of these services starts on it. */
+  readonly prepareData?: (starting: readonly string[]) => Promise<Outcome<unknown>>;
   /** The services whose failure does not fail the start. */
   readonly tolerated?: readonly string[];
   /** The services that were `steady` in this release's rehearsal. If one keeps crashing, the start fails sooner. */

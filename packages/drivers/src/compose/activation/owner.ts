@@ -6,6 +6,7 @@ import { whyOutdated } from '../move/way-back.ts';
 import { livePlacement, type ProjectPlacement } from '../names.ts';
 import type { WebsiteOverlap } from '../overlap/generations.ts';
 import type { StartOrders } from '../ports.ts';
+import { reindexAtStart } from '../postgres/at-start.ts';
 import { containersOf, type ProjectContainer } from '../run/engine-api.ts';
 import { ContainerFeed } from '../run/feed.ts';
 import { routesElsewhere } from '../run/gateway.ts';
@@ -137,6 +138,7 @@ export class ActivationOwner {
       isDeployment,
       // Compare with the rehearsal only in a deployment, because only a deployment has an old version to go back to.
       steadyOnCopy: isDeployment ? await steadyInTrial(compose, target, release) : [],
+      prepareData: (starting) => reindexAtStart(compose, { project: project.value, starting, isDeployment }, signal),
       isServing: (address, website) => pages.of(website).isServing(address),
       isBadGateway: (address, website) => pages.of(website).isBadGateway(address),
       progress: ({ text }) => void (this.awaited = text),

@@ -14,6 +14,7 @@ import { ProjectDataCopy, seconds } from '../data/project-copy.ts';
 import { SPARE_BYTES } from '../data/room.ts';
 import { dataDirectory } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
+import { serversOf } from '../postgres/locate.ts';
 import { saveBeforeCopy } from '../redis/before-copy.ts';
 import { makeOpenDirectory, walk } from '../run/pinned.ts';
 import { below } from '../run/storage.ts';
@@ -62,8 +63,17 @@ export async function copyOldData(staging: StagingCopy): Promise<Outcome<readonl
   // Excuse only the services that do not work in the old project. All others must work in the new one.
   const working = old.containers.filter(({ isWorking }) => isWorking).map(({ service }) => service);
   const failing = Object.keys(project.model.services).filter((name) => !working.includes(name));
+  const servers = await serversOf(context, project);
+  if (!servers.ok) return servers;
+  // The first start compares these with its own images.
+  const postgresImages = [...servers.value].flatMap(([directory, name]) =>
+    old.containers.flatMap(({ service, isOneOff, image }) =>
+      service === name && !isOneOff ? [[directory, image.id]] : [],
+    ),
+  );
   await updateLedger({ ...project.placement, data }, (ledger) => ({
     ...ledger,
+    ...(postgresImages.length > 0 && { postgresImages: Object.fromEntries(postgresImages) }),
     failing: ledger.failing ?? failing,
     movedFrom: old.name,
     oldStarts: startsOf(old.containers),

@@ -73,12 +73,12 @@ async function findUpgrade(
 }
 
 /** Finds out whether files of the right version were last used with other libraries. */
-async function findReindex(
+export async function findReindex(
   context: ComposeContext,
-  { data, old, next }: UpgradeSearch,
+  { data, old, next }: Omit<UpgradeSearch, 'leavesData'>,
   { service, to }: Pick<PostgresUpgrade, 'service' | 'to'>,
   signal: AbortSignal,
-): Promise<Outcome<PostgresUpgrade | null>> {
+): Promise<Outcome<Required<PostgresUpgrade> | null>> {
   const earlier = old?.images[service]?.id ?? (await readLedger({ data })).postgresImages?.[to.directory];
   if (earlier === undefined || earlier === next.images[service]?.id) return ok(null);
   // A standby cannot write. It gets the new indexes from its primary.

@@ -1,5 +1,6 @@
 // Compares the libraries with which two images of PostgreSQL sort text. An index is valid only for one sort order.
 import type { ComposeContext } from '../context.ts';
+import { inspectImage } from '../images/engine.ts';
 import type { RunnableProject } from '../ports.ts';
 import { onCopy } from '../trial/copy.ts';
 import { programsOf, startIdle } from './containers.ts';
@@ -33,22 +34,32 @@ export const describeLibraries = (change: LibraryChange): string =>
     .map((library) => `${change.from[library]} to ${change.to[library]}`)
     .join(', ');
 
-/** Asks the image `earlier` and the service's next image. Neither gets any data. Returns `null` if one does not say. */
-export function askLibraries(
+/** An image that is gone, or does not say, may have had any libraries. These differ from all. */
+const UNKNOWN: SortLibraries = { libc: 'an unknown C library', icu: 'an unknown ICU' };
+const REMEMBERED_IMAGES = 64;
+/** What images have answered, by their id. The start after a rehearsal asks again, while visitors wait. */
+const answers = new Map<string, SortLibraries>();
+
+/** Asks the image `earlier` and the service's next image. Neither gets any data. Returns `null` if the next does not say. */
+export async function askLibraries(
   context: ComposeContext,
   { next, service, earlier }: { readonly next: RunnableProject; readonly service: string; readonly earlier: string },
   signal: AbortSignal,
 ): Promise<LibraryChange | null> {
-  return onCopy(context, { ...next.placement, kind: 'upgrade' }, async (copy) => {
-    const after = programsOf(next, service);
-    const inside = await startIdle(
-      copy,
-      next,
-      { before: { ...after, image: earlier, user: undefined }, after },
-      signal,
-    );
-    const ask = async (name: string) => librariesIn(await inside(name)(['sh', '-c', PRINT_LIBRARIES]));
-    const [from, to] = await Promise.all([ask('before'), ask('after')]);
-    return from && to && { from, to };
-  }).catch(() => null);
+  const later = next.images[service]?.id ?? '';
+  if (answers.size > REMEMBERED_IMAGES) answers.clear();
+  if (!answers.has(earlier) || !answers.has(later)) {
+    const [after, image] = [programsOf(next, service), await inspectImage(context.engine, earlier)];
+    const before = image.ok && image.value !== null && { before: { ...after, image: earlier, user: undefined } };
+    await onCopy(context, { ...next.placement, kind: 'upgrade' }, async (copy) => {
+      const inside = await startIdle(copy, next, { ...before, after }, signal);
+      async function ask(name: string, id: string): Promise<void> {
+        const libraries = librariesIn(await inside(name)(['sh', '-c', PRINT_LIBRARIES]));
+        if (libraries !== null) answers.set(id, libraries);
+      }
+      await Promise.all([before && ask('before', earlier), ask('after', later)]);
+    }).catch(() => null);
+  }
+  const to = answers.get(later);
+  return to === undefined ? null : { from: answers.get(earlier) ?? UNKNOWN, to };
 }

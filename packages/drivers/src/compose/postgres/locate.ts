@@ -88,6 +88,9 @@ export async function serversOf(
   return ok(servers);
 }
 
+export const isLikeOfficial = ({ images }: RunnableProject, name: string): boolean =>
+  images[name]?.volumes.some((path) => below(VOLUMES.since18, path) !== null) === true;
+
 /** Records which image uses each server's files. While the project is down, no live release says that. */
 export async function recordImages(
   context: Pick<ComposeContext, 'engine'>,
@@ -95,9 +98,9 @@ export async function recordImages(
   services: readonly string[],
 ): Promise<Outcome<unknown>> {
   const { images, placement } = project;
-  const isLikeOfficial = (name: string) => images[name]?.volumes.some((path) => below(VOLUMES.since18, path) !== null);
-  if (placement.isCopy || !services.some(isLikeOfficial)) return ok(null);
-  const servers = await serversOf(context, project, Object.keys(project.model.services).filter(isLikeOfficial));
+  const mayServe = (name: string): boolean => isLikeOfficial(project, name);
+  if (placement.isCopy || !services.some(mayServe)) return ok(null);
+  const servers = await serversOf(context, project, Object.keys(project.model.services).filter(mayServe));
   if (!servers.ok) return servers;
   const postgresImages = Object.fromEntries([...servers.value].map(([path, name]) => [path, images[name]?.id ?? '']));
   return ok(await updateLedger(placement, (ledger) => ({ ...ledger, postgresImages })));

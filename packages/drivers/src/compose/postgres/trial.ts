@@ -25,14 +25,15 @@ const UNASKED_LIMIT_MS = 30_000;
  */
 export async function upgradeTrialFor(
   copy: IsolatedCopy,
-  { plan, newState, upgradeDatabase, migrations }: StateChange,
+  { plan, newState, upgradeDatabase, migrations, movesFrom }: StateChange & { readonly movesFrom?: string },
   { old, next, progress }: Pick<UpgradeSearch, 'old' | 'next'> & { readonly progress: ReleaseProgress },
   signal: AbortSignal,
 ): Promise<Outcome<UpgradeTrial | null>> {
   const [state, leavesData] = [stateOf(plan), newState === true && upgradeDatabase !== true];
   const found = await findUpgrades(copy.context, { data: dataDirectory(state), old, next, leavesData }, signal);
   if (!found.ok) return found;
-  const upgrades = found.value;
+  // A take-over has no migration. Its start rebuilds the indexes, and a failure brings the old project back.
+  const upgrades = found.value.filter(({ libraries }) => movesFrom === undefined || libraries === undefined);
   if (upgrades.length === 0) return ok(null);
   const majors = upgrades.filter(({ libraries }) => libraries === undefined);
   // Look for replication slots in the live data, because a copy by pg_basebackup has none.

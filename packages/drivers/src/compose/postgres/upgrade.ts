@@ -16,7 +16,6 @@ import { dumpCluster, loadCluster, reindexCluster } from './cluster.ts';
 import { programsOf, standingAlone, startIdle } from './containers.ts';
 import { clearCluster } from './files.ts';
 import { describeUpgrade, type PostgresUpgrade } from './judge.ts';
-import type { LibraryChange } from './libraries.ts';
 import { recordImages } from './locate.ts';
 
 const QUOTED_LINES = 5;
@@ -39,8 +38,14 @@ export function upgradeData(
     yieldCopy(copy);
     for (const upgrade of upgrades) {
       try {
-        if (upgrade.libraries === undefined) await upgradeServer(copy, orders, upgrade, signal);
-        else await reindexServer(copy, next, { ...upgrade, libraries: upgrade.libraries }, signal);
+        const { service, libraries } = upgrade;
+        if (libraries === undefined) await upgradeServer(copy, orders, upgrade, signal);
+        else {
+          await updateLedger(next.placement, (ledger) => ({ ...ledger, upgrading: service }));
+          await reindexServer(copy, next, { ...upgrade, libraries }, signal);
+        }
+        orThrow(await recordImages(context, next, [service]));
+        await updateLedger(next.placement, (ledger) => ({ ...ledger, upgrading: undefined }));
       } catch (error) {
         const lines = next.redact(old?.redact(messageOf(error)) ?? messageOf(error)).split('\n');
         const where = next.placement.isCopy ? ' on a copy' : '';
@@ -84,22 +89,18 @@ async function upgradeServer(
   const after = await startIdle(copy, next, { server: standingAlone(next, service) }, signal);
   await loadCluster({ server: after('server'), options: to.options ?? [], file }, dumped);
   orThrow(await clearCopy(copy));
-  await updateLedger(orders.next.placement, (ledger) => ({ ...ledger, upgrading: undefined }));
 }
 
-async function reindexServer(
+export async function reindexServer(
   copy: IsolatedCopy,
   release: RunnableProject,
-  { service, to, libraries }: PostgresUpgrade & { readonly libraries: LibraryChange },
+  { service, to, libraries }: Required<PostgresUpgrade>,
   signal: AbortSignal,
 ): Promise<void> {
   const next = await withMounts(copy, release, signal);
-  await updateLedger(release.placement, (ledger) => ({ ...ledger, upgrading: service }));
   const inside = await startIdle(copy, next, { server: standingAlone(next, service) }, signal);
   await reindexCluster({ server: inside('server'), options: to.options ?? [] }, libraries);
   orThrow(await clearCopy(copy));
-  orThrow(await recordImages(copy.context, release, [service]));
-  await updateLedger(release.placement, (ledger) => ({ ...ledger, upgrading: undefined }));
 }
 
 /** Prepares a release under the upgrade's names, and its mounted files as its own start would. */

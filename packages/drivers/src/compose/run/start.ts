@@ -77,6 +77,8 @@ async function start(context: ComposeContext, request: StartRequest): Promise<Ou
   const mounted = await prepareMounts(context, project);
   if (!mounted.ok) return mounted;
   await seedImplicitVolumes(context, project, starting, request.signal);
+  const prepared = await request.orders.prepareData?.(starting);
+  if (prepared?.ok === false) return prepared;
   const recorded = await recordImages(context, project, starting);
   if (!recorded.ok) return recorded;
   const guarded = await guardNestedMounts(context, model, placement);
