@@ -95,13 +95,15 @@ const FOUND_BY_INDEX = [
   'SELECT count(*) FROM people one WHERE (SELECT count(*) FROM people other WHERE other.name = one.name) = 1',
 ];
 
+const on = (tag: string): Files => ({
+  'compose.yaml': `${WEB}    depends_on: { db: { condition: service_healthy } }\n${databaseService(tag)}`,
+});
+
 test('PostgreSQL finds its rows after each change of its C library', { skip: noPostgres }, async (t) => {
-  const on = (tag: string): Files => ({
-    'compose.yaml': `${WEB}    depends_on: { db: { condition: service_healthy } }\n${databaseService(tag)}`,
-  });
   const project = await newProject(t, { ...on('17-alpine'), 'init.sql': PEOPLE });
   const sortOrderAndRows = () => sql(project, "SELECT 'a' < 'B'", ...FOUND_BY_INDEX);
   await project.firstUp();
+  const ofAlpine = JSON.parse((await project.idunn('backup', 'shop', '--json')).out);
 
   await project.commit(on('17-bookworm'));
   assert.match(await project.must('up', 'shop'), /db: indexes rebuilt/);
@@ -113,4 +115,41 @@ test('PostgreSQL finds its rows after each change of its C library', { skip: noP
   await project.must('down', 'shop');
   await project.must('up', 'shop');
   assert.equal(await sortOrderAndRows(), 't\n2000');
+
+  await project.must('restore', 'shop', '--from', ofAlpine.file);
+  assert.equal(await sortOrderAndRows(), 't\n2000');
+});
+
+test('PostgreSQL finds its rows after a take-over with another C library', { skip: noPostgres }, async (t) => {
+  const project = await newProject(t, { ...on('17-alpine'), 'init.sql': PEOPLE });
+  await using _old = await runPlain(project, 'plain');
+  await project.commit(on('17-bookworm'));
+  await project.must('up', 'shop', '--yes', '--allow-root', '--take-over', 'plain');
+  assert.equal(await sql(project, "SELECT 'a' < 'B'", ...FOUND_BY_INDEX), 't\n2000');
+});
+
+test('a newer MySQL is rehearsed on files that the live one has closed', {
+  skip: noHost || noImages('mysql:8', 'mysql:9'),
+}, async (t) => {
+  const withMysql = (tag: string): Files => ({
+    'compose.yaml': `${WEB}    depends_on: [db]
+  db: { image: "mysql:${tag}", environment: { MYSQL_ROOT_PASSWORD: of-the-root } }
+`,
+  });
+  const project = await newProject(t, withMysql('8'));
+  const query = async (statements: string): Promise<string> =>
+    docker('exec', '-e', 'MYSQL_PWD=of-the-root', await idOf(project, 'db'), 'mysql', '-h127.0.0.1', '-Ne', statements);
+  const answers = () =>
+    until(
+      () => query('SELECT 1').catch(String),
+      (reply) => reply === '1',
+      { againMs: 250 },
+    );
+  await project.firstUp();
+  await answers();
+  await query('CREATE DATABASE shop; CREATE TABLE shop.goods (id int); INSERT INTO shop.goods VALUES (7)');
+  await project.commit(withMysql('9'));
+  assert.doesNotMatch(await project.must('up', 'shop'), /not rehearsed/);
+  await answers();
+  assert.match(await query('SELECT version(), id FROM shop.goods'), /^9\.\S+\t7$/);
 });

@@ -5,8 +5,9 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { beginCounts, type CountAfter } from '../counts/project-counts.ts';
 import type { StartServices } from '../counts/stopped-servers.ts';
 import { startProviders } from '../links/provider-copies.ts';
-import type { DataCopy } from '../ports.ts';
+import type { DataCopy, RunnableProject } from '../ports.ts';
 import { clearCopy, type IsolatedCopy } from './copy.ts';
+import { changedInnoDbServers, stopAfterRecovery } from './innodb.ts';
 import { copyLiveData, noteEditedFiles } from './layers.ts';
 import { withDependencies, withoutServices } from './services.ts';
 import {
@@ -75,6 +76,24 @@ async function startAlone(
   return started.ok;
 }
 
+/** Lets the live version's MySQL or MariaDB recover on the copy. If that fails, the new version's start shows why. */
+async function recoverWithOldServers(
+  copy: IsolatedCopy,
+  start: CopyStart,
+  old: RunnableProject,
+  signal: AbortSignal,
+): Promise<void> {
+  const servers = (await changedInnoDbServers(old, start.project)).filter((name) => !start.leftOut.has(name));
+  if (servers.length === 0) return;
+  start.progress?.({
+    step: 'trial',
+    text: `starting and stopping the live version of ${servers.join(', ')} on the copy`,
+  });
+  if (!(await startAlone(copy, { ...start, project: old, runsOneOffs: false }, servers, signal))) return;
+  await stopAfterRecovery(copy, servers, start.timeoutMs, signal);
+  await clearCopy(copy);
+}
+
 /**
  * Copies the data, starts the project, and calls `then` while the containers run. The outer outcome is a refusal if the
  * machine or the live data is at fault. The inner `CopyAttempt` says whether the build started.
@@ -84,6 +103,8 @@ export function attempt<T>(
   start: CopyStart & {
     readonly state: StateContract;
     readonly countsData?: boolean;
+    /** The version whose servers have written the data, if it is another one. */
+    readonly writtenBy?: RunnableProject | undefined;
     /** Converts the copy before the start. */
     readonly upgrade?: { run(signal: AbortSignal): Promise<Outcome<unknown>> } | null;
   },
@@ -106,6 +127,7 @@ export function attempt<T>(
     // A start that fails, or fills the disk, may show just as well that it changes files in place.
     if (data.value.linkedBytes > 0) afterwards.defer(() => noteEditedFiles(copy, start, outer));
     const copyMs = context.clock.monotonicMs() - beganMs;
+    if (start.writtenBy) await recoverWithOldServers(copy, start, start.writtenBy, signal);
     const measuring = isolated(copy, start).then(fingerprintsOf);
     // A new server cannot start on files that still await their upgrade.
     const startServers: StartServices = async (services) =>

@@ -58,6 +58,7 @@ export function lookAtProject(
       leftOut,
       changed: [],
       upgrade: upgrade?.value ?? null,
+      writtenBy: old?.value,
     };
     const tried = await attempt(copy, start, signal, ({ visitor }, stop) =>
       serve(copy, visitor, stop, (running) => ready({ ...running, warnings })),
