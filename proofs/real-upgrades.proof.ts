@@ -20,7 +20,8 @@ const AIMS = { stopped: 9, stoppedOrWarned: 13, stoppedWithCheck: 16 };
 
 export const proof: Proof = {
   name: 'real-upgrades',
-  promise: 'No sound upgrade of a real app is stopped, many broken ones are, and no user’s credential is kept.',
+  promise:
+    'No sound upgrade of a real app is stopped or gets a question, many broken ones are stopped, and no user’s credential is kept.',
   skip:
     NO_COMPOSE_HOST ||
     NO_BROWSER ||
@@ -32,20 +33,22 @@ export const proof: Proof = {
     await enterComposeHost();
     const results = new Results(note);
     const claims = await tryAll(selection, results);
-    const { search, broken, checked, rollbacks } = results;
-    const counts = { ...results.figures(() => true), rollbacks: rollbacks.length };
+    const { search, broken, checked, rollbacks, questions } = results;
+    const counts = { ...results.figures(() => true), rollbacks: rollbacks.length, questions: questions.length };
     const figures = {
       ...counts,
       leaked: search.leaks.size,
       aims: AIMS,
       heldOut: results.figures((app) => app.isHeldOut === true),
       brokenByRollback: results.brokenByRollback,
+      askedWrongly: questions,
       missed: namesOf(broken, 'passed'),
       notStoppedWithCheck: namesOf(checked, 'passed', 'warned'),
       leaks: [...search.leaks],
     };
     claims.push(
       claim('no sound upgrade was stopped', counts.falseStops === 0),
+      claim('no sound upgrade got a question', counts.questions === 0),
       claim(`at most ${MOST_WARNED} sound upgrades got a warning`, counts.warned <= MOST_WARNED),
       claim('no cookie or token is in Idunn’s files, output or answers', figures.leaked === 0),
     );

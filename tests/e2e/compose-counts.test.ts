@@ -7,9 +7,9 @@ import { addProject, composeFleet, type Files, type Project } from './lib/compos
 const noHost = await enterComposeHost();
 
 /** Deploys a commit, and returns the output on one line. */
-async function up(project: Project, files: Files, expected: 'passes' | 'stops'): Promise<string> {
+async function up(project: Project, files: Files, expected: 'passes' | 'stops', ...flags: string[]): Promise<string> {
   await project.commit(files);
-  const { code, out, err } = await project.idunn('up', project.name);
+  const { code, out, err } = await project.idunn('up', project.name, ...flags);
   assert.equal(code === 0 ? 'passes' : 'stops', expected, err + out);
   return (err + out).replaceAll(/\s+/g, ' ');
 }
@@ -40,7 +40,7 @@ const notes = (directory: string): string => `services:
 volumes: { data: {} }
 `;
 
-test('a version that does not find its SQLite database is stopped, and lost rows give a warning', {
+test('a version that does not find its SQLite database is stopped, and lost rows need consent', {
   skip: noHost,
 }, async (t) => {
   const fleet = await composeFleet(t);
@@ -61,8 +61,11 @@ test('a version that does not find its SQLite database is stopped, and lost rows
 
   const sound = await up(project, { 'compose.yaml': notes('/data'), ...pages(null) }, 'passes');
   assert.match(sound, /rows and files are all there/);
-  const cascade = await up(project, { 'app/app.mjs': app('DELETE FROM tags') }, 'passes');
-  assert.match(cascade, /loses rows of notes in data: tags \(5 → 0 rows\)/);
+  const deleting = `${app('')}(await import('node:fs')).rmSync('/data/uploads', { recursive: true });`;
+  assert.match(await up(project, { 'app/app.mjs': deleting }, 'stops'), /--accept loss:data\/uploads/);
+  const cascade = await up(project, { 'app/app.mjs': app('DELETE FROM tags') }, 'stops', '--yes', '--deploy-anyway');
+  assert.match(cascade, /loses rows of notes in data: tags \(5 → 0 rows\).* --accept loss:tags/);
+  await project.must('up', 'notes', '--accept', 'loss:tags');
   assert.equal(await (await fetch(url)).text(), '5');
 });
 

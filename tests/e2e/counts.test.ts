@@ -47,7 +47,7 @@ test('a service with a recipe is stopped if its start or its migration loses the
       '[release_command]\npath = "release.mjs"\ninterpreter = "node"\nargs = ["{state-root}"]\n',
     interpreter: { name: 'node', path: realpathSync(process.execPath) },
     port,
-    binding: `[state]\nroot = "${root}"\ntransition = "migrate"\n\n[rehearsal]\ncompare = "stop"\n`,
+    binding: `[state]\nroot = "${root}"\ntransition = "migrate"\n`,
   });
   async function up(atStart: string, migration: string, expected: 'passes' | 'stops'): Promise<string> {
     await fleet.commit({ 'notes/server.mjs': server(atStart), 'notes/release.mjs': open(migration) });
@@ -60,16 +60,16 @@ test('a service with a recipe is stopped if its start or its migration loses the
 
   const deleted = await up(`rmSync(uploads + '/photos', { recursive: true });`, 'SELECT 1', 'stops');
   assert.match(deleted, /loses nearly all files of the data directory: uploads\/photos\/ \(12 → 0 files\)/);
-  assert.match(await up('', 'DROP TABLE notes; DROP TABLE tags', 'stops'), /loses nearly all rows of app\.db/);
+  assert.match(await up('', 'DROP TABLE notes; DROP TABLE tags', 'stops'), /--accept loss:notes --accept loss:tags/);
 
   await fleet.idunn('down', 'notes');
-  const whileDown = await up('', 'DELETE FROM notes; DROP TABLE tags', 'stops');
+  const whileDown = await up(`rmSync(uploads + '/photos', { recursive: true });`, 'SELECT 4', 'stops');
   const [, advice = ''] = /notes stays down\. idunn (rollback notes --to \w+) starts/.exec(whileDown) ?? [];
   assert.equal((await fleet.idunn(...advice.split(' '))).code, 0, whileDown);
   assert.equal((await fetch(`http://127.0.0.1:${port}/`)).status, 200);
   assert.match(await up('', 'SELECT 3', 'passes'), /rows and files are all there/);
 
-  const emptied = await up('', 'DELETE FROM tags', 'passes');
-  assert.match(emptied, /deletes every row of app\/tags/);
-  assert.doesNotMatch(emptied, /loses rows/);
+  assert.match(await up('', 'DELETE FROM tags', 'stops'), /deletes every row of tags.* --accept loss:tags/);
+  const accepted = await fleet.idunn('up', 'notes', '--accept', 'loss:tags');
+  assert.equal(accepted.code, 0, accepted.err + accepted.out);
 });

@@ -40,7 +40,7 @@ export const rehearsedCount = z.object({
 export const rehearsalReport = z.object({
   /** What was covered, in one line. */
   summary: z.string(),
-  /** `overridden`: a finding would have stopped the deployment without `--deploy-anyway`. */
+  /** `overridden`: a finding would have stopped the deployment without `--deploy-anyway` or a consent. */
   verdict: z.enum(['passed', 'warned', 'stopped', 'overridden']),
   findings: z.array(rehearsalFinding).readonly(),
   pages: z.array(rehearsedPage).readonly(),

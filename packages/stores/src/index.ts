@@ -47,7 +47,7 @@ export { type BackupUploadOrder, keepUploadedBackup, readAsOneFile } from './bac
 export type { VerifyRequest } from './backups/verify.ts';
 export { isObstacle } from './backups/warnings.ts';
 export type { CopyAnswer, RowCounts } from './copy/copy-orders.ts';
-export { bounded, emptiedSince, warnOfEmptied } from './copy/findings.ts';
+export { bounded, emptiedSince } from './copy/findings.ts';
 export { runCopier } from './copy/run-copier.ts';
 export { outermost } from './copy/stores.ts';
 export { type OverlayUse, orWithoutOverlays } from './copy/trial/fallback.ts';

@@ -1,6 +1,7 @@
 // An app that Idunn runs with its default settings, in a fleet of its own.
 import assert from 'node:assert/strict';
 import { relative } from 'node:path';
+import { questionsOf } from '@idunn/kernel';
 import { addProject, composeFleet, type Project } from '../../../tests/e2e/lib/compose-project.ts';
 import type { Scope } from '../../../tests/e2e/lib/fleet.ts';
 import { type App, type Site, use } from './app.ts';
@@ -14,6 +15,8 @@ const COPY_OF_DATA = /^state\/projects\/[^/]+\/(?:copies\/[^/]+\/data\/|trial-co
 
 export interface Deployment {
   readonly verdict: 'passed' | 'warned' | 'stopped';
+  /** The consents that Idunn asked for. Such a deployment counts as stopped. */
+  readonly asked: readonly string[];
   /** Idunn's findings, or else its refusal or its summary. */
   readonly text: string;
 }
@@ -87,7 +90,7 @@ export class DeployedApp implements Site {
     const id = (await this.#transactions()).findLast((one) => !earlier.includes(one));
     if (id === undefined) {
       assert.notEqual(code, 0, `up began nothing:\n${output}`);
-      return { verdict: 'stopped', text: output };
+      return { verdict: 'stopped', asked: [], text: output };
     }
     const answer = await this.#project.fleet.client.transaction(id);
     assert.ok(answer.ok);
@@ -96,8 +99,9 @@ export class DeployedApp implements Site {
     this.snapshot = migration?.backup ?? null;
     const found = report?.findings.map(({ rule, severity, text }) => `[${rule}, ${severity}] ${text}`).join(' ');
     const refusal = result?.refusal && `[${result.refusal.code}] ${result.refusal.reason}`;
-    if (code !== 0) return { verdict: 'stopped', text: found || refusal || output };
-    return found ? { verdict: 'warned', text: found } : { verdict: 'passed', text: report?.summary ?? '' };
+    const asked = questionsOf(result?.refusal).map(({ consent }) => consent);
+    if (code !== 0) return { verdict: 'stopped', asked, text: found || refusal || output };
+    return { verdict: found ? 'warned' : 'passed', asked, text: found || (report?.summary ?? '') };
   }
 
   /** Searches the fleet's directories, and what the commands and the API tell of the service. */

@@ -16,6 +16,8 @@ export class Results {
   /** The apps that worked after `idunn rollback`, and those that failed although it succeeded. */
   readonly rollbacks: string[] = [];
   readonly brokenByRollback: string[] = [];
+  /** What Idunn asked about sound upgrades, each as `UPGRADE: CONSENT`. */
+  readonly questions: string[] = [];
   readonly search = new Search();
   readonly note: (text: string) => void;
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { Scope } from '../../../tests/e2e/lib/fleet.ts';
 import { type App, use } from './app.ts';
 import { fails } from './broken-upgrade.ts';
-import { DeployedApp } from './deployed.ts';
+import { DeployedApp, type Deployment } from './deployed.ts';
 import { soundRelease } from './release.ts';
 import type { Results } from './results.ts';
 
@@ -17,10 +17,8 @@ export async function upgradeSoundly(scope: Scope, app: App, results: Results): 
     await deployed.commit(soundRelease(app, version));
     const deployment = await deployed.up();
     results.note(`${name}: ${deployment.verdict === 'stopped' ? 'STOPPED' : deployment.verdict} ${deployment.text}`);
-    if (deployment.verdict === 'stopped') {
-      const { verdict, text } = await deployed.up('--deploy-anyway');
-      assert.notEqual(verdict, 'stopped', text);
-    }
+    if (deployment.verdict === 'stopped')
+      results.questions.push(...(await insist(deployed, deployment)).map((consent) => `${name}: ${consent}`));
     await use(app, deployed);
     results.sound.push({ name, app, verdict: deployment.verdict });
   }
@@ -28,6 +26,18 @@ export async function upgradeSoundly(scope: Scope, app: App, results: Results): 
     `${app.name}: went back to ${app.versions.at(-2)} by ${await goBack(app, deployed, results)}, and works`,
   );
   await deployed.searchEverywhere();
+}
+
+/** Deploys a version that was stopped. Returns the consents that this took. */
+async function insist(deployed: DeployedApp, stopped: Deployment): Promise<readonly string[]> {
+  const consents: string[] = [];
+  let last = stopped;
+  do {
+    consents.push(...last.asked);
+    last = await deployed.up('--deploy-anyway', ...consents.flatMap((consent) => ['--accept', consent]));
+  } while (last.asked.some((consent) => !consents.includes(consent)));
+  assert.notEqual(last.verdict, 'stopped', last.text);
+  return consents;
 }
 
 /** If the rollback is refused, or leaves an app that fails on the migrated data, the guide says to restore. */

@@ -34,8 +34,6 @@ const countedPlace = location.extend({
    * server's service, and `after` only repeats `before`.
    */
   use: z.enum(['used', 'untouched', 'avoided', 'retired']),
-  /** The rehearsal of the migration warns of each table that is emptied here. */
-  hasOwnWarning: z.literal(true).exactOptional(),
 });
 export type CountedPlace = z.infer<typeof countedPlace>;
 

@@ -122,6 +122,14 @@ export interface MigrationRehearsal extends ReplayedStart {
   readonly database?: DatabaseFindings;
   /** The migration's programs left a complete copy unchanged. Only set for a skippable change without findings. */
   readonly changedNothing?: true;
+  /** The lasting tables that the migration has emptied or dropped on the copy. */
+  readonly emptied?: readonly string[];
+  /** The changed containers that the copy ran without. */
+  readonly untriedContainers?: readonly string[];
+  /** What would let the copy run all of this version, in whole sentences. */
+  readonly advice?: string;
+  /** The service keeps no data that an untried version could harm. */
+  readonly hasNoData?: true;
   /** Warnings from the start on the migrated copy. */
   readonly warnings?: readonly string[];
   /** What to expect if the migration must be undone. An older agent omits this field. */

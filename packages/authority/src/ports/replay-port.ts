@@ -116,15 +116,17 @@ export interface ReplaySummary {
 export interface ReplayedBuilds {
   readonly candidate: ReplayedBuild;
   readonly live: ReplayedBuild;
-  /** The deployment that asks. Absent if the candidate is an earlier version, which may rightly lack pages and data. */
+  /** The deployment that asks. Absent if the watch tries an earlier version. */
   readonly deployment?: {
     readonly transaction: string;
     /** Selects the candidate's source again, even if its branch or tag has moved since. */
     readonly ref: string;
-    /** What the operator has asked for. With `deployAnyway`, no finding stops the deployment. */
+    /** What the operator has asked for. With `deployAnyway`, only lost data stops the deployment. */
     readonly request: Omit<UpRequest, 'kind' | 'ref'>;
     /** The deployment keeps the live code, and restarts a program with other settings. */
     readonly isRestart: boolean;
+    /** The candidate is an earlier version, which may rightly lack pages. */
+    readonly isRollback?: true;
     /** Set if the service is down. `live` is then the version that served last, which has this commit. */
     readonly lastCommit?: string;
   };

@@ -44,7 +44,7 @@ export function upCommand(idunn: Command, environment: Environment, finish: Fini
         ).conflicts('at'),
       )
       .addOption(
-        new Option('--deploy-anyway', 'go on this time, whatever the rehearsal finds on the copy').conflicts('at'),
+        new Option('--deploy-anyway', 'go on this time, whatever the rehearsal finds but lost data').conflicts('at'),
       )
       .addOption(
         new Option('--look', 'try the new version in a browser, on a copy of the data, before it goes live').conflicts([

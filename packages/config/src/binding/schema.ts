@@ -220,7 +220,7 @@ const rehearsal = z.strictObject({
   copy_limit_bytes: positive(Number.MAX_SAFE_INTEGER).default(DEFAULT_COPY_LIMIT_BYTES),
   network: z.boolean().optional(),
   replay: z.enum(['stop', 'warn', 'off']).optional(),
-  /** What follows if pages, data or processes are worse on the copy than with the live version. Unset: a warning. */
+  /** What follows if pages, data or processes are worse on the copy than with the live version. Unset: a stop. */
   compare: z.enum(['stop', 'warn', 'off']).optional(),
   /** The router keeps recent requests of logged-in users in memory, for the replay (S1). */
   logged_in: z.boolean().optional(),

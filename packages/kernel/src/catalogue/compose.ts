@@ -7,7 +7,7 @@ export const composeErrors = entries({
   }),
   'update-not-tried': userFinal({
     reason: 'A followed tag has a new image, but Idunn could not rehearse it, and so did not update.',
-    remedy: 'To update without a full rehearsal, run idunn up SERVICE --no-cache.',
+    remedy: 'To update without a full rehearsal, run idunn up SERVICE --no-cache, which asks for your consent.',
   }),
   'compose-missing': userRetryable({
     reason: 'This machine has no Docker Compose of version 2.20 or newer.',

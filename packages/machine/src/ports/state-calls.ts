@@ -107,6 +107,10 @@ export const migration: CallRows<MigrationPort> = {
       object({
         expectedGapMs: z.number(),
         changedNothing: flag,
+        emptied: z.array(z.string()).readonly().exactOptional(),
+        untriedContainers: z.array(z.string()).readonly().exactOptional(),
+        advice: z.string().exactOptional(),
+        hasNoData: flag,
         programMs,
         warnings,
         undo,

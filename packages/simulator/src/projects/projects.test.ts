@@ -20,6 +20,8 @@ const MOVING = { takeOver: 'works' } as const;
 const SHAREABLE = { isShareable: true } as const;
 const FULL = { outgrowsDisk: true } as const;
 const upAtRisk = (ref: string): ScriptAction => ({ kind: 'up', ref, withoutUndo: true });
+const UNTRIED = { trial: 'untried' } as const;
+const upUntried = (ref: string): ScriptAction => ({ kind: 'up', ref, accept: ['unrehearsed'] });
 const REINDEXING = { trial: 'reindexes' } as const;
 const [OLD, NEW] = ['good/1 database worker', 'good/2 database worker'];
 
@@ -117,12 +119,27 @@ const SCRIPTS: Readonly<Record<string, Script>> = {
     running: OLD,
     starts: ['migrate says-failed/2', 'worker', 'worker'],
   },
-  'a failure that was not tried': {
-    project: { trial: 'untried' },
-    actions: [FIRST, up('exits-after-grant/2')],
+  'a version that was not tried, without consent': {
+    project: UNTRIED,
+    actions: [FIRST, up('good/2')],
     running: OLD,
-    starts: ['migrate exits-after-grant/2', 'worker', 'worker'],
+    starts: [],
+    hasNoGap: true,
   },
+  'a failure that was not tried': {
+    project: UNTRIED,
+    actions: [FIRST, upUntried('exits-after-grant/2')],
+    running: OLD,
+    starts: ['migrate exits-after-grant/2', 'database', 'worker', 'database', 'worker'],
+    restores: 1,
+  },
+  'a rollback that was not tried': {
+    project: UNTRIED,
+    actions: [FIRST, upUntried('good/2'), { kind: 'rollback', to: null }],
+    running: OLD,
+    starts: ['worker'],
+  },
+  'a start that was not tried': { project: UNTRIED, actions: [FIRST, { kind: 'down' }, up('good/1')], running: OLD },
   'a failure that is undone with its data': {
     project: BREAKING,
     actions: [FIRST, up('exits-after-grant/2')],
@@ -159,10 +176,10 @@ const SCRIPTS: Readonly<Record<string, Script>> = {
     hasNoGap: true,
   },
   'an overlap that the trial has not cleared': {
-    project: { ...SHAREABLE, trial: 'untried' },
-    actions: [FIRST, up('good/2')],
+    project: { ...SHAREABLE, ...UNTRIED },
+    actions: [FIRST, upUntried('good/2')],
     running: NEW,
-    starts: ['migrate good/2', 'worker'],
+    starts: ['migrate good/2', 'database', 'worker'],
   },
   'a rollback with overlap': {
     project: SHAREABLE,

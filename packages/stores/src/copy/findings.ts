@@ -1,5 +1,6 @@
 import { FINDINGS_LIMIT } from '@idunn/authority';
 import type { RowCounts } from '../copy/copy-orders.ts';
+import { isBookkeeping, isPassingTable } from '../counts/passing.ts';
 
 /** The longest finding that a record holds. */
 const FINDING_CHARACTERS = 1_000;
@@ -11,16 +12,19 @@ export function bounded(findings: readonly string[]): readonly string[] {
   return [...findings.slice(0, kept).map((text) => text.slice(0, FINDING_CHARACTERS).toWellFormed()), ...rest];
 }
 
-export const emptiedSince = (before: RowCounts = {}, after: RowCounts = {}): readonly string[] =>
-  Object.entries(before).flatMap(([table, rows]) => (rows > 0 && after[table] === 0 ? [table] : []));
-
 /**
- * Warns of the tables that a migration has emptied. That is often an accident, as when rebuilding a parent table
- * deletes its children.
+ * The lasting tables that a migration has emptied or dropped. That is often an accident, as when rebuilding a parent
+ * table deletes its children. A dropped table counts only if no other was filled, because it may have been renamed.
+ * The counts are by `STORE/TABLE`, or by the table alone.
  */
-export function warnOfEmptied(tables: readonly string[]): readonly string[] {
-  const text =
-    `The migration deletes every row of ${bounded(tables).join(', ')}. ` +
-    'If that is a mistake, the backup of this deployment has the rows.';
-  return tables.length === 0 ? [] : [text];
+export function emptiedSince(before: RowCounts = {}, after?: RowCounts): readonly string[] {
+  if (after === undefined) return [];
+  const tableOf = (key: string): string => key.slice(key.indexOf('/') + 1);
+  const tables = Object.keys(before).map(tableOf);
+  const isLasting = (key: string): boolean => !isBookkeeping(tableOf(key)) && !isPassingTable(tableOf(key), tables);
+  const filled = (counts: RowCounts): string[] => Object.keys(counts).filter((key) => counts[key] && isLasting(key));
+  const mayHaveMoved = filled(after).some((key) => !before[key]);
+  return filled(before)
+    .filter((key) => (key in after ? after[key] === 0 : !mayHaveMoved))
+    .map(tableOf);
 }

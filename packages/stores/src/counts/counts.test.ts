@@ -152,3 +152,8 @@ test('two looks tell a used database from an untouched, a deleted and a new one'
   );
   assert.deepEqual(uncounted, [{ root: 'data', path: 'linked' }]);
 });
+
+test('of a website’s built files, only the uploads are counted', async (t) => {
+  const base = directory(t, ['static/app.js', 'static/css/a.css', 'static/uploads/1', 'static/uploads/2']);
+  assert.deepEqual(filesIn(await look(base)), { 'static/uploads': 2 });
+});

@@ -1,21 +1,13 @@
 // Tells by their names which files and folders hold data.
 import type { ServerKind } from '@idunn/kernel/server-kinds';
+import { isPassingName } from './passing.ts';
 
-/** Folders whose content an app makes again or may rightly delete. One word of the name is enough. */
-const PASSING_FOLDER = new RegExp(
-  `(?:^|[^a-z])(?:${[
-    'cached?|tmp|temp|session|queue|spool|log|lock|run|trash|backup|bak|old',
-    'index|indexe|indexer|indice|thumb|thumbnail|preview|compiled|generated',
-    'static|staticfile|dist|build|vendor|venv|plugin|npm',
-  ].join('|')})s?(?:$|[^a-z])`,
-  'i',
-);
 /** Folders of installed code, which are large. */
 const CODE_FOLDER = /^(?:node_modules|__pycache__|(?:site|dist)-packages|\.cache|\.npm|lost\+found)$/;
 const PASSING_FILE = /\.(?:log(?:\.[\w-]+)*|tmp|pid|lock|pyc|bak)$|-(?:wal|shm|journal)$|^\.(?:git)?keep$/;
 
 export const isCodeFolder = (name: string): boolean => CODE_FOLDER.test(name);
-export const isPassingFolder = (name: string): boolean => isCodeFolder(name) || PASSING_FOLDER.test(name);
+export const isPassingFolder = (name: string): boolean => isCodeFolder(name) || isPassingName(name);
 export const isPassingFile = (name: string): boolean => PASSING_FILE.test(name);
 
 export type DatabaseEngine = ServerKind | 'mongodb' | 'other';

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { Dirent } from 'node:fs';
 import { lstat, opendir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { CountedSize } from '@idunn/authority';
 import { DATABASE_NAME, pin } from '@idunn/kernel/ownership';
 import { OWN_FILES } from '@idunn/kernel/state-files';
@@ -50,6 +50,9 @@ export async function readTree(directory: string, orders: TreeOrders): Promise<C
   return walk.tree;
 }
 
+const isStaticFolder = (name: string): boolean => name === 'static';
+const UPLOADS = /^uploads?$/;
+
 interface Visit {
   readonly path: string;
   readonly depth: number;
@@ -74,7 +77,9 @@ class TreeWalk {
     this.#work += WORK.directory + WORK.entry * listed.length;
     const engine = engineOf(listed.map(({ name }) => name));
     if (engine !== undefined) this.tree.engines.push({ path, engine });
-    const entries = listed.filter(({ name }) => !name.startsWith(OWN_FILES));
+    // Of a folder for a website's built files, only the uploads are data.
+    const isBuilt = !entersAll && isStaticFolder(basename(path));
+    const entries = listed.filter(({ name }) => (isBuilt ? UPLOADS.test(name) : !name.startsWith(OWN_FILES)));
     const pathOf = (name: string): string => join(path, readable(name));
 
     const plain = entries.flatMap((entry) => (entry.isFile() && !isPassingFile(entry.name) ? entry.name : []));
@@ -86,7 +91,7 @@ class TreeWalk {
 
     const isSkipped = entersAll ? isCodeFolder : isPassingFolder;
     const folders = entries.flatMap((entry) =>
-      entry.isDirectory() && !engine && !isSkipped(entry.name) ? entry.name : [],
+      entry.isDirectory() && !engine && (isStaticFolder(entry.name) || !isSkipped(entry.name)) ? entry.name : [],
     );
     const namesEach = isNamed && depth < NAMED.depth && folders.length <= NAMED.siblings;
     const hash = createHash('sha256').update(JSON.stringify([files, folders, stamps]));

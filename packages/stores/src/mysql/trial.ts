@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { Outcome } from '@idunn/kernel';
+import { emptiedSince } from '../copy/findings.ts';
 import { countInSession } from '../counts/server-rows.ts';
 import { compareCatalogs } from '../server/compare.ts';
 import { bytesOf, type Selection } from '../server/selection.ts';
@@ -67,7 +68,8 @@ export async function withTrialCopy<T>(
     async emptiedTables() {
       const all = await tablesOf(db);
       const withRows = await tablesWithRows(db);
-      return all.map((table) => table.name).filter((table) => filled.includes(table) && !withRows.includes(table));
+      const after = Object.fromEntries(all.map((table) => [table.name, Number(withRows.includes(table.name))]));
+      return emptiedSince(Object.fromEntries(filled.map((table) => [table, 1])), after);
     },
     countRows: async (signal) =>
       (await countInSession(db.session, 'mysql', signal)).filter(({ place }) => place === name),

@@ -59,6 +59,19 @@ test('the rehearsal of a rollback sends no requests', () => {
   assert.equal(Object.hasOwn(Object(effect), 'replay'), false);
 });
 
+test('a rollback past the previous release is replayed, unless the watch asks for it', () => {
+  const between = { ...NEW.subject, release: 'sha256:0', revision: 'between' } as const;
+  const rollback = { kind: 'rollback', to: NEW.subject.revision } as const;
+  function isReplayed(subjects: readonly (typeof NEW.subject)[], actor = 'ada', base: TargetRecord = TARGET): boolean {
+    const admissions = subjects.map((subject) => ({ ...subject, transaction: 'tx-1', admittedAt: NOW }));
+    const e = evidence({ target: { ...base, admissions }, capabilities: { ...DEFAULT_CAPABILITIES, replays: true } });
+    return replayRequests({ ...sealed, request: rollback, actor }, e, NEW.subject).next().done !== true;
+  }
+  const far = [OLD.subject, between, NEW.subject];
+  assert.deepEqual([isReplayed(far), isReplayed(far, 'ada', DOWN)], [true, true]);
+  assert.deepEqual([isReplayed([OLD.subject, NEW.subject]), isReplayed(far, 'watch')], [false, false]);
+});
+
 test('a release that only scales gets no copy for a replay', () => {
   const plan = { ...NEW.plan, state: keepingUnchanged(NEW.plan.state ?? assert.fail()) };
   const e = evidence({

@@ -8,15 +8,17 @@ import {
   traitsOf,
   withRehearsalTime,
 } from '@idunn/config';
-import { digestJson } from '@idunn/kernel';
+import { digestJson, questionsOf } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import { checksNotRun } from '../../ports/check-result.ts';
 import { REPLAY_MS, type ReplaySummary } from '../../ports/replay-port.ts';
 import type { Deployable } from '../../records/replica.ts';
 import { lastServed, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
+import { isFarRollback } from '../checks/far-rollback.ts';
 import { admissionsOf } from '../checks/retention.ts';
 import { recordedVersion } from '../data-version/version.ts';
+import { suggestRestore } from '../migration/ways-back.ts';
 import { goesBack } from '../operator/restore-code.ts';
 import { selfEndingWait } from '../steps/decision.ts';
 import type { EffectOf, ReplayAsks } from '../steps/effects.ts';
@@ -26,15 +28,16 @@ import { asksForLook } from './look.ts';
 
 /**
  * The version with which a build is compared. People often stop a service to upgrade it, so that may be the last one of
- * a service that is down. Nothing may block whoever has stopped it to restore data, or to go back to earlier code.
+ * a service that is down. Nothing may block whoever has stopped it to restore data, or to start recent code again.
  */
 function versionToCompare(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): Deployable | null {
   const { admitted, down, restoredAt, cut } = e.target;
   if (admitted !== null || !down?.last || down.left || e.plans[down.last.plan] === undefined) return admitted;
-  const isRestored = goesBack(tx, recordedVersion(e)) || (restoredAt?.wallMs ?? -Infinity) >= down.at.wallMs;
+  const isRestored = (restoredAt?.wallMs ?? -Infinity) >= down.at.wallMs;
+  const isKnown = (goesBack(tx, recordedVersion(e)) || hasServed(e.target, subject)) && !isFarRollback(tx, e, subject);
   // A stranded build was never admitted. It is no baseline, and no rollback could start it after a stop.
   const wasAdmitted = admissionsOf(e.target).some(({ release }) => release === down.last?.release);
-  return isRestored || !wasAdmitted || cut !== undefined || hasServed(e.target, subject) ? null : down.last;
+  return isRestored || !wasAdmitted || cut !== undefined || isKnown ? null : down.last;
 }
 
 const hasServed = (target: TargetRecord, subject: Deployable): boolean =>
@@ -42,7 +45,8 @@ const hasServed = (target: TargetRecord, subject: Deployable): boolean =>
 
 /**
  * Returns the replay's effect, `'new-data'` if the build begins with new data and so cannot be replayed, or `null` if
- * no replay applies. Rollbacks and restarts are the way out of trouble, so no replay may block them.
+ * no replay applies. A restart and a rollback to the previous release are the way out of trouble, so no replay may
+ * block them.
  */
 function replayEffect(
   tx: TransactionRecord,
@@ -50,11 +54,13 @@ function replayEffect(
   subject: Deployable,
 ): EffectOf<'replay'> | 'new-data' | null {
   const [{ request, migration }, old] = [tx, versionToCompare(tx, e, subject)];
-  if (request.kind !== 'up' || old === null || can(e).replays !== true || e.isResuming) return null;
+  const up = request.kind === 'up' ? request : null;
+  if (up === null && !isFarRollback(tx, e, subject)) return null;
+  if (old === null || can(e).replays !== true || e.isResuming) return null;
   const [livePlan, plan] = [planOf(e, old.plan), planOf(e, subject.plan)];
   // A change of settings arrives as an `up` of the live commit and images. It is replayed like a commit, because a
   // wrong password often breaks only the pages that use the database.
-  const changesSettings = request.ref === pinnedRef(livePlan) && subject.imagesMark === old.imagesMark;
+  const changesSettings = up?.ref === pinnedRef(livePlan) && subject.imagesMark === old.imagesMark;
   // A plan holds no secret's value. If it differs only in the binding's text, a secret may still have changed.
   const changesDomains = digestJson(plan.route) !== digestJson(livePlan.route) && differsOnlyInDomains(livePlan, plan);
   if (changesSettings && changesDomains) return null;
@@ -62,9 +68,9 @@ function replayEffect(
   if (changesSettings && neededNoCopy(migration?.database)) return null;
   // Without a website there are no requests, but a rehearsal still has data and processes to compare.
   const hasWebsite = plan.route?.protocol === 'http';
-  const hasChecks = checksOf(plan.launch).length > 0;
+  const hasChecks = up !== null && checksOf(plan.launch).length > 0;
   if (!hasWebsite && !hasChecks && plan.rehearsal === null) return null;
-  if (request.newState === true || migration?.kind === 'fresh-root') return hasWebsite || hasChecks ? 'new-data' : null;
+  if (up?.newState === true || migration?.kind === 'fresh-root') return hasWebsite || hasChecks ? 'new-data' : null;
   const live = { plan: old.plan, release: old.release };
   const asks = { subject, live, migrations: migration?.migrations ?? [], from: migration?.from };
   const isRestart = changesSettings && !traitsOf(plan.state).keepsUnchanged;
@@ -134,6 +140,10 @@ export function* replayRequests(
   if (outcome.ok) return outcome.value;
   const { code, reason } = outcome.refusal;
   if (code !== 'rehearsal-failed') return notTried(reason);
+  if (tx.request.kind === 'rollback' && questionsOf(outcome.refusal).length === 0) {
+    const { remedy } = suggestRestore(outcome.refusal, e.target, subject);
+    return yield fail({ ...outcome.refusal, remedy: [...new Set([remedy, outcome.refusal.remedy])].join(' ') });
+  }
   // A person may look at a version that the findings would stop.
   return asksForLook(tx) ? { note: '', warnings: [reason], stoppedBy: reason } : yield fail(outcome.refusal);
 }

@@ -54,11 +54,12 @@ export function withFindings(
   plan: Plan,
   rehearsed: Migration,
   database: DatabaseFindings,
+  { isOneWay = false } = {},
 ): Migration {
   if (movesFrom({ database })) return { ...rehearsed, database, withoutBackup: true };
   const { admitted, cut } = e.target;
   const isRoutine = keepsSchema(plan, rehearsed) && rehearsed.from === rehearsed.to && cut === undefined;
-  const isHarmless = isRoutine && database.breaksOld.length === 0;
+  const isHarmless = isRoutine && !isOneWay && database.breaksOld.length === 0;
   const keepsRunning = traitsOf(plan.state).keepsUnchanged && isHarmless && incumbentOn(e, plan) !== undefined;
   const mayRunBeside =
     admitted !== null &&

@@ -32,8 +32,8 @@ import { attempt, type FallibleSteps, fail, failOn, outcomeOf, repeat } from '..
 import { chooseMigration, keepsSchema, limitMs, named, SNAPSHOT_CHANGE, unmarked } from './choose.ts';
 import { whyForeign, whyUnfit } from './cut.ts';
 import { incumbentOn, isSkippable, withFindings, withoutCommand } from './findings.ts';
-import { whyUpdateUntried } from './image-update.ts';
 import { judgeNoRoom } from './no-room.ts';
+import { describeEmptied, isOneWay, whyAskFirst } from './questions.ts';
 import { judgeUndo } from './undo-outlook.ts';
 import { suggestRollback } from './ways-back.ts';
 
@@ -223,17 +223,19 @@ export function* rehearseMigration(
   if (!outcome.ok) return yield fail(suggestRollback(outcome.refusal, e.target, subject, migration));
 
   const { expectedGapMs, tookMs, programMs = tookMs, database, undo, changedNothing } = outcome.value;
-  yield* failOn(whyUpdateUntried(tx, database));
+  yield* failOn(whyAskFirst(tx, e, subject, outcome.value));
   const tried = { ...migration, step: 'rehearsed', expectedGapMs: database?.untried ? null : expectedGapMs } as const;
   const isIdle = changedNothing === true || database?.changesState === false;
   const rehearsed = maySkip && isIdle ? withoutCommand(tried, database) : tried;
-  const found = database === undefined ? rehearsed : withFindings(e, plan, rehearsed, database);
+  const course = { isOneWay: isOneWay(tx, e, subject, outcome.value) };
+  const found = database === undefined ? rehearsed : withFindings(e, plan, rehearsed, database, course);
 
   const noRoom = found.withoutBackup ? null : judgeNoRoom(tx, e, plan, outcome.value);
   if (noRoom?.ok === false) return yield fail(noRoom.refusal);
   const next: Migration = outcome.value.noRoomForBackup ? { ...found, withoutBackup: true } : found;
   const warnings = [
     ...(outcome.value.warnings ?? []),
+    ...(outcome.value.emptied ?? []).map(describeEmptied),
     ...(noRoom?.value ?? []),
     ...(yield* judgeUndo(tx, plan, next, undo)),
   ];

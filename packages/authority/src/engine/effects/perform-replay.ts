@@ -2,8 +2,19 @@ import { pinnedRef } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
 import type { ReplayAsks } from '../../decisions/steps/effects.ts';
 import type { ConfinedReplay, ReplayedBuilds, ReplayedStart } from '../../ports/replay-port.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
 import type { Performing } from './performing.ts';
 import { launchedPlanOf, livePlanOf } from './secret-values.ts';
+
+type Deployment = NonNullable<ReplayedBuilds['deployment']>;
+
+function askedBy(request: TransactionRecord['request']): Pick<Deployment, 'request' | 'isRollback'> | null {
+  if (request.kind === 'up') return { request };
+  if (request.kind !== 'rollback') return null;
+  // With `--allow-breaking`, the operator has accepted that this version fails on today's data.
+  const { accept, allowBreaking } = request;
+  return { request: { ...(accept && { accept }), ...(allowBreaking && { deployAnyway: true }) }, isRollback: true };
+}
 
 export async function buildsOf(
   context: Performing,
@@ -12,12 +23,13 @@ export async function buildsOf(
   const { tx } = context;
   const plan = await launchedPlanOf(context, subject);
   const livePlan = await livePlanOf(context, live);
+  const asked = tx && askedBy(tx.request);
   return {
-    ...(tx?.request.kind === 'up' && {
+    ...(asked && {
       deployment: {
         transaction: tx.id,
         ref: pinnedRef(plan),
-        request: tx.request,
+        ...asked,
         isRestart: isRestart === true,
         ...(wasDown && { lastCommit: livePlan.source.commit }),
       },

@@ -5,7 +5,7 @@ import type { Binding } from '@idunn/config';
  * preview or a staging gets none, because a browser may send it the cookies of production.
  */
 export const samplesLogins = ({ rehearsal, preview_of, staging_of }: Binding): boolean =>
-  rehearsal.logged_in === true &&
+  rehearsal.logged_in !== false &&
   rehearsal.compare !== 'off' &&
   rehearsal.replay !== 'off' &&
   rehearsal.network !== true &&

@@ -84,7 +84,7 @@ test('a restart sends no request if the comparison is off', async () => {
 });
 
 test('S1: a preview and a staging have no sample', () => {
-  const bindings: object[] = [{}, { preview_of: 'shop' }, { staging_of: 'shop' }, { rehearsal: {} }];
-  const samples = bindings.map((more) => samplesLogins({ rehearsal: { logged_in: true }, ...more } as Binding));
+  const bindings: object[] = [{}, { preview_of: 'shop' }, { staging_of: 'shop' }, { rehearsal: { logged_in: false } }];
+  const samples = bindings.map((more) => samplesLogins({ rehearsal: {}, ...more } as Binding));
   assert.deepEqual(samples, [true, false, false, false]);
 });

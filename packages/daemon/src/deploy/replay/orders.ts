@@ -6,7 +6,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ReplayDeps } from './deps.ts';
 import { loggedInSampleFor, requestOf, sampleFor, whyNoCopy } from './requests.ts';
 import { data } from './rules/data.ts';
-import { RULES, RULES_FOR_GOING_BACK } from './rules/index.ts';
+import { RULES, RULES_FOR_ROLLBACK, RULES_FOR_WATCH } from './rules/index.ts';
 import { loggedIn } from './rules/logged-in.ts';
 import type { InspectionRule, Measures } from './rules/rule.ts';
 import type { SampledRequest } from './sample.ts';
@@ -30,32 +30,30 @@ export async function scopeOf(deps: ReplayDeps, builds: ReplayedBuilds, signal: 
   const { candidate, live, deployment } = builds;
   const { plan } = candidate;
   const runsOnCopy = whyNoCopy(plan, live.plan) === null;
-  const rules = (deployment === undefined ? RULES_FOR_GOING_BACK : RULES).flatMap((rule) => {
+  const applying = deployment === undefined ? RULES_FOR_WATCH : deployment.isRollback ? RULES_FOR_ROLLBACK : RULES;
+  const rules = applying.flatMap((rule) => {
     const setting = settingOf(rule, builds);
     const mode = setting === null ? 'stop' : modeOf(deps.settings, setting);
     // With `--new-state`, the operator has accepted that data is left behind.
     if (rule === data && deployment?.request.newState === true) return [];
     return mode === 'off' || !runsOnCopy ? [] : [{ rule, warnsWithout: mode === 'stop' ? null : setting }];
   });
-  const measuresOf = (some: typeof rules): Measures =>
-    Object.assign({}, ...some.map(({ rule }) => rule.measures?.(plan)));
-  // A service that has not asked for the comparison gets it only on a copy that is made anyway.
-  const chosen = rules.filter(({ rule }) => rule.setting === null || deps.settings[rule.setting] !== undefined);
+  const measures: Measures = Object.assign({}, ...rules.map(({ rule }) => rule.measures?.(plan)));
 
   const sample = plan.route?.protocol === 'http' ? await sampleFor(deps, builds, signal) : '';
   const logins = rules.some(({ rule }) => rule === loggedIn) ? await loggedInSampleFor(deps, builds) : null;
   // The rule on checks is always on, and judges no request.
   const isJudged = rules.some(({ rule }) => rule.setting !== null);
   const visits = [...(typeof sample === 'string' || !isJudged ? [] : sample), ...(logins ?? [])];
-  const { checks, ...others } = measuresOf(rules);
+  const { checks, ...others } = measures;
   const isApart = checks !== undefined && plan.launch.check !== undefined && others.countsData === true;
   const follow = { skipped: deps.settings.skip_paths ?? [], patienceMs: 0 };
   return {
     visits: rules.some(({ rule }) => rule.followsPages) ? visits.map((visit) => ({ ...visit, follow })) : visits,
-    ...(isApart ? { measures: others, checksApart: checks } : { measures: measuresOf(rules) }),
+    ...(isApart ? { measures: others, checksApart: checks } : { measures }),
     rules: rules.filter(({ rule }) => rule !== loggedIn || logins !== null),
     deployment,
-    needsCopy: visits.length > 0 || Object.keys(measuresOf(chosen)).length > 0,
+    needsCopy: visits.length > 0 || Object.keys(measures).length > 0,
     ...(visits.length === 0 && { whyNoRequests: typeof sample === 'string' ? sample : '' }),
   };
 }
@@ -64,9 +62,8 @@ export async function scopeOf(deps: ReplayDeps, builds: ReplayedBuilds, signal: 
 const settingOf = ({ setting }: InspectionRule, { deployment }: ReplayedBuilds): InspectionRule['setting'] =>
   setting === 'replay' && (deployment?.isRestart || deployment?.lastCommit) ? 'compare' : setting;
 
-/** Whoever has turned the replay off wants no work on copies, unless the binding asks for the comparison. */
 export const modeOf = (settings: ReplayDeps['settings'], key: 'replay' | 'compare'): 'stop' | 'warn' | 'off' =>
-  settings[key] ?? (settings.replay === 'off' ? 'off' : 'warn');
+  settings[key] ?? 'stop';
 
 export const ordersOf = (
   { visits, measures }: InspectionWork,

@@ -1,5 +1,6 @@
 // Says how to deploy a version that the rehearsal has stopped. Pure.
 import type { ReplayedBuilds } from '@idunn/authority';
+import { isLasting } from '@idunn/kernel';
 
 export interface Override {
   readonly advice: string;
@@ -9,8 +10,11 @@ export interface Override {
 
 export function overrideOf(target: string, { ref, request }: NonNullable<ReplayedBuilds['deployment']>): Override {
   // Only the operator's own command has its files and consents.
-  const { artifacts, allowBreaking, newState, withoutUndo, upgradeDatabase } = request;
-  if ((artifacts ?? allowBreaking ?? newState ?? withoutUndo ?? upgradeDatabase) !== undefined)
+  const { artifacts, allowBreaking, newState, withoutUndo, upgradeDatabase, accept = [] } = request;
+  if (
+    (artifacts ?? allowBreaking ?? newState ?? withoutUndo ?? upgradeDatabase) !== undefined ||
+    !accept.every(isLasting)
+  )
     return { advice: 'To deploy this version anyway, repeat your command with --deploy-anyway' };
 
   const command = `To deploy this version anyway, run idunn up ${target}`;

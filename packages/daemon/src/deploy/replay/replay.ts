@@ -28,7 +28,7 @@ export async function replay(
   const { target } = candidate.plan;
   const scope = rehearsed?.scope ?? (await scopeOf(deps, builds, signal));
   const { visits, whyNoRequests } = scope;
-  const checks = deployment === undefined ? [] : checksOf(candidate.plan.launch);
+  const checks = deployment === undefined || deployment.isRollback ? [] : checksOf(candidate.plan.launch);
   if (rehearsed === undefined && !scope.needsCopy) {
     const warnings = checksNotRun(checks, whyNoCopy(candidate.plan, live.plan) ?? 'there was no copy');
     return ok({ note: whyNoRequests ? notTried(whyNoRequests).note : '', warnings });

@@ -19,7 +19,9 @@ export async function withSecondStart(
     rule.judge(observed).findings.map((one) => ({ ...one, stops: one.severity === 'stop' && warnsWithout === null })),
   );
   const doubtful = findings.filter(({ patienceMs }) => patienceMs !== undefined);
-  const isBrokenAnyway = findings.some(({ stops, patienceMs }) => stops && patienceMs === undefined);
+  const isBrokenAnyway = findings.some(
+    ({ stops, patienceMs, questions }) => stops && (patienceMs ?? questions) === undefined,
+  );
   if (doubtful.length === 0 || isBrokenAnyway) return observed;
 
   const patienceMs = Math.max(...doubtful.map((finding) => finding.patienceMs ?? 0));

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReplayedPage } from '@idunn/authority';
+import { questionsOf } from '@idunn/kernel';
+import { data } from './rules/data.ts';
 import { errors } from './rules/errors.ts';
 import type { PageComparison } from './rules/rule.ts';
 import { verdictOn } from './verdict.ts';
@@ -114,4 +116,33 @@ test('a page is not called untried if its pattern was tried with a login', () =>
   const logged = { visit: { ...VISIT, path: '/issues/2' }, candidate: { ...GOOD, status: 401 } };
   const { report } = judge([{ visit: VISIT, candidate: GOOD }, logged, own], {});
   assert.equal(report.summary, 'tried 1 real request on the copy');
+});
+
+test('only the consent that names a loss lets it go live', () => {
+  const sizes = (invoices: number) => Object.entries({ invoices, users: 50 }).map(([name, count]) => ({ name, count }));
+  const place = {
+    kind: 'sqlite',
+    root: 'data',
+    path: 'app.db',
+    before: sizes(4),
+    after: sizes(0),
+    use: 'used',
+  } as const;
+  const candidate = { data: { places: [place], folders: [], uncounted: [] } };
+  function asked(request: object, pages: PageComparison[] = []): string {
+    const rules = [data, errors].map((rule) => ({ rule, warnsWithout: null }));
+    const deployment = { transaction: 'tx-1', ref: 'c0ffee', request, isRestart: false };
+    const { outcome } = verdictOn({ target: 'shop', pages, candidate }, { rules, deployment });
+    return outcome.ok ? 'live' : (questionsOf(outcome.refusal)[0]?.consent ?? 'stopped');
+  }
+  for (const request of [{}, { deployAnyway: true }, { accept: ['loss', 'loss:users'] }])
+    assert.equal(asked(request), 'loss:invoices');
+  const accept = ['loss:invoices'];
+  assert.equal(asked({ accept }), 'live');
+  const broken = [{ visit: VISIT, candidate: BAD, live: STEADY }];
+  const requests = [{}, { accept }, { deployAnyway: true }, { accept, deployAnyway: true }];
+  assert.deepEqual(
+    requests.map((request) => asked(request, broken)),
+    ['stopped', 'stopped', 'loss:invoices', 'live'],
+  );
 });

@@ -1,7 +1,7 @@
 // Combines the findings of the rules into one verdict and its report. Pure.
 
 import type { ReplayedBuilds, ReplaySummary } from '@idunn/authority';
-import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { asking, type Outcome, ok, type Refusal, refusal, refused, unanswered } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import type { RehearsalReport, RehearsedPage } from '@idunn/schemas';
 import { type Coverage, coverageOf } from './coverage.ts';
@@ -39,6 +39,9 @@ export function verdictOn(observed: CopyObservations, { rules, deployment, whyNo
     own.map((finding): JudgedFinding => ({ ...finding, rule, warnsWithout })),
   );
   const stops = findings.filter(isStop);
+  const isLifted = ({ questions }: RuleFinding): boolean =>
+    questions === undefined ? isForced : unanswered(questions, deployment?.request.accept).length === 0;
+  const standing = stops.filter((stop) => !isLifted(stop));
   const coverage = coverageOf(observed, whyNoRequests);
   // A suspicion that the live version could not settle gives no finding, and must not pass for a clean result.
   const doubt =
@@ -46,7 +49,8 @@ export function verdictOn(observed: CopyObservations, { rules, deployment, whyNo
   const summary = [coverage.text, ...judged.map(({ covered }) => covered), doubt].filter(Boolean).join('; ');
   const report: RehearsalReport = {
     summary,
-    verdict: stops.length > 0 ? (isForced ? 'overridden' : 'stopped') : findings.length > 0 ? 'warned' : 'passed',
+    verdict:
+      standing.length > 0 ? 'stopped' : stops.length > 0 ? 'overridden' : findings.length > 0 ? 'warned' : 'passed',
     findings: findings.map((finding) => {
       const { rule, text, lastLines = [] } = finding;
       return { rule, severity: isStop(finding) ? 'stop' : 'warning', text, ...(lastLines.length > 0 && { lastLines }) };
@@ -55,9 +59,14 @@ export function verdictOn(observed: CopyObservations, { rules, deployment, whyNo
     counts: judged.flatMap(({ counts = [] }) => counts),
   };
 
-  const [first, ...further] = stops;
-  if (first !== undefined && !isForced)
-    return { report, outcome: refused(refusalOf(observed.target, [first, ...further], coverage, deployment)) };
+  const [first, ...further] = standing;
+  if (first !== undefined) {
+    // A version that is broken anyway is not worth a question. That comes once the operator has overridden the rest.
+    const why = standing.every(({ questions }) => questions !== undefined)
+      ? askAbout([first, ...further], observed.target, deployment)
+      : refusalOf(observed.target, [first, ...further], coverage, deployment);
+    return { report, outcome: refused(why) };
+  }
   const { tried, hasFailedAlike } = coverage;
   const facts = { ...(tried > 0 && { tried }), ...(hasFailedAlike && { hasFailedAlike }) };
   return { report, outcome: ok({ note: summary, warnings: findings.map(warningOf), ...facts }) };
@@ -65,23 +74,34 @@ export function verdictOn(observed: CopyObservations, { rules, deployment, whyNo
 
 const isStop = ({ severity, warnsWithout }: JudgedFinding): boolean => severity === 'stop' && warnsWithout === null;
 
-function refusalOf(
-  target: string,
-  stops: readonly [RuleFinding, ...RuleFinding[]],
-  { tried, failed }: Coverage,
-  deployment: Stakes['deployment'],
-): Refusal {
-  const [first] = stops;
-  const override = deployment && overrideOf(target, deployment);
-  const remedy = [
+type Stops = readonly [RuleFinding, ...RuleFinding[]];
+
+const adviceOn = ([first]: Stops, target: string, deployment: Stakes['deployment']): string =>
+  [
     first.remedy,
     first.hint,
     deployment && `idunn inspect ${deployment.transaction} shows all that the rehearsal saw.`,
     deployment?.lastCommit &&
       `${target} stays down. ` +
         `idunn rollback ${target} --to ${deployment.lastCommit.slice(0, 12)} starts its last version.`,
-    override?.advice,
-  ];
+  ]
+    .filter(Boolean)
+    .join(' ');
+
+function askAbout(stops: Stops, target: string, deployment: Stakes['deployment']): Refusal {
+  const questions = stops.flatMap((stop) => unanswered(stop.questions ?? [], deployment?.request.accept));
+  return asking('rehearsal-failed', questions, { otherwise: adviceOn(stops, target, deployment) });
+}
+
+function refusalOf(
+  target: string,
+  stops: Stops,
+  { tried, failed }: Coverage,
+  deployment: Stakes['deployment'],
+): Refusal {
+  const [first] = stops;
+  const override = deployment && overrideOf(target, deployment);
+  const remedy = [adviceOn(stops, target, deployment), override?.advice];
   const lastLines = [...(stops.find((stop) => stop.lastLines?.length)?.lastLines ?? [])];
   const detail = {
     ...first.detail,
@@ -93,10 +113,10 @@ function refusalOf(
   return refusal('rehearsal-failed', reason, { remedy: remedy.filter(Boolean).join(' '), detail });
 }
 
-function warningOf({ severity, text, lastLines = [], hint, warnsWithout }: JudgedFinding): string {
+function warningOf({ severity, text, lastLines = [], hint, warnsWithout, questions }: JudgedFinding): string {
   const whyNoStop =
     warnsWithout === null
-      ? 'Without --deploy-anyway, this would have stopped the deployment.'
+      ? `Without ${questions ? '--accept' : '--deploy-anyway'}, this would have stopped the deployment.`
       : `To stop such a deployment, set ${warnsWithout} = "stop" under [rehearsal] in the binding.`;
   const advice = [severity === 'stop' && whyNoStop, hint].filter(Boolean).join(' ');
   const output = lastLines.map((line) => `  | ${line.slice(0, LINE_CHARACTERS)}`);

@@ -31,7 +31,7 @@ export function untried(changed: readonly string[], because: string, advice?: st
     containers: { replaced: bounded(changed), notes: [], hasOldSurvived: false },
   };
   const warnings = [`This deployment was not rehearsed: ${because}. ${advice}`];
-  return { expectedGapMs: 0, programMs: 0, database, ...(advice !== undefined && { warnings }) };
+  return { expectedGapMs: 0, programMs: 0, database, ...(advice !== undefined && { warnings, advice }) };
 }
 
 /** The findings of a deployment that starts no container which does not run already. */
@@ -62,7 +62,8 @@ export interface TrialSetting {
 export function passed(trial: PassedTrial, { plan, changed, leftOut, hostPaths }: TrialSetting): MigrationRehearsal {
   const { data, startMs, changedMs, replayed, written, old } = trial;
   const breaksOld = old?.breaks ?? [];
-  const missed = describeLeftOut(new Map([...leftOut].filter(([name]) => changed.includes(name))));
+  const changedLeftOut = new Map([...leftOut].filter(([name]) => changed.includes(name)));
+  const missed = describeLeftOut(changedLeftOut);
   const changes = [
     ...(written ?? []).map(describeWritten),
     ...(written?.length === 0 ? ['may change what a container holds in memory'] : []),
@@ -111,6 +112,7 @@ export function passed(trial: PassedTrial, { plan, changed, leftOut, hostPaths }
     programMs: startMs + (old?.tookMs ?? 0),
     database,
     ...replayed,
+    ...(missed.length > 0 && { untriedContainers: [...changedLeftOut.keys()] }),
     ...(warnings.length > 0 && { warnings }),
   };
 }

@@ -1,7 +1,7 @@
 // `MigrationPort.rehearse` for a project: tries a release on a copy of the whole project, while the live one serves.
 
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
-import { checksOf, projectOf, type RehearsalContract, type StateContract } from '@idunn/config';
+import { checksOf, projectOf, type RehearsalContract, type StateContract, traitsOf } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import type { ReleaseProgress } from '@idunn/release';
@@ -71,7 +71,7 @@ export async function rehearseProject(
   if ((incumbent ?? change.movesFrom) === undefined && (await isEmptyData(dataDirectory(state)))) {
     // An older command knows only the second text.
     for (const text of [MARKS.noData, MARKS.notTried]) progress({ step: 'trial', text });
-    return ok(untried(projectOf(launch)?.services.map(({ name }) => name) ?? [], MARKS.noData));
+    return ok({ ...untried(projectOf(launch)?.services.map(({ name }) => name) ?? [], MARKS.noData), hasNoData: true });
   }
   const scaled = await rehearseScaling(context, change, signal);
   if (!scaled.ok) return scaled;
@@ -106,8 +106,17 @@ export async function rehearseProject(
     const rehearsed = tried.ok && upgrade ? await upgrade.complete(tried.value, signal) : tried;
     if (!rehearsed.ok) return rehearsed;
     const judged = await withPauseCause(context, { change, rehearsed: rehearsed.value, onCopy: model }, signal);
-    return ok(withWritesLeftBehind(judged, target, writes, implicitVolumes(project.value)));
+    const hasData = await reachesData(project.value, state);
+    const found = hasData ? judged : { ...judged, hasNoData: true as const };
+    return ok(withWritesLeftBehind(found, target, writes, implicitVolumes(project.value)));
   });
+}
+
+/** Whether the project has data of its own, or may write to that of the machine or of another service. */
+async function reachesData({ model, placement, launch }: RunnableProject, state: StateContract): Promise<boolean> {
+  const writesOutside =
+    [...hostPathsOf(model, placement).values()].includes(true) || traitsOf(state).unprotected.length > 0;
+  return writesOutside || whatCopyLacks(launch) !== null || !(await isEmptyData(dataDirectory(state)));
 }
 
 /**
@@ -165,7 +174,8 @@ async function tryInRounds(trial: Trial, signal: AbortSignal): Promise<Outcome<M
   let timeoutMs = Math.min(rehearsal.timeoutMs, memo.untried?.kind === 'late' ? SHORT_TIMEOUT_MS : Infinity);
   for (let leftOut: LeftOut = leftOutOrReason; ;) {
     const start = { ...common, project, health: plan.health, leftOut, timeoutMs };
-    const tried = await attempt(copy, { ...start, upgrade, countsData }, signal, async (started, stop) => ({
+    const first = { ...start, upgrade, countsData, writtenBy: old?.project };
+    const tried = await attempt(copy, first, signal, async (started, stop) => ({
       steady: started.steady,
       findings: await afterStart(copy, started, { start, old: upgrade ? null : old, orders }, stop),
     }));

@@ -1,6 +1,5 @@
 // Counts the data of a service with a recipe around its start on a copy.
 import type { CountedPlace, DataCounts, InspectionOrders, ReplayedStart } from '@idunn/authority';
-import type { StateContract } from '@idunn/config';
 import { isWithin } from '@idunn/kernel';
 import type { OverlaidCopy, TrialDatabase } from '@idunn/stores';
 import {
@@ -16,11 +15,10 @@ import {
 const ROOT_NAMES = { files: 'the data directory', server: 'the database' } as const;
 
 export interface CountedCopy {
-  readonly state: StateContract;
   /** With `warnings`, it lacks rows or files. */
   readonly copy: OverlaidCopy & { readonly warnings?: readonly string[] };
   readonly database?: Pick<TrialDatabase, 'countRows' | 'leftOut'> | null;
-  /** Whether a migration runs before the start. Its rehearsal warns of the tables that it empties. */
+  /** Whether a migration runs before the start. */
   readonly isMigrated: boolean;
 }
 
@@ -43,7 +41,7 @@ export async function beginCounts(
 
 type CountAfter = () => Promise<DataCounts>;
 
-async function beginFiles({ state, copy, isMigrated }: CountedCopy, signal: AbortSignal): Promise<CountAfter> {
+async function beginFiles({ copy, isMigrated }: CountedCopy, signal: AbortSignal): Promise<CountAfter> {
   // Of a store under an overlay, the copy holds only the databases and what has changed.
   const overlaid = copy.overlays.map(({ store }) => store);
   const isGiven = (path: string): boolean => overlaid.some((store) => isWithin(path, store));
@@ -53,24 +51,20 @@ async function beginFiles({ state, copy, isMigrated }: CountedCopy, signal: Abor
   // Idunn itself writes to a database around a migration, so only its rows tell whether the version has used it.
   const plain = (look: RootLook): RootLook =>
     isMigrated ? { ...look, readings: look.readings.map((one) => ({ ...one, stamp: '' })) } : look;
-  const isDeclared = ({ path }: CountedPlace): boolean =>
-    state.stores.some((store) => store.kind === 'sqlite' && store.path === path);
   return async () => {
     const { places, folders, uncounted } = compareLooks(plain(before), plain(await lookAtRoot(root, signal, before)));
     // A migration may rightly delete the rows whose parents a partial copy lacks.
     const isPartial = ({ kind }: CountedPlace): boolean => kind === 'sqlite' && Boolean(copy.warnings?.length);
     const unsure = [...places.filter(isPartial), ...before.engines].map(({ path }) => path);
     return {
-      places: places
-        .filter((place) => !isPartial(place))
-        .map((place) => (isMigrated && isDeclared(place) ? { ...place, hasOwnWarning: true } : place)),
+      places: places.filter((place) => !isPartial(place)),
       folders,
       uncounted: [...uncounted, ...[...overlaid, ...unsure].map((path) => ({ root: root.name, path }))],
     };
   };
 }
 
-async function beginServer({ database, isMigrated }: CountedCopy, signal: AbortSignal): Promise<CountAfter | null> {
+async function beginServer({ database }: CountedCopy, signal: AbortSignal): Promise<CountAfter | null> {
   if (!database) return null;
   const root = ROOT_NAMES.server;
   const count = () =>
@@ -84,8 +78,6 @@ async function beginServer({ database, isMigrated }: CountedCopy, signal: AbortS
     // As with SQLite, what shrinks in a partial copy proves nothing.
     if (before === null || after === null || database.leftOut.length > 0)
       return { ...NO_COUNTS, uncounted: [{ root, path: '' }] };
-    const counts = compareReadings(before, after);
-    if (!isMigrated) return counts;
-    return { ...counts, places: counts.places.map((place) => ({ ...place, hasOwnWarning: true })) };
+    return compareReadings(before, after);
   };
 }

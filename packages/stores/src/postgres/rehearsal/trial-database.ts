@@ -1,4 +1,6 @@
 import type { Digest, Timers } from '@idunn/kernel';
+import type { RowCounts } from '../../copy/copy-orders.ts';
+import { emptiedSince } from '../../copy/findings.ts';
 import { countInSession } from '../../counts/server-rows.ts';
 import { compareCatalogs } from '../../server/compare.ts';
 import { bytesOf } from '../../server/selection.ts';
@@ -18,9 +20,10 @@ const TABLES = `SELECT oid::regclass::text AS name,
   FROM pg_class WHERE relkind IN ('r', 'p') AND NOT relispartition AND relpersistence <> 't' AND oid >= 16384
     AND has_schema_privilege(relnamespace, 'USAGE') AND has_table_privilege(oid, 'SELECT') AND NOT relrowsecurity`;
 
-async function tablesWith(hasRows: boolean, { url }: DatabaseCopy): Promise<readonly string[]> {
+/** Counts no further than one row in each table. */
+async function firstRowsIn({ url }: DatabaseCopy): Promise<RowCounts> {
   const tables = await inSession(url, (session) => session.query<{ name: string; hasRows: boolean }>(TABLES));
-  return tables.flatMap((table) => (table.hasRows === hasRows ? [table.name] : []));
+  return Object.fromEntries(tables.map(({ name, hasRows }) => [name, Number(hasRows)]));
 }
 
 /** Wraps a copy as a `TrialDatabase`. Call it before any program has run on the copy. */
@@ -28,8 +31,7 @@ export async function trialDatabaseOf(copy: DatabaseCopy, stateId: string, timer
   const { source, selection, access, copyMs, warnings } = copy;
   const whyBusy = await watchForeignTransactions(source);
   const before = await inSession(copy.url, readCatalog);
-  // A failure is ignored, because only a warning depends on this list.
-  const filled = new Set(await tablesWith(true, copy).catch(() => []));
+  const rowsBefore = await firstRowsIn(copy).catch(() => undefined);
   return {
     access,
     warnings,
@@ -41,7 +43,7 @@ export async function trialDatabaseOf(copy: DatabaseCopy, stateId: string, timer
     watch: (what) => watchActivity(copy, timers, what === 'writes' ? new Set() : undefined),
     endSessions: () => endCopySessions(copy, timers),
     differences: () => silentDifferences(copy),
-    emptiedTables: async () => (await tablesWith(false, copy).catch(() => [])).filter((name) => filled.has(name)),
+    emptiedTables: async () => emptiedSince(rowsBefore, await firstRowsIn(copy).catch(() => undefined)),
     countRows: (signal) => inSession(copy.url, (session) => countInSession(session, 'postgres', signal)),
     async compare() {
       const catalog = await inSession(copy.url, readCatalog);

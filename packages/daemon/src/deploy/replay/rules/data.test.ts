@@ -39,18 +39,18 @@ function judge(counts: DataCounts, live = keeping(counts)): RuleResult {
 }
 const said = (counts: DataCounts, live?: DataCounts): string =>
   judge(counts, live)
-    .findings.map(({ severity, text }) => `${severity}: ${text}`)
+    .findings.map(({ severity, text, questions }) => `${questions ? 'asks' : severity}: ${text}`)
     .join('\n');
 const saidOf = (...places: CountedPlace[]): string => said(countsOf(places));
 
 const SOUND: Readonly<Record<string, readonly CountedPlace[]>> = {
   'empties sessions, queues and logs': [
-    rows({ ...SITE, jobQueue: 9e3, audit_log: 500 }, { ...SITE, django_session: 0 }),
+    rows({ ...SITE, jobQueue: 9e3, error_logs: 500 }, { ...SITE, django_session: 0 }),
   ],
   'renames every table': [rows(SITE, Object.fromEntries(Object.entries(SITE).map(([name, n]) => [`v2_${name}`, n])))],
   'splits a table': [rows(SITE, { ...without('post'), article: 20, page: 10 })],
   'merges tables': [rows(SITE, { ...without('comment'), tag: 0, post: 46 })],
-  'drops a small table': [rows(SITE, without('tag'))],
+  'drops a table of one row': [rows(SITE, without('site'))],
   'squashes its migrations': [rows(SITE, { ...SITE, django_migrations: 1 })],
   'moves its database': [rows(SITE, null), rows(null, SITE, { path: 'db/app.db' })],
   'copies its database and leaves the old one': [rows(SITE, SITE), rows(null, SITE, { path: 'v2.db' })],
@@ -70,32 +70,47 @@ for (const [what, places] of Object.entries(SOUND)) {
   });
 }
 
-test('it stops if nearly all rows or files are gone', () => {
+const consentsFor = (...places: CountedPlace[]): string[] =>
+  judge(countsOf(places)).findings.flatMap(({ questions = [] }) => questions.map(({ consent }) => consent));
+
+test('it asks if nearly all rows or files are gone', () => {
   assert.equal(
     saidOf(rows(SITE, FRESH)),
-    'stop: On a copy, the new version loses nearly all rows of app.db in data: post (30 → 0 rows), ' +
+    'asks: On a copy, the new version loses nearly all rows of app.db in data: post (30 → 0 rows), ' +
       'comment (12 → 0 rows), tag (4 → 0 rows), auth_user (2 → 0 rows).',
   );
-  assert.match(saidOf(rows(SITE, null)), /^stop: .*post \(30 rows, now gone\)/);
-  assert.match(saidOf(rows({ notes: 3 }, { notes: 0 })), /^stop/);
-  assert.match(saidOf(files({ uploads: 80, '': 2 }, { '': 2 })), /^stop: .* files of data: uploads\/ \(80 → 0 files\)/);
+  assert.match(saidOf(rows(SITE, null)), /^asks: .*post \(30 rows, now gone\)/);
+  assert.match(saidOf(files({ uploads: 80, '': 2 }, { '': 2 })), /^asks: .* files of data: uploads\/ \(80 → 0 files\)/);
+  assert.deepEqual(consentsFor(files({ '': 1 }, {})), ['loss:data/.']);
+  const many = Object.fromEntries(Array.from({ length: 100 }, (_, at) => [`table${at}`, 9]));
+  assert.deepEqual(consentsFor(rows(many, null)), ['loss:data/app.db']);
 });
 
-test('it only warns of a cascading delete, a summed-up table, a small database and files that may be rows now', () => {
-  assert.equal(
-    saidOf(rows(SITE, { ...without('post'), entry: 30, comment: 0 })),
-    'warning: On a copy, the new version loses rows of app.db in data: comment (12 → 0 rows).',
-  );
-  assert.match(saidOf(rows({ ...SITE, sample: 9e3 }, { ...SITE, sample: 90 })), /^warning: .*\(9,000 → 90 rows\)\.$/);
-  assert.match(saidOf(rows(SITE, SITE), rows({ feed: 5 }, null, { path: 'feeds.db' })), /^warning/);
-  assert.match(saidOf(files({ notes: 40 }, {}), rows(null, { notes: 40 })), /^warning/);
-  assert.equal(saidOf(rows(SITE, { ...SITE, comment: 0 }, { hasOwnWarning: true })), '');
+test('it asks about each table or folder that is emptied, dropped or much smaller', () => {
+  assert.deepEqual(consentsFor(rows(SITE, { ...without('post'), entry: 30, comment: 0 })), ['loss:comment']);
+  assert.deepEqual(consentsFor(rows(SITE, { ...without('tag'), site: 0 })), ['loss:site', 'loss:tag']);
+  assert.deepEqual(consentsFor(rows({ ...SITE, sample: 9e3 }, { ...SITE, sample: 7e3 })), ['loss:sample']);
+  assert.deepEqual(consentsFor(files({ invoices: 20, photos: 100 }, { photos: 100 })), ['loss:data/invoices']);
+  for (const name of ['job_applications', 'audit_log'])
+    assert.deepEqual(consentsFor(rows({ ...SITE, [name]: 4 }, { ...SITE, [name]: 0 })), [`loss:${name}`]);
 });
 
-test('a backup that the version makes hides no loss, but a database that it sets aside only warns', () => {
+test('sessions and log entries that a start adds explain no loss', () => {
+  const after = { ...SITE, tag: 0, django_session: 99, audit_log: 9 };
+  assert.deepEqual(consentsFor(rows({ ...SITE, audit_log: 1 }, after)), ['loss:tag']);
+});
+
+test('a consent covers one thing, and shows no token', () => {
+  const other = rows(SITE, SITE, { path: 'blog.db' });
+  assert.deepEqual(consentsFor(rows(SITE, { ...SITE, tag: 0 }), other), ['loss:data/app.db/tag']);
+  const { findings } = judge(countsOf([files({ a8Kx2qz: 5, zq7Xw9k: 5, photos: 99 }, { photos: 99 })]));
+  assert.equal(new Set(findings[0]?.questions?.map(({ consent }) => consent)).size, 2);
+  assert.doesNotMatch(JSON.stringify(findings), /a8Kx2|zq7X/);
+});
+
+test('a backup that the version makes hides no loss', () => {
   const backup = rows(null, SITE, { path: 'app.db.backup-1' });
-  assert.match(saidOf(rows(SITE, FRESH), backup), /^stop: .*loses nearly all rows of app.db/);
-  assert.match(saidOf(rows(SITE, null), backup), /^warning: .*loses rows of app.db/);
+  assert.match(saidOf(rows(SITE, FRESH), backup), /^asks: .*loses nearly all rows of app.db/);
   assert.equal(saidOf(rows(SITE, { ...SITE }), backup), '');
 });
 
@@ -134,24 +149,14 @@ test('it stops at a second folder, unless there is one for each user', () => {
   assert.equal(said(countsOf(places, { folders: [old, { ...old, path: 'ann' }, begun] })), '');
 });
 
-test('behaviour that the live version shares is no finding, and without that version nothing stops', () => {
-  for (const counts of [
-    countsOf([rows(SITE, FRESH)]),
-    countsOf([rows(SITE, SITE), rows(null, FRESH, { path: 'x' })]),
-  ]) {
+test('behaviour that the live version shares is no finding, and without that version only a loss stops', () => {
+  for (const [counts, alone] of [
+    [countsOf([rows(SITE, FRESH)]), 'asks'],
+    [countsOf([rows(SITE, SITE), rows(null, FRESH, { path: 'x' })]), 'warning'],
+  ] as const) {
     assert.equal(said(counts, counts), '');
     const unread = countsOf([], { uncounted: [{ root: 'data', path: 'app.db' }] });
-    assert.match(
-      said(counts, unread),
-      /^warning: .* The live version was not compared: its data could not be counted\.$/,
-    );
-    const [alone] = data.judge({
-      target: 'blog',
-      pages: [],
-      candidate: { data: counts },
-      whyNoLive: 'it hung',
-    }).findings;
-    assert.equal(alone?.severity, 'warning');
+    assert.match(said(counts, unread), new RegExp(`^${alone}: .* was not compared: its data could not be counted\\.$`));
   }
 });
 
@@ -167,8 +172,8 @@ test('the summary claims only what was counted', () => {
 });
 
 test('the summary does not hide an emptied table with a passing name, or one that was too large to count', () => {
-  const board = rows({ ...SITE, jobs: 500 }, { ...SITE, jobs: 0 });
-  assert.equal(judge(countsOf([board])).covered, 'rows are all there, except in jobs');
+  const board = rows(SITE, { ...SITE, django_session: 0 });
+  assert.equal(judge(countsOf([board])).covered, 'rows are all there, except in django_session');
   const large = [{ name: 'post', count: 10_000, estimate: 2e6 }];
   assert.equal(
     judge(countsOf([rows({}, {}, { before: large, after: large })])).covered,
@@ -189,5 +194,5 @@ test('the report leads with findings, is bounded, and masks the names of people'
     rule: 'data',
   });
   assert.equal(counts.length, 60);
-  assert.doesNotMatch(JSON.stringify([counts, findings]), /alice|bob/);
+  assert.doesNotMatch(JSON.stringify([counts, findings.map(({ text }) => text)]), /alice|bob/);
 });

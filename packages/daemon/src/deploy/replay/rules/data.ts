@@ -1,16 +1,17 @@
 // The rule on rows and files that vanish when the new version starts.
 import type { CountedPlace, CountedSize, DataCounts, DataLocation } from '@idunn/authority';
+import { consentTo, type Question } from '@idunn/kernel';
 import { freshStartsIn, isSameLocation, type NewBeginning } from './data/fresh-starts.ts';
 import { type Namer, namerOf } from './data/names.ts';
 import { coveredBy, reportedCounts } from './data/report.ts';
 import { type Shrinking, shrinkingIn, unitOf } from './data/shrinking.ts';
 import { type InspectionRule, listOf, type RuleFinding } from './rule.ts';
 
-const REMEDIES = {
-  elsewhere:
-    'Your data is untouched. Compare the new version’s volumes, paths and database settings with the live one’s.',
-  deleted: 'Your data is untouched. Check the new version’s migrations, and where it expects its data.',
-} as const;
+const ELSEWHERE =
+  'Your data is untouched. Compare the new version’s volumes, paths and database settings with the live one’s.';
+const DELETED = 'Your data is untouched. Check the new version’s migrations, and where it expects its data.';
+/** If more tables or folders of one database or root shrink, one question covers them all. */
+const SINGLE_QUESTIONS = 5;
 
 export const data: InspectionRule = {
   name: 'data',
@@ -25,20 +26,24 @@ export const data: InspectionRule = {
     const namer = namerOf(target, counts);
     const { fresh, shrunk } = harmIn(counts, live?.data);
 
-    /** Only what the live version has kept or used on a copy of its own can stop a deployment. */
-    function findingOn(location: DataLocation, isGrave: boolean, text: string, remedy: string): RuleFinding {
+    function doubtAbout(location: DataLocation): string {
       const isCompared = live?.data?.uncounted.every(
         (one) => !isSameLocation(one, location) && !isServerOf(one, location),
       );
-      if (isCompared) return { severity: isGrave ? 'stop' : 'warning', text, remedy };
-      const because = whyNoLive ?? 'its data could not be counted';
-      return { severity: 'warning', text: `${text} The live version was not compared: ${because}.` };
+      return isCompared ? '' : ` The live version was not compared: ${whyNoLive ?? 'its data could not be counted'}.`;
     }
     const findings = [
-      ...fresh.map((one) => findingOn(one.old, one.isSure, describeFresh(one, namer), REMEDIES.elsewhere)),
-      ...shrunk.map((one) =>
-        findingOn(one.place, one.extent === 'gone', describeShrinking(one, namer), REMEDIES.deleted),
-      ),
+      // A fresh start deletes nothing, so it stops only if the live version has used the old data on its copy.
+      ...fresh.map((one): RuleFinding => {
+        const doubt = doubtAbout(one.old);
+        const severity = one.isSure && doubt === '' ? 'stop' : 'warning';
+        return { severity, text: describeFresh(one, namer) + doubt, remedy: ELSEWHERE };
+      }),
+      ...shrunk.map((one): RuleFinding => {
+        const doubt = doubtAbout(one.place);
+        const questions = questionsOn(one, namer, doubt);
+        return { severity: 'stop', text: describeShrinking(one, namer) + doubt, remedy: DELETED, questions };
+      }),
     ];
 
     const hasFinding = (place: CountedPlace, name: string): boolean =>
@@ -113,4 +118,20 @@ function describeShrinking({ place, extent, losses }: Shrinking, namer: Namer): 
     });
   const share = extent === 'gone' ? `nearly all ${unit}` : unit;
   return `On a copy, the new version loses ${share} of ${namer.place(place)}: ${listOf(parts)}.`;
+}
+
+function questionsOn(shrinking: Shrinking, namer: Namer, doubt: string): readonly Question[] {
+  const { place, losses } = shrinking;
+  const inClear: Namer = {
+    ...namer,
+    part: (_, name) =>
+      place.kind === 'files' ? `${namer.thing(place, name).slice(place.root.length + 1)}/` : namer.part(place, name),
+  };
+  const about = (thing: string, some: Shrinking): Question => ({
+    consent: consentTo('loss', thing),
+    danger: describeShrinking(some, inClear) + doubt,
+  });
+  if (losses.length > SINGLE_QUESTIONS) return [about(namer.thing(place), shrinking)];
+  const extent = losses.length === 1 ? shrinking.extent : 'part';
+  return losses.map((loss) => about(namer.thing(place, loss.name), { place, extent, losses: [loss] }));
 }

@@ -10,5 +10,8 @@ import type { InspectionRule } from './rule.ts';
 /** The rules of a deployment. A refusal leads with the first stop, so causes come before their symptoms. */
 export const RULES: readonly InspectionRule[] = [data, processes, pages, assets, errors, loggedIn, check];
 
-/** An earlier version rightly lacks pages and tables, so only its errors count. */
-export const RULES_FOR_GOING_BACK: readonly InspectionRule[] = [errors];
+/** An earlier version rightly lacks pages, and its checks may not know today's data. */
+export const RULES_FOR_ROLLBACK: readonly InspectionRule[] = [data, processes, errors, loggedIn];
+
+/** The watch only asks whether the old version answers. */
+export const RULES_FOR_WATCH: readonly InspectionRule[] = [errors];

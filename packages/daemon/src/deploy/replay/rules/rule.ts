@@ -1,7 +1,7 @@
 // What every rule of an inspection has in common. Rules are pure.
 import type { Inspection, InspectionOrders, ReplayedPage } from '@idunn/authority';
 import type { Plan } from '@idunn/config';
-import type { Json } from '@idunn/kernel';
+import type { Json, Question } from '@idunn/kernel';
 import type { RehearsalFinding, RehearsedCount } from '@idunn/schemas';
 import type { SampledRequest } from '../sample.ts';
 
@@ -46,6 +46,8 @@ export interface Suspicion {
 export interface RuleFinding extends Omit<RehearsalFinding, 'rule'> {
   /** For a stop: what to do, apart from the flag that overrides it. */
   readonly remedy?: string;
+  /** For a stop that only consent lifts, and `--deploy-anyway` does not. */
+  readonly questions?: readonly Question[];
   /** Where to learn more. It is shown whether the finding stops or only warns. */
   readonly hint?: string | undefined;
   /** For a stop: fields for the refusal's detail. */

@@ -58,10 +58,13 @@ describe('a migration of the live database', { skip: noPostgres() || NO_SANDBOX 
     assert.match(must(await port.run(grant, signal)).detail, /committed.*adds orders.coupon.*IF EXISTS public.once/s);
   });
 
-  test('its rehearsal warns of a table that it empties', async (t) => {
+  test('its rehearsal names a table that it empties or drops, but none that it renames', async (t) => {
     const { port, grantOf } = await databaseBench(t, server, `${SCHEMA}; CREATE TABLE unused ()`);
-    const { warnings } = must(await port.rehearse(grantOf({ migrate: ['DELETE FROM orders'] }), signal));
-    assert.match(warnings?.join() ?? '', /deletes every row of orders\./);
+    const emptiedBy = async (statement: string) =>
+      must(await port.rehearse(grantOf({ migrate: [statement] }), signal)).emptied;
+    assert.deepEqual(await emptiedBy('DELETE FROM orders'), ['orders']);
+    assert.deepEqual(await emptiedBy('DROP TABLE orders'), ['orders']);
+    assert.equal(await emptiedBy('ALTER TABLE orders RENAME TO purchases'), undefined);
   });
 
   test('explains a lock timeout', async (t) => {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
 import { type Plan, type RehearsalContract, traitsOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { bounded, emptiedSince, type ServerStorePort, type TrialCopy, warnOfEmptied } from '@idunn/stores';
+import { bounded, emptiedSince, type ServerStorePort, type TrialCopy } from '@idunn/stores';
 import { stateOf } from '@idunn/stores/backups/restore';
 import { NEEDS_MORE_ROWS, runOnCopy, type SequenceAttempt, type WorkOnCopy } from '../sequence.ts';
 import type { MigrationDeps } from './deps.ts';
@@ -96,7 +96,7 @@ async function startAndCompare(
   migrated: WatchedMigration,
 ): Promise<Outcome<MigrationRehearsal | null>> {
   const { change, database, hasLarger, files, signal } = run;
-  const { migrationMs, changesDatabase, changesFiles, emptied, compareFiles } = migrated;
+  const { migrationMs, changesDatabase, changesFiles, compareFiles } = migrated;
   if (changesDatabase && hasLarger) return NEEDS_MORE_ROWS;
 
   const endStart = await watchStart(run);
@@ -127,10 +127,8 @@ async function startAndCompare(
 
   const isBackedUp = changesState || backsUpEveryRelease;
   const backupMs = BACKUP.fixedMs + (database.liveBytes + files.bytes) / BACKUP.bytesPerMs;
-  const changeWarnings = changesState
-    ? [...database.warnings, ...warnOfEmptied([...(await database.emptiedTables()), ...emptied])]
-    : [];
-  const databaseWarnings = [...changeWarnings, ...(await database.differences())];
+  const emptied = changesState ? [...(await database.emptiedTables()), ...migrated.emptied] : [];
+  const databaseWarnings = [...(changesState ? database.warnings : []), ...(await database.differences())];
   const warnings = [...files.warnings, ...databaseWarnings, ...started.value.warnings];
   const breaksNew = await breaksSinceFirst(change.release);
   return ok({
@@ -147,6 +145,7 @@ async function startAndCompare(
       breaksNew: change.release === change.incumbent?.release ? [] : bounded(breaksNew),
       ...(unshared !== null && change.incumbent && { unshared: bounded([unshared]).join() }),
     },
+    ...(emptied.length > 0 && { emptied }),
     ...(warnings.length > 0 && { warnings }),
   });
 }

@@ -13,7 +13,6 @@ import {
   prepareFor,
   serverFor,
   type TrialCopy,
-  warnOfEmptied,
   whyImmovable,
 } from '@idunn/stores';
 import { stateOf } from '@idunn/stores/backups/restore';
@@ -118,7 +117,7 @@ async function rehearseFiles(
     return await runOnCopy<FilesRun, CopyMigrated, MigrationRehearsal>(signal, {
       copy: ({ overlayUse }, work) =>
         onCopyOfFiles(deps, { id, change, overlayUse, isFresh }, signal, async (copy, owned) => {
-          const addCounts = await beginCounts(change.replay, { state, copy, isMigrated: true }, signal);
+          const addCounts = await beginCounts(change.replay, { copy, isMigrated: true }, signal);
           return work({ id, log, backUp, addCounts, change: owned, copy });
         }),
       migrate: (run) => migrateFiles(deps, run, signal),
@@ -185,11 +184,12 @@ async function startOnFiles(
   // A partial copy may have lacked a table's rows from the start, so it cannot show that the migration emptied it.
   const emptied = emptiedSince((copy.warnings.length === 0 && taken?.value.manifest.rows) || {}, rows);
   const { programMs, warnings: startWarnings, ...replayed } = await addCounts(started.value);
-  const warnings = [...copy.warnings, ...warnOfEmptied(emptied), ...startWarnings];
+  const warnings = [...copy.warnings, ...startWarnings];
   return ok({
     ...replayed,
     expectedGapMs: Math.ceil((taken?.value.tookMs ?? 0) + tookMs + programMs),
     programMs: migrated.programMs + programMs,
+    ...(emptied.length > 0 && { emptied }),
     ...(taken === null ? { changedNothing: true } : { undo: withFiles(deps, state, taken.value.manifest) }),
     ...(warnings.length > 0 && { warnings }),
   });

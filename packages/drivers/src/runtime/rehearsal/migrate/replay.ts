@@ -80,7 +80,7 @@ async function onMigratedCopy<Result>(
     if (state === null) return work({ ...run, change, ...(await makeEmptyRoot(directory)) });
     return onCopyOfFiles(deps, { id, change, overlayUse }, signal, async (copy, owned) => {
       const isMigrated = programStepsOf(change).length > 0;
-      const addCounts = await beginCounts(change.orders, { state, copy, database, isMigrated }, signal);
+      const addCounts = await beginCounts(change.orders, { copy, database, isMigrated }, signal);
       return work({ ...run, change: owned, state, copy, addCounts, gaps: gapsOf(copy, database) });
     });
   }

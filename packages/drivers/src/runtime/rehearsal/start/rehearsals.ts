@@ -102,7 +102,7 @@ export class Rehearsals {
       migrate: noMigration,
       start: async (copy) => {
         // Whoever brings a migrated copy has counted it before the migration.
-        const counted = { state: request.state, copy: copy.copy, isMigrated: false };
+        const counted = { copy: copy.copy, isMigrated: false };
         const addCounts = await beginCounts(request.migrated ? undefined : orders, counted, signal);
         const started = withCopyWarnings(await this.#start(copy, signal), copy.warnings);
         if (!started.ok || orders === undefined) return started;

@@ -1,19 +1,15 @@
 // Tells by their names which tables hold data that people would miss, and which names may be shown.
+import { createHash } from 'node:crypto';
 import type { CountedPlace, CountedSize, DataCounts, DataLocation } from '@idunn/authority';
+import { isBookkeeping, isPassingName, isPassingTable, wordsOf } from '@idunn/stores/counts';
 import { maskPath } from '../../mask.ts';
 import { ROUTE_WORDS, SECTIONS } from '../../route-words.ts';
 
 const setOf = (words: string): ReadonlySet<string> => new Set(words.split(/\s+/).flatMap((one) => [one, `${one}s`]));
 
-/** A table, a database or a volume with one of these words may rightly be emptied, or is filled by the app itself. */
-const PASSING = setOf(`attempt audit backup bak cache cached celery challenge cron deleted expired fts heartbeat index
-  indexes job lock log logging metric modules nonce notification old outbox queue queued schedule scheduled scheduler
-  search session stat static statistic temp throttle thumbnail tmp token trash`);
 /** The words with which an app names a database that it has copied, or has put out of use. */
 const SET_ASIDE = setOf('backup bak broken corrupt corrupted old orig');
-/** What migration tools and frameworks write into every new database. */
-const BOOKKEEPING =
-  /migrat|changelog|(?:^|_)(?:schema|version|alembic|seq(?:uence)?|permission|content_?type)s?(?:_|$)/i;
+const RECORDS_USE = /(?:^|_)(?:log|audit|event|job|task|notification|metric|heartbeat)s?$/i;
 const ACCOUNTS = /(?:^|_)(?:user|account)s?(?:_entity)?$/i;
 /** Beside the words of routes, these are common in the names of folders. */
 const FOLDER_WORDS = setOf(`conf content custom database db etc flow git lfs lib library local main mysql opt original
@@ -22,16 +18,8 @@ const FOLDER_WORDS = setOf(`conf content custom database db etc flow git lfs lib
 /** An app with more databases may have one for each customer, and name it after them. */
 const SHOWN_DATABASES = 3;
 const NAME_CHARACTERS = 80;
+const DIGEST_CHARACTERS = 6;
 
-const wordsOf = (name: string): readonly string[] =>
-  name
-    .replaceAll(/(?<=[a-z])(?=[A-Z])/g, '_')
-    .toLowerCase()
-    .split(/[^\p{L}\d]+/u)
-    .filter(Boolean);
-
-const isPassing = (name: string): boolean => wordsOf(name).some((word) => PASSING.has(word));
-export const isBookkeeping = (name: string): boolean => BOOKKEEPING.test(name);
 export const isSetAside = ({ before, path }: CountedPlace): boolean =>
   before === null && wordsOf(path).some((word) => SET_ASIDE.has(word));
 export const holdsAccounts = (name: string): boolean => ACCOUNTS.test(name);
@@ -41,16 +29,24 @@ export const holdsAccounts = (name: string): boolean => ACCOUNTS.test(name);
  */
 export function lastingIn({ kind, root, path, before }: CountedPlace): readonly CountedSize[] {
   // A server has its service's name, which says nothing about one of its databases.
-  if (isPassing(path) || (kind !== 'server' && isPassing(root))) return [];
-  const isLasting = (name: string): boolean => kind === 'files' || !(isPassing(name) || isBookkeeping(name));
+  const names = [...path.replace(/\.(?:db|sqlite)3?$/, '').split('/'), ...(kind === 'server' ? [] : root.split('/'))];
+  if (names.some(isPassingName)) return [];
+  const tables = (before ?? []).map(({ name }) => name);
+  const isLasting = (name: string): boolean =>
+    kind === 'files' || !(isPassingTable(name, tables) || isBookkeeping(name));
   return (before ?? []).filter(({ name, count }) => count > 0 && isLasting(name));
 }
+
+/** Whether any start or request may add rows to this table. Such rows have not moved there from another table. */
+export const growsByItself = (table: string): boolean => isPassingTable(table, []) || RECORDS_USE.test(table);
 
 export interface Namer {
   /** A database, a folder or a root. */
   readonly place: (location: DataLocation) => string;
   /** A table or a folder in a database or root. */
   readonly part: (place: CountedPlace, name: string) => string;
+  /** What a consent calls that table or folder, or without `name` the whole database or root. No two share this. */
+  readonly thing: (place: CountedPlace, name?: string) => string;
 }
 
 /** Users and customers name files and folders. So a name is masked unless it is common, or the operator has used it. */
@@ -74,7 +70,24 @@ export function namerOf(target: string, { places }: DataCounts): Namer {
     return mask(folders) + (isPlain ? printable(file) : '***');
   }
 
+  // Nobody can consent to the loss of `***`, so a question shows each name that reads like a word.
+  const askable = (name: string): string =>
+    wordsOf(name).every((word) => isKnown(word) || maskPath(word) === word)
+      ? printable(name)
+      : `***${createHash('sha256').update(name).digest('hex').slice(0, DIGEST_CHARACTERS)}`;
+
+  function thing(place: CountedPlace, name?: string): string {
+    const within = (...paths: string[]): string =>
+      [place.root, ...paths.flatMap((path) => path.split('/').filter(Boolean).map(askable))].join('/');
+    if (name === undefined) return within(place.path);
+    if (place.kind === 'files') return within(place.path, name || '.');
+    const others = databases.filter((one) => one.root !== place.root || one.path !== place.path);
+    const isShared = others.some((one) => one.before?.some((table) => table.name === name));
+    return isShared ? `${within(place.path)}/${printable(name)}` : printable(name);
+  }
+
   return {
+    thing,
     place(location) {
       const root = location.isInContainer ? `the container ${location.root}` : location.root;
       return location.path === '' ? root : `${location.isInContainer ? '/' : ''}${pathOf(location)} in ${root}`;

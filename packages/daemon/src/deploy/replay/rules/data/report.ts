@@ -30,7 +30,7 @@ export function coveredBy({ places, uncounted }: DataCounts, namer: Namer, hasFi
 
 const tablesOrFolders = (count: number): string => `${count} ${count === 1 ? 'table or folder' : 'tables or folders'}`;
 
-/** Names what has shrunk without a finding, because its name suggests passing data. A job board's `jobs` is none. */
+/** Names what has shrunk without a finding, because its name suggests passing data. */
 function exceptionsIn(places: readonly CountedPlace[], namer: Namer): string {
   const names = places.flatMap((place) =>
     lossesIn(place, place.before ?? []).map(({ name }) =>

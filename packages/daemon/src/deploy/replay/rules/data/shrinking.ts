@@ -1,14 +1,16 @@
 // Finds the tables and folders that have lost data which turns up nowhere else.
 import type { CountedPlace, CountedSize } from '@idunn/authority';
-import { holdsAccounts, isBookkeeping, isSetAside, lastingIn } from './names.ts';
+import { isBookkeeping } from '@idunn/stores/counts';
+import { growsByItself, holdsAccounts, isSetAside, lastingIn } from './names.ts';
 
 /** A gain explains a loss of which it is this share, because a migration may drop duplicates as it moves rows. */
 const MOVED_SHARE = 0.9;
 const NEARLY_ALL = 0.9;
-/** The least loss that is worth a warning. Migrations often drop a small table on purpose. */
-const SHARP = { emptied: 3, halved: 10, dropped: 100, droppedShare: 0.25 } as const;
-/** The least loss that stops. Beside a database, a few files are mostly settings. */
-const GRAVE = { least: 3, filesBesideRows: 10, shareOfAll: 0.25 } as const;
+/**
+ * The least loss that is worth a question: all of a dropped table or a folder, half of one, or a part of a large one.
+ * A single row or file is mostly a setting or a marker.
+ */
+const SHARP = { dropped: 2, halved: 3, many: 100, manyShare: 0.1 } as const;
 
 export interface DataLoss {
   readonly name: string;
@@ -19,7 +21,7 @@ export interface DataLoss {
 
 export interface Shrinking {
   readonly place: CountedPlace;
-  /** `gone`: nearly all of the database or root is lost, and it is a large part of the data. */
+  /** `gone`: nearly all of the database or root is lost. */
   readonly extent: 'gone' | 'part';
   readonly losses: readonly DataLoss[];
 }
@@ -49,8 +51,6 @@ interface Gain {
   left: number;
 }
 
-const gainedIn = (gains: readonly Gain[]): number => gains.reduce((sum, { left }) => sum + left, 0);
-
 /** What a container has outside its volumes is no gain, because it ends with the container. */
 function gainsOf(places: readonly CountedPlace[], unit: 'rows' | 'files'): Gain[] {
   return places.flatMap((place) => {
@@ -60,7 +60,8 @@ function gainsOf(places: readonly CountedPlace[], unit: 'rows' | 'files'): Gain[
       const old = before.get(name);
       const hasOutgrown = estimate !== undefined && old?.estimate === undefined;
       const left = hasOutgrown ? Infinity : count - (old?.count ?? 0);
-      return left > 0 && (unit === 'files' || !isBookkeeping(name)) ? { name, left } : [];
+      const isNoise = unit === 'rows' && (isBookkeeping(name) || (old !== undefined && growsByItself(name)));
+      return left > 0 && !isNoise ? { name, left } : [];
     });
   });
 }
@@ -105,41 +106,29 @@ function isNearlyAll(lasting: readonly CountedSize[], losses: readonly DataLoss[
   return hasLostAccounts && emptied.length >= 3 && 3 * emptied.length >= lasting.length;
 }
 
-function isSharp(loss: DataLoss, total: number): boolean {
+function isSharp(loss: DataLoss, unit: 'rows' | 'files'): boolean {
   const lost = lostBy(loss);
-  if (loss.after === null) return lost >= SHARP.dropped || (lost >= SHARP.halved && lost >= SHARP.droppedShare * total);
-  if (loss.after === 0) return lost >= SHARP.emptied || holdsAccounts(loss.name);
-  return lost >= SHARP.halved && 2 * lost >= loss.before;
+  if (loss.after === 0 && unit === 'rows') return true;
+  if (!loss.after) return lost >= SHARP.dropped || holdsAccounts(loss.name);
+  return (
+    (lost >= SHARP.halved && 2 * lost >= loss.before) || (lost >= SHARP.many && lost >= SHARP.manyShare * loss.before)
+  );
 }
 
 export function shrinkingIn(places: readonly CountedPlace[]): readonly Shrinking[] {
+  const total = totalOf(places, 'rows') + totalOf(places, 'files');
+  // Many apps copy their database before they migrate it. Rows that are only in that copy are lost to their users.
+  const inUse = places.filter((place) => !isSetAside(place));
   return (['rows', 'files'] as const).flatMap((unit) => {
-    const other = unit === 'rows' ? 'files' : 'rows';
     const own = new Map(places.flatMap((place) => (unitOf(place) === unit ? [[place, lossesIn(place)]] : [])));
-    // Many apps copy their database before they migrate it. Rows that are only in that copy are lost to their users.
-    const inUse = places.filter((place) => !isSetAside(place));
     const open = unexplained([...own.values()].flat(), gainsOf(inUse, unit));
-    const setAside = gainedIn(gainsOf(places.filter(isSetAside), unit));
-    // Files may have become rows, or rows files.
-    const converted = gainedIn(gainsOf(inUse, other));
-
     return [...own].flatMap(([place, all]): Shrinking[] => {
       const losses = all.filter((loss) => open.has(loss));
-      const [lasting, lost] = [lastingIn(place), lostIn(losses)];
       if (losses.length === 0) return [];
-      if (!isNearlyAll(lasting, losses)) {
-        const isSaid = ({ after }: DataLoss): boolean => after === 0 && place.hasOwnWarning === true;
-        const sharp = losses.filter((loss) => isSharp(loss, sumOf(lasting)) && !isSaid(loss));
-        return sharp.length === 0 ? [] : [{ place, extent: 'part', losses: sharp }];
-      }
-      const hasRows = unit === 'files' && totalOf(places, 'rows') > 0;
-      const least = hasRows ? GRAVE.filesBesideRows : GRAVE.least;
-      // An app may set its database aside after it has moved the rows to where they cannot be counted.
-      const elsewhere = converted + (place.after === null ? setAside : 0);
-      const isGrave =
-        lost >= least && lost >= GRAVE.shareOfAll * totalOf(places, unit) && elsewhere < MOVED_SHARE * lost;
-      const isWorthSaying = lost >= SHARP.emptied || lost === totalOf(places, unit) + totalOf(places, other);
-      return isGrave || isWorthSaying ? [{ place, extent: isGrave ? 'gone' : 'part', losses }] : [];
+      if (lostIn(losses) >= Math.min(SHARP.dropped, total) && isNearlyAll(lastingIn(place), losses))
+        return [{ place, extent: 'gone', losses }];
+      const sharp = losses.filter((loss) => isSharp(loss, unit));
+      return sharp.length === 0 ? [] : [{ place, extent: 'part', losses: sharp }];
     });
   });
 }

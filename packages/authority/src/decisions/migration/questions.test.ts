@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { questionsOf } from '@idunn/kernel';
+import type { MigrationRehearsal } from '../../ports/migration-port.ts';
+import type { TargetRecord } from '../../records/target.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import { evidence, NEW, NOW, OLD, TARGET, transaction } from '../../testing/samples.ts';
+import { FINDINGS } from '../testing/migration.ts';
+import { whyAskFirst } from './questions.ts';
+
+const UP = { kind: 'up', ref: null } as const;
+const UNTRIED = { database: { ...FINDINGS, untried: 'memory is short' } };
+const sealed = transaction({ phase: 'sealed', plan: NEW.subject.plan, subject: NEW.subject });
+
+function asked(
+  found: Partial<MigrationRehearsal>,
+  request: TransactionRecord['request'] = UP,
+  { target = TARGET, subject = NEW.subject } = {},
+): string {
+  const why = whyAskFirst({ ...sealed, request }, evidence({ target }), subject, { expectedGapMs: 0, ...found });
+  return questionsOf(why)
+    .map(({ consent }) => consent)
+    .join();
+}
+
+test('new code that was not tried needs the consent that names what was not', () => {
+  const withoutWorker = { untriedContainers: ['worker'] };
+  assert.equal(asked({ database: FINDINGS }), '');
+  assert.equal(asked(UNTRIED, { ...UP, deployAnyway: true }), 'unrehearsed');
+  assert.equal(asked(UNTRIED, { ...UP, accept: ['unrehearsed:worker'] }), 'unrehearsed');
+  assert.equal(asked(withoutWorker), 'unrehearsed:worker');
+  for (const consent of ['unrehearsed', 'unrehearsed:worker'])
+    assert.equal(asked(withoutWorker, { ...UP, accept: [consent] }), '');
+});
+
+test('a first deployment, the same code and a service without data ask nothing', () => {
+  assert.equal(asked(UNTRIED, UP, { target: { ...TARGET, admitted: null } }), '');
+  assert.equal(asked(UNTRIED, UP, { subject: OLD.subject }), '');
+  assert.equal(asked({ ...UNTRIED, hasNoData: true }), '');
+});
+
+test('only a rollback past the previous release asks', () => {
+  const between = { ...NEW.subject, release: 'sha256:0', revision: 'between' } as const;
+  const after = (...subjects: (typeof NEW.subject)[]): TargetRecord => ({
+    ...TARGET,
+    admissions: subjects.map((subject) => ({ ...subject, transaction: 'tx-1', admittedAt: NOW })),
+  });
+  const rollback = { kind: 'rollback', to: NEW.subject.revision } as const;
+  assert.equal(asked(UNTRIED, rollback, { target: after(OLD.subject, NEW.subject) }), '');
+  assert.equal(asked(UNTRIED, rollback, { target: after(OLD.subject, between, NEW.subject) }), 'unrehearsed');
+});
+
+test('each table that a migration empties needs its own consent', () => {
+  const found = { emptied: ['orders', 'tags'] };
+  assert.equal(asked(found, { ...UP, deployAnyway: true, accept: ['loss:tags'] }), 'loss:orders');
+  assert.equal(asked(found, { ...UP, accept: ['loss:tags', 'loss:orders'] }), '');
+});

@@ -1,0 +1,80 @@
+// What a rehearsal leaves to ask: nothing that lost data on the copy, or was not tried there, touches the real data
+// unasked.
+
+import { codeVersionOf } from '@idunn/config';
+import { asking, consentTo, isDigest, type Question, type Refusal, unanswered } from '@idunn/kernel';
+import type { MigrationRehearsal } from '../../ports/migration-port.ts';
+import type { Deployable } from '../../records/replica.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import { asksForLook } from '../candidate/look.ts';
+import { isFarRollback } from '../checks/far-rollback.ts';
+import { backupVersionOf, servedCode } from '../data-version/version.ts';
+import { type DeployEvidence, planOf } from '../steps/evidence.ts';
+
+const ONE_WAY = 'Idunn would stop every container, take a snapshot, and restore that if the start fails.';
+
+/** Whether containers that the copy did not run would start on real data. */
+const isUntried = ({ database, untriedContainers = [], hasNoData }: MigrationRehearsal): boolean =>
+  hasNoData !== true && (database?.untried !== undefined || untriedContainers.length > 0);
+
+/**
+ * Whether the deployment must be undoable, because nothing says what it does to the data. It then leaves nothing
+ * running, so that its snapshot has every write (P6).
+ */
+export const isOneWay = (
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  subject: Deployable,
+  rehearsal: MigrationRehearsal,
+): boolean =>
+  isUntried(rehearsal) &&
+  (bringsOtherCode(tx, e, subject) ||
+    (tx.request.kind === 'up' && Boolean(rehearsal.database?.containers?.replaced[0])));
+
+/** False for a first deployment, and for whatever only brings a service back: no question may keep a site down. */
+function bringsOtherCode(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): boolean {
+  if (tx.request.kind !== 'up') return isFarRollback(tx, e, subject);
+  const served = servedCode(e.target);
+  return served !== undefined && ![served, backupVersionOf(e).revision].includes(codeVersionOf(subject));
+}
+
+function questionsOnUntried(target: string, { database, untriedContainers = [] }: MigrationRehearsal): Question[] {
+  if (database?.untried !== undefined) {
+    const danger = `This version of ${target} could not be rehearsed: ${database.untried}. It would run on the real data untried. ${ONE_WAY}`;
+    return [{ consent: consentTo('unrehearsed'), danger }];
+  }
+  return untriedContainers.map((name) => ({
+    consent: consentTo('unrehearsed', name),
+    danger: `The container ${name} has changed, and could not run on the copy. It would run on the real data untried. ${ONE_WAY}`,
+  }));
+}
+
+export const describeEmptied = (table: string): string => `On a copy, the migration deletes every row of ${table}.`;
+
+/** Refuses with the questions that the request has not answered. A look changes nothing, and a preview has only a copy. */
+export function whyAskFirst(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  subject: Deployable,
+  rehearsal: MigrationRehearsal,
+): Refusal | null {
+  const { request, target } = tx;
+  if (request.kind !== 'up' && request.kind !== 'rollback') return null;
+  if (asksForLook(tx) || planOf(e, subject.plan).previewOf !== undefined) return null;
+  const { emptied = [], advice } = rehearsal;
+  const losses = unanswered(
+    emptied.map((table) => ({ consent: consentTo('loss', table), danger: describeEmptied(table) })),
+    request.accept,
+  );
+  if (losses.length > 0)
+    return asking('migration-rehearsal-failed', losses, { otherwise: 'Your data is untouched. Check the migration.' });
+
+  // Whoever lets the whole project run untried has said so of each container.
+  const isAccepted = request.accept?.includes(consentTo('unrehearsed')) === true;
+  if (isAccepted || !isUntried(rehearsal) || !bringsOtherCode(tx, e, subject)) return null;
+  const untried = unanswered(questionsOnUntried(target, rehearsal), request.accept);
+  // An update names its images by a registry's digest, and an operator's `up` by their ids.
+  const isUpdate = request.kind === 'up' && !Object.values(request.images ?? {}).every(isDigest);
+  const code = isUpdate ? 'update-not-tried' : 'migration-rehearsal-failed';
+  return untried.length === 0 ? null : asking(code, untried, { ...(advice !== undefined && { otherwise: advice }) });
+}
