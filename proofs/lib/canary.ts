@@ -84,6 +84,8 @@ export class Canary {
       health: 'kind = "http"\npath = "/health"\ninterval_ms = 100',
       interpreter: { name: 'node', path: process.execPath },
       port: this.port,
+      // A bad version must get past the replay, to be judged by its share.
+      binding: '[rehearsal]\nreplay = "warn"\n',
     });
     await bindPolicy(this.#fleet, 'web', windowMs, rules);
   }

@@ -122,7 +122,7 @@ test('PostgreSQL finds its rows after each change of its C library', { skip: noP
 
 test('PostgreSQL finds its rows after a take-over with another C library', { skip: noPostgres }, async (t) => {
   const project = await newProject(t, { ...on('17-alpine'), 'init.sql': PEOPLE });
-  await using _old = await runPlain(project, 'plain');
+  await using _ = await runPlain(project, 'plain');
   await project.commit(on('17-bookworm'));
   await project.must('up', 'shop', '--yes', '--allow-root', '--take-over', 'plain');
   assert.equal(await sql(project, "SELECT 'a' < 'B'", ...FOUND_BY_INDEX), 't\n2000');

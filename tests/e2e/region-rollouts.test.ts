@@ -39,6 +39,7 @@ source = { push = true, minimum_revision = "${first}", recipe = "web.toml" }
 interpreter.python3.path = "/usr/bin/python3"
 environment = { PORT = { slot = "endpoint-port" } }
 endpoint = {}
+rehearsal.replay = "warn"
 route.listen = { host = "0.0.0.0", port = 8080 }
 [region]
 `;

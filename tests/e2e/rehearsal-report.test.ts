@@ -81,7 +81,13 @@ test('a stop shows its evidence, and can be overridden once', { skip: NO_CHROMIU
   await report.getByRole('row', { name: /\/about .*200.*404/ }).waitFor();
   await report.getByRole('row', { name: /pages .*34 rows.*0 rows/ }).waitFor();
   if (SHOTS) await page.screenshot({ path: join(SHOTS, 'stopped-by-the-comparison.png') });
-  await page.getByRole('button', { name: 'Deploy anyway' }).click();
+  assert.match(await exits(5, 'up', 'wiki', '--deploy-anyway'), /--accept\s+loss:pages/);
+
+  // This version loses the same pages, but no row.
+  await fleet.commit({ 'wiki/server.mjs': server('three', 'UPDATE pages SET path = upper(path)') });
+  await exits(5, 'up', 'wiki');
+  await page.goto(await linkOf(fleet, t, 'wiki'));
+  await page.getByRole('button', { name: 'Deploy anyway' }).first().click();
   await page.getByRole('dialog').getByRole('button', { name: 'Deploy anyway' }).click();
   await until(liveText, (text) => text === 'three /health');
 });

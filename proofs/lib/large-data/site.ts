@@ -115,7 +115,8 @@ interface OutcomeLine {
 export async function deploy({ project }: Site, release: Release): Promise<Deployment> {
   await project.commit(releaseFile(release));
   const begunMs = performance.now();
-  const { code, out, err } = await project.idunn('up', NAME, '--json');
+  // A full disk may end the rehearsal. `isRehearsed` says whether the consent was needed.
+  const { code, out, err } = await project.idunn('up', NAME, '--json', '--accept', 'unrehearsed');
   const last = out.trimEnd().split('\n').at(-1) ?? '';
   const { migration } = (last.startsWith('{') ? JSON.parse(last) : {}) as OutcomeLine;
   return {
