@@ -80,10 +80,7 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
     hasDockerfile(binding) &&
       'On Docker, BuildKit builds its Dockerfile where the binding allows that, the first time without the old layers.',
   ],
-  '6cc5d56c': ({ binding }, live) => [
-    isCompared(binding, live) &&
-      'A deployment warns if pages vanish, data is lost or a process crashes on the copy. To stop it instead, set ' +
-        'compare = "stop" under [rehearsal]. With logged_in = true there, it also tries pages behind the login.',
+  '6cc5d56c': ({ binding }) => [
     runtimeHas(binding.workload, 'keeps-images') &&
       'Its backups now hold the images that no registry has, and idunn up deploys a tag that you have moved.',
     (runtimeHas(binding.workload, 'keeps-images') || hasDockerfile(binding)) &&
@@ -93,7 +90,16 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
       'From its next start or build, a process under memory_bytes may use at most as much swap again. ' +
         'If it needs more, raise that limit.',
   ],
-  a39c0851: gainedDefaults,
+  a39c0851: (bound, live) => [
+    ...gainedDefaults(bound),
+    isCompared(bound.binding, live) &&
+      'Vanished pages, lost data or a crash on the copy stop a deployment, unless rehearsal.compare = "warn".',
+    isReplayed(bound.binding, live) &&
+      bound.binding.rehearsal.logged_in === undefined &&
+      'The router keeps a few logged-in requests in memory for the replay, unless rehearsal.logged_in = false.',
+    runtimeHas(bound.binding.workload, 'keeps-images') &&
+      'If a new version cannot run on a copy, its deployment asks once for --accept unrehearsed.',
+  ],
 };
 
 function serverChange({ source, target }: Binding): string | false {
@@ -118,7 +124,6 @@ function isReplayed({ route, rehearsal, workload }: Binding, live: AnyPlan | nul
 
 const isCompared = (binding: Binding, live: AnyPlan | null): boolean =>
   binding.rehearsal.compare === undefined &&
-  binding.rehearsal.replay !== 'off' &&
   binding.source.server === undefined &&
   (isReplayed(binding, live) || (live?.launch !== undefined && live.rehearsal !== null));
 

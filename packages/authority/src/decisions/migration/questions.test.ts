@@ -36,6 +36,7 @@ test('new code that was not tried needs the consent that names what was not', ()
 test('a first deployment, the same code and a service without data ask nothing', () => {
   assert.equal(asked(UNTRIED, UP, { target: { ...TARGET, admitted: null } }), '');
   assert.equal(asked(UNTRIED, UP, { subject: OLD.subject }), '');
+  assert.equal(asked({ emptied: ['orders'] }, UP, { subject: OLD.subject }), '');
   assert.equal(asked({ ...UNTRIED, hasNoData: true }), '');
 });
 

@@ -8,6 +8,7 @@ import type { Deployable } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { asksForLook } from '../candidate/look.ts';
 import { isFarRollback } from '../checks/far-rollback.ts';
+import { admissionsOf } from '../checks/retention.ts';
 import { backupVersionOf, servedCode } from '../data-version/version.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 
@@ -31,11 +32,11 @@ export const isOneWay = (
   (bringsOtherCode(tx, e, subject) ||
     (tx.request.kind === 'up' && Boolean(rehearsal.database?.containers?.replaced[0])));
 
-/** False for a first deployment, and for whatever only brings a service back: no question may keep a site down. */
+/** False for whatever only brings a service back, because no question may keep a site down. */
 function bringsOtherCode(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): boolean {
   if (tx.request.kind !== 'up') return isFarRollback(tx, e, subject);
-  const served = servedCode(e.target);
-  return served !== undefined && ![served, backupVersionOf(e).revision].includes(codeVersionOf(subject));
+  const known = [servedCode(e.target), backupVersionOf(e).revision];
+  return e.isResuming !== true && !known.includes(codeVersionOf(subject));
 }
 
 function questionsOnUntried(target: string, { database, untriedContainers = [] }: MigrationRehearsal): Question[] {
@@ -61,6 +62,7 @@ export function whyAskFirst(
   const { request, target } = tx;
   if (request.kind !== 'up' && request.kind !== 'rollback') return null;
   if (asksForLook(tx) || planOf(e, subject.plan).previewOf !== undefined) return null;
+  if (!bringsOtherCode(tx, e, subject)) return null;
   const { emptied = [], advice } = rehearsal;
   const losses = unanswered(
     emptied.map((table) => ({ consent: consentTo('loss', table), danger: describeEmptied(table) })),
@@ -71,7 +73,8 @@ export function whyAskFirst(
 
   // Whoever lets the whole project run untried has said so of each container.
   const isAccepted = request.accept?.includes(consentTo('unrehearsed')) === true;
-  if (isAccepted || !isUntried(rehearsal) || !bringsOtherCode(tx, e, subject)) return null;
+  const isFirst = admissionsOf(e.target).length === 0;
+  if (isAccepted || isFirst || !isUntried(rehearsal)) return null;
   const untried = unanswered(questionsOnUntried(target, rehearsal), request.accept);
   // An update names its images by a registry's digest, and an operator's `up` by their ids.
   const isUpdate = request.kind === 'up' && !Object.values(request.images ?? {}).every(isDigest);
