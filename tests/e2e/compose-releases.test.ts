@@ -81,7 +81,7 @@ path = "api.txt"
     await ci.must('up', 'shop');
     assert.match(await refusalOf(ci, ...push), /build-of-project[^]*build argument KEY\./);
     await ci.must('env', 'unset', 'shop', 'TOKEN', '--no-restart');
-    await ci.must('env', 'set', 'shop', 'TOKEN=a-secret-of-the-builder');
+    await ci.must('env', 'set', 'shop', 'TOKEN=a-secret-of-the-builder', '--no-secret');
     await ci.must(...push);
     await ci.commit({ 'compose.yaml': FILES['compose.yaml'] });
     await ci.must('up', 'shop');

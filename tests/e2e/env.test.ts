@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { realpathSync } from 'node:fs';
-import { readFile, stat, writeFile } from 'node:fs/promises';
+import { chmod, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { VariableList } from '@idunn/client';
 import { addAttended } from './lib/attended.ts';
 import { makeFleet } from './lib/fleet.ts';
+import { until } from './lib/until.ts';
 import { json } from './lib/world.ts';
 
 const NODE = realpathSync(process.execPath);
@@ -14,14 +15,14 @@ const server = (version: string): string => `import { createServer } from 'node:
 import { readFileSync } from 'node:fs';
 if (process.env.BREAK) process.exit(1);
 const built = readFileSync(new URL('built', import.meta.url), 'utf8');
-createServer((_, response) => response.end(JSON.stringify({ ...process.env, built, version: '${version}' })))
+createServer((_, response) => response.end(JSON.stringify({ ...process.env, pid: process.pid, built, version: '${version}' })))
   .listen(Number(process.env.PORT), '127.0.0.1');
 process.on('SIGTERM', () => process.exit(0));
 `;
 
 test('env changes a variable of the commit that serves, without a commit or a build', async (t) => {
   const fleet = await makeFleet(t);
-  await fleet.daemon();
+  const daemon = await fleet.daemon();
   const port = Number(new URL(fleet.url).port) + 18;
   await addAttended(fleet, {
     target: 'shop',
@@ -42,7 +43,6 @@ test('env changes a variable of the commit that serves, without a commit or a bu
   });
   const binding = join(fleet.directory, 'bindings/shop.toml');
   await writeFile(binding, (await readFile(binding, 'utf8')).replaceAll('\n', '\r\n'));
-  const { mode } = await stat(binding);
   const served = (): Promise<Record<string, string>> => json(`http://127.0.0.1:${port}`, '/');
   const idunn = async (expected: number, ...words: string[]): Promise<string> => {
     const { code, out, err } = await fleet.idunn(...words);
@@ -60,13 +60,13 @@ test('env changes a variable of the commit that serves, without a commit or a bu
   assert.deepEqual([first['EMPTY'], first['IDLE']], ['', undefined]);
   await fleet.commit({ 'shop/server.mjs': server('two') });
 
-  await t.test('a value stays text, and the file keeps its comments, line ends and mode', async () => {
+  await t.test('a value stays text, and the file keeps its comments and line ends', async () => {
     const odd = `a=b {endpoint-port} "c" 'd' \\n\n$HOME`;
     await idunn(0, 'env', 'set', 'shop', `ODD=${odd}`);
     const { ODD, version, built } = await served();
     assert.deepEqual([ODD, version, built], [odd, 'one', first['built']]);
     assert.match(await readFile(binding, 'utf8'), /# Idunn chooses it\.\r\n.*\r\n.*# by hand\r\nEMPTY = .*\r\nODD = /);
-    assert.equal((await stat(binding)).mode, mode);
+    assert.equal((await stat(binding)).mode & 0o777, 0o600);
     await idunn(0, 'verify', 'shop');
   });
 
@@ -88,6 +88,51 @@ test('env changes a variable of the commit that serves, without a commit or a bu
     assert.deepEqual([_KEY, built], ['quince-jam-3', first['built']]);
     said += (await idunn(0, 'env', 'list', 'shop')) + (await idunn(0, 'history', 'shop', '--full'));
     assert.doesNotMatch(said + (await readFile(binding, 'utf8')), /quince/);
+  });
+
+  await t.test('what looks secret is stored as a secret, unless the operator says that it is none', async () => {
+    await idunn(0, 'env', 'set', 'shop', 'DB_PASSWORD=medlar-1', 'CACHE=redis://:medlar-2@cache', 'AUTH_MODE=ldap');
+    await idunn(0, 'env', 'set', 'shop', 'MAP_KEY=for-all', '--no-secret', '--no-restart');
+    await idunn(0, 'env', 'set', '--shared', 'SMTP_PASS=medlar-3');
+    await idunn(0, 'env', 'set', 'shop', 'SMTP_PASS', '--from-shared');
+    assert.partialDeepStrictEqual(await served(), {
+      DB_PASSWORD: 'medlar-1',
+      CACHE: 'redis://:medlar-2@cache',
+      SMTP_PASS: 'medlar-3',
+    });
+    const listed = (await idunn(0, 'env', 'list', 'shop')) + (await idunn(0, 'env', 'list', '--shared'));
+    assert.match(listed, /AUTH_MODE +ldap[^]*MAP_KEY +for-all/);
+    assert.doesNotMatch(listed + (await readFile(binding, 'utf8')), /medlar/);
+  });
+
+  await t.test('a password that an earlier version stored as text becomes a secret, and nothing restarts', async () => {
+    const line = 'OLD_TOKEN = { text = "sloe-1", always = true }';
+    await writeFile(binding, (await readFile(binding, 'utf8')).replace('MODE = "live"', `$&\r\n${line}`));
+    await idunn(0, 'restart', 'shop');
+    const [before, earlier] = [
+      await served(),
+      /release +(?:sha256:)?(\w{12})/.exec(await idunn(0, 'inspect', 'shop'))?.[1],
+    ];
+    await chmod(binding, 0o644);
+    process.kill(daemon, 'SIGKILL');
+    await until(
+      () => fleet.client.version(),
+      (answer) => !answer.ok,
+    );
+    await fleet.daemon();
+    await until(
+      () => stat(binding),
+      ({ mode }) => (mode & 0o077) === 0,
+    );
+    assert.deepEqual(await served(), before);
+    assert.match(await idunn(0, 'env', 'list', 'shop'), /MAP_KEY +for-all[^]*OLD_TOKEN +\(secret OLD_TOKEN\)/);
+    assert.doesNotMatch(await idunn(0, 'inspect', 'shop', '--json'), /sloe/);
+    await idunn(0, 'restart', 'shop');
+    assert.equal((await served())['OLD_TOKEN'], 'sloe-1');
+    await idunn(0, 'env', 'set', 'shop', 'OLD_TOKEN=sloe-2');
+    await idunn(0, 'env', 'set', 'shop', 'OLD_TOKEN', '--from', earlier ?? assert.fail());
+    assert.equal((await served())['OLD_TOKEN'], 'sloe-1');
+    assert.doesNotMatch(await readFile(binding, 'utf8'), /sloe/);
   });
 
   await t.test('a change that does not start leaves the old process, and says what is saved', async () => {

@@ -3,8 +3,8 @@
 import { posix } from 'node:path';
 import { parseEnv } from 'node:util';
 import { MARKS, startsWithMark } from '@idunn/kernel/messages';
+import { isSetting } from '@idunn/schemas/variable-names';
 import { selectsDevelopment } from './declared/development.ts';
-import { isSetting } from './declared/documents.ts';
 import { ENV_EXAMPLES, watches } from './declared/files.ts';
 import { declaredOf, deploymentOf, isComplete } from './declared/index.ts';
 import type { Stated } from './declared/model.ts';

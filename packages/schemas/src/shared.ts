@@ -10,8 +10,10 @@ export const changeSharedVariablesRequest = z.strictObject({
   variables: changeVariablesRequest.shape.variables,
   /** Each of these secret variables gets the previous value that one of its services still has. */
   previous: z.array(literalVariable.shape.name).max(256).optional(),
-  /** Stores the values as secrets. A variable that is already a secret stays one even without this flag. */
+  /** Stores the values as secrets. Without this flag, only those that look secret or are secrets already. */
   secret: z.boolean().optional(),
+  /** The names whose values stay readable, although they look secret. */
+  public: changeVariablesRequest.shape.public,
   /** Also deletes the previous values that the services have, because they have leaked. */
   rotate: z.boolean().optional(),
 });

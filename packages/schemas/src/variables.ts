@@ -35,10 +35,12 @@ export const changeVariablesRequest = z
     previous: z.array(name).max(256).optional(),
     /** An alternative to `variables`. Each key gets the value of the shared variable that it names, also later ones. */
     shared: z.record(name, name).optional(),
-    /** Stores the values as secrets. A variable that is already a secret stays one even without this flag. */
+    /** Stores the values as secrets. Without this flag, only those that look secret or are secrets already. */
     secret: z.boolean().optional(),
     /** The names to which `secret` does not apply. */
     plain: z.array(z.string()).max(256).optional(),
+    /** The names whose values stay readable, although they look secret. */
+    public: z.array(z.string()).max(256).optional(),
     /** Also changes a variable whose value contains a placeholder, or comes from a shared one. */
     force: z.boolean().optional(),
     /** The caller will deploy the response's `ref`. The request is then refused while another command is running. */

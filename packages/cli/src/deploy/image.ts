@@ -73,7 +73,7 @@ export async function giveValues(
     [secret.filter(isUnset).map((name) => ({ name })), true],
   ] as const) {
     if (typed.length === 0) continue;
-    const request = await requestOf(context, target, typed, { restart: false, secret: isSecret });
+    const request = await requestOf(context, target, typed, { restart: false, ...(isSecret && { secret: true }) });
     const saved = request.ok ? await context.client.changeVariables(target, request.value) : request;
     if (!saved.ok) return saved;
   }

@@ -24,6 +24,7 @@ const DEPLOY_ATTEMPTS = 8;
 export interface VariableOptions extends CommonOptions, FollowOptions {
   /** `false` with `--no-restart`. */
   readonly restart?: boolean;
+  /** `false` with `--no-secret`. */
   readonly secret?: boolean;
   readonly force?: boolean;
   /** The release whose values the variables get. */
@@ -116,7 +117,7 @@ export async function requestOf(
   { environment, client }: Context,
   target: string,
   assignments: Assignments,
-  { restart = true, secret = false, force = false, reason }: VariableOptions,
+  { restart = true, secret, force = false, reason }: VariableOptions,
 ): Promise<Answer<ChangeVariablesRequest>> {
   const variables: ChangeVariablesRequest['variables'] = [];
   for (const { name, value } of assignments) {
@@ -132,8 +133,17 @@ export async function requestOf(
     variables.push({ name, value: read.value });
   }
   const why = reason === undefined ? {} : { reason };
-  return { ok: true, value: { variables, secret, force, deploys: restart, ...why } };
+  return { ok: true, value: { variables, ...secrecyOf(assignments, secret), force, deploys: restart, ...why } };
 }
+
+/** The request's fields for `--secret` and `--no-secret`. Without either, the daemon judges each variable. */
+export const secrecyOf = (
+  assignments: Assignments,
+  secret: boolean | undefined,
+): Pick<ChangeVariablesRequest, 'secret' | 'public'> => ({
+  secret: secret === true,
+  ...(secret === false && { public: assignments.map(({ name }) => name) }),
+});
 
 /** Reads a value from standard input or a hidden prompt. */
 export async function typedText(environment: Environment, name: string): Promise<Answer<string>> {

@@ -104,7 +104,8 @@ export function envCommands(idunn: Command, environment: Environment, finish: Fi
       .description('set variables, and deploy the live commit with them')
       .argument('<service>', 'a service', targetName)
       .argument('[variables...]', 'NAME=VALUE; with --secret, a NAME alone reads its value from standard input')
-      .option('--secret', 'store the values encrypted, and never show them')
+      .option('--secret', 'store the values encrypted, and never show them; the default for those that look secret')
+      .option('--no-secret', 'keep the values readable, although they look secret')
       .addOption(
         new Option('--from <release>', 'set each NAME as this retained release had it, or unset it if it had none')
           .argParser(retainedName)

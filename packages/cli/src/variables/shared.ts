@@ -5,7 +5,7 @@ import type { Environment } from '../edge/environment.ts';
 import { EXIT, exitOfRefusal } from '../exit.ts';
 import { printLines } from '../render/print.ts';
 import { inFleet, why } from '../secrets/secret.ts';
-import { type Assignments, saveAndDeploy, typedText, type VariableOptions } from './env.ts';
+import { type Assignments, saveAndDeploy, secrecyOf, typedText, type VariableOptions } from './env.ts';
 import { renderSharedChanges, renderSharedVariables, renderStopped } from './render-shared.ts';
 
 type SharedOptions = VariableOptions & { readonly rotate?: true };
@@ -38,7 +38,7 @@ async function requestOf(
   assignments: Assignments,
   options: SharedOptions,
 ): Promise<Answer<ChangeSharedVariablesRequest>> {
-  const { secret = false, rotate = false, previous } = options;
+  const { secret, rotate = false, previous } = options;
   if (previous) return answered({ variables: [], previous: assignments.map(({ name }) => name), ...why(options) });
   const variables: ChangeSharedVariablesRequest['variables'] = [];
   for (const { name, value } of assignments) {
@@ -49,7 +49,7 @@ async function requestOf(
     if (!given.ok) return given;
     variables.push({ name, value: given.value });
   }
-  return answered({ variables, secret, rotate, ...why(options) });
+  return answered({ variables, ...secrecyOf(assignments, secret), rotate, ...why(options) });
 }
 
 /** Stops at the first deployment that fails, so that a wrong value does not reach every service. */

@@ -2,7 +2,7 @@ import { quoted } from '../toml/format.ts';
 import { withSetting, withSettingAfter } from '../toml/keys.ts';
 
 /** What `idunn env set` writes. */
-export type WrittenVariable = { readonly text: string } | { readonly secret: string };
+export type WrittenVariable = { readonly text: string; readonly public?: true } | { readonly secret: string };
 
 /**
  * Returns the text of a binding with one variable set, or removed if `value` is `null`. Everything else is preserved,
@@ -15,5 +15,7 @@ export const withVariable = (text: string, name: string, value: WrittenVariable 
 export const withWorkloadText = (text: string, key: string, value: string): string =>
   withSettingAfter(text, 'workload', 'driver', key, quoted(value));
 
-const variableText = (value: WrittenVariable): string =>
-  `{ ${'text' in value ? `text = ${quoted(value.text)}` : `secret = ${quoted(value.secret)}`}, always = true }`;
+function variableText(value: WrittenVariable): string {
+  if ('secret' in value) return `{ secret = ${quoted(value.secret)}, always = true }`;
+  return `{ text = ${quoted(value.text)}, always = true${value.public ? ', public = true' : ''} }`;
+}

@@ -14,8 +14,15 @@ export const isSecretReference = (value: unknown): value is SecretReference =>
 export const wordOrSecret = z.union([word, reference], 'a text, or { secret = "NAME" }');
 /** The program gets the variable even if its recipe does not ask for it. */
 const always = z.boolean().optional();
+/** The text stays in the binding, although it looks like a secret. */
+const isPublic = z.boolean().optional();
 export const launchWordOrSecret = z.union(
-  [word, z.strictObject({ slot: slotName }), z.strictObject({ text: word, always }), reference.extend({ always })],
+  [
+    word,
+    z.strictObject({ slot: slotName }),
+    z.strictObject({ text: word, always, public: isPublic }),
+    reference.extend({ always }),
+  ],
   'a text, { slot = "…" }, { text = "…" } or { secret = "NAME" }',
 );
 

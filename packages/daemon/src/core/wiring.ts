@@ -3,6 +3,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import type { ApiParts } from '../access/api/deps.ts';
 import { EventLog } from '../access/api/event-log.ts';
 import { maintenanceRoute } from '../access/api/fleet-history-route.ts';
+import { atHome } from '../access/api/region-routes.ts';
 import { apiServer } from '../access/api/server.ts';
 import { type ReadTarget, readTargets } from '../access/api/status.ts';
 import { apiParts } from '../access/api-calls.ts';
@@ -153,6 +154,12 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
     releaseIfDown(context.store, drivers, target).catch((err: unknown) => {
       if (!(err instanceof MachineSilent)) context.log.warn({ err, target }, 'the state could not be closed');
     });
+  async function encryptPasswords(target: string): Promise<void> {
+    // In a region, only the service's home edits its binding.
+    const isHere = (await atHome(served, target, ok('known'))).ok;
+    const done = isHere ? await served.variables.encryptPasswords(target) : null;
+    if (done?.ok === false) context.log.warn({ target, refusal: done.refusal }, 'its passwords stay in its binding');
+  }
   drivers.agents.onChange(() => drivers.routeSettings.sendMissed());
   const polling = wirePolling(context, drivers, () => served, watching.retryOf);
   const tags = await followTags(context, drivers, () => served, notify);
@@ -284,6 +291,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
       notify.start();
       await watching.start();
       bindings.start();
+      await inSlices(context.fleet.last.targets, encryptPasswords);
       policies.start();
       await certificates.start();
       backups.scheduler.look();

@@ -192,6 +192,7 @@ export function fakeParts(engine: EngineApi): ApiParts {
       change: noFiles,
       checkSessionSecrets: noFiles,
       whyCopyNotSet: () => null,
+      encryptPasswords: noFiles,
       allowRoot: noFiles,
     },
     routes: { maintenanceOf: () => undefined, setMaintenance: noFiles, accessLog: noFiles },

@@ -1,8 +1,8 @@
 // Turns a compose service and its tasks into one Idunn service, called a member. variables.ts adds its variables.
 
+import { isSetting } from '@idunn/schemas/variable-names';
 import { describeService } from '../declared/compose.ts';
 import { dockerfilesOf } from '../declared/dockerfile.ts';
-import { isSetting } from '../declared/documents.ts';
 import { IN_IMAGE, proposeContainer } from '../dockerfile/container.ts';
 import { namedPort } from '../dockerfile/port.ts';
 import type { Facts } from '../facts.ts';

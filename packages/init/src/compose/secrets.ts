@@ -1,5 +1,6 @@
 // Finds the secret values of a compose file, which must appear in no recipe and no output.
-import { isSetting, variable } from '../declared/documents.ts';
+import { isSetting } from '@idunn/schemas/variable-names';
+import { variable } from '../declared/documents.ts';
 import { type ComposeValue, settled } from './interpolate.ts';
 
 export const HIDDEN = 'PASSWORD_LEFT_OUT';

@@ -1,6 +1,7 @@
 // Helpers that the readers of deployment files share: parsing YAML, checking its shape, and describing variables.
 
 import { messageOf } from '@idunn/kernel';
+import { isSetting } from '@idunn/schemas/variable-names';
 import { parseAllDocuments } from 'yaml';
 import { z } from 'zod';
 import { dataOf } from '../compose/yaml-data.ts';
@@ -69,11 +70,6 @@ export function variable(name: string, value: string | null, isRequired = false)
     isGenerated: false,
   };
 }
-
-/** A switch or a number is no secret, although its name may mention one: `ALLOW_PASSWORD_CHANGES=true`. */
-export const isSetting = (name: string, value: string | null): boolean =>
-  /^(?:true|false|yes|no|on|off|[01])$/i.test(value ?? '') ||
-  (/^\d+[a-z]?$/.test(value ?? '') && !/(?:PASSW(?:OR)?D|SECRET|TOKEN|KEY)$/i.test(name));
 
 export const generated = (name: string) => ({ ...variable(name, null, true), isSecret: true, isGenerated: true });
 

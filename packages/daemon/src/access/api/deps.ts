@@ -124,6 +124,8 @@ export interface VariableParts {
     by: Requester,
     isSession?: boolean,
   ): Promise<Outcome<VariableChanges>>;
+  /** Turns the variables of a binding that look secret into stored secrets. It deploys nothing. */
+  encryptPasswords(target: string): Promise<Outcome<unknown>>;
   allowRoot(target: string, by: Requester): Promise<Outcome<RootAllowed>>;
 }
 

@@ -91,7 +91,7 @@ export async function grantBinding(
     await mkdir(dirname(binding.path), { recursive: true, mode: 0o755 });
     const file = replaces ? join(dirname(binding.path), `.${target}.adding`) : binding.path;
     if (replaces) await rm(file, { force: true });
-    if ((await writeNewFile(file, binding.text, 0o644)) === 'exists') throw new Error(`${file} exists`);
+    if ((await writeNewFile(file, binding.text, 0o600)) === 'exists') throw new Error(`${file} exists`);
     if (replaces) await rename(file, binding.path);
   } catch (error) {
     await record('binding.failed');
@@ -103,7 +103,7 @@ export async function grantBinding(
 
 export async function writeBinding(file: string, text: string): ReturnType<typeof writeNewFile> {
   await mkdir(dirname(file), { recursive: true, mode: 0o755 });
-  return writeNewFile(file, text, 0o644);
+  return writeNewFile(file, text, 0o600);
 }
 
 export async function deleteBinding(file: string, stateRoot: string | undefined): Promise<void> {

@@ -1,4 +1,5 @@
 import type { ServiceWishes } from '@idunn/client';
+import { looksSecret } from '@idunn/client/words';
 import { withVariable } from '@idunn/config';
 
 type Variables = ServiceWishes['variables'];
@@ -9,14 +10,14 @@ type Variables = ServiceWishes['variables'];
  */
 const secretOf = (name: string): string => (/^[A-Z]/.test(name) ? name : `env.${name}`);
 
+const isSecret = ({ name, value, secret }: NonNullable<Variables>[number]): boolean =>
+  value !== '' && (secret || looksSecret(name, value));
+
 export const withVariables = (binding: string, variables: Variables = []): string =>
   variables.reduce(
-    (text, { name, value, secret }) =>
-      withVariable(text, name, secret && value ? { secret: secretOf(name) } : { text: value }),
+    (text, one) => withVariable(text, one.name, isSecret(one) ? { secret: secretOf(one.name) } : { text: one.value }),
     binding,
   );
 
 export const secretsAmong = (variables: Variables = []): Record<string, string> =>
-  Object.fromEntries(
-    variables.flatMap(({ name, value, secret }) => (secret && value ? [[secretOf(name), value]] : [])),
-  );
+  Object.fromEntries(variables.filter(isSecret).map(({ name, value }) => [secretOf(name), value]));

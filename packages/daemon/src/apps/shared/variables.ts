@@ -10,7 +10,7 @@ import type { DaemonContext } from '../../core/context.ts';
 import { storedValue } from '../project-binding/stored-value.ts';
 import { previousVariables } from '../variables/previous.ts';
 import { boundTo, settingOf } from '../variables/settings.ts';
-import { readShared, removeShared, type SharedValue, storeShared } from './store.ts';
+import { readSharedVariables, removeShared, type SharedValue, storeShared, withSecrecy } from './store.ts';
 
 export interface SharedVariableDeps extends Pick<ApiParts, 'variables'> {
   readonly context: DaemonContext;
@@ -69,7 +69,7 @@ async function describe(
 
 export async function listSharedVariables(deps: SharedVariableDeps): Promise<Outcome<SharedVariables>> {
   await deps.context.fleet.read();
-  const stored = await readShared(deps.context.secrets, 'variable');
+  const stored = await readSharedVariables(deps.context.secrets);
   if (!stored.ok) return stored;
   const variables: Listed[] = [];
   for (const [name, shared] of stored.value) variables.push(await describe(deps, name, shared));
@@ -83,7 +83,7 @@ export async function changeSharedVariables(
 ): Promise<Outcome<SharedVariables>> {
   const { context } = deps;
   await context.fleet.read();
-  const before = await readShared(context.secrets, 'variable');
+  const before = await readSharedVariables(context.secrets);
   if (!before.ok) return before;
   const removed = request.variables.flatMap(({ name, value }) => (value === null ? name : []));
   const obstacle = removed.map((name) => whyNotRemoved(context, name, before.value)).find((why) => why !== null);
@@ -122,17 +122,18 @@ function whyNotRemoved(context: DaemonContext, name: string, stored: ReadonlyMap
 
 async function valuesOf(
   context: DaemonContext,
-  { variables, previous = [], secret = false }: ChangeSharedVariablesRequest,
+  { variables, previous = [], secret = false, public: readable = [] }: ChangeSharedVariablesRequest,
   stored: ReadonlyMap<string, Value>,
 ): Promise<Outcome<ReadonlyMap<string, Value>>> {
   const values = new Map<string, Value>();
   for (const { name, value } of variables) {
     if (value === null) continue;
-    // A secret stays one. Its new value must not end up in the bindings, which others can read.
+    // A secret stays one. Its new value must not end up in the bindings, and so in plans.
     const isSecret = secret || stored.get(name)?.isSecret === true;
     if (isSecret && value === '')
       return refused(refusal('secret-input-invalid', `${name} is a secret, which cannot be empty.`));
-    values.set(name, { value, isSecret });
+    const isPublic = !isSecret && (readable.includes(name) || stored.get(name)?.isPublic === true);
+    values.set(name, withSecrecy(name, { value, isSecret, ...(isPublic && { isPublic }) }));
   }
   for (const name of previous) {
     const value = await previousOf(context, name);

@@ -3,17 +3,17 @@ import { nearest } from '@idunn/client/words';
 import { type Binding, sharedNameOf, withSharedVariable } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { SecretStore } from '@idunn/system';
-import { readShared } from '../shared/store.ts';
-import { boundTo, settingOf } from './settings.ts';
+import { readSharedVariables } from '../shared/store.ts';
+import { boundTo, type Secrecy, settingOf } from './settings.ts';
 
 /** Turns `shared` of a request into the variables to set, with the values that this machine has now. */
 export async function variablesFromShared(
   secrets: SecretStore,
   wanted: NonNullable<ChangeVariablesRequest['shared']>,
-): Promise<Outcome<Pick<ChangeVariablesRequest, 'variables' | 'secret' | 'plain'>>> {
-  const stored = await readShared(secrets, 'variable');
+): Promise<Outcome<Pick<ChangeVariablesRequest, 'variables'> & Secrecy>> {
+  const stored = await readSharedVariables(secrets);
   if (!stored.ok) return stored;
-  const [variables, plain] = [[] as ChangeVariablesRequest['variables'], [] as string[]];
+  const [variables, plain, readable]: [ChangeVariablesRequest['variables'], string[], string[]] = [[], [], []];
   for (const [name, sharedName] of Object.entries(wanted)) {
     const shared = stored.value.get(sharedName);
     if (shared === undefined) {
@@ -26,8 +26,9 @@ export async function variablesFromShared(
     }
     variables.push({ name, value: shared.value });
     if (!shared.isSecret) plain.push(name);
+    if (shared.isPublic) readable.push(name);
   }
-  return ok({ variables, secret: true, plain });
+  return ok({ variables, secret: true, plain, public: readable });
 }
 
 /**

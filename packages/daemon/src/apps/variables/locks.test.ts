@@ -46,7 +46,7 @@ test('the locks bind an invited person as they bind a link', () => {
 test('a session changes no secret that anything but the app reads', () => {
   for (const name of ['REGISTRY', 'ADMIN', 'GIT', 'NPM', 'LIBRARY', 'FILE', 'VAULT', 'UNSEAL', 'mysql', 'LANG']) {
     assert.ok(whySecretLocked(binding, name), name);
-    assert.ok(whyVariableLocked(binding, { name, value: 'a' }, true), name);
+    assert.ok(whyVariableLocked(binding, { name, value: 'a' }, { secret: true }), name);
   }
   for (const name of ['key', 'tls.key', 'NEW', 'mail__password'])
     assert.equal(whySecretLocked(binding, name), undefined);

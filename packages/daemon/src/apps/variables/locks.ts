@@ -4,7 +4,7 @@ import type { ChangeVariablesRequest } from '@idunn/client';
 import { type Binding, boundSecrets, sharedNameOf, type WrittenVariable } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { machineGrantsOf } from '../project-binding/machine-grants.ts';
-import { boundTo, settingOf, writtenFor } from './settings.ts';
+import { boundTo, type Secrecy, settingOf, writtenFor } from './settings.ts';
 
 /**
  * bubblewrap, nsenter and setpriv get the app's environment while they still have Idunn's rights. With these variables
@@ -29,13 +29,13 @@ export const whyReadAtLaunch = (name: string, value: string | null): string | un
 export function whyVariableLocked(
   binding: Binding,
   { name, value }: ChangeVariablesRequest['variables'][number],
-  secret = false,
+  secrecy: Secrecy = {},
 ): string | undefined {
   if (binding.source.server !== undefined) return MANAGED_SERVER;
   if (machineGrantsOf(binding).length > 0) return REACHES_MACHINE;
   if (whyReadAtLaunch(name, value)) return READ_AT_LAUNCH;
   if (sharedNameOf(binding, name) !== undefined) return SHARED;
-  const written = writtenFor(binding, { name, value: 'any' }, { secret });
+  const written = writtenFor(binding, { name, value: value || 'any' }, value === null ? { public: [name] } : secrecy);
   if (!written.ok) return 'Idunn fills it in at each start.';
   return written.value && 'secret' in written.value ? whySecretLocked(binding, written.value.secret) : undefined;
 }

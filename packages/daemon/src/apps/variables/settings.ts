@@ -1,9 +1,11 @@
 // Reads the variables of a binding, compares them with what is deployed, and decides how a new value is written.
 
 import type { ChangeVariablesRequest, VariableList, VariableSetting } from '@idunn/client';
+import { looksSecret } from '@idunn/client/words';
 import {
   type Binding,
   type BoundVariable,
+  boundSecrets,
   givenVariables,
   type Plan,
   sharedNameOf,
@@ -58,11 +60,27 @@ export function listVariables(
   });
 }
 
+export const isPublic = (bound: BoundVariable | null): boolean =>
+  typeof bound === 'object' && bound !== null && 'text' in bound && bound.public === true;
+
+/**
+ * The name of the secret for a variable that only looks secret. It must replace no other secret, and Idunn's own have
+ * names in lower case.
+ */
+export function freeSecretName(binding: Binding, variable: string): string {
+  const taken = new Set(boundSecrets(binding).map(({ name }) => name));
+  let name = /^[A-Z]/.test(variable) ? variable : `env.${variable}`;
+  while (taken.has(name)) name = `env.${name}`;
+  return name;
+}
+
+export type Secrecy = Pick<ChangeVariablesRequest, 'secret' | 'plain' | 'public'>;
+
 /** The value to write into the binding for one variable. `null` removes the variable. */
 export function writtenFor(
   binding: Binding,
   { name, value }: ChangeVariablesRequest['variables'][number],
-  { secret = false, plain = [], force = false }: Pick<ChangeVariablesRequest, 'secret' | 'plain' | 'force'>,
+  { secret = false, plain = [], public: readable = [], force = false }: Secrecy & Pick<ChangeVariablesRequest, 'force'>,
 ): Outcome<WrittenVariable | null> {
   const before = settingOf(boundTo(binding, name));
   if (before?.kind === 'slots' && !force) {
@@ -70,10 +88,15 @@ export function writtenFor(
     return refused(refusal('variable-has-slot', reason));
   }
   if (value === null) return ok(null);
-  // A variable that was a secret stays one. Its new value must not end up in the binding, which others can read.
-  if ((!secret || plain.includes(name)) && before?.kind !== 'secret') return ok({ text: value });
+  // A variable that was a secret stays one. Its new value must not end up in the binding, and so in plans.
+  if ((!secret || plain.includes(name)) && before?.kind !== 'secret') {
+    const isGuessed = value !== '' && looksSecret(name, value);
+    if (isPublic(boundTo(binding, name)) || (isGuessed && readable.includes(name)))
+      return ok({ text: value, public: true });
+    return ok(isGuessed ? { secret: freeSecretName(binding, name) } : { text: value });
+  }
   if (value === '') {
-    const remedy = `For an empty text, run idunn env unset ${binding.target} ${name}, and set it without --secret.`;
+    const remedy = `For an empty text, run idunn env unset ${binding.target} ${name}, and set it again.`;
     return refused(refusal('secret-input-invalid', `${name} is a secret, which cannot be empty.`, { remedy }));
   }
   if (before?.kind === 'secret') return ok({ secret: before.value });

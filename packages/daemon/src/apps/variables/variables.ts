@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { askedEntry, keyOf, type Requester, releaseUp } from '@idunn/authority';
 import type { VariableChanges } from '@idunn/client';
+import { looksSecret } from '@idunn/client/words';
 import {
   type Binding,
   type BindingDocument,
@@ -18,16 +19,17 @@ import { createLanes, type ReleaseService, rewriteBinding } from '@idunn/release
 import type { ApiParts, VariableParts } from '../../access/api/deps.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import { readRecord, readServicePlan } from '../../core/records.ts';
-import { asRefused } from '../../hosts/machines/refusals.ts';
+import { asRefused, takesSecrets } from '../../hosts/machines/refusals.ts';
 import { readRedeployment } from '../redeployment.ts';
 import { withStoredSecrets } from '../secrets.ts';
+import { encryptPasswords } from './encrypt-passwords.ts';
 import { variablesOfRelease } from './from-release.ts';
 import { variablesFromShared, whyCopyNotSet, withSharing } from './from-shared.ts';
 import { lockedRefusal, whySecretLocked, whySettingLocked, whyVariableLocked } from './locks.ts';
 import { withOwnDatabase } from './own-database.ts';
 import { previousMarker, previousVariables } from './previous.ts';
 import { rolledBackVariables } from './rolled-back.ts';
-import { boundTo, listVariables, settingOf, writtenFor } from './settings.ts';
+import { boundTo, isPublic, listVariables, settingOf, writtenFor } from './settings.ts';
 
 const SURVEY_MS = 60_000;
 
@@ -91,7 +93,7 @@ export function variableParts(
     const { binding, document } = bound.value;
 
     const whyLocked = (one: (typeof given.variables)[number]) =>
-      isSession ? whyVariableLocked(binding, one, given.secret && !given.plain?.includes(one.name)) : undefined;
+      isSession ? whyVariableLocked(binding, one, given) : undefined;
     const pasted =
       given.envText === undefined ? null : (await import('./env-text.ts')).readEnvText(binding, given, whyLocked);
     if (pasted?.ok === false) return pasted;
@@ -126,14 +128,23 @@ export function variableParts(
     const declined = logins.length === 0 ? null : await withOwnDatabase(context, bound.value);
     let text = declined ?? document.text;
     const values: { name: string; value: string }[] = [];
+    const needsText = !takesSecrets(context, binding.node);
     for (const variable of request.variables) {
       const replacesLogin = declined !== null && logins.includes(variable);
-      const written = writtenFor(binding, variable, replacesLogin ? { ...request, force: true } : request);
+      const { name } = variable;
+      // An earlier release may have had a password as text, which must not return into the binding.
+      const earlier = ofRelease?.value.get(name) ?? null;
+      const password = earlier !== null && 'text' in earlier && looksSecret(name, earlier.text) ? earlier.text : null;
+      const value = password || variable.value;
+      const written = writtenFor(
+        binding,
+        { name, value },
+        { ...request, ...(replacesLogin && { force: true }), ...(needsText && { public: [name] }) },
+      );
       if (!written.ok) return written;
-      const { name, value } = variable;
       const secret = written.value !== null && 'secret' in written.value ? written.value.secret : null;
       if (secret !== null) values.push({ name: secret, value: Buffer.from(value ?? '').toString('base64') });
-      const setting = ofRelease?.value.get(name) ?? written.value;
+      const setting = written.value ?? earlier;
       const [current] = listVariables(binding, served, new Set()).filter((one) => one.name === name);
       const before = boundTo(binding, name);
       // A variable that is deployed without `always` counts as required by the recipe, so removing it needs `force`.
@@ -142,7 +153,7 @@ export function variableParts(
         return refused(refusal('variable-required', `The recipe of ${target} requires ${name}, so it stays.`));
       }
       const isDeployed = current?.state === 'deployed' && isDeepStrictEqual(current.setting, settingOf(setting));
-      if (!isDeployed) text = withVariable(text, name, setting);
+      if (!isDeployed || isPublic(setting) !== isPublic(before)) text = withVariable(text, name, setting);
       const sharing = withSharing(text, binding, request, { name, isRemoved: setting === null });
       if (!sharing.ok) return sharing;
       text = sharing.value;
@@ -207,6 +218,7 @@ export function variableParts(
   };
 
   return {
+    encryptPasswords: (target) => inTurn(target, () => encryptPasswords(context, target)),
     allowRoot: (target, by) => inTurn(target, () => allowRoot(target, by)),
     async list(target, isSession = false) {
       const bound = await serviceBinding(target);

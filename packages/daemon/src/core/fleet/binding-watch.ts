@@ -1,11 +1,14 @@
-import { readdir } from 'node:fs/promises';
+import { chmod, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type EngineApi, type EngineEvent, targetOf } from '@idunn/authority';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import { listRecords, readRecord } from '../records.ts';
 import { type DirectoryWatch, directoryWatch } from './directory-watch.ts';
 
-/** Opens an incident for each recorded target whose binding file is gone. Its processes are not touched. */
+/**
+ * Opens an incident for each recorded target whose binding file is gone. Its processes are not touched. It also closes
+ * the bindings to other users.
+ */
 export class BindingWatch {
   readonly #context: DaemonContext;
   readonly #engine: Pick<EngineApi, 'reportBinding'>;
@@ -13,6 +16,8 @@ export class BindingWatch {
   readonly #watch: DirectoryWatch;
   /** Every target that has or had a record; `null` until they are read. */
   #targets: Set<string> | null = null;
+  /** Files of another owner, or on a read-only disk. Each is logged once. */
+  readonly #unchangeable = new Set<string>();
   #missing: ReadonlySet<string> = new Set();
 
   constructor(context: DaemonContext, engine: Pick<EngineApi, 'reportBinding'>) {
@@ -41,11 +46,25 @@ export class BindingWatch {
     return this.#watch.stop();
   }
 
+  /** A binding may hold a password, and so may an editor's copy of it. The directory stays open, for the names. */
+  async #makePrivate(names: Iterable<string>): Promise<void> {
+    for (const name of names) {
+      const file = join(this.#directory, name);
+      const status = await stat(file).catch(() => null);
+      if (status?.isFile() !== true || (status.mode & 0o004) === 0 || this.#unchangeable.has(file)) continue;
+      await chmod(file, status.mode & 0o700).catch((err: unknown) => {
+        this.#unchangeable.add(file);
+        this.#context.log.warn({ part: 'bindings', err }, `other users can read ${file}`);
+      });
+    }
+  }
+
   async #check(): Promise<void> {
     const { store, fleet } = this.#context;
     this.#targets ??= new Set((await listRecords(store, 'target', null)).map(({ target }) => targetOf(target)));
     // Reading every binding is costly, so it is done only for a target that has no file of its name.
     const files = new Set(await readdir(this.#directory).catch(() => []));
+    await this.#makePrivate(files);
     const bound = new Set([OBSERVER_TARGET, ...fleet.last.targets.filter((target) => files.has(`${target}.toml`))]);
     const unmatched: string[] = [];
     for (const target of this.#targets) {

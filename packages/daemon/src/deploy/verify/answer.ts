@@ -1,6 +1,7 @@
 import type { WorkloadPort } from '@idunn/authority';
 import type { DeepReadonly, DossierAnswer } from '@idunn/client';
-import type { SealedRelease } from '@idunn/config';
+import { looksSecret } from '@idunn/client/words';
+import type { Plan, SealedRelease } from '@idunn/config';
 import { type Outcome, ok, type Timers, unknown, within } from '@idunn/kernel';
 import { mainProcess } from '@idunn/readiness';
 import type { Drivers } from '../../core/drivers.ts';
@@ -36,10 +37,19 @@ export async function dossierAnswer(
     sealedAt: new Date(sealedAt.wallMs).toISOString(),
     directory: link === undefined || hosts.hasFilesHere(plan.machine) ? path : `${plan.machine}:${path}`,
     receipt: ready?.receipt ?? null,
-    plan,
+    plan: withoutPasswords(plan),
     release: fullRelease?.ok === true ? fullRelease.value : release,
     process,
   };
+}
+
+/** The plan of an earlier version, or of a binding written by hand, may hold a password as text. */
+function withoutPasswords(plan: Plan): Plan {
+  const variables = Object.entries(plan.launch.environment).map(([name, value]) => {
+    const isHidden = 'literal' in value && value.literal !== '' && looksSecret(name, value.literal);
+    return [name, isHidden ? { literal: '(hidden)' } : value] as const;
+  });
+  return { ...plan, launch: { ...plan.launch, environment: Object.fromEntries(variables) } };
 }
 
 async function processAnswer(

@@ -65,6 +65,10 @@ export function whyMachineRefuses(
   });
 }
 
+/** Whether a machine of this kind can be given stored secrets at all. */
+export const takesSecrets = (context: Machines, machine: string): boolean =>
+  refusedCell('stored-secret', placesOfMachine(context, machine)) === null;
+
 /** The refusal of the machine that the target's binding named when it was last read. */
 export function whyBoundMachineRefuses(context: Machines, target: string, command: MachineCommand): Refusal | null {
   const machine = context.fleet.last.fleet.bindings.get(target)?.binding.node;

@@ -1,6 +1,7 @@
 // Adds to a backup's copy of the data a folder in which plain Compose runs the project.
 import { chmod, rename, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { looksSecret } from '@idunn/client/words';
 import { PROJECT_ARTIFACTS, projectOf } from '@idunn/config';
 import { type Digest, messageOf } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
@@ -72,7 +73,11 @@ async function writeFolder(
   const storage = { placement, images, uploads: splitUploads(tree, loaded.value).uploads, resolve };
   const model = rewriteModel(written, context.fleet, storage);
   const profiles = contract.profiles.length > 0 && { COMPOSE_PROFILES: contract.profiles.join() };
-  const plainValue = (name: string): string => Object(launch.environment[name]).literal ?? '';
+  function plainValue(name: string): string {
+    const value: string = Object(launch.environment[name]).literal ?? '';
+    // The plan of an earlier version, or of a binding written by hand, may hold a password as text.
+    return looksSecret(name, value) ? '' : value;
+  }
 
   const [provided, dotEnv] = [new Map(uploads), dotEnvOf(contract)];
   const tracked = trackedText(tree, dotEnv);

@@ -44,8 +44,10 @@ export function EditDialog({
     const text = value.replace(/^(.+)\n$/, '$1');
     if (kind === 'unused') return deleteSecret(target, name);
     if (kind === 'file') return saveSecret(target, name, text, deploys);
-    if (verb === 'Paste') return saveVariables(target, { variables: [], envText: value, secret, plain, deploys });
-    return saveVariables(target, { variables: [{ name, value: verb === 'Remove' ? null : text }], secret, deploys });
+    if (verb === 'Paste')
+      return saveVariables(target, { variables: [], envText: value, secret, plain, public: plain, deploys });
+    const variables = [{ name, value: verb === 'Remove' ? null : text }];
+    return saveVariables(target, { variables, secret, deploys, ...(choice === false && { public: [name] }) });
   }
   return (
     <FormDialog
