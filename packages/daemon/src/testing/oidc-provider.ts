@@ -64,12 +64,17 @@ export async function startTestProvider({ dashboard, accounts, claimsInIdToken =
 
   /** Paths that answer with status 503, or never. `*` stands for all. */
   const faults = new Map<string, 'down' | 'silent'>();
+  /** How the client may send its secret. The library takes both, and Authelia only the one that is registered. */
+  const methods = new Set<'basic' | 'body'>(['basic', 'body']);
   const answer = library.callback();
   server.on('request', (request, response) => {
     const { pathname } = new URL(request.url ?? '', issuer);
     const fault = faults.get(pathname) ?? faults.get('*');
     request.headers.cookie = request.headers.cookie?.replaceAll(/\b_session[^;]*;? ?/g, '') ?? '';
+    const method = request.headers.authorization === undefined ? 'body' : 'basic';
     if (fault === 'down') response.writeHead(503).end();
+    else if (pathname === '/token' && !methods.has(method))
+      response.writeHead(401, { 'content-type': 'application/json' }).end('{"error":"invalid_client"}');
     else if (fault === 'silent') return;
     else if (pathname.startsWith('/interaction/')) interact(request, response).catch(() => response.destroy());
     else answer(request, response);
@@ -97,5 +102,5 @@ export async function startTestProvider({ dashboard, accounts, claimsInIdToken =
     server.closeAllConnections();
     await closed;
   }
-  return { issuer, ...CLIENT, accounts, faults, server, visit, close };
+  return { issuer, ...CLIENT, accounts, faults, methods, server, visit, close };
 }

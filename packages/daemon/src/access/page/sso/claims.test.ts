@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type GroupRole, personRequest } from '@idunn/schemas';
-import { accessOf, areGroupsElsewhere, groupsIn, nameIn } from './claims.ts';
+import { accessOf, areGroupsElsewhere, claimsOfAccessToken, groupsIn, nameIn } from './claims.ts';
 
 test('groups are read as each provider sends them', () => {
   assert.deepEqual(groupsIn({ groups: ['/ops', 7] }, 'groups'), ['/ops']);
@@ -46,4 +46,14 @@ test('the highest role wins, with the services of each group that has it', () =>
   assert.deepEqual(accessOf(roles, ['support', 'all']), { role: 'viewer', services: null });
   assert.deepEqual(accessOf(roles, ['shop', '/ops']), { role: 'admin', services: null });
   assert.equal(accessOf(roles, ['/other/ops', 'OPS', 'ops ']), null);
+});
+
+test('an access token gives roles only to its own person at its own client', () => {
+  const login = { issuer: 'https://id.example.org', clientId: 'idunn', subject: 'ada' };
+  const own = { iss: login.issuer, azp: 'idunn', sub: 'ada', realm_access: { roles: ['ops'] } };
+  const rolesIn = (token: string) => groupsIn(claimsOfAccessToken(token, login), 'realm_access.roles');
+  const tokenOf = (claims: object): string => `e30.${Buffer.from(JSON.stringify(claims)).toString('base64url')}.c2ln`;
+  assert.deepEqual(rolesIn(tokenOf(own)), ['ops']);
+  for (const claim of ['iss', 'azp', 'sub']) assert.equal(rolesIn(tokenOf({ ...own, [claim]: 'other' })), null);
+  assert.equal(rolesIn('opaque'), null);
 });

@@ -1,6 +1,7 @@
 // Reads a person's name and groups from a provider's claims, and gives the role that those groups have.
 
 import type { GroupRole } from '@idunn/client';
+import { parseJsonOrNull } from '@idunn/kernel';
 
 export type ProviderClaims = Readonly<Record<string, unknown>>;
 export type GroupAccess = Pick<GroupRole, 'role' | 'services'>;
@@ -27,6 +28,20 @@ export function groupsIn(claims: ProviderClaims, name: string): readonly string[
   const claim = claimOf(claims, name);
   if (typeof claim === 'string') return [claim];
   return Array.isArray(claim) ? claim.filter((one) => typeof one === 'string') : null;
+}
+
+/**
+ * Keycloak puts a person's roles only into the access token, unless its mapper is changed. That token comes from the
+ * provider together with the ID token. It has no claims if it is opaque, or not for this person at this client.
+ */
+export function claimsOfAccessToken(
+  token: string,
+  { issuer, clientId, subject }: Readonly<Record<'issuer' | 'clientId' | 'subject', string>>,
+): ProviderClaims {
+  const claims: unknown = parseJsonOrNull(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString());
+  if (!isObject(claims)) return {};
+  const isOwn = claims['iss'] === issuer && claims['sub'] === subject;
+  return isOwn && (claims['azp'] ?? claims['client_id']) === clientId ? claims : {};
 }
 
 /** Entra leaves the groups out if there are more than 200, and only says where to get them. */

@@ -6,6 +6,7 @@ import { ORIGIN, OWNER, ssoDashboard, textOf, valueIn } from '../../../testing/s
 import { PERSON_KIND, SESSION_KINDS } from '../record.ts';
 import { PROVIDER_SESSION_MS } from '../sessions.ts';
 import { ssoLogin } from './login.ts';
+import { checkProvider } from './protocol.ts';
 
 test('a group gives its role, and a login alone gives none', async (t) => {
   const { logIn, personOf, provider, names, deps } = await ssoDashboard(t);
@@ -134,4 +135,16 @@ test('an earlier version reads the people, and none of the provider’s sessions
   await earlier.close();
   assert.partialDeepStrictEqual(lists[0], [{ value: { schema: 'idunn.page-person/v1', name: 'ada', passkeys: [] } }]);
   assert.equal(lists.flat().length, 1);
+});
+
+test('the secret is sent in the one way that the provider allows for this client', async (t) => {
+  const { logIn, provider } = await ssoDashboard(t);
+  const client = { ...provider, secret: provider.clientSecret, origin: ORIGIN };
+  for (const method of ['basic', 'body'] as const) {
+    provider.methods.clear();
+    provider.methods.add(method);
+    assert.equal(textOf(await checkProvider(client)), 'ok');
+    assert.match(textOf(await checkProvider({ ...client, secret: 'wrong' })), /check of the client failed/);
+    assert.equal(textOf(await logIn('ada')), 'ok');
+  }
 });

@@ -6,7 +6,7 @@ import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import * as oidc from 'openid-client';
 import { CALLBACK_PATH, type ProviderRecord } from '../record.ts';
 import type { ProviderLogin } from './admission.ts';
-import { areGroupsElsewhere, groupsIn, nameIn, type ProviderClaims } from './claims.ts';
+import { areGroupsElsewhere, claimsOfAccessToken, groupsIn, nameIn, type ProviderClaims } from './claims.ts';
 
 const TIMEOUT_SECONDS = 10;
 const DISCOVERY_PATH = '/.well-known/openid-configuration';
@@ -29,13 +29,35 @@ const failed = (error: unknown): Outcome<never> =>
 /** Reads the provider's metadata anew. Idunn keeps none, so a provider that was down leaves nothing to repair. */
 async function discover({ issuer, clientId, secret }: SsoClient): Promise<oidc.Configuration> {
   const url = new URL(withoutSlash(issuer) + DISCOVERY_PATH);
-  const authenticate: oidc.ClientAuth = (server, ...rest) => {
-    // Providers disagree on how to decode the Basic header, so Idunn prefers the body.
-    const takesBody = server.token_endpoint_auth_methods_supported?.includes('client_secret_post');
-    (takesBody ? oidc.ClientSecretPost : oidc.ClientSecretBasic)(secret)(server, ...rest);
-  };
   const execute = url.protocol === 'http:' ? [oidc.allowInsecureRequests] : [];
-  return oidc.discovery(url, clientId, undefined, authenticate, { timeout: TIMEOUT_SECONDS, execute });
+  return oidc.discovery(url, clientId, undefined, oidc.ClientSecretBasic(secret), {
+    timeout: TIMEOUT_SECONDS,
+    execute,
+  });
+}
+
+/**
+ * Calls the token endpoint with the method of authentication that works. A provider lists the methods of all its
+ * clients, and may allow each only one. It checks the client before the code, so a refused call does not spend that.
+ */
+async function asClient<T>(
+  withBasic: oidc.Configuration,
+  { issuer, clientId, secret }: SsoClient,
+  call: (configuration: oidc.Configuration) => Promise<T>,
+): Promise<T> {
+  const server = withBasic.serverMetadata();
+  if (!server.token_endpoint_auth_methods_supported?.includes('client_secret_post')) return call(withBasic);
+  // Providers disagree on how to decode the Basic header, so the body comes first.
+  const withBody = new oidc.Configuration(server, clientId, undefined, oidc.ClientSecretPost(secret));
+  withBody.timeout = TIMEOUT_SECONDS;
+  if (issuer.startsWith('http:')) oidc.allowInsecureRequests(withBody);
+  try {
+    return await call(withBody);
+  } catch (first) {
+    if (!isClientRefused(first)) throw first;
+    // If both are refused, the first answer says more. That to Basic is often only a challenge.
+    return call(withBasic).catch((second: unknown) => Promise.reject(isClientRefused(second) ? first : second));
+  }
 }
 
 async function connect(client: SsoClient): Promise<oidc.Configuration> {
@@ -71,7 +93,8 @@ export async function checkProvider(typed: SsoClient): Promise<Outcome<string>> 
   }
   // A provider checks the client before the code, so a made-up code shows whether it accepts the secret.
   const grant = { code: 'idunn-check', redirect_uri: typed.origin + CALLBACK_PATH, code_verifier: 'x'.repeat(43) };
-  const error = await oidc.genericGrantRequest(configuration, 'authorization_code', grant).catch((why: unknown) => why);
+  const redeem = (one: oidc.Configuration) => oidc.genericGrantRequest(one, 'authorization_code', grant);
+  const error = await asClient(configuration, { ...typed, issuer }, redeem).catch((why: unknown) => why);
   if (isOutage(error)) {
     const reason = `Idunn could not try the secret: ${causeOf(error)}.`;
     return unusable(reason, 'Try again when the provider is back. Nothing was saved.');
@@ -123,14 +146,15 @@ export async function finishLogin(client: LoginClient, request: SsoLoginRequest)
   }
   try {
     const configuration = await connect(client);
-    const tokens = await oidc.authorizationCodeGrant(configuration, url, checks);
+    const tokens = await asClient(configuration, client, (one) => oidc.authorizationCodeGrant(one, url, checks));
     const idToken = tokens.claims();
     if (idToken === undefined) return failed('the provider sent no ID token');
     const readUserInfo = async (): Promise<ProviderClaims> =>
       configuration.serverMetadata().userinfo_endpoint === undefined
         ? {}
         : oidc.fetchUserInfo(configuration, tokens.access_token, idToken.sub);
-    return ok({ subject: idToken.sub, ...(await readPerson(idToken, readUserInfo, client.groupsClaim)) });
+    const accessToken = claimsOfAccessToken(tokens.access_token, { ...client, subject: idToken.sub });
+    return ok({ subject: idToken.sub, ...(await readPerson(idToken, accessToken, readUserInfo, client.groupsClaim)) });
   } catch (error) {
     return failed(error);
   }
@@ -139,6 +163,7 @@ export async function finishLogin(client: LoginClient, request: SsoLoginRequest)
 /** Asks the userinfo endpoint only for what the ID token lacks. */
 async function readPerson(
   idToken: ProviderClaims,
+  accessToken: ProviderClaims,
   readUserInfo: () => Promise<ProviderClaims>,
   claim: string,
 ): Promise<Omit<ProviderLogin, 'subject'>> {
@@ -151,7 +176,7 @@ async function readPerson(
     because ??= causeOf(error);
   }
   const name = nameIn(idToken) ?? nameIn(userInfo) ?? 'person';
-  const value = groupsIn(idToken, claim) ?? groupsIn(userInfo, claim);
+  const value = groupsIn(idToken, claim) ?? groupsIn(userInfo, claim) ?? groupsIn(accessToken, claim);
   if (value === null && because !== null) return { name, groups: { kind: 'unknown', because } };
   return { name, groups: { kind: 'seen', value: value ?? [] } };
 }
