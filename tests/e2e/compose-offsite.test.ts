@@ -46,6 +46,12 @@ test('a project that fills 60 % of its disk comes back from the bucket, with its
     assert.notEqual(code, 0, out);
     return err + out;
   }
+  // After a restore without code, the data belongs to another commit than the one that a new server deploys.
+  const earlier = hostFile('earlier.tar.gz');
+  await old.must('backup', 'guestbook', '--to', earlier);
+  await old.commit({ 'web/NOTES': 'a later commit' });
+  await old.must('up', 'guestbook');
+  await old.must('restore', 'guestbook', '--from', earlier);
   const [root, key] = [await old.stateRoot(), hostFile('offsite.key')];
   const [photos, access] = [join(root, 'data/volumes/entries/photos'), [hostFile('bucket'), '--key', key]];
   await addAwkwardFiles(photos, { isExact: true });

@@ -84,9 +84,15 @@ export interface HostBackups {
   discard(transaction: string): Promise<void>;
 }
 
+/** The build that a restore on a new server deploys. After a restore without code, the data belongs to another. */
+export interface LiveBuild {
+  readonly release: Digest;
+  readonly commit: string;
+}
+
 /** Copies a state as `take` does, and lets `use` read the copy. `BackupDriver.withCopy` has the details. */
 export type WithStateCopy = <T>(
-  request: HostBackupRequest,
+  request: HostBackupRequest & { readonly live?: LiveBuild | undefined },
   signal: AbortSignal,
   use: CopyReader<T>,
 ) => Promise<Outcome<T>>;

@@ -122,13 +122,13 @@ export function openProjectData(
     discard: async (transaction) => packLater(transaction),
   });
 
-  const withCopy: WithStateCopy = ({ release, ...request }, signal, use) =>
+  const withCopy: WithStateCopy = ({ release, live, ...request }, signal, use) =>
     withCopyFrom(storeOf(release))(request, signal, async (directory, facts, stop) => {
+      if (live === undefined) return use(directory, facts, stop);
       const { driver, context } = await load();
-      if (!(await driver.hasBuiltImages(context, release)) && !stop.aborted)
+      if (!(await driver.hasBuiltImages(context, live.release)) && !stop.aborted)
         await Promise.race([keepImages().catch(report), once(stop, 'abort')]);
-      const copy = { release, revision: facts.revision, directory };
-      return driver.withBuiltImages(context, copy, (paths) => use(directory, facts, stop, paths));
+      return driver.withBuiltImages(context, { ...live, directory }, (paths) => use(directory, facts, stop, paths));
     });
 
   return {

@@ -25,6 +25,7 @@ import type { DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import { backupOfServer, onlyDataIn, snapshotParts } from '../../core/fleet/apps.ts';
 import { readDataRecords, readRecord, readServicePlan } from '../../core/records.ts';
+import { builtLast } from '../../deploy/verify/dossier.ts';
 import { asRefused, notAttached, whyMachineRefuses } from '../../hosts/machines/refusals.ts';
 import { isCovered } from '../offsite/settings.ts';
 import { gapsOf } from './gaps.ts';
@@ -199,13 +200,15 @@ export class BackupKeeper {
   }
 
   /** Lets `use` read a consistent copy of one service of this machine. It leaves no file and no history. */
-  withCopy<T>(target: string, occasion: Occasion, signal: AbortSignal, use: CopyReader<T>): Promise<Outcome<T>> {
+  async withCopy<T>(target: string, occasion: Occasion, signal: AbortSignal, use: CopyReader<T>): Promise<Outcome<T>> {
+    const built = await builtLast(this.#context.store, target);
+    const live = built === null ? undefined : { release: built.release, commit: built.plan.source.commit };
     const order = { target, kind: 'scheduled', by: IDUNN } as const;
     return this.request(order, signal, this.settingsOf(target), occasion, async (request, backups) => {
       const { withCopy, backups: own } = this.#drivers.hosts.local;
       if (withCopy === undefined || backups !== own)
         return refused(refusal('backup-failed', `The data of ${target} is not on this machine yet.`));
-      return withCopy(request, signal, async (...copy) => {
+      return withCopy({ ...request, live }, signal, async (...copy) => {
         const goneMeanwhile = await this.#engine?.whyStateGone(target, request.state);
         return goneMeanwhile ? refused(goneMeanwhile) : use(...copy);
       });

@@ -3,7 +3,6 @@
 import { readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { commitOfVersion } from '@idunn/config';
 import { type Digest, messageOf, type Outcome, parseJsonOrNull } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { SNAPSHOT_IMAGES } from '@idunn/stores';
@@ -26,19 +25,19 @@ const listSchema = z.object({
 });
 
 interface CopyOfData {
-  /** The release that the data belongs to, and its code version. */
-  readonly release: Digest | undefined;
-  readonly revision: string;
+  /** The release that a restore on a new server deploys, and its commit. */
+  readonly release: Digest;
+  readonly commit: string;
   readonly directory: string;
 }
 
-async function builtImages(context: ComposeContext, release: Digest | undefined): Promise<[string, ImageEntry][]> {
-  const images = (release && (await readImageList(context, release))) ?? {};
+async function builtImages(context: ComposeContext, release: Digest): Promise<[string, ImageEntry][]> {
+  const images = (await readImageList(context, release)) ?? {};
   return Object.entries(images).filter(([, { name }]) => name === null);
 }
 
 /** Whether the store has all built images of a release. Just after a deployment it may still be copying them. */
-export async function hasBuiltImages(context: ComposeContext, release: Digest | undefined): Promise<boolean> {
+export async function hasBuiltImages(context: ComposeContext, release: Digest): Promise<boolean> {
   const store = new ImageStore(imagePlaces(context).store);
   return (await builtImages(context, release)).every(([, { id }]) => store.has(id));
 }
@@ -46,7 +45,7 @@ export async function hasBuiltImages(context: ComposeContext, release: Digest | 
 /** Adds the built images to a copy while `use` reads it. `use` gets their paths, which lead through a link. */
 export async function withBuiltImages<T>(
   context: ComposeContext,
-  { release, revision, directory }: CopyOfData,
+  { release, commit, directory }: CopyOfData,
   use: (paths: readonly string[]) => Promise<T>,
 ): Promise<T> {
   const [folder, { store }] = [join(directory, SNAPSHOT_IMAGES), imagePlaces(context)];
@@ -55,7 +54,7 @@ export async function withBuiltImages<T>(
   await removeTree(folder);
   await makeDirectory(folder);
   try {
-    const list = { commit: commitOfVersion(revision), architecture: process.arch, images: Object.fromEntries(built) };
+    const list = { commit, architecture: process.arch, images: Object.fromEntries(built) };
     await writeFile(join(folder, LIST), `${JSON.stringify(list, null, 2)}\n`);
     await symlink(store, join(folder, STORE));
     const files = new Set(built.flatMap(([, { id }]) => new ImageStore(store).filesOf(id)));
