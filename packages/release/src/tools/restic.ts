@@ -8,8 +8,8 @@ import { removeTree } from '../adapters/files.ts';
 import { createLanes } from '../service/work.ts';
 
 const VERSION = '0.18.1';
-/** Releases of one series have the same options, exit codes and locks. */
-const SERIES = /^restic 0\.18\./;
+/** The series whose options, exit codes and locks Idunn knows. */
+const SERIES = /^restic 0\.(?:18|19|20)\./;
 /** Only the package for x64 is pinned by its hash. On Arm, the channel's index gives the hash. */
 const PACKAGE = {
   name: 'restic',
@@ -23,7 +23,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 const inTurn = createLanes();
 
-/** Returns the path of restic. Unless the machine has one of the pinned series, it is installed into `directory`. */
+/** Returns the path of restic. The machine's own comes first, because it may be newer. Otherwise it is installed. */
 export function provideRestic(
   directory: string,
   environment: Environment,
@@ -31,9 +31,9 @@ export function provideRestic(
 ): Promise<Outcome<string>> {
   const program = join(directory, `restic-${VERSION}`);
   return inTurn(directory, async () => {
-    if (existsSync(program)) return ok(program);
     const own = await ownRestic(environment);
     if (own !== null) return ok(own);
+    if (existsSync(program)) return ok(program);
 
     const work = join(directory, 'install');
     await removeTree(work);
@@ -42,7 +42,7 @@ export function provideRestic(
       const { openInstaller } = await import('./installer.ts');
       const installed = await (await openInstaller(work, environment, signal)).installProgram(PACKAGE);
       if (installed.ok) return await rename(installed.value, program).then(() => ok(program));
-      const remedy = 'Try again, or install restic 0.18 yourself, where the daemon finds it on its PATH.';
+      const remedy = 'Try again, or install restic 0.20 yourself, where the daemon finds it on its PATH.';
       return refused({ ...installed.refusal, remedy });
     } finally {
       await removeTree(work);

@@ -1,5 +1,5 @@
 // Sets up off-site backups, or changes their destination, key or format.
-import { stat } from 'node:fs/promises';
+import { rm, stat } from 'node:fs/promises';
 import { join, normalize } from 'node:path';
 import type { OffsiteInitRequest } from '@idunn/client';
 import { type OffsiteSettings, placeKindOf } from '@idunn/config';
@@ -13,7 +13,7 @@ import { foreignPlaces } from '../records-tool/content.ts';
 import { encrypterFor } from './age.ts';
 import { OffsiteBucket } from './bucket.ts';
 import { ownFolders } from './folders.ts';
-import { openRepository, passwordFile, readPassword, resticHome } from './restic/open.ts';
+import { inventoryFile, openRepository, passwordFile, readPassword, resticHome } from './restic/open.ts';
 import { placeSettings } from './settings.ts';
 
 type Credentials = NonNullable<OffsiteInitRequest['credentials']> | null;
@@ -73,7 +73,9 @@ export async function init(context: DaemonContext, request: OffsiteInitRequest):
     if (written.kind !== 'durable') return refused(refusal('files-unusable', `${file}: ${written.because}`));
   }
   const written = await change.value.write();
-  return written.ok ? ok([...notes, ...(await sameDiskNote(url.value, state))]) : written;
+  if (!written.ok) return written;
+  if (url.value !== present?.bucket) await rm(inventoryFile(state), { force: true });
+  return ok([...notes, ...(await sameDiskNote(url.value, state)), ...versionsNote(url.value)]);
 }
 
 /** A new format brings its schedule, unless the operator has chosen one. */
@@ -159,4 +161,12 @@ async function chooseFormat(
 async function sameDiskNote(url: string, state: string): Promise<string[]> {
   const isSame = placeKindOf(url) === 'folder' && (await stat(url)).dev === (await stat(state)).dev;
   return isSame ? [`${url} is on the same disk as Idunn, so the loss of that disk takes the backups too.`] : [];
+}
+
+/** Every bucket of Backblaze B2 is versioned, and a deletion through S3 only hides a file. */
+function versionsNote(url: string): string[] {
+  const note =
+    'Backblaze B2 keeps and bills the backups that Idunn deletes. ' +
+    'In the bucket’s Lifecycle Settings, choose “Keep only the last version of the file”.';
+  return URL.parse(url)?.hostname.endsWith('.backblazeb2.com') ? [note] : [];
 }

@@ -12,6 +12,9 @@ export const keepLastOf = (format: OffsiteSettings['format'] = 'age'): number =>
 /** If this machine's clock and the bucket's differ by more than this, one of them is wrong. */
 const SKEW_MS = 3_600_000;
 
+/** What age adds to a file: at least the header and nonce for one recipient, and a tag for each chunk. */
+const AGE = { headerBytes: 184, tagBytes: 16, chunkBytes: 65_536 } as const;
+
 const OBJECT = /^([\w-]+\/[\w-]+)\/(([\w.-]+)_(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3}Z)_[a-z]+\.tar\.gz)$/;
 const ENDING = /\.(?:age|restic-([0-9a-f]{64})-(\d{1,15}))$/;
 
@@ -84,6 +87,11 @@ function retained(backups: readonly Dated[], keepDays: number, keepLast: number)
   }
   return names;
 }
+
+/** Whether an object of the format age is too small for the backup that it was made from. */
+export const isCutShort = (stored: StoredBackup, { bytes }: { readonly bytes: number }): boolean =>
+  stored.snapshot === undefined &&
+  stored.bytes < AGE.headerBytes + bytes + AGE.tagBytes * Math.ceil(bytes / AGE.chunkBytes);
 
 /**
  * The backups that the bucket lacks and would retain, oldest first. The fleet's backups come first, because a target's

@@ -4,7 +4,7 @@ import type { OffsiteSettings } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refused } from '@idunn/kernel';
 import type { OffsiteBucket } from './bucket.ts';
 import type { Folders } from './folders.ts';
-import { keepLastOf, objectOf, toDelete, toUpload, whyClockBehind } from './layout.ts';
+import { isCutShort, keepLastOf, objectOf, toDelete, toUpload, whyClockBehind } from './layout.ts';
 import type { LocalBackup } from './local.ts';
 
 export interface UploadRound {
@@ -41,8 +41,11 @@ export async function uploadRound({
   const keepLast = keepLastOf(settings.format);
   const before = await bucket.list(folders.fleet);
   if (!before.ok) return before;
-  saw(before.value);
-  const waiting = toUpload(local, before.value, folders.source, keepDays, nowMs, keepLast);
+  const isWhole = (stored: StoredBackup): boolean =>
+    stored.source !== folders.source || !local.some((one) => one.name === stored.name && isCutShort(stored, one));
+  const whole = before.value.filter(isWhole);
+  saw(whole);
+  const waiting = toUpload(local, whole, folders.source, keepDays, nowMs, keepLast);
   let fault: Refusal | null = null;
   for (const backup of waiting) {
     const object = objectOf(folders.source, backup.name);

@@ -9,6 +9,7 @@ import { fileNameOf } from '@idunn/stores';
 import { objectOf, storedAs } from './layout.ts';
 import type { LocalBackup } from './local.ts';
 import type { StoredMarker } from './markers.ts';
+import type { CopyRound } from './restic/copies.ts';
 import { type UploadRound, uploadRound } from './round.ts';
 import { AFTER_DEPLOYMENT_MS, OffsiteUploader, OVERDUE_MS, RETRY_MS, WAITING_LIMIT } from './uploader.ts';
 
@@ -38,6 +39,9 @@ function bench(settings: OffsiteSettings = SETTINGS) {
     hasServed: true,
     copies: 0,
     copyFault: null as Refusal | null,
+    copyRounds: [] as CopyRound[],
+    hasLost: false,
+    hasOpenIncident: false,
     prunings: 0,
     pruningsForRoom: 0,
     isFleetUnchanged: false,
@@ -55,7 +59,7 @@ function bench(settings: OffsiteSettings = SETTINGS) {
     list: async () => (world.store === 'away' ? AWAY : ok([...world.stored])),
     async upload(_file, object) {
       if (world.store === 'hangs') await new Promise(() => {});
-      const stored = storedAs(object, 1) ?? assert.fail();
+      const stored = storedAs(object, 201) ?? assert.fail();
       return stored.subject === world.refuses ? AWAY : ok(`key ${world.stored.push(stored)}`);
     },
     async remove(old) {
@@ -81,13 +85,16 @@ function bench(settings: OffsiteSettings = SETTINGS) {
       },
       prepare: async () => FOLDERS,
       restic: {
-        async copy() {
+        async copy(_, round) {
           world.copies += 1;
-          return world.copyFault === null ? { count: 1, faults: [] } : { count: 0, faults: [world.copyFault] };
+          world.copyRounds.push(round);
+          const { copyFault, hasLost } = world;
+          return copyFault === null ? { count: 1, faults: [], hasLost } : { count: 0, faults: [copyFault] };
         },
         prune: async (_, cause) => ok((world[cause === 'daily' ? 'prunings' : 'pruningsForRoom'] += 1)),
       },
       upload: (_, round) => uploadRound({ ...round, bucket, settings, folders: FOLDERS }),
+      hasOpenIncident: () => world.hasOpenIncident,
       lastDrill: () => world.drill,
       report: (causes, unsure) => Object.assign(world, { causes: [...causes.keys()], isUnsure: unsure !== undefined }),
       clock: time.clock,
@@ -292,4 +299,45 @@ test('while uploads fail, restic prunes hourly, unless the bucket does not answe
   world.store = 'away';
   await pass(150 * MINUTE_MS);
   assert.equal(world.pruningsForRoom, 3);
+});
+
+test('an unchanged fleet is backed up again once the repository has lost files', async () => {
+  const { world, start, pass, subjects } = bench(HOURLY);
+  world.isFleetUnchanged = true;
+  const uploader = start();
+  await pass(MINUTE_MS);
+  await uploader.run(true);
+  assert.equal(subjects().length, 1);
+  world.hasLost = true;
+  await uploader.run(true);
+  assert.equal(subjects().length, 2);
+});
+
+test('a round that may close the incident asks for every service, also in a new daemon', async () => {
+  const { world, start, pass } = bench(HOURLY);
+  const asksForAll = (): boolean[] => world.copyRounds.splice(0).map((one) => one.failedSinceMs !== undefined);
+  const uploader = start();
+  await pass(MINUTE_MS);
+  world.copyFault = refusal('offsite-failed', 'restic failed.');
+  await uploader.run(true);
+  world.copyFault = null;
+  await pass(MINUTE_MS);
+  await uploader.run(false);
+  assert.deepEqual(asksForAll(), [false, false, true, false]);
+
+  await uploader.stop();
+  world.hasOpenIncident = true;
+  start();
+  await pass(0);
+  assert.deepEqual(asksForAll(), [true]);
+});
+
+test('an object of the format age that is cut short is uploaded again', async () => {
+  const { world, start, pass } = bench();
+  const uploader = start();
+  await pass(MINUTE_MS);
+  const [whole = assert.fail()] = world.stored;
+  world.stored = [{ ...whole, bytes: whole.bytes - 1 }];
+  await uploader.run(false);
+  assert.deepEqual(world.stored.at(-1), whole);
 });

@@ -47,6 +47,8 @@ export interface UploaderDeps {
   readonly fleetUnchanged?: (found: { readonly name: string; readonly at: string }) => void;
   /** The marker of the last drill: a restore of the whole fleet elsewhere, during which this machine kept serving. */
   readonly lastDrill?: () => StoredMarker | undefined;
+  /** Whether an earlier daemon has left `offsite-failed` open. */
+  readonly hasOpenIncident?: () => boolean;
   readonly report: (causes: ReadonlyMap<IncidentCode, string>, unsure?: ReadonlySet<IncidentCode>) => void;
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly timers: Timers;
@@ -72,7 +74,7 @@ export class OffsiteUploader {
   #dueMs = 0;
   /** Initially true, because the previous daemon may have stopped just after a deployment. */
   #isDeployed = true;
-  /** The last backup of the fleet failed. */
+  /** The last backup of the fleet failed, or the bucket may have lost a part of it. */
   #isFleetOwed = false;
   /** When the fleet was last found to equal its newest backup. */
   #fleetUnchangedMs = Number.NEGATIVE_INFINITY;
@@ -199,7 +201,11 @@ export class OffsiteUploader {
     const { source } = await prepare();
 
     const restic = settings.format === 'restic' ? this.#deps.restic : undefined;
-    const copied = await restic?.copy(settings, { isForced: withFleet, signal });
+    // The incident must stay open until every service is there, and not only those that are due by the schedule.
+    const hasFailed = this.#hasTried ? this.#failure !== null : this.#deps.hasOpenIncident?.() === true;
+    const failedSinceMs = hasFailed ? (this.#behindSinceMs ?? undefined) : undefined;
+    const copied = await restic?.copy(settings, { isForced: withFleet, failedSinceMs, signal });
+    if (copied?.hasLost === true) this.#isFleetOwed = true;
     const faults: Refusal[] = [...(copied?.faults ?? [])];
     // The bindings, secrets and commits that go with the copied data must be in the bucket too.
     const hasCopied = (copied?.count ?? 0) > 0;
@@ -207,9 +213,9 @@ export class OffsiteUploader {
     const hasServed = await local.hasServed();
     const isDue =
       withFleet || hasCopied || this.#isFleetOwed || this.#fleetDueMs(settings, listed.backups) <= clock.wallMs();
-    const current = hasCopied ? await this.#currentFleetBackup(listed.backups) : null;
+    const current = hasCopied && !this.#isFleetOwed ? await this.#currentFleetBackup(listed.backups) : null;
     if (current !== null) {
-      [this.#fleetUnchangedMs, this.#isDeployed, this.#isFleetOwed] = [clock.wallMs(), false, false];
+      [this.#fleetUnchangedMs, this.#isDeployed] = [clock.wallMs(), false];
       this.#deps.fleetUnchanged?.({ name: current.name, at: new Date(this.#fleetUnchangedMs).toISOString() });
     } else if (hasServed && isDue) {
       this.#isDeployed = false;

@@ -36,7 +36,7 @@ export type TryOffsiteCopy = (
 export function wireOffsite(
   context: DaemonContext,
   { keeper, hosts, source, look, prune, whenReady, watch, lastSeen, isRestoredElsewhere }: OffsiteDeps,
-  engine: Pick<EngineApi, 'reportBackups'>,
+  engine: Pick<EngineApi, 'reportBackups' | 'incidents'>,
 ): { readonly parts: OffsiteParts; readonly uploader: OffsiteUploader; readonly tryCopy: TryOffsiteCopy } {
   const { fleet, machine, directories } = context;
   const local = new LocalBackups(context, keeper, source, hosts.local.backups);
@@ -80,6 +80,7 @@ export function wireOffsite(
     listed: (backups) => void lastSeen.update({ backups }),
     fleetUnchanged: (unchangedFleet) => void lastSeen.update({ unchangedFleet }),
     lastDrill: () => lastSeen.read().lastDrill,
+    hasOpenIncident: () => engine.incidents().some(({ code }) => code === 'offsite-failed'),
     report: (causes, unsure) => engine.reportBackups(WHOLE_FLEET, causes, unsure),
     clock: machine.clock,
     timers: machine.timers,

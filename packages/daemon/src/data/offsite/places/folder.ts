@@ -40,6 +40,7 @@ export function folderPlace(root: string): OffsitePlace {
   return {
     create: () => attempt(() => mkdir(join(root, REPOSITORIES), { recursive: true, mode: 0o700 })),
     find: (pattern) => ifMounted(() => find(pattern)),
+    repositoryFiles: (repository) => ifMounted(() => find(`${repository}/{data/*,index,snapshots}/*`)),
     upload: (key, content) => ifMounted(() => upload(key, content)),
     download: (key) =>
       readFile(join(root, key)).then(

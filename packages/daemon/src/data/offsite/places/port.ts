@@ -31,6 +31,8 @@ export interface OffsitePlace {
   create(): Promise<Outcome<unknown>>;
   /** Lists the files that match a path, in which `*` stands for a part of one name. It may list more. */
   find(pattern: string): Promise<Outcome<readonly PlacedFile[]>>;
+  /** Lists the packs, indexes and snapshots of a restic repository, with few requests. It may list more. */
+  repositoryFiles(repository: string): Promise<Outcome<readonly PlacedFile[]>>;
   /** The file appears whole or not at all. */
   upload(key: string, content: AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<Outcome<unknown>>;
   download(key: string): Promise<Evidence<AsyncIterable<Uint8Array> | Readable>>;

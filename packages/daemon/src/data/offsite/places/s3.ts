@@ -16,6 +16,7 @@ export async function openS3({ credentials: given, ...rest }: PlaceSettings): Pr
   return ok({
     create: async () => ok(null),
     find: (pattern) => bucket.objects(pattern.split('*')[0] ?? ''),
+    repositoryFiles: (repository) => bucket.objects(`${repository}/`),
     upload: (key, content, signal) => bucket.upload(key, content, signal),
     download: (key) => bucket.download(key),
     remove: (keys) => bucket.remove(keys),

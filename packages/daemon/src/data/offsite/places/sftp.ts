@@ -6,10 +6,13 @@ import { Readable } from 'node:stream';
 import { type Outcome, ok, refusal, refused, seen, systemClock, unknown } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { runToEnd } from '@idunn/kernel/programs';
-import { type OffsitePlace, type PlaceSettings, REPOSITORIES } from './port.ts';
+import { type OffsitePlace, type PlacedFile, type PlaceSettings, REPOSITORIES } from './port.ts';
 import { filesIn, parseSftpUrl, type SftpAddress } from './sftp-text.ts';
 
 const LIMITS = { limitMs: 300_000, limitBytes: 64 * 1_048_576 };
+/** restic files each pack under the first byte of its name. */
+const PACK_FOLDERS = Array.from({ length: 256 }, (_, byte) => `data/${byte.toString(16).padStart(2, '0')}`);
+const REPOSITORY_FOLDERS = [...PACK_FOLDERS, 'index', 'snapshots'];
 /** Where OpenSSH's client is looked for. */
 const SSH_PATH = '/usr/local/bin:/usr/bin:/bin';
 /** The server's name in the session's ssh configuration. */
@@ -47,12 +50,16 @@ export async function openSftp({ url, credentials, knownHosts }: PlaceSettings):
   const inPlace = (...commands: readonly string[]): Promise<Outcome<string>> =>
     run([`cd ${quoted(path)}`, `cd ${REPOSITORIES}`, 'cd ..', ...commands]);
 
+  async function list(paths: readonly string[]): Promise<Outcome<readonly PlacedFile[]>> {
+    const listed = await inPlace(...paths.map((one) => `-ls -ln ${one}`));
+    return listed.ok ? ok(filesIn(listed.value, systemClock().wallMs())) : listed;
+  }
+
   return ok({
     create: () => run([...making(join(path, REPOSITORIES)), `cd ${quoted(join(path, REPOSITORIES))}`]),
-    async find(pattern) {
-      const listed = await inPlace(`-ls -ln ${pattern}`);
-      return listed.ok ? ok(filesIn(listed.value, systemClock().wallMs())) : listed;
-    },
+    find: (pattern) => list([pattern]),
+    // With a pattern, `sftp` would ask for each file by itself.
+    repositoryFiles: (repository) => list(REPOSITORY_FOLDERS.map((folder) => `${repository}/${folder}/`)),
     async upload(name, content) {
       const draft = join(dirname(name), `.${basename(name)}`);
       await writeFile(transferred, content);

@@ -9,23 +9,36 @@ import type { DaemonContext } from '../../../core/context.ts';
 import { OffsiteBucket } from '../bucket.ts';
 import { type Folders, ownFolders } from '../folders.ts';
 import { snapshotObjectOf } from '../layout.ts';
+import { REPOSITORIES } from '../places/port.ts';
 import type { UploadRound } from '../round.ts';
 import { placeSettings } from '../settings.ts';
 import { unzipped } from './content.ts';
-import { openRepository, readPassword, resticHome } from './open.ts';
+import { RepositoryInventory } from './inventory.ts';
+import { inventoryFile, openRepository, readPassword, resticHome } from './open.ts';
 import type { ResticRepository, SnapshotSource } from './repository.ts';
 import { type PruneCause, toForget } from './schedule.ts';
 
 /** restic must write a lock and an index before it can delete anything. This file keeps room for them. */
 const RESERVE = { name: 'room-for-pruning', bytes: 16 * 1_048_576 } as const;
 
+const LOST_FILES =
+  'files of the restic repository are gone or cut short; what the services still have is uploaded again';
+
 export class ResticBackups {
   readonly folders: Folders;
   readonly repository: ResticRepository;
   readonly #bucket: OffsiteBucket;
+  readonly inventory: RepositoryInventory;
   #listed: readonly StoredBackup[] = [];
+  #hasDeleted = false;
 
-  private constructor(bucket: OffsiteBucket, repository: ResticRepository, folders: Folders) {
+  private constructor(
+    bucket: OffsiteBucket,
+    repository: ResticRepository,
+    folders: Folders,
+    inventory: RepositoryInventory,
+  ) {
+    this.inventory = inventory;
     this.#bucket = bucket;
     this.repository = repository;
     this.folders = folders;
@@ -46,7 +59,17 @@ export class ResticBackups {
     const order = { source: folders.source, home: resticHome(state), password: password.value, environment };
     async function withRepository(bucket: OffsiteBucket): Promise<Outcome<T>> {
       const repository = await openRepository(bucket, order, signal);
-      return repository.ok ? work(new ResticBackups(bucket, repository.value, folders)) : repository;
+      if (!repository.ok) return repository;
+      const inventory = new RepositoryInventory({
+        file: inventoryFile(state),
+        list: () => bucket.place.repositoryFiles(`${REPOSITORIES}/${folders.source}`),
+        repair: () => repository.value.repairIndex(signal),
+      });
+      const backups = new ResticBackups(bucket, repository.value, folders, inventory);
+      const outcome = await work(backups);
+      if (inventory.hasLost) context.log.warn({ part: 'offsite' }, LOST_FILES);
+      if (!signal.aborted) await inventory.save({ hasDeleted: backups.#hasDeleted });
+      return outcome;
     }
     return OffsiteBucket.use(placeSettings(context.machine, state, settings), withRepository, signal);
   }
@@ -64,6 +87,8 @@ export class ResticBackups {
     source: SnapshotSource,
     signal: AbortSignal,
   ): Promise<Outcome<string>> {
+    const checked = await this.inventory.check();
+    if (!checked.ok) return checked;
     const last = this.#listed.find(({ subject, snapshot }) => subject === backup.subject && snapshot !== undefined);
     const snapshot = await this.repository.backUp({ ...backup, expectedBytes: last?.bytes }, source, signal);
     if (!snapshot.ok) return snapshot;
@@ -96,6 +121,9 @@ export class ResticBackups {
     const old = toForget(snapshots.value, stored.value);
     if (old.length === 0 && cause !== 'full') return cause === 'daily' ? this.#keepRoom(signal) : ok(null);
     const freed = await this.#bucket.place.remove([this.#reserve]);
+    // A full destination may have no room for a repair. The inventory then stays, and the next backup repairs.
+    if (freed.ok) await this.inventory.check();
+    this.#hasDeleted = true;
     const pruned = freed.ok ? await this.repository.forget(old, cause !== 'daily', signal) : freed;
     await this.#keepRoom(signal);
     return pruned;

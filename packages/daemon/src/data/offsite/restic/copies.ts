@@ -21,11 +21,15 @@ export interface ServiceCopyDeps {
 export interface CopyRound {
   /** Copy every service, also those that are not due. */
   readonly isForced: boolean;
+  /** When uploads began to fail. A service without a snapshot since then is due. */
+  readonly failedSinceMs?: number | undefined;
   readonly signal: AbortSignal;
 }
 
 export interface CopiedServices {
   readonly count: number;
+  /** The repository has lost files, so none of its earlier snapshots may stand in for a new one. */
+  readonly hasLost?: boolean;
   readonly faults: readonly Refusal[];
 }
 
@@ -34,7 +38,7 @@ export async function copyServices(
   deps: ServiceCopyDeps,
   backups: ResticBackups,
   stored: readonly StoredBackup[],
-  { isForced, signal }: CopyRound,
+  { isForced, failedSinceMs, signal }: CopyRound,
 ): Promise<CopiedServices> {
   const { context, keeper, whenReady, isRestoredElsewhere } = deps;
   const { fleet, targets } = context.fleet.last;
@@ -46,7 +50,7 @@ export async function copyServices(
     const { schedule } = fleet.offsite;
     const members = [target, ...snapshotParts(fleet, target).filter((part) => isCopiedByRestic(fleet, part))];
     const nowMs = context.machine.clock.wallMs();
-    if (!isForced && !members.some((member) => isDue(member, stored, schedule, nowMs))) continue;
+    if (!isForced && !members.some((member) => isDue(member, stored, { schedule, nowMs, failedSinceMs }))) continue;
     const outcomes = await whenReady(target, signal, () => copyApp(deps, backups, target, members.slice(1), signal));
     count += outcomes.filter((outcome) => outcome.ok).length;
     for (const outcome of outcomes) {
@@ -57,7 +61,7 @@ export async function copyServices(
     }
     if (faults.length > 0 && !(await backups.list()).ok) break;
   }
-  return { count, faults };
+  return { count, faults, hasLost: backups.inventory.hasLost };
 }
 
 /** Copies an app's queue servers and then the app, in the order and with the one time of `BackupKeeper.take`. */

@@ -9,6 +9,8 @@ import { ResticRepository } from './repository.ts';
 /** The name begins with a dot, so that the fleet's backup leaves this directory out. */
 export const resticHome = (directory: string): string => join(directory, '.restic');
 
+export const inventoryFile = (state: string): string => join(resticHome(state), 'inventory.json');
+
 /** The fleet's backup includes this file, so that a restored server goes on with the same key. */
 export const passwordFile = (state: string): string => join(state, 'keys', 'offsite-restic');
 

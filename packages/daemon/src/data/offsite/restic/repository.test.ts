@@ -2,28 +2,16 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, globSync } from 'node:fs';
-import { mkdir, mkdtemp, readFile, utimes, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
-import { type TestContext, test } from 'node:test';
+import { globSync } from 'node:fs';
+import { mkdir, readFile, utimes, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ok } from '@idunn/kernel';
-import { ResticRepository, type ResticSettings } from './repository.ts';
+import { newRepository, skip } from '../../../testing/restic.ts';
+import { ResticRepository } from './repository.ts';
 
-const INSTALLED = join(import.meta.dirname, '../../../../../../node_modules/.cache/restic/bin');
-const places = [INSTALLED, ...(process.env['PATH'] ?? '').split(delimiter)];
-const program = places.map((place) => join(place, 'restic')).find(existsSync) ?? '';
-const skip = (process.platform !== 'linux' || program === '') && 'it needs Linux and restic';
 const BACKUP = { subject: 'notes', takenAt: '2026-01-01T00:00:00.000Z' };
-
-async function newRepository(t: TestContext): Promise<ResticSettings> {
-  const home = await mkdtemp(join(tmpdir(), 'idunn-restic-'));
-  t.after(() => execFileSync('rm', ['-rf', home]));
-  const settings = { program, home, location: { repository: join(home, 'place'), args: [], env: {} }, password: 'a' };
-  assert.partialDeepStrictEqual(await new ResticRepository(settings).open(), { ok: true });
-  return settings;
-}
 
 test('a backup that cannot read every file fails, and leaves no snapshot', { skip }, async (t) => {
   const settings = await newRepository(t);
@@ -121,4 +109,14 @@ test('a backup that hangs is ended, and one that only goes slowly is not', { ski
   }
   assert.match(await backUp('hanging', 5, 'exec sleep 1d'), /no further for 20 minutes/);
   assert.match(await backUp('slow', 6, 'exit 0'), /named no snapshot/);
+});
+
+test('pruning goes on if restic could forget only some snapshots, and then fails', { skip }, async (t) => {
+  const settings = await newRepository(t);
+  const stub = join(settings.home, 'stub');
+  const script = '[ "$1" = prune ] && exec touch pruned; echo failed to remove one or more snapshots >&2; exit 3';
+  await writeFile(stub, `#!/bin/sh\nPATH=/usr/bin:/bin\n${script}\n`, { mode: 0o700 });
+  const pruned = await new ResticRepository({ ...settings, program: stub }).forget(['a', 'b'], false, t.signal);
+  assert.match(pruned.ok ? '' : pruned.refusal.reason, /failed to remove/);
+  assert.equal(await readFile(join(settings.home, 'pruned'), 'utf8'), '');
 });

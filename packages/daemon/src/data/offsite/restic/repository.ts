@@ -24,6 +24,16 @@ const GO_LIMITS = { GOMAXPROCS: '2', GOMEMLIMIT: '200MiB' };
 /** Limits what one pruning downloads and uploads again, because backups wait for it. */
 const REPACK_LIMIT = '2G';
 
+const LAST_SNAPSHOT_DAMAGED = /not found in the repository index|repository could be damaged|could not be loaded/;
+
+const OLDER_BACKUPS_DAMAGED = refused(
+  refusal('offsite-failed', 'The place has lost data that older backups need, so restic cannot prune.', {
+    remedy:
+      'New backups are whole. Find out what deleted files there. ' +
+      'This ends once retention has dropped those backups, or with idunn offsite init and a new URL.',
+  }),
+);
+
 const summary = z.object({ snapshot_id: z.hex().length(64), total_bytes_processed: z.int() });
 const sizes = z.object({ total_size: z.int(), total_uncompressed_size: z.int().default(0) });
 const snapshots = z.array(z.object({ id: z.string(), time: z.string(), tags: z.array(z.string()).default([]) }));
@@ -92,14 +102,17 @@ export class ResticRepository {
 
   /** Stores a snapshot with the tag `subject`. The newest one with that tag tells restic which files it may skip. */
   async backUp(
-    { subject, takenAt, expectedBytes }: NewSnapshot,
+    snapshot: NewSnapshot,
     source: SnapshotSource,
     signal: AbortSignal,
+    readsAll = false,
   ): Promise<Outcome<{ readonly id: string; readonly bytes: number }>> {
+    const { subject, takenAt, expectedBytes } = snapshot;
     const time = takenAt.slice(0, 'YYYY-MM-DDThh:mm:ss'.length).replace('T', ' ');
     // restic compares with the last snapshot of the same tag, so the directory may be another one each time.
     const args = ['backup', '--json', '--group-by=tags', `--tag=${subject}`, `--time=${time}`];
     if (expectedBytes !== undefined || 'read' in source) args.push('--no-scan');
+    if (readsAll) args.push('--force');
     if ('paths' in source && source.isLinked === true) args.push('--ignore-ctime');
     // restic 0.18 can hang for ever once its destination is full, and every later backup would wait for it.
     const [stalled, hasStalled] = [new AbortController(), stallReader()];
@@ -118,11 +131,19 @@ export class ResticRepository {
     const result = lines.map((line) => summary.safeParse(parseJsonOrNull(line)).data).findLast(Boolean);
     // restic keeps a snapshot that lacks files, and `restic restore latest` would take it.
     if (ended.code === EXIT.incomplete && result) await this.#write(['forget', result.snapshot_id], { signal });
+    // restic counts it as an error if the last snapshot lacks data, although it has stored that data again.
+    if (ended.code !== 0 && !readsAll && LAST_SNAPSHOT_DAMAGED.test(ended.stderr))
+      return this.backUp(snapshot, source, signal, true);
     const stored = outcomeOf(ended);
     if (!stored.ok) return stored;
     return result
       ? ok({ id: result.snapshot_id, bytes: result.total_bytes_processed })
       : failed('it named no snapshot');
+  }
+
+  /** Drops from the index what lay in packs that are gone or cut short, and adds the packs that it lacks. */
+  async repairIndex(signal: AbortSignal): Promise<Outcome<unknown>> {
+    return outcomeOf(await this.#write(['repair', 'index'], { signal }));
   }
 
   // Reading takes no lock. So it works with a read-only key, and beside the lock of a machine that was lost.
@@ -164,9 +185,13 @@ export class ResticRepository {
    */
   async forget(ids: readonly string[], mayBeFull: boolean, signal: AbortSignal): Promise<Outcome<unknown>> {
     await removeTree(join(this.#settings.home, 'tmp'));
-    const forgotten = ids.length === 0 ? ok(null) : outcomeOf(await this.#write(['forget', ...ids], { signal }));
+    const forgotten = ids.length === 0 ? null : await this.#write(['forget', ...ids], { signal });
+    // From 0.19, restic exits with 3 if it could delete only some of them. Pruning still frees the room of those.
+    if (forgotten !== null && forgotten.code !== 0 && forgotten.code !== EXIT.incomplete) return outcomeOf(forgotten);
     const prune = ['prune', '--cleanup-cache', `--max-repack-size=${mayBeFull ? 0 : REPACK_LIMIT}`];
-    return forgotten.ok ? outcomeOf(await this.#write(prune, { signal })) : forgotten;
+    const pruned = await this.#write(prune, { signal });
+    if (pruned.code !== 0 && /Data seems to be missing/.test(pruned.stderr)) return OLDER_BACKUPS_DAMAGED;
+    return outcomeOf(pruned.code === 0 ? (forgotten ?? pruned) : pruned);
   }
 
   /**

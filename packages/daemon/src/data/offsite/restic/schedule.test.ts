@@ -18,10 +18,16 @@ test('the name of a snapshot’s file gives its id and size', () => {
 
 test('a service is due once an hour, and neither age nor a wrong clock puts that off', () => {
   const isDueAt = (hour: number, ...stored: ReturnType<typeof backupOf>[]) =>
-    isDue('shop', stored, HOURLY, hour * HOUR_MS);
+    isDue('shop', stored, { schedule: HOURLY, nowMs: hour * HOUR_MS });
   assert.deepEqual([isDueAt(5.9, backupOf(5)), isDueAt(6, backupOf(5)), isDueAt(5)], [false, true, true]);
   assert.ok(isDueAt(5.5, storedAs(`f/m/${nameOf(5)}.age`, 1) ?? assert.fail()));
   assert.ok(isDueAt(5.5, backupOf(900), backupOf(4)));
+});
+
+test('after a failure, a service is due until it has a snapshot from since then', () => {
+  const isDueAfter = (failedHour: number) =>
+    isDue('shop', [backupOf(5)], { schedule: HOURLY, nowMs: 5.5 * HOUR_MS, failedSinceMs: failedHour * HOUR_MS });
+  assert.deepEqual([isDueAfter(5.2), isDueAfter(5)], [true, false]);
 });
 
 test('a day of hourly backups stays, and the last of each earlier day', () => {

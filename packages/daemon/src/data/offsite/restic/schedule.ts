@@ -11,12 +11,22 @@ export type PruneCause = 'daily' | 'failure' | 'full';
 export const causeOfPruning = (faults: readonly Refusal[]): PruneCause =>
   faults.some(({ detail }) => typeof detail === 'object' && detail !== null && 'isFull' in detail) ? 'full' : 'failure';
 
+interface Times {
+  readonly schedule: Schedule;
+  readonly nowMs: number;
+  readonly failedSinceMs?: number | undefined;
+}
+
 /**
- * Whether a service lacks a snapshot since the last scheduled time. `stored` are this machine's backups, newest first.
+ * Whether a service lacks a snapshot since the last scheduled time, or since uploads began to fail. `stored` are this
+ * machine's backups, newest first.
  */
-export function isDue(target: string, stored: readonly StoredBackup[], schedule: Schedule, nowMs: number): boolean {
+export function isDue(target: string, stored: readonly StoredBackup[], times: Times): boolean {
+  const { schedule, nowMs, failedSinceMs = Number.NEGATIVE_INFINITY } = times;
   const last = upTo(nowMs, stored).find(({ subject, snapshot }) => subject === target && snapshot !== undefined);
-  return last === undefined || (nextTime(schedule, Date.parse(last.takenAt)) ?? Number.POSITIVE_INFINITY) <= nowMs;
+  if (last === undefined) return true;
+  const lastMs = Date.parse(last.takenAt);
+  return lastMs < failedSinceMs || (nextTime(schedule, lastMs) ?? Number.POSITIVE_INFINITY) <= nowMs;
 }
 
 /**
