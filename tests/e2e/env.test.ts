@@ -15,7 +15,8 @@ const server = (version: string): string => `import { createServer } from 'node:
 import { readFileSync } from 'node:fs';
 if (process.env.BREAK) process.exit(1);
 const built = readFileSync(new URL('built', import.meta.url), 'utf8');
-createServer((_, response) => response.end(JSON.stringify({ ...process.env, pid: process.pid, built, version: '${version}' })))
+const answer = JSON.stringify({ ...process.env, pid: process.pid, built, version: '${version}' });
+createServer((_, response) => response.end(answer))
   .listen(Number(process.env.PORT), '127.0.0.1');
 process.on('SIGTERM', () => process.exit(0));
 `;

@@ -4,7 +4,7 @@ import type { AllowedReads } from './message-reads.ts';
 export const OF_OTHER_PROGRAMS: AllowedReads = {
   cli: ["'hang up'", 'too many arguments'],
   config: ['/^Cron'],
-  daemon: ['no identity matched'],
+  daemon: ['no identity matched', 'LAST_SNAPSHOT_DAMAGED'],
   drivers: [
     '/overlap/i',
     'already in progress',

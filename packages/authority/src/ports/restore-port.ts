@@ -57,7 +57,7 @@ export interface ReplaceRequest extends RestoreRequest {
   readonly actor: string;
   readonly askedAtMs: number;
   /** The version of the old state. If omitted, the saved copy of the old state names the plan's commit. */
-  readonly replaced?: BackupVersion;
+  readonly replaced?: BackupVersion & { readonly generatedSecrets?: Readonly<Record<string, string>> };
   /** The release that the old state belongs to. The saved copy of that state names this release's images. */
   readonly servedRelease?: Digest;
   /** Where to save the copy of the old state. If omitted, the machine uses its own directory for the target. */

@@ -18,8 +18,10 @@ export async function secretsChangedSince(
   const [backups, secrets] = await Promise.all([client.backups(target), client.secrets(target)]);
   const takenAt = backups.ok ? backups.value.backups.find(({ file }) => file === backupFile)?.takenAt : undefined;
   if (takenAt === undefined || !secrets.ok) return null;
+  // What Idunn itself has changed came from an earlier restore, and this one brings back its own.
   const changed = secrets.value.secrets.filter(
-    ({ bound, version, changedAt }) => bound && (version ?? 0) > 1 && Date.parse(changedAt ?? '') > Date.parse(takenAt),
+    ({ bound, version, changedAt, changedBy }) =>
+      bound && (version ?? 0) > 1 && changedBy !== 'idunn' && Date.parse(changedAt ?? '') > Date.parse(takenAt),
   );
   if (changed.length === 0) return null;
 

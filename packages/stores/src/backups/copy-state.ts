@@ -25,7 +25,16 @@ export interface StateCopyRequest extends Omit<SnapshotOrder, 'work' | 'copy'> {
   readonly root?: Pick<StorePort, 'snapshot'>;
   readonly about: Pick<
     BackupFacts,
-    'fleet' | 'target' | 'kind' | 'takenAt' | 'actor' | 'reason' | 'revision' | 'migratedBy' | 'afterFailure'
+    | 'fleet'
+    | 'target'
+    | 'kind'
+    | 'takenAt'
+    | 'actor'
+    | 'reason'
+    | 'revision'
+    | 'migratedBy'
+    | 'afterFailure'
+    | 'generatedSecrets'
   >;
 }
 

@@ -46,6 +46,8 @@ export const manifestSchema = z.object({
   migratedBy: z.exactOptional(z.array(commit).readonly()),
   /** The data is what a failed deployment of `revision` has left, and may be half migrated. */
   afterFailure: z.exactOptional(z.literal(true)),
+  /** The secrets that Idunn has generated for the service, by name, each encrypted with its machine's key. */
+  generatedSecrets: z.exactOptional(z.record(z.string(), z.string())),
   stateId: name,
   stateSchema: name,
   /** The lease epoch at the time of the backup. A restore continues with a higher one. */

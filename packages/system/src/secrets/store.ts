@@ -11,6 +11,7 @@ import {
   type StoredRecord,
 } from '@idunn/kernel';
 import { deletionOf, type GivenSecrets, givenSecrets } from './given.ts';
+import { type BackupSecrets, backupSecrets } from './in-backups.ts';
 import { type KeptSecrets, keptSecrets } from './kept.ts';
 import { decrypt, encrypt } from './machine-key.ts';
 import { keeping, type PreviousSecrets, previousSecrets, previousValues, type SecretUsers } from './previous.ts';
@@ -60,6 +61,7 @@ export interface SecretStore {
   /** Replaces the machine's key, and returns how many secrets were re-encrypted. */
   rotateKey(by: Requester): Promise<Outcome<number>>;
   readonly given: GivenSecrets;
+  readonly inBackups: BackupSecrets;
   readonly kept: KeptSecrets;
   readonly previous: PreviousSecrets;
 }
@@ -176,6 +178,7 @@ export function createSecretStore({ records, keyFile, clock, usersOf }: SecretSt
     rotateKey: (by) => vault.inTurn(() => vault.rotateKey(entry('secret.key-rotated', WHOLE_FLEET, by, {}))),
     given: givenSecrets(vault),
     previous: previousSecrets(vault, async (target) => (await usersOf?.(target)) ?? NO_USERS),
+    inBackups: backupSecrets(vault),
     kept: keptSecrets(vault),
   };
 }

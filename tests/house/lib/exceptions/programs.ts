@@ -63,6 +63,8 @@ export const PROGRAMS: readonly Exception[] = [
   { path: `${daemon}/data/offsite/bucket.ts`, rule: 'write', because: 'writes a fetched backup' },
   { path: `${daemon}/data/offsite/folders.ts`, rule: 'write', because: 'keeps the names of the folders in the bucket' },
   { path: `${daemon}/data/offsite/import-service.ts`, rule: 'write', because: 'copies an app’s files from a backup' },
+  { path: `${daemon}/data/offsite/init.ts`, rule: 'write', because: 'deletes the inventory of the former place' },
+  { path: `${daemon}/core/fleet/binding-watch.ts`, rule: 'write', because: 'closes bindings to other users' },
   { path: `${daemon}/data/offsite/places/folder.ts`, rule: 'write', because: 'keeps off-site files in a folder' },
   { path: `${daemon}/data/offsite/places/sftp.ts`, rule: 'write', because: 'gives ssh its key and its settings' },
   { path: `${daemon}/data/offsite/restic/content.ts`, rule: 'write', because: 'adds the facts to a copy' },

@@ -25,11 +25,11 @@ import type { DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import { backupOfServer, onlyDataIn, snapshotParts } from '../../core/fleet/apps.ts';
 import { readDataRecords, readRecord, readServicePlan } from '../../core/records.ts';
-import { builtLast } from '../../deploy/verify/dossier.ts';
 import { asRefused, notAttached, whyMachineRefuses } from '../../hosts/machines/refusals.ts';
 import { isCovered } from '../offsite/settings.ts';
 import { gapsOf } from './gaps.ts';
-import { projectBuild } from './project-build.ts';
+import { generatedSecretsOf } from './generated-secrets.ts';
+import { liveBuild, projectBuild } from './project-build.ts';
 import { type BackupSettings, backupSettings, inPartsFor } from './settings.ts';
 import { whyUnfitToCopy } from './unfit-data.ts';
 import { whyOnlyWithApp } from './with-parts.ts';
@@ -201,8 +201,7 @@ export class BackupKeeper {
 
   /** Lets `use` read a consistent copy of one service of this machine. It leaves no file and no history. */
   async withCopy<T>(target: string, occasion: Occasion, signal: AbortSignal, use: CopyReader<T>): Promise<Outcome<T>> {
-    const built = await builtLast(this.#context.store, target);
-    const live = built === null ? undefined : { release: built.release, commit: built.plan.source.commit };
+    const live = await liveBuild(this.#context.store, target);
     const order = { target, kind: 'scheduled', by: IDUNN } as const;
     return this.request(order, signal, this.settingsOf(target), occasion, async (request, backups) => {
       const { withCopy, backups: own } = this.#drivers.hosts.local;
@@ -257,6 +256,7 @@ export class BackupKeeper {
     if (gone) return refused(gone);
 
     const build = await projectBuild(this.#context.store, plan.value);
+    const keys = machine === this.#context.machine.name && (await generatedSecretsOf(this.#context, target));
     // Nothing is awaited between this read and the call of the host, so a later migration waits for the copy.
     const records = await readDataRecords(this.#context.store, target);
     const record = records?.target ?? null;
@@ -264,7 +264,7 @@ export class BackupKeeper {
     if (unfit !== null) return refused(unfit);
 
     const version = { revision: source.commit, ...(records && backupVersionOf(records)) };
-    const about = { fleet, target, kind, takenAt, actor: by.actor, reason: by.reason ?? null, ...version };
+    const about = { fleet, target, kind, takenAt, actor: by.actor, reason: by.reason ?? null, ...version, ...keys };
     const isLive = record !== null && onDuty(record) !== null;
     const currentFleet = this.#context.fleet.last.fleet;
     const whyNot = isLive && !isWithApp ? whyOnlyWithApp(currentFleet, target) : null;

@@ -3,6 +3,7 @@ import { codeVersionOf, type Plan, traitsOf } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
 import type { DaemonContext } from '../../core/context.ts';
 import { readDataRecords, readServicePlan } from '../../core/records.ts';
+import { builtLast } from '../../deploy/verify/dossier.ts';
 
 type ProjectBuild = Pick<Plan, 'launch'> & { readonly release: Digest };
 
@@ -18,4 +19,13 @@ export async function projectBuild(
   const build = releases.find((release) => release !== null && codeVersionOf(release) === revision);
   const plan = build && (await readServicePlan(store, build.plan));
   return build && plan ? { release: build.release, launch: plan.launch } : undefined;
+}
+
+/** The build that a restore on a new server deploys, whichever commit the data belongs to. */
+export async function liveBuild(
+  store: DaemonContext['store'],
+  target: string,
+): Promise<{ readonly release: Digest; readonly commit: string } | undefined> {
+  const built = await builtLast(store, target);
+  return built === null ? undefined : { release: built.release, commit: built.plan.source.commit };
 }

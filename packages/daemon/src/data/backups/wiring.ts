@@ -104,7 +104,7 @@ export function wireBackups(
     { manifest: fullManifest, file, bytes }: BackupFile,
     snapshots: readonly BackupFile[],
   ): BackupAnswer => {
-    const { losses: _, rows: __, project, ...manifest } = fullManifest;
+    const { losses: _, rows: __, generatedSecrets: ___, project, ...manifest } = fullManifest;
     const parts = partsOfBackup(fleet.last.fleet, fullManifest, snapshots);
     const projectFields = project && {
       project: { images: project.images, unprotected: project.unprotected, frozenMs: project.frozenMs },
