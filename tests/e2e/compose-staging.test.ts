@@ -64,3 +64,26 @@ test('a Compose project gets a staging, promotes its images, and copies scrubbed
   const { out, err } = await promoteWithKeys(shop.idunn, 'staging');
   assert.match(out + err, /other arguments \(URL\)/);
 });
+
+test('a staging reaches no other machine until the operator accepts that', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  const web = {
+    image: 'busybox',
+    init: true,
+    command: ['sh', '-c', 'mkdir /www; cat /proc/net/route > /www/index.html; exec httpd -f -p 80 -h /www'],
+    environment: { SMTP_HOST: 'mail.example.org' },
+    ports: ['8080:80'],
+  };
+  const shop = await addProject(fleet, 'shop', { 'compose.yaml': JSON.stringify({ services: { web } }) });
+  const staging = projectAt(fleet, 'shop-staging', shop.repository);
+  const hasWayOut = async (project: Project): Promise<boolean> => /^eth0\t00000000\t/m.test(await page(project));
+  await fleet.daemon();
+  await shop.firstUp();
+  assert.match(await shop.must('ladder', 'add', 'staging'), /idunn up shop-staging --accept network/);
+  assert.deepEqual([await hasWayOut(shop), await hasWayOut(staging)], [true, false]);
+
+  const asked = await shop.idunn('up', staging.name, '--accept', 'network');
+  assert.match(asked.out + asked.err, /--grant outside:mail\.example\.org/);
+  await shop.must('up', staging.name, '--accept', 'network', '--grant', 'outside:mail.example.org');
+  assert.equal(await hasWayOut(staging), true);
+});

@@ -17,6 +17,7 @@ export { type Binding, DEFAULT_COPY_LIMIT_BYTES } from './binding/schema.ts';
 export { isSecretReference } from './binding/secrets.ts';
 export { serverHostOf } from './binding/server-host.ts';
 export { sharedNameOf, withSharedVariable } from './binding/shared-variables.ts';
+export { isClosedStaging } from './binding/staging-network.ts';
 export { isStaticBinding } from './binding/static.ts';
 export { type ChangedPath, isWatched, watchPatternsOf } from './binding/watch-paths.ts';
 export {

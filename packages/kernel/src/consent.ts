@@ -29,6 +29,9 @@ export const CONSENT_KINDS = {
   /** Idunn leaves out this part of the compose file. */
   ignore: 'lasting',
 
+  /** A staging reaches the network, and so whatever production's code and variables name. */
+  network: 'lasting',
+
   /** The build runs on the machine itself, without a sandbox. */
   'host-build': 'lasting',
 

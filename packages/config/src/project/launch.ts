@@ -1,5 +1,6 @@
 // Compiles how a Compose project is launched: its containers, and the variables and secrets that Compose gets.
 import type { Binding } from '../binding/schema.ts';
+import { isClosedStaging } from '../binding/staging-network.ts';
 import type { LaunchContract, ProjectContract } from '../model/plan.ts';
 import { PROJECT_ARTIFACTS } from '../model/project.ts';
 import type { ProjectOutline } from '../model/project-outline.ts';
@@ -14,7 +15,7 @@ export function projectLaunch(inputs: BoundInputs, outline: ProjectOutline): Lau
     program: { kind: 'image', image: { artifact: PROJECT_ARTIFACTS.images } },
     args: [],
     ...compileBoundLaunch(inputs.fleet, request, binding, inputs.hostFacts),
-    manager: withBoundLimits(withPublicImages(outline.contract, binding), binding),
+    manager: withBoundLimits(withRestrictions(outline.contract, binding), binding),
     // The router reaches a preview at its container's address, over a one-way link.
     ...(binding.preview_of !== undefined && { isolated: { relaysPort: false } }),
   };
@@ -30,9 +31,13 @@ const fileSecrets = ({ compose }: Binding): readonly string[] => [
 ];
 
 /** Today's binding decides, also if the outline is from an earlier plan. */
-function withPublicImages(outline: ProjectContract, { compose }: Binding): ProjectContract {
-  const { publicImages: _earlier, ...contract } = outline;
-  return compose?.public_images === true ? { ...contract, publicImages: true } : contract;
+function withRestrictions(outline: ProjectContract, binding: Binding): ProjectContract {
+  const { publicImages: _images, noWayOut: _wayOut, ...contract } = outline;
+  return {
+    ...contract,
+    ...(binding.compose?.public_images === true && { publicImages: true }),
+    ...(isClosedStaging(binding) && { noWayOut: true }),
+  };
 }
 
 /** Applies the binding's limits. They replace any that the outline has brought from an earlier plan. */

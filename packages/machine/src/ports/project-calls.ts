@@ -54,6 +54,7 @@ const order = typed<ProjectOrder>(
     mayBeFork: z.literal(true).exactOptional(),
     boundLimits: compose.shape.unenforcedLimits,
     isStaging: z.literal(true).exactOptional(),
+    noWayOut: z.literal(true).exactOptional(),
     closesOtherPorts: z.literal(true).exactOptional(),
     publicImages: z.literal(true).exactOptional(),
     generated: list(text),

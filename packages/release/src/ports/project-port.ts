@@ -61,6 +61,8 @@ export interface ProjectOrder extends ProjectFiles {
   readonly boundLimits?: NonNullable<ProjectContract['unenforcedLimits']>;
   /** A staging runs without the ports that it was not granted, and needs a grant for each outside server. */
   readonly isStaging?: true;
+  /** A staging that reaches no outside server, whatever its variables name. */
+  readonly noWayOut?: true;
   /** If set, a published port without a grant stays closed instead of causing a refusal. */
   readonly closesOtherPorts?: true;
   /** If set, the project may build nothing. */

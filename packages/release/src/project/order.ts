@@ -3,6 +3,7 @@ import {
   boundJobsOf,
   type ComposeBinding,
   compileSecrets,
+  isClosedStaging,
   isProtected,
   isSecretReference,
   type LaunchPart,
@@ -56,6 +57,7 @@ export function projectOrder(binding: Binding, compose: ComposeBinding): Project
     ...(binding.preview_of !== undefined && PULL_REF.test(binding.source.ref) && { mayBeFork: true }),
     ...(boundLimits.length > 0 && { boundLimits }),
     ...(binding.staging_of !== undefined && { isStaging: true }),
+    ...(isClosedStaging(binding) && { noWayOut: true }),
     environment: Object.fromEntries(
       Object.entries(environment).flatMap(([name, value]) => {
         if (isSecretReference(value)) return [];

@@ -13,10 +13,11 @@ import {
   refusedFaults,
   startKindOf,
 } from '@idunn/config';
-import { GUESS_MARK, ok } from '@idunn/kernel';
+import { GUESS_MARK, ok, refused } from '@idunn/kernel';
 import { withAssumedTools } from '../tools/grants.ts';
 import type { Planner } from './planner.ts';
 import { chooseProviders, declaredBy, providersIn } from './relations.ts';
+import { whyStagingAsks } from './staging-network.ts';
 import { assumingTools, compileWithTools } from './tools.ts';
 
 const compile: Planner['compile'] = async ({ ports, order, place, inputs, resolved }, signal) => {
@@ -29,7 +30,12 @@ const compile: Planner['compile'] = async ({ ports, order, place, inputs, resolv
   const tried = order.trial && forTrial(bound, recipe, order.trial);
   const planInputs = { ...inputs, recipe, ...tried, providers: providers.value, package: resolved.package };
   const compiled = await compileWithTools(ports, place, planInputs, order, signal);
-  return compiled.ok ? ok({ plan: compiled.value, recipe, warnings: [] }) : compiled;
+  if (!compiled.ok) return compiled;
+  const question = whyStagingAsks(bound.binding, compiled.value);
+  // The files that serve must be able to start again without an answer.
+  if (question !== null && (await ports.served(bound.binding.target))?.plan.source.tree !== facts.tree)
+    return refused(question);
+  return ok({ plan: compiled.value, recipe, warnings: [] });
 };
 
 const declare: Planner['declare'] = async (ports, bound, resolved) => {

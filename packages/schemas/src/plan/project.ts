@@ -98,6 +98,8 @@ export const compose = z.object({
   importedImages: z.exactOptional(z.literal(true)),
   /** The project runs only images that a registry serves without a login. */
   publicImages: z.exactOptional(z.literal(true)),
+  /** The project's own networks have no route out of the machine. */
+  noWayOut: z.exactOptional(z.literal(true)),
   /** The published TCP ports, without the website's. */
   ports: z.array(publishedPort),
   /** One sentence for each way in which Idunn departs from the compose file. */

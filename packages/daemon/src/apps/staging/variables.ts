@@ -1,5 +1,5 @@
 // Removes or rewrites the variables that would lead a staging to a server or a directory of production. That matters
-// because a staging, unlike a preview, has a network. The functions here are pure.
+// because a staging, unlike a preview, may get a network. The functions here are pure.
 import { type Binding, isAlwaysGiven, serverHostOf } from '@idunn/config';
 import { movedToRoot } from '../variables/moved-root.ts';
 import { settingOf } from '../variables/settings.ts';

@@ -1,7 +1,7 @@
 // Extracts from a Compose model the facts that go into a plan. Pure.
 
 import type { ProjectContract, ProjectFiles, ProjectOutline, PublishedPort } from '@idunn/config';
-import { type Outcome, ok, type Refusal, refused } from '@idunn/kernel';
+import { consentTo, type Outcome, ok, type Refusal, refused } from '@idunn/kernel';
 import { hostsOverlap, type ProjectOrder } from '@idunn/release';
 import { type ComposeModel, type ModelService, unescaped } from '../model.ts';
 import { DEFAULT_GRACE_MS } from '../run/services.ts';
@@ -99,6 +99,7 @@ export function outlineOf(
       changes: [
         ...changesOf(facts),
         ...about(checks, (names) => `From the second deployment on, ${names} must pass on a copy of the data.`),
+        ...(order.noWayOut ? [`The containers reach no other machine without --accept ${consentTo('network')}.`] : []),
         ...closed.map(({ grant, because }) => `${because}. It stays closed without --grant ${grant}.`),
       ],
     },
@@ -133,7 +134,8 @@ export function judgeFor(
   const isRouted = isReplacedFor(order, model, website);
   const isReplaced = (port: Publication): boolean => isRouted(port) || (closesOtherPorts && !openedBy(port, grants));
   const judged = judgeModel(model, { grants, trackedAt, isReplaced });
-  const outside = isStaging ? outsideServerNeeds(model).filter(({ grant }) => !grants.includes(grant)) : [];
+  const reached = isStaging && !order.noWayOut ? outsideServerNeeds(model) : [];
+  const outside = reached.filter(({ grant }) => !grants.includes(grant));
   const faults = [...judged.faults, ...(order.publicImages ? buildFaults(order.target, model) : [])];
   return { ...judged, faults, missing: [...judged.missing, ...outside] };
 }

@@ -11,7 +11,7 @@ import { asFirstReplica, withScale } from './counts.ts';
 import { withDigests } from './digests.ts';
 import { withLimits } from './limits.ts';
 import { mountsInData } from './mounts.ts';
-import { rewriteModel } from './rewrite.ts';
+import { rewriteModel, withInternalNetworks } from './rewrite.ts';
 import { below } from './storage.ts';
 import { resolveInTree } from './tracked.ts';
 import { providedAt, splitUploads } from './writable-uploads.ts';
@@ -51,7 +51,8 @@ export const prepareProject: PrepareProject = async (context, release, placement
     if (inTree !== null) contents.set(path, digestJson([...(await providedAt(tree, inTree, writableUploads))]));
   }
   const contentAt = (path: string): Digest | null => contents.get(below(placement.data, path) ?? '') ?? null;
-  const limited = withLimits(rewritten, projectOf(launch)?.limits, availableParallelism());
+  const routed = projectOf(launch)?.noWayOut ? withInternalNetworks(rewritten) : rewritten;
+  const limited = withLimits(routed, projectOf(launch)?.limits, availableParallelism());
   const confined = launch.isolated ? await confinePreview(context, launch, limited) : ok(limited);
   if (!confined.ok) return confined;
   const { replicas, scale } = projectOf(launch) ?? {};

@@ -114,3 +114,9 @@ function givenLabel(service: ModelService): Readonly<Record<string, string>> {
   );
   return paths.length === 0 ? {} : { [RUN_LABEL.given]: paths.join('\n') };
 }
+
+/** Takes the route out from the project's own networks. The machine keeps its address there, for the router. */
+export const withInternalNetworks = (model: ComposeModel): ComposeModel => ({
+  ...model,
+  networks: mapValues(model.networks, (network) => (network.external ? network : { ...network, internal: true })),
+});
