@@ -71,6 +71,12 @@ test('an app goes live from the list, and its template’s changes are offered',
 
   const first = await atTerminal(app, ['up', 'memo', '--app', 'notes'], 'ada');
   assert.equal(first.code, 0, first.output);
+  const setup = /user +idunn-setup\s+password +(\w+)/.exec(first.output)?.[1] ?? assert.fail(first.output);
+  const statusWith = async (login: string): Promise<number> =>
+    (await fetch(await app.url(), { headers: { authorization: `Basic ${btoa(login)}` } })).status;
+  assert.deepEqual([await statusWith('idunn-setup:'), await statusWith(`idunn-setup:${setup}`)], [401, 200]);
+  assert.match(await app.must('catalogue', 'login', 'memo'), new RegExp(`password +${setup}`));
+  await app.must('password', 'remove', 'memo');
   assert.equal(await served(app), 'Notes one');
   const password = await variableOf(app, 'ADMIN_PASSWORD');
   for (const output of [first.output, await app.must('catalogue', 'login', 'memo')])
@@ -139,6 +145,7 @@ test('a script gives an app its domain, and its log gets no password', { skip: s
   const output = await app.must('up', 'memo', '--app=team/notes', '--domain=memo.example.org', '--env=OWNER=ada');
   assert.equal(await variableOf(app, 'SERVICE_URL_WEB'), 'https://memo.example.org');
   assert.match(output, /--follow-tags 04:00[^]*https:\/\/memo\.example\.org[^]*idunn catalogue login memo/);
+  assert.match(output, /memo asks for a password\.\n.*idunn password remove memo/);
   assert.equal(output.includes(await variableOf(app, 'ADMIN_PASSWORD')), false);
 
   await app.must('ladder', 'add', 'staging', '--service', 'memo');

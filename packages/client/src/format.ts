@@ -271,3 +271,6 @@ export * from './container-text.ts';
 export * from './disk-text.ts';
 export * from './settings-text.ts';
 export { nameOfActor, withoutIds, withoutLaunchIds } from './without-ids.ts';
+
+/** The user name of the password that keeps strangers out of a catalogue's app, until its owner opens it. */
+export const SETUP_USER = 'idunn-setup';

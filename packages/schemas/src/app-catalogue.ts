@@ -113,6 +113,8 @@ export const templateLogin = z.object({
   schema: z.literal('idunn.template-login/v1'),
   target: z.string(),
   addresses: z.array(z.string()),
+  /** What the browser asks for, until the owner opens the app to everybody. */
+  setup: z.exactOptional(z.object({ user: z.string(), password: z.string() })),
   /** The users and passwords that Idunn has generated for the template. */
   values: z.array(
     z.object({

@@ -1,6 +1,6 @@
 // What `idunn up --app` does before and after it deploys.
 import { type Answer, answered, declined, type PasteProjectRequest } from '@idunn/client';
-import { NO_SANDBOX } from '@idunn/client/words';
+import { NO_SANDBOX, SETUP_USER } from '@idunn/client/words';
 import { isPlainValue } from '@idunn/init';
 import type { Context } from '../context.ts';
 import { grantForDeployment } from '../machines/grant.ts';
@@ -12,7 +12,7 @@ import { applySettings, tellDns, withTerms } from '../project/settings.ts';
 import { short } from '../render/format.ts';
 import { printLines } from '../render/print.ts';
 import { valueOf } from '../secrets/secret.ts';
-import { renderValues } from './login.ts';
+import { openingAdvice, renderSetup, renderValues } from './login.ts';
 
 const DAILY_AT = '04:00';
 export const NOT_FROM_HERE = { kind: 'other' } as const;
@@ -145,5 +145,13 @@ export async function tellLogin({ environment, client, json }: Context, target: 
   const revealed = environment.out.terminal ? await client.revealLogin(target, {}) : null;
   const login = revealed?.ok === true ? revealed.value.values.filter(({ isLogin }) => isLogin) : [];
   const shown = login.length > 0 ? ['Login:', ...renderValues(login)] : [];
-  printLines(environment.out, [...shown, `For the generated passwords: idunn catalogue login ${target}`]);
+  const setup = revealed?.ok === true ? revealed.value.setup : undefined;
+  const listed = setup === undefined ? await client.domains(target) : null;
+  const isClosed = listed?.ok === true && listed.value.password?.user === SETUP_USER;
+  const gate = setup
+    ? renderSetup(target, setup)
+    : isClosed
+      ? [`${target} asks for a password.`, openingAdvice(target)]
+      : [];
+  printLines(environment.out, [...gate, ...shown, `For the generated passwords: idunn catalogue login ${target}`]);
 }

@@ -7,6 +7,7 @@ import { addressOf } from '../domains/host-variables.ts';
 import { recordGrant } from '../new-service/add.ts';
 import type { ProjectDeps } from '../project-binding/change.ts';
 import { storedValue } from '../project-binding/stored-value.ts';
+import { readSetupLogin } from './setup-password.ts';
 import { readStoredTemplate, refuseWithoutTemplate } from './update.ts';
 
 const USER_OR_PASSWORD = /^SERVICE_(?:(?:LOWERCASE)?USER|PASSWORD(?:WITHSYMBOLS)?)_/;
@@ -46,7 +47,9 @@ export async function revealLogin(
     const value = isGenerated && USER_OR_PASSWORD.test(name) ? await storedValue(context, binding, name) : null;
     if (value !== null) values.push({ name, value: value.toString(), ...useOf(name, stored.value.text) });
   }
-  if (values.length > 0) await recordGrant(context, by, { kind: 'template.revealed', subject: target, body: {} });
+  const setup = await readSetupLogin(context, binding);
+  if (values.length > 0 || setup !== undefined)
+    await recordGrant(context, by, { kind: 'template.revealed', subject: target, body: {} });
   const addresses = boundWebsites(binding).map(({ key }) => addressOf(bound, undefined, key));
-  return ok({ schema: 'idunn.template-login/v1', target, addresses, values });
+  return ok({ schema: 'idunn.template-login/v1', target, addresses, ...(setup && { setup }), values });
 }

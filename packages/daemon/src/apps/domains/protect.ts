@@ -6,6 +6,7 @@ import { type BindingDocument, type BindingWebsite, boundWebsites, isProtected, 
 import { loginDigest, loginHash } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
 import { closeBypasses } from '../../projects/websites/bypasses.ts';
+import { hasSetupPassword } from '../catalogue/setup-password.ts';
 import { applyEdit, othersThan, type RouteEdit } from './apply.ts';
 import { callersOf } from './edit.ts';
 import { findWebsite } from './find-website.ts';
@@ -81,6 +82,24 @@ export async function protect(
   });
 }
 
+/** Removes the setup password of a catalogue's app from all these websites at once. */
+async function openApp(
+  deps: DomainDeps,
+  bound: BindingDocument,
+  websites: readonly BindingWebsite[],
+  edit: Pick<RouteEdit, 'deploys' | 'by'>,
+): Promise<Outcome<RouteChange>> {
+  const { target } = bound.binding;
+  const text = websites.reduce(
+    (edited, { key }) => withWebsite(edited, key, { password: undefined }),
+    bound.document.text,
+  );
+  const applied = await applyEdit(deps, bound, { ...edit, text, history: [{ kind: 'password.removed', body: {} }] });
+  if (!applied.ok) return applied;
+  const notes = [`Removed the setup password of ${target}.`];
+  return ok({ schema: 'idunn.route-change/v1', target, notes, dns: [], deployment: applied.value });
+}
+
 export async function setPassword(
   deps: DomainDeps,
   target: string,
@@ -90,6 +109,10 @@ export async function setPassword(
   const subject = await readSubject(deps, target, typed, login !== null);
   if (!subject.ok) return subject;
   const { website, title, callers } = subject.value;
+  const opensApp =
+    login === null && typed === undefined && (website.password === undefined || hasSetupPassword(website));
+  const closed = opensApp ? boundWebsites(subject.value.bound.binding).filter(hasSetupPassword) : [];
+  if (closed.length > 0) return openApp(deps, subject.value.bound, closed, { deploys, by });
   if (login === null) {
     const flag = website.key === null ? '' : ` --website ${website.key}`;
     const notes = [website.password ? `Removed the password of ${title}.` : `No password is saved for ${title}.`];

@@ -18,6 +18,7 @@ import {
 } from '@idunn/config';
 import { valueAt } from '@idunn/config/toml';
 import { type Outcome, ok } from '@idunn/kernel';
+import { hasSetupPassword } from '../catalogue/setup-password.ts';
 import { changedText } from '../project-binding/text.ts';
 import { addressesAt, type DomainAddress, hasAddress, prefixesOf, type TypedAddress } from './address.ts';
 import type { WebsiteDestination } from './destination.ts';
@@ -83,9 +84,9 @@ export function withAddress(
   if (fitting)
     return ok(withWebsite(joined(rest, fitting, address, addition), fitting.key, { ...(health && { health }) }));
 
-  // If every other way to the container is protected, the new one is too.
+  // If every other way to the container is protected, the new one is too. So is each website of an app that is not open.
   const ways = websites.filter((one) => addition.isOf(one) || one.to === serviceOf(to));
-  const model = guard ?? (ways.every(isProtected) ? ways[0] : undefined);
+  const model = guard ?? (ways.every(isProtected) ? ways[0] : undefined) ?? websites.find(hasSetupPassword);
   return withNewWebsite(rest, address, { ...addition, stripPrefix }, model ? protectionOf(model) : {});
 }
 

@@ -16,6 +16,7 @@ import { readBody } from '../../access/api/answer.ts';
 import type { ApiParts } from '../../access/api/deps.ts';
 import type { ApiReply } from '../../access/api/serve.ts';
 import { readRecord } from '../../core/records.ts';
+import { setSetupPassword } from '../catalogue/setup-password.ts';
 import { recordGrant } from '../new-service/add.ts';
 import { isUnused } from '../new-service/unused.ts';
 import { changeProject, type ProjectDeps } from './change.ts';
@@ -118,8 +119,9 @@ async function fillDraft(
     { followTags, ...(website !== null && { website, ...settings }) },
     by,
   );
+  const closed = routed.ok && adds && request.app !== undefined ? await setSetupPassword(deps, target, by) : routed;
   // Survey again, because the route replaces the website's published port, which then needs no grant.
-  const routedSurvey = routed.ok ? await survey() : routed;
+  const routedSurvey = closed.ok ? await survey() : closed;
   if (!routedSurvey.ok) return routedSurvey;
 
   const added = adds ? await changeProject(deps, target, { grants: ['root'], completes: true }, by) : routedSurvey;

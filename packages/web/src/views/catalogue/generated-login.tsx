@@ -8,13 +8,13 @@ type Values = TemplateLogin['values'];
 
 /** Shows the users and passwords that Idunn generated for a template. It asks only on a click, which is recorded. */
 export function GeneratedLogin({ target }: Readonly<{ target: string }>) {
-  const [values, setValues] = useState<Values | null>(null);
+  const [login, setLogin] = useState<TemplateLogin | null>(null);
   const { isPending, refusal, submit } = useSubmit();
   async function show(): Promise<void> {
     const shown = await submit(() => post<TemplateLogin>(`/v1/targets/${target}/template/login`, {}));
-    if (shown.ok) setValues(shown.value.values);
+    if (shown.ok) setLogin(shown.value);
   }
-  if (values === null) {
+  if (login === null) {
     return (
       <div className="row">
         <button type="button" disabled={isPending} onClick={() => void show()}>
@@ -24,9 +24,21 @@ export function GeneratedLogin({ target }: Readonly<{ target: string }>) {
       </div>
     );
   }
+  const { setup, values } = login;
   const [logins, others] = [values.filter(({ isLogin }) => isLogin), values.filter(({ isLogin }) => !isLogin)];
   return (
     <div className="stack generated-login" role="status">
+      {setup && (
+        <>
+          <p>Until you open the app to everybody, your browser asks for this:</p>
+          <ValueList
+            values={[
+              { name: 'User name', value: setup.user, usedAs: [], isLogin: true },
+              { name: 'Setup password', value: setup.password, usedAs: [], isLogin: true },
+            ]}
+          />
+        </>
+      )}
       {logins.length > 0 ? (
         <ValueList values={logins} />
       ) : (

@@ -10,6 +10,7 @@ import { Facts, serviceLink, type TabProps } from '../service/bits.tsx';
 import { FetchButton } from './catalogues.tsx';
 import { DailyUpdates } from './daily-updates.tsx';
 import { GeneratedLogin } from './generated-login.tsx';
+import { SetupNotice } from './setup-notice.tsx';
 import { UpdateDialog } from './update-dialog.tsx';
 
 /** The daemon's answer about a service's template. It is `null` for a service or a user that can have none. */
@@ -71,6 +72,7 @@ export function TemplateCard({ status, version }: TabProps) {
         </p>
       )}
       <Facts of={facts} />
+      <SetupNotice target={target} version={version} />
       <GeneratedLogin target={target} />
       {isOpen && update && (
         <UpdateDialog

@@ -10,6 +10,7 @@ import { newOperationId, useSubmit } from '../../components/form.tsx';
 import { Refusal, ServiceHealth } from '../../components/index.ts';
 import { useTarget } from '../../live/index.ts';
 import { GeneratedLogin } from '../catalogue/generated-login.tsx';
+import { SetupNotice } from '../catalogue/setup-notice.tsx';
 import { useTemplate } from '../catalogue/template-card.tsx';
 import { ClosedPorts } from '../compose-file/closed-ports.tsx';
 import { Reach } from '../domains/reach.tsx';
@@ -135,7 +136,12 @@ function Arrival({ status, version }: Readonly<{ status: TargetStatus; version: 
         <ServiceHealth status={status} />
       </div>
       {url ? list?.ok && <Reach status={status} list={list.value} /> : <p>It has no address for visitors.</p>}
-      {origin?.ok && origin.value.template && <GeneratedLogin target={target} />}
+      {origin?.ok && origin.value.template && (
+        <>
+          <SetupNotice target={target} version={version} />
+          <GeneratedLogin target={target} />
+        </>
+      )}
       {url?.startsWith('http') && (
         <p>
           <Link href={serviceLink(target, { tab: 'domains' })}>Set its domain or a password</Link>
