@@ -1,0 +1,77 @@
+// A project is no more open than under Docker and the proxy that its file was written for (D5).
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { connect } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { test } from 'node:test';
+import { enterComposeHost } from './lib/compose-host.ts';
+import { addProject, composeFleet } from './lib/compose-project.ts';
+import { until } from './lib/until.ts';
+
+const skip = await enterComposeHost();
+
+const composeFile = (services: object) => ({ 'compose.yaml': JSON.stringify({ services }) });
+const serving = (script: string) => ({
+  image: 'busybox',
+  init: true,
+  command: ['sh', '-c', `mkdir /www; cd /www; ${script}; exec httpd -f -p 80 -h /www`],
+});
+
+test('a published port shows its client, and the firewall still closes it', { skip }, async (t) => {
+  const [SERVER, CLIENT, PORT] = ['198.51.100.1', '203.0.113.9', 2525];
+  for (const address of [SERVER, CLIENT]) execFileSync('ip', ['address', 'add', address, 'dev', 'lo']);
+  const script = `mkdir cgi-bin; printf '#!/bin/sh\\necho; echo from $$REMOTE_ADDR' > cgi-bin/who; chmod +x cgi-bin/who`;
+  const mail = { ...serving(script), ports: [`${PORT}:80`] };
+  const fleet = await composeFleet(t);
+  const project = await addProject(fleet, 'post', composeFile({ mail }));
+  await fleet.daemon();
+  await project.must('up', 'post', '--yes', '--allow-root', '--website', 'none', '--grant', `port:0.0.0.0:${PORT}`);
+
+  function ask(host: string, localAddress: string): Promise<string> {
+    const socket = connect({ host, port: PORT, localAddress, signal: AbortSignal.timeout(10_000) });
+    socket.write('GET /cgi-bin/who HTTP/1.0\r\n\r\n');
+    return text(socket).catch((error: NodeJS.ErrnoException) => String(error.code));
+  }
+  const answer = await until(
+    () => ask(SERVER, CLIENT),
+    (one) => one.includes('from'),
+    { againMs: 250 },
+  );
+  assert.match(answer, /from .*203\.0\.113\.9\b/);
+  assert.match(await ask('127.0.0.1', '127.0.0.1'), /from .*\.1\]?$/m);
+  execFileSync('iptables', ['-I', 'INPUT', '-p', 'tcp', '--dport', String(PORT), '-j', 'DROP']);
+  assert.equal(await ask(SERVER, CLIENT), 'ABORT_ERR');
+});
+
+test('Traefik’s prefixes hold as text, and a rule that the router lacks needs consent', { skip }, async (t) => {
+  const labels = Object.entries({
+    'services.app.loadbalancer.server.port': '80',
+    'routers.all.rule': 'Host(`app.localhost`)',
+    'routers.all.middlewares': 'slow',
+    'middlewares.slow.ratelimit.average': '5',
+    'routers.staff.rule': 'Host(`app.localhost`) && PathPrefix(`/staff`)',
+    'routers.staff.middlewares': 'sso@file',
+    'routers.help.rule': 'Host(`app.localhost`) && PathPrefix(`/help`)',
+    'routers.help.middlewares': 'cut,put',
+    'middlewares.cut.stripprefix.prefixes': '/help',
+    'middlewares.put.addprefix.prefix': '/manual',
+  }).map(([key, value]) => `traefik.http.${key}=${value}`);
+  const web = {
+    ...serving('mkdir manual; for page in index.html staff.php manual/faq; do echo $$page > $$page; done'),
+    labels,
+  };
+  const fleet = await composeFleet(t);
+  const project = await addProject(fleet, 'app', composeFile({ web }));
+  await fleet.daemon();
+  const asked = await project.idunn('up', 'app', '--yes', '--allow-root');
+  assert.notEqual(asked.code, 0);
+  assert.match(asked.out + asked.err, /--accept ignore:traefik:middleware:slow/);
+  await project.must('up', 'app', '--yes', '--allow-root', '--accept', 'ignore:traefik:middleware:slow');
+
+  async function visit(path: string): Promise<string> {
+    const response = await fetch(new URL(path, await project.url()));
+    const body = await response.text();
+    return response.ok ? body.trim() : String(response.status);
+  }
+  assert.deepEqual(await Promise.all(['/', '/staff.php', '/help/faq'].map(visit)), ['index.html', '401', 'manual/faq']);
+});
