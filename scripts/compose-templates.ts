@@ -76,6 +76,7 @@ const source: SourcePort = {
 const configFile = dockerConfigOf({ environment: process.env, home: homedir() });
 const compose = new Compose({ socket: () => '', configFile, path: process.env['PATH'] ?? '' });
 const context = {
+  fleet: 't',
   compose,
   bubblewrap: () => findBubblewrap(),
   hidden: () => [],

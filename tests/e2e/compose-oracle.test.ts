@@ -174,6 +174,7 @@ async function onServer(folder: ProjectFolder) {
   const secretStore = { read: async (_target: string, name: string) => ok(server.secrets.get(name)) };
   const context = {
     compose: new Compose({ socket: () => '', configFile, path: '' }),
+    fleet: 'test',
     bubblewrap: () => findBubblewrap(),
     hidden: () => [],
     secrets: { timers: systemTimers, secretStore },

@@ -20,6 +20,7 @@ const configFile = join(root, 'config.json');
 writeFileSync(configFile, JSON.stringify({ cliPluginsExtraDirs: [plugins] }));
 const context = {
   compose: new Compose({ socket: () => '', configFile, path: '' }),
+  fleet: 'test',
   bubblewrap: () => findBubblewrap(),
   hidden: () => [root],
   secrets: { timers: systemTimers },

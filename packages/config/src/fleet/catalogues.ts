@@ -4,8 +4,16 @@ import { parseOrigin } from '../names/origin.ts';
 
 const CATALOGUE_LIMIT = 16;
 
-/** The catalogue that every fleet has, unless its table says `enabled = false`. */
-export const DEFAULT_CATALOGUE = { name: 'coolify', origin: 'https://github.com/coollabsio/coolify.git' } as const;
+/**
+ * The catalogue that every fleet has, unless its table says `enabled = false`. Its templates rely on what Coolify itself
+ * does, which changes with them. So Idunn reads the commit on which `npm run compose-templates` has tested this release.
+ */
+export const DEFAULT_CATALOGUE = {
+  name: 'coolify',
+  origin: 'https://github.com/coollabsio/coolify.git',
+  commit: '3f0f7b9381a5c1d5c8545a73a896363a8e3a9f52',
+  committedAt: '2027-01-02T11:49:53Z',
+} as const;
 
 const catalogue = z.strictObject({
   origin: z
@@ -45,7 +53,9 @@ export type CatalogueSettings = Omit<z.infer<typeof catalogue>, 'origin' | 'enab
 export function cataloguesOf(tables: CatalogueTables = {}): readonly CatalogueSettings[] {
   const { [DEFAULT_CATALOGUE.name]: last = {}, ...own } = tables;
   return [...Object.entries(own), [DEFAULT_CATALOGUE.name, last] as const].flatMap(
-    ([name, { enabled = true, origin = DEFAULT_CATALOGUE.origin, ...rest }]) =>
-      enabled ? { name, origin, ...rest } : [],
+    ([name, { enabled = true, origin = DEFAULT_CATALOGUE.origin, ...rest }]) => {
+      const tested = origin === DEFAULT_CATALOGUE.origin && rest.ref === undefined && { ref: DEFAULT_CATALOGUE.commit };
+      return enabled ? { name, origin, ...rest, ...tested } : [];
+    },
   );
 }

@@ -6,6 +6,8 @@ const DESCRIPTION_LIMIT = 300;
 const WORD_LIMIT = 40;
 const TAG_LIMIT = 32;
 const ADDRESS_LIMIT = 500;
+/** A description begins with these, so that every list shows them. */
+const CAVEATS = { outdated: 'Outdated.', amd_only: 'Only for x86-64.', arm_only: 'Only for ARM.' };
 /** Controls drive a terminal. Compose also takes U+2028 and U+2029 for line breaks, where a reader sees none. */
 const UNSEEN = /[[\p{Cc}\p{Bidi_Control}\u2028\u2029\uFEFF]--[\t\n]]/gv;
 /** A path below the compose file's folder, without a variable. */
@@ -33,16 +35,16 @@ export function templateHeadOf(text: string): TemplateHead {
     (comments.get(key) ?? '').split(',').flatMap((word) => word.trim().toLowerCase().slice(0, WORD_LIMIT) || []);
   const address = URL.parse(comments.get('documentation') ?? '');
   const isWebAddress = address !== null && /^https?:$/.test(address.protocol) && address.href.length <= ADDRESS_LIMIT;
+  const isSet = (key: string): boolean => /^(?:true|1|yes|on)$/i.test(comments.get(key) ?? '');
+  const caveats = Object.entries(CAVEATS).flatMap(([key, sentence]) => (isSet(key) ? sentence : []));
+  const slogan = (comments.get('slogan') ?? '').replace(/^"(.*)"$/, '$1');
   return {
-    description: (comments.get('slogan') ?? '')
-      .replace(/^"(.*)"$/, '$1')
-      .slice(0, DESCRIPTION_LIMIT)
-      .toWellFormed(),
+    description: [...caveats, slogan].join(' ').slice(0, DESCRIPTION_LIMIT).toWellFormed(),
     category: words('category')[0] ?? null,
     tags: [...new Set(words('tags'))].slice(0, TAG_LIMIT),
     documentation: isWebAddress ? address.href : null,
     logo: comments.get('logo') ?? null,
-    isIgnored: /^(?:true|1|yes|on)$/i.test(comments.get('ignore') ?? ''),
+    isIgnored: isSet('ignore'),
   };
 }
 

@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, rename, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { cataloguesOf } from '@idunn/config';
+import { cataloguesOf, DEFAULT_CATALOGUE } from '@idunn/config';
 import { createGitSource } from '@idunn/drivers';
 import { type Outcome, systemClock } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
@@ -184,4 +184,34 @@ test('a person’s login is told from a database’s password and from a key', (
   assert.deepEqual(useOf('SERVICE_PASSWORD_APP', text), { usedAs: ['ADMIN_PASSWORD'], isLogin: true });
   assert.equal(useOf('SERVICE_PASSWORD_APP_2', text).isLogin, false);
   assert.equal(useOf('SERVICE_PASSWORD_STORE', text).isLogin, false);
+});
+
+test('the default catalogue is read at its tested commit, however far its branch has moved', async (t) => {
+  const refsOf = (coolify: object) => cataloguesOf({ coolify }).map(({ ref }) => ref);
+  assert.deepEqual([{}, { ref: 'refs/heads/next' }, { origin: '/mirror' }].flatMap(refsOf), [
+    DEFAULT_CATALOGUE.commit,
+    'refs/heads/next',
+    undefined,
+  ]);
+
+  const { root, source, publish } = await world(t);
+  const origin = join(root, 'team');
+  await publish('team', {
+    'templates/compose/old.yaml': template('# slogan: Notes.\n# outdated: true\n# amd_only: true'),
+  });
+  const ref = String(execFileSync('git', ['rev-parse', 'HEAD'], { cwd: origin })).trim();
+  await publish('team', { 'templates/compose/new.yaml': template('') });
+  const settings = async () => [{ name: 'team', origin, ref }];
+  const catalogues = new Catalogues({
+    source,
+    settings,
+    directory: join(root, 'pinned'),
+    clock: systemClock(),
+    stopped: t.signal,
+  });
+  const { apps } = await catalogues.list();
+  assert.deepEqual(
+    apps.map(({ name, description }) => [name, description]),
+    [['old', 'Outdated. Only for x86-64. Notes.']],
+  );
 });

@@ -10,7 +10,14 @@ import type { ProjectDeps } from '../project-binding/change.ts';
 import { hasNoRepository } from '../project-binding/stage.ts';
 import { storeTexts } from '../project-binding/stored-files.ts';
 import type { Catalogues, FoundTemplate } from './catalogues.ts';
-import { filesOfTemplate, ORIGIN_FILE, parseOriginFile, TEMPLATE_FILE, type TemplateOrigin } from './origin-file.ts';
+import {
+  filesOfTemplate,
+  mayBeNewer,
+  ORIGIN_FILE,
+  parseOriginFile,
+  TEMPLATE_FILE,
+  type TemplateOrigin,
+} from './origin-file.ts';
 
 const CONFLICT = /^<{7} yours\n(.*?)^={7}\n(.*?)^>{7} theirs$/gms;
 
@@ -19,6 +26,7 @@ export type TemplateDeps = ProjectDeps & { readonly catalogues: Catalogues };
 /** The newest stored version of a service that was made from a template. */
 interface StoredTemplate {
   readonly commit: string;
+  readonly storedAtMs: number;
   readonly files: StoredFile[];
   readonly base: TemplateOrigin;
   readonly text: string;
@@ -37,10 +45,10 @@ export async function readStoredTemplate(
   const choose = (paths: readonly string[]) => (paths.includes(ORIGIN_FILE) ? [ORIGIN_FILE, TEMPLATE_FILE] : []);
   const read = await drivers.source.readPushed(target, choose, signal);
   if (!read.ok || read.value === null) return read.ok ? ok(null) : read;
-  const { commit, files, texts } = read.value;
+  const { commit, authoredAtMs: storedAtMs, files, texts } = read.value;
   const textAt = (path: string) => texts.find((file) => file.path === path)?.text;
   const [base, text] = [parseOriginFile(textAt(ORIGIN_FILE) ?? ''), textAt(TEMPLATE_FILE)];
-  return ok(base === null || text === undefined ? null : { commit, files: [...files], base, text });
+  return ok(base === null || text === undefined ? null : { commit, storedAtMs, files: [...files], base, text });
 }
 
 export const refuseWithoutTemplate = (target: string): Outcome<never> =>
@@ -77,11 +85,11 @@ export async function describeTemplate(
 
 async function updateOf(
   { drivers }: ProjectDeps,
-  { base, text, commit }: StoredTemplate,
+  { base, text, commit, storedAtMs }: StoredTemplate,
   listed: FoundTemplate,
   signal: AbortSignal,
 ): Promise<Outcome<TemplateUpdate | null>> {
-  if (listed.text === base.text) return ok(null);
+  if (listed.text === base.text || mayBeNewer(base, storedAtMs, listed.commit)) return ok(null);
   const texts = { base: asLines(base.text), yours: asLines(text), theirs: asLines(listed.text) };
   if (texts.base === texts.theirs) return ok(null);
   const result = await drivers.source.merge(texts, signal);

@@ -17,13 +17,14 @@ const REGULAR_FILE = /^100(?:644|755) blob (\w+)\t(.+)$/s;
 const FETCH = 'fetch --quiet --no-tags --no-write-fetch-head --no-recurse-submodules --no-auto-maintenance'.split(' ');
 const SHALLOW = '--depth=1';
 /** A file then comes only if its id is asked for. A server without filters sends all files anyway. */
+const COMMIT_ID = /^[\da-f]{40}$/;
 const NO_FILES = '--filter=blob:none';
 /** A local repository allows no filter unless it is told to. */
 const FILTERING_UPLOAD = '--upload-pack=git -c uploadpack.allowFilter=true upload-pack';
 
 export interface FoldersRequest {
   readonly origin: string;
-  /** `null` means the default branch. */
+  /** A ref, or the id of a commit. `null` means the default branch. */
   readonly ref: string | null;
   readonly folders: readonly string[];
   /** If the ref still points to this commit, nothing is fetched. */
@@ -59,7 +60,9 @@ export async function readFolders(
   const fetch: Visit['fetch'] = async (connected, url) => {
     const ref = request.ref === null ? await defaultBranch(connected, origin, signal, url) : ok(request.ref);
     if (!ref.ok) return ref;
-    const head = await remoteHead(connected, { origin, ref: ref.value, url }, way.value, signal);
+    const head = COMMIT_ID.test(ref.value)
+      ? ok(ref.value)
+      : await remoteHead(connected, { origin, ref: ref.value, url }, way.value, signal);
     if (!head.ok || head.value === knownCommit) return head.ok ? ok('fetched') : head;
 
     const repository = { git: connected, directory, signal };

@@ -10,6 +10,7 @@ const TEXT_LIMIT_BYTES = 1_024 ** 2;
 export interface PushedFiles {
   readonly commit: string;
   readonly author: string;
+  readonly authoredAtMs: number;
   readonly files: readonly TreeEntry[];
   readonly texts: readonly { readonly path: string; readonly text: string }[];
 }
@@ -33,8 +34,10 @@ export async function readPushedFiles(pushed: Pushed, choose: TextChoice): Promi
       throw error;
     }
   }
-  const header = /^tree (\w+)\n(?:parent \w+\n)*author (.*?) ?</.exec((await read('commit', commit)) ?? '');
-  const [, tree, author = ''] = header ?? [];
+  const header = /^tree (\w+)\n(?:parent \w+\n)*author (.*?) ?<(?:.*> (\d+))?/.exec(
+    (await read('commit', commit)) ?? '',
+  );
+  const [, tree, author = '', seconds = 0] = header ?? [];
   if (tree === undefined) return pushed.store.damaged(`${commit} cannot be read`);
   const listing = await listTree(repository, { id: tree, format: formatOf(commit), base: '' }, 'keep');
   if (!listing.ok) return listing;
@@ -45,5 +48,5 @@ export async function readPushedFiles(pushed: Pushed, choose: TextChoice): Promi
     const text = file === undefined ? null : await read('blob', file.id);
     if (text !== null) texts.push({ path, text });
   }
-  return ok({ commit, author, files, texts });
+  return ok({ commit, author, authoredAtMs: Number(seconds) * 1_000, files, texts });
 }

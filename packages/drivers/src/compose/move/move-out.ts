@@ -86,7 +86,7 @@ async function writeFolder(
   await copySources(tree, folder);
   const template = await templateIn(tree, contract);
   const asEnvFile = (all: Record<string, string>): Buffer =>
-    template ? templateEnvFile(template, all) : envFileOf(all);
+    template ? templateEnvFile(template, all, target) : envFileOf(all);
   const files = [...contract.files, ...(template ? [join('..', TEMPLATE_FILE)] : [])];
   await writeFiles(folder, {
     ...(template && templateFiles(template, contract)),

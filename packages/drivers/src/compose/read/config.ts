@@ -12,7 +12,7 @@ import {
   refused,
 } from '@idunn/kernel';
 import { type ComposeModel, escaped, modelSchema } from '../model.ts';
-import { HOME_PATH, TREE_PATH } from '../names.ts';
+import { HOME_PATH, projectName, TREE_PATH } from '../names.ts';
 import type { ProgramEnd } from '../program.ts';
 import { withCheckServices } from './check-services.ts';
 import { templateIn } from './coolify/in-tree.ts';
@@ -94,7 +94,7 @@ async function runOnce(
   if (template !== null) {
     for (const [path, text] of template.cleaned) files.set(join(TREE_PATH, path), Buffer.from(text));
     files.set(OVERRIDE_FILE, Buffer.from(JSON.stringify(template.override)));
-    files.set(TEMPLATE_ENV_FILE, templateEnvFile(template, values.variables));
+    files.set(TEMPLATE_ENV_FILE, templateEnvFile(template, values.variables, projectName(context, target)));
     envFiles.push(TEMPLATE_ENV_FILE);
     if (!substitute) composeFiles.push(OVERRIDE_FILE);
   }

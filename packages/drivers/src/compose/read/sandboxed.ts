@@ -29,7 +29,7 @@ const DEADLINE_MS = 120_000;
 const FIRST_FILE_DESCRIPTOR = 3;
 const PACKAGED = ['/usr/bin', '/usr/lib', '/usr/lib64'];
 
-export type ReadingContext = Pick<ComposeContext, 'compose' | 'bubblewrap' | 'hidden' | 'secrets'>;
+export type ReadingContext = Pick<ComposeContext, 'fleet' | 'compose' | 'bubblewrap' | 'hidden' | 'secrets'>;
 
 export interface SandboxedCall {
   readonly tree: string;
@@ -40,7 +40,7 @@ export interface SandboxedCall {
 
 /** Runs Compose without an engine and without a network. The caller judges an ordinary failure. */
 export async function runSandboxed(
-  context: Omit<ReadingContext, 'secrets'>,
+  context: Omit<ReadingContext, 'fleet' | 'secrets'>,
   { tree, args, files }: SandboxedCall,
   signal: AbortSignal,
 ): Promise<Outcome<ProgramEnd>> {

@@ -37,7 +37,7 @@ test('each site gets the address of its website, or else its address in the proj
     generated: ['SERVICE_PASSWORD_JWT', 'SERVICE_SUPABASEANON_KEY'],
     addresses: { SERVICE_URL_MY_API: '/v1' },
   });
-  assert.match(String(templateEnvFile(template, {})), /^SERVICE_URL_WEB=http:\/\/web:80$/m);
+  assert.match(String(templateEnvFile(template, {}, 'shop')), /^SERVICE_URL_WEB=http:\/\/web:80$/m);
   assert.match(unroutedWarnings('shop', template, website).join(), /a domain for web:80,.* --to web:80/);
 
   const further = { pages: { service: 'web', port: 80 } };
@@ -67,4 +67,14 @@ test('a site without a port has the main port, also beside a site of the same co
   assert.deepEqual(sitesAt(80, 'SERVICE_URL_APP', 'SERVICE_URL_METRICS_2112'), ['app:80', 'app:2112']);
   assert.deepEqual(sitesAt(80, 'SERVICE_URL_APP', 'SERVICE_URL_APP_3000'), ['app:3000', 'app:3000']);
   assert.deepEqual(sitesAt(3000, 'SERVICE_URL_OTHER', 'SERVICE_URL_APP_3000'), ['app:3000', 'app:3000']);
+});
+
+test('a template that filters by Coolify’s project gets the project’s name, and no other does', () => {
+  const envOf = (word: string): string => {
+    const text = `# slogan: x\nservices:\n  logs:\n    command: ${word}\n`;
+    const template = parseTemplate(new Map([['compose.yaml', text]]), () => false) ?? assert.fail();
+    return String(templateEnvFile(template, {}, 'idunn_home_shop'));
+  };
+  assert.match(envOf('$COOLIFY_RESOURCE_UUID'), /^COOLIFY_RESOURCE_UUID=.?idunn_home_shop/);
+  assert.equal(envOf('all'), '');
 });

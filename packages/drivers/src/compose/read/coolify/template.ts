@@ -25,6 +25,8 @@ export interface CoolifyTemplate {
   readonly sites: readonly TemplateSite[];
   /** Values that the file gives its own variables. Each may refer to those before it. */
   readonly implied: ReadonlyMap<string, string>;
+  /** The file uses `COOLIFY_RESOURCE_UUID`, which under Coolify is the name of the Compose project. */
+  readonly usesProjectName: boolean;
 }
 
 interface TemplateFile {
@@ -72,6 +74,7 @@ export function parseTemplate(
     generated,
     addresses,
     sites,
+    usesProjectName: [...texts.values()].some((text) => text.includes('COOLIFY_RESOURCE_UUID')),
     implied: new Map([...impliedVariables(services)].filter(([name]) => !isInDotEnv(name))),
   };
 }

@@ -17,12 +17,17 @@ type Further = ProjectContract['websites'];
 const STAND_IN = 'generated';
 
 /** An env file with the service's variables, and with the template's implied values for all others. */
-export function templateEnvFile({ generated, addresses, sites, implied }: CoolifyTemplate, given: Variables): Buffer {
+export function templateEnvFile(template: CoolifyTemplate, given: Variables, projectName: string): Buffer {
+  const { generated, addresses, sites, implied, usesProjectName } = template;
   const internal = addresses.map((name) => {
     const [site] = sitesNamedBy(sites, name);
     return [name, addressValue(name, site ? `http://${siteName(site)}${site.path}` : 'http://localhost')];
   });
-  const known = { ...Object.fromEntries([...generated.map((name) => [name, STAND_IN]), ...internal]), ...given };
+  const known = {
+    ...Object.fromEntries([...generated.map((name) => [name, STAND_IN]), ...internal]),
+    ...(usesProjectName && { COOLIFY_RESOURCE_UUID: projectName }),
+    ...given,
+  };
   const rest = [...implied].filter(([name]) => !Object.hasOwn(known, name));
   return Buffer.concat([envFileOf(known), envFileOf(Object.fromEntries(rest), 'interpolated')]);
 }

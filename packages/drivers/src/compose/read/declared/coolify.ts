@@ -6,7 +6,7 @@ import { itemsOf, tableOf, textOf } from '../grants/findings.ts';
 import { matchOf, namedPorts, type ProxyReading, portIn, prefixIn } from './reading.ts';
 
 /** Coolify strips a site's path from each request, except for these images. */
-const KEEPS_PATH = /ghost|appwrite/;
+const KEEPS_PATH = /ghost|appwrite|rybbit/;
 /** The address in a health check that uses curl, wget or Bash's `/dev/tcp`. */
 const CHECKED_ADDRESS =
   /(?:curl|wget|http:\/\/).*?(?:localhost|127\.0\.0\.1|0\.0\.0\.0)(?::(\d+))?(?![\w:])|\/dev\/tcp\/[\w.]+\/(\d+)/;
