@@ -2,6 +2,7 @@ import { type Command, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { portNumber, replicaCountOrNone, slotName, targetName, wholeNumberTo } from '../program/arguments.ts';
 import { OR_HERE, targetHere } from '../program/here.ts';
+import { accept } from '../program/options.ts';
 import { givenOptions } from '../remote/program.ts';
 import { usesLadderFile } from './has-files.ts';
 
@@ -72,6 +73,7 @@ function addCommand(ladder: Command, environment: Environment, finish: Finish): 
     .option('--on <server>', 'USER@SERVER, or a machine of the fleet (default: production’s)')
     .option('--domain <name>', 'its domain, with HTTPS')
     .option('--promotes-to <name>', 'the environment that gets its builds (default: production)', slotName)
+    .addOption(accept)
     .option('--guard', 'guard production again, after guard_production = false')
     .option('--agree-to-terms', 'accept the terms of Let’s Encrypt, for the fleet’s first domain')
     .action(async (name: string, _options, command: Command) => {

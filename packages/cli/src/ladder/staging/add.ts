@@ -20,6 +20,7 @@ interface AddStagingOptions extends CommonOptions {
   readonly domain?: string;
   readonly promotesTo?: string;
   readonly guard?: true;
+  readonly accept?: string[];
   readonly agreeToTerms?: true;
   readonly yes?: true;
 }
