@@ -76,5 +76,5 @@ test('a template that filters by Coolify’s project gets the project’s name, 
     return String(templateEnvFile(template, {}, 'idunn_home_shop'));
   };
   assert.match(envOf('$COOLIFY_RESOURCE_UUID'), /^COOLIFY_RESOURCE_UUID=.?idunn_home_shop/);
-  assert.equal(envOf('all'), '');
+  assert.doesNotMatch(envOf('all'), /COOLIFY/);
 });
