@@ -38,7 +38,7 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'protection-dropped': 'the daemon reports it; websites/incidents.test.ts reaches it',
   'redirect-loop': 'the daemon reports it; websites/incidents.test.ts reaches it',
   'writes-refused': 'the daemon reports it; usage/judge.test.ts reaches it',
-  'update-not-tried': 'these scenarios update no images',
+  'update-not-tried': 'only earlier releases refused with it, and their records still hold it',
   'disk-low': 'the daemon reports it; watch/shortages.test.ts reaches it',
   'memory-low': 'the daemon reports it; watch/shortages.test.ts reaches it',
   'migration-rehearsal-failed': 'the real driver raises it, and the engine only adds advice',

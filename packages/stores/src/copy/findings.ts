@@ -1,6 +1,6 @@
 import { FINDINGS_LIMIT } from '@idunn/authority';
+import { isBookkeeping, isPassingTable } from '@idunn/kernel/text';
 import type { RowCounts } from '../copy/copy-orders.ts';
-import { isBookkeeping, isPassingTable } from '../counts/passing.ts';
 
 /** The longest finding that a record holds. */
 const FINDING_CHARACTERS = 1_000;

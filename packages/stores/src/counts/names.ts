@@ -1,6 +1,6 @@
 // Tells by their names which files and folders hold data.
 import type { ServerKind } from '@idunn/kernel/server-kinds';
-import { isPassingName } from './passing.ts';
+import { isPassingName } from '@idunn/kernel/text';
 
 /** Folders of installed code, which are large. */
 const CODE_FOLDER = /^(?:node_modules|__pycache__|(?:site|dist)-packages|\.cache|\.npm|lost\+found)$/;

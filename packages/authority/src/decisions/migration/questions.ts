@@ -2,7 +2,7 @@
 // unasked.
 
 import { codeVersionOf } from '@idunn/config';
-import { asking, consentTo, isDigest, type Question, type Refusal, unanswered } from '@idunn/kernel';
+import { asking, consentTo, type Question, type Refusal, unanswered } from '@idunn/kernel';
 import type { MigrationRehearsal } from '../../ports/migration-port.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
@@ -12,7 +12,9 @@ import { admissionsOf } from '../checks/retention.ts';
 import { backupVersionOf, servedCode } from '../data-version/version.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 
-const ONE_WAY = 'Idunn would stop every container, take a snapshot, and restore that if the start fails.';
+const ONE_WAY =
+  'It would run on the real data untried. ' +
+  'Idunn would stop every container, take a snapshot, and restore that if the start fails.';
 
 /** Whether containers that the copy did not run would start on real data. */
 const isUntried = ({ database, untriedContainers = [], hasNoData }: MigrationRehearsal): boolean =>
@@ -41,18 +43,18 @@ function bringsOtherCode(tx: TransactionRecord, e: DeployEvidence, subject: Depl
 
 function questionsOnUntried(target: string, { database, untriedContainers = [] }: MigrationRehearsal): Question[] {
   if (database?.untried !== undefined) {
-    const danger = `This version of ${target} could not be rehearsed: ${database.untried}. It would run on the real data untried. ${ONE_WAY}`;
+    const danger = `This version of ${target} could not be rehearsed: ${database.untried}. ${ONE_WAY}`;
     return [{ consent: consentTo('unrehearsed'), danger }];
   }
   return untriedContainers.map((name) => ({
     consent: consentTo('unrehearsed', name),
-    danger: `The container ${name} has changed, and could not run on the copy. It would run on the real data untried. ${ONE_WAY}`,
+    danger: `The container ${name} has changed, and could not run on the copy. ${ONE_WAY}`,
   }));
 }
 
 export const describeEmptied = (table: string): string => `On a copy, the migration deletes every row of ${table}.`;
 
-/** Refuses with the questions that the request has not answered. A look changes nothing, and a preview has only a copy. */
+/** Refuses with the questions that are still open. A look changes nothing, and a preview has only a copy. */
 export function whyAskFirst(
   tx: TransactionRecord,
   e: DeployEvidence,
@@ -71,13 +73,11 @@ export function whyAskFirst(
   if (losses.length > 0)
     return asking('migration-rehearsal-failed', losses, { otherwise: 'Your data is untouched. Check the migration.' });
 
-  // Whoever lets the whole project run untried has said so of each container.
+  // Whoever lets the whole version run untried has said so of each container.
   const isAccepted = request.accept?.includes(consentTo('unrehearsed')) === true;
   const isFirst = admissionsOf(e.target).length === 0;
   if (isAccepted || isFirst || !isUntried(rehearsal)) return null;
   const untried = unanswered(questionsOnUntried(target, rehearsal), request.accept);
-  // An update names its images by a registry's digest, and an operator's `up` by their ids.
-  const isUpdate = request.kind === 'up' && !Object.values(request.images ?? {}).every(isDigest);
-  const code = isUpdate ? 'update-not-tried' : 'migration-rehearsal-failed';
-  return untried.length === 0 ? null : asking(code, untried, { ...(advice !== undefined && { otherwise: advice }) });
+  if (untried.length === 0) return null;
+  return asking('migration-rehearsal-failed', untried, { ...(advice !== undefined && { otherwise: advice }) });
 }

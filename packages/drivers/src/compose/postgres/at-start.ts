@@ -18,7 +18,7 @@ interface ServerStart {
   readonly isDeployment: boolean;
 }
 
-/** A rebuild that is interrupted leaves valid files, and the next start repeats it: the ledger still names the old image. */
+/** If a rebuild is interrupted, the ledger still names the old image, so the next start repeats it. */
 export async function reindexAtStart(
   context: ComposeContext,
   { project, starting, isDeployment }: ServerStart,
@@ -42,10 +42,11 @@ export async function reindexAtStart(
     try {
       await onCopy(context, { ...placement, kind: 'upgrade' }, (copy) => reindexServer(copy, project, upgrade, signal));
     } catch (error) {
-      const reason = `Idunn could not rebuild the indexes of ${describeUpgrade(upgrade)}: ${project.redact(messageOf(error))}`;
+      const because = project.redact(messageOf(error));
+      const reason = `Idunn could not rebuild the indexes of ${describeUpgrade(upgrade)}: ${because}`;
       if (isDeployment || signal.aborted) return refused(refusal('migration-failed', reason));
-      const remedy = `Queries may miss rows until you run idunn exec ${target} ${service} -- reindexdb --all --username USER`;
-      context.warn(`${reason}\n${remedy}`, target);
+      const command = `idunn exec ${target} ${service} -- reindexdb --all --username USER`;
+      context.warn(`${reason}\nQueries may miss rows until you run ${command}`, target);
     }
   }
   return ok(null);

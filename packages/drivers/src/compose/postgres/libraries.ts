@@ -40,7 +40,7 @@ const REMEMBERED_IMAGES = 64;
 /** What images have answered, by their id. The start after a rehearsal asks again, while visitors wait. */
 const answers = new Map<string, SortLibraries>();
 
-/** Asks the image `earlier` and the service's next image. Neither gets any data. Returns `null` if the next does not say. */
+/** Asks the image `earlier` and the service's next image. Neither gets data. Returns `null` if the next is silent. */
 export async function askLibraries(
   context: ComposeContext,
   { next, service, earlier }: { readonly next: RunnableProject; readonly service: string; readonly earlier: string },

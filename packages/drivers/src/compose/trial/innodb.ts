@@ -1,5 +1,5 @@
 // A copy is what a power cut would leave, and InnoDB recovers that only if the format of its log has stayed the same
-// (https://github.com/MariaDB/mariadb-docker/issues/456). A real deployment stops the old server first, so its copy does too.
+// (https://github.com/MariaDB/mariadb-docker/issues/456). A real deployment stops the old server cleanly first.
 import { join } from 'node:path';
 import { pause } from '@idunn/kernel';
 import { namesIn } from '@idunn/system/files';

@@ -1,7 +1,7 @@
 // Tells by their names which tables hold data that people would miss, and which names may be shown.
 import { createHash } from 'node:crypto';
 import type { CountedPlace, CountedSize, DataCounts, DataLocation } from '@idunn/authority';
-import { isBookkeeping, isPassingName, isPassingTable, wordsOf } from '@idunn/stores/counts';
+import { isBookkeeping, isPassingName, isPassingTable, wordsOf } from '@idunn/kernel/text';
 import { maskPath } from '../../mask.ts';
 import { ROUTE_WORDS, SECTIONS } from '../../route-words.ts';
 

@@ -1,6 +1,6 @@
 // Finds the tables and folders that have lost data which turns up nowhere else.
 import type { CountedPlace, CountedSize } from '@idunn/authority';
-import { isBookkeeping } from '@idunn/stores/counts';
+import { isBookkeeping } from '@idunn/kernel/text';
 import { growsByItself, holdsAccounts, isSetAside, lastingIn } from './names.ts';
 
 /** A gain explains a loss of which it is this share, because a migration may drop duplicates as it moves rows. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isPassingName, isPassingTable } from './passing.ts';
+import { isPassingName, isPassingTable } from './passing-names.ts';
 
 const namesIn = (text: string): string[] => text.split(/\s+/);
 const isPassing = (table: string): boolean => isPassingTable(table, ['users', 'posts', table]);
