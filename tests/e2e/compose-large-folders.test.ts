@@ -93,6 +93,7 @@ test('where one copy fits, no write in place reaches a backup, and a restore nee
 
   assert.doesNotMatch(await project.must('backup', 'guestbook'), /hard links/);
   const { file } = JSON.parse(await project.must('backup', 'guestbook', '--list', '--json')).backups[0];
+  assert.match(await project.must('backup', 'guestbook', '--try'), /verified:/);
   await inSidecar(project, 'cd /entries; echo bad 1<> photos/3; rm photos/4');
   await project.must('restore', 'guestbook', '--from', file);
   assert.equal(await dataOf(project), before);

@@ -122,7 +122,8 @@ export const backupLimits = ({ project, linked }: Pick<BackupAnswer, 'project' |
   ...(linked === undefined || linked.liveBytes === 0
     ? []
     : [
-        `It is no backup of ${bytes(linked.liveBytes ?? linked.bytes)} that it holds only as hard links to the live files. ${OFFSITE_IS_NEEDED}`,
+        `It is no backup of ${bytes(linked.liveBytes ?? linked.bytes)} that it holds only as hard links to the ` +
+          `live files. ${OFFSITE_IS_NEEDED}`,
       ]),
   ...(project?.unprotected.length ? [unprotectedText(project.unprotected)] : []),
 ];

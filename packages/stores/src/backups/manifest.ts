@@ -22,7 +22,7 @@ const projectSchema = z.object({
   unprotected: z.array(z.string()),
   /** How long the containers stood still; `null` if none was running. */
   frozenMs: z.number().nullable(),
-  /** The rows that the live servers had just before the copy, by `SERVICE/DATABASE`. A deployment's snapshot counts none. */
+  /** The rows of the live servers just before the copy, by `SERVICE/DATABASE`. A deployment's snapshot has none. */
   rows: z.exactOptional(z.record(z.string(), z.number())),
   /** The digest that the backup had before it was packed. A transaction knows it by that one. */
   unpackedDigest: z.exactOptional(z.string()),

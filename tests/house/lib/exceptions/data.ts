@@ -89,6 +89,8 @@ export const DATA: readonly Exception[] = [
   { path: `${stores}/exact/links/layers.ts`, rule: 'write', because: 'lays out the layers of an overlay' },
   { path: `${stores}/exact/links/linked-file.ts`, rule: 'write', because: 'links or clones one file' },
   { path: `${stores}/exact/links/linker.ts`, rule: 'write', because: 'keeps the links of a copy current' },
+  { path: `${stores}/exact/links/own-file.ts`, rule: 'write', because: 'copies one file' },
+  { path: `${stores}/exact/links/unshare.ts`, rule: 'write', because: 'gives backups their own files' },
   { path: `${stores}/exact/links/place.ts`, rule: 'write', because: 'puts linked files back' },
   { path: `${stores}/exact/entries.ts`, rule: 'write', because: 'removes an entry of a copy' },
   { path: `${stores}/exact/metadata.ts`, rule: 'write', because: 'sets owners, modes and times' },

@@ -2,7 +2,10 @@ import { megabytes } from '@idunn/kernel';
 import { startsWithMark } from '@idunn/kernel/messages';
 import type { BackupManifest } from '@idunn/stores';
 
-/** What a backup leaves unprotected although it succeeded. Nobody reads a scheduled one's notes, so each is an incident. */
+/**
+ * What a backup leaves unprotected although it succeeded. Nobody reads the notes of a scheduled backup, so each gap
+ * becomes an incident.
+ */
 export function gapsOf(
   { target, flaws, linked }: Pick<BackupManifest, 'target' | 'flaws' | 'linked'>,
   hasOffsiteBackups: boolean,
@@ -13,6 +16,7 @@ export function gapsOf(
   const size = megabytes(linked.liveBytes);
   return [
     ...gaps,
-    `${size} of ${target} are in no backup, because no copy fits on its disk. idunn offsite init sets up backups elsewhere.`,
+    `${size} of ${target} are in no backup, because no copy fits on its disk. ` +
+      'idunn offsite init sets up backups elsewhere.',
   ];
 }

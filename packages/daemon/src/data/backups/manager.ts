@@ -11,16 +11,9 @@ import {
 } from '@idunn/authority';
 import { type Plan, type StateContract, traitsOf } from '@idunn/config';
 import type { CopyReader, HostBackupRequest, HostBackups, LocatedBackups } from '@idunn/host';
-import { type Digest, type Json, kindOfConsent, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Digest, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
-import {
-  type BackupFile,
-  hasOwnName,
-  hasSoundDatabases,
-  isUploadedBackup,
-  otherDatabases,
-  snapshotNote,
-} from '@idunn/stores';
+import { type BackupFile, hasOwnName, isUploadedBackup, otherDatabases, snapshotNote } from '@idunn/stores';
 import type { DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import { backupOfServer, onlyDataIn, snapshotParts } from '../../core/fleet/apps.ts';
@@ -30,7 +23,8 @@ import { isCovered } from '../offsite/settings.ts';
 import { gapsOf } from './gaps.ts';
 import { generatedSecretsOf } from './generated-secrets.ts';
 import { liveBuild, projectBuild } from './project-build.ts';
-import { type BackupSettings, backupSettings, inPartsFor } from './settings.ts';
+import { outdatedBackups } from './retention.ts';
+import { type BackupSettings, backupSettings, sharingFor } from './settings.ts';
 import { whyUnfitToCopy } from './unfit-data.ts';
 import { whyOnlyWithApp } from './with-parts.ts';
 
@@ -218,13 +212,9 @@ export class BackupKeeper {
     const { target, kind, by } = order;
     return this.request<BackupFile>(order, signal, settings, occasion, async (request, backups) => {
       const mayShare = traitsOf(request.state).hasPlainCopy && order.to === undefined;
-      const { fleet } = this.#context.fleet.last;
-      const isInParts = mayShare && inPartsFor(fleet, target, kind === 'scheduled');
-      // An older agent refuses the field, and has never asked for these consents.
-      const accept = fleet.bindings.get(target)?.binding.accept?.filter((one) => kindOfConsent(one) === 'hard-links');
-      const sharing = isInParts && { isInParts, ...(accept?.[0] !== undefined && { accept }) };
+      const sharing = mayShare ? sharingFor(this.#context.fleet.last.fleet, target, kind === 'scheduled') : null;
       const tried = await backups.take({ ...request, ...sharing }, signal);
-      const isTooOld = isInParts && !tried.ok && tried.refusal.code === 'agent-too-old';
+      const isTooOld = sharing !== null && !tried.ok && tried.refusal.code === 'agent-too-old';
       const taken = isTooOld ? await backups.take(request, signal) : tried;
       if (!taken.ok) return taken;
       const { file, bytes, manifest } = taken.value;
@@ -316,10 +306,7 @@ export class BackupKeeper {
     return listed.ok ? listed.value.backups.filter(isOurs) : [];
   }
 
-  /**
-   * Deletes the oldest scheduled backups, except `newest` and `kept`. Also keeps the last backup without a database
-   * warning, because a corrupt database can look like an encrypted one.
-   */
+  /** Deletes the oldest scheduled backups, except `newest` and `kept`. */
   async prune(
     target: string,
     settings: BackupSettings,
@@ -328,10 +315,7 @@ export class BackupKeeper {
     kept: readonly string[] = [],
   ): Promise<void> {
     const all = await this.scheduled(target, settings, kind);
-    const sound = all.filter(({ manifest }) => hasSoundDatabases(manifest)).map(({ file }) => file);
-    const lastSound = sound.includes(newest) ? newest : sound[0];
-    const older = all.filter(({ file }) => file !== newest && !kept.includes(file));
-    for (const { file } of older.slice(settings.keep - 1)) if (file !== lastSound) await this.#delete(target, file);
+    for (const file of outdatedBackups(all, settings.keep, newest, kept)) await this.#delete(target, file);
   }
 
   /**

@@ -1,5 +1,6 @@
 import { type Binding, type Fleet, isDefault, type Schedule } from '@idunn/config';
-import type { BackupLocation } from '@idunn/host';
+import { type BackupLocation, type HostBackupRequest } from '@idunn/host';
+import { kindOfConsent } from '@idunn/kernel';
 import { backupOfServer, snapshotTaker } from '../../core/fleet/apps.ts';
 import { isCopiedByRestic, isCovered } from '../offsite/settings.ts';
 
@@ -59,4 +60,19 @@ export function inPartsFor(fleet: Fleet, target: string, isScheduled: boolean): 
   if (isCovered(fleet, target) && !isCopiedByRestic(fleet, target)) return undefined;
   if (!isScheduled) return 'if-linked';
   return fleet.bindings.get(target)?.binding.state?.backup_scheduled_in_parts !== false || 'if-linked';
+}
+
+/** What the request for a project's backup says about sharing files; `null` for a single file. */
+export function sharingFor(
+  fleet: Fleet,
+  target: string,
+  isScheduled: boolean,
+): Pick<HostBackupRequest, 'isInParts' | 'accept'> | null {
+  const isInParts = inPartsFor(fleet, target, isScheduled);
+  if (isInParts === undefined) return null;
+  const accept = (fleet.bindings.get(target)?.binding.accept ?? []).filter(
+    (one) => kindOfConsent(one) === 'hard-links',
+  );
+  // An older agent refuses the field, and has never asked for these consents.
+  return { isInParts, ...(accept.length > 0 && { accept }) };
 }

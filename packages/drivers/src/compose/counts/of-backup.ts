@@ -59,7 +59,10 @@ export interface RowVerdict {
   readonly uncounted: readonly string[];
 }
 
-/** The live servers were counted before the copy, and not at its instant. So only an empty database is certain to be wrong. */
+/**
+ * The live servers were counted before the copy, and not at its instant. So only an empty database is certain to be
+ * wrong.
+ */
 export function judgeRows(recorded: RecordedRows, found: readonly PlaceReading[]): RowVerdict {
   const uncounted = found.filter(({ sizes }) => sizes === null).map(nameOf);
   const mayHaveRows = found.filter((one) => rowsOf(one) > 0 || (one.skipped?.length ?? 0) > 0).map(nameOf);

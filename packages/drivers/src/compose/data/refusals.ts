@@ -5,7 +5,8 @@ import type { CopierAnswer } from './orders.ts';
 
 const MORE_ROOM = 'Free space on that disk or enlarge it, and try again. idunn doctor --disk shows what can be freed.';
 export const ROOM_OR_OFFSITE =
-  'Enlarge the disk, or set backup_root under [state] to another one. idunn offsite init sets up real backups elsewhere.';
+  'Enlarge the disk, or set backup_root under [state] to another one. ' +
+  'idunn offsite init sets up real backups elsewhere.';
 
 export function notCopied({ target, to }: { target: string; to: string }, answer: CopierAnswer): Outcome<never> {
   if (answer.kind !== 'no-space') {

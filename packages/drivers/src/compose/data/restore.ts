@@ -32,7 +32,8 @@ export async function replaceProjectData(
   if (!replaced.ok) return replaced;
   const aside = replacedIn(state, id);
   if (!isThere(dataDirectory({ root: aside }))) return replaced;
-  // Without this, the site must still come back. The backup of that data then says what it shares, and gets its files later.
+  // If this fails, the site must still come back. The backup of that data then says what it shares with the live data,
+  // and gets its own files later.
   const unshared = await unshareSetAside(store, request, signal);
   if (!unshared.ok) context.warn(unshared.refusal.reason, target);
   return listSetAside(store, request, aside).then(

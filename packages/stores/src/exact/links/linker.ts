@@ -29,7 +29,7 @@ const QUIET_AFTER_MS = 86_400_000;
 export interface LinkOrders {
   readonly rules: LinkRules;
   readonly isClone: boolean;
-  /** The folders of which no copy fits. Their files get hard links to the live ones, and all others copies or clones. */
+  /** The folders of which no copy fits. Their files get hard links, and all others get copies or clones. */
   readonly hardLinked: readonly RawPath[];
   /** Other copies of the same data on this disk. A file that one of them has already is not copied again. */
   readonly otherCopies?: readonly string[];

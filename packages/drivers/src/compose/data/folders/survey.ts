@@ -1,4 +1,5 @@
-// The copier's side of linking: it finds the large folders, decides which of them get copies, and measures what a pass has linked.
+// The copier's side of linking: it finds the large folders, decides which of them get copies, and measures what
+// a pass has linked.
 import { lstatSync, type Stats } from 'node:fs';
 import { roomOf } from '@idunn/stores/copy/sparse';
 import {
