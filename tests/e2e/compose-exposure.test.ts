@@ -20,7 +20,7 @@ const serving = (script: string) => ({
 test('a published port shows its client, and the firewall still closes it', { skip }, async (t) => {
   const [SERVER, CLIENT, PORT] = ['198.51.100.1', '203.0.113.9', 2525];
   for (const address of [SERVER, CLIENT]) execFileSync('ip', ['address', 'add', address, 'dev', 'lo']);
-  const script = `mkdir cgi-bin; printf '#!/bin/sh\\necho; echo from $$REMOTE_ADDR' > cgi-bin/who; chmod +x cgi-bin/who`;
+  const script = `mkdir cgi-bin; printf '#!/bin/sh\\necho; echo from $$REMOTE_ADDR' > cgi-bin/who; chmod +x */who`;
   const mail = { ...serving(script), ports: [`${PORT}:80`] };
   const fleet = await composeFleet(t);
   const project = await addProject(fleet, 'post', composeFile({ mail }));

@@ -17,7 +17,6 @@ export { type Binding, DEFAULT_COPY_LIMIT_BYTES } from './binding/schema.ts';
 export { isSecretReference } from './binding/secrets.ts';
 export { serverHostOf } from './binding/server-host.ts';
 export { sharedNameOf, withSharedVariable } from './binding/shared-variables.ts';
-export { isClosedStaging } from './binding/staging-network.ts';
 export { isStaticBinding } from './binding/static.ts';
 export { type ChangedPath, isWatched, watchPatternsOf } from './binding/watch-paths.ts';
 export {
@@ -355,6 +354,7 @@ export {
 } from './project/protections.ts';
 export { homePortWarnings, hostResourcesIn } from './project/region.ts';
 export { clientCommand, type ProjectServer, passwordVariableOf, serverContainer } from './project/servers.ts';
+export { isClosedStaging } from './project/staging-network.ts';
 export { takeOverWords } from './project/take-over-words.ts';
 export { canServeInternal } from './proxies/check.ts';
 export { parseRecipe, type RecipeDocument } from './recipe/parse.ts';

@@ -17,16 +17,7 @@ export function checkRoute(document: Document, binding: Sections<BindingShape>):
     ]),
     ...(route === undefined ? [] : checkProtocol(document, route)),
     ...checkFurtherWebsites(document, binding),
-    ...checkProjectKeys(document, binding),
   ];
-}
-
-/** Only the built-in router applies these keys, and only a project is sure to have that router. */
-function checkProjectKeys(document: Document, { route, compose }: Sections<BindingShape>): ConfigFault[] {
-  if (compose !== undefined && route?.protocol === 'http') return [];
-  return (['match_as_text', 'add_prefix'] as const)
-    .filter((key) => route?.[key] !== undefined)
-    .map((key) => faultsIn(document, ['route'])(key, 'it is for the websites of a Compose project', 'listen'));
 }
 
 /** Returns a function that makes the fault for a field of `table`, and points to a related one. */
@@ -56,6 +47,7 @@ function checkProtocol(document: Document, route: BoundRoute): ConfigFault[] {
     'limits.first_byte_ms': route.limits?.first_byte_ms,
     trusted_proxies: route.trusted_proxies?.[0],
     prefixes: route.prefixes,
+    add_prefix: route.add_prefix,
     internal: route.internal,
     password: route.password,
     login: route.login,

@@ -5,8 +5,8 @@ import { parseOrigin } from '../names/origin.ts';
 const CATALOGUE_LIMIT = 16;
 
 /**
- * The catalogue that every fleet has, unless its table says `enabled = false`. Its templates rely on what Coolify itself
- * does, which changes with them. So Idunn reads the commit on which `npm run compose-templates` has tested this release.
+ * The catalogue that every fleet has, unless its table says `enabled = false`. Its templates rely on what Coolify
+ * does, which changes with them. So Idunn reads one commit. Run `npm run compose-templates` before you move it.
  */
 export const DEFAULT_CATALOGUE = {
   name: 'coolify',

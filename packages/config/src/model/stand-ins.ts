@@ -10,14 +10,14 @@ const STAND_IN_OCTET = 248;
 /** The router connects from stand-ins to a route's member that has this in the place of an activation. */
 export const TRANSPARENT_MEMBER = 'transparent-port';
 
-export interface StandIn {
+export interface StandInSource {
   readonly address: string;
   /** The IP header's byte, whose high six bits are the DSCP field. */
   readonly typeOfService: number;
 }
 
 /** `client` is an IPv4 address. */
-export function standInFor(client: string): StandIn {
+export function standInFor(client: string): StandInSource {
   const [first = 0, ...rest] = client.split('.').map(Number);
   return { address: [STAND_IN_OCTET | (first & 0b11), ...rest].join('.'), typeOfService: first & ~0b11 };
 }

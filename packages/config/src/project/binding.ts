@@ -58,14 +58,23 @@ const IDLE: readonly Path[] = [
 /** A preview's compose file is not trusted with these, so its generated binding sets them. */
 const OF_PREVIEW = ['workload.user', 'limits.memory_bytes', 'limits.cpu_millis'];
 
+/** Only the built-in router applies these keys, and only a project is sure to have that router. */
+const ONLY_OF_PROJECT: readonly Path[] = [
+  ['route', 'match_as_text'],
+  ['route', 'add_prefix'],
+];
+
 const isWritten = ({ value }: Document, path: Path): boolean =>
   path.reduce<unknown>((inner, key) => Object(inner)[key], value) !== undefined;
 
 export function checkCompose(document: Document, binding: Sections<BindingShape>): readonly ConfigFault[] {
   const { compose, environment = {}, replicas = 1 } = binding;
-  if (compose === undefined) return [];
   const fault = (path: Path, message: string, code: ConfigFault['code'] = 'invalid-value'): ConfigFault =>
     faultAt(document, path, code, `${path.join('.')}: ${message}`);
+  if (compose === undefined)
+    return ONLY_OF_PROJECT.filter((path) => isWritten(document, path)).map((path) =>
+      fault(path, 'it is for the websites of a Compose project'),
+    );
   const places = placesOfBinding({ ...binding, workload: { driver: 'process' }, replicas });
   const misplaced = 'a Compose project runs on one machine, behind the built-in router';
   const isJudged = (path: Path): boolean => binding.preview_of === undefined || !OF_PREVIEW.includes(path.join('.'));

@@ -1,12 +1,12 @@
 // Compiles how a Compose project is launched: its containers, and the variables and secrets that Compose gets.
 import type { Binding } from '../binding/schema.ts';
-import { isClosedStaging } from '../binding/staging-network.ts';
 import type { LaunchContract, ProjectContract } from '../model/plan.ts';
 import { PROJECT_ARTIFACTS } from '../model/project.ts';
 import type { ProjectOutline } from '../model/project-outline.ts';
 import type { BoundInputs } from '../plan/bound.ts';
 import { compileBoundLaunch } from '../plan/launch.ts';
 import { protocolOf } from './health.ts';
+import { isClosedStaging } from './staging-network.ts';
 
 export function projectLaunch(inputs: BoundInputs, outline: ProjectOutline): LaunchContract {
   const { binding } = inputs.binding;

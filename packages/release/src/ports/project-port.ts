@@ -21,6 +21,7 @@ export type {
   ProjectGrant,
   ProjectStatus,
   ProjectSurvey,
+  UnreadSetting,
 } from '@idunn/schemas';
 
 /** What a binding says about its project. */

@@ -10,7 +10,7 @@ const DEVICES = {
   mail: subnet('172.22.1.1/24'),
 };
 
-test('a container sees a stranger and a neighbour on the LAN as themselves, and other containers as the gateway', () => {
+test('a container sees strangers and the LAN as themselves, and other containers as the gateway', () => {
   const kept = (client: string): boolean => keepsAddress(client, '172.22.1.9', DEVICES);
   assert.deepEqual(['203.0.113.7', '192.168.1.77', '10.1.2.3'].map(kept), [true, true, true]);
   assert.deepEqual(['127.0.0.1', '2001:db8::1', '172.17.0.4', '172.27.1.2', '172.22.1.3'].filter(kept), []);

@@ -80,7 +80,7 @@ export class LoginGate {
     return isOpenPath(this.#address.login?.open ?? [], this.#askedBy(head));
   }
 
-  /** Undoes the rewriting of a path. The router that stripped a prefix, which may be another, has named it in a header. */
+  /** Undoes a path's rewriting. The router that stripped a prefix, perhaps another, has named it in a header. */
   #askedBy({ target: rewritten, lines }: RequestHead): string {
     const { stripPrefix, addPrefix = '', prefixes = [] } = this.#address;
     const target = rewritten.slice(addPrefix.length);

@@ -1,23 +1,20 @@
 // Keeps strangers out of a new app until its owner opens it, because many apps make their first visitor the admin (D5).
 import type { Requester } from '@idunn/authority';
 import { SETUP_USER } from '@idunn/client/words';
-import { type Binding, type BindingWebsite, boundWebsites, withWebsite } from '@idunn/config';
+import { type Binding, boundWebsites, withWebsite } from '@idunn/config';
 import { loginDigest, loginHash } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { TemplateLogin } from '@idunn/schemas';
 import type { DaemonContext } from '../../core/context.ts';
-import type { ProjectDeps } from '../project-binding/change.ts';
+import { hasSetupPassword } from '../domains/setup-user.ts';
 import { saveWithMoves } from '../removal/addresses.ts';
 
 /** No binding grants this stored secret, so no container gets it. */
 const SECRET = 'setup-password';
 
-export const hasSetupPassword = ({ password }: Pick<BindingWebsite, 'password'>): boolean =>
-  password?.user === SETUP_USER;
-
 /** Gives one generated password to each website of a draft that has none. */
 export async function setSetupPassword(
-  { context }: ProjectDeps,
+  context: DaemonContext,
   target: string,
   by: Requester,
 ): Promise<Outcome<unknown>> {

@@ -6,13 +6,13 @@ import { type BindingDocument, type BindingWebsite, boundWebsites, isProtected, 
 import { loginDigest, loginHash } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
 import { closeBypasses } from '../../projects/websites/bypasses.ts';
-import { hasSetupPassword } from '../catalogue/setup-password.ts';
 import { applyEdit, othersThan, type RouteEdit } from './apply.ts';
 import { callersOf } from './edit.ts';
 import { findWebsite } from './find-website.ts';
 import type { DomainDeps } from './list.ts';
 import { unprotectedNote } from './notes.ts';
 import { readRouted } from './routed.ts';
+import { hasSetupPassword } from './setup-user.ts';
 
 interface Subject {
   readonly bound: BindingDocument;

@@ -18,13 +18,13 @@ import {
 } from '@idunn/config';
 import { valueAt } from '@idunn/config/toml';
 import { type Outcome, ok } from '@idunn/kernel';
-import { hasSetupPassword } from '../catalogue/setup-password.ts';
 import { changedText } from '../project-binding/text.ts';
 import { addressesAt, type DomainAddress, hasAddress, prefixesOf, type TypedAddress } from './address.ts';
 import type { WebsiteDestination } from './destination.ts';
 import { domainsIn, publicAddresses, withDomains, withListen, withName, withoutName } from './edit.ts';
 import { isNamedByVariable } from './host-variables.ts';
 import { invalid } from './invalid.ts';
+import { hasSetupPassword } from './setup-user.ts';
 
 export interface WebsiteEditContext {
   readonly bound: BindingDocument;
@@ -84,7 +84,7 @@ export function withAddress(
   if (fitting)
     return ok(withWebsite(joined(rest, fitting, address, addition), fitting.key, { ...(health && { health }) }));
 
-  // If every other way to the container is protected, the new one is too. So is each website of an app that is not open.
+  // If every other way to the container is protected, the new one is too. So is all of an app that is not open.
   const ways = websites.filter((one) => addition.isOf(one) || one.to === serviceOf(to));
   const model = guard ?? (ways.every(isProtected) ? ways[0] : undefined) ?? websites.find(hasSetupPassword);
   return withNewWebsite(rest, address, { ...addition, stripPrefix }, model ? protectionOf(model) : {});

@@ -119,7 +119,8 @@ async function fillDraft(
     { followTags, ...(website !== null && { website, ...settings }) },
     by,
   );
-  const closed = routed.ok && adds && request.app !== undefined ? await setSetupPassword(deps, target, by) : routed;
+  const closed =
+    routed.ok && adds && request.app !== undefined ? await setSetupPassword(deps.context, target, by) : routed;
   // Survey again, because the route replaces the website's published port, which then needs no grant.
   const routedSurvey = closed.ok ? await survey() : closed;
   if (!routedSurvey.ok) return routedSurvey;

@@ -18,7 +18,7 @@ import { partName } from '../previews/names.ts';
 import type { PreviewMember } from '../previews/record.ts';
 import { standInsInForm } from '../previews/template.ts';
 import { settingOf } from '../variables/settings.ts';
-import { stagingOrder, withheldGrants } from './bindings.ts';
+import { networkNote, stagingOrder, withheldGrants } from './bindings.ts';
 import { carryCommit } from './carry.ts';
 import { ladderKeys, notesOnLadder, saveLadderKeys } from './order.ts';
 import { cannot, machineOf, membersOf, type StagingChange, type StagingWork } from './work.ts';
@@ -151,9 +151,7 @@ function notesOn({ app, target }: StagingWork, generated: readonly GeneratedBind
     names('random') && `These have random values in place of production’s: ${names('random')}.`,
     names('missing') && `These have no value until you run idunn env set ${target} NAME=VALUE: ${names('missing')}.`,
     withDomain && `These still name production’s domain. Check them with idunn env list ${target}: ${withDomain}.`,
-    app.binding.compose
-      ? `Its containers reach no other machine until you run idunn up ${target} --accept network.`
-      : '',
+    networkNote(app.binding, target),
     withheld && `These stay with production: ${withheld}.`,
     app.binding.source.poll !== undefined && isFromGit(app.binding.source)
       ? 'Production still deploys each new commit. To end that, delete poll and deploy_on_push with idunn edit.'

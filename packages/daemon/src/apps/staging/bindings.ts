@@ -44,6 +44,10 @@ export const withheldGrants = ({ compose, workload }: Binding): readonly string[
   ...(workload.grants ?? []),
 ];
 
+/** Empty for a recipe, whose staging has a network. */
+export const networkNote = ({ compose }: Binding, staging: string): string =>
+  compose ? `Its containers reach no other machine until you run idunn up ${staging} --accept network.` : '';
+
 /** `ports` has a free port for each further website, by its name. */
 export function stagingOrder(
   production: Production,

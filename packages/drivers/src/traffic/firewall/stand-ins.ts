@@ -13,7 +13,7 @@ const DSCP_VALUES = 64;
 export const claimStandIns = (): Promise<Outcome<unknown>> =>
   runFirewallProgram('ip', ['route', 'replace', 'local', STAND_IN_RANGE, 'dev', 'lo']);
 
-/** Without these rules a container sees the stand-in, which it still cannot take for a local address. Safe to repeat. */
+/** Without these rules a container sees the stand-in, which is no local address to it either. Safe to repeat. */
 export const translateStandIns = (): Promise<Outcome<unknown>> =>
   runNft([
     '--',

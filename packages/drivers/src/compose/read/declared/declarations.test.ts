@@ -28,7 +28,8 @@ const lineOf = ({
   ...more
 }: DeclaredRoute) =>
   [
-    `${isPartial ? '?' : ''}${domain ?? '*'}${path}${more.matchesText ? '*' : ''} > ${redirectsTo ?? `${service}:${port}`}`,
+    `${isPartial ? '?' : ''}${domain ?? '*'}${path}${more.matchesText ? '*' : ''} >`,
+    redirectsTo ?? `${service}:${port}`,
     ...(stripsPath ? ['strips'] : []),
     ...(more.addsPath ? [`adds ${more.addsPath}`] : []),
     ...protections.map(({ kind, allow }) => (allow ? `${kind}=${allow.join()}` : kind)),

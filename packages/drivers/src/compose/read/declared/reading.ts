@@ -1,8 +1,7 @@
 // What the readers of all proxies share. Pure.
 import { isIP } from 'node:net';
 import { isHostName } from '@idunn/config';
-import type { DeclaredProtection, DeclaredRoute } from '@idunn/release';
-import type { UnreadSetting } from '@idunn/schemas';
+import type { DeclaredProtection, DeclaredRoute, UnreadSetting } from '@idunn/release';
 import { type ModelService, unescaped } from '../../model.ts';
 import { tableOf } from '../grants/findings.ts';
 

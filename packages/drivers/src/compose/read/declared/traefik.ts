@@ -1,6 +1,5 @@
 // Reads Traefik's labels as its Docker provider does: routers, their services and their middlewares. Pure.
-import type { DeclaredProtection, DeclaredRoute } from '@idunn/release';
-import type { UnreadSetting } from '@idunn/schemas';
+import type { DeclaredProtection, DeclaredRoute, UnreadSetting } from '@idunn/release';
 import type { ComposeModel } from '../../model.ts';
 import {
   addressList,
@@ -34,7 +33,6 @@ import { type Matcher, parseRule } from './traefik-rule.ts';
 import { type TraefikSettings, traefikSettings } from './traefik-settings.ts';
 
 const BY = 'Traefik';
-const NOT_ENABLED = 'lacks the label traefik.enable=true';
 const PUBLIC_ENTRY_POINT = /web|http|secure|ssl|tls|external|public|default|^wan$/;
 /** The router does these in its own way. A project has no sticky sessions, which one container does not need. */
 const APPLIED_OPTION = /^loadbalancer\.(?:server\.(?:port|scheme)$|healthcheck|responseforwarding|sticky)/;
@@ -63,6 +61,8 @@ interface Backend {
   readonly obstacle?: string;
   /** Traefik's `noop@internal`, for a router that only redirects. */
   readonly isNone?: true;
+  /** Traefik itself would not serve it. */
+  readonly isIgnored?: boolean;
   /** The options of its Traefik service that Idunn's router lacks. */
   readonly lost?: readonly string[];
 }
@@ -81,7 +81,7 @@ export function readTraefik(model: ComposeModel): ProxyReading {
     routersOf(container, defined, settings).flatMap((router): RankedReading[] => {
       const backend = backendOf(container, router.options, containers);
       const isIgnored = settings.needsEnabling && enablingOf(container) === undefined;
-      const obstacle = isIgnored && { obstacle: NOT_ENABLED };
+      const obstacle = isIgnored && { obstacle: 'lacks the label traefik.enable=true', isIgnored };
       return backend === null ? [] : [{ ...router, reading: readRouter(router, { ...backend, ...obstacle }) }];
     }),
   );
@@ -194,7 +194,7 @@ function readRouter(router: Router, backend: Backend): ProxyReading {
     // A router that only sends all of HTTP to HTTPS is no website, and no loss.
     if (isOnlyRedirect && (obstacle !== undefined || domain === null || backend.isNone)) return joined([]);
     const ofRouter = (text: string): UnreadSetting =>
-      obstacle === NOT_ENABLED ? { text } : dropped(['traefik', 'router', router.name], text);
+      backend.isIgnored ? { text } : dropped(['traefik', 'router', router.name], text);
     if (backend.isNone && (!redirectsTo || obstacle !== undefined))
       return {
         routes: [],
