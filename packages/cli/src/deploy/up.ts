@@ -131,6 +131,8 @@ export async function up(environment: Environment, target: string, options: UpOp
   const isNewApp = options.app !== undefined && (commit !== undefined || (await wasNeverLive(context, target)));
   const consented = { ...options, ...(accept.length > 0 && { accept }) };
   const { exit, failure = '' } = await deploy(context, deployment, meaning, consented);
+  if (exit === EXIT.done && meaning.kind === 'own' && options.ref === undefined && !options.detach)
+    await (await import('../project/outside/memory.ts')).confirmStored(context, target, meaning.clone.top);
   if (options.app !== undefined) {
     if (exit === EXIT.done && isNewApp) await (await import('../catalogue/add.ts')).tellLogin(context, target);
     return exit;

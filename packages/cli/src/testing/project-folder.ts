@@ -10,12 +10,15 @@ import type { Context } from '../context.ts';
 import { projectClone } from '../edge/project-clone.ts';
 import type { ProjectOptions } from '../project/options.ts';
 import { compareFolder } from '../project/outside/compare.ts';
+import { confirmStored } from '../project/outside/memory.ts';
 
 /** By path. `null` deletes the file. */
 export type FolderFiles = Readonly<Record<string, string | null>>;
 
 interface FolderUp {
   readonly isFirst?: boolean;
+  /** The command does not see its deployment succeed. */
+  readonly isUnconfirmed?: boolean;
   readonly isLinux?: boolean;
   readonly shell?: Readonly<Record<string, string>>;
   readonly options?: ProjectOptions;
@@ -136,6 +139,7 @@ export class ProjectFolder implements Disposable {
       options: how.options ?? { yes: true },
       ...(how.isFirst && { uploadAnswers: new Map() }),
     });
+    if (compared.ok && !how.isUnconfirmed) await confirmStored(context, 'shop', this.top);
     return compared.ok ? output : `${output}refused: ${compared.refusal.reason}. ${compared.refusal.remedy}\n`;
   }
 

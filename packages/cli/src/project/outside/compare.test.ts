@@ -289,3 +289,22 @@ test('up after down starts the same commit, and leaves its question to the next 
   folder.server.downAt = undefined;
   assert.match(await folder.up({ shell: { KEY: 'a' } }), /^refused: .*--accept ignore:shell:KEY\n$/);
 });
+
+test('a change that a failed up has undone is stored again, unlike one that env set has undone', async () => {
+  using folder = new ProjectFolder(compose('env_file: .env'), { '.env': 'KEY=a\nOLD=a\n' });
+  const { variables } = folder.server;
+  await folder.up(FIRST);
+  folder.write({ '.env': 'KEY=b\nNEW=b\n' });
+  for (let failures = 0; failures < 2; failures++) {
+    await folder.up({ isUnconfirmed: true });
+    assert.deepEqual(Object.fromEntries(variables), { KEY: 'b', NEW: 'b' });
+    variables.set('KEY', 'a').set('OLD', 'a').delete('NEW');
+  }
+
+  // As with --detach, the deployment succeeds unseen.
+  await folder.up({ isUnconfirmed: true });
+  folder.write({ '.env': 'KEY=c\nNEW=b\n' });
+  assert.equal(await folder.up(), 'Storing KEY of .env.\n');
+  variables.set('KEY', 'b');
+  assert.match(await folder.up(), /^The server keeps its own setting of KEY/);
+});

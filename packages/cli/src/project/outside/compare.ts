@@ -16,7 +16,7 @@ import { fileInput, fileInputs } from './files.ts';
 import { type FolderComparison, WorkFolder } from './folder.ts';
 import { gitInputs, withoutLfs } from './git.ts';
 import { type FolderInput, type InputVerdict, verdictOn } from './input.ts';
-import { openMemory } from './memory.ts';
+import { openMemory, seenBeforeStoring } from './memory.ts';
 import { modeInputs } from './modes.ts';
 import { questionAboutUnread, questionsAbout } from './questions.ts';
 import { renderDifferences, renderStored, renderUnencrypted } from './render.ts';
@@ -54,7 +54,7 @@ export async function compareFolder(request: Request): Promise<Answer<readonly s
     target,
     folder: new WorkFolder(clone.top, tracked, environment.home),
     server: server.value,
-    seen: uploadAnswers === undefined ? memory.seen : {},
+    seen: uploadAnswers === undefined ? seenBeforeStoring(memory) : {},
     isFirst: uploadAnswers !== undefined,
     fingerprint: (value) => fingerprintOf(memory.salt, value),
     typed: (path) => relative(environment.directory, join(clone.top, path)).replaceAll('\\', '/') || '.',
@@ -71,7 +71,14 @@ export async function compareFolder(request: Request): Promise<Answer<readonly s
   const isTakeOver = uploadAnswers !== undefined && server.value.takesOver;
   const suppliedBefore = uploadAnswers === undefined ? memory.supplied : isTakeOver ? [] : ['.'];
   const inputs = listed.value.inputs.map((input) => namedUnlessSupplied(input, suppliedBefore));
-  const judged = isTakeOver ? answered(new Map<FolderInput, InputVerdict>()) : judge(basis, inputs, chosen);
+  // What the server has kept of an unconfirmed `up` counts as seen.
+  const kept = inputs.flatMap(({ key, there }) =>
+    !basis.isFirst && there === memory.seen?.[key] ? [[key, there]] : [],
+  );
+  const seen = basis.seen && { ...basis.seen, ...Object.fromEntries(kept) };
+  const judged = isTakeOver
+    ? answered(new Map<FolderInput, InputVerdict>())
+    : judge({ ...basis, seen }, inputs, chosen);
   if (!judged.ok) return judged;
   const having = (verdict: InputVerdict) => inputs.filter((input) => judged.value.get(input) === verdict);
   const toStore = (paths: readonly string[]) =>
@@ -100,7 +107,11 @@ export async function compareFolder(request: Request): Promise<Answer<readonly s
     const fingerprint = isOpen ? basis.seen?.[input.key] : input.here;
     return fingerprint ? [[input.key, fingerprint]] : [];
   });
-  await memory.save(Object.fromEntries(remembered), [...new Set([...suppliedBefore, ...chosen])]);
+  await memory.save({
+    seen: Object.fromEntries(remembered),
+    replaced: Object.fromEntries(basis.isFirst ? [] : having('store').map(({ key, there }) => [key, there])),
+    supplied: [...new Set([...suppliedBefore, ...chosen])],
+  });
   return answered(isTakeOver ? [] : env.paths);
 }
 
