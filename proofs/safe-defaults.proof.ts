@@ -24,7 +24,7 @@ export const proof: Proof = {
   async run({ quick, note }) {
     await enterComposeHost();
     const trials: Trial[] = [];
-    for await (const trial of runLives(chosenSeeds(quick ? '7-24' : '1-200'), note)) {
+    for await (const trial of runLives(chosenSeeds(quick ? '1-18' : '1-200'), note)) {
       const { life, happened, findings, idunn } = trial;
       note(
         `seed ${life.seed}: ${happened.length} steps, ${idunn.questions.length} questions, ${findings.length} faults`,

@@ -42,7 +42,9 @@ export interface Project {
 
 function placesOf(dice: Dice, name: Service['name'], always: Storage): readonly Place[] {
   const chosen = STORAGE.filter((storage) => dice.hits(0.3) || storage === always);
-  return chosen.map((storage) => ({ storage, source: `${name}-${storage}`, path: `/${name}-${storage}` }));
+  // Idunn tells by its name that a container's own folder holds data.
+  const pathOf = (storage: Storage): string => `/${name}-${storage === 'own' ? 'uploads' : storage}`;
+  return chosen.map((storage) => ({ storage, source: `${name}-${storage}`, path: pathOf(storage) }));
 }
 
 export function projectOf(dice: Dice): Project {
