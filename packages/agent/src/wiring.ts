@@ -32,6 +32,7 @@ const LOGGED: ReadonlySet<string> = new Set([
   'workload.start',
   'workload.stop',
   'workload.stopKept',
+  'workload.removeStopped',
   'upkeep.removeState',
   'exec.start',
   'looks.start',

@@ -114,6 +114,14 @@ export interface MigrationEnd {
   readonly warnings?: readonly string[];
 }
 
+/** Data among a container's own files, which ends with that container. */
+export interface DroppedData {
+  readonly service: string;
+  readonly path: string;
+  /** How to keep it, in whole sentences. */
+  readonly advice: string;
+}
+
 export interface MigrationRehearsal extends ReplayedStart {
   readonly expectedGapMs: number;
   /** How long the migration's programs and the builds ran on the copy. An older agent omits this field. */
@@ -138,6 +146,8 @@ export interface MigrationRehearsal extends ReplayedStart {
   readonly noRoomForBackup?: Refusal;
   /** One question for each folder of which no copy fits, so that the backup would hold only hard links to it. */
   readonly hardLinked?: readonly Question[];
+  /** What the replaced containers would take along. */
+  readonly dropped?: readonly DroppedData[];
 }
 
 /**

@@ -178,6 +178,11 @@ export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle>
    * a `stop` with `next`, or by an activation that ended by itself. An activation at its gate is not affected.
    */
   stopKept?(target: string, graceMs: number, next?: NextLaunch): Promise<StopAnswer>;
+  /**
+   * Removes the stopped containers that a later start could have used again, unless one holds data. Call it after
+   * `stopKept`, when no start on this machine is due.
+   */
+  removeStopped?(target: string): Promise<StopAnswer>;
   /** Removes the activation directory; the activation can never be used again. */
   retire(target: string, activation: string): Promise<void>;
   /** The last lines of the activation's log, or of a companion's. They never contain secrets. */

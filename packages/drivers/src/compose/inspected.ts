@@ -9,6 +9,10 @@ const texts = z.record(z.string(), z.string());
 const words = z.array(z.string()).nullish();
 const bindings = z.array(z.object({ HostIp: z.string(), HostPort: z.string() })).nullable();
 
+/** A container's place in one network. */
+const endpoint = z.object({ IPAddress: z.string(), NetworkID: z.string().optional(), Links: words });
+export type NetworkEndpoint = z.infer<typeof endpoint>;
+
 const inspectedSchema = z.object({
   Id: z.string(),
   Name: z.string(),
@@ -28,6 +32,7 @@ const inspectedSchema = z.object({
   }),
   Config: z.object({
     Labels: texts.nullish(),
+    Hostname: z.string().nullish(),
     Tty: z.boolean(),
     WorkingDir: z.string().nullish(),
     StopSignal: z.string().nullish(),
@@ -36,12 +41,12 @@ const inspectedSchema = z.object({
     Shell: words,
   }),
   HostConfig: z.object({ NetworkMode: z.string(), Tmpfs: texts.nullish() }),
-  Mounts: z.array(z.object({ Destination: z.string() })).nullish(),
+  Mounts: z.array(z.object({ Destination: z.string(), Name: z.string().optional() })).nullish(),
   GraphDriver: z.object({ Data: texts.nullish() }).nullish(),
   NetworkSettings: z
     .object({
       Ports: z.record(z.string(), bindings).nullish(),
-      Networks: z.record(z.string(), z.object({ IPAddress: z.string() })).nullish(),
+      Networks: z.record(z.string(), endpoint).nullish(),
     })
     .nullish(),
 });

@@ -131,11 +131,11 @@ export type StartProject = (
   signal: AbortSignal,
 ) => Promise<Outcome<StartReport>>;
 
-/** `run/stop.ts`: removes a placement's containers, dependants first. Without `keptFor`, also its volumes in Docker. */
+/** `run/stop.ts`: stops a placement's containers. Only those of the live project stay, with their networks. */
 export type StopProject = (
   context: ComposeContext,
   placement: Pick<ProjectPlacement, 'target' | 'name' | 'isCopy'>,
-  orders: { readonly graceMs: number; readonly keptFor?: RunnableProject },
+  orders: { readonly graceMs: number },
 ) => Promise<Outcome<'stopped'>>;
 
 export interface DataCopy {

@@ -40,6 +40,7 @@ function workloadOf({ all, ofPlan, ofRecord }: DriverChoice<ServiceDriver>): Dri
     lastExit: (activation) => of(activation).lastExit(activation),
     wasOutOfMemory: (activation) => of(activation).wasOutOfMemory(activation),
     stopKept: (target, ...rest) => ofRecord({ target }).workload.stopKept(target, ...rest),
+    removeStopped: (target) => ofRecord({ target }).workload.removeStopped(target),
     running: async (target) => joined(await Promise.all(all.map(({ workload }) => workload.running(target)))),
     launched: async () => joined(await Promise.all(all.map(({ workload }) => workload.launched()))),
     subscribe: (listener) => all.forEach(({ workload }) => workload.subscribe(listener)),

@@ -22,6 +22,7 @@ export const completeWorkload = (workload: WorkloadPort): DriverWorkload => ({
   strayDatabases: async () => [],
   startWarnings: async () => [],
   stopKept: async () => ({ kind: 'gone', proof: 'tree-empty', forced: false }),
+  removeStopped: async () => ({ kind: 'gone', proof: 'tree-empty', forced: false }),
   ...workload,
 });
 

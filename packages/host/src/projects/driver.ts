@@ -60,6 +60,7 @@ function workloadOf({ dispatch, watched }: Parts): DriverWorkload {
     lastExit: (activation) => own().lastExit(activation),
     wasOutOfMemory: (activation) => own().wasOutOfMemory(activation),
     stopKept: async (...request) => (await dispatch.open()).driver.stopKept(...request),
+    removeStopped: async (target) => (await dispatch.open()).driver.removeStopped(target),
     running: async (target) => (dispatch.opened() ? own().running(target) : absent),
     launched: async () => (dispatch.opened() ? own().launched() : absent),
     subscribe: (listener) => void dispatch.listeners.workload.push(listener),

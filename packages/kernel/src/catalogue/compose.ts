@@ -22,8 +22,9 @@ export const composeErrors = entries({
     remedy: 'Correct what the message names, check it with docker compose config, and commit.',
   }),
   'compose-drops-data': userFinal({
-    reason: 'The compose file no longer mounts a volume that holds data.',
-    remedy: 'Keep the volume’s old name, or go on without its data with idunn up SERVICE --new-state.',
+    reason: 'The compose file no longer mounts a volume that holds data, or a replaced container has data of its own.',
+    remedy:
+      'Keep the volume’s old name, or go on without its data with idunn up SERVICE --new-state. For a container’s data, add a volume.',
   }),
   'compose-database-older': userFinal({
     reason: 'The project has a newer major version of PostgreSQL, which cannot read the files of the old one.',

@@ -105,6 +105,10 @@ export const migration: CallRows<MigrationPort> = {
     args: z.tuple([object({ ...change, isSkippable: flag, upgradeDatabase: flag, ...inspectionAsked })]),
     answer: outcome(
       object({
+        dropped: z
+          .array(object({ service: z.string(), path: z.string(), advice: z.string() }))
+          .readonly()
+          .exactOptional(),
         expectedGapMs: z.number(),
         changedNothing: flag,
         emptied: z.array(z.string()).readonly().exactOptional(),

@@ -104,6 +104,13 @@ export const workload: CallRows<CarriedWorkload> = {
     turn: 'waits',
     optional: true,
   },
+  removeStopped: {
+    args: z.tuple([name]),
+    answer: stopped,
+    about: (target) => ({ target }),
+    turn: 'waits',
+    optional: true,
+  },
   startWarnings: { args: z.tuple([name]), answer: list(text), about: ofActivation, optional: true },
   retire: { args: z.tuple([name, name]), answer: nothing, about: ofBoth, turn: 'holds' },
   rehearse: {

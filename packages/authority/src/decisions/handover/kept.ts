@@ -60,7 +60,13 @@ export function* stopKept(
   if (answer.kind !== 'gone') yield repeat(e, effect, waiting);
 }
 
-/** Stops all processes that an ended launch has left running. */
-export function* stopKeptAfter(e: DeployEvidence, plan: Plan, activation: string): Steps {
-  if (keepsUnchanged(plan)) yield* stopKept(e, { round: `after ${activation}`, graceMs: plan.deadlines.stopMs });
+/** Stops all processes that an ended launch has left running. With `isFinal`, no start on this machine follows. */
+export function* stopKeptAfter(
+  e: DeployEvidence,
+  plan: Plan,
+  activation: string,
+  ending: Pick<EffectOf<'stop-kept'>, 'isFinal'> = {},
+): Steps {
+  const asks = { round: `after ${activation}`, graceMs: plan.deadlines.stopMs, ...ending };
+  if (keepsUnchanged(plan)) yield* stopKept(e, asks);
 }

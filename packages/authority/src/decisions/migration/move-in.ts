@@ -51,7 +51,7 @@ export function* undoMoveIn(h: HandoverContext, migration: Migration, why: Refus
   const { name } = takeOverWords(movesFrom(migration));
   const waiting = { what: `the ${name} to start again`, untilMs: null };
   yield* spend(e, launch, plan, { wholeTree: true, graceMs: plan.deadlines.relinquishMs });
-  yield* stopKeptAfter(e, plan, launch.id);
+  yield* stopKeptAfter(e, plan, launch.id, { isFinal: true });
   if (migration.served) {
     const { mayHaveServed } = yield* retryForever(e, effectOf(h, 'check'), waiting);
     if (mayHaveServed) return keepCandidate(h, migration, why);

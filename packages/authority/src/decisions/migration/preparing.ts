@@ -31,6 +31,7 @@ import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { attempt, type FallibleSteps, fail, failOn, outcomeOf, repeat } from '../steps/steps.ts';
 import { chooseMigration, keepsSchema, limitMs, named, SNAPSHOT_CHANGE, unmarked } from './choose.ts';
 import { whyForeign, whyUnfit } from './cut.ts';
+import { whyDrops } from './dropped.ts';
 import { incumbentOn, isSkippable, withFindings, withoutCommand } from './findings.ts';
 import { judgeNoRoom } from './no-room.ts';
 import { describeEmptied, isOneWay, whyAskFirst } from './questions.ts';
@@ -223,7 +224,7 @@ export function* rehearseMigration(
   if (!outcome.ok) return yield fail(suggestRollback(outcome.refusal, e.target, subject, migration));
 
   const { expectedGapMs, tookMs, programMs = tookMs, database, undo, changedNothing } = outcome.value;
-  yield* failOn(whyAskFirst(tx, e, subject, outcome.value));
+  yield* failOn(whyAskFirst(tx, e, subject, outcome.value) ?? whyDrops(tx, plan, outcome.value.dropped));
   const tried = { ...migration, step: 'rehearsed', expectedGapMs: database?.untried ? null : expectedGapMs } as const;
   const isIdle = changedNothing === true || database?.changesState === false;
   const rehearsed = maySkip && isIdle ? withoutCommand(tried, database) : tried;

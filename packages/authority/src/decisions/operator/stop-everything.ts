@@ -74,7 +74,7 @@ export function* stopEverything(
   // A forced stop does not end the candidate of a deployment that waits for the target.
   if (!isForcedStop(tx)) yield* stopUnrecorded(tx, e);
   const last = lastServed(e.target);
-  if (last !== null) yield* stopKeptAfter(e, planOf(e, last.plan), tx.id);
+  if (last !== null) yield* stopKeptAfter(e, planOf(e, last.plan), tx.id, { isFinal: true });
   if (empty !== null) yield* retryForever(e, empty, { what, untilMs: null });
   if (can(e).runsPods) yield* awaitPodsGone(tx, e);
 }

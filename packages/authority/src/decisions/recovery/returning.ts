@@ -62,7 +62,7 @@ function* spendUnrecordedCandidate({ e, handover, plan }: HandoverContext, state
 function* returnToNobody(tx: TransactionRecord, e: DeployEvidence, state: Returning): Steps<Decision> {
   const plan = planOf(e, state.candidate.subject.plan);
   yield* endProcess(e, state.candidate.launch, plan, { wholeTree: plan.state !== null && !state.gone });
-  yield* stopKeptAfter(e, plan, state.candidate.launch.id);
+  yield* stopKeptAfter(e, plan, state.candidate.launch.id, { isFinal: true });
   // The next arrival adopts the rows as they are, so a failed arrival tries to revoke the lease once and does not wait.
   if (tx.request.kind !== 'arrive' || isRevocable(e, state)) yield* revokeLease(e, state, plan);
   // After a failed take-over, the old program has its port again, so no route may be published there.

@@ -49,7 +49,7 @@ export function effectKey(effect: Effect): string {
     case 'check-release':
       return `${effect.kind} ${effect.release} ${effect.added} ${effect.round}`;
     case 'stop-kept':
-      return `${effect.kind} ${effect.round}`;
+      return `${effect.kind} ${effect.round}${effect.isFinal ? ' final' : ''}`;
     case 'move-in':
       return `${effect.kind} ${effect.step}`;
     case 'order-replica':

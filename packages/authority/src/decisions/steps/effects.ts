@@ -166,7 +166,7 @@ export interface EffectShapes extends SiteEffectShapes {
     answers: StopAnswer;
   };
   /** `round` tells apart the calls of one transaction. */
-  'stop-kept': { asks: { round: string; graceMs: number } & NextBuild; answers: StopAnswer };
+  'stop-kept': { asks: { round: string; graceMs: number; isFinal?: true } & NextBuild; answers: StopAnswer };
   'hold-route': { asks: { route: string; termMs: number } & HoldOptions; answers: 'held' };
   /** Waits for the requests that are open now, at most `withinMs`. */
   'await-requests': { asks: { route: string; withinMs: number }; answers: { tookMs: number } };

@@ -25,7 +25,9 @@ export async function endProcess(context: Performing, effect: EffectOf<'end-proc
 export async function stopKept(context: Performing, effect: EffectOf<'stop-kept'>): Promise<Outcome<StopAnswer>> {
   const { machine, target } = context;
   const next = await nextLaunch(context, effect);
-  return ok((await machine.workload.stopKept?.(target, effect.graceMs, next)) ?? NOTHING_RUNS);
+  const stopped = (await machine.workload.stopKept?.(target, effect.graceMs, next)) ?? NOTHING_RUNS;
+  if (stopped.kind !== 'gone' || !effect.isFinal) return ok(stopped);
+  return ok((await machine.workload.removeStopped?.(target)) ?? stopped);
 }
 
 async function nextLaunch(context: Performing, { next }: NextBuild): Promise<NextLaunch | undefined> {

@@ -7,7 +7,7 @@ import { ActivationNotes } from './notes.ts';
 import { createProjectSupervisor, type ProjectHandle, type ProjectSupervisor } from './supervisor.ts';
 
 export type ProjectDriver = WorkloadDriver<ProjectHandle> &
-  Pick<ProjectSupervisor, 'grant' | 'stopKept' | 'awaited' | 'isBeingStopped' | 'serveCanary'> & {
+  Pick<ProjectSupervisor, 'grant' | 'stopKept' | 'removeStopped' | 'awaited' | 'isBeingStopped' | 'serveCanary'> & {
     readonly notes: ActivationNotes;
     readonly jobs: ProjectJobs;
   };
@@ -34,6 +34,7 @@ export async function openProjectDriver(
     // Containers outlive an activation, so no stop of containers proves that its jobs have ended.
     stopKept: async (target, graceMs, next) =>
       (await jobs.endOrphans(target, graceMs)) ?? supervisor.stopKept(target, graceMs, next),
+    removeStopped: supervisor.removeStopped,
     serveCanary: supervisor.serveCanary,
     awaited: supervisor.awaited,
     isBeingStopped: supervisor.isBeingStopped,

@@ -20,7 +20,7 @@ const LOOK_MS = 30_000;
 
 export interface ExtraChoice {
   readonly services: readonly string[];
-  /** The ids of containers that already run as the new ones would, and are taken over. */
+  /** The ids of containers that are as the new ones would be, and are taken over. They may be stopped. */
   readonly inherited: readonly string[];
 }
 
@@ -39,7 +39,7 @@ export interface ExtraRole {
   failed(failure: string, end?: ContainerEnd): Promise<void>;
 }
 
-/** No container is restarted here. The engine replaces a replica that has lost one, and aborts a canary. */
+/** No container is restarted here. The engine restarts a replica that has lost one, and aborts a canary. */
 export class ExtraOwner {
   /** What the start waits for. */
   awaited = 'its containers are being created';
@@ -113,8 +113,9 @@ export class ExtraOwner {
     const chosen = await this.#role.choose(project.value, signal);
     if (!chosen.ok) return chosen;
     this.#inherited = chosen.value.inherited;
-    // A reboot leaves the containers of earlier activations behind.
-    const cleared = await clearExtra(this.#context, target, 0, ({ isRunning }) => !isRunning);
+    const isLeftOver = ({ id, isRunning, labels }: ProjectContainer): boolean =>
+      !isRunning && serviceIn(labels).owner === this.#role.owner && !this.#inherited.includes(id);
+    const cleared = await clearExtra(this.#context, target, 0, { isChosen: isLeftOver, isOutdated: isLeftOver });
     if (!cleared.ok) return cleared;
 
     // Each start counts as a deployment, so a website must work here unless it fails in the first replica too.

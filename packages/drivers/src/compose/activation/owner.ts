@@ -14,7 +14,6 @@ import { listenersOf } from '../run/listeners.ts';
 import { prepareProject } from '../run/prepare.ts';
 import { startFollowing } from '../run/start.ts';
 import { describeExit } from '../run/starting.ts';
-import { unsavedVolumeWarnings } from '../run/storage.ts';
 import { readLedger, updateLedger } from '../run/stored.ts';
 import { hostOf } from '../run/website.ts';
 import { steadyInTrial } from '../trial/memo.ts';
@@ -128,7 +127,7 @@ export class ActivationOwner {
     const outdated = projectOf(launch)?.takeOver ? await whyOutdated(compose, this.#placement) : null;
     if (outdated !== null) return refused(outdated);
 
-    const cleared = await clearLeftovers(this.#context, target);
+    const cleared = await clearLeftovers(this.#context, project.value);
     if (!cleared.ok) return cleared;
 
     const ledger = await readLedger(this.#placement);
@@ -170,11 +169,7 @@ export class ActivationOwner {
       containers: containers.map(({ id, service }) => ({ id, service })),
       ...notedAddresses(websites),
       hosts: Object.fromEntries(hosts),
-      warnings: [
-        ...warnings,
-        ...pages.warnings(target).map(project.value.redact),
-        ...(isDeployment ? unsavedVolumeWarnings(project.value.model) : []),
-      ],
+      warnings: [...warnings, ...pages.warnings(target).map(project.value.redact)],
     };
     const routed = await ports.prepare(target, this.#portsOf(running));
     return routed.ok ? ok(running) : refused(routed.refusal);

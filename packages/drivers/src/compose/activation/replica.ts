@@ -2,9 +2,11 @@
 // the first replica's networks and shared containers.
 import { projectOf } from '@idunn/config';
 import { ok, pause, refusal, refused } from '@idunn/kernel';
+import { serviceIn } from '../names.ts';
 import { stayingContainers } from '../run/digests.ts';
-import { containersOf, isExtra } from '../run/engine-api.ts';
+import { containersOf, type ProjectContainer } from '../run/engine-api.ts';
 import { withWebsitesOf } from '../run/extra.ts';
+import { resumableAmong } from '../run/resume.ts';
 import { DEFAULT_GRACE_MS } from '../run/services.ts';
 import { clearExtra } from './clear.ts';
 import type { ActivationContext } from './context.ts';
@@ -24,7 +26,10 @@ export function replicaRole(context: ActivationContext, note: ActivationNote, re
   const runningAs = (number: number | undefined): readonly ActivationNote[] =>
     notes.all().filter((other) => other.target === target && other.replica === number && other.phase === 'running');
 
-  /** An ended activation gets no later stop, so its other containers go now. */
+  const isOfReplica = ({ service, labels }: ProjectContainer): boolean =>
+    serviceIn(labels).owner === replica && services.includes(service);
+
+  /** An ended activation gets no later stop, so its other containers stop now. */
   async function end(facts: ContainerEnd | undefined): Promise<void> {
     await notes.change(activation, ['running'], { phase: 'ended', ...(facts && { end: facts }) });
     await clearExtra(context, target, DEFAULT_GRACE_MS);
@@ -33,15 +38,20 @@ export function replicaRole(context: ActivationContext, note: ActivationNote, re
   return {
     owner: replica,
     running: note.running,
-    async choose({ model, placement }, signal) {
+    async choose(project, signal) {
+      const { model, placement } = project;
       // After a reboot or a sleep, the first replica must start the database and create the networks.
       while (!signal.aborted && runningAs(undefined).length === 0) await pause(compose.timers, FIRST_LOOK_MS, signal);
       if (signal.aborted) return refused(refusal('compose-container-failed', 'The start was interrupted.'));
       const serving = runningAs(replica).flatMap(({ running }) => running?.containers.map(({ id }) => id) ?? []);
-      const found = await containersOf(compose, placement.name, (one) => isExtra(one) && serving.includes(one.id));
+      const found = await containersOf(compose, placement.name, isOfReplica);
       if (!found.ok) return found;
-      const unchanged = stayingContainers(model, found.value).filter(({ service }) => services.includes(service));
-      return ok({ services, inherited: unchanged.map(({ id }) => id) });
+      const running = found.value.filter(({ id }) => serving.includes(id));
+      const unchanged = stayingContainers(model, running);
+      const stopped = found.value.filter(({ isRunning }) => !isRunning);
+      const resumed = await resumableAmong(compose, project, stopped, unchanged);
+      if (!resumed.ok) return resumed;
+      return ok({ services, inherited: [...unchanged, ...resumed.value].map(({ id }) => id) });
     },
     started: (running) => notes.change(activation, ['starting'], { phase: 'running', running }),
     async attend(running, containers, signal) {

@@ -16,7 +16,7 @@ import type { OpaqueIdentity } from '@idunn/readiness';
 import { exitOf } from '../../runtime/containers/manager.ts';
 import type { Supervisor } from '../../runtime/supervisor/port.ts';
 import { Canaries } from './canaries.ts';
-import { clearContainers, clearExtra, clearWebsites, stopAnswer } from './clear.ts';
+import { clearContainers, clearExtra, clearStopped, clearWebsites, stopAnswer } from './clear.ts';
 import type { ActivationContext } from './context.ts';
 import { ExtraOwner } from './extra-owner.ts';
 import { type ActivationNote, isAlive, ownsContainers } from './notes.ts';
@@ -29,6 +29,7 @@ export interface ProjectSupervisor extends Supervisor<ProjectHandle> {
   /** Opens the gate, and returns at once. The start goes on in the background, also under the next daemon. */
   readonly grant: (activation: string, epoch: number, overlaps: boolean) => Promise<Outcome<'open'>>;
   readonly stopKept: (target: string, graceMs: number, next?: NextLaunch) => Promise<StopAnswer>;
+  readonly removeStopped: (target: string) => Promise<StopAnswer>;
   readonly serveCanary: Canaries['serve'];
   /** What an activation's start waits for. */
   readonly awaited: (activation: string) => string | null;
@@ -105,7 +106,7 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
 
   const notesOfFirst = (target: string) => notesOfTarget(target).filter(({ replica }) => replica === undefined);
 
-  /** Without `next`, every container goes. The further replicas and a canary end first, so that they start none. */
+  /** Without `next`, every container stops. The further replicas and a canary end first, so that they start none. */
   async function clearShared(request: Parameters<typeof clearContainers>[1], next?: NextLaunch): Promise<StopAnswer> {
     for (const { activation, replica } of next === undefined ? notesOfTarget(request.target) : []) {
       await canaries.end(activation, request.graceMs);
@@ -187,6 +188,10 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
         for (const { activation } of notesOfFirst(target)) await owners.get(activation)?.letGo();
         return clearShared({ target, graceMs }, next);
       }),
+    removeStopped: (target) =>
+      turns.take(target, async () =>
+        notesOfTarget(target).some(ownsContainers) ? GONE : stopAnswer(await clearStopped(compose, target)),
+      ),
     async find(target, activation) {
       const note = await findAlive(target, activation);
       return note.kind === 'seen' ? seen(handleOf(note.value)) : note;

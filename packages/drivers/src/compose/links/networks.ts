@@ -46,10 +46,12 @@ const hasEverShared = async (context: ComposeContext, target: string): Promise<b
 
 export const isSharedNetwork = (dockerName: string): boolean => dockerName.startsWith(PREFIX);
 
-/** The containers of the placement that a start does not remove, and the services that need no new container. */
+/** The containers of the placement that keep running through a start, and the services that need no new container. */
 export interface Staying {
   readonly containers: readonly ProjectContainer[];
   readonly kept: ReadonlySet<string>;
+  /** The containers that are about to start again. */
+  readonly stopped?: readonly ProjectContainer[];
 }
 
 /**
@@ -79,11 +81,10 @@ export async function joinSharedNetworks(
         placed.push({ ...attachment, dockerName, address: isFixed ? addressIn(subnet.value, number) : undefined });
       }
     }
-    const connected = await connectRunning(
-      context,
-      placed,
-      staying.containers.filter(({ service }) => staying.kept.has(service)),
-    );
+    const connected = await connectContainers(context, placed, [
+      ...staying.containers.filter(({ service }) => staying.kept.has(service)),
+      ...(staying.stopped ?? []),
+    ]);
     const swept = connected.ok ? await removeUnused(context) : connected;
     return swept.ok ? ok(placed) : swept;
   });
@@ -109,7 +110,7 @@ export function joinAsExtra(
       const created = await ensureShared(context, network);
       if (!created.ok) return created;
     }
-    const connected = await connectRunning(context, placed, containers);
+    const connected = await connectContainers(context, placed, containers);
     return connected.ok ? ok(placed) : connected;
   });
 }
@@ -144,22 +145,40 @@ async function enrol(context: ComposeContext, target: string, wanted: readonly A
   });
 }
 
-async function connectRunning(
+/**
+ * Docker looks a name up in each of a container's networks, but not in one where the container has a link of that name.
+ * So a link to nowhere keeps the name from leading to another project while the project's own container is stopped.
+ */
+const linksOf = ({ hidden }: Attachment): readonly string[] => hidden.map((name) => `idunn.invalid:${name}`);
+
+/**
+ * Gives containers exactly their attachments. One that runs is connected again only if its hidden names have changed.
+ * One that is stopped always is, because it may remember a network that is gone.
+ */
+export async function connectContainers(
   context: ComposeContext,
   placed: readonly PlacedAttachment[],
   containers: readonly ProjectContainer[],
 ): Promise<Outcome<unknown>> {
-  for (const { id, service, addresses } of containers.filter(({ isRunning }) => isRunning)) {
+  for (const { id, service, isRunning, addresses, endpoints } of containers) {
     const wanted = placed.filter((one) => one.service === service);
-    const surplus = Object.keys(addresses).filter(
-      (name) => isSharedNetwork(name) && !wanted.some(({ dockerName }) => dockerName === name),
+    const isCurrent = (one: PlacedAttachment): boolean =>
+      isRunning && endpoints[one.dockerName]?.Links?.join() === linksOf(one).join();
+    const surplus = Object.keys(endpoints).filter(
+      (name) => isSharedNetwork(name) && !wanted.some((one) => one.dockerName === name && isCurrent(one)),
     );
     const changes = [
-      ...surplus.map((name) => ({ path: `/networks/${name}/disconnect`, body: { Container: id } })),
+      // With `Force`, Docker also forgets a network that is gone.
+      ...surplus.map((name) => ({ path: `/networks/${name}/disconnect`, body: { Container: id, Force: !isRunning } })),
       ...wanted
-        .filter(({ dockerName }) => addresses[dockerName] === undefined)
-        .map(({ dockerName, aliases, address }) => {
-          const endpoint = { Aliases: aliases.map(unescaped), IPAMConfig: { IPv4Address: address } };
+        .filter((one) => !isCurrent(one))
+        .map((one) => {
+          const { dockerName, aliases, address = isRunning ? addresses[dockerName] : undefined } = one;
+          const endpoint = {
+            Aliases: aliases.map(unescaped),
+            Links: linksOf(one),
+            IPAMConfig: { IPv4Address: address },
+          };
           return { path: `/networks/${dockerName}/connect`, body: { Container: id, EndpointConfig: endpoint } };
         }),
     ];

@@ -16,9 +16,11 @@ import { templateEnvFile } from '../read/coolify/variables.ts';
 import { editedEnvFile, envFileOf } from '../read/env-file.ts';
 import { loadProject } from '../read/load.ts';
 import { trackedText } from '../read/tree.ts';
+import { withHostnames } from '../run/hostnames.ts';
 import { MODES } from '../run/pinned.ts';
 import { rewriteModel } from '../run/rewrite.ts';
 import { mapValues } from '../run/services.ts';
+import { readLedger } from '../run/stored.ts';
 import { syncFiles } from '../run/sync-files.ts';
 import { resolveInTree } from '../run/tracked.ts';
 import { splitUploads } from '../run/writable-uploads.ts';
@@ -71,7 +73,8 @@ async function writeFolder(
   const variables = withEncodedPasswords(contract, loaded.value.variables);
   const resolve = (path: string): string => resolveInTree(tree, path) ?? path;
   const storage = { placement, images, uploads: splitUploads(tree, loaded.value).uploads, resolve };
-  const model = rewriteModel(written, context.fleet, storage);
+  const { hostnames } = await readLedger(placement);
+  const model = withHostnames(rewriteModel(written, context.fleet, storage), { target, written }, hostnames);
   const profiles = contract.profiles.length > 0 && { COMPOSE_PROFILES: contract.profiles.join() };
   function plainValue(name: string): string {
     const value: string = Object(launch.environment[name]).literal ?? '';

@@ -36,3 +36,13 @@ test('what is neither copied nor mounted again is left behind', () => {
   const pairs = pairMounts(all, [next('/data', 'volumes/data'), next('/nfs', 'volumes/nfs')]);
   assert.deepEqual(unpaired(all, pairs, { paths: ['/mnt'], volumes: ['external'] }), left);
 });
+
+test('each container of a scaled service gets the anonymous volume of another old one', () => {
+  const place = { service: 'worker', target: '/spool' };
+  const old = ['/a', '/b'].map((source) => ({ ...place, volume: source, source, namesake: null }));
+  const next = ['volumes/one', 'volumes/two'].map((path) => ({ ...place, path }));
+  assert.deepEqual(pairMounts(old, next), [
+    { source: '/a', path: 'volumes/one' },
+    { source: '/b', path: 'volumes/two' },
+  ]);
+});

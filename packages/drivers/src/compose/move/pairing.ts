@@ -38,7 +38,16 @@ export function pairMounts(old: readonly OldMount[], next: readonly NewMount[]):
   for (const [path, uses] of Map.groupBy(sorted, (mount) => mount.path)) {
     const hasSameTarget = (oldMount: OldMount): boolean =>
       uses.some(({ service, target }) => oldMount.service === service && oldMount.target === target);
-    const source = (old.find(({ namesake }) => namesake === path) ?? old.find(hasSameTarget))?.source ?? null;
+    // The containers of a scaled service each have their own volume at one target, so each old one is used once.
+    const isTaken = ({ service, target, source }: OldMount): boolean =>
+      next.some(
+        (mount) =>
+          mount.service === service &&
+          mount.target === target &&
+          pairs.some((pair) => pair.path === mount.path && pair.source === source),
+      );
+    const sameTarget = old.find((mount) => hasSameTarget(mount) && !isTaken(mount));
+    const source = (old.find(({ namesake }) => namesake === path) ?? sameTarget)?.source ?? null;
     // A mount needs no pair of its own if the copy of a parent directory already brings the same files.
     const isInParent = pairs.some((parent) => {
       const inner = below(parent.path, path);

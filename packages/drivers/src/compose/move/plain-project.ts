@@ -43,7 +43,12 @@ const inspected = z.object({
     StartedAt: z.string(),
     Health: z.object({ Status: z.string() }).nullish(),
   }),
-  Config: z.object({ Image: z.string(), Labels: texts, Env: z.array(z.string()).nullish() }),
+  Config: z.object({
+    Image: z.string(),
+    Hostname: z.string().default(''),
+    Labels: texts,
+    Env: z.array(z.string()).nullish(),
+  }),
   HostConfig: z.object({ RestartPolicy: restartPolicy, PortBindings: ports.nullish() }),
   NetworkSettings: z.object({ Ports: ports.nullish() }),
   Mounts: z.array(mount).nullish(),
@@ -60,6 +65,7 @@ const volume = z.object({
 export interface PlainContainer {
   readonly id: string;
   readonly service: string;
+  readonly hostname: string;
   readonly image: { readonly id: string; readonly name: string };
   readonly labels: Readonly<Record<string, string>>;
   readonly environment: readonly string[];
@@ -114,6 +120,7 @@ function containerOf(container: z.infer<typeof inspected>): PlainContainer {
   const bindings = Object.entries({ ...HostConfig.PortBindings, ...NetworkSettings.Ports });
   return {
     id: Id,
+    hostname: Config.Hostname,
     service: Config.Labels[LABEL.service] ?? '',
     image: { id: Image, name: Config.Image },
     labels: Config.Labels,

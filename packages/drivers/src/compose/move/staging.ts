@@ -1,27 +1,28 @@
 // Copies the old project's data into a data directory that nothing uses yet. It only reads the old data (C5).
 
-import { rename, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
 import { PROJECT_ARTIFACTS, projectOf } from '@idunn/config';
-import { digestBytes, freeBytesAtSync, type Outcome, ok, syncToDisk } from '@idunn/kernel';
+import { digestBytes, type Outcome, ok, syncToDisk } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { copyTree } from '@idunn/kernel/programs';
-import { loadUntar, type ReleaseProgress } from '@idunn/release';
-import { isDirectory, makeDirectory } from '@idunn/system/files';
+import type { ReleaseProgress } from '@idunn/release';
+import { makeDirectory } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { FREEZE_BUDGET_MS } from '../data/budget.ts';
 import { ProjectDataCopy, seconds } from '../data/project-copy.ts';
-import { SPARE_BYTES } from '../data/room.ts';
 import { dataDirectory } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
 import { serversOf } from '../postgres/locate.ts';
 import { saveBeforeCopy } from '../redis/before-copy.ts';
+import { copyFromContainer } from '../run/carry.ts';
+import { hostnamesToInherit } from '../run/hostnames.ts';
 import { makeOpenDirectory, walk } from '../run/pinned.ts';
 import { below } from '../run/storage.ts';
 import { updateLedger } from '../run/stored.ts';
 import type { MountPair } from './pairing.ts';
 import { directoryOf } from './plain-project.ts';
-import type { OldProject, UnmountedData } from './sources.ts';
+import type { OldProject } from './sources.ts';
 import { adoptTrackedFiles } from './tracked-files.ts';
 import { startsOf } from './way-back.ts';
 
@@ -50,8 +51,10 @@ export async function copyOldData(staging: StagingCopy): Promise<Outcome<readonl
     if (!copied.ok) return copied;
     warnings.push(...copied.value.map((flaw) => `In ${pair.source}, ${flaw}.`));
   }
-  for (const unmounted of old.unmounted) {
-    const copied = await copyUnmounted(staging, unmounted);
+  for (const { container, target, path } of old.unmounted) {
+    await removeTree(join(data, path));
+    const from = { path: target, isFile: false };
+    const copied = await copyFromContainer(context, data, { container, from, path }, signal);
     if (!copied.ok) return copied;
   }
   // Delete the uploaded files from the copy. The binding provides them from its secrets, and no backup may contain
@@ -75,6 +78,10 @@ export async function copyOldData(staging: StagingCopy): Promise<Outcome<readonl
     ...ledger,
     ...(postgresImages.length > 0 && { postgresImages: Object.fromEntries(postgresImages) }),
     failing: ledger.failing ?? failing,
+    hostnames: hostnamesToInherit(
+      project,
+      old.containers.filter(({ isOneOff }) => !isOneOff),
+    ),
     movedFrom: old.name,
     oldStarts: startsOf(old.containers),
   }));
@@ -112,25 +119,6 @@ async function copyPair(staging: StagingCopy, { source, path }: MountPair): Prom
   }
   await syncToDisk(dirname(to));
   return ok(flaws);
-}
-
-/** Fills an implicit volume from the old container's own files. Docker hands those out also after its stop. */
-async function copyUnmounted(
-  { context, root, signal }: StagingCopy,
-  { container, target, path }: UnmountedData,
-): Promise<Outcome<unknown>> {
-  const [untar, draft, to] = [await loadUntar(), join(root, 'unmounted'), join(dataDirectory({ root }), path)];
-  for (const earlier of [draft, to]) await removeTree(earlier);
-  const [name, limitBytes] = [basename(target), freeBytesAtSync(root) - SPARE_BYTES];
-  const copied = await context.engine.archive(container, target, signal, async (tar) => {
-    for (const [file, { kind }] of await untar(tar, draft, limitBytes, signal, `/${name}`))
-      if (kind !== 'link') await syncToDisk(join(draft, file));
-  });
-  if (!copied.ok || !isDirectory(join(draft, name))) return copied;
-  await using _ = await walk(dataDirectory({ root }), dirname(path), makeOpenDirectory);
-  await rename(join(draft, name), to);
-  await syncToDisk(dirname(to));
-  return copied;
 }
 
 async function adoptFiles({ context, old, project, root }: StagingCopy): Promise<readonly string[]> {

@@ -3,6 +3,7 @@ import { projectOf } from '@idunn/config';
 import type { Refusal } from '@idunn/kernel';
 import type { RunnableProject } from '../ports.ts';
 import { featuresCause, notScalable, sharedMountsCause } from '../read/replicas.ts';
+import { slotOfMount } from '../run/own-volumes.ts';
 import { countOf } from '../run/services.ts';
 import { whyDatabase, whyUnseen } from './mounts.ts';
 
@@ -18,10 +19,12 @@ export async function whyNotScaled(
     const features = isRaised || (replicas?.[name] ?? 1) > 1 ? featuresCause(model, name, ports) : null;
     if (features !== null) return notScalable(target, name, count, features);
     if (!isRaised) continue;
+    const volumes = model.services[name]?.volumes?.filter((mount) => slotOfMount(mount) === undefined);
+    const common = { ...model, services: { [name]: { volumes } } };
     const obstacle =
-      (await whyDatabase(model, name, [name])) ??
-      whyUnseen(model, name, [name]) ??
-      (isShared ? null : sharedMountsCause(model, name));
+      (await whyDatabase(common, name, [name])) ??
+      whyUnseen(common, name, [name]) ??
+      (isShared ? null : sharedMountsCause(common, name));
     if (obstacle !== null) return notScalable(target, name, count, obstacle);
   }
   return null;

@@ -10,6 +10,7 @@ import { type ComposeModel, fileVariablesOf, type ModelFile, type ModelService }
 import type { RunnableProject } from '../ports.ts';
 import { lastLines } from './engine-api.ts';
 import { checkMounts, mountsInData } from './mounts.ts';
+import { mountsOfSlot } from './own-volumes.ts';
 import type { Addresses } from './resources.ts';
 import { conditionsOf, countOf, mapValues } from './services.ts';
 import type { Resource } from './storage.ts';
@@ -52,6 +53,7 @@ export function modelForCompose(
       ...(logging && { logging }),
       ...service,
       ...(service.networks && { networks }),
+      ...(service.volumes && { volumes: mountsOfSlot(service, 1) }),
       depends_on: Object.fromEntries(order),
     };
   });
@@ -112,16 +114,20 @@ export function variablesForCompose({ model, variables }: RunnableProject): Read
   return Object.fromEntries(used.map(([name, value]) => [FILE_VARIABLE_PREFIX + name, value]));
 }
 
-/**
- * Starts the containers of `services`. Their other dependencies must already be there. The `spared` containers of
- * another version keep running, so Compose must add to them.
- */
+interface UpOptions {
+  /** These containers of another version keep running, so Compose must add to them. */
+  readonly spared?: readonly { readonly service: string }[];
+  /** Compose starts nothing. Each listed service gets `count` containers, and `service` is merged into its model. */
+  readonly createOnly?: readonly { readonly name: string; readonly count: number; readonly service: ModelService }[];
+}
+
+/** Starts the containers of `services`, and creates those that are missing. Their other dependencies must be there. */
 export async function composeUp(
   context: ComposeContext,
   project: RunnableProject,
   services: readonly string[],
   signal: AbortSignal,
-  spared: readonly { readonly service: string }[] = [],
+  { spared = [], createOnly }: UpOptions = {},
 ): Promise<Outcome<'started'>> {
   const { placement, redact } = project;
   const safe = await checkMounts(
@@ -135,12 +141,20 @@ export async function composeUp(
   const projectOptions = ['--compatibility', '--project-name', placement.name, '--file', modelFile(project)];
   const scale = services.flatMap((name) => {
     const old = spared.filter(({ service }) => service === name).length;
-    return old === 0 ? [] : ['--scale', `${name}=${old + countOf(project.model.services[name] ?? {})}`];
+    const all = countOf(project.model.services[name] ?? {});
+    const count = old + (createOnly?.find((one) => one.name === name)?.count ?? all);
+    return count === all ? [] : ['--scale', `${name}=${count}`];
   });
+  if (createOnly?.length) {
+    const file = join(placement.privateDirectory, 'override.json');
+    const overrides = Object.fromEntries(createOnly.map(({ name, service }) => [name, service]));
+    await placePrivate(file, JSON.stringify({ services: overrides }));
+    projectOptions.push('--file', file);
+  }
   const args = [
     ...projectOptions,
     'up',
-    '--detach',
+    createOnly ? '--no-start' : '--detach',
     '--no-deps',
     '--no-recreate',
     '--no-build',

@@ -65,18 +65,25 @@ function replacedWith(model: ComposeModel, name: string): readonly string[] {
 
 type Existing = Pick<ProjectContainer, 'service' | 'isRunning' | 'labels'>;
 
-/**
- * The containers that a model keeps. They run and match it, as do those whose namespaces they join. Of too many, the
- * first stay.
- */
-export function stayingContainers<Container extends Existing>(
+/** The containers that a model leaves running. */
+export const stayingContainers = <Container extends Existing>(
+  model: ComposeModel,
+  containers: readonly Container[],
+): readonly Container[] =>
+  matchingContainers(
+    model,
+    containers.filter(({ isRunning }) => isRunning),
+  );
+
+/** The containers that match a model, as do those whose namespaces they join. Of too many, the first count. */
+export function matchingContainers<Container extends Existing>(
   model: ComposeModel,
   containers: readonly Container[],
 ): readonly Container[] {
   const matching = (name: string): readonly Container[] => {
     const service = model.services[name];
     const isSame = (one: Existing): boolean =>
-      one.service === name && one.isRunning && one.labels[RUN_LABEL.digest] === service?.labels?.[RUN_LABEL.digest];
+      one.service === name && one.labels[RUN_LABEL.digest] === service?.labels?.[RUN_LABEL.digest];
     return service === undefined ? [] : containers.filter(isSame).slice(0, countOf(service));
   };
   const withJoined = (name: string) => [...closureOf([name], (one) => joinedBy(model.services[one] ?? {}))];

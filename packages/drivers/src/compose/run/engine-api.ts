@@ -4,7 +4,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import { z } from 'zod';
 import { type Call, call, readFrames, readJson, textOf } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
-import { type InspectedContainer, inspect, NUMBER_LABEL } from '../inspected.ts';
+import { type InspectedContainer, inspect, type NetworkEndpoint, NUMBER_LABEL } from '../inspected.ts';
 import { isOfBuild, isOfJob, LABEL, serviceIn } from '../names.ts';
 
 export type WithEngine = Pick<ComposeContext, 'engine'>;
@@ -22,6 +22,8 @@ export interface ProjectContainer {
   /** True also while the container is paused. */
   readonly isRunning: boolean;
   readonly isPaused: boolean;
+  /** False for a container that was only created, or that Docker is removing. */
+  readonly hasRun: boolean;
   readonly pid: number;
   readonly exitCode: number;
   readonly wasOutOfMemory: boolean;
@@ -37,6 +39,13 @@ export interface ProjectContainer {
   readonly networkMode: string;
   /** Its IPv4 addresses, by the network's name in Docker. */
   readonly addresses: Readonly<Record<string, string>>;
+  /** Its networks by their names in Docker, also while it is stopped. */
+  readonly endpoints: Readonly<Record<string, NetworkEndpoint>>;
+  readonly hostname: string;
+  /** Where its volumes and mounted paths appear. */
+  readonly mounts: readonly string[];
+  /** Those of `mounts` whose volume Docker has named, and deletes with the container. */
+  readonly anonymous: readonly string[];
 }
 
 /** The labels in `present` may have any value. */
@@ -91,7 +100,7 @@ export async function containersWith(
 }
 
 function containerOf(inspected: InspectedContainer): ProjectContainer {
-  const { Id, Image, State, Config, HostConfig, NetworkSettings } = inspected;
+  const { Id, Image, State, Config, HostConfig, Mounts, NetworkSettings } = inspected;
   const [form, ...words] = Config.Healthcheck?.Test ?? [];
   const argv = form === 'CMD-SHELL' ? [...(Config.Shell ?? ['/bin/sh', '-c']), ...words] : words;
   const networks = Object.entries(NetworkSettings?.Networks ?? {}).filter(([, { IPAddress }]) => IPAddress !== '');
@@ -105,6 +114,7 @@ function containerOf(inspected: InspectedContainer): ProjectContainer {
     labels: Config.Labels ?? {},
     isRunning: State.Running,
     isPaused: State.Status === 'paused',
+    hasRun: State.Running || State.Status === 'exited',
     pid: State.Pid,
     exitCode: State.ExitCode,
     wasOutOfMemory: State.OOMKilled,
@@ -116,6 +126,10 @@ function containerOf(inspected: InspectedContainer): ProjectContainer {
     graceMs: typeof Config.StopTimeout === 'number' && Config.StopTimeout >= 0 ? Config.StopTimeout * 1_000 : null,
     networkMode: HostConfig.NetworkMode,
     addresses: Object.fromEntries(networks.map(([name, { IPAddress }]) => [name, IPAddress])),
+    endpoints: NetworkSettings?.Networks ?? {},
+    hostname: Config.Hostname ?? '',
+    mounts: (Mounts ?? []).map(({ Destination }) => Destination),
+    anonymous: (Mounts ?? []).flatMap(({ Name = '', Destination }) => (/^[0-9a-f]{64}$/.test(Name) ? Destination : [])),
   };
 }
 

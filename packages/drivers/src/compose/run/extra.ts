@@ -1,16 +1,19 @@
 // Starts the extra containers of a further replica or a canary, beside the containers of the first replica.
 import { type LaunchContract, projectOf } from '@idunn/config';
-import type { Outcome } from '@idunn/kernel';
+import { type Outcome, ok } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
-import { withAttachments } from '../links/attachments.ts';
+import { withHookAttachments } from '../links/attachments.ts';
 import { joinAsExtra } from '../links/networks.ts';
 import type { ComposeModel, ModelService } from '../model.ts';
+import { serviceIn } from '../names.ts';
 import type { RunnableProject, StartOrders } from '../ports.ts';
 import { removeModel, writeModel } from './compose-up.ts';
+import type { ProjectContainer } from './engine-api.ts';
 import type { ContainerFeed } from './feed.ts';
 import { mountsInData, placeUploads } from './mounts.ts';
 import { guardNestedMounts } from './nested-mounts.ts';
 import { DEFAULT_GRACE_MS, mapValues, without } from './services.ts';
+import { restartContainer } from './starting.ts';
 import { type StartedProject, Startup } from './startup.ts';
 import { removeContainers } from './stop.ts';
 import { readLedger } from './stored.ts';
@@ -35,8 +38,15 @@ export async function startExtra(context: ComposeContext, request: ExtraStart): 
   await feed.opened;
   const found = await feed.containers(0);
   if (!found.ok) return found;
-  const exited = found.value.filter(({ isRunning }) => !isRunning);
-  const removed = await removeContainers(context, placement, exited, DEFAULT_GRACE_MS);
+  const {
+    running = [],
+    stopped = [],
+    spent = [],
+  } = Object.groupBy(found.value, ({ isRunning, labels }) => {
+    // A stopped container with another suffix is that of an earlier activation, which this one inherits.
+    return isRunning ? 'running' : serviceIn(labels).suffix === suffix ? 'spent' : 'stopped';
+  });
+  const removed = await removeContainers(context, placement, spent, DEFAULT_GRACE_MS);
   if (!removed.ok) return removed;
   await placeUploads(project, mountsInData(project, services));
 
@@ -46,18 +56,35 @@ export async function startExtra(context: ComposeContext, request: ExtraStart): 
     model: { ...project.model, services: picked(project.model.services, services) },
     launch: withWebsitesOf(project.launch, services),
   };
-  const attached = await joinAsExtra(context, own, { containers: found.value, isNamed: request.isNamed });
+  const attached = await joinAsExtra(context, own, { containers: [...running, ...stopped], isNamed: request.isNamed });
   if (!attached.ok) return attached;
-  const guarded = withAttachments(await guardNestedMounts(context, project.model, placement), attached.value);
+  const resumed = await resume(context, own, stopped);
+  if (!resumed.ok) return resumed;
+  const guarded = withHookAttachments(await guardNestedMounts(context, project.model, placement), attached.value);
   // Without numbers, Docker chooses each address. The fixed ones are those of the first replica.
   await writeModel(context, { ...own, model: withExtraServices(guarded, request) }, { subnets: {}, numbers: {} });
   try {
-    const kept = new Set(found.value.flatMap(({ service, isRunning }) => (isRunning ? service : [])));
+    const kept = new Set([...running, ...stopped].map(({ service }) => service));
     const ledger = await readLedger(placement);
-    return await new Startup(context, { project: own, orders, feed, signal, ledger, kept, spared: [] }).run();
+    const given = { project: own, orders, feed, signal, ledger, kept, spared: [], attachments: attached.value };
+    return await new Startup(context, given).run();
   } finally {
     await removeModel(own);
   }
+}
+
+/** Docker starts these itself, because Compose knows each under the suffix of an earlier activation. */
+async function resume(
+  context: ComposeContext,
+  project: RunnableProject,
+  containers: readonly ProjectContainer[],
+): Promise<Outcome<unknown>> {
+  for (const { id, service } of containers) {
+    const mounts = mountsInData(project, [service]).map(({ path }) => path);
+    const started = await restartContainer(context, project.placement, { mounts }, id);
+    if (!started.ok) return started;
+  }
+  return ok('started');
 }
 
 const picked = <T>(record: Readonly<Record<string, T>>, keys: readonly string[]): Record<string, T> =>

@@ -11,6 +11,7 @@ import { asFirstReplica, withScale } from './counts.ts';
 import { withDigests } from './digests.ts';
 import { withLimits } from './limits.ts';
 import { mountsInData } from './mounts.ts';
+import { withOwnVolumes } from './own-volumes.ts';
 import { rewriteModel, withInternalNetworks } from './rewrite.ts';
 import { below } from './storage.ts';
 import { resolveInTree } from './tracked.ts';
@@ -58,7 +59,8 @@ export const prepareProject: PrepareProject = async (context, release, placement
   const { replicas, scale } = projectOf(launch) ?? {};
   const single = asFirstReplica(confined.value, replicas);
   // A copy needs no more containers to show whether the project works.
-  const model = withDigests(placement.isCopy ? single : withScale(single, scale), { variables, contentAt }, single);
+  const scaled = placement.isCopy ? single : withScale(single, scale);
+  const model = withOwnVolumes(withDigests(scaled, { variables, contentAt }, single), context.fleet, placement);
   const { release: digest } = release;
   return ok({
     target,

@@ -1,19 +1,10 @@
 // Rewrites a model as the user wrote it into the model that Compose runs at one placement. Pure.
-import { digestBytes } from '@idunn/kernel';
 import { withSealedFurther } from '../images/further.ts';
 import type { ComposeModel, ModelService } from '../model.ts';
 import { LABEL, type ProjectPlacement } from '../names.ts';
 import type { ProjectImage } from '../ports.ts';
-import {
-  conditionsOf,
-  countOf,
-  deployOf,
-  mapValues,
-  NAMESPACE_KEYS,
-  RUN_LABEL,
-  volumesFrom,
-  without,
-} from './services.ts';
+import { fixedHostname, mayFixHostname } from './hostnames.ts';
+import { conditionsOf, deployOf, mapValues, NAMESPACE_KEYS, RUN_LABEL, volumesFrom, without } from './services.ts';
 import { placeStorage, type Resource, type Storage } from './storage.ts';
 
 /** These keys only say how to get the image or the model, so the model that runs does not need them. */
@@ -39,10 +30,9 @@ export function rewriteModel(written: ComposeModel, fleet: string, storage: Stor
     // Docker publishes no TCP port, because the router serves those. A copy publishes no port at all.
     const ports = placement.isCopy ? [] : (service.ports ?? []).filter(({ protocol = 'tcp' }) => protocol !== 'tcp');
     const needs = [...conditionsOf(model, name).keys()].join(' ');
-    // The host name looks like a container's id, as Docker's default does.
-    const hostname = digestBytes(`${placement.target}\0${name}`).slice(7, 19);
+    const hostname = fixedHostname(placement.target, name);
     return {
-      ...(keepsHostname(service, images[name]) && { hostname }),
+      ...(isStockServer(images[name]) && mayFixHostname(service) && { hostname }),
       ...without(withSealedFurther(service, images), ...SPENT_KEYS, 'container_name', 'ports'),
       image: images[name]?.id,
       pull_policy: 'never',
@@ -65,19 +55,9 @@ export function rewriteModel(written: ComposeModel, fleet: string, storage: Stor
   };
 }
 
-/**
- * Whether a service gets a fixed host name. A server such as RabbitMQ stores its data under its host name. Idunn
- * creates a new container after a reboot, which would start empty under a new name. A container with Docker's socket
- * keeps the default, because its program may use the host name as its container id.
- */
-function keepsHostname(service: ModelService, image: ProjectImage | undefined): boolean {
-  const isStockServer = image !== undefined && image.name !== null && image.volumes.length > 0;
-  const hasSocket =
-    service['use_api_socket'] === true || service.volumes?.some(({ source }) => source?.endsWith('.sock'));
-  return (
-    isStockServer && !hasSocket && countOf(service) === 1 && (service.network_mode ?? service['uts']) === undefined
-  );
-}
+/** Such an image's host name is part of its digest. `withHostnames` names the other containers with a volume. */
+const isStockServer = (image: ProjectImage | undefined): boolean =>
+  image !== undefined && image.name !== null && image.volumes.length > 0;
 
 /** Turns a `container_name` into a network alias, because the live project and a copy cannot both have that name. */
 function networksOf({ networks, container_name: name }: ModelService, { isCopy }: ProjectPlacement) {

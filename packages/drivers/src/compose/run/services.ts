@@ -14,6 +14,8 @@ export const RUN_LABEL = {
    * replica.
    */
   successor: 'idunn.compose.successor',
+  /** Says which of its service's anonymous volumes a container has, if the service is scaled. */
+  slot: 'idunn.compose.slot',
 } as const;
 
 /** How long Docker waits for a container to stop if its service has no `stop_grace_period`. */

@@ -1,6 +1,6 @@
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
-import { withAttachments } from '../links/attachments.ts';
+import { withHookAttachments } from '../links/attachments.ts';
 import { connectProject } from '../links/connect.ts';
 import { removeRelays } from '../links/relays.ts';
 import { sortGenerations, type WebsiteOverlap, withSuccessorLabels } from '../overlap/generations.ts';
@@ -11,15 +11,19 @@ import type { RunnableProject, StartOrders, StartProject } from '../ports.ts';
 import { checkNoFilesMissed, recordImages } from '../postgres/locate.ts';
 import { preparePreview, withRootAdvice } from '../preview/start.ts';
 import { seedImplicitVolumes, seedVolumes } from '../watch/seed.ts';
+import { carryIntoVolumes } from './carry.ts';
 import { writeModel } from './compose-up.ts';
+import type { ProjectContainer } from './engine-api.ts';
 import { ContainerFeed } from './feed.ts';
 import { savePreStopHooks } from './hooks.ts';
+import { rememberHostnames, withHostnames } from './hostnames.ts';
 import { prepareMounts } from './mounts.ts';
 import { guardNestedMounts } from './nested-mounts.ts';
 import { ensureResources } from './resources.ts';
+import { resumableAmong } from './resume.ts';
 import { DEFAULT_GRACE_MS } from './services.ts';
 import { type StartedProject, Startup } from './startup.ts';
-import { removeContainers } from './stop.ts';
+import { removeContainers, stopContainers } from './stop.ts';
 import { readLedger } from './stored.ts';
 
 export const startProject: StartProject = async (context, project, orders, signal) => {
@@ -67,9 +71,10 @@ async function start(context: ComposeContext, request: StartRequest): Promise<Ou
     const obstacle = await whyMountsUnshared(model, service, [service], isShared);
     if (obstacle !== null) return refused(refusal('compose-container-failed', lateObstacle(obstacle)));
   }
-  // C1: the other old containers are gone before a file changes or a new container starts.
-  const removed = await removeContainers(context, placement, leaving, DEFAULT_GRACE_MS);
-  if (!removed.ok) return removed;
+  // C1: the other old containers have stopped before a file changes or a new container starts.
+  const staying = found.value.filter((one) => !spared.includes(one) && !leaving.includes(one));
+  const resumed = await makeWay(context, request, { staying, leaving, spared });
+  if (!resumed.ok) return resumed;
   const starting = Object.keys(model.services).filter((name) => !kept.has(name));
   const checked = await checkNoFilesMissed(context, project, placement.data, starting);
   if (!checked.ok) return checked;
@@ -85,17 +90,15 @@ async function start(context: ComposeContext, request: StartRequest): Promise<Ou
   // A relay that is out of date may keep a network from being replaced.
   const unrelayed = placement.isCopy ? ok('none') : await removeRelays(context, project.target, project);
   if (!unrelayed.ok) return unrelayed;
-  const addresses = await ensureResources(context, guarded, placement, {
-    kept: found.value.filter((one) => !spared.includes(one) && !leaving.includes(one)),
-    spared,
-  });
+  const addresses = await ensureResources(context, guarded, placement, { kept: staying, spared });
   if (!addresses.ok) return addresses;
-  const staying = { containers: found.value.filter((one) => !leaving.includes(one)), kept };
-  const attached = await connectProject(context, project, staying, request.signal);
+  const present = { containers: [...staying, ...spared], kept, stopped: resumed.value };
+  const attached = await connectProject(context, project, present, request.signal);
   if (!attached.ok) return attached;
   const orders = project.launch.isolated ? await preparePreview(context, project, request.orders) : ok(request.orders);
   if (!orders.ok) return orders;
-  const connected = withAttachments(guarded, attached.value);
+  const ledger = await readLedger(placement);
+  const connected = withHookAttachments(withHostnames(guarded, project, ledger.hostnames), attached.value);
   await writeModel(context, { ...project, model: withSuccessorLabels(connected, spared) }, addresses.value);
   await savePreStopHooks(project, found.value);
   return new Startup(context, {
@@ -103,6 +106,34 @@ async function start(context: ComposeContext, request: StartRequest): Promise<Ou
     orders: orders.value,
     kept,
     spared: spared.map(({ id }) => id),
-    ledger: await readLedger(placement),
+    ledger,
+    attachments: attached.value,
   }).run();
+}
+
+/**
+ * Stops the leaving containers, and removes those that cannot start again, once their successors have what they
+ * inherit. Returns the others.
+ */
+async function makeWay(
+  context: ComposeContext,
+  { project, signal }: StartRequest,
+  { staying, leaving, spared }: Readonly<Record<'staying' | 'leaving' | 'spared', readonly ProjectContainer[]>>,
+): Promise<Outcome<readonly ProjectContainer[]>> {
+  const { placement } = project;
+  if (placement.isCopy) {
+    const removed = await removeContainers(context, placement, leaving, DEFAULT_GRACE_MS);
+    return removed.ok ? ok([]) : removed;
+  }
+  const stopped = await stopContainers(context, placement, leaving, DEFAULT_GRACE_MS);
+  if (!stopped.ok) return stopped;
+  const halted = leaving.map((container) => ({ ...container, isRunning: false }));
+  const resumed = await resumableAmong(context, project, halted, staying);
+  if (!resumed.ok) return resumed;
+  const replaced = halted.filter((container) => !resumed.value.includes(container));
+
+  await rememberHostnames(project, [...leaving, ...spared, ...staying]);
+  const carried = await carryIntoVolumes(context, project, [...spared, ...replaced], signal);
+  const removed = carried.ok ? await removeContainers(context, placement, replaced, DEFAULT_GRACE_MS) : carried;
+  return removed.ok ? resumed : removed;
 }

@@ -38,7 +38,7 @@ export function describeExit({ exitCode, wasOutOfMemory }: ProjectContainer): st
 export async function restartContainer(
   context: ComposeContext,
   placement: ProjectPlacement,
-  service: ServiceOutline,
+  service: Pick<ServiceOutline, 'mounts'>,
   id: string,
 ): Promise<Outcome<unknown>> {
   const safe = await checkMounts(placement, service.mounts);

@@ -4,9 +4,10 @@ import { type ProjectWebsite, projectWebsites } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { noteKill } from '@idunn/kernel/helper';
 import type { ComposeContext } from '../context.ts';
+import type { PlacedAttachment } from '../links/attachments.ts';
 import { recordingFirstStart } from '../move/first-start.ts';
 import type { RunnableProject, StartOrders, StartReport } from '../ports.ts';
-import { composeUp } from './compose-up.ts';
+import { startServices } from './create.ts';
 import { lastLines, type ProjectContainer } from './engine-api.ts';
 import type { ContainerFeed } from './feed.ts';
 import { needOf, nextWave, type ServiceProgress } from './judge.ts';
@@ -47,6 +48,7 @@ export interface Beginning {
   readonly orders: StartOrders;
   readonly feed: ContainerFeed;
   readonly ledger: DataLedger;
+  readonly attachments: readonly PlacedAttachment[];
   /** The services whose containers run already. */
   readonly kept: ReadonlySet<string>;
   /** The ids of another version's containers, which serve meanwhile and are no part of this start. */
@@ -145,7 +147,7 @@ export class Startup {
   async #launch(names: readonly string[], spared: readonly ProjectContainer[]): Promise<Outcome<unknown>> {
     const { project, orders, signal } = this.#given;
     const started = await recordingFirstStart(this.#context, project.placement, signal, () =>
-      composeUp(this.#context, project, names, signal, spared),
+      startServices(this.#context, this.#given, names, spared),
     );
     if (started.ok) for (const name of names) this.#launched.add(name);
     const isRestart = !orders.isDeployment && !project.placement.isCopy;

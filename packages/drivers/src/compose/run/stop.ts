@@ -5,10 +5,9 @@ import { removeTree } from '@idunn/kernel/ownership';
 import { send } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
 import { disconnectProject } from '../links/connect.ts';
-import { LABEL, type ProjectPlacement, privateDirectory } from '../names.ts';
+import { isOfJob, LABEL, type ProjectPlacement, privateDirectory, serviceIn } from '../names.ts';
 import type { StopProject } from '../ports.ts';
-import { beforeRemoval } from '../watch/removal.ts';
-import { stayingContainers } from './digests.ts';
+import { afterStop, beforeRemoval } from '../watch/removal.ts';
 import { containersWith, type ProjectContainer } from './engine-api.ts';
 import { removePreStartContainers, runPreStopHooks } from './hooks.ts';
 import { listensOutward } from './listeners.ts';
@@ -21,25 +20,32 @@ const LOOK_MS = 250;
 /** How long Docker may take to kill a container after its grace. */
 const KILL_MS = 60_000;
 
-export const stopProject: StopProject = async (context, placement, { graceMs, keptFor }) => {
+export const stopProject: StopProject = async (context, placement, { graceMs }) => {
   const current = await containersWith(context, { [LABEL.project]: placement.name });
   if (!current.ok) return current;
-  const staying = keptFor === undefined ? [] : stayingContainers(keptFor.model, current.value);
-  const leaving = current.value.filter((container) => !staying.includes(container));
-  const removed = await removeContainers(context, placement, leaving, graceMs);
-  if (!removed.ok || keptFor !== undefined) return removed;
+  const lasting = placement.isCopy ? [] : current.value.filter(mayStartAgain);
+  const stopped = placement.isCopy ? ok('none') : await stopContainers(context, placement, current.value, graceMs);
+  if (!stopped.ok) return stopped;
+  const passing = current.value.filter((container) => !lasting.includes(container));
+  const removed = await removeContainers(context, placement, passing, graceMs);
+  if (!removed.ok) return removed;
   const left = placement.isCopy ? removed : await disconnectProject(context, placement.target);
   if (!left.ok) return left;
-  const cleared = await removeResources(context, { [LABEL.project]: placement.name });
+  // A stopped container can start again only in the very networks that it had.
+  const cleared = lasting.length > 0 ? left : await removeResources(context, { [LABEL.project]: placement.name });
   if (!cleared.ok) return cleared;
   await removeTree(privateDirectory(context, placement.name));
   return removed;
 };
 
-/** Stops and removes these containers, each after those that need it. Those of a copy are killed at once. */
-export async function removeContainers(
+/** A job's container and a canary serve only once. */
+export const mayStartAgain = ({ hasRun, labels }: ProjectContainer): boolean =>
+  hasRun && !isOfJob(labels) && serviceIn(labels).owner !== 'canary';
+
+/** Stops these containers of a live project, each after those that need it. */
+export async function stopContainers(
   context: ComposeContext,
-  { target, isCopy }: Pick<ProjectPlacement, 'target' | 'isCopy'>,
+  { target }: Pick<ProjectPlacement, 'target'>,
   containers: readonly ProjectContainer[],
   graceMs: number,
 ): Promise<Outcome<'stopped'>> {
@@ -60,15 +66,36 @@ export async function removeContainers(
     return stopping;
   };
 
-  const remove = async (container: ProjectContainer): Promise<Outcome<unknown>> => {
-    const { id, service } = container;
+  return forAll(containers, async (container) => {
     const unhooked = await removePreStartContainers(context, container);
-    if (!unhooked.ok) return unhooked;
-    if (!isCopy) {
-      const ended = await stopOnce(container);
-      if (!ended.ok) return ended;
-      await beforeRemoval(context, { target, service, id });
-    }
+    const ended = unhooked.ok ? await stopOnce(container) : unhooked;
+    if (ended.ok && container.isRunning) await afterStop(context, target, container.id);
+    return ended;
+  });
+}
+
+async function forAll(
+  containers: readonly ProjectContainer[],
+  act: (container: ProjectContainer) => Promise<Outcome<unknown>>,
+): Promise<Outcome<'stopped'>> {
+  const failed = (await Promise.all(containers.map(act))).find((one) => !one.ok);
+  return failed?.ok === false ? failed : ok('stopped');
+}
+
+/** Stops and removes these containers. Those of a copy are killed at once. */
+export async function removeContainers(
+  context: ComposeContext,
+  { target, isCopy }: Pick<ProjectPlacement, 'target' | 'isCopy'>,
+  containers: readonly ProjectContainer[],
+  graceMs: number,
+): Promise<Outcome<'stopped'>> {
+  const ended = isCopy
+    ? await forAll(containers, (container) => removePreStartContainers(context, container))
+    : await stopContainers(context, { target }, containers, graceMs);
+  if (!ended.ok) return ended;
+
+  return forAll(containers, async ({ id, service }) => {
+    if (!isCopy) await beforeRemoval(context, { target, service, id });
     const path = `/containers/${id}`;
     const removed = await send(context.engine, {
       method: 'DELETE',
@@ -83,10 +110,7 @@ export async function removeContainers(
       query: { condition: 'removed' },
       allow: [404],
     });
-  };
-
-  const failed = (await Promise.all(containers.map(remove))).find((one) => !one.ok);
-  return failed?.ok === false ? failed : ok('stopped');
+  });
 }
 
 /** Stops a container as Compose does, but kills it at once if its program ignores the stop signal. */

@@ -66,9 +66,10 @@ export const filesNamedBy = (service: ModelService, section: 'secrets' | 'config
   ((service[section] ?? []) as readonly { readonly source: string }[]).map(({ source }) => source);
 
 /** Names an anonymous volume after its service and its path, so that the next container finds it again. */
-export function anonymousVolume(service: string, target: string): string {
-  const words = target.replaceAll(/[^A-Za-z0-9]+/g, '-').slice(0, 60);
-  return `${service}${words}-${digestBytes(`${service}\0${target}`).slice(7, 13)}`;
+export function anonymousVolume(service: string, target: string, slot = 1): string {
+  const place = slot === 1 ? target : `${target}\0${slot}`;
+  const words = place.replaceAll(/[^A-Za-z0-9]+/g, '-').slice(0, 60);
+  return `${service}${words}-${digestBytes(`${service}\0${place}`).slice(7, 13)}`;
 }
 
 const cleaned = (target: string): string => posix.resolve('/', target);
@@ -89,7 +90,7 @@ export function placeStorage(written: ComposeModel, storage: Storage): ComposeMo
   const services = mapValues(written.services, (service, name): ModelService => {
     const mounts = [...(service.volumes ?? []), ...imageVolumes(written, name, storage)].flatMap((mount) => {
       if (mount.type === 'bind') return placedBinds(mount, service, storage);
-      // A scaled service keeps its anonymous volumes, because each of its containers expects its own.
+      // Each container of a scaled service expects its own anonymous volumes, which `withOwnVolumes` names.
       if (mount.type !== 'volume' || mount.source || countOf(service) > 1) return [mount];
       const source = anonymousVolume(name, cleaned(unescaped(mount.target)));
       volumes[source] = inData(source);
@@ -146,14 +147,3 @@ function imageVolumes(model: ComposeModel, name: string, { images }: Storage): r
   const missing = [...new Set(image?.volumes.map(cleaned))].filter((target) => !taken.has(target));
   return missing.map((target) => ({ type: 'volume', target: escaped(target) }));
 }
-
-/** Warns of the volumes that a scaled service keeps anonymous. Only a placed model shows those of the images. */
-export const unsavedVolumeWarnings = ({ services }: ComposeModel): readonly string[] =>
-  Object.entries(services).flatMap(([name, { volumes = [] }]) => {
-    const paths = volumes.flatMap(({ type, source, target }) => (type === 'volume' && !source ? target : []));
-    if (paths.length === 0) return [];
-    return (
-      `Each container of the scaled ${name} has its own volume at ${paths.join(', ')}, which is in no backup and is ` +
-      'deleted with the container. Keep data in a named volume.'
-    );
-  });

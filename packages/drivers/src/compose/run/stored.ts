@@ -46,6 +46,9 @@ export function updateStored<T>(
 /** A restore may bring these files from anywhere, so no path in them may lead out of the data (I11). */
 export const pathInData = z.string().refine((path) => !path.split('/').includes('..'));
 
+/** Docker names a container's host after the start of its id. */
+export const DEFAULT_HOSTNAME = /^[0-9a-f]{12}$/;
+
 const ledgerSchema = z.object({
   /** The data paths that containers have mounted. If one disappears, Idunn must not recreate it empty (C4). */
   volumes: z.array(pathInData).default([]),
@@ -63,6 +66,8 @@ const ledgerSchema = z.object({
   upgrading: z.string().optional(),
   /** By the directory of a PostgreSQL's files, the id of the image that used them last. */
   postgresImages: z.record(z.string(), z.string()).optional(),
+  /** By service, the host name that Docker once chose, and that its later containers inherit. */
+  hostnames: z.record(z.string(), z.string().regex(DEFAULT_HOSTNAME)).optional(),
   /** The project of plain Compose from which the data was taken over. */
   movedFrom: z.string().optional(),
   /** A digest of when the old project's containers had last started, at the time of the copy. */

@@ -2,10 +2,10 @@
 import type { DatabaseFindings, MigrationRehearsal } from '@idunn/authority';
 import { type Plan, projectOf } from '@idunn/config';
 import { bounded } from '@idunn/stores';
-import type { ImplicitVolume } from '../run/mounts.ts';
 import { below } from '../run/storage.ts';
 import type { ProjectWrites } from '../watch/status.ts';
 import type { PassedTrial } from './after-start.ts';
+import type { CarriedPath } from './dropped-files.ts';
 import { describeLeftOut, type LeftOut } from './selection.ts';
 
 /** The part of the pause that a copy cannot show: the end of the old containers, and the snapshot's fixed cost. */
@@ -121,18 +121,18 @@ const PLACES_SHOWN = 5;
 
 /**
  * Warns of what a container that this deployment replaces has written outside its volumes. That leaves out the files
- * with which an `implicit` volume starts.
+ * with which a new volume starts.
  */
 export function withWritesLeftBehind(
   rehearsal: MigrationRehearsal,
   target: string,
   writes: readonly ProjectWrites[],
-  implicit: readonly ImplicitVolume[] = [],
+  carried: readonly CarriedPath[] = [],
 ): MigrationRehearsal {
   const { breaksOld = [], containers } = rehearsal.database ?? {};
   const isReplaced = (service: string): boolean => breaksOld.length > 0 || !!containers?.replaced.includes(service);
   const isTakenOver = (service: string, place: string): boolean =>
-    implicit.some((volume) => volume.service === service && below(volume.target, place) !== null);
+    carried.some((volume) => volume.service === service && below(volume.target, place) !== null);
   const warnings = writes
     .map((one) => ({ ...one, places: one.places.filter((place) => !isTakenOver(one.service, place)) }))
     .filter(({ service, savedIn, places }) => savedIn === null && places.length > 0 && isReplaced(service))

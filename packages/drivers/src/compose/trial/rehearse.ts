@@ -13,12 +13,14 @@ import { withPauseCause } from '../overlap/judge.ts';
 import type { RunnableProject } from '../ports.ts';
 import { type UpgradeTrial, upgradeTrialFor } from '../postgres/trial.ts';
 import { abandonedAnonymous } from '../read/abandoned.ts';
-import { checkVolumes, implicitVolumes, mountsInData } from '../run/mounts.ts';
+import { checkVolumes, mountsInData } from '../run/mounts.ts';
+import { withSlotsOf } from '../run/own-volumes.ts';
 import { prepareProject } from '../run/prepare.ts';
 import { projectWrites } from '../watch/status.ts';
 import { afterStart, type FollowUp } from './after-start.ts';
 import { attempt } from './attempt.ts';
 import { type IsolatedCopy, onCopy } from './copy.ts';
+import { surveyOwnFiles } from './dropped-files.ts';
 import { passed, untried, withWritesLeftBehind } from './findings.ts';
 import { hostPathsOf } from './isolate.ts';
 import { readMemo, type TrialMemo, writeMemo } from './memo.ts';
@@ -73,9 +75,13 @@ export async function rehearseProject(
     for (const text of [MARKS.noData, MARKS.notTried]) progress({ step: 'trial', text });
     return ok({ ...untried(projectOf(launch)?.services.map(({ name }) => name) ?? [], MARKS.noData), hasNoData: true });
   }
+  const own = await surveyOwnFiles(context, change, signal);
+  if (!own.ok) return own;
+  const { dropped, carried } = own.value;
+  const withDropped = (found: MigrationRehearsal) => (dropped.length === 0 ? found : { ...found, dropped });
   const scaled = await rehearseScaling(context, change, signal);
   if (!scaled.ok) return scaled;
-  if (scaled.value !== null) return ok(scaled.value);
+  if (scaled.value !== null) return ok(withDropped(scaled.value));
   progress({ step: 'trial', text: 'copying the data' });
   return onCopy(context, { target }, async (copy) => {
     const { placement } = copy;
@@ -108,7 +114,7 @@ export async function rehearseProject(
     const judged = await withPauseCause(context, { change, rehearsed: rehearsed.value, onCopy: model }, signal);
     const hasData = await reachesData(project.value, state);
     const found = hasData ? judged : { ...judged, hasNoData: true as const };
-    return ok(withWritesLeftBehind(found, target, writes, implicitVolumes(project.value)));
+    return ok(withDropped(withWritesLeftBehind(found, target, writes, carried)));
   });
 }
 
@@ -127,9 +133,11 @@ async function whyDropsData(
   { plan: { target }, incumbent, migrations, newState }: StateChange,
   state: StateContract,
   upgradedPaths: readonly string[],
-  ...projects: readonly [old: RunnableProject, next: RunnableProject]
+  old: RunnableProject,
+  next: RunnableProject,
 ): Promise<Refusal | null> {
   if (newState === true || migrations.length === 0) return null;
+  const projects = [{ ...old, model: withSlotsOf(old.model, next.model) }, next];
   const [before = [], after = []] = projects.map((project) =>
     mountsInData(project, Object.keys(project.model.services)).map(({ path }) => path),
   );
@@ -138,7 +146,7 @@ async function whyDropsData(
   if (abandoned.length === 0) return null;
   const reason = `This release no longer mounts ${abandoned.join(' and ')} of ${data}, where ${target} has data.`;
   const remedy =
-    'That is an anonymous volume, or a VOLUME of an image. Keep its path, and do not scale its service. ' +
+    'That is an anonymous volume, or a VOLUME of an image. Keep its path. ' +
     `To go on without that data, run idunn up ${target} --new-state, which deletes nothing.`;
   return refusal('compose-drops-data', reason, { remedy });
 }

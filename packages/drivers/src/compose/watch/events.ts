@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { call } from '../../runtime/containers/http.ts';
 import { isOfBuild, isOfJob, LABEL, projectName } from '../names.ts';
 import type { Engine } from './containers.ts';
-import type { ContainerNote } from './notes.ts';
+import { type ContainerNote, FIRST_NOTE } from './notes.ts';
 
 export interface ContainerEvent {
   readonly target: string;
@@ -48,6 +48,7 @@ export async function followEvents(
 /** Counts restarts, stops and crashes. `before` has the actions since the container last started. */
 export function noteAfter(note: ContainerNote, event: ContainerEvent, before: ReadonlySet<string>): ContainerNote {
   const { action, atMs, exitCode } = event;
+  if (action === 'start' && note.isAtRest) return { ...FIRST_NOTE, loggedNs: note.loggedNs, layers: note.layers };
   if (action === 'start') return { ...note, hasEnded: false, restarts: note.restarts + Number(note.hasEnded) };
   if (action !== 'die') return note;
   // A container that was told to stop has not crashed.

@@ -66,6 +66,12 @@ export class FollowedContainer {
     return this.#reading;
   }
 
+  /** Notes that Idunn has stopped the container, and waits at most `ms` for its last lines. */
+  async rest(ms: number): Promise<void> {
+    this.#keep({ ...this.#note, isAtRest: true });
+    await within(this.#context.timers, ms, this.read());
+  }
+
   /** Completes the log of a stopped container, and waits at most twice `ms`. */
   async finish(ms: number): Promise<void> {
     const { timers } = this.#context;

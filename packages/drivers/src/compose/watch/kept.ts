@@ -1,5 +1,5 @@
-// Saves what a container wrote outside its volumes. The container itself cannot be kept: Compose would find it by its
-// labels.
+// Saves what a replaced container wrote outside its volumes. The container itself cannot be kept: Compose would find it
+// by its labels.
 
 import { readdirSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
@@ -98,7 +98,7 @@ export async function keepFiles(
 }
 
 /** Whether a directory has files, apart from placeholders such as `.gitkeep`. */
-function hasFiles(directory: string): boolean {
+export function hasFiles(directory: string): boolean {
   try {
     return readdirSync(directory).some((name) => !name.startsWith('.git') && name !== '.keep');
   } catch (error) {

@@ -36,17 +36,20 @@ export function layersIn(mountinfo: string): string[] {
   return upper?.startsWith('/') ? [upper, ...lower.split(':').filter((path) => path.startsWith('/'))] : [];
 }
 
+/** Where a container has a mount, a config or a secret. It has not written what lies there. */
+export const givenPaths = ({ Mounts, HostConfig, Config }: InspectedContainer): readonly string[] => [
+  ...(Mounts ?? []).map(({ Destination }) => Destination),
+  ...Object.keys(HostConfig.Tmpfs ?? {}),
+  ...(Config.Labels?.[RUN_LABEL.given]?.split('\n') ?? []),
+];
+
 /** The paths in a container that may hold data, or `null` if that cannot be told (I10). */
 export async function writtenPlaces(
   { engine, timers }: Pick<ComposeContext, 'engine' | 'timers'>,
-  { Id, Mounts, HostConfig, Config }: InspectedContainer,
+  container: InspectedContainer,
   layers: readonly string[],
 ): Promise<readonly string[] | null> {
-  const mounts = [
-    ...(Mounts ?? []).map(({ Destination }) => Destination),
-    ...Object.keys(HostConfig.Tmpfs ?? {}),
-    ...(Config.Labels?.[RUN_LABEL.given]?.split('\n') ?? []),
-  ];
+  const [{ Id, Config }, mounts] = [container, givenPaths(container)];
   const placesOf = (changes: readonly Change[]): string[] =>
     placesOfData(changes, mounts, Config.WorkingDir || '/', LIMITS.places);
   if (layers[0] !== undefined && isDirectory(layers[0])) return placesOf(await changesIn(layers, mounts));

@@ -22,6 +22,8 @@ const containerNote = z.object({
   /** How often it has exited after a signal through Docker. */
   stops: z.int().exactOptional(),
   hasEnded: z.boolean(),
+  /** Idunn has stopped it for a sleep, a restart or the like. Its counts begin anew with its next start. */
+  isAtRest: z.literal(true).exactOptional(),
   /** Its last crashes, oldest first. */
   crashes: z.array(z.object({ atMs: z.number(), exitCode: z.int(), isOutOfMemory: z.boolean() })),
   /** The overlay's directories, the writable one first. Docker may not report them once the container has stopped. */

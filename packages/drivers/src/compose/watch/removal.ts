@@ -15,6 +15,10 @@ import { watcherOf } from './watcher.ts';
  */
 const LOG_MS = 3_000;
 
+/** Call it once Idunn has stopped a live container, which may start again. */
+export const afterStop = (context: ComposeContext, target: string, id: string): Promise<void> =>
+  watcherOf(context).follow(target, id).rest(LOG_MS);
+
 export const beforeRemoval: BeforeRemoval = async (context, { target, service, id }) => {
   try {
     const followed = watcherOf(context).follow(target, id);

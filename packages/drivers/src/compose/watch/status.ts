@@ -45,7 +45,9 @@ export async function projectStatus(
     const { note, websiteFaults } = watcher.follow(target, container.Id);
     return { container, note, websiteFaults: [...websiteFaults.values()] };
   });
-  const containers = describeContainers(noted, now);
+  // The exit code of a container that Idunn has stopped says nothing about the project.
+  const shown = noted.filter(({ container, note }) => rest.isSettled || container.State.Running || !note.isAtRest);
+  const containers = describeContainers(shown, now);
   for (const one of containers.filter(({ health }) => health === 'unhealthy')) {
     const { Health } = live.value.find((container) => nameAmong(live.value, container) === one.name)?.State ?? {};
     const redact = await within(context.timers, HEALTH_OUTPUT.redactorMs, watcher.secretsOf(target).redactor());

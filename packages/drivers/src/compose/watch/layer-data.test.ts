@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import { mkdir, mkdtemp, rm, utimes, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { SQLITE_HEADER } from '@idunn/kernel/ownership';
+import { dataIn } from './layer-data.ts';
+
+const [BUILT, STARTED, LATER] = [1_000, 2_000, 3_000];
+type Files = Readonly<Record<string, number>>;
+
+/** Both lists give each file's time in seconds. Returns the places, with a slash after each directory. */
+async function found(t: TestContext, written: Files, image: Files = {}): Promise<readonly string[]> {
+  const top = await mkdtemp(join(tmpdir(), 'layer-'));
+  t.after(() => rm(top, { recursive: true }));
+  for (const [layer, files] of Object.entries({ upper: written, lower: image })) {
+    for (const [path, seconds] of Object.entries(files)) {
+      const file = join(top, layer, path);
+      await mkdir(dirname(file), { recursive: true });
+      await writeFile(file, path.endsWith('/notes') ? SQLITE_HEADER : 'text');
+      await utimes(file, seconds, seconds);
+    }
+  }
+  const facts = { given: ['/data'], workingDirectory: '/app', lateMs: (STARTED + 60) * 1_000 };
+  const places = await dataIn([join(top, 'upper'), join(top, 'lower')], facts);
+  return places.map(({ path, isFile }) => (isFile ? path : `${path}/`));
+}
+
+test('uploads and databases are data', async (t) => {
+  const written = {
+    '/app/db.sqlite3': STARTED,
+    '/app/prisma/dev.db': LATER,
+    '/app/public/avatars/1.png': LATER,
+    '/app/public/uploads/2027/01/a': STARTED,
+    '/app/public/uploads/b.txt': STARTED,
+    '/home/node/.app/notes': STARTED,
+    '/srv/pg/PG_VERSION': STARTED,
+    '/srv/pg/base/1/PG_VERSION': STARTED,
+  };
+  assert.deepEqual(await found(t, written, { '/app/prisma/schema.prisma': BUILT, '/app/prisma/dev.db': BUILT }), [
+    '/app/db.sqlite3',
+    '/app/prisma/dev.db',
+    '/app/public/avatars/',
+    '/app/public/uploads/',
+    '/home/node/.app/',
+    '/srv/pg/',
+  ]);
+});
+
+test('what ordinary images write is no data', async (t) => {
+  const paths = [
+    '/app/.next/cache/images/a.webp',
+    '/app/celerybeat-schedule.db',
+    '/app/public/build/logo.png',
+    '/app/staticfiles/admin/img/icon.png',
+    '/app/storage/framework/views/1a2b.php',
+    '/app/storage/logs/laravel.log',
+    '/app/data/__pycache__/a.pyc',
+    '/config/caddy/autosave.json',
+    '/data/in-a-volume.db',
+    '/etc/nginx/conf.d/default.conf',
+    '/root/.local/share/caddy/instance.uuid',
+    '/root/.pki/nssdb/cert9.db',
+    '/tmp/uploads/part',
+    '/usr/local/lib/python3.13/site-packages/pkg/data/words.txt',
+    '/usr/share/nginx/html/env.js',
+    '/var/cache/nginx/proxy_temp/1',
+    '/var/lib/rpm/rpmdb.sqlite',
+  ];
+  assert.deepEqual(await found(t, Object.fromEntries(paths.map((path) => [path, LATER]))), []);
+});
+
+test('neither is what the entry script copies, or only gives another owner', async (t) => {
+  const image = { '/app/data/countries.json': BUILT };
+  assert.deepEqual(await found(t, { ...image, '/var/www/html/logo.png': STARTED }, image), []);
+});
