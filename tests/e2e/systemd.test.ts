@@ -97,7 +97,7 @@ test('an unmodified program with state runs as units of systemd', { skip }, asyn
     const grants = 'unit_namespace = "web"\nrelax = ["address-families"]\ndevices = ["/dev/lamp"]\n';
     const mount = 'mount = [{ source = "/srv/open", destination = "/media", writable = true }]\n';
     await bind(`${WORKLOAD}user = "keeper"\n${grants}${mount}grants = ["cap:NET_RAW"]\n`);
-    await sh('useradd --system keeper; idunn up shop');
+    await sh('useradd --system keeper; idunn up shop --accept no-backup:/srv/open');
     await logged(/netlink yes open no mounted yes device yes/);
     assert.equal(await sh(`ps -o user= -p "$(systemctl show -P MainPID web-${await serving()})"`), 'keeper\n');
     const status = await sh(`cat "/proc/$(systemctl show -P MainPID web-${await serving()})/status"`);

@@ -53,8 +53,7 @@ export const websiteProtection = ({
   [hasPassword && 'password', hasLogin && 'login', allow && `only ${allow.join(', ')}`].filter(Boolean).join(', ') ||
   'open';
 
-export const unprotectedText = (paths: readonly string[]): string =>
-  `No backup holds ${paths.join(', ')}: host paths and external volumes are not copied.`;
+export const unprotectedText = (paths: readonly string[]): string => `No backup holds ${paths.join(', ')}.`;
 
 const OFFSITE_IS_NEEDED = 'A real backup needs an off-site place, which idunn offsite init sets up.';
 

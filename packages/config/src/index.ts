@@ -334,7 +334,7 @@ export {
   writtenJobsOf,
 } from './project/jobs.ts';
 export { unrelayedWarnings, withCurrentNetworks } from './project/links.ts';
-export { boundGrants, idleLimitWarnings, outlineIn } from './project/outline.ts';
+export { boundGrants, copiedFolders, excludedStorage, idleLimitWarnings, outlineIn } from './project/outline.ts';
 export {
   codeVersionOfPlan,
   importsImages,

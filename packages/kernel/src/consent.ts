@@ -20,6 +20,9 @@ export const CONSENT_KINDS = {
   /** A restore or an undo may overwrite and delete in this folder, which Idunn does not own. */
   overwrite: 'once',
 
+  /** A restore leaves this folder as it is, although the backup holds it. */
+  'no-restore': 'once',
+
   /** The change goes ahead although Idunn could not undo it. */
   'no-undo': 'once',
 

@@ -100,7 +100,7 @@ export { type Json, type JsonObject, parseJsonOrNull } from './json.ts';
 export { LETS_ENCRYPT } from './lets-encrypt.ts';
 export { Loop } from './loop.ts';
 export { megabytes } from './megabytes.ts';
-export { isWithin } from './paths.ts';
+export { holdsNoData, isWithin } from './paths.ts';
 export { isPrivateAddress } from './private-address.ts';
 export { asking, isDiskFull, type Outcome, ok, type Refusal, refusal, refused } from './refusal.ts';
 export { RoundLoop } from './round-loop.ts';

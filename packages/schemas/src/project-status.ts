@@ -59,7 +59,7 @@ export const projectStatus = z.object({
   websites: z.exactOptional(z.array(websiteStatus)),
   /** Why Docker could not be asked about the containers. */
   unknownBecause: z.exactOptional(z.string()),
-  /** The writable host paths and external volumes. No backup holds them. */
+  /** The writable host paths and external volumes that no backup holds. */
   unprotected: z.array(z.string()),
   largeFolders: z.exactOptional(z.array(largeFolder)),
   /** The tags that somebody has given to another image than the live one, each with that image's id. */

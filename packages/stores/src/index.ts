@@ -65,6 +65,7 @@ export { snapshotIn } from './exact/links/place.ts';
 export { examineMysql } from './mysql/fitness.ts';
 export { withMysql } from './mysql/lease.ts';
 export { createMysqlStore } from './mysql/store.ts';
+export { type OutsidePlace, placesFile, readPlaces } from './outside/places.ts';
 export { identifier, inSession, literal, orRefusal, SqlError } from './postgres/connection.ts';
 export { libpqVariables } from './postgres/dump.ts';
 export { lostByDump } from './postgres/dump-losses.ts';
@@ -87,6 +88,7 @@ export { type SharingFindings, watchSchemas, whyLiveUnshared } from './sharing/f
 export { CLAIM_FILE, syncDirectory } from './sqlite-lease/claim-file.ts';
 export { createSqliteLease, type SqliteLease } from './sqlite-lease/driver.ts';
 export { INCOMING, isRestoredBy, isRestoring, replacedIn } from './sqlite-lease/exchange.ts';
+export { type MountInfo, parseMounts } from './sqlite-lease/mounts.ts';
 export { inspectRoot, makeStoreDirectory } from './sqlite-lease/store-file.ts';
 export { deleteState, stateEntries } from './store/delete-state.ts';
 export { databaseFingerprintSchema, isSameDatabase } from './store/fingerprint.ts';

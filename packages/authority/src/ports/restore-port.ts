@@ -16,6 +16,8 @@ export interface RestoreRequest {
   readonly keepsDatabase?: boolean;
   /** The name of another service whose backup is also accepted. */
   readonly fromService?: string;
+  /** The command's consents. */
+  readonly accept?: readonly string[];
 }
 
 /** Which code the data in a backup belongs to. A plain database dump carries no such information. */

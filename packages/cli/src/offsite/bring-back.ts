@@ -12,6 +12,8 @@ import { ago, dateTimeOf } from '../render/format.ts';
 type Result = OffsiteRestore['targets'][number];
 
 interface RecoverySteps {
+  /** The consents for each restore. */
+  readonly accept?: readonly string[] | undefined;
   fetch(backup: StoredBackup): Promise<Answer<string>>;
   prepareServer(target: string): Promise<Answer<unknown>>;
 }
@@ -155,7 +157,7 @@ async function prepare(
   const code = await run(
     context,
     { kind: 'restore', operationId: newOperationId(environment), target, file: file.value, ...keepDatabase },
-    {},
+    { accept: steps.accept ?? [] },
   );
   return code === EXIT.done
     ? { ...ready, note, dataAsOf: state.backup.uploadedAt ?? state.backup.takenAt }

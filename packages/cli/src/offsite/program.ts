@@ -2,7 +2,7 @@ import { type Command, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { collect, targetName } from '../program/arguments.ts';
 import { orHere } from '../program/here.ts';
-import { type Finish, reason } from '../program/options.ts';
+import { accept, type Finish, reason } from '../program/options.ts';
 
 const URL = 'an S3 bucket such as https://s3.example.org/BUCKET, sftp://USER@HOST/DIRECTORY, or an absolute path';
 const KEY = 'the file with the secret age key';
@@ -73,6 +73,7 @@ export function offsiteCommands(idunn: Command, environment: Environment, finish
     .option('--source <folder>', 'which fleet or machine, where the bucket holds several')
     .option('--skip <backup>', 'take the backup before this one, as when it is damaged; may be repeated', collect)
     .option('--yes', 'confirm that the old machine has stopped, and ask nothing')
+    .addOption(accept)
     .option('--confirm <name>', 'the fleet’s id, to replace records and keys that are here')
     .option('--socket-directory <directory>', 'where a new PostgreSQL server has its socket (default: /run/postgresql)')
     .option('--no-setup', 'start the daemon in the background, without the users and the unit of idunn setup')

@@ -21,6 +21,7 @@ export interface OffsiteRestoreOptions extends CommonOptions, CredentialOptions 
   readonly confirm?: string;
   readonly socketDirectory?: string;
   readonly yes?: true;
+  readonly accept?: readonly string[];
   /** `false` with `--no-setup`. */
   readonly setup: boolean;
 }

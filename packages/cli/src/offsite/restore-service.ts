@@ -97,6 +97,7 @@ async function fromOtherFleet(
     await resumeUploads(context, access, found.fleet.snapshot !== undefined);
 
   const results = await bringBack(context, planned.value, {
+    accept: options.accept,
     fetch: (backup) =>
       withProgressLine(context, (report) =>
         maintain(fleet, 'fetchForRecovery', { bucket, keys, service, backup, isForThisMachine: true }, report),

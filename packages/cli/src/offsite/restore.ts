@@ -107,6 +107,7 @@ async function restoreWholeFleet(
   interrupts.defer(environment.onInterrupt(() => environment.endInterrupted()));
   await resumeUploads(opened.value, access);
   const results = await bringBack(opened.value, targets, {
+    accept: options.accept,
     fetch: (backup) =>
       withProgressLine(opened.value, (report) =>
         maintain(directory, 'fetchForRecovery', { ...access, backup, isForThisMachine: true }, report),

@@ -11,7 +11,7 @@ export function projectRows(
   { state, largeFolders = [] }: Pick<PlanAnswer, 'state' | 'largeFolders'>,
 ): Row[] {
   const { files, dockerfile, profiles, untracked, services, website, ports, grants, changes } = project;
-  const { volumes = [], unprotected = [] } = state?.project ?? {};
+  const { volumes = [], unprotected = [], excluded = [] } = state?.project ?? {};
   const chosen = profiles.length === 0 ? '' : `, with the profiles ${profiles.join(', ')}`;
   return [
     ['project', dockerfile ?? `${files.join(', ')}${chosen}`],
@@ -33,7 +33,8 @@ export function projectRows(
     ['data', `in ${state?.root}; each deployment takes a snapshot`],
     ...volumes.map((path): Row => ['volume', path]),
     ...largeFolders.map((folder): Row => ['large', largeFolderText(folder)]),
-    ...unprotected.map((path): Row => ['no backup', path]),
+    ...unprotected.filter((path) => !excluded.includes(path)).map((path): Row => ['outside', path]),
+    ...excluded.map((path): Row => ['no backup', path]),
     ...grants.map((grant): Row => ['grant', grant]),
     ...changes.map((change): Row => ['change', change]),
   ];

@@ -1,3 +1,4 @@
+import type { Question } from '@idunn/kernel';
 import type { CommonName, DeclaredRoute, UnreadSetting } from '@idunn/schemas';
 import type { ProjectContract, StateContract } from './plan.ts';
 
@@ -9,6 +10,8 @@ export interface ProjectOutline {
   readonly covers: Readonly<Record<string, readonly string[]>>;
   /** The longest that the containers may take to stop, one after another. */
   readonly graceMs: number;
+  /** About the storage that no backup would hold. */
+  readonly unsaved?: readonly Question[];
   /** The TCP ports that a project which is still to be taken over has now. */
   readonly freedPorts?: readonly number[];
   /** The networks and volumes that it shares, or that other projects name too. They enter no plan. */

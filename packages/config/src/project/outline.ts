@@ -1,4 +1,5 @@
 // Compares a project's outline, or the one in an earlier plan, with today's binding.
+import { kindOfConsent } from '@idunn/kernel';
 import type { Binding } from '../binding/schema.ts';
 import { projectOf } from '../model/project.ts';
 import type { ProjectOutline } from '../model/project-outline.ts';
@@ -20,6 +21,14 @@ export function outlineIn(plan: AnyPlan): ProjectOutline | undefined {
 
 /** What the binding lets containers reach on the machine. It is empty for a service without `[compose]`. */
 export const boundGrants = (binding: Binding | undefined): readonly string[] => binding?.compose?.grants ?? [];
+
+/** The storage that the operator has excluded from the backups. */
+export const excludedStorage = ({ accept = [] }: Binding): string[] =>
+  accept.flatMap((consent) => (kindOfConsent(consent) === 'no-backup' ? consent.slice(consent.indexOf(':') + 1) : []));
+
+/** The folders that `[state.folders]` wants copied. */
+export const copiedFolders = (folders: Readonly<Record<string, string>> = {}): string[] =>
+  Object.keys(folders).filter((name) => folders[name] === 'copy');
 
 /** The grants that an earlier plan uses, and that the binding no longer has (I11). */
 export const withdrawnFrom = (grants: readonly string[], { compose }: Binding): readonly string[] =>

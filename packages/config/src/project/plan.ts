@@ -26,6 +26,7 @@ import { snapshotStep } from '../traits.ts';
 import { projectBuild } from './build.ts';
 import { projectHealth, protocolOf } from './health.ts';
 import { projectLaunch, variablesOf } from './launch.ts';
+import { excludedStorage } from './outline.ts';
 import { checkProjectInRegion, tiedByNetworks } from './region.ts';
 import { boundRelations } from './relations.ts';
 
@@ -112,8 +113,9 @@ const snapshotTransition = (schema: string, { state }: Binding): TransitionContr
 function projectState(binding: Binding, outline: ProjectOutline): StateContract {
   const { state: granted, target } = binding;
   if (granted === undefined) throw new TypeError('an unchecked binding');
-  // Drop `sharedWriters`, because the outline may come from an earlier plan. Today's binding decides.
-  const { sharedWriters: _, ...project } = outline.state;
+  // Drop these, because the outline may come from an earlier plan. Today's binding decides.
+  const { sharedWriters: _, excluded: __, ...project } = outline.state;
+  const excluded = excludedStorage(binding);
   const { link_large_folders: large, folders } = granted;
   const folderLinks = { ...(large !== undefined && { large }), ...(folders !== undefined && { folders }) };
   const schema = `${target}/1`;
@@ -126,7 +128,11 @@ function projectState(binding: Binding, outline: ProjectOutline): StateContract 
     lease: 'file',
     fence: 'tree-empty',
     ...(Object.keys(folderLinks).length > 0 && { folderLinks }),
-    project: { ...project, ...(granted.shared_writers === true && { sharedWriters: true }) },
+    project: {
+      ...project,
+      ...(granted.shared_writers === true && { sharedWriters: true }),
+      ...(excluded.length > 0 && { excluded }),
+    },
   };
 }
 

@@ -16,6 +16,8 @@ export { moveIn } from './move/move-in.ts';
 export { rehearseMoveIn } from './move/rehearse.ts';
 export { surveyEngine, withTakeOver } from './move/survey.ts';
 export { projectDirectory } from './names.ts';
+export { storageQuestions } from './outside/questions.ts';
+export { updatePlaces } from './outside/record.ts';
 export { Compose } from './program.ts';
 export { abandonedData } from './read/abandoned.ts';
 export { editedEnvFile } from './read/env-file.ts';

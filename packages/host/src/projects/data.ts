@@ -1,7 +1,7 @@
 // The snapshots, backups and restores of Compose projects.
 import { once } from 'node:events';
 import type { MigrationGrant } from '@idunn/authority';
-import type { StateContract } from '@idunn/config';
+import type { Plan, StateContract } from '@idunn/config';
 import type { ProjectAssembly } from '@idunn/drivers/compose';
 import { type Digest, messageOf, type Outcome, restoreSourceOf } from '@idunn/kernel';
 import { withCopyProgress } from '@idunn/kernel/helper';
@@ -62,6 +62,16 @@ export function openProjectData(
   const withdraw = opening && timers.after(PACK_AFTER_START_MS, () => packLater());
   opening?.catch(report);
 
+  /** Loads the driver, and has it look at the storage that the plan writes outside its state root. */
+  async function loadFor(
+    { plan, backupRoot }: { readonly plan: Plan; readonly backupRoot?: string },
+    how = { isForRestore: false },
+  ) {
+    const loaded = await load();
+    await loaded.driver.updatePlaces(loaded.context, { ...plan, backupRoot, ...how });
+    return loaded;
+  }
+
   /** Reads a backup, which may have to be packed first. */
   async function reading<T>(
     target: string,
@@ -75,13 +85,14 @@ export function openProjectData(
 
   const migrationOf = (files: DataDriver['migration']): DataDriver['migration'] => ({
     async rehearse(change, signal, progress) {
-      const { driver, context, snapshots } = await load();
+      const { driver, context, snapshots } = await loadFor(change);
       const moving = await driver.rehearseMoveIn(context, change, signal, progress);
       if (moving !== null) return moving;
       const rehearsed = await driver.rehearseProject(context, change, signal, progress);
       return rehearsed.ok ? snapshots.prepare(change, rehearsed.value, signal, progress) : rehearsed;
     },
-    inspect: (change, signal) => load().then(({ driver, context }) => driver.inspectProject(context, change, signal)),
+    inspect: (change, signal) =>
+      loadFor(change).then(({ driver, context }) => driver.inspectProject(context, change, signal)),
     replay: (change, signal) => load().then(({ driver, context }) => driver.replayProject(context, change, signal)),
     // The pause does not wait for a measurement: the copier measures only a first copy, and the snapshot is prepared.
     backUp: (grant, signal, progress) =>
@@ -110,9 +121,13 @@ export function openProjectData(
     check: (target, request, signal) =>
       reading(target, request.file, signal, () => files.check(target, request, signal)),
     browse: (request, signal) =>
-      reading(request.plan.target, request.file, signal, () => files.browse(request, signal)),
+      reading(request.plan.target, request.file, signal, () =>
+        loadFor(request, { isForRestore: true }).then(() => files.browse(request, signal)),
+      ),
     copyPath: (request, signal) =>
-      reading(request.plan.target, request.file, signal, () => files.copyPath(request, signal)),
+      reading(request.plan.target, request.file, signal, () =>
+        loadFor(request, { isForRestore: true }).then(() => files.copyPath(request, signal)),
+      ),
     async *read(target, file) {
       const packed = await (await load()).store.packWaiting(target, new AbortController().signal, file);
       if (!packed.ok) throw new Error(packed.refusal.reason);
@@ -147,10 +162,12 @@ export function openProjectData(
       restore: {
         verify: (request, signal) =>
           reading(request.plan.target, restoreSourceOf(request.file).file, signal, () =>
-            files.restore.verify(request, signal),
+            loadFor(request, { isForRestore: true }).then(() => files.restore.verify(request, signal)),
           ),
         replace: (request, signal) =>
-          load().then(({ driver, store }) => driver.replaceProjectData(store, request, signal)),
+          loadFor(request, { isForRestore: true }).then(({ driver, store }) =>
+            driver.replaceProjectData(store, request, signal),
+          ),
       },
     }),
     changes: changesPort(host, load),

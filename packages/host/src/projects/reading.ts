@@ -20,7 +20,10 @@ export function projectReading(projects: Projects, cache: string): ProjectPort {
         treeOf(stage),
         signal,
         unenforced.ok ? unenforced.value : [],
-        ({ model }) => driver.commonNamesOf(context, order, model, signal),
+        async ({ model }, outlined) => ({
+          ...(await driver.commonNamesOf(context, order, model, signal)),
+          ...(await driver.storageQuestions(context, order, outlined, model)),
+        }),
       );
       return outline.ok ? ok(await driver.withTakeOver(context, order, outline.value)) : outline;
     },

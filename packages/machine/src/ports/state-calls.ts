@@ -187,6 +187,7 @@ const restoring = {
   restarts: z.boolean().exactOptional(),
   keepsDatabase: z.boolean().exactOptional(),
   fromService: name.exactOptional(),
+  accept: list(text).exactOptional(),
 };
 const images = z.record(text, text).exactOptional();
 const backup = { digest: text, stateSchema: text, epoch: count };

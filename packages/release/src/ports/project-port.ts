@@ -52,6 +52,13 @@ export interface ProjectOrder extends ProjectFiles {
   /** Where the route listens and redirects. Empty without a route. */
   readonly routeAddresses: readonly ListenAddress[];
   readonly grants: readonly string[];
+  /** What decides which storage the backups hold. Set only if the project may write outside its data. */
+  readonly storage?: {
+    readonly root: string;
+    readonly backupRoot?: string;
+    readonly excluded: readonly string[];
+    readonly included: readonly string[];
+  };
   /** The name of an existing Compose project, run without Idunn, that this project takes over. */
   readonly takeOver?: string;
   /** Nobody has reviewed the compose file, so it runs without whatever needs a grant. */

@@ -3,6 +3,8 @@ import {
   boundJobsOf,
   type ComposeBinding,
   compileSecrets,
+  copiedFolders,
+  excludedStorage,
   isClosedStaging,
   isProtected,
   isSecretReference,
@@ -50,6 +52,7 @@ export function projectOrder(binding: Binding, compose: ComposeBinding): Project
     }),
     routeAddresses: listenAddresses(binding),
     grants,
+    ...storageOf(binding, grants),
     ...(compose.other_ports === 'closed' && { closesOtherPorts: true }),
     ...(compose.public_images === true && { publicImages: true }),
     ...(compose.take_over !== undefined && binding.preview_of === undefined && { takeOver: compose.take_over }),
@@ -69,6 +72,15 @@ export function projectOrder(binding: Binding, compose: ComposeBinding): Project
     secrets: compileSecrets(binding, environment, [...uploaded]),
     generated: Object.keys(secret).filter((name) => secret[name]?.generate === true),
   };
+}
+
+const WRITES_OUTSIDE = /^(?:host-path:(?!.*:ro$)|external-volume:|volume-(?:driver|mount):|container:)/;
+
+function storageOf(binding: Binding, grants: readonly string[]): Pick<ProjectOrder, 'storage'> {
+  if (binding.state === undefined || !grants.some((grant) => WRITES_OUTSIDE.test(grant))) return {};
+  const { root, backup_root: backupRoot, folders } = binding.state;
+  const chosen = { excluded: excludedStorage(binding), included: copiedFolders(folders) };
+  return { storage: { root, ...(backupRoot !== undefined && { backupRoot }), ...chosen } };
 }
 
 /**

@@ -52,6 +52,7 @@ export const projectPlanner: Planner = {
     const { take_over: stops, grants = [] } = binding.compose ?? {};
     return ok({
       plan: compiled.value,
+      unsaved: outline.unsaved,
       warnings: [
         ...outline.warnings,
         ...openWayWarnings(compiled.value.route, outline.contract),

@@ -10,7 +10,7 @@ import type {
   RecipeDocument,
   StartKind,
 } from '@idunn/config';
-import type { Outcome } from '@idunn/kernel';
+import type { Outcome, Question } from '@idunn/kernel';
 import type { ResolvedPackage } from '../package/source.ts';
 import type { PlanOrder } from '../ports/release-port.ts';
 import type { createProjectReader } from '../project/reader.ts';
@@ -35,6 +35,8 @@ export interface Compiled {
   readonly recipe?: RecipeDocument;
   /** The warnings about what the commit declares. */
   readonly warnings: readonly string[];
+  /** About a project's storage that no backup would hold. */
+  readonly unsaved?: readonly Question[] | undefined;
   /** Set if the deployment stops something that serves outside Idunn, and takes its ports. */
   readonly takesOver?: { readonly stops: string; readonly grants: readonly string[] };
 }

@@ -45,6 +45,7 @@ import { usePlannedRoots, useSourceRoot } from './roots.ts';
 import { type SealContext, seal } from './seal.ts';
 import { createStageLists } from './stage-lists.ts';
 import { whyOriginStale } from './stale-origin.ts';
+import { whyUnsaved } from './unsaved.ts';
 import { createLanes, orDiskRefusal } from './work.ts';
 
 /** Converts a result of `planAny` into a result of `plan`. */
@@ -146,6 +147,9 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     const served = (await ports.served(target))?.plan ?? null;
     const unsandboxed = recipe === undefined ? null : whyUnsandboxed(draft, inputs, served);
     if (unsandboxed !== null) return refused(unsandboxed);
+    // A trial runs on throwaway data.
+    const unsaved = order.trial ? null : whyUnsaved(bound.binding, { plan: draft, served }, compiled.value.unsaved);
+    if (unsaved !== null) return refused(unsaved);
     const original = draft.previewOf ?? bound.binding.staging_of;
     const production = original === undefined ? null : await ports.served(original);
     const chosen = withChoices(withPinsOf(draft, production?.plan), bound.binding, choices, served);

@@ -118,8 +118,10 @@ export const compose = z.object({
 export const projectState = z.object({
   /** The directories that the model mounts, relative to the store. Those of an image's `VOLUME` are not known yet. */
   volumes: z.array(z.string()),
-  /** The writable host paths and external volumes. No backup holds them. */
+  /** The writable host paths and external volumes. The machine decides before each copy which of them it holds. */
   unprotected: z.array(z.string()),
+  /** The storage that the operator has excluded from the backups. */
+  excluded: z.exactOptional(z.array(z.string())),
   /**
    * Clients can reach a container even while the route is held, for example by another port, UDP or the host's network
    * (P6).

@@ -38,7 +38,7 @@ export interface StateTraits {
   readonly keepsFileOwners: boolean;
   /** The root also holds a plain copy of the data, from which snapshots are packed. It must go with the service. */
   readonly hasPlainCopy: boolean;
-  /** The writable paths and volumes outside the stores. No backup holds them. */
+  /** The writable paths and volumes outside the stores. */
   readonly unprotected: readonly string[];
 }
 

@@ -7,6 +7,7 @@ import { unshareBackups, unshareSetAside } from '../exact/links/unshare.ts';
 import { CHECK_ONLY, packExact } from '../exact/pack.ts';
 import { packExactParts } from '../exact/pack-parts.ts';
 import { unpackExact } from '../exact/unpack.ts';
+import { changedIn, keepPlace, writePlace } from '../outside/trees.ts';
 import { neutraliseSqlite } from '../scrub/sqlite.ts';
 import { trimCopy } from '../scrub/trim-copy.ts';
 import { trimProject } from '../scrub/trim-project.ts';
@@ -59,6 +60,16 @@ async function follow(orders: ArchiverOrders): Promise<Outcome<ArchiverResult<Ar
       return stagePath(orders);
     case 'add-missing':
       addMissing(orders.state, orders.id);
+      return ok('written');
+    case 'compare-place':
+      return ok(changedIn(orders));
+    case 'keep-place':
+      return keepPlace(orders).then(ok, (error: unknown) => {
+        if (!isErrno(error, 'ENOSPC', 'EDQUOT')) throw error;
+        return refused(refusal('backup-no-space', `The disk has no room for a copy of ${orders.live} as it is now.`));
+      });
+    case 'write-place':
+      await writePlace(orders);
       return ok('written');
     case 'repack':
       return repack(orders);

@@ -1,10 +1,12 @@
-import type { Replaced, RestorePort } from '@idunn/authority';
+import type { Replaced, RestorePort, RestoreRequest, VerifiedBackup } from '@idunn/authority';
 import { messageOf, type Outcome, ok, type Timers } from '@idunn/kernel';
 import { queued } from '@idunn/kernel/helper';
+import { OutsideRestorer } from '../outside/restorer.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { failed } from '../store/root-snapshot.ts';
 import { copyState, type StateCopyRequest } from './copy-state.ts';
 import type { BackupFile } from './directory.ts';
+import { isFetched } from './fetched.ts';
 import { type BackupFacts, withWarnings } from './manifest.ts';
 import { isOfPath, PathRestorer } from './paths/path-restorer.ts';
 import { type PrepareRequest, prepareParts } from './prepare.ts';
@@ -75,7 +77,8 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
   const scratch = new Scratch(root, timers);
   const swept = scratch.sweep().catch((error: unknown) => log(`${root} cannot be cleared: ${messageOf(error)}`));
   const staging = new RestoreStaging({ scratch, ...deps });
-  const restorer = new Restorer({ scratch, ...deps }, staging);
+  const outside = new OutsideRestorer(scratch);
+  const restorer = new Restorer({ scratch, ...deps }, staging, outside);
   const closed = new AbortController();
   const orClosed = (signal: AbortSignal): AbortSignal => AbortSignal.any([signal, closed.signal]);
   const turns = new Map<string, Promise<unknown>>();
@@ -132,7 +135,15 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
       }
     });
 
-  const paths = new PathRestorer(scratch, inTurn);
+  const paths = new PathRestorer(scratch, inTurn, outside);
+
+  async function verifyWhole(request: RestoreRequest, signal: AbortSignal): Promise<Outcome<VerifiedBackup>> {
+    const verified = await staging.verify(request, signal);
+    if (!verified.ok) return verified;
+    const root = isFetched(request.file, stateOf(request.plan)) ? request.file : unpackedIn(scratch, request.id);
+    const checked = await outside.check(request, { root }, signal);
+    return checked.ok ? verified : staging.discard(request.id).then(() => checked);
+  }
 
   return {
     scratch,
@@ -158,11 +169,13 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
     verify: (request, signal) =>
       isOfPath(request)
         ? paths.verify(request, signal)
-        : inTurn(stateOf(request.plan).root, () => staging.verify(request, signal)),
+        : inTurn(stateOf(request.plan).root, () => verifyWhole(request, signal)),
     replace: (request, signal) =>
       isOfPath(request)
         ? paths.replace(request, signal)
-        : inTurn(stateOf(request.plan).root, () => restorer.replace(request, signal)),
+        : inTurn(stateOf(request.plan).root, async () =>
+            outside.finish(request, await restorer.replace(request, signal), signal),
+          ),
     discard: (id) =>
       void Promise.all([staging.discard(id), paths.discard(id)]).catch((error: unknown) => log(messageOf(error))),
     async close() {

@@ -18,7 +18,7 @@ const storePath = name.refine(isInside);
 const projectSchema = z.object({
   /** The images that ran on the data, by service. `pulledAs` names one that a registry has. */
   images: z.record(z.string(), z.object({ id: z.string(), pulledAs: z.string().nullable() })),
-  /** The host paths and external volumes that the project writes to. No backup holds them. */
+  /** The host paths and external volumes that the project writes to, and that this backup lacks. */
   unprotected: z.array(z.string()),
   /** How long the containers stood still; `null` if none was running. */
   frozenMs: z.number().nullable(),

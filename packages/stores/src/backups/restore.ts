@@ -7,6 +7,7 @@ import { removeTree } from '@idunn/kernel/ownership';
 import { outputOf, renameOrCopy } from '@idunn/kernel/programs';
 import { isThere } from '@idunn/kernel/state-files';
 import { takeBack } from '@idunn/system';
+import type { OutsideRestorer } from '../outside/restorer.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { INCOMING, isRestoredBy, isRestoring, replacedIn } from '../sqlite-lease/exchange.ts';
 import type { ServerRestore } from '../store/server-port.ts';
@@ -44,8 +45,10 @@ export type ReplaceOrder = ReplaceRequest & {
 export class Restorer {
   readonly #deps: RestoreDeps;
   readonly #staging: RestoreStaging;
+  readonly #outside: OutsideRestorer;
 
-  constructor(deps: RestoreDeps, staging: RestoreStaging) {
+  constructor(deps: RestoreDeps, staging: RestoreStaging, outside: OutsideRestorer) {
+    this.#outside = outside;
     this.#deps = deps;
     this.#staging = staging;
   }
@@ -120,6 +123,8 @@ export class Restorer {
     if (isFetched(request.file, state)) await takeFetched(request.file, state, join(state.root, INCOMING, 'new'));
     const completed = await this.#addLinked(request, join(state.root, INCOMING, 'new', PROJECT_STORE.path), signal);
     if (!completed.ok) return completed;
+    const prepared = await this.#outside.prepare(request, { root: join(state.root, INCOMING, 'new') }, signal);
+    if (!prepared.ok) return prepared;
     // If the old state cannot be backed up, as when it is damaged, its files and its database are kept as they are.
     const old = { id: `${id}-old`, state, launch: plan.launch, file: oldFile, about: aboutOld(request) };
     // A restore from parts most often undoes a migration, and then nearly all files are in the shared parts.

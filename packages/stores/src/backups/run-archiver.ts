@@ -5,6 +5,7 @@ import type { PlaceOrders } from '../exact/links/place.ts';
 import type { SetAsideOrders, UnshareOrders } from '../exact/links/unshare.ts';
 import type { ExactPartsOrders } from '../exact/pack-parts.ts';
 import type { LinkedUse } from '../exact/unpack.ts';
+import type { PlaceOrders as OutsideOrders } from '../outside/trees.ts';
 import type { NamedStatements } from '../scrub/sqlite.ts';
 import type { TrimOrders } from '../scrub/trim-copy.ts';
 import type { ProjectTrimOrders } from '../scrub/trim-project.ts';
@@ -40,6 +41,9 @@ export type ArchiverOrders =
   | ({ readonly kind: 'browse' } & BrowseOrders)
   | ({ readonly kind: 'stage-path' } & StageOrders)
   | { readonly kind: 'add-missing'; readonly state: StateContract; readonly id: string }
+  | ({ readonly kind: 'compare-place' } & OutsideOrders)
+  | ({ readonly kind: 'keep-place' } & OutsideOrders)
+  | ({ readonly kind: 'write-place'; readonly mayDelete: boolean } & OutsideOrders)
   | ({ readonly kind: 'repack' } & RepackOrders)
   | { readonly kind: 'rows'; readonly copy: string; readonly state: StateContract; readonly row: NewRow }
   | { readonly kind: 'count'; readonly copy: string; readonly state: StateContract }
@@ -70,6 +74,9 @@ export type ArchiverResult<Orders extends ArchiverOrders> = {
   browse: BrowsedBackup;
   'stage-path': StagedPath;
   'add-missing': 'written';
+  'compare-place': readonly string[];
+  'keep-place': 'written' | 'none';
+  'write-place': 'written';
   repack: BackupManifest;
   rows: 'written';
   count: BackupCounts;
@@ -99,6 +106,9 @@ const FAILURES = {
   browse: ['backup-unreadable', 'The backup could not be listed'],
   'stage-path': ['restore-failed', 'The path could not be unpacked'],
   'add-missing': ['restore-failed', 'Not all missing files could be put back'],
+  'compare-place': ['restore-failed', 'A folder of the machine could not be compared with the backup'],
+  'keep-place': ['restore-failed', 'A folder of the machine could not be copied before its restore'],
+  'write-place': ['restore-failed', 'A folder of the machine could not be written'],
   repack: ['backup-failed', 'The backup could not be packed'],
   rows: ['restore-failed', 'The lease rows could not be written into the backup’s databases'],
   count: ['backup-unreadable', 'The backup could not be counted'],

@@ -7,7 +7,7 @@ import { type ArchiveEntry, STATE } from './manifest.ts';
  * The paths of a project's data that belong to its containers. The rest is Idunn's own, which root reads and writes by
  * name.
  */
-const OF_CONTAINERS = new RegExp(`^${PROJECT_STORE.path}/(?:volumes/[^/]+|files|beside|conflicts|plain)/`);
+const OF_CONTAINERS = new RegExp(`^${PROJECT_STORE.path}/(?:(?:volumes|outside)/[^/]+|files|beside|conflicts|plain)/`);
 const HARMLESS_ATTRIBUTE = /^(?:user\.|system\.posix_acl_)/;
 const SET_ID_BITS = 0o6000;
 

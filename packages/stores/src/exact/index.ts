@@ -1,4 +1,6 @@
+export { entryOfPlace, OUTSIDE, placeOfEntry } from '../outside/names.ts';
 export { type BlockWatch, hasSameBytes } from './blocks.ts';
+export { removeEntry } from './entries.ts';
 export { linkTree } from './link-tree.ts';
 export { editedInLayers } from './links/copied-up.ts';
 export { canClone, factsIn, factsOf, factsOfOriginal, linkedIn } from './links/linked-file.ts';

@@ -13,6 +13,7 @@ import {
   type Stats,
   symlinkSync,
 } from 'node:fs';
+import { basename, dirname } from 'node:path';
 import { MARKS } from '@idunn/kernel/messages';
 import { isErrno, pinSync, type SyncPinned } from '@idunn/kernel/trees';
 import { ENTRIES_LIMIT } from '../copy/walk.ts';
@@ -43,7 +44,7 @@ export interface PassOrders extends BlockWatch {
   readonly mayBeLinked?: boolean | undefined;
   readonly links?: LinkOrders | undefined;
   /** By directory, the names that are neither copied nor deleted in the copy. */
-  readonly leftOut?: ReadonlyMap<RawPath, { has(name: RawPath): boolean }> | undefined;
+  readonly leftOut?: { get(directory: RawPath): { has(name: RawPath): boolean } | undefined } | undefined;
   /** Whether a file of the copy may be written in place. Without this, only one with a single name may. */
   readonly mayOverwrite?: ((inode: number) => boolean) | undefined;
   /** Directories whose copy stays as it is. */
@@ -69,12 +70,17 @@ export interface PassResult {
   readonly flaws: readonly string[];
 }
 
-/** Runs one pass. `known` is the result of the last pass, and is used up. Changes the working directory. */
+/**
+ * Runs one pass over a directory or a single file. `known` is the result of the last pass, and is used up. Changes the
+ * working directory.
+ */
 export async function mirror(orders: PassOrders, known: MirrorEntry | undefined): Promise<PassResult> {
   using top = pinSync(orders.from);
-  if (top?.status.isDirectory() !== true) throw new Error(`${orders.from} is not a directory`);
+  if (top === null || !(top.status.isDirectory() || top.status.isFile()))
+    throw new Error(`${orders.from} is not a directory or a file`);
   const pass = new Pass(orders);
-  const entry = await pass.directory(top, '', known).finally(() => process.chdir('/'));
+  const copying = top.status.isFile() ? pass.file(top.status, known) : pass.directory(top, '', known);
+  const entry = await copying.finally(() => process.chdir('/'));
   const { changes, entries, bytes, linkedBytes, flaws, linker } = pass;
   return { top: entry, changes, entries, bytes: bytes + linkedBytes, linkedBytes, edited: linker?.edited ?? [], flaws };
 }
@@ -105,6 +111,15 @@ class Pass {
     this.#orders = orders;
     this.#to = rawPath(orders.to);
     this.linker = orders.links && new Linker(orders.links, orders);
+  }
+
+  /** Mirrors a top that is a file. If another file has just taken its name, the next pass copies that. */
+  async file(status: Stats, last: MirrorEntry | undefined): Promise<MirrorEntry> {
+    process.chdir(dirname(this.#orders.from));
+    this.bytes += status.size;
+    const entry = await this.#leaf(rawPath(basename(this.#orders.from)), '', status, last);
+    if (entry === null) this.changes += 1;
+    return entry ?? { original: '', isSettled: false, copy: '' };
   }
 
   /**

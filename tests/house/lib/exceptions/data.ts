@@ -77,6 +77,8 @@ export const DATA: readonly Exception[] = [
   { path: `${stores}/copy/copier.ts`, rule: 'write', because: 'answers before it ends itself' },
   { path: `${stores}/adopt/originals.ts`, rule: 'write', because: 'copies the data of a unit that is adopted' },
   { path: `${stores}/adopt/return-stores.ts`, rule: 'write', because: 'gives a unit its data back' },
+  { path: `${stores}/outside/restorer.ts`, rule: 'write', because: 'removes what a restore has used' },
+  { path: `${stores}/outside/trees.ts`, rule: 'write', because: 'restores a project’s outside places' },
   { path: `${stores}/exact/blocks.ts`, rule: 'write', because: 'writes the blocks that differ' },
   { path: `${stores}/exact/changes/apply.ts`, rule: 'write', because: 'empties the inbox' },
   { path: `${stores}/exact/changes/catalog.ts`, rule: 'write', because: 'deletes a damaged catalog' },

@@ -36,6 +36,7 @@ export const DRIVERS: readonly Exception[] = [
   { path: `${drivers}/compose/scrub/carried-dumps.ts`, rule: 'write', because: 'moves dumps into and out of a copy' },
   { path: `${drivers}/compose/scrub/servers.ts`, rule: 'write', because: 'writes the dumps of a scrubbed copy' },
   { path: `${drivers}/compose/run/mounts.ts`, rule: 'write', because: 'creates what a project mounts' },
+  { path: `${drivers}/compose/outside/copy.ts`, rule: 'write', because: 'copies a project’s outside places' },
   { path: `${drivers}/compose/run/owners.ts`, rule: 'write', because: 'sets the owners of what a project mounts' },
   { path: `${drivers}/compose/run/pinned.ts`, rule: 'write', because: 'creates directories without following a link' },
   { path: `${drivers}/compose/run/sync-files.ts`, rule: 'write', because: 'updates the mounted files of a project' },

@@ -247,7 +247,7 @@ export function* replaceState(
   // earlier crashes.
   const target = { restoredAt: e.now };
   if (outcome.ok) {
-    const warnings = yield* awaitParts(tx, e);
+    const warnings = [...(outcome.value.warnings ?? []), ...(yield* awaitParts(tx, e))];
     // One path does not make up for other data that is lost, so it does not accept what the root holds now (I15).
     const knownState = restoresPath(tx) ? {} : yield* acceptState(e, planOf(e, plan));
     const down = followedBy && (yield* downUntilDeployed(tx, e));

@@ -13,8 +13,11 @@ export async function restore(
     return refused(refusal('restore-failed', `The machine of ${target} has no driver that restores.`));
   }
   const plan = accepting(await planOf(context, effect), effect.undoes);
+  const { tx } = context;
+  const accept = tx !== undefined && 'accept' in tx.request ? tx.request.accept : undefined;
+  const consents = accept !== undefined && accept.length > 0 && { accept };
   if (effect.kind === 'replace-state') {
-    const replaced = await machine.restore.replace({ ...effect.request, plan }, signal, progress);
+    const replaced = await machine.restore.replace({ ...effect.request, plan, ...consents }, signal, progress);
     // An `agent-` refusal comes before the driver runs, so it cannot tell whether an earlier call began to replace the
     // state. The restore therefore counts as unfinished (I10).
     const isUnknown = !replaced.ok && replaced.refusal.code.startsWith('agent-');
@@ -28,6 +31,7 @@ export async function restore(
     restarts: effect.restarts === true,
     ...(effect.keepsDatabase && { keepsDatabase: true }),
     ...(effect.fromService !== undefined && { fromService: effect.fromService }),
+    ...consents,
   };
   const verified = await machine.restore.verify(request, signal, progress);
   // On a new machine the state root does not exist yet. Only an operator's restore may create it, because that state

@@ -151,7 +151,9 @@ export function wireBackups(
       const tried = await trialsByFile(context.store, target, trials.statusOf(target));
       const nextMs = schedule === null ? null : nextTime(schedule, machine.clock.wallMs());
       const nextAt = nextMs === null ? null : new Date(nextMs).toISOString();
-      const { unprotected } = traitsOf((await keeper.servedPlan(target))?.state);
+      // The copy that a restore keeps has only the outside places that it has overwritten.
+      const newest = listed.value.backups.find(({ manifest }) => manifest.kind !== 'replaced')?.manifest.project;
+      const { unprotected } = newest ?? traitsOf((await keeper.servedPlan(target))?.state);
       const hasOwnOffsiteCopies = isCopiedByRestic(fleet.last.fleet, target);
       return ok({
         schema: 'idunn.backups/v1',

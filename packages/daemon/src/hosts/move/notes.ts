@@ -36,7 +36,7 @@ export function leftBehind(machine: string, plans: readonly AnyPlan[]): string[]
   const outside = states.flatMap(({ project }) => project?.unprotected ?? []);
   return [
     `${from} keeps the earlier backups, and an unused copy of the data in ${roots}.`,
-    ...(outside.length === 0 ? [] : [`These are in no backup, and do NOT move: ${outside.join(', ')}.`]),
+    ...(outside.length === 0 ? [] : [`These belong to ${from}, and do NOT move: ${outside.join(', ')}.`]),
   ];
 }
 

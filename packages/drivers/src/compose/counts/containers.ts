@@ -57,6 +57,10 @@ export function reaches(container: Freezable, path: string): boolean {
   return sourcesOf(container).some((source) => above.some((one) => source.endsWith(`/${one}`)));
 }
 
+/** The same for a path of the machine. A source lacks the path at which its file system is mounted. */
+export const reachesOnMachine = (container: Freezable, path: string): boolean =>
+  sourcesOf(container).some((source) => source !== '/' && `${path}/`.includes(`${source}/`));
+
 export async function holdsOpen(containers: readonly Freezable[], file: string): Promise<boolean> {
   const wanted = await stat(file).catch(() => null);
   for (const container of wanted === null ? [] : containers) {

@@ -14,11 +14,13 @@ import {
 } from '@idunn/stores/counts';
 import type { ComposeContext } from '../context.ts';
 import { livePlacement, projectName } from '../names.ts';
+import { withCopiedPlaces } from '../outside/on-copy.ts';
+import { livePathOf, unsavedPlaces } from '../outside/record.ts';
 import type { RunnableProject } from '../ports.ts';
 import { containersOf } from '../run/engine-api.ts';
 import { mountsInData } from '../run/mounts.ts';
 import { below } from '../run/storage.ts';
-import { containersAt, reaches } from './containers.ts';
+import { containersAt, reaches, reachesOnMachine } from './containers.ts';
 import { rootsOf, withoutProvided } from './roots.ts';
 import { compareServer, countLiveServers, countServer, type LiveServer, serversAmong } from './servers.ts';
 import { countStoppedServers, type StartServices } from './stopped-servers.ts';
@@ -58,7 +60,7 @@ export function beginCounts(orders: CountOrders): (start: StartServices) => Prom
 
   async function countBefore(start: StartServices): Promise<Before> {
     const live = { containers: await containers, data: placement.data };
-    const roots = await withoutProvided(project, rootsOf(project));
+    const roots = await withoutProvided(project, rootsOf(await onItsCopy(project)));
     const looked = await Promise.all(roots.map(async (root) => ({ ...root, look: await lookAtRoot(root, signal) })));
     if (live.containers.length > 0) return { live, servers, roots: looked };
     return { live, servers: Promise.resolve(await countStoppedServers(orders, looked, start)), roots: looked };
@@ -69,6 +71,11 @@ export function beginCounts(orders: CountOrders): (start: StartServices) => Prom
     return async (started, requests) => before && countAfter(orders, before, started, requests).catch(giveUp);
   };
 }
+
+const onItsCopy = async (project: RunnableProject): Promise<RunnableProject> => ({
+  ...project,
+  model: await withCopiedPlaces(project.model, project.placement),
+});
 
 async function countAfter(
   orders: CountOrders,
@@ -81,8 +88,8 @@ async function countAfter(
     compareServers(orders, before, started),
     requests.then(() => compareRoots(orders, before)),
   ]);
-  // The copy has only a stand-in for a host path or an external volume.
-  const outside = (state.project?.unprotected ?? []).map((root) => ({ root, path: '' }));
+  // The copy has only a stand-in for what no backup holds.
+  const outside = unsavedPlaces(state).map((root) => ({ root, path: '' }));
   const parts = [...inServers, ...inRoots, { ...NO_COUNTS, uncounted: outside }];
   // The rows of a database that is gone may have moved to a new server.
   const isIdle = ({ places, folders }: DataCounts): boolean =>
@@ -122,15 +129,18 @@ async function compareRoots({ project, signal }: CountOrders, before: Before): P
 
 /** Compares the servers whose files the copy has. The files of any other engine are named as not counted. */
 async function compareServers(
-  { context, project, signal }: CountOrders,
+  { context, project, state, signal }: CountOrders,
   { roots, ...before }: Before,
   started: RunnableProject,
 ): Promise<readonly DataCounts[]> {
-  const servers = await before.servers;
+  const [servers, onCopy] = await Promise.all([before.servers, onItsCopy(project)]);
   const stores = roots.flatMap((root) =>
     root.look.engines.map(({ path, engine }) => {
       const files = join(root.path, path);
-      const live = servers.find((server) => server.engine === engine && reaches(server.container, files));
+      const outside = livePathOf(state, files);
+      const isUsedBy = ({ container }: LiveServer): boolean =>
+        reaches(container, files) || (outside !== null && reachesOnMachine(container, outside));
+      const live = servers.find((server) => server.engine === engine && isUsedBy(server));
       return { root, path, files, live };
     }),
   );
@@ -140,7 +150,7 @@ async function compareServers(
     const files = stores.find((store) => store.live === live)?.files;
     const { service } = live.container;
     if (files === undefined) return [];
-    const hasSameFiles = mountsInData(project, [service]).some(({ path }) => below(path, files) !== null);
+    const hasSameFiles = mountsInData(onCopy, [service]).some(({ path }) => below(path, files) !== null);
     const absence = service in project.model.services ? 'left-out' : 'removed';
     const fate = service in started.model.services ? (hasSameFiles ? 'same-files' : 'other-files') : absence;
     return compareServer(context, project.placement, { live, fate }, signal);

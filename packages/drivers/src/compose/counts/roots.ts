@@ -1,5 +1,6 @@
 // Chooses the volumes and mounted paths that are counted.
 import type { DataRoot } from '@idunn/stores/counts';
+import { OUTSIDE, placeOfEntry } from '@idunn/stores/exact';
 import { writtenPathOf } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
 import { mountsInData } from '../run/mounts.ts';
@@ -30,6 +31,7 @@ export async function withoutProvided<Root extends DataRoot>(
 
 /** A root as the compose file names it. */
 function nameOf(path: string): string {
-  const inTree = below('files', path);
+  const [inTree, outside] = [below('files', path), below(OUTSIDE, path)];
+  if (outside !== null) return placeOfEntry(outside);
   return below('volumes', path) ?? (inTree === null ? writtenPathOf(path) : `./${inTree}`);
 }

@@ -73,7 +73,11 @@ async function fetchAndPack(
   const about = await facts();
   if (!about.ok) return about;
 
-  const ofCopy = await factsOfCopy(context, { state }, { notes: about.value.flaws, wasLive: true, frozenMs: 0 });
+  const ofCopy = await factsOfCopy(
+    context,
+    { state, root: copy },
+    { notes: about.value.flaws, wasLive: true, frozenMs: 0 },
+  );
   const links = (await new FolderLinks(context, target, state).orders())?.rules;
   const order = { takenBy: id, directory: await directoryOf(target, backupRoot), stateRoot: state.root, copy, links };
   const earlier = inParts(join(order.directory, fileNameOf(about.value)));

@@ -59,7 +59,7 @@ export async function replaceFromBackup(
 
   // The copy comes before any other write, because it frees what the failed migration has filled. The service is down,
   // so nothing else needs the rest of the disk.
-  const over = { to: dataDirectory(state), isDurable: true, spareBytes: 0 };
+  const over = { to: dataDirectory(state), isDurable: true, spareBytes: 0, outside: 'kept' } as const;
   const overwrite = async (copy: string) => {
     const copied = await copyBack(how, copy, over);
     return copied.ok ? linkBack(how, copy, { to: over.to }) : copied;
@@ -128,7 +128,7 @@ interface CopyBack {
 async function copyBack(
   { store, request, signal }: CopyBack,
   copy: string,
-  how: Pick<CopierSetting, 'to' | 'isDurable' | 'spareBytes'>,
+  how: Pick<CopierSetting, 'to' | 'isDurable' | 'spareBytes' | 'outside'>,
 ): Promise<Outcome<unknown>> {
   const { context, backup } = store.deps;
   const paths = { ...how, from: dataDirectory({ root: copy }), index: null, leavesLinked: true };

@@ -15,6 +15,7 @@ import {
   linkedIn,
   linkTree,
   mirror,
+  OUTSIDE,
   type PassOrders,
   type RawPath,
   rawPath,
@@ -25,6 +26,7 @@ import {
   systemCalls,
   writeIndex,
 } from '@idunn/stores/exact';
+import { OutsideCopy } from '../outside/copy.ts';
 import { needsAnotherPass, type ServerCost } from './budget.ts';
 import { isAsCopied } from './compare.ts';
 import { isLarge, sizesIn, unfitFolders } from './folders/survey.ts';
@@ -58,6 +60,11 @@ const written = new Set<RawPath>();
 const onWritten = (path: RawPath): void => void (written.size <= SYNCED_SINGLY && written.add(path));
 const snapshot = orders.leavesLinked === true ? indexIn(dirname(from)) : undefined;
 const leftOut = snapshot && new Map([...linkedIn(snapshot)].map(({ path, files }) => [path, files]));
+const outside = Array.isArray(orders.outside) ? new OutsideCopy(orders, orders.outside) : null;
+const skipsOutside: PassOrders['leftOut'] = {
+  get: (path) =>
+    path === '' ? { has: (name) => name === OUTSIDE || leftOut?.get('')?.has(name) === true } : leftOut?.get(path),
+};
 const hardLinked = orders.linking?.hardLinked ?? [];
 const otherCopies = orders.linking?.otherCopies.filter((data) => data !== (apartIn ?? to)) ?? [];
 const links = {
@@ -147,7 +154,7 @@ async function copyPass(checksCopy: boolean, isLast = containers.length === 0): 
       open: inodesOpenForWriting(containers),
       apartIn,
     },
-    leftOut,
+    leftOut: orders.outside === undefined ? leftOut : skipsOutside,
     mayOverwrite: leftOut && overwritable(leftOut),
     beganMs,
     mapped: mappedInodes(containers),
@@ -159,10 +166,18 @@ async function copyPass(checksCopy: boolean, isLast = containers.length === 0): 
     onWritten,
     onDirectory,
   };
-  const { top, changes, entries, bytes, linkedBytes, ...rest } = await mirror({ from, to, ...passOptions }, copiedTree);
-  copiedTree = top;
-  for (const flaw of rest.flaws) flaws.add(flaw);
-  links.edited.push(...rest.edited.slice(0, EDITED_NAMED));
+  const own = await mirror({ from, to, ...passOptions }, copiedTree);
+  copiedTree = own.top;
+  links.edited.push(...own.edited.slice(0, EDITED_NAMED));
+  // The places come after the volumes, because a database in a volume refers to the uploads in a folder.
+  const { mapped, mayBeLinked } = passOptions;
+  const parts = [
+    own,
+    ...(outside ? [await outside.pass({ beganMs, mapped, checksCopy, mayBeLinked, onChunk, onWritten })] : []),
+  ];
+  const sum = (key: 'changes' | 'entries' | 'bytes'): number => parts.reduce((all, part) => all + part[key], 0);
+  const [changes, entries, bytes, { linkedBytes }] = [sum('changes'), sum('entries'), sum('bytes'), own];
+  for (const flaw of parts.flatMap((part) => part.flaws)) flaws.add(flaw);
 
   const tookMs = clock.monotonicMs() - startMs;
   const isPartial = needsEach && !looksAtEach;
@@ -204,10 +219,11 @@ async function finish({ limitMs, checksCopy, isNear }: CopierStep & { kind: 'fin
 }
 
 async function runOrders(): Promise<CopierAnswer> {
-  if (orders.kind === 'compare')
-    return {
-      kind: copiedTree !== undefined && isAsCopied(orders, copiedTree, mappedInodes(containers)) ? 'same' : 'different',
-    };
+  if (orders.kind === 'compare') {
+    const mapped = mappedInodes(containers);
+    const isSame = copiedTree !== undefined && isAsCopied(orders, copiedTree, mapped);
+    return { kind: isSame && outside?.isCurrent(mapped) !== false ? 'same' : 'different' };
+  }
   if (orders.kind === 'link') {
     linkTree(from, to);
     const [indexFile, linkedIndex] = [join(dirname(from), INDEX_FILE), join(dirname(to), INDEX_FILE)];
@@ -232,9 +248,11 @@ async function runOrders(): Promise<CopierAnswer> {
   const noRoom = copiedTree === undefined ? whyNoRoom(orders, spareBytes, { rules: links.rules, leftOut }) : null;
   if (noRoom !== null) return noRoom;
   if (index !== null) await dropIndex(index);
+  await outside?.begin();
   const copied = orders.kind === 'approach' ? await approach(orders.isNear) : await finish(orders);
   const { isDurable = false } = orders;
-  if (isDurable) syncCopy(to, savedIndex?.isDurable === true ? written : null);
+  if (isDurable) syncCopy(to, savedIndex?.isDurable === true && outside?.isUnsynced !== true ? written : null);
+  await outside?.end(isDurable);
   if (index === null || copiedTree === undefined) return copied;
   await writeIndex(index, to, { top: copiedTree, isDurable }, isDurable && copied.linkedBytes > 0);
   const { rules, ...found } = links;

@@ -3,6 +3,7 @@
 import { dirname } from 'node:path';
 import { type CopyContext, type Failed, runProgram } from '@idunn/kernel/helper';
 import { makeDirectory } from '@idunn/system/files';
+import type { CopiedPlace } from '../outside/copy.ts';
 import type { PassCost } from './budget.ts';
 import type { FoundFolders, LinkingOrders } from './folders/survey.ts';
 import type { Freezable } from './freezer.ts';
@@ -18,6 +19,11 @@ export interface MirrorPaths {
   readonly mayBeLinked?: boolean | undefined;
   /** A file in which to note the ranges that are written. */
   readonly writtenIn?: string | undefined;
+  /**
+   * The outside places that the copy gets, or `kept` to leave those that it has as they are. Without this, `from` is a
+   * copy itself, and its places are files like any other.
+   */
+  readonly outside?: readonly CopiedPlace[] | 'kept' | undefined;
 }
 
 export interface CopierSetting extends MirrorPaths {

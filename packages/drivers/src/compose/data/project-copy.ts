@@ -134,7 +134,9 @@ export class ProjectDataCopy {
   /** Updates a copy that `approach` has made. Nothing may have used that copy since. `notes` are those of `save`. */
   async catchUp(notes: readonly string[] = []): Promise<Outcome<FinishedCopy>> {
     this.#notes.push(...notes);
-    const { from, to, index } = this.#request;
+    const { from, to, index, outside } = this.#request;
+    // A folder of the machine may have years of data at the first start.
+    if (Array.isArray(outside) && outside.some(({ source }) => isThere(source))) await makeDirectory(from);
     // Before the first start there is no data. Empty the copy, so that an undo restores no stale files.
     if (!isThere(from)) {
       for (const path of [index ?? to, to]) await removeTree(path);
@@ -207,11 +209,11 @@ export class ProjectDataCopy {
   }
 
   async #run(step: CopierStep, containers: readonly Freezable[]): Promise<CopierAnswer> {
-    const [{ engine, timers, ids }, { from, to, index, mayBeLinked, writtenIn, isDurable = false }] = [
+    const [{ engine, timers, ids }, { from, to, index, mayBeLinked, writtenIn, outside, isDurable = false }] = [
       this.#context,
       this.#request,
     ];
-    const copy = { from, to, index, mayBeLinked, writtenIn, isDurable };
+    const copy = { from, to, index, mayBeLinked, writtenIn, outside, isDurable };
     const setting = { ...copy, socket: engine.socket, containers, daemon: process.pid };
     const how = { activation: ids.fresh('copy'), timers, signal: this.#signal, limitMs: STEP_LIMIT_MS };
     const skipped = [...this.#skipped, ...(this.#request.skipped ?? [])];

@@ -54,7 +54,11 @@ async function listSetAside({ deps }: ProjectStore, request: ReplaceRequest, asi
   const directory = await deps.directoryOf(plan.target, request.backupRoot);
   const file = inParts(join(directory, fileNameOf(about)));
   if (isThere(file)) return file;
-  const facts = await factsOfCopy(deps.context, { state, release }, { notes: [], wasLive: false, frozenMs: 0 });
+  const facts = await factsOfCopy(
+    deps.context,
+    { state, release, root: aside },
+    { notes: [], wasLive: false, frozenMs: 0 },
+  );
   const content = {
     stateId: state.stateId,
     stateSchema,

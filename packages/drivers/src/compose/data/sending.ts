@@ -134,7 +134,10 @@ export async function copyStopped(copy: Pick<ProjectDataCopy, 'catchUp'>): Promi
   return refused(refusal('backup-failed', `The last copy is not of one instant: ${copied.value.whyTorn}.`, { remedy }));
 }
 
-/** Every copy is durable, so that the one in the pause has only its own changes to sync. */
+/**
+ * Every copy is durable, so that the one in the pause has only its own changes to sync. It has no outside places, which
+ * a move neither carries nor changes.
+ */
 async function update<T>(
   store: ProjectStore,
   { target, state }: MovedData,
@@ -144,7 +147,7 @@ async function update<T>(
 ): Promise<Outcome<T>> {
   const writtenIn = writtenRangesIn(state);
   await unlinkIfThere(writtenIn);
-  return store.updateSnapshot({ target, state, isDurable: true, isPaused, writtenIn }, signal, how);
+  return store.updateSnapshot({ target, state, isDurable: true, isPaused, writtenIn, outside: [] }, signal, how);
 }
 
 async function factsOf(backup: string): Promise<string> {

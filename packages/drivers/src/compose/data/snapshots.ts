@@ -18,10 +18,19 @@ import {
 import { startsWithMark } from '@idunn/kernel/messages';
 import { isThere } from '@idunn/kernel/state-files';
 import type { ReleaseProgress } from '@idunn/release';
-import { type BackupFile, backupAt, migrationFacts, positionOf, stateOf, whyImmovable } from '@idunn/stores';
+import {
+  type BackupFile,
+  backupAt,
+  migrationFacts,
+  positionOf,
+  readPlaces,
+  stateOf,
+  whyImmovable,
+} from '@idunn/stores';
 import { GrantStore } from '../../runtime/rehearsal/migrate/grant-store.ts';
 import { whyNotFenced } from '../../runtime/rehearsal/migrate/stores.ts';
 import { dataDirectory } from '../names.ts';
+import { copiedPlaces, updatePlaces } from '../outside/record.ts';
 import { endUpgrade, upgradeLive } from '../postgres/live.ts';
 import { FREEZE_BUDGET_MS } from './budget.ts';
 import { factsOfCopy } from './facts.ts';
@@ -152,7 +161,7 @@ export class ProjectSnapshots {
     const [{ context, backup }, state] = [this.#store.deps, stateOf(plan)];
     const copy = new ProjectDataCopy(
       context,
-      { target: plan.target, ...snapshotPaths(state) },
+      { target: plan.target, ...snapshotPaths(state), outside: copiedPlaces(state) },
       new AbortController().signal,
     );
     const compare = async () =>
@@ -172,6 +181,8 @@ export class ProjectSnapshots {
       );
       if (earlierJob !== undefined) return ok(await backupAt(earlierJob.file));
 
+      // At a first deployment, the state root did not exist before this step.
+      if (readPlaces(state) === null) await updatePlaces(context, { ...plan, backupRoot: grant.backupRoot });
       // Take the time first. The old version may keep writing, so only earlier writes are certain to be in the copy.
       const takenAt = new Date(context.clock.wallMs()).toISOString();
       const update = { target, state, isDurable: true, isPaused: true };

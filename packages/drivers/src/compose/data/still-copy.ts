@@ -30,7 +30,7 @@ export function readProjectSnapshot<T>(
     await unlinkIfThere(writtenIn);
     const takenMs = context.clock.wallMs();
     // Staying durable spares the snapshot of a deployment, which may follow at once, a sync of the whole disk.
-    const how = { target, state, writtenIn, isDurable: isUrgent, isPaused: isUrgent };
+    const how = { target, state, writtenIn, isDurable: isUrgent, isPaused: isUrgent, outside: 'kept' } as const;
     const copied = await store.updateSnapshot(how, stop, (copy) => copy.atOneInstant(isUrgent));
     if (!copied.ok) return copied;
     const { bytes, frozenMs, cpuMs, unsaved } = copied.value;

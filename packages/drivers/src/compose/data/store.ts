@@ -27,12 +27,13 @@ import {
   runArchiver,
   type StorePort,
 } from '@idunn/stores';
-import { INDEX_FILE } from '@idunn/stores/exact';
+import { INDEX_FILE, OUTSIDE } from '@idunn/stores/exact';
 import { namesIn, unlinkIfThere } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { countLiveRows } from '../counts/of-backup.ts';
 import { addPlainProject } from '../move/move-out.ts';
 import { stagingRoot } from '../move/note.ts';
+import { copiedPlaces, lackNotes, updatePlaces } from '../outside/record.ts';
 import { dropTrialCopy } from '../trial/copy.ts';
 import { factsOfCopy } from './facts.ts';
 import { hardLinkQuestions } from './folders/choose.ts';
@@ -52,7 +53,7 @@ export interface ProjectStoreDeps {
   readonly directoryOf: (target: string, backupRoot?: string) => Promise<string>;
 }
 
-interface SnapshotUpdate extends Pick<ProjectCopyRequest, 'target' | 'isDurable' | 'writtenIn'> {
+interface SnapshotUpdate extends Pick<ProjectCopyRequest, 'target' | 'isDurable' | 'writtenIn' | 'outside'> {
   readonly state: StateContract;
   /** Visitors are waiting, so there is no time for a second try. */
   readonly isPaused?: boolean;
@@ -82,11 +83,13 @@ export class ProjectStore {
   storeOf(release: Digest | undefined): Pick<StorePort, 'snapshot'> {
     return {
       snapshot: async ({ state, launch, about, shared, sharedIfLinked, accept }, { signal }) => {
+        const backupRoot = shared ?? sharedIfLinked;
+        await updatePlaces(this.deps.context, { target: about.target, state, launch, backupRoot });
         // The count comes first, so that the copy cannot be older than the rows that its manifest expects.
         const rows = await countLiveRows(this.deps.context, about.target, signal);
         const copied = await this.updateSnapshot({ target: about.target, state }, signal, (copy) => copy.complete());
         if (!copied.ok) return copied;
-        const unaccepted = await this.#whyNoHardLinks(about.target, state, shared ?? sharedIfLinked, accept);
+        const unaccepted = await this.#whyNoHardLinks(about.target, state, backupRoot, accept);
         if (unaccepted !== null) return refused(unaccepted);
         const facts = await factsOfCopy(this.deps.context, { state, release }, copied.value);
         const root = snapshotRoot(state);
@@ -97,7 +100,7 @@ export class ProjectStore {
         const isInParts = shared !== undefined || (hasLinks && sharedIfLinked !== undefined);
         const exactCopy = isInParts ? { ...held, read } : held;
         const project = { ...facts.project, ...(Object.keys(rows).length > 0 && { rows }) };
-        return ok({ project, flaws: [...facts.flaws, ...lacks], exactCopy, hasLinks });
+        return ok({ project, flaws: [...facts.flaws, ...lackNotes(state), ...lacks], exactCopy, hasLinks });
       },
     };
   }
@@ -107,7 +110,7 @@ export class ProjectStore {
    * so that the running containers get that room back. Only the files that backups have too stay for the next one.
    */
   async updateSnapshot<T>(
-    { target, state, isDurable = false, isPaused = false, writtenIn }: SnapshotUpdate,
+    { target, state, isDurable = false, isPaused = false, writtenIn, outside = copiedPlaces(state) }: SnapshotUpdate,
     signal: AbortSignal,
     update: (copy: ProjectDataCopy) => Promise<Outcome<T>>,
   ): Promise<Outcome<T>> {
@@ -115,12 +118,14 @@ export class ProjectStore {
     const freed = await this.#free(target, state, signal);
     if (!freed.ok) return freed;
     const links = new FolderLinks(context, target, state);
-    const request = { target, ...snapshotPaths(state), isDurable, writtenIn, links };
+    const request = { target, ...snapshotPaths(state), isDurable, writtenIn, outside, links };
     for (let isLastTry = isPaused; ; isLastTry = true) {
       const updated = await update(new ProjectDataCopy(context, request, signal));
       if (updated.ok || !lacksRoom(updated.refusal)) return updated;
       await unlinkIfThere(join(snapshotRoot(state), INDEX_FILE));
       await removeUnshared(snapshotRoot(state));
+      // The next backup then measures the outside places again, and goes on without one that has outgrown the disk.
+      await removeTree(join(snapshotPaths(state).to, OUTSIDE));
       if (isLastTry || signal.aborted) {
         const why = withCopiedFolders(updated.refusal, await largeFoldersOf(context, target, state));
         return refused(withWaiting(why, await packingJobs(context, target)));

@@ -52,7 +52,7 @@ export async function tryProjectBackup(
       const notes = [...manifest.flaws, ...(manifest.warnings ?? []).filter((one) => !isObstacle(one)), ...warnings];
       const { unprotected = [] } = manifest.project ?? {};
       const files = counted.value.files + (manifest.linked?.files ?? 0);
-      if (unprotected.length > 0) notes.push(`No backup holds ${unprotected.join(', ')}.`);
+      if (unprotected.length > 0) notes.push(`The backup lacks ${unprotected.join(', ')}.`);
       return ok({ ...about, ...verdict, counts: { tables, rows, files }, notes });
     });
   });

@@ -18,7 +18,7 @@ export async function outlineProject(
   tree: string,
   signal: AbortSignal,
   unenforced: LimitKinds = [],
-  more?: (inspection: InspectedProject) => Promise<Partial<ProjectOutline>>,
+  more?: (inspection: InspectedProject, outline: ProjectOutline) => Promise<Partial<ProjectOutline>>,
 ): Promise<Outcome<ProjectOutline>> {
   const inspected = await inspectProject(context, order, tree, signal);
   if (!inspected.ok) return inspected;
@@ -27,5 +27,5 @@ export async function outlineProject(
   const { model } = inspected.value;
   if (!outlined.ok || model === null) return outlined;
   const enforced = withEnforcement(order, outlined.value, model, unenforced);
-  return enforced.ok ? ok({ ...enforced.value, ...(await more?.(inspected.value)) }) : enforced;
+  return enforced.ok ? ok({ ...enforced.value, ...(await more?.(inspected.value, enforced.value)) }) : enforced;
 }

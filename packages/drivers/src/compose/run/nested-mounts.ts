@@ -3,12 +3,14 @@
 // so such mounts become subpaths.
 
 import { join, posix } from 'node:path';
+import { OUTSIDE } from '@idunn/stores/exact';
 import { z } from 'zod';
 import { readJson } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
 import { type ComposeModel, escaped, type ModelMount, type ModelService, unescaped } from '../model.ts';
 import type { ProjectPlacement } from '../names.ts';
 import { labelsOf } from './rewrite.ts';
+import { labelMounts } from './selinux.ts';
 import { countOf, lendersOf, mapValues } from './services.ts';
 import { below, bound, deviceOf, pathsOf } from './storage.ts';
 
@@ -16,7 +18,7 @@ import { below, bound, deviceOf, pathsOf } from './storage.ts';
 const LEAST = { api: [1, 45], compose: [2, 26] } as const;
 const VERSION_MS = 60_000;
 /** No container can replace these directories, because none mounts the data directory itself. */
-const ROOTS = ['files', 'beside'];
+const ROOTS = ['files', 'beside', OUTSIDE];
 const FILE_FOLDERS = { secrets: '/run/secrets', configs: '/' } as const;
 
 interface FileUse {
@@ -95,7 +97,7 @@ export async function hasSubpaths(context: ComposeContext): Promise<boolean> {
 
 /**
  * Mounts nested paths as subpaths where that is supported. With an older Docker or Compose, only the check before each
- * start protects such a mount.
+ * start protects such a mount. The bind mounts that remain get their SELinux labels.
  */
 export async function guardNestedMounts(
   context: ComposeContext,
@@ -103,5 +105,5 @@ export async function guardNestedMounts(
   placement: ProjectPlacement,
 ): Promise<ComposeModel> {
   const guarded = withSubpaths(model, context.fleet, placement);
-  return guarded !== null && (await hasSubpaths(context)) ? guarded : model;
+  return labelMounts(context, guarded !== null && (await hasSubpaths(context)) ? guarded : model, placement);
 }

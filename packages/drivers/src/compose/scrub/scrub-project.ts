@@ -1,7 +1,9 @@
 // Turns a backup of a project into one that a preview may have. Only a whole result leaves the scratch directory.
 import { join } from 'node:path';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
 import { type BackupManifest, runArchiver, stateOf } from '@idunn/stores';
+import { OUTSIDE } from '@idunn/stores/exact';
 import { makeDirectory, placePrivate } from '@idunn/system/files';
 import { SCRUB_LIMIT_MS, type ScrubBackup, scrubbedFacts } from '../../runtime/rehearsal/migrate/scrub-backup.ts';
 import { orThrow } from '../data/base-backup.ts';
@@ -53,6 +55,8 @@ async function scrubAndPack(
   const { data, work, project } = job;
   const archiver = backup.scratch.contextOf(id, job.signal);
   await makeDirectory(data);
+  // A restore of the scrubbed copy would write these to their paths, which are production's.
+  await removeTree(join(data, OUTSIDE));
   const { dumps, changedRows } =
     project.half === 'load'
       ? { dumps: await takeOut(data, work), changedRows: manifest.changedRows ?? [] }

@@ -2,6 +2,7 @@
 import type { DatabaseFindings, MigrationRehearsal } from '@idunn/authority';
 import { type Plan, projectOf } from '@idunn/config';
 import { bounded } from '@idunn/stores';
+import { OUTSIDE, placeOfEntry } from '@idunn/stores/exact';
 import { below } from '../run/storage.ts';
 import type { ProjectWrites } from '../watch/status.ts';
 import type { PassedTrial } from './after-start.ts';
@@ -47,6 +48,7 @@ export function nothingToTry(note: string): MigrationRehearsal {
 function describeWritten(path: string): string {
   const [, place, name = ''] = /^([^/]*)\/?(.*)$/.exec(path) ?? [];
   if (place === 'providers') return `may write to the data of ${name}`;
+  if (place === OUTSIDE) return `writes to ${placeOfEntry(name)}`;
   if (place === 'volumes') return `writes to the volume ${name}`;
   return place === '' ? 'may write outside the volumes' : `writes to ${place === 'files' ? './' : ''}${name}`;
 }

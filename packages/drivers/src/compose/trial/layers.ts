@@ -12,6 +12,7 @@ import { FolderLinks, readSeen } from '../data/folders/seen.ts';
 import { type FinishedCopy, ProjectDataCopy } from '../data/project-copy.ts';
 import { runningContainers } from '../data/thaw.ts';
 import { dataDirectory, type ProjectPlacement } from '../names.ts';
+import { copiedPlaces } from '../outside/record.ts';
 import { LINKS_PREFIX } from './drop-layers.ts';
 
 /** The projects for which this daemon could not mount an overlay. Their copies are whole. */
@@ -32,7 +33,14 @@ function copyOf({ context, placement }: DataPlace, { state, progress }: LiveData
   const apartIn = join(state.root, LINKS_PREFIX + name);
   const links = withoutOverlays.has(state.root) ? undefined : new FolderLinks(context, target, state);
   const paths = { from: dataDirectory(state), to: data, index: join(dirname(data), 'copy.index') };
-  return { copy: new ProjectDataCopy(context, { target, ...paths, links, apartIn, progress }, signal), apartIn };
+  return {
+    copy: new ProjectDataCopy(
+      context,
+      { target, ...paths, outside: copiedPlaces(state), links, apartIn, progress },
+      signal,
+    ),
+    apartIn,
+  };
 }
 
 /**

@@ -2,13 +2,14 @@
 
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
 import { checksOf, projectOf, type RehearsalContract, type StateContract, traitsOf } from '@idunn/config';
-import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { isWithin, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import type { ReleaseProgress } from '@idunn/release';
 import type { ComposeContext } from '../context.ts';
 import { largeFoldersOf } from '../data/folders/seen.ts';
 import { hasNewLink, whatCopyLacks } from '../links/on-copy.ts';
 import { dataDirectory, livePlacement } from '../names.ts';
+import { copiedPlaces } from '../outside/record.ts';
 import { withPauseCause } from '../overlap/judge.ts';
 import type { RunnableProject } from '../ports.ts';
 import { type UpgradeTrial, upgradeTrialFor } from '../postgres/trial.ts';
@@ -175,7 +176,8 @@ async function tryInRounds(trial: Trial, signal: AbortSignal): Promise<Outcome<M
   if (typeof leftOutOrReason === 'string')
     return giveUp(trial, { kind: 'room', service: null, because: leftOutOrReason, lastLines: [] });
 
-  const hostPaths = [...hostPathsOf(project.model, placement).keys()];
+  const isCopied = (path: string): boolean => copiedPlaces(state).some(({ name }) => isWithin(path, name));
+  const hostPaths = [...hostPathsOf(project.model, placement).keys()].filter((path) => !isCopied(path));
   const hasNetwork = rehearsal.network === true;
   const common = { state, hasNetwork, changed: shape.changed, runsOneOffs: change.migrations.length > 0, progress };
   const countsData = orders?.countsData === true;

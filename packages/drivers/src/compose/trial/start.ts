@@ -5,6 +5,7 @@ import { backgroundWork, workTimers } from '@idunn/kernel/helper';
 import type { ReleaseProgress } from '@idunn/release';
 import { kernelFile } from '@idunn/system';
 import { LABEL } from '../names.ts';
+import { withCopiedPlaces } from '../outside/on-copy.ts';
 import type { RunnableProject, StartOrders, StartReport } from '../ports.ts';
 import { inspectContainer } from '../run/engine-api.ts';
 import { ensureResources } from '../run/resources.ts';
@@ -66,7 +67,7 @@ export async function isolated(
   { context, placement, standIns: directory, providers = [], sharesOn }: IsolatedCopy,
   { project, leftOut, hasNetwork }: Pick<CopyStart, 'project' | 'leftOut' | 'hasNetwork'>,
 ): Promise<RunnableProject> {
-  const model = withoutServices(project.model, [...leftOut.keys()]);
+  const model = await withCopiedPlaces(withoutServices(project.model, [...leftOut.keys()]), placement);
   const standIns = await makeStandIns(hostPathsOf(model, placement), directory);
   const owner = sharesOn ?? (providers.length > 0 ? placement : undefined);
   return {

@@ -12,6 +12,7 @@ import { largeFoldersOf } from '../data/folders/seen.ts';
 import { readImageList } from '../images/list.ts';
 import { imageStatus } from '../images/status.ts';
 import { livePlacement } from '../names.ts';
+import { unsavedPlaces } from '../outside/record.ts';
 import { readLedger } from '../run/stored.ts';
 import { serviceOf } from './containers.ts';
 import { type ContainerCircumstances, describeContainers, nameAmong } from './describe.ts';
@@ -38,7 +39,7 @@ export async function projectStatus(
   const watcher = watcherOf(context);
   const live = await watcher.containers(target);
   const now = { ...rest, outline: await outlineOf(context, target, plan), nowMs: context.clock.wallMs() };
-  const unprotected = [...(plan?.state?.project?.unprotected ?? [])];
+  const unprotected = unsavedPlaces(plan?.state);
   if (!live.ok) return { containers: describeContainers(null, now), unknownBecause: live.refusal.reason, unprotected };
 
   const noted = live.value.map((container) => {

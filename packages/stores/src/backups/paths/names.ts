@@ -2,6 +2,8 @@
 import { posix } from 'node:path';
 import { PROJECT_STORE, type StateContract, traitsOf } from '@idunn/config';
 import { outermost } from '../../copy/stores.ts';
+import { entryOfPlace } from '../../outside/names.ts';
+import { inPlace, OUTSIDE_AREA } from '../../outside/places.ts';
 import { isInside } from '../manifest.ts';
 import { ancestorsOf, isAt } from './ancestors.ts';
 
@@ -44,13 +46,24 @@ const tidy = (name: string): string => posix.normalize(name).replace(/\/$/, '');
 /** The directories whose entries are a project's volumes and outermost mounted paths, or further such directories. */
 export const PROJECT_AREAS: readonly string[] = AREAS.map(([directory]) => directory);
 
-const isArea = (path: string): boolean => PROJECT_AREAS.includes(path);
+const isArea = (path: string): boolean => PROJECT_AREAS.includes(path) || path === OUTSIDE_AREA;
+
+/** A volume's name is one step, but an outside folder may end at any step of an absolute path. */
+function outsidePathsOf(name: string): readonly string[] {
+  const isAbsolute = name.startsWith('/');
+  if (!isInside(isAbsolute ? name.slice(1) : name)) return [];
+  const steps = name.split('/');
+  const ends = isAbsolute ? steps.slice(1).map((_, above) => steps.length - above) : [1];
+  return ends.map((end) => [OUTSIDE_AREA, entryOfPlace(steps.slice(0, end).join('/')), ...steps.slice(end)].join('/'));
+}
 
 export const PROJECT_NAMES: PathNames = {
   isTop: (path) => isArea(posix.dirname(path)) && !isArea(path),
   isVolume: (path) => posix.dirname(path) === VOLUMES,
   mayBeMounted: (path) => !isAt(VOLUMES, path) || PROJECT_NAMES.isVolume(path),
   nameOf(path) {
+    const outside = inPlace(path);
+    if (outside !== null) return outside.name + outside.rest;
     const [directory, prefix] = AREAS.find(([one]) => isAt(one, path)) ?? [DATA, ''];
     return prefix + path.slice(directory.length + 1);
   },
@@ -60,12 +73,13 @@ export const PROJECT_NAMES: PathNames = {
     const spellings = name.startsWith('./')
       ? [tidied.startsWith('../') ? tidied : `./${tidied}`]
       : [tidied, `./${tidied}`];
-    return spellings.flatMap((spelling) =>
+    const own = spellings.flatMap((spelling) =>
       AREAS.flatMap(([directory, prefix]) => {
         const rest = spelling.slice(prefix.length);
         return spelling.startsWith(prefix) && isInside(rest) ? `${directory}/${rest}` : [];
       }),
     );
+    return name.startsWith('./') ? own : [...own, ...outsidePathsOf(tidied)];
   },
 };
 

@@ -7,6 +7,7 @@ import { messageOf, type Outcome, ok, type Refusal, refusal, refused, restoreSou
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere } from '@idunn/kernel/state-files';
 import { takeBack } from '@idunn/system';
+import type { OutsideRestorer, Unpacked } from '../../outside/restorer.ts';
 import { isRestoredBy, isRestoring } from '../../sqlite-lease/exchange.ts';
 import { readMarker } from '../../sqlite-lease/marker-file.ts';
 import { migrationFacts } from '../manifest.ts';
@@ -15,7 +16,7 @@ import type { Scratch } from '../scratch.ts';
 import { stateOf } from '../stores.ts';
 import { ancestorsOf } from './ancestors.ts';
 import type { BrowsedBackup, BrowseQuery } from './browse.ts';
-import { liveStatus } from './live.ts';
+import { liveStatus, locationOf } from './live.ts';
 import {
   abandonSwap,
   beginSwap,
@@ -24,6 +25,7 @@ import {
   finishSwap,
   keptIn,
   placeBeside,
+  STAGED,
   unfinishedSwap,
 } from './place.ts';
 import type { StagedPath, StageOrders } from './stage.ts';
@@ -60,10 +62,12 @@ type InTurn = <T>(stateRoot: string, work: () => Promise<T>) => Promise<T>;
 export class PathRestorer {
   readonly #scratch: Scratch;
   readonly #inTurn: InTurn;
+  readonly #outside: OutsideRestorer;
   /** The temporary copies that wait for their service to stop, by the id of their restore. */
   readonly #waiting = new Map<string, StagedPath>();
 
-  constructor(scratch: Scratch, inTurn: InTurn) {
+  constructor(scratch: Scratch, inTurn: InTurn, outside: OutsideRestorer) {
+    this.#outside = outside;
     this.#scratch = scratch;
     this.#inTurn = inTurn;
   }
@@ -90,7 +94,7 @@ export class PathRestorer {
             ? refused(busyWithRestore(state))
             : runArchiver({ kind: 'add-missing', state, id }, this.#scratch.contextOf(id, signal)),
         );
-        return added.ok ? ok({ ...copied, location: join(state.root, paths[0] ?? '') }) : added;
+        return added.ok ? ok({ ...copied, location: locationOf(state, paths[0] ?? '') }) : added;
       } catch (error) {
         return refused(notRestored(state, error));
       } finally {
@@ -104,6 +108,8 @@ export class PathRestorer {
     return this.#inTurn(request.id, async () => {
       const staged = await this.#stageForSwap(request, signal);
       if (!staged.ok) return staged;
+      const checked = await this.#outside.check(request, unpackedOf(request, staged.value), signal);
+      if (!checked.ok) return this.discard(request.id).then(() => checked);
       const { manifest, hasDatabase, warnings } = staged.value;
       const { digest, takenAt, stateSchema, epoch, revision, unverified } = manifest;
       const ofDatabase = hasDatabase && { revision, ...migrationFacts(manifest), ...(unverified && { unverified }) };
@@ -124,7 +130,8 @@ export class PathRestorer {
         if (hasOwnUser(plan.launch)) await takeBack(await realpath(state.root));
         await finishBegunSwap(state);
         const swapped = isRestoredBy(state, id) ? ok(null) : await this.#swap(request, signal);
-        return swapped.ok ? ok({ keptIn: [keptIn(state, id)].filter(isThere) }) : swapped;
+        const replaced = swapped.ok ? ok({ keptIn: [keptIn(state, id)].filter(isThere) }) : swapped;
+        return await this.#outside.finish(request, replaced, signal);
       } catch (error) {
         const isIntact = !isRestoredBy(state, id) && (!isRestoring(state) || abandonSwap(state, id));
         if (isIntact) return refused(notRestored(state, error));
@@ -154,6 +161,8 @@ export class PathRestorer {
     // The service ran on after the check. Now that it is stopped, the way to the path cannot change again.
     if (ancestorsOf(paths[0] ?? '').some((path) => liveStatus(state, path)?.isDirectory() === false))
       return refused(refusal('restore-failed', `A folder above ${name} has become a link or a file.`));
+    const prepared = await this.#outside.prepare(request, unpackedOf(request, staged.value), signal);
+    if (!prepared.ok) return prepared;
     beginSwap(state, { id, paths });
     finishSwap(state, { id, paths });
     return ok(null);
@@ -184,6 +193,11 @@ export class PathRestorer {
     return runArchiver({ kind: 'stage-path', ...orders }, this.#scratch.contextOf(id, signal));
   }
 }
+
+const unpackedOf = ({ id, plan }: RestoreRequest, { paths }: StagedPath): Unpacked => ({
+  root: join(draftIn(stateOf(plan), id), STAGED),
+  paths,
+});
 
 const notRestored = ({ root }: StateContract, error: unknown): Refusal =>
   refusal('restore-failed', `The path could not be put into ${root}: ${messageOf(error)}.`);

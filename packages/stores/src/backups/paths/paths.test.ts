@@ -22,6 +22,7 @@ import { removeTree, SQLITE_HEADER } from '@idunn/kernel/ownership';
 import { firstIdOf, RESTING } from '@idunn/system/user/id-range';
 import { packExact } from '../../exact/pack.ts';
 import { describeTree, plantOddTree } from '../../exact/testing/trees.ts';
+import { placesFile } from '../../outside/places.ts';
 import { finishExchange, isRestoredBy, isRestoring } from '../../sqlite-lease/exchange.ts';
 import { FACTS, STATE } from '../testing/state.ts';
 import { writeArchive } from '../write-archive.ts';
@@ -264,4 +265,25 @@ test('a file of a service with a recipe gets its present user or range of ids', 
     const { uid, gid, nlink } = statSync(join(data, 'uploads/a'));
     assert.deepEqual([uid, gid, nlink], [expected, expected, 1]);
   }
+});
+
+test('a folder of the machine is named by its path, and gets its missing files back where it lies', async (t) => {
+  const { home, state, data, browse, stage } = await backedUp(t, {
+    'outside/%2Fsrv%2Fapp/a/gone': 'back',
+    'outside/%2Fsrv%2Fapp/a/changed': 'old',
+    'outside/media/song': 'song',
+  });
+  rmSync(join(data, 'outside'), { recursive: true });
+  const source = join(home, 'app');
+  plant(source, { 'a/changed': 'new' });
+  writeFileSync(placesFile(state), JSON.stringify([{ name: '/srv/app', source }]));
+  const listed = async (path?: string) =>
+    must(await browse(path)).entries.map((one) => `${one.path}${one.isMissing ? '!' : ''}`);
+  assert.deepEqual(await listed(), ['/srv/app', 'media!']);
+  assert.deepEqual(await listed('/srv/app/a/'), ['/srv/app/a/changed', '/srv/app/a/gone!']);
+  assert.match(reasonOf(await stage('media/song', 'replace')), /does not back up now.*--beside/);
+  must(await stage('/srv/app', 'missing'));
+  addMissing(state, 'one');
+  const read = (name: string): string => readFileSync(join(source, 'a', name), 'utf8');
+  assert.deepEqual([read('gone'), read('changed'), readdirSync(data)], ['back', 'new', []]);
 });

@@ -10,12 +10,13 @@ import { z } from 'zod';
 import { syncCopy } from '../../exact/mirror-index.ts';
 import { readable } from '../../exact/names.ts';
 import { nameIn, pinBelow } from '../../exact/walk.ts';
+import { OUTSIDE_AREA } from '../../outside/places.ts';
 import { syncDirectory, writeDraft } from '../../sqlite-lease/claim-file.ts';
 import type { AfterRename } from '../../sqlite-lease/exchange.ts';
 import { readMarker, writeMarker } from '../../sqlite-lease/marker-file.ts';
 import { isInside } from '../manifest.ts';
 import { isAt } from './ancestors.ts';
-import { pinOwn, rawPathIn } from './live.ts';
+import { outsideOf, pinOwn, rawPathIn } from './live.ts';
 
 /*
  * How a path is replaced, while the service is stopped.
@@ -76,7 +77,7 @@ function moveIfFree(source: Buffer, destination: Buffer, isDirectory: boolean): 
   return true;
 }
 
-function moveIntoRoot({ root }: StateContract, tree: string, after?: AfterRename): void {
+function moveIntoRoot({ root }: Pick<StateContract, 'root'>, tree: string, after?: AfterRename): void {
   using from = pinOwn(tree);
   using to = pinBelow(root, '.');
   if (to === null) throw new Error(`${root} has gone`);
@@ -87,7 +88,18 @@ function moveIntoRoot({ root }: StateContract, tree: string, after?: AfterRename
 /** Adds what a temporary copy has to the live data. */
 export function addMissing(state: StateContract, id: string): void {
   using draft = pinOwn(draftIn(state, id));
-  moveIntoRoot(state, `${draft.path}/${STAGED}`);
+  const staged = `${draft.path}/${STAGED}`;
+  const [entry] = isThere(`${staged}/${OUTSIDE_AREA}`) ? readdirSync(`${staged}/${OUTSIDE_AREA}`) : [];
+  const source = entry === undefined ? null : outsideOf(state, `${OUTSIDE_AREA}/${entry}`)?.source;
+  if (!source) {
+    moveIntoRoot(state, staged);
+    return;
+  }
+  // The entry gets the place's own name, so that it is merged with the place.
+  const parent = `${draft.path}/${PLACING}`;
+  mkdirSync(parent, { mode: 0o700 });
+  renameSync(`${staged}/${OUTSIDE_AREA}/${entry}`, `${parent}/${basename(source)}`);
+  moveIntoRoot({ root: dirname(source) }, parent);
 }
 
 /** Moves those of the paths that exist below `from` into one directory. */

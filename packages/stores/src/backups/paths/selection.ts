@@ -7,7 +7,7 @@ import { schemaIn } from '../schema-in.ts';
 import { ancestorsOf, isAt } from './ancestors.ts';
 import type { ArchiveContents, ContentsEntry } from './contents.ts';
 import { databasesIn, isDatabaseDirectory, isPartOfServer, sideFilesOf } from './databases.ts';
-import { liveStatus } from './live.ts';
+import { liveStatus, outsideOf } from './live.ts';
 import { fromTop, pathNamesOf } from './names.ts';
 import { whyOtherServer } from './servers.ts';
 
@@ -78,6 +78,10 @@ export function whyNotInPlace(state: StateContract, { name, entry, databases }: 
   const above = fromTop(names, entry.path).slice(0, -1);
   const instead = (path: string): string => `Restore all of ${names.nameOf(path)} instead. ${BESIDE}`;
 
+  const outside = outsideOf(state, entry.path);
+  if (outside?.source === null)
+    return notInPlace(`${name} lies in storage that Idunn does not back up now.`, 'Add --beside for a copy of it.');
+
   const isLive = (path: string): boolean => liveStatus(state, path) !== null;
   const database =
     above.find((one) => databases.has(one) || isDatabaseDirectory(one, isLive)) ?? databases.get(entry.path);
@@ -90,10 +94,15 @@ export function whyNotInPlace(state: StateContract, { name, entry, databases }: 
   if (blocked !== undefined)
     return notInPlace(`${names.nameOf(blocked)} is now a link or a file, and no longer a folder.`, instead(blocked));
 
+  return outside === null ? whyNotRenamed(state, entry.path, 'Add --beside, and copy the files from there.') : null;
+}
+
+/** Why a temporary copy in the state root cannot be renamed to this path. */
+export function whyNotRenamed(state: StateContract, path: string, remedy: string): Refusal | null {
+  const names = pathNamesOf(state);
   const device = statSync(state.root, { throwIfNoEntry: false })?.dev;
-  const mounted = [...above, entry.path].find((path) => (liveStatus(state, path)?.dev ?? device) !== device);
+  const mounted = fromTop(names, path).find((one) => (liveStatus(state, one)?.dev ?? device) !== device);
   if (mounted === undefined) return null;
-  const remedy = 'Add --beside, and copy the files from there.';
   return refusal('store-immovable', `${names.nameOf(mounted)} is on another disk than ${state.root}.`, { remedy });
 }
 
@@ -137,4 +146,7 @@ export function goneMountOf(state: StateContract, { entry }: PathSelection): str
  * program may still write to a database that was deleted.
  */
 export const needsNoStop = (state: StateContract, selection: PathSelection): boolean =>
-  !selection.hasDatabase && liveStatus(state, selection.entry.path) === null && !goneMountOf(state, selection);
+  !selection.hasDatabase &&
+  liveStatus(state, selection.entry.path) === null &&
+  !goneMountOf(state, selection) &&
+  whyNotRenamed(state, selection.entry.path, '') === null;

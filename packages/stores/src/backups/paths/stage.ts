@@ -16,7 +16,15 @@ import { type Extraction, extract } from './extract.ts';
 import { liveStatus, pinOwn } from './live.ts';
 import { pathNamesOf } from './names.ts';
 import { STAGED } from './place.ts';
-import { goneMountOf, isOfDatabase, type PathSelection, select, whyNotInPlace, whyNotReplaced } from './selection.ts';
+import {
+  goneMountOf,
+  isOfDatabase,
+  type PathSelection,
+  select,
+  whyNotInPlace,
+  whyNotRenamed,
+  whyNotReplaced,
+} from './selection.ts';
 import { serverWarnings } from './servers.ts';
 
 const BLOCK_BYTES = 4_096;
@@ -116,9 +124,9 @@ function choose(contents: ArchiveContents, selection: PathSelection, { state, mo
 /** A database deletes files of its own, and one that came back could ruin it. So databases are left out. */
 function chooseMissing(state: StateContract, selection: PathSelection): Outcome<Chosen> {
   const { name, entry, hasDatabase } = selection;
-  const why = whyNotInPlace(state, selection);
-  if (why !== null) return refused(why);
   const remedy = 'Leave out --missing. Idunn then stops the service for the restore.';
+  const why = whyNotInPlace(state, selection) ?? whyNotRenamed(state, entry.path, remedy);
+  if (why !== null) return refused(why);
   if (isOfDatabase(selection, entry.path))
     return refused(refusal('backup-not-accepted', `${name} is a database.`, { remedy }));
   const gone = goneMountOf(state, selection);

@@ -1,5 +1,6 @@
 // Reads the entries and blocks of a still tree.
 import { lstatSync, readdirSync, readlinkSync, readSync, type Stats } from 'node:fs';
+import { OUTSIDE } from '../../outside/names.ts';
 import { metadataOf } from '../metadata.ts';
 import { bytesOf, type RawPath } from '../names.ts';
 import { BLOCK_BYTES, type ListedTreeEntry } from './format.ts';
@@ -39,6 +40,8 @@ export class TreeReader {
   /** Yields a directory's entries one by one. Holding all of a large directory would take 2 KB for each. */
   *inside(directory: RawPath): Generator<SeenEntry> {
     for (const name of readdirSync(bytesOf(this.#top + directory), 'latin1').toSorted()) {
+      // Storage that Idunn does not own stays on its machine. Another one may have other files at that path.
+      if (directory === '' && name === OUTSIDE) continue;
       const seen = this.look(`${directory}/${name}`);
       if (seen !== null) yield seen;
     }

@@ -1,5 +1,6 @@
 // The types and rule builders with which each part of a compose file is checked for the grants that it needs.
 import { resolve } from 'node:path';
+import { holdsNoData } from '@idunn/kernel';
 import { unescaped } from '../../model.ts';
 import { placeOfPath } from '../../names.ts';
 import type { Tracked } from '../tree.ts';
@@ -15,7 +16,7 @@ export interface GrantNeed {
   readonly isOptional?: true;
   /** Set if the grant lets clients reach a container without passing the route (P6). */
   readonly bypassesRoute?: true;
-  /** A path where the grant lets containers keep data that is in no backup. */
+  /** Where the grant lets containers keep data outside the state root. */
   readonly unprotected?: string;
 }
 
@@ -80,9 +81,10 @@ export const labels: GrantRule = (value, who) =>
     .filter((label) => /^(?:idunn|com\.docker\.compose)\./.test(label))
     .map((label) => ({ fault: `The label ${label} of ${who} belongs to Idunn or Compose.` }));
 
+/** How a plan's `unprotected` names the storage of `volumes_from: [container:NAME]`. */
+export const lentBy = (container: string): string => `the volumes of the container ${container}`;
+
 const ENGINE_SOCKET = /\/(?:docker|containerd|podman)\.sock$/;
-/** The machine's system paths and sockets. They hold no data that anybody expects in a backup. */
-const NO_DATA = /^\/(?:dev|proc|sys|run|var\/run|lib\/modules|etc\/localtime|etc\/timezone)(?:\/|$)|\.sock$/;
 
 /** Judges a path that a container or a build gets to see. */
 export function pathFindings(value: unknown, who: string, isWritable: boolean, trackedAt: TrackedAt): GrantFinding[] {
@@ -104,9 +106,5 @@ export function pathFindings(value: unknown, who: string, isWritable: boolean, t
   if (!isWritable)
     return [{ grant: `${grant}:ro`, alternatives: [grant], because: `${who} reads the machine’s ${path}` }];
   const because = `${who} reads and writes the machine’s ${path}`;
-  return [
-    NO_DATA.test(path)
-      ? { grant, because }
-      : { grant, because: `${because}, which no backup holds`, unprotected: path },
-  ];
+  return [holdsNoData(path) ? { grant, because } : { grant, because, unprotected: path }];
 }

@@ -38,7 +38,7 @@ const volumes = entries('volume', (value, who, trackedAt, name) => {
   const { external, driver = 'local', driver_opts: options } = tableOf(value);
   const { type, device, o: flags } = tableOf(options);
   const apart = (grant: string, is: string): GrantFinding[] => [
-    { grant, because: `${who} is ${is}, which no backup holds`, unprotected: who },
+    { grant, because: `${who} is ${is}`, unprotected: who },
   ];
   const reach = (): readonly GrantFinding[] => {
     if (external) return apart(`external-volume:${name}`, `the engine’s volume ${name}`);

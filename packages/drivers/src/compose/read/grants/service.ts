@@ -1,6 +1,17 @@
 // The keys that a service may have, and the grants that they need.
 import { build } from './build.ts';
-import { byRules, each, type GrantRule, harmless, labels, named, pathFindings, tableOf, textOf } from './findings.ts';
+import {
+  byRules,
+  each,
+  type GrantRule,
+  harmless,
+  labels,
+  lentBy,
+  named,
+  pathFindings,
+  tableOf,
+  textOf,
+} from './findings.ts';
 
 /** The capabilities that Docker gives every container. Compose files add them back after `cap_drop: [ALL]`. */
 const USUAL_CAPABILITIES = new RegExp(
@@ -122,8 +133,7 @@ export const service: GrantRule = byRules({
   external_links: each((value, who) => [otherContainer(textOf(value).split(':')[0] ?? '', who)]),
   volumes_from: each((value, who) => {
     const [kind, name = ''] = textOf(value).split(':');
-    const unprotected = `the volumes of the container ${name}`;
-    return kind === 'container' ? [{ ...otherContainer(name, who), unprotected }] : [];
+    return kind === 'container' ? [{ ...otherContainer(name, who), unprotected: lentBy(name) }] : [];
   }),
   use_api_socket: (_, who) => [
     { grant: 'engine-socket', because: `${who} gets the engine’s socket and logins, and so controls the machine` },
