@@ -119,7 +119,8 @@ async function moveToRaven(fleet: Fleet, raven: string): Promise<void> {
   await fleet.bind((text) =>
     text
       .replace(/^target = .*$/m, '$&\nnode = "raven"')
-      .replace(/^root = .*$/m, `root = "${root}"`)
+      // This agent has no power to take backups.
+      .replace(/^root = .*$/m, `root = "${root}"\nbackup_schedule = false`)
       .replace(/\[route\]\n.*\n/, ''),
   );
 }

@@ -50,11 +50,13 @@ function* ofBinding(file: TomlTable): Defaults {
   for (const [name, table] of Object.entries(tableOf(secret))) {
     if (tableOf(table)['generate'] === true) yield [['secret', name, 'stored'], true];
   }
+  const isSite = tableOf(workload)['driver'] === 'static-release';
+  if (route !== undefined && !isSite && compose === undefined) yield [['endpoint'], {}];
   // An added server is backed up and watched with its app.
   if (tableOf(source)['server'] !== undefined) return;
   const isHttp = route !== undefined && tableOf(route)['protocol'] !== 'tcp';
   if (isHttp && !mayBeBehindLocalProxy(file)) yield [['route', 'trusted_proxies'], []];
-  if (tableOf(workload)['driver'] === 'static-release') return;
+  if (isSite) return;
   // The data of a preview or a staging is a copy.
   if (state !== undefined && (file['preview_of'] ?? file['staging_of']) === undefined) yield* ofBackups(tableOf(state));
   if (isHttp) yield [['rehearsal', 'replay'], 'stop'];
@@ -64,7 +66,6 @@ function* ofBinding(file: TomlTable): Defaults {
   yield [['continuity', 'failed_after_ms'], 60_000];
   if (tableOf(state)['backup_on_deploy'] === true) yield [['state', 'backup_in_parts'], true];
   if (tableOf(state)['transition'] === 'migrate') yield [['state', 'require_undo'], true];
-  if (route !== undefined) yield [['endpoint'], {}];
   if (!isHttp || tableOf(source)['image'] === undefined) return;
   yield [['deadlines', 'relinquish_ms'], 10_000];
   yield [['deadlines', 'handover_ms'], 20_000];

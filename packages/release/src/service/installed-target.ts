@@ -52,6 +52,8 @@ export function installedBinding(installed: InstalledTarget, machine: string): O
     environment: { ...environment },
     // Without control groups, nothing else could prove the exit of a launch whose process was never recorded.
     workload: { single_process: true },
+    // The observer reports to the daemon itself, so a stalled daemon would take it for hung.
+    continuity: { failed_after_ms: false },
   });
   return parseBinding(text, `${target} (installed with Idunn)`);
 }
