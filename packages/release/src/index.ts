@@ -105,6 +105,7 @@ export {
 export type { ReleaseServicePorts } from './service/ports.ts';
 export { removeBuilds } from './service/remove-target.ts';
 export { createReleaseService, onlyService } from './service/service.ts';
+export { whyStagingAsks } from './service/staging-network.ts';
 export { createLanes, orDiskRefusal } from './service/work.ts';
 export { accessTo, type OriginAccess, TOKEN_USER } from './source/access.ts';
 export { staysInside } from './source/links.ts';

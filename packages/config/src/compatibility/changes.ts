@@ -8,6 +8,7 @@ import { isWasmtime } from '../plan/component.ts';
 import { explicitWaits } from '../plan/waits.ts';
 import { restrictsBothDays } from '../schedule/schedule.ts';
 import { gainedDefaults, lostDefaults } from './new-defaults.ts';
+import { projectProtections } from './new-protections.ts';
 import { schedulesOf } from './warnings.ts';
 
 /** The releases of Idunn, oldest first. Three call themselves 0.1.0 and two 0.2.0, so each is named by its commit. */
@@ -97,8 +98,13 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
     isReplayed(bound.binding, live) &&
       bound.binding.rehearsal.logged_in === undefined &&
       'The router keeps a few logged-in requests in memory for the replay, unless rehearsal.logged_in = false.',
-    runtimeHas(bound.binding.workload, 'keeps-images') &&
-      'If a new version cannot run on a copy, its deployment asks once for --accept unrehearsed.',
+    bound.binding.state !== undefined &&
+      bound.binding.source.server === undefined &&
+      bound.binding.rehearsal.compare === 'stop' &&
+      'A version that empties a table or a folder on the copy waits for --accept loss:NAME.',
+    bound.binding.workload.mount.some(({ writable }) => writable) &&
+      'No backup holds its writable mounts, so its next new version asks about data there (--accept no-backup:PATH).',
+    ...projectProtections(bound.binding, live),
   ],
 };
 

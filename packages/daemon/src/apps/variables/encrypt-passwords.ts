@@ -11,7 +11,7 @@ import { sshAddressOf } from '../../hosts/machines/ssh-address.ts';
 import { freeSecretName, isPublic } from './settings.ts';
 
 /** Takes only the form that Idunn writes. A bare string is the operator's own, and may come from their repository. */
-const passwordsIn = ({ environment }: Binding): (readonly [name: string, value: string])[] =>
+export const passwordsIn = ({ environment }: Binding): (readonly [name: string, value: string])[] =>
   Object.entries(environment).flatMap(([name, bound]) => {
     const text = typeof bound === 'object' && 'text' in bound && isAlwaysGiven(bound) ? bound.text : '';
     return text !== '' && !isPublic(bound) && looksSecret(name, text) ? [[name, text] as const] : [];

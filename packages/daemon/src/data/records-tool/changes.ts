@@ -16,8 +16,9 @@ import {
   sandboxQuestions,
 } from '@idunn/config';
 import { cachedSource, draftFacts, linuxSystem } from '@idunn/host';
-import { acceptFlags, digestBytes, type Outcome, ok } from '@idunn/kernel';
-import { type HostPort, heldPackage, whyNotReplanned } from '@idunn/release';
+import { acceptFlags, digestBytes, type Outcome, ok, questionsOf } from '@idunn/kernel';
+import { type HostPort, heldPackage, whyNotReplanned, whyStagingAsks } from '@idunn/release';
+import { passwordsIn } from '../../apps/variables/encrypt-passwords.ts';
 import { RECORDS } from '../../core/context.ts';
 import { openFleet } from '../../core/fleet/fleet-source.ts';
 import { MACHINE } from '../../hosts/machine.ts';
@@ -47,11 +48,17 @@ export async function serviceChanges(
     const plan = (Array.isArray(plans.value) && plans.value.find(({ target }) => target === service)) || null;
     add('behaviour', back ? changesOnReturn(since, bound) : behaviourChanges(since, bound, plan));
     add('warning', inputWarnings(bound.binding, plan));
-    if (plan === null || back) continue;
+    if (back) continue;
+    const passwords = passwordsIn(bound.binding).map(([name]) => name);
+    if (passwords.length > 0) add('behaviour', [`Idunn stores these variables as secrets: ${passwords.join(', ')}.`]);
+    if (plan === null) continue;
     const isHere = plan.machine === MACHINE && bound.binding.node === MACHINE;
     const inputs = { fleet, binding: bound, hostFacts: isHere ? await sandboxFacts(host, fleet, bound) : {} };
     add('behaviour', sandboxChanges(plan, inputs));
-    const questions = isHere ? sandboxQuestions(plan, inputs) : [];
+    const questions = [
+      ...(isHere ? sandboxQuestions(plan, inputs) : []),
+      ...questionsOf(whyStagingAsks(bound.binding, plan)),
+    ];
     add(
       'question',
       questions.map(({ consent, danger }) => `${danger} To consent: ${acceptFlags([consent])}`),
