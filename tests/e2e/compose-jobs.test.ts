@@ -38,7 +38,7 @@ const STUBBORN = `trap '' TERM; [ ! -e "/proc/$(cat /tmp/pid || echo none)/exe" 
 echo $$ > /tmp/pid; echo began >> /entries/runs; setsid sleep 4242 &
 until [ -e /entries/go ]; do sleep 0.2; done; echo ended; exit 7`;
 
-test('a project’s jobs run in its containers, and none outlives a fence or overlaps', { skip }, async (t) => {
+test('a project’s jobs run in its containers, and none outlives its container or overlaps', { skip }, async (t) => {
   const project = await liveGuestbook(t, { 'compose.yaml': WITH_TOOLS, 'bare/Dockerfile': BARE });
   const { fleet } = project;
   const [must, idunn] = [project.must.bind(project), project.idunn.bind(project)];
@@ -119,16 +119,25 @@ test('a project’s jobs run in its containers, and none outlives a fence or ove
     await must('job', 'remove', 'guestbook', 'slow');
   });
 
-  await t.test('a deployment ends a job that ignores SIGTERM in a container that stays, and repeats it', async () => {
+  await t.test('a job in a container that stays runs on through a deployment', async () => {
     await add('stubborn', ...NEVER, '--in', 'sidecar', STUBBORN);
     await must('job', 'run', 'guestbook', 'stubborn', '--detach');
     await whenBegun(1);
     await project.commit(guestbookPage('two'));
-    await must('up', 'guestbook');
+    assert.doesNotMatch(await must('up', 'guestbook'), /stubborn/);
+    await project.drained();
+    const { recent, current } = (await statusOf('stubborn')) ?? assert.fail();
+    assert.deepEqual([recent, current?.attempt, await runs()], [[], 1, 'began\n']);
+    assert.equal((await project.containers())['sidecar']?.id, before['sidecar']?.id);
+    assert.equal((await processesIn('sidecar')).match(/ sleep 4242$/gm)?.length, 1);
+  });
+
+  await t.test('a restart ends a job that ignores SIGTERM, says so, and repeats it', async () => {
+    await inSidecar('rm', '/tmp/pid');
+    assert.match(await must('restart', 'guestbook'), /The job stubborn was still running/);
     await whenBegun(2);
     const { recent, current } = (await statusOf('stubborn')) ?? assert.fail();
     assert.deepEqual([recent.map(({ outcome }) => outcome), current?.attempt], [['cut-off'], 2]);
-    assert.equal((await project.containers())['sidecar']?.id, before['sidecar']?.id);
     assert.equal((await processesIn('sidecar')).match(/ sleep 4242$/gm)?.length, 1);
   });
 
@@ -169,7 +178,7 @@ test('a project’s jobs run in its containers, and none outlives a fence or ove
     assert.doesNotMatch(await must('status', 'guestbook'), /tools/);
     await must('backup', 'guestbook');
     await killAndRestart();
-    await must('restore', 'guestbook', '--latest');
+    assert.match(await must('restore', 'guestbook', '--latest'), /The job report was still running/);
     // The restored file has three lines, and the second attempt adds one.
     await whenBegun(4);
     await must('down', 'guestbook');

@@ -104,6 +104,7 @@ export type * from './ports/trust-port.ts';
 export type * from './ports/watch-port.ts';
 export type * from './ports/workload-port.ts';
 export type { BatchEntry, BatchRecord } from './records/batch.ts';
+export { operationOf } from './records/batch.ts';
 export { digestSchema, incarnationSchema, refusalSchema } from './records/fields.ts';
 export { type JobProgress, jobProgressSchema } from './records/jobs.ts';
 export { type KindName, keyOf, RECORD_KINDS, type RecordOf } from './records/kinds.ts';

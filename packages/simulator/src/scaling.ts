@@ -13,7 +13,7 @@ const COMMAND_LIMIT_MS = 400_000;
 const SETTLE_MS = 30_000;
 
 export type ScalingCommand<C = Command> = C extends Command
-  ? Omit<C, 'operationId' | 'target' | 'actor' | 'tenant'>
+  ? Omit<C, 'operationId' | 'target' | 'actor' | 'tenant'> & { readonly actor?: string }
   : never;
 
 /** One target with replicas, and an operator who gives one command at a time. */
@@ -31,7 +31,7 @@ export class Scaling {
   /** Submits a command, again if the engine dies meanwhile, and returns its transaction. */
   async give(request: ScalingCommand): Promise<string> {
     const operationId = `op-${String((this.#commands += 1)).padStart(4, '0')}`;
-    const command = { ...request, operationId, target: TARGET, actor: 'ada', tenant: 'local' };
+    const command = { actor: 'ada', ...request, operationId, target: TARGET, tenant: 'local' };
     return this.until(async () => {
       const reply = await this.simulation.engine?.submit(command);
       return reply?.ok === true ? reply.value.transaction : null;

@@ -54,6 +54,7 @@ export interface EngineCore {
   /** The target's actor has had a turn. */
   turned?(target: string): void;
   jobsChanged?(target: string): void;
+  runningJobs?(target: string): NonNullable<DeployEvidence['runningJobs']>;
   /** Called before the target's files are deleted at the request of `actor`. */
   removing?(target: string, actor: string): void;
 }

@@ -146,6 +146,7 @@ export function createEngine(
       ejection.look(targetOf(target));
     },
     jobsChanged: (target) => moves.changed(target),
+    runningJobs: (target) => jobs.running(actors.get(target)),
     concluded: (target) => {
       if (!isRecorded(target)) core.incidents.forget(target);
       if (isFurther(target)) actors.get(targetOf(target))?.wake();

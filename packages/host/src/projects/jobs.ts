@@ -10,8 +10,8 @@ interface JobPorts {
 }
 
 /**
- * Adds the jobs of projects to those of programs. The lease then moves only while neither kind runs (I1). `opened`
- * gives nothing on a machine without a project.
+ * Adds the jobs of projects to those of programs. The lease then moves only while no job of a program runs (I1), and
+ * none in a container of its own (C1). `opened` gives nothing on a machine without a project.
  */
 export function withProjectJobs(programs: JobPorts, opened: () => ProjectDriver | undefined): JobPorts {
   if (programs.jobs === undefined) return programs;
@@ -30,8 +30,9 @@ export function withProjectJobs(programs: JobPorts, opened: () => ProjectDriver 
     workload: {
       ...workload,
       async stopCompanions(activation, names, graceMs) {
-        const stopped = await opened()?.jobs.cutOff(activation, graceMs);
-        if (stopped?.ok === false) return stopped;
+        const projects = opened();
+        const target = projects?.notes.of(activation)?.target;
+        if (projects && target !== undefined) return projects.jobs.cutOff({ target, activation }, names, graceMs);
         return workload.stopCompanions?.(activation, names, graceMs) ?? ok('stopped');
       },
     },

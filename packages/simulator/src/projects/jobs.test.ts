@@ -10,7 +10,13 @@ import { type ProjectRun, projectRun } from './testing/project-run.ts';
 
 type ScriptAction = ScalingCommand | ((at: ProjectRun) => void);
 
-const JOB = { schedule: { cron: '0 0 29 2 *', timeZone: 'UTC' }, timeoutMs: 8_000 };
+const JOB = { schedule: { cron: '0 0 29 2 *', timeZone: 'UTC' }, timeoutMs: 70_000 };
+/** Longer than a command waits for a job. */
+const LONG_MS = 65_000;
+const KEEPS = { listsDatabase: true } as const;
+const OVERLAPS = { ...KEEPS, isShareable: true } as const;
+const MIGRATES = { ...KEEPS, trial: 'breaks-old' } as const;
+const RESTORE = { kind: 'restore', file: BACKUPS.good } as const;
 const EACH_SECOND = { ...JOB, schedule: { cron: '* * * * * *', timeZone: 'UTC' } };
 const up = (ref: string): ScalingCommand => ({ kind: 'up', ref });
 
@@ -25,20 +31,23 @@ interface Script {
 
 const SCRIPTS: Readonly<Record<string, Script>> = {
   'nothing happens': { action: () => {}, ends: 'itself' },
-  'a deployment keeps its container': { action: up('good/2'), ends: 'stop-companions itself' },
-  'a deployment has no pause': { project: { isShareable: true }, action: up('good/2'), ends: 'stop-companions itself' },
-  'an overlap fails': { project: { isShareable: true }, action: up('says-failed/2'), ends: 'stop-companions itself' },
-  'a failed deployment restores its snapshot': {
-    project: { trial: 'breaks-old' },
+  'a deployment keeps its container': { project: KEEPS, takesMs: LONG_MS, action: up('good/2'), ends: 'itself' },
+  'a deployment has no pause': { project: OVERLAPS, takesMs: LONG_MS, action: up('good/2'), ends: 'itself' },
+  'an overlap fails': { project: OVERLAPS, takesMs: LONG_MS, action: up('says-failed/2'), ends: 'itself' },
+  'a migration waits for it': { project: MIGRATES, action: up('good/2'), ends: 'itself' },
+  'a failed migration restores its snapshot': {
+    project: MIGRATES,
+    takesMs: LONG_MS,
     action: up('exits-after-grant/2'),
     ends: 'stop-companions itself',
   },
   'the project restarts': { action: { kind: 'restart' }, ends: 'stop-companions itself' },
-  'the website dies': { action: ({ sim }) => sim.kill('app'), ends: 'stop itself' },
+  'the website dies': { action: ({ sim }) => sim.kill('app'), ends: 'itself' },
   'the machine reboots': { action: ({ sim }) => sim.reboot(), ends: 'lost itself' },
-  'the project goes down': { action: { kind: 'down' }, ends: 'stop' },
-  'a backup is restored': { action: { kind: 'restore', file: BACKUPS.good }, ends: 'stop itself' },
-  'it passes its time limit': { takesMs: 60_000, action: () => {}, ends: 'stop-job' },
+  'the project goes down': { action: { kind: 'down' }, ends: 'container' },
+  'a restore waits for it': { action: RESTORE, ends: 'itself' },
+  'a restore has waited long enough': { takesMs: LONG_MS, action: RESTORE, ends: 'container itself' },
+  'it passes its time limit': { takesMs: 2 * JOB.timeoutMs, action: () => {}, ends: 'stop-job' },
   'it is removed': { action: ({ containers }) => containers.jobs.bind('none'), ends: 'stop-job' },
 };
 
@@ -61,7 +70,7 @@ async function play({ project, takesMs = 5_000, action }: Script, faults: Partia
     await sim.pass(100);
   }
   await (typeof action === 'function' ? action(at) : at.run(action));
-  await sim.pass(30_000);
+  await sim.pass(Math.min(takesMs, JOB.timeoutMs) + 20_000);
   const ends = containers.jobs.runs.map(({ end }) => end?.by ?? 'lost').join(' ');
   return { ...at, from, to: sim.points, ends };
 }
@@ -75,7 +84,7 @@ async function falseSuccesses({ sim, containers }: ProjectRun): Promise<readonly
 }
 
 for (const [name, script] of Object.entries(SCRIPTS)) {
-  test(`no run of a project’s job outlives a fence or overlaps if ${name}, wherever the engine dies`, async () => {
+  test(`no run of a project’s job outlives its container or overlaps if ${name}, wherever the engine dies`, async () => {
     const faultless = await play(script);
     assert.deepEqual([faultless.violations(), await falseSuccesses(faultless), faultless.ends], [[], [], script.ends]);
     const stride = EVERY_POINT || faultless.to - faultless.from < 20 ? 1 : 11;
@@ -87,7 +96,7 @@ for (const [name, script] of Object.entries(SCRIPTS)) {
   });
 }
 
-test('a job that is due at any moment of a deployment never runs across its fence', async () => {
+test('a job that is due at any moment of a deployment never runs beside another run or a restore', async () => {
   for (const project of [{}, { trial: 'breaks-old' }, { isShareable: true }] as const) {
     for (const afterMs of pointsTried(0, 1_000, EVERY_POINT ? 7 : 97)) {
       const at = await deployed(project);
@@ -116,8 +125,8 @@ test('a new job makes up for no time before it was added, and a binding with a f
   assert.equal(await recent(), 1);
 });
 
-test('the checker catches a job that a deployment leaves running, and a run beside it', async () => {
-  const at = await deployed();
+test('the checker catches a job that a migration leaves running, and a run beside it', async () => {
+  const at = await deployed(MIGRATES);
   at.containers.jobs.takesMs = 60_000;
   at.containers.jobs.bind(EACH_SECOND);
   await at.sim.pass(1_500);

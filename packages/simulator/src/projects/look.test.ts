@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { POLL_ACTOR, type ReplayPort } from '@idunn/authority';
+import { asking, ok, questionsOf, refused, unanswered } from '@idunn/kernel';
 import type { ScalingCommand } from '../scaling.ts';
 import type { Scenario } from '../scenario.ts';
 import { pointsTried } from '../sweep.ts';
@@ -81,4 +83,30 @@ test('a look with nothing new is about the version that waits', async () => {
   const { at, result } = await withWaiting();
   const again = await at.run({ kind: 'up', ref: 'good/1', look: true });
   assert.deepEqual([again.outcome, again.revision], ['done', result.revision]);
+});
+
+test('a push that meets a question waits for its consent, wherever the daemon dies', async () => {
+  const questions = [{ consent: 'loss:orders', danger: 'The table orders is emptied.' }];
+  const replay: ReplayPort = async ({ deployment }) =>
+    unanswered(questions, deployment?.request.accept).length === 0
+      ? ok({ note: '', warnings: [] })
+      : refused(asking('rehearsal-failed', questions));
+  async function play(faults: Partial<Scenario> = {}) {
+    const at = projectRun({}, faults, { ports: () => ({ replay }) });
+    await at.run({ kind: 'up', ref: 'good/1' });
+    await at.sim.pass(500);
+    const from = at.sim.points;
+    const { outcome } = await at.run({ kind: 'up', ref: 'good/2', actor: POLL_ACTOR });
+    const to = at.sim.points;
+    return { at, from, to, found: [outcome, (await waitingOf(at))?.needs, at.running(), at.violations()] };
+  }
+  const { at, from, to } = await play();
+  for (const crashAt of pointsTried(from + 1, to, EVERY_POINT ? 1 : 3))
+    assert.deepEqual([...(await play({ crashAt })).found, crashAt], ['done', ['loss:orders'], OLD, [], crashAt]);
+
+  const { release, replaces } = (await waitingOf(at)) ?? assert.fail('no version waits');
+  const goLive = (accept: string[]) =>
+    at.run({ kind: 'up', ref: 'good/2', goLive: { release, replaces }, accept } as ScalingCommand);
+  assert.deepEqual(questionsOf((await goLive(['loss:other'])).refusal), questions);
+  assert.deepEqual([(await goLive(['loss:orders'])).outcome, at.running()], ['admitted', NEW]);
 });

@@ -1,4 +1,4 @@
-import { type Plan, snapshotStep } from '@idunn/config';
+import { type Plan, type ProjectContract, snapshotStep } from '@idunn/config';
 
 /** A Compose project. The target's process stands for the website's container. */
 export interface SimulatedProject {
@@ -11,9 +11,17 @@ export interface SimulatedProject {
   readonly takeOver?: 'works' | 'copy-fails';
   /** The website has no volume, so two of its containers may run at once. */
   readonly isShareable?: true;
+  /** The plan lists the database's container, so the engine knows that a job runs in one that stays. */
+  readonly listsDatabase?: true;
   /** The number of the website's replicas, by ref. */
   readonly replicas?: Readonly<Record<string, number>>;
 }
+
+const DATABASE_ONLY = {
+  driver: 'compose',
+  services: [{ name: 'database', image: null, isOneOff: false }],
+  ports: [],
+} as unknown as ProjectContract;
 
 export function withProject(plan: Plan, project: SimulatedProject | undefined, ref: string): Plan {
   const { state } = plan;
@@ -23,6 +31,7 @@ export function withProject(plan: Plan, project: SimulatedProject | undefined, r
   return {
     ...plan,
     ...(replicas !== undefined && { replicas }),
+    ...(project.listsDatabase && { launch: { ...plan.launch, manager: DATABASE_ONLY } }),
     state: { ...state, project: { volumes: [], unprotected: [], ...bypasses } },
     transition: { kind: 'none', ...snapshotStep(state.schema, 500), permitsIrreversible: false },
   };

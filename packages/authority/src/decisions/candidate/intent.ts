@@ -12,6 +12,7 @@ import { awaitDisclosure } from '../checks/disclosure.ts';
 import { type Blocker, checkLease, incumbentsOf, type LeaseCheck } from '../checks/lease-check.ts';
 import { observerAway } from '../checks/receipt.ts';
 import { endsFirst, isAdmittedServing } from '../checks/strategy.ts';
+import { interruptionWarnings } from '../jobs/interrupted.ts';
 import { isRestart, passFreeze } from '../operator/freeze.ts';
 import { deadlineMs, nextLookMs } from '../steps/deadline.ts';
 import { enter, type Persist, persist, type Wait, wait } from '../steps/decision.ts';
@@ -141,10 +142,12 @@ export function recordIntent(at: CandidateContext, lease: FreeLease | null, echo
     ...(tx.stopsFirst && { stopsFirst: true }),
     ...(overlapsAfterGrant(tx) && isAdmittedServing(e) && { overlaps: true }),
   };
+  const warnings = tx.request.kind === 'continuity' ? [] : interruptionWarnings(tx, e);
   return enter(
     { phase: 'incumbent-fenced', passage: handover, stuck: null },
     {
       note: lease === null ? MARKS.notApplicable : undefined,
+      ...(warnings.length > 0 && { warnings }),
       target: { takenBy: tx.id, highestEpoch: lease?.epoch ?? e.target.highestEpoch },
       ...(lease?.takenOver === true ? { extra: [{ kind: 'takeover', id: tx.target, value: null }] } : {}),
     },

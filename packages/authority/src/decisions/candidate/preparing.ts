@@ -28,6 +28,7 @@ import { checkFiles, checkServingFiles, isSharedByReplicas, recordWarning } from
 import { withCandidate } from '../checks/retention.ts';
 import { isGated } from '../checks/strategy.ts';
 import { currentVersion, needsDeployment } from '../data-version/version.ts';
+import { awaitJobs } from '../jobs/interrupted.ts';
 import { moved, whyNotMoved, whyNotThere } from '../machine/moving.ts';
 import { foreignRow } from '../migration/cut.ts';
 import { forecast, planMigration, rehearseMigration } from '../migration/preparing.ts';
@@ -273,6 +274,7 @@ export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'
   const measuredMs = migration?.expectedGapMs ?? (plan.rehearsal === null || !isMeasured ? null : foreignMs);
   const pause = pauseOf(tx, e, plan, measuredMs);
   const drainedMs = yield* drainAhead(e, plan, pause);
+  if (tx.request.kind === 'up') yield* awaitJobs(tx, e);
 
   const fenced = fencedMigration(tx);
   const migrationNote = migration?.commandSkipped ? MARKS.commandSkipped : isMeasured && fenced && forecast(fenced);

@@ -2,11 +2,12 @@ import { type Companion, joinedNames } from '@idunn/config';
 import { refusal } from '@idunn/kernel';
 import type { CompanionRun } from '../../ports/companion-port.ts';
 import { handoverEndsFirst } from '../checks/strategy.ts';
+import { interruptedJobs } from '../jobs/interrupted.ts';
 import { wait } from '../steps/decision.ts';
 import { companionKey } from '../steps/effect-keys.ts';
 import { isGone, planOf } from '../steps/evidence.ts';
 import { ask, attempt, bestEffort, type FallibleSteps, fail, repeat, retryAfter, together } from '../steps/steps.ts';
-import { mayHaveJoined } from './kept.ts';
+import { keepsUnchanged, mayHaveJoined } from './kept.ts';
 import { currentLaunch, type HandoverContext } from './progress.ts';
 
 /** Polling interval for a companion while it settles. */
@@ -25,7 +26,9 @@ export function* stopCompanions(h: HandoverContext): FallibleSteps {
   for (const { document, plan: digest } of handover.predecessors) {
     const { activation } = document;
     const old = planOf(e, digest);
-    const names = joinedNames(old.launch);
+    // After a crash or a failed start, a job ends only with its container.
+    const jobs = h.kind === 'deployment' ? interruptedJobs(h.tx, e) : [];
+    const names = keepsUnchanged(old) ? jobs : joinedNames(old.launch);
     if (!mayHaveJoined(old) || isGone(e, activation) || activation === handover.successor.launch.id) continue;
     const effect = { kind: 'stop-companions', activation, names, graceMs } as const;
     yield* bestEffort(e, effect, `the further processes of ${activation} to end`);

@@ -23,6 +23,8 @@ export type ScheduledJob = PlannedJob & { readonly processType?: string };
 export interface JobHost {
   readonly activation: string;
   readonly admittedAtMs: number;
+  /** A run may have begun under an earlier activation, in a container that has stayed. */
+  readonly keepsRuns?: true;
   /** Set if the service arrived from another machine. Its data is complete up to this time. */
   readonly dataUntilMs?: number | undefined;
   readonly jobsElsewhere?: JobProgress | undefined;
@@ -101,7 +103,7 @@ function decideRunningJob(
 
 /** Whether the job was removed from the binding during this run. A plan's job goes only with its activation. */
 const isRemoved = ({ activation }: RunningRun, planned: PlannedJob | undefined, { host }: JobsEvidence): boolean =>
-  planned === undefined && host?.activation === activation;
+  planned === undefined && (host?.activation === activation || host?.keepsRuns === true);
 
 /** From when a new or changed job counts: from its plan's admission, or from now if the binding defines it. */
 const definedAtMs = ({ admittedAtMs }: JobHost, { processType }: ScheduledJob, now: Moment): number =>

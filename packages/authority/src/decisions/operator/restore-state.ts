@@ -10,6 +10,7 @@ import { isOwnClaim, judgeClaim } from '../checks/claim.ts';
 import { incumbentsOf, unprovableEnd } from '../checks/lease-check.ts';
 import { checkServingFiles } from '../checks/release-files.ts';
 import { backupVersionOf } from '../data-version/version.ts';
+import { awaitJobs, interruptionWarnings } from '../jobs/interrupted.ts';
 import { mayMove, moved } from '../machine/moving.ts';
 import { shellWord } from '../migration/cut.ts';
 import { unpublish } from '../recovery/clearing.ts';
@@ -84,6 +85,7 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
   const backup = verified.value;
 
   const deployment = yield* checkCode(tx, e, backup);
+  if (!isWaitingForGroup(e)) yield* awaitJobs(tx, e);
   // Do not stop the service if its release could not start again.
   const checksFiles = deployment === null && !isWaitingForGroup(e);
   if (checksFiles && current?.plan === digest && !isGone(e, current.document.activation)) {
@@ -95,7 +97,11 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
   const taking = yield* takeToStop(tx, e);
   const restore = restoreIntent(e, plan, backup, claimedEpoch);
   const doubt = backup.unverified === true ? ', in which a running server’s files may not be consistent' : '';
-  const warnings = [...(backup.warnings ?? []), ...(backup.afterFailure ? [AFTER_FAILURE] : [])];
+  const warnings = [
+    ...(backup.warnings ?? []),
+    ...(backup.afterFailure ? [AFTER_FAILURE] : []),
+    ...interruptionWarnings(tx, e),
+  ];
   return {
     ...taking,
     state: { phase: 'stopping', plan: digest, gone: false, restore },

@@ -5,8 +5,9 @@ import { incumbentsOf } from '../checks/lease-check.ts';
 import { agreedPosition } from '../checks/rows.ts';
 import { checksLeaseRow } from '../checks/strategy.ts';
 import { swapOf } from '../handover/fence.ts';
-import { mayHaveJoined } from '../handover/kept.ts';
+import { keepsUnchanged, mayHaveJoined } from '../handover/kept.ts';
 import { FINISH_MS } from '../handover/route-hold.ts';
+import { interruptedJobs } from '../jobs/interrupted.ts';
 import { stopEverything } from '../operator/stop-everything.ts';
 import { awaitRequests } from '../recovery/clearing.ts';
 import { act, persist } from '../steps/decision.ts';
@@ -36,7 +37,7 @@ export function* stopToLeave(tx: TransactionRecord, e: DeployEvidence, state: St
 function* stopJoined(e: DeployEvidence, { plan, document: { activation } }: Replica): Steps<boolean> {
   if (!mayHaveJoined(planOf(e, plan))) return true;
   const { launch, deadlines } = planOf(e, plan);
-  const names = joinedNames(launch);
+  const names = keepsUnchanged(planOf(e, plan)) ? interruptedJobs({}, e) : joinedNames(launch);
   const effect = { kind: 'stop-companions', activation, names, graceMs: deadlines.stopMs } as const;
   return (yield* bestEffort(e, effect, `the further processes of ${activation} to end`, 1)) !== null;
 }

@@ -140,6 +140,8 @@ export interface DeployEvidence extends CommonEvidence {
   readonly isResuming?: true;
   /** Set if an app is restored with its parts. */
   readonly restoreGroup?: RestoreGroupEvidence;
+  /** `processType` is set for a job of the binding. Absent while no job runs. */
+  readonly runningJobs?: readonly { readonly job: string; readonly processType?: string | undefined }[];
   readonly site?: SiteEvidence;
   /** Absent if the transaction cannot be in rollout stages now. */
   readonly rollout?: RolloutEvidence;

@@ -76,6 +76,7 @@ export async function gather(
   const otherRestart = target.restart === null || target.restart === run.tx.id ? undefined : runs.get(target.restart);
   const isPlanning = phase === 'planned' && followsBinding(run.tx);
   const boundTo = isPlanning ? core.machines?.boundTo(target, plan?.machine) : undefined;
+  const runningJobs = core.runningJobs?.(target.target) ?? [];
 
   return {
     ...readings,
@@ -92,6 +93,7 @@ export async function gather(
     ...(trust === null ? null : { trust }),
     ...(otherRestart !== undefined && isForcedStop(otherRestart.tx) ? { isTakingOff: true } : null),
     ...(overdueStop ? { overdueStop } : null),
+    ...(runningJobs.length > 0 ? { runningJobs } : null),
     ...(machine === undefined ? null : { machine }),
     ...(isPlanning ? { boundTo } : null),
     ...(run.tx.request.kind === 'up' && core.ports.isResuming?.(target.target) ? { isResuming: true } : null),

@@ -93,6 +93,11 @@ export class JobProcesses {
     return ends;
   }
 
+  /** The jobs whose end has not been seen. */
+  get running(): readonly string[] {
+    return [...this.#attempts].flatMap(([job, { end }]) => (end === null ? job : []));
+  }
+
   stop(): void {
     for (const cancel of this.#pauses) cancel();
   }

@@ -1,4 +1,4 @@
-import type { BoundJob, Plan } from '@idunn/config';
+import { type BoundJob, type Plan, traitsOf } from '@idunn/config';
 import { type HistoryDraft, moment, type Outcome, ok, type RequiredRecord, StoreFault } from '@idunn/kernel';
 import { type AskedRun, askRun } from '../../decisions/jobs/ask-run.ts';
 import { decideJobs, type JobHost, newJobState } from '../../decisions/jobs/jobs.ts';
@@ -50,6 +50,10 @@ export class JobRunner {
     });
   }
 
+  get running(): readonly string[] {
+    return this.#processes.running;
+  }
+
   ask(request: AskedRun): Promise<Outcome<string>> {
     return this.#inTurn(async () => {
       await this.#turn();
@@ -94,7 +98,7 @@ export class JobRunner {
       const admitted = this.#actor.standing;
       const plan = admitted === null ? null : await library.plan(admitted.plan);
       const jobs = plan && jobsOf(plan, ports.boundJobs?.of(target));
-      const host = admitted && jobs && hostOf(admitted, jobs, this.#actor.record?.value.arrival);
+      const host = admitted && plan && jobs && hostOf(admitted, plan, jobs, this.#actor.record?.value.arrival);
       const now = moment(ports.clock);
       const decision = decideJobs({ target, now, freshRun: ports.ids.fresh('run'), states, host, ends });
       if (decision.kind === 'rest') {
@@ -156,11 +160,13 @@ export function jobsOf({ launch }: Plan, bound: readonly BoundJob[] | null | und
 
 const hostOf = (
   { document, admittedAt, transaction }: Admitted,
+  { state }: Plan,
   jobs: JobHost['jobs'],
   arrival: TargetRecord['arrival'],
 ): JobHost => ({
   activation: document.activation,
   admittedAtMs: admittedAt.wallMs,
+  ...(traitsOf(state).keepsUnchanged && { keepsRuns: true }),
   ...(arrival?.transaction === transaction && { dataUntilMs: arrival.dataUntilMs, jobsElsewhere: arrival.jobs }),
   jobs,
 });

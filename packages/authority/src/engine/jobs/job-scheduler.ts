@@ -3,6 +3,7 @@ import { moment, type Outcome } from '@idunn/kernel';
 import { askRun } from '../../decisions/jobs/ask-run.ts';
 import { newJobState } from '../../decisions/jobs/jobs.ts';
 import { jobsWhileAsleep } from '../../decisions/region/asleep.ts';
+import { type DeployEvidence } from '../../decisions/steps/evidence.ts';
 import { isFurther } from '../../model/replica-name.ts';
 import type { JobState } from '../../records/jobs.ts';
 import { requesterIn } from '../../records/requester.ts';
@@ -45,6 +46,13 @@ export class JobScheduler {
     const seen = JSON.stringify([launched, sinceMs, bound]);
     if (seen !== entry.seen) entry.runner.wake(admitted === null);
     entry.seen = seen;
+  }
+
+  running(actor: TargetActor | undefined): NonNullable<DeployEvidence['runningJobs']> {
+    const running = actor && this.#runners.get(actor)?.runner.running;
+    if (!running) return [];
+    const bound = this.#core.ports.boundJobs?.of(actor.target);
+    return running.map((job) => ({ job, processType: bound?.find(({ id }) => id === job)?.processType }));
   }
 
   /** Returns the id of the run. */

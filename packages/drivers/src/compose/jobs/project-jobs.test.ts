@@ -67,7 +67,9 @@ for (const [name, line] of Object.entries(CHILDREN)) {
     t.after(() => jobs.close());
     await jobs.load();
 
-    assert.deepEqual(await jobs.cutOff(NAMES.activation, 500), ok('stopped'));
+    assert.deepEqual(await jobs.cutOff(NAMES, ['another'], 500), ok('stopped'));
+    assert.equal(isAlive(child), true);
+    assert.deepEqual(await jobs.cutOff(NAMES, [NAMES.job], 500), ok('stopped'));
     assert.equal(isAlive(child), false);
     assert.equal((await jobs.ended(NAMES)).isCutOff, true);
   });

@@ -19,7 +19,16 @@ const GRACE_MS = 10_000;
 const PREPARE_MS = 600_000;
 const FENCE = { isFence: true } as const;
 
-/** Runs the jobs of this machine's projects, and ends them at each fence (I1). */
+const opened = new WeakMap<ComposeContext, ProjectJobs>();
+
+/** Gives the jobs in a container their SIGTERM and their grace, which Docker's stop would not. */
+export const endJobsIn = async (context: ComposeContext, container: string, graceMs: number): Promise<unknown> =>
+  opened.get(context)?.end(({ exec }) => exec?.container === container, graceMs);
+
+/**
+ * Runs the jobs of this machine's projects. A job in a service's container lasts as long as that container may. One in
+ * a container of its own ends at each fence (C1).
+ */
 export class ProjectJobs implements Omit<JobPort, 'start'> {
   readonly #context: ComposeContext;
   readonly #notes: ActivationNotes;
@@ -32,6 +41,7 @@ export class ProjectJobs implements Omit<JobPort, 'start'> {
   constructor(context: ComposeContext, notes: ActivationNotes) {
     this.#context = context;
     this.#notes = notes;
+    opened.set(context, this);
   }
 
   /** Adopts the runs of the last daemon. Call it before anything else. */
@@ -84,28 +94,41 @@ export class ProjectJobs implements Omit<JobPort, 'start'> {
     await (await this.#find(process))?.stop(graceMs, { isFence: false });
   }
 
-  /** Ends an activation's jobs, and then runs `act` while none can start. `act` runs only if all are proven gone. */
+  /** Ends the chosen runs. Returns why one may be left, or `null`. */
+  async end(isChosen: (ticket: JobTicket) => boolean, graceMs: number): Promise<string | null> {
+    const runs = this.#all().filter(({ ticket }) => isChosen(ticket));
+    const stops = await Promise.allSettled(runs.map((run) => run.stop(Math.min(graceMs, GRACE_MS), FENCE)));
+    const failed = stops.find((stop) => stop.status === 'rejected');
+    return failed === undefined ? null : messageOf(failed.reason);
+  }
+
+  /** Ends an activation's jobs that have their own containers, and then runs `act` while no job can start. */
   withoutJoined<T>(activation: string, graceMs: number, act: () => Promise<T>): Promise<Evidence<T>> {
     return this.#turns.take(activation, async () => {
-      const runs = this.#all().filter(({ ticket }) => ticket.activation === activation);
-      const stops = await Promise.allSettled(runs.map((run) => run.stop(Math.min(graceMs, GRACE_MS), FENCE)));
-      const failed = stops.find((stop) => stop.status === 'rejected');
-      return failed === undefined ? seen(await act()) : unknown(messageOf(failed.reason));
+      const why = await this.end((ticket) => ticket.activation === activation && ticket.exec === undefined, graceMs);
+      return why === null ? seen(await act()) : unknown(why);
     });
   }
 
-  async cutOff(activation: string, graceMs: number): Promise<Outcome<'stopped'>> {
-    const ended = await this.withoutJoined(activation, graceMs, async () => {});
-    return ended.kind === 'unknown' ? refused(refusal('fence-not-proven', `${ended.because}.`)) : ok('stopped');
+  /** Ends these jobs before a handover holds requests, so that a slow exit delays none. */
+  async cutOff(
+    { target, activation }: Pick<JobTicket, 'target' | 'activation'>,
+    jobs: readonly string[],
+    graceMs: number,
+  ): Promise<Outcome<'stopped'>> {
+    const isChosen = (ticket: JobTicket): boolean =>
+      ticket.target === target && (ticket.exec === undefined || jobs.includes(ticket.job));
+    const why = await this.#turns.take(activation, () => this.end(isChosen, graceMs));
+    return why === null ? ok('stopped') : refused(refusal('fence-not-proven', `${why}.`));
   }
 
-  /** Runs the stop of an activation once its jobs have ended. */
+  /** Runs the stop of an activation once its jobs' own containers are gone. */
   async stopping(activation: string, graceMs: number, stop: () => Promise<StopAnswer>): Promise<StopAnswer> {
     const answer = await this.withoutJoined(activation, graceMs, stop);
     return answer.kind === 'seen' ? answer.value : notGone(answer);
   }
 
-  /** Ends the jobs that belong to no running activation of a target. Returns `null` once they are gone. */
+  /** Ends the jobs' containers that belong to no running activation of a target. Returns `null` once they are gone. */
   async endOrphans(target: string, graceMs: number): Promise<StopAnswer | null> {
     const known = [...this.#notes.all(), ...this.#all().map(({ ticket }) => ticket)];
     const activations = new Set(known.flatMap((one) => (one.target === target ? one.activation : [])));

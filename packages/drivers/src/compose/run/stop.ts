@@ -4,6 +4,7 @@ import { type Outcome, ok, within } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { send } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
+import { endJobsIn } from '../jobs/project-jobs.ts';
 import { disconnectProject } from '../links/connect.ts';
 import { isOfJob, LABEL, type ProjectPlacement, privateDirectory, serviceIn } from '../names.ts';
 import type { StopProject } from '../ports.ts';
@@ -124,6 +125,7 @@ export async function stopContainer(
   const path = `/containers/${id}`;
   if (isPaused) await send(context.engine, { method: 'POST', path: `${path}/unpause` });
   const graceMs = container.graceMs ?? Math.min(longestMs, DEFAULT_GRACE_MS);
+  await endJobsIn(context, id, longestMs);
   await runPreStopHooks(context, container, graceMs);
 
   const kill = () => send(context.engine, { method: 'POST', path: `${path}/kill` });

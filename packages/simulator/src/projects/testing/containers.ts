@@ -89,7 +89,6 @@ export class SimulatedContainers {
   #startMissing({ id }: Process): void {
     const launch = this.launches.get(id);
     if (launch === undefined) return;
-    this.jobs.expectNone('another launch started its containers');
     for (const service of SERVICES) {
       const configuration = configurationOf(service, launch.release);
       const others = this.#living().filter((one) => one.service === service);
@@ -107,6 +106,7 @@ export class SimulatedContainers {
     this.#containers = this.#living().filter(
       ({ service, configuration }) => next !== undefined && configurationOf(service, next) === configuration,
     );
+    if (!this.running.includes('database')) this.jobs.containerStopped();
   }
 
   /** The engine restarts, which ends every container. */
@@ -117,7 +117,7 @@ export class SimulatedContainers {
   }
 
   backUp(file: string, overlaps: boolean): void {
-    if (!overlaps) this.jobs.expectNone('the snapshot was taken');
+    if (!this.running.includes('database')) this.jobs.expectNone('the snapshot was taken');
     if (!overlaps && this.running.includes('worker'))
       this.violations.push('C1: a changed container ran on after the snapshot');
     if (!this.#ranAfter.has(file)) this.#ranAfter.set(file, this.running);

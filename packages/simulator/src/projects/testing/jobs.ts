@@ -19,7 +19,7 @@ const UNSEEN: JobEnd = { exit: null, isCutOff: false };
 const CUT_OFF: JobEnd = { exit: { code: 0, signal: null }, isCutOff: true };
 
 /**
- * The job of a project's binding. It runs in the database's container, so it outlives the website and every deployment
+ * The job of a project's binding. It runs in the database's container, so it lasts as long as that container
  * unless a call ends it. Unlike the real driver, this one does not end an earlier run before it starts the next.
  */
 export class SimulatedJobs {
@@ -46,14 +46,16 @@ export class SimulatedJobs {
     if (this.#living().length > 0) this.#violations.push(`I1: a job still ran when ${when}`);
   }
 
+  containerStopped(): void {
+    for (const run of this.#living()) run.finish('container', CUT_OFF);
+  }
+
   /** Adds the job's ports, and the fences of the real driver, to those of a project. */
   around(instance: EngineInstance, given: EnginePorts): EnginePorts {
     const { workload, lease } = given;
     /** The activations that are being fenced. No job starts in them meanwhile. */
     const fenced: (string | null)[] = [];
-    const fencing = <T>(by: string, activation: string | null, act: () => Promise<T>): Promise<T> => {
-      for (const run of instance.alive ? this.#living() : [])
-        if (run.activation === activation) run.finish(by, CUT_OFF);
+    const fencing = <T>(activation: string | null, act: () => Promise<T>): Promise<T> => {
       fenced.push(activation);
       return act().finally(() => fenced.splice(fenced.indexOf(activation), 1));
     };
@@ -74,22 +76,16 @@ export class SimulatedJobs {
       },
       lease: {
         ...lease,
-        swap: (state, request) => fencing('swap', request.from.activation, () => lease.swap(state, request)),
+        swap: (state, request) => fencing(request.from.activation, () => lease.swap(state, request)),
       },
       workload: {
         ...workload,
-        stopCompanions: (activation) =>
+        stopCompanions: (_activation, names) =>
           instance.effect('stop-companions', () => {
-            for (const run of this.#living()) if (run.activation === activation) run.finish('stop-companions', CUT_OFF);
+            for (const run of names.includes('sweep') ? this.#living() : []) run.finish('stop-companions', CUT_OFF);
             return ok('stopped');
           }),
-        stop: (handle, ...rest) => fencing('stop', handle.activation, () => workload.stop(handle, ...rest)),
-        stopKept: (...request) => {
-          const orphan = this.#living().find(({ activation }) => !this.#world.processes.get(activation)?.alive);
-          const stop =
-            workload.stopKept?.bind(workload) ?? (() => Promise.reject(new TypeError('a project keeps containers')));
-          return fencing('stop-kept', orphan?.activation ?? null, () => stop(...request));
-        },
+        stop: (handle, ...rest) => fencing(handle.activation, () => workload.stop(handle, ...rest)),
       },
     };
   }
