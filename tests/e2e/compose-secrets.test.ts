@@ -40,12 +40,13 @@ test('a project keeps the secret that opens its data', { skip }, async (t) => {
     const before = await website();
     const { code, out, err } = await project.idunn('env', 'set', 'safe', 'KEY=a-wrong-key');
     assert.notEqual(code, 0);
-    assert.match(out + err, /what to do: Check the new value of KEY first[^]*idunn env set safe KEY --previous\n/);
+    assert.match(out + err, /what to do: Check the new value of KEY first[^]*The settings stay as they were/);
     assert.doesNotMatch(out + err, /opens-the-data|a-wrong-key/);
     assert.deepEqual([await website(), await page()], [before, 'opens-the-data']);
   });
 
   await t.test('an automatic restart uses the previous value', async () => {
+    await project.must('env', 'set', 'safe', 'KEY=a-wrong-key', '--no-restart');
     const before = (await website()) ?? assert.fail();
     await docker('rm', '--force', before);
     await until(website, (id) => id !== undefined && id !== before);
@@ -64,7 +65,7 @@ test('a project keeps the secret that opens its data', { skip }, async (t) => {
   await t.test('after a failed start, the old version returns with its value', async () => {
     const { code, out, err } = await project.idunn('env', 'set', 'safe', 'KEY=late-failure');
     assert.deepEqual([code, await page()], [6, 'opens-the-data'], out + err);
-    assert.match(await project.must('env', 'list', 'safe'), /not deployed yet/);
+    assert.doesNotMatch(await project.must('env', 'list', 'safe'), /not deployed yet/);
     assert.match(await project.must('env', 'set', 'safe', 'KEY', '--previous'), /already/);
   });
 
@@ -125,8 +126,9 @@ test('a wrong secret that breaks only one page is stopped, or else the advice un
   const binding = join(fleet.directory, 'bindings/lazy.toml');
   await writeFile(binding, `# edited\n${await readFile(binding, 'utf8')}`);
   const stopped = await project.idunn('env', 'set', 'lazy', 'KEY=a-wrong-key');
-  assert.match(stopped.out + stopped.err, /users answered 500[^]*idunn env set lazy KEY --previous/);
+  assert.match(stopped.out + stopped.err, /users answered 500[^]*The settings stay as they were/);
   assert.equal(await users(), 200);
+  await project.must('env', 'set', 'lazy', 'KEY=a-wrong-key', '--no-restart');
 
   await writeFile(binding, (await readFile(binding, 'utf8')).replace('replay = "stop"', 'replay = "off"'));
   const { out: watched } = await project.idunn('up', 'lazy');

@@ -136,13 +136,30 @@ test('env changes a variable of the commit that serves, without a commit or a bu
     assert.doesNotMatch(await readFile(binding, 'utf8'), /sloe/);
   });
 
-  await t.test('a change that does not start leaves the old process, and says what is saved', async () => {
-    const said = await idunn(5, 'env', 'set', 'shop', 'BREAK=yes');
-    assert.match(said, /saved, but not deployed.*\n {2}BREAK {2}yes\nTo undo it:\n {2}idunn env unset shop BREAK\n/);
+  await t.test('a change that does not start leaves the old process, the binding and the secrets', async () => {
+    const before = [await readFile(binding, 'utf8'), await states()];
+    const said = await idunn(5, 'env', 'set', 'shop', 'BREAK=yes', '_KEY=other', 'NEW_TOKEN=abcdefgh');
+    assert.match(said, /The settings stay as they were/);
     assert.equal((await served())['BREAK'], undefined);
-    assert.equal((await states())['BREAK'], 'pending');
-    await idunn(0, 'env', 'unset', 'shop', 'BREAK');
+    assert.deepEqual([await readFile(binding, 'utf8'), await states()], before);
+    assert.doesNotMatch(await idunn(0, 'secret', 'list', 'shop'), /NEW_TOKEN/);
+    await idunn(0, 'env', 'set', 'shop', '_KEY', '--previous');
+    assert.equal((await served())['_KEY'], 'quince-jam-3');
   });
+
+  await t.test(
+    'the daemon undoes the change of a command that has left, but no change that was only saved',
+    async () => {
+      await idunn(0, 'env', 'set', 'shop', 'LATER=1', '--no-restart');
+      const before = await readFile(binding, 'utf8');
+      await idunn(4, 'env', 'set', 'shop', 'BREAK=yes', '--detach');
+      await until(
+        () => readFile(binding, 'utf8'),
+        (text) => text === before,
+      );
+      await idunn(0, 'env', 'unset', 'shop', 'LATER', '--no-restart');
+    },
+  );
 
   await t.test('a rollback brings back the old value, and leaves the binding', async () => {
     await idunn(0, 'env', 'set', 'shop', 'EMPTY=full');

@@ -88,7 +88,8 @@ test('a wrong secret never keeps a service down', async (t) => {
   }
 
   await t.test('the old version returns and restarts with its value, also under the next daemon', async () => {
-    assert.match(await set(6, 'wrong'), /saved, but not deployed[^]*keeps the previous value/);
+    await idunn(0, 'env', 'set', 'shop', 'PASSWORD=wrong', '--no-restart');
+    assert.match(await idunn(6, 'up', 'shop'), /idunn env set shop PASSWORD --previous/);
     assert.deepEqual([(await served()).password, await state()], ['right', 'pending']);
     process.kill(daemon, 'SIGKILL');
     await until(
@@ -151,7 +152,7 @@ test('a wrong secret never keeps a service down', async (t) => {
   });
 
   await t.test('a previous value outlasts down, and the next up names it', async () => {
-    await set(6, 'wrong');
+    await idunn(0, 'env', 'set', 'shop', 'PASSWORD=wrong', '--no-restart');
     await idunn(0, 'down', 'shop');
     assert.match(await idunn(5, 'up', 'shop'), /possible cause: .* idunn env set shop PASSWORD --previous/);
     await idunn(0, 'secret', 'set', 'shop', 'PASSWORD', '--previous');

@@ -215,6 +215,8 @@ function methodsOver(socket: DaemonAddress, clientOptions: ClientOptions) {
       upload(socket, pathOf('takeCopy', target), backup, clientOptions),
     variables: call('listVariables'),
     allowRoot: call('allowRoot'),
+    openCheckpoint: call('openCheckpoint'),
+    closeCheckpoint: call('closeCheckpoint'),
     draftProject: call('draftProject'),
     surveyProject: call('surveyProject'),
     observePorts: call('observePorts'),

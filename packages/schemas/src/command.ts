@@ -57,6 +57,9 @@ const allowance = { allowBreaking: z.exactOptional(sha256) };
 /** Consents, as the `questions` of a refusal name them. The daemon stores a lasting one in the binding. */
 export const acceptShape = { accept: z.exactOptional(z.array(z.string().min(1).max(4_200)).max(256)) };
 
+/** Names a service's settings as they were before a change. They return if the deployment of the change fails. */
+export const checkpointShape = { checkpoint: z.exactOptional(z.string().max(128)) };
+
 const choices = {
   artifacts,
   /** Runs every build step again, even if its result is cached. */
@@ -81,6 +84,7 @@ const choices = {
   triedCommit: z.exactOptional(z.string().max(64)),
   ...allowance,
   ...acceptShape,
+  ...checkpointShape,
 };
 
 export const commandRequest = z.discriminatedUnion('kind', [
@@ -135,6 +139,8 @@ export const batchRequest = z
     title: z.string().regex(/^\P{Cc}{1,200}$/u, 'a title is one line of up to 200 characters'),
     targets: batchTargets,
     noCache: choices.noCache,
+    /** Of the first target. */
+    ...checkpointShape,
     parallel: z.exactOptional(z.int().min(1).max(64)),
     at: z.exactOptional(z.strictObject({ time: z.string().max(64), timeZone: z.string().max(64) })),
   })

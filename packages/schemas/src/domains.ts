@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { certificateAnswer } from './certificates.ts';
-import { reasonShape } from './command.ts';
+import { checkpointShape, reasonShape } from './command.ts';
 
 const typedNames = z.array(z.string().max(2_048)).max(16).optional();
 /** With `deploys: false`, the change is only saved. */
@@ -191,6 +191,8 @@ export const routeChange = z.object({
   /** The result of the DNS lookup for each added name. */
   dns: z.array(dns),
   /** The deployment of the live commit that applies the change. `null` if the change is only saved. */
-  deployment: z.object({ transaction: z.string(), operationId: z.string(), ref: z.string() }).nullable(),
+  deployment: z
+    .object({ transaction: z.string(), operationId: z.string(), ref: z.string(), ...checkpointShape })
+    .nullable(),
 });
 export type RouteChange = z.infer<typeof routeChange>;

@@ -151,3 +151,16 @@ export const replaceBindingRequest = z.strictObject({ ...edit, text: z.string(),
 export type ReplaceBindingRequest = z.infer<typeof replaceBindingRequest>;
 
 export const deleteAppRequest = z.strictObject({ ...reasonShape, deleteState: z.boolean() });
+
+export const openCheckpointRequest = z.strictObject(reasonShape);
+
+/** `checkpoint` is `null` for a service that is not live. Its settings stay saved if a deployment fails. */
+export const openedCheckpoint = z.object({
+  schema: z.literal('idunn.checkpoint/v1'),
+  checkpoint: z.string().nullable(),
+});
+
+/** Without `hasFailed`, the caller only stops following the deployment. */
+export const closeCheckpointRequest = z.strictObject({ checkpoint: z.string().max(128), hasFailed: z.boolean() });
+
+export const closedCheckpoint = z.object({ schema: z.literal('idunn.checkpoint-closed/v1'), isUndone: z.boolean() });

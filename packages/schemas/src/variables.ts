@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { expectShape, reasonShape } from './command.ts';
+import { checkpointShape, expectShape, reasonShape } from './command.ts';
 
 const name = z
   .string()
@@ -127,6 +127,7 @@ export const variableChanges = z.object({
   ref: z.string().nullable(),
   /** With `deploys`: the preconditions of that `up`, which hold while no other command has been accepted. */
   ...expectShape,
+  ...checkpointShape,
 });
 export type VariableChanges = z.infer<typeof variableChanges>;
 

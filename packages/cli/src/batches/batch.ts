@@ -30,6 +30,8 @@ import { PARALLEL_LIMIT } from './program.ts';
 import { renderBatch, renderBatchPlan, renderScheduled } from './render.ts';
 
 export interface BatchOptions extends CommonOptions, FollowOptions {
+  /** The first target's settings from before this command. */
+  readonly checkpoint?: string;
   readonly operationId?: string;
   readonly yes?: true;
   readonly parallel?: number;
@@ -170,6 +172,7 @@ export async function runBatch(
     ...(reason !== undefined && { reason }),
     ...(parallel !== undefined && { parallel }),
     ...(options.cache === false && { noCache: true }),
+    ...(options.checkpoint && { checkpoint: options.checkpoint }),
     ...(time !== undefined && { at: { time, timeZone: options.timeZone ?? ownTimeZone(environment) } }),
   };
 

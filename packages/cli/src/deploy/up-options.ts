@@ -7,6 +7,8 @@ import type { ArtifactWord } from './artifact-option.ts';
 
 export interface UpOptions extends CommonOptions, FollowOptions, UpLinkOptions, ProjectOptions {
   readonly operationId?: string;
+  /** The settings from before this command. No option sets it. */
+  readonly checkpoint?: string;
   readonly app?: string;
   /** `false` with `--no-cache`. */
   readonly cache?: boolean;

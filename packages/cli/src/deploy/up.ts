@@ -13,6 +13,7 @@ import { type Context, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { offerDaemon } from '../fleet/offer-daemon.ts';
+import { closeCheckpoint, openCheckpoint } from '../follow/checkpoint.ts';
 import type { FollowOptions } from '../follow/follow.ts';
 import { reject, rejectTried, run } from '../follow/submit.ts';
 import { grantForDeployment } from '../machines/grant.ts';
@@ -71,6 +72,8 @@ export async function up(environment: Environment, target: string, options: UpOp
   if (options.goLive ?? options.discard)
     return (await import('../look/waiting.ts')).decideWaiting(environment, target, options);
   const image = hasImage(options) ? { options, ...(await import('./image.ts')) } : null;
+  const beforeImage = image && (await openContext(environment, options));
+  const ofImage = beforeImage?.ok ? await openCheckpoint(beforeImage.value, target) : undefined;
   const bindingExit = (await image?.writeBinding(environment, target, image.options)) ?? EXIT.done;
   if (bindingExit !== EXIT.done) return bindingExit;
 
@@ -80,6 +83,22 @@ export async function up(environment: Environment, target: string, options: UpOp
 
   const noDaemon = await offerDaemon(context, options);
   if (noDaemon !== null) return reject(context, target, noDaemon);
+  const checkpoint = ofImage ?? (await openCheckpoint(context, target));
+  const exit = await changeAndDeploy(context, target, { ...options, ...(checkpoint && { checkpoint }) }, image);
+  await closeCheckpoint(context, target, checkpoint, exit);
+  return exit;
+}
+
+type Image = typeof import('./image.ts') & { readonly options: UpOptions & { readonly image: string } };
+
+/** Saves what the options and the folder change, and deploys. */
+async function changeAndDeploy(
+  context: Context,
+  target: string,
+  options: UpOptions,
+  image: Image | null,
+): Promise<number> {
+  const { environment } = context;
   const stopped = await offerToKeepBack(context, target, options);
   if (stopped !== null) return reject(context, target, stopped);
   const given = await image?.giveValues(context, target, image.options);
@@ -182,6 +201,7 @@ export async function deploy(
     ...(options.deployAnyway && { deployAnyway: true }),
     ...(options.look && { look: true }),
     ...(options.split && { split: options.split }),
+    ...(options.checkpoint && { checkpoint: options.checkpoint }),
     ...(options.allowBreaking && { allowBreaking: options.allowBreaking }),
   };
 

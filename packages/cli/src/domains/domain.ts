@@ -1,10 +1,12 @@
 import type { Answer, ChangeDomainsRequest, RouteChange } from '@idunn/client';
+import { acceptFlags, questionsOf } from '@idunn/kernel';
 import { awaitCertificates } from '../certificates/certificate.ts';
 import { withConsent } from '../certificates/terms.ts';
 import { type CommonOptions, type Context, refuse, show } from '../context.ts';
 import { printUrls } from '../deploy/urls.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT, exitOfOutcome } from '../exit.ts';
+import { closeCheckpoint } from '../follow/checkpoint.ts';
 import { type FollowOptions, followTransaction } from '../follow/follow.ts';
 import { plain } from '../keys/authorize.ts';
 import { printLines } from '../render/print.ts';
@@ -104,19 +106,23 @@ export const changeLogin = (
 export async function followSaved(
   context: Context,
   target: string,
-  { transaction, ...up }: NonNullable<RouteChange['deployment']>,
+  { transaction, checkpoint, ...up }: NonNullable<RouteChange['deployment']>,
   options: FollowOptions,
-  isUndone = async (): Promise<boolean> => false,
 ): Promise<number> {
   const taken = { request: { kind: 'up', target, ...up }, target, transaction } as const;
-  const exit = exitOfOutcome(await followTransaction(context, taken, options));
-  if (exit !== EXIT.done && exit !== EXIT.going) {
-    printLines(context.environment.err, [
-      (await isUndone())
-        ? 'The settings stay as they were.'
-        : `The change is saved, but not live. The next up of ${target} tries it again.`,
-    ]);
-  }
+  let consents: readonly string[] = [];
+  const onOutcome: FollowOptions['onOutcome'] = (event) => {
+    consents = questionsOf(event.refusal).map(({ consent }) => consent);
+    options.onOutcome?.(event);
+  };
+  const exit = exitOfOutcome(await followTransaction(context, taken, { ...options, onOutcome }));
+  if (exit === EXIT.done || exit === EXIT.going) return exit;
+  const isUndone = await closeCheckpoint(context, target, checkpoint, exit);
+  const consent = `idunn up ${target} --ref ${up.ref} ${acceptFlags(consents)}`;
+  printLines(context.environment.err, [
+    ...(isUndone ? [] : [`The change is saved, but not live. The next up of ${target} tries it again.`]),
+    ...(consents.length === 0 ? [] : [`This command takes no consent. First run: ${consent}`]),
+  ]);
   return exit;
 }
 

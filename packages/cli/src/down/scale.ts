@@ -67,7 +67,5 @@ async function scaleContainers(
   if (json) printJson(environment, saved.value);
   else printLines(environment.out, notes);
   if (deployment === null) return EXIT.done;
-  // The daemon undoes a failed change before it answers the next request, which passes only with the earlier text.
-  const isUndone = async (): Promise<boolean> => (await client.changeSettings(target, { digest, dryRun: true })).ok;
-  return followSaved(context, target, deployment, options, isUndone);
+  return followSaved(context, target, deployment, options);
 }

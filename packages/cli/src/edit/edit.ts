@@ -38,11 +38,13 @@ export const editBinding = (environment: Environment, target: string, options: E
       environment.err.write(`Your text is kept in ${file.path}\n`);
       return ended.exit;
     }
-    await file.discard();
     if (context.json) printJson(environment, ended.saved);
     else environment.out.write(`Saved the binding of ${target}.\n`);
     const { deployment } = ended.saved;
-    return deployment === null ? EXIT.done : followSaved(context, target, deployment, options);
+    const exit = deployment === null ? EXIT.done : await followSaved(context, target, deployment, options);
+    if (exit === EXIT.done) await file.discard();
+    else environment.err.write(`Your text is kept in ${file.path}\n`);
+    return exit;
   });
 
 /** Returns `null` if the user leaves the text as the server has it. */

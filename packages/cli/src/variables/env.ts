@@ -10,6 +10,7 @@ import { refusal } from '@idunn/kernel';
 import { type CommonOptions, type Context, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import { closeCheckpoint } from '../follow/checkpoint.ts';
 import type { FollowOptions } from '../follow/follow.ts';
 import { reject, run } from '../follow/submit.ts';
 import { plain } from '../keys/authorize.ts';
@@ -20,6 +21,7 @@ import { renderNotDeployed, renderVariableChanges, renderVariables } from './ren
 
 /** A deployment may need several attempts, because any concurrent command in the fleet breaks its preconditions. */
 const DEPLOY_ATTEMPTS = 8;
+const SAVING_ONLY = 'To save the change all the same, without a deployment, add --no-restart.';
 
 export interface VariableOptions extends CommonOptions, FollowOptions {
   /** `false` with `--no-restart`. */
@@ -80,8 +82,9 @@ export async function saveAndDeploy(
   // To ask for the previous values again would undo the change.
   const repeat = { ...request.value, ...(previous && { previous: [] }) };
   const code = await deploy(context, repeat, { ...saved.value, ref: saved.value.ref }, options);
+  const isUndone = await closeCheckpoint(context, target, saved.value.checkpoint, code);
   if (code !== EXIT.done && code !== EXIT.going && !context.json && !options.isSaved) {
-    printLines(context.environment.err, renderNotDeployed(saved.value, fromShared));
+    printLines(context.environment.err, isUndone ? [SAVING_ONLY] : renderNotDeployed(saved.value, fromShared));
   }
   return code;
 }
@@ -94,14 +97,16 @@ export async function saveAndDeploy(
 function deploy(
   context: Context,
   request: ChangeVariablesRequest,
-  { target, ref, expect }: VariableChanges & { readonly ref: string },
+  { target, ref, expect, checkpoint }: VariableChanges & { readonly ref: string },
   options: FollowOptions,
   attemptsLeft = DEPLOY_ATTEMPTS - 1,
 ): Promise<number> {
   const retry = async (why: RefusalAnswer): Promise<number> => {
     const savedAgain = attemptsLeft === 0 ? null : await context.client.changeVariables(target, request);
     if (savedAgain?.ok === true && savedAgain.value.ref !== null) {
-      return deploy(context, request, { ...savedAgain.value, ref: savedAgain.value.ref }, options, attemptsLeft - 1);
+      // The first checkpoint is the one from before the change.
+      const again = { ...savedAgain.value, ref: savedAgain.value.ref, ...(checkpoint && { checkpoint }) };
+      return deploy(context, request, again, options, attemptsLeft - 1);
     }
     const reason = `Another command came before the deployment of the change to ${target}.`;
     const remedy = `Run this command again when idunn status ${target} shows that the other has ended.`;
@@ -109,7 +114,14 @@ function deploy(
   };
 
   const operationId = context.environment.freshId('op');
-  const up = { kind: 'up', operationId, target, ref, ...(expect && { expect }) } as const;
+  const up = {
+    kind: 'up',
+    operationId,
+    target,
+    ref,
+    ...(expect && { expect }),
+    ...(checkpoint && { checkpoint }),
+  } as const;
   return run(context, up, options, { 'state-changed': retry });
 }
 

@@ -79,6 +79,7 @@ const TITLES: Readonly<Record<string, string>> = {
   'dashboard.sso-removed': 'Turned off single sign-on with {name}',
   'dashboard.domain-set': 'Put the dashboard on {name}',
   'dashboard.domain-removed': 'Took the dashboard off {name}',
+  'settings.undone': 'Put the settings back, because their deployment failed',
   'settings.changed': 'Changed the settings: {name}',
   'offsite.set': 'Set the bucket for off-site backups to {name}',
   'link.added': 'Linked to {name}',

@@ -30,6 +30,7 @@ import { EXEC_KINDS } from '../apps/exec/record.ts';
 import { FOLLOWED_KIND, PREVIEW_KIND } from '../apps/previews/record.ts';
 import { REAL_IP_KIND } from '../apps/routes/real-ip.ts';
 import { secretsWithWayBack, secretUsers } from '../apps/secret-users.ts';
+import { CHECKPOINT_KIND } from '../apps/settings/checkpoints.ts';
 import { PROMOTED_IMAGE_KIND } from '../apps/staging/image-record.ts';
 import { TRIAL_KIND } from '../data/backups/trial-record.ts';
 import { BUILD_SECRETS_KIND } from '../deploy/build-secrets.ts';
@@ -62,6 +63,7 @@ export const DAEMON_KINDS = [
   ...DOMAIN_KINDS,
   BUILD_SECRETS_KIND,
   POLL_KIND,
+  CHECKPOINT_KIND,
   PROMOTED_IMAGE_KIND,
   REAL_IP_KIND,
   TAGS_KIND,

@@ -16,7 +16,6 @@ import { chooseObserver } from '@idunn/drivers';
 import { createTrustJudge, uidOf } from '@idunn/release';
 import type { Rehearsed } from '../apps/adopt/rehearsed.ts';
 import { boundJobsPort, homelessJobsWarning } from '../apps/jobs/bound-jobs.ts';
-import { untriedSecretsWarning } from '../apps/variables/previous.ts';
 import { rolledBackWarning } from '../apps/variables/rolled-back.ts';
 import { probeExternal } from '../deploy/graph/probe.ts';
 import { revocationFiles } from '../deploy/revocations.ts';
@@ -63,7 +62,7 @@ export async function wireEngine(
   drivers: Drivers,
   rehearsed: Rehearsed,
   holdObserver: (activation: string) => void,
-  ports: Pick<FleetPorts, 'freeze' | 'sleep' | 'watch'>,
+  ports: Pick<FleetPorts, 'freeze' | 'sleep' | 'watch' | 'possibleCause'>,
   home: HomePort,
   policies: PolicyPort,
   notifies: () => boolean,
@@ -113,7 +112,6 @@ export async function wireEngine(
         ];
         return warnings.filter(Boolean).join('\n') || null;
       },
-      possibleCause: (plan, deployment) => untriedSecretsWarning(context, plan, deployment),
       observerFor: (target) => (target === OBSERVER_TARGET ? own : choose(target)),
       links: {
         observer: link,

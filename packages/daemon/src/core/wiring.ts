@@ -19,8 +19,10 @@ import { createRemoval } from '../apps/removal/port.ts';
 import { releaseIfDown } from '../apps/removal/release-state.ts';
 import { endingParts } from '../apps/removal/wiring.ts';
 import { firewallChecks, liveFirewallNotes } from '../apps/routes/firewall.ts';
+import { Checkpoints } from '../apps/settings/checkpoints.ts';
 import { wireSleep } from '../apps/sleep/wiring.ts';
 import { tryToFollowImage } from '../apps/staging/image-name.ts';
+import { untriedSecretsWarning } from '../apps/variables/previous.ts';
 import { wireBackups } from '../data/backups/wiring.ts';
 import { openBucketKnowledge, withBootWait, withMarkers } from '../data/offsite/marker-ports.ts';
 import { writeChecks, writeNotes } from '../data/writes.ts';
@@ -106,12 +108,26 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
     () => served,
     (id) => tried.of(id),
   );
+  const checkpoints = new Checkpoints(
+    context,
+    () => engine,
+    (target) => {
+      polling.look(target);
+      return drivers.routeSettings.follow(target);
+    },
+  );
   const engine: EngineApi = await wireEngine(
     context,
     drivers,
     rehearsed,
     (activation) => self.hold(activation),
-    { freeze, sleep: sleep.port, watch: withRemediesOf(() => sampler, watching.port) },
+    {
+      freeze,
+      sleep: sleep.port,
+      watch: withRemediesOf(() => sampler, watching.port),
+      possibleCause: (plan, deployment) =>
+        untriedSecretsWarning(context, plan, deployment, (name) => checkpoints.covers(plan.target, name)),
+    },
     withMarkers(region.home, bucket.watch, context),
     policies,
     () => notify.hasListeners(),
@@ -176,6 +192,10 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
     tags.hear(event);
     if (event.event === 'outcome') void tryToFollowImage(context, event.target);
     if (event.event === 'outcome') polling.look(event.target);
+    if (event.event === 'outcome')
+      checkpoints
+        .settle(event.target)
+        .catch((err: unknown) => context.log.warn({ err }, 'a failed change stays saved'));
     if (event.event === 'outcome') void release(event.target);
     if (event.event === 'outcome') backups.discard(event.target, event.transaction);
     // A preview's route needs its settings before its first answer.
@@ -250,6 +270,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
     moves,
     looks,
     polling,
+    checkpoints,
     tags,
     watching: watching.parts,
   };
@@ -278,6 +299,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
       await backups.trials.load();
       await watching.load();
       await engine.start();
+      await checkpoints.start();
       moves.start();
       sleep.start();
       sampler.start();

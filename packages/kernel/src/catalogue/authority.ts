@@ -294,7 +294,7 @@ export const authorityErrors = entries({
   }),
   'cancelled-by-operator': userFinal({
     reason: 'An operator cancelled the command before the switch began.',
-    remedy: 'To try again, repeat the command. A setting that you changed stays saved until you undo it.',
+    remedy: 'To try again, repeat the command.',
   }),
   'expired-by-operator': userFinal({
     reason: 'An operator ended a phase that lasted too long.',

@@ -152,6 +152,18 @@ const deployments = {
     'changeVariablesRequest',
     'variableChanges',
   ),
+  openCheckpoint: post(
+    '/v1/targets/:target/checkpoint',
+    'Note the settings before a change',
+    'openCheckpointRequest',
+    'openedCheckpoint',
+  ),
+  closeCheckpoint: post(
+    '/v1/targets/:target/checkpoint/close',
+    'Undo the change of a command that has failed',
+    'closeCheckpointRequest',
+    'closedCheckpoint',
+  ),
   allowRoot: post(
     '/v1/targets/:target/allow-root',
     'Let the image be the machine’s root',

@@ -37,7 +37,8 @@ export interface PreviousValue extends SecretValue {
 export type SecretsStanding = 'unsettled' | 'unproven' | 'proven';
 
 export interface PreviousSecrets extends PreviousSecretsPort {
-  has(target: string): Promise<boolean>;
+  /** Whether a value of this secret, or of any, is kept. It may equal the current one. */
+  has(target: string, name?: string): Promise<boolean>;
   /**
    * The previous values that differ from the current ones. A secret's first is the one to go back to: the one in use,
    * or else the oldest, which is the last that has passed a watch.
@@ -132,7 +133,7 @@ export function previousSecrets(vault: Vault, usersOf: (target: string) => Promi
 
   return {
     values: (target) => vault.inTurn(() => values(target)),
-    has: async (target) => (await previousValues(vault, target)).length > 0,
+    has: async (target, name) => (await previousValues(vault, target)).some((one) => one.name === (name ?? one.name)),
     async planFor(plan, user) {
       const owners = new Set(plan.launch.secrets.flatMap((secret) => ('storedFor' in secret ? secret.storedFor : [])));
       const reads = [...owners].map((owner) => (owner === plan.target ? usedBy(owner, user) : acceptedBy(owner)));

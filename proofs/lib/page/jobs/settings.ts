@@ -79,17 +79,17 @@ export const jobs: PageJobs = async ({ fleet, open, look, quick }) => {
   await fill('Name', ' BROKEN ');
   await fill('Value', 'yes');
   await page.getByRole('checkbox', { name: 'Secret' }).check();
-  await submit(page, 'Save', 'Saved, but not live.');
+  await submit(page, 'Save', 'The settings stay as they were.');
   await look('variables');
   claims.push(claim('a value that breaks the app does not go live', !('BROKEN' in (await diary.get()))));
-  await press(page, 'Remove BROKEN');
-  await submit(page, 'Remove', LIVE);
-  await press(page.getByRole('row', { name: 'BROKEN not used' }), 'Remove BROKEN');
+  const isStored = async (name: string) => JSON.stringify(await fleet.client.secrets('diary')).includes(name);
+  claims.push(claim('nor does it stay saved', !(await isStored('BROKEN'))));
+  await fleet.client.setSecrets('diary', { secrets: [{ name: 'LEFTOVER', value: btoa('yes') }] });
+  await page.reload();
+  await press(page.getByRole('row', { name: 'LEFTOVER not used' }), 'Remove LEFTOVER');
   await fill('to confirm', 'diary');
-  await submit(page, 'Remove', 'The secret BROKEN is deleted.');
-  claims.push(
-    claim('a removed secret can be deleted', !JSON.stringify(await fleet.client.secrets('diary')).includes('BROKEN')),
-  );
+  await submit(page, 'Remove', 'The secret LEFTOVER is deleted.');
+  claims.push(claim('an unused secret can be deleted', !(await isStored('LEFTOVER'))));
   if (!quick) {
     await set('Change signing.key', 'another', LIVE);
     await set('Change API_KEY', `${SECRET}3`, LIVE);

@@ -53,6 +53,7 @@ import type { ExecService } from '../../apps/exec/service.ts';
 import type { DraftDeps } from '../../apps/new-service/draft.ts';
 import type { Previews } from '../../apps/previews/api.ts';
 import type { RouteSettingsKeeper } from '../../apps/routes/settings.ts';
+import type { Checkpoints } from '../../apps/settings/checkpoints.ts';
 import type { SleepParts } from '../../apps/sleep/api.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
@@ -262,6 +263,7 @@ export interface ApiParts {
   readonly execs: ExecService;
   readonly secrets: SecretParts;
   readonly variables: VariableParts;
+  readonly checkpoints?: Pick<Checkpoints, 'open' | 'tie' | 'close'>;
   readonly domains: { readonly context: DaemonContext; readonly hosts: Hosts };
   readonly routes: RouteParts;
   readonly pushes: PushParts;

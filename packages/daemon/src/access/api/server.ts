@@ -169,6 +169,11 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     const needsOthers = 'target' in command ? await whyNotAlone(parts, command, signal) : null;
     if (needsOthers !== null) return needsOthers;
 
+    if (command.kind === 'up' && command.checkpoint !== undefined)
+      await parts.checkpoints?.tie(command.target, command.checkpoint, {
+        operation: command.operationId,
+        isLeft: false,
+      });
     const receipt = await (command.kind === 'restart'
       ? submitRestart(parts, command, signal)
       : parts.engine.submit(command));

@@ -130,6 +130,7 @@ export const ROUTES: Readonly<Record<string, PageRole | ((request: Routed) => Re
     'POST /v1/releases/:build/retire': 'operate',
     'POST /v1/releases/:build/admit': 'operate',
     // `apps/variables/locks.ts` then refuses the names that reach beyond the app.
+    'POST /v1/targets/:target/checkpoint/close': pathSteward,
     'GET /v1/targets/:target/variables': pathSteward,
     'POST /v1/targets/:target/variables': only(
       'variables envText from previous secret plain deploys reason',

@@ -56,8 +56,8 @@ export const refuseBusy = (target: string): Outcome<never> =>
   refused(refusal('deployment-under-way', `Another change of ${target} is still running.`));
 
 /**
- * Saves the edit, and deploys the live commit with it. If that deployment cannot begin, as when port 443 is taken, the
- * old text returns. The new one would block every later deployment.
+ * Saves the edit, and deploys the live commit with it. If that deployment cannot begin, as when port 443 is taken, or
+ * if it fails, the old text returns. The new one would block every later deployment.
  */
 export async function applyEdit(
   deps: DomainDeps,
@@ -73,14 +73,16 @@ export async function applyEdit(
   const { plan, blocker } = await readRedeployment(store, deps.parts.engine, target);
   if (deploys && blocker !== undefined) return refuseBusy(target);
   const atMs = machine.clock.wallMs();
+  const checkpoint = deploys ? await deps.parts.checkpoints?.open(target, by) : null;
   const written = await saveWithMoves(bound, text, moves);
   if (!written.ok) return written;
   // Some faults, such as an unknown tenant, show only when the whole fleet is read.
   const reading = await fleet.readFor(target);
   const up = deploys && plan && { target, ref: pinnedRef(plan), ...by };
-  const deployed = !reading.ok ? reading : up ? await deploy(deps, up, generation, operation) : ok(null);
+  const deployed = !reading.ok ? reading : up ? await deploy(deps, up, generation, operation, checkpoint) : ok(null);
   const isUndone = !deployed.ok && (await rewriteBinding(edited.value, bound.document.text)).ok;
   if (isUndone) await undoAddressMoves(moves);
+  if (!deployed.ok && checkpoint) await deps.parts.checkpoints?.close(target, checkpoint, true);
   await fleet.read(target);
   if (isUndone)
     return refused({ ...deployed.refusal, reason: `The settings stay as they were. ${deployed.refusal.reason}` });
@@ -100,6 +102,7 @@ export async function deploy(
   request: Requester & { readonly target: string; readonly ref: string },
   generation: number,
   operation: EditOperation = {},
+  checkpoint?: string | null,
 ): Promise<Outcome<RouteChange['deployment']>> {
   const planned = await parts.plan(request.target, request.ref, signal);
   if (!planned.ok) return planned;
@@ -112,8 +115,11 @@ export async function deploy(
       expect: operation.expect ?? { generation, stateVersion: await store.stateVersion() },
     } as const;
     const checked = await checkCommand(parts, up, ok('known'));
+    if (checkpoint) await parts.checkpoints?.tie(request.target, checkpoint, { operation: operationId, isLeft: true });
     const receipt = checked.ok ? await parts.engine.submit(up) : checked;
-    if (receipt.ok) return ok({ transaction: receipt.value.transaction, operationId, ref: request.ref });
+    const { ref } = request;
+    if (receipt.ok)
+      return ok({ transaction: receipt.value.transaction, operationId, ref, ...(checkpoint && { checkpoint }) });
     if (receipt.refusal.code !== 'state-changed' || operation.expect || attempt === DEPLOY_ATTEMPTS) return receipt;
   }
 }

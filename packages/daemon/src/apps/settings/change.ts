@@ -21,7 +21,7 @@ import {
   type SettingsDeps,
   saveEdit,
 } from './save.ts';
-import { earlierDeployment, type FormDeps, undoIfFailed, whyStateChanged } from './scaling.ts';
+import { earlierDeployment, whyStateChanged } from './scaling.ts';
 import { lockedSections, sectionsOf, whyNoSection } from './sections.ts';
 import { editedText } from './text.ts';
 
@@ -37,7 +37,7 @@ const ENDS_FAILURE = 'Idunn deploys the live version again, which clears the fai
 
 /** Applies a form of the page, or with `dryRun` says what it would do. */
 export async function changeSettings(
-  deps: FormDeps,
+  deps: SettingsDeps,
   target: string,
   request: ChangeSettingsRequest,
   by: Requester,
@@ -72,7 +72,7 @@ export async function changeSettings(
 }
 
 async function applyForm(
-  deps: FormDeps,
+  deps: SettingsDeps,
   bound: BindingDocument,
   request: ChangeSettingsRequest,
   by: Requester,
@@ -118,11 +118,7 @@ async function applyForm(
   }
   const deploys = endsFailure || review.difference !== undefined;
   const saved = await saveEdit(deps, bound, { text: document.text, deploys, by, operation: request }, review);
-  if (!saved.ok) return refused(withStoredSecrets(saved.refusal, Object.keys(credentials)));
-  const { transaction } = saved.value.deployment ?? {};
-  if (transaction && request.replicas && changes.length > 0 && !endsFailure)
-    await undoIfFailed(deps, { transaction, before: bound, after: edited.value, by });
-  return saved;
+  return saved.ok ? saved : refused(withStoredSecrets(saved.refusal, Object.keys(credentials)));
 }
 
 async function hasFailedChange(deps: SettingsDeps, target: string): Promise<boolean> {

@@ -1,4 +1,4 @@
-import { Turns } from '@idunn/kernel';
+import { ok, Turns } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from '../../access/api/deps.ts';
 import { type KnowsTarget, serving } from '../../access/api/serve.ts';
@@ -23,7 +23,7 @@ export function settingsRoutes(server: FastifyInstance, parts: ApiParts, knows: 
   );
   serve('changeSettings', large, ({ params: { target }, body, by, signal }) =>
     turns.take(target, async () =>
-      (await import('./change.ts')).changeSettings({ ...depsWith(signal), turns }, target, body, await by()),
+      (await import('./change.ts')).changeSettings(depsWith(signal), target, body, await by()),
     ),
   );
   serve('getBinding', { knows }, async ({ params, signal }) =>
@@ -34,6 +34,14 @@ export function settingsRoutes(server: FastifyInstance, parts: ApiParts, knows: 
       (await import('./whole-text.ts')).replaceBinding(depsWith(signal), target, body, await by()),
     ),
   );
+  serve('openCheckpoint', { knows }, async ({ params, by }) => {
+    const checkpoint = (await parts.checkpoints?.open(params.target, await by())) ?? null;
+    return ok({ schema: 'idunn.checkpoint/v1', checkpoint });
+  });
+  serve('closeCheckpoint', { knows }, async ({ params, body }) => {
+    const isUndone = (await parts.checkpoints?.close(params.target, body.checkpoint, body.hasFailed)) ?? false;
+    return ok({ schema: 'idunn.checkpoint-closed/v1', isUndone });
+  });
   serve('deleteApp', { knows }, ({ params: { target }, body, by, signal }) =>
     turns.take(target, async () =>
       (await import('./delete.ts')).deleteApp(depsWith(signal), target, body.deleteState, await by()),

@@ -12,6 +12,8 @@ type Context = Pick<DaemonContext, 'secrets'>;
 export async function previousValue({ secrets }: Context, target: string, name: string): Promise<Outcome<Buffer>> {
   const found = (await secrets.previous.values(target)).find((one) => one.name === name);
   if (found !== undefined) return ok(found.bytes);
+  // A failed command has gone back by itself.
+  if (await secrets.previous.has(target, name)) return secrets.read(target, name);
   const reason =
     `Idunn has no previous value of ${name} of ${target}. ` +
     'It keeps one only until the new value has passed its watch, and none after secret rotate.';
@@ -54,6 +56,7 @@ export async function untriedSecretsWarning(
   { store, secrets }: Pick<DaemonContext, 'store' | 'secrets'>,
   { target, launch, source }: Plan,
   { endsRestore }: { readonly endsRestore: boolean },
+  isUndoneOnFailure: (secret: string) => boolean = () => false,
 ): Promise<string | null> {
   const previous = launch.secrets.length === 0 ? [] : await secrets.previous.values(target);
   if (previous.length === 0) return null;
@@ -70,6 +73,7 @@ export async function untriedSecretsWarning(
       `If the restored data needs it: idunn up ${target} --ref ${source.commit}`
     );
   }
+  if (changed.every(({ name }) => isUndoneOnFailure(name))) return `the new value of ${way.names}.`;
   return `the new value of ${way.names}. To go back to the previous one: ${way.command}`;
 }
 

@@ -1,3 +1,4 @@
+import { ok } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from '../../access/api/deps.ts';
 import { isSession } from '../../access/api/requester.ts';
@@ -17,7 +18,10 @@ export function variablesRoutes(server: FastifyInstance, parts: ApiParts, knowsA
     variables.list(params.target, isSession(request)),
   );
   serve('allowRoot', { knows: knowsAtHome }, async ({ params, by }) => variables.allowRoot(params.target, await by()));
-  serve('changeVariables', { knows: knowsAtHome, bodyLimit: BODY_LIMIT_BYTES }, async ({ params, body, by, request }) =>
-    variables.change(params.target, body, await by(), isSession(request)),
-  );
+  const large = { knows: knowsAtHome, bodyLimit: BODY_LIMIT_BYTES };
+  serve('changeVariables', large, async ({ params: { target }, body, by, request }) => {
+    const checkpoint = body.deploys === true ? await parts.checkpoints?.open(target, await by()) : null;
+    const changed = await variables.change(target, body, await by(), isSession(request));
+    return changed.ok && checkpoint ? ok({ ...changed.value, checkpoint }) : changed;
+  });
 }

@@ -1,4 +1,4 @@
-import type { BatchRecord, Command } from '@idunn/authority';
+import { type BatchRecord, type Command, operationOf } from '@idunn/authority';
 import { type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from '../../access/api/deps.ts';
@@ -65,6 +65,11 @@ export function batchRoutes(server: FastifyInstance, parts: ApiParts, knows: Kno
     }
     // If the client has left, the order may lack the targets whose plans were cut off.
     if (signal.aborted) return refused(refusal('intake-uncertain', 'The request was withdrawn.'));
+    const [first] = targets;
+    if (first !== undefined && body.checkpoint !== undefined) {
+      const operation = operationOf({ operation: operationId }, first.target);
+      await parts.checkpoints?.tie(first.target, body.checkpoint, { operation, isLeft: false });
+    }
     return answer(order.ok ? await batches.submit(submission, order.value) : order);
   });
   serve('planBatch', BODY_LIMIT, async ({ body, signal }) => {

@@ -1,3 +1,4 @@
+import { isUndone, UNDONE } from '../../actions/checkpoint.ts';
 import '../../actions/actions.css';
 import type {
   Answer,
@@ -52,7 +53,9 @@ function follow({ target, deployment }: SettingsChange): void {
     report('Starting the app with the change…');
     const ended = await awaitTransaction(deployment.transaction);
     if (ended.ok) return { tone: 'good', text: 'The change is live.' };
-    const text = 'Saved, but not live. The next deployment uses this setting, so correct it or press Undo.';
+    const text = (await isUndone(target, deployment.checkpoint))
+      ? UNDONE
+      : 'Saved, but not live. The next deployment uses this setting, so correct it or press Undo.';
     return { tone: 'bad', text, refusal: ended.refusal };
   }
   startTask(settingsTask(target), outcome, { isDurable: true });

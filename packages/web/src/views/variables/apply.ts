@@ -1,5 +1,7 @@
 // The requests of `idunn env set`, `idunn env unset` and `idunn secret rotate`.
+
 import type { Answer, ChangeVariablesRequest, SecretChanges, SetSecretsRequest, VariableChanges } from '@idunn/client';
+import { isUndone, UNDONE } from '../../actions/checkpoint.ts';
 import { runCommand, startTask, type TaskState } from '../../actions/task.tsx';
 import { post } from '../../api.ts';
 import { showTask } from '../../components/tasks.ts';
@@ -29,12 +31,18 @@ export async function saveVariables(target: string, request: ChangeVariablesRequ
     return saved.refusal.code === 'deployment-under-way' ? { ok: false, refusal: { ...saved.refusal, remedy } } : saved;
   }
 
+  const { checkpoint } = saved.value;
   // Deploys the saved change. After `state-changed`, another command may have deployed a newer commit. Saving again
   // changes nothing, but returns that commit and fresh preconditions for the next attempt.
   async function deploy({ ref, expect }: VariableChanges, attempt = 1): Promise<TaskState> {
     if (ref === null || !request.deploys) return LATER;
-    const result = await runCommand({ kind: 'up', target, ref, expect });
-    if (result.ok || result.refusal.code !== 'state-changed' || attempt === DEPLOY_ATTEMPTS) return toTaskState(result);
+    const result = await runCommand({ kind: 'up', target, ref, expect, checkpoint });
+    if (result.ok) return toTaskState(result);
+    if (result.refusal.code !== 'state-changed' || attempt === DEPLOY_ATTEMPTS)
+      return {
+        ...toTaskState(result),
+        ...(!result.isOpen && (await isUndone(target, checkpoint)) && { text: UNDONE }),
+      };
     // To ask for the previous values again would undo the change.
     const savedAgain = await save({ ...request, ...(request.previous && { previous: [] }) });
     return savedAgain.ok ? deploy(savedAgain.value, attempt + 1) : toTaskState(savedAgain);
