@@ -6,6 +6,7 @@ import { bytes, dateTimeOf, plural, short } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
+import { withWarningCount } from '../render/warnings.ts';
 
 export function renderBackup(what: 'backed up' | 'intact', backup: BackupAnswer, style: Style): string[] {
   const { target, takenAt, file, stores, stateSchema, flaws, warnings = [], parts = [] } = backup;
@@ -13,7 +14,10 @@ export function renderBackup(what: 'backed up' | 'intact', backup: BackupAnswer,
   const doubt = what === 'intact' ? 'unchanged, but may not be consistent:' : 'copied, but may not be consistent:';
   const head = backup.unverified === true ? style.note(doubt) : style.good(`${signsOf(style).yes} ${what}:`);
   return [
-    `${head} the state of ${style.bold(printable(target))} as of ${dateTimeOf(takenAt)}`,
+    withWarningCount(
+      `${head} the state of ${style.bold(printable(target))} as of ${dateTimeOf(takenAt)}${warnings.length > 0 ? '.' : ''}`,
+      warnings.length,
+    ),
     ...table([
       ['  file', `${printable(file)} (${bytes(backup.bytes)})`],
       ...parts.flatMap((part) => (part.file?.startsWith(file) ? [['  and', printable(part.file)]] : [])),

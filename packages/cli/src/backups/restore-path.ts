@@ -91,7 +91,7 @@ async function replace(context: Context, target: string, file: string, options: 
 function renderCopied(copied: CopiedFromBackup, style: Style): string[] {
   const { takenAt, mode, files, warnings } = copied;
   const [path, location] = [style.bold(printable(copied.path)), printable(copied.location)];
-  const done = style.good(`${signsOf(style).yes} done:`);
+  const done = warnings.length > 0 ? style.note('! done:') : style.good(`${signsOf(style).yes} done:`);
   const amount = `${plural(files, 'file')} (${bytes(copied.bytes)}) as of ${dateTimeOf(takenAt)}`;
   const notes = warnings.map((warning) => `${style.note('warning:')} ${printable(warning)}`);
   if (mode === 'beside')

@@ -110,8 +110,9 @@ export function targetRow(
       durationMs === undefined ? '' : `in ${(inStages ? seconds : duration)(durationMs)}`,
     ];
     const detail = entry.refusal?.reason.split('\n')[0] ?? took.filter(Boolean).join(' ');
-    const lostRequests = isWell(entry) && (progress?.outcome?.requests.failed ?? 0) > 0;
-    const sign = lostRequests ? style.note('!') : paint(isWell(entry) ? signs.yes : signs.no);
+    const { requests, warnings } = progress?.outcome ?? {};
+    const needsAttention = isWell(entry) && ((requests?.failed ?? 0) > 0 || warnings !== undefined);
+    const sign = needsAttention ? style.note('!') : paint(isWell(entry) ? signs.yes : signs.no);
     return row(sign, paint(outcomeWord(entry.outcome, inStages)), detail);
   }
 

@@ -22,6 +22,7 @@ import { movedImages } from '../project/moved-images.ts';
 import type { NameMeaning } from '../project/name-meaning.ts';
 import { dialogueOf } from '../project/questions.ts';
 import { offerToKeepBack } from '../variables/keep-back.ts';
+import type * as imageModule from './image.ts';
 import { refToDeploy } from './ref.ts';
 import { suggestSharing } from './suggest-sharing.ts';
 import type { UpOptions } from './up-options.ts';
@@ -89,7 +90,7 @@ export async function up(environment: Environment, target: string, options: UpOp
   return exit;
 }
 
-type Image = typeof import('./image.ts') & { readonly options: UpOptions & { readonly image: string } };
+type Image = typeof imageModule & { readonly options: UpOptions & { readonly image: string } };
 
 /** Saves what the options and the folder change, and deploys. */
 async function changeAndDeploy(

@@ -5,6 +5,7 @@ import { duration, plural, short } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { renderRefusal } from '../render/refusal.ts';
 import { type Style, signsOf } from '../render/style.ts';
+import { withWarningCount } from '../render/warnings.ts';
 import { siteHeadline } from '../status/render-site.ts';
 import { migrationOutcome } from './migration.ts';
 import { failedRequestLines, failedRequests } from './requests.ts';
@@ -17,20 +18,22 @@ export function renderOutcome(
   hasRun: boolean = false,
   restoredPath?: string,
 ): string[] {
-  const reason = [
+  const special =
+    waitsHeadline(event, style, request) ??
+    replicasHeadline(event, style, request) ??
+    siteHeadline(event, style, request) ??
+    (request === 'restore' ? (restoreHeadline(event, style, restoredPath) ?? headline(event, style)) : null);
+  return [
+    countingWarnings(special ?? endHeadline(event, style, request) ?? headline(event, style), event),
+    ...(special === null ? [...failedRequestLines(event), ...migrationOutcome(event, hasRun)] : []),
     ...warningLines(event, style),
     ...(event.refusal === null ? [] : renderRefusal(event.refusal, style, event.target)),
   ];
-  const waitsLine = waitsHeadline(event, style, request);
-  if (waitsLine !== null) return [waitsLine, ...reason];
-  const replicasLine = replicasHeadline(event, style, request);
-  if (replicasLine !== null) return [replicasLine, ...reason];
-  const siteLine = siteHeadline(event, style, request);
-  if (siteLine !== null) return [siteLine, ...reason];
-  if (request === 'restore') return [restoreHeadline(event, style, restoredPath) ?? headline(event, style), ...reason];
-  const first = endHeadline(event, style, request) ?? headline(event, style);
-  return [first, ...failedRequestLines(event), ...migrationOutcome(event, hasRun), ...reason];
 }
+
+/** A failure's headline has no tick, and its cause matters more. */
+export const countingWarnings = (line: string, { refusal, warnings = [] }: OutcomeEvent): string =>
+  withWarningCount(line, refusal === null ? warnings.length : 0);
 
 export const warningLines = ({ warnings = [] }: Pick<OutcomeEvent, 'warnings'>, style: Style): string[] =>
   warnings.flatMap((warning) =>

@@ -7,7 +7,7 @@ import { printable } from '../render/print.ts';
 import { renderRefusal } from '../render/refusal.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { migrationOutcome } from './migration.ts';
-import { warningLines } from './outcome.ts';
+import { countingWarnings, warningLines } from './outcome.ts';
 import type { TransactionProgress } from './progress.ts';
 import { failedRequestLines } from './requests.ts';
 
@@ -32,10 +32,15 @@ export function stageOutcome(progress: TransactionProgress, style: Style): strin
   if (event === null) return [];
   const { refusal, target } = event;
   const waitsLine = waitsHeadline(event, style, request);
-  if (waitsLine !== null) return [waitsLine, ...warningLines(event, style)];
+  if (waitsLine !== null) return [countingWarnings(waitsLine, event), ...warningLines(event, style)];
   const head = replicasHeadline(event, style, request) ?? headline(progress, event, style);
   const migrationLines = migrationOutcome(event, mayHaveRun(progress.phases));
-  const lines = [head, ...requestLines(event, style), ...migrationLines, ...warningLines(event, style)];
+  const lines = [
+    countingWarnings(head, event),
+    ...requestLines(event, style),
+    ...migrationLines,
+    ...warningLines(event, style),
+  ];
   if (refusal === null) return lines;
   // Suggest repeating the command only if the remedy names no command of its own.
   const retryHint = refusal.remedy.includes('idunn ') ? [] : [`${style.bold('then:')} idunn ${request} ${target}`];

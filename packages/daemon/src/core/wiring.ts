@@ -163,7 +163,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
   });
   const tried = triedCommits(context.store, engine);
   const notify: Notify = await wireNotify(context, drivers, engine, tried);
-  const backups = wireBackups(context, drivers, engine, sleep, bucket);
+  const backups = wireBackups(context, drivers, engine, sleep, bucket, notify.tellBackupWarnings);
   const bindings: BindingWatch = new BindingWatch(context, engine);
   const ending = endingParts({ isRestoredElsewhere, context, drivers, engine, keeper, region, exit });
   const release = (target: string): Promise<void> =>

@@ -92,7 +92,7 @@ test('a push that meets a question waits for its consent, wherever the daemon di
       ? ok({ note: '', warnings: [] })
       : refused(asking('rehearsal-failed', questions));
   async function play(faults: Partial<Scenario> = {}) {
-    const at = projectRun({}, faults, { ports: () => ({ replay }) });
+    const at = projectRun({}, faults, { ports: (ports) => ({ ...ports, replay }) });
     await at.run({ kind: 'up', ref: 'good/1' });
     await at.sim.pass(500);
     const from = at.sim.points;

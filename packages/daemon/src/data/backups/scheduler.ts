@@ -19,6 +19,8 @@ export interface SchedulerDeps {
   readonly targets: () => ReadonlyMap<string, boolean>;
   readonly report: EngineApi['reportBackups'];
   readonly trials?: Pick<BackupTrials, 'consider' | 'withdraw' | 'failureOf'>;
+  /** Gets the warnings of each backup that open no incident. */
+  readonly warn?: (target: string, warnings: readonly string[]) => void;
   /** Called when all due backups are done. */
   readonly settled?: () => void;
   readonly clock: Pick<Clock, 'wallMs'>;
@@ -158,6 +160,7 @@ export class BackupScheduler {
     watched.obstacles = (taken.ok ? taken.value.manifest.warnings : undefined)?.filter(isObstacle) ?? [];
     if (!taken.ok) return;
     watched.obstacles = [...watched.obstacles, ...(taken.value.missed ?? [])];
+    this.#deps.warn?.(target, taken.value.manifest.warnings?.filter((warning) => !isObstacle(warning)) ?? []);
     watched.lastMs = Date.parse(taken.value.manifest.takenAt);
     await keeper.prune(target, watched.settings, taken.value.file);
   }

@@ -31,6 +31,7 @@ export function wireBackups(
   engine: EngineApi,
   { whileAwake }: Pick<DaemonSleep, 'whileAwake'>,
   bucket: BucketKnowledge,
+  warn: (target: string, warnings: readonly string[]) => void,
 ): {
   readonly parts: BackupParts;
   readonly scheduler: BackupScheduler;
@@ -92,6 +93,7 @@ export function wireBackups(
       take,
       prune: (target, settings, newest) => prune(target, newest, settings),
     },
+    warn,
     settled: () => uploader.look(),
     targets: () => fleet.last.validity,
     report: (...args) => engine.reportBackups(...args),

@@ -99,3 +99,31 @@ test('an incident takes the place of one announcement, but not of a later or an 
   await settle();
   assert.equal(said.length, 1);
 });
+
+test('a push’s warning reaches every channel, but only when it is new', async () => {
+  const sent: [string, string, boolean][] = [];
+  const hear = announcer({
+    fleet: 'home',
+    timers: new FakeTime(),
+    engine: { transaction: async (actor) => ({ kind: 'deploy', actor }) as TransactionView },
+    triedCommit: async () => undefined,
+    subjectOf: () => undefined,
+    redact: async (_target, text) => text,
+    announce: ({ title, detail }, mustArrive) => sent.push([title, detail.split('\n')[0] ?? '', mustArrive]),
+    log: (text) => assert.fail(text),
+  });
+  const admitted = { event: 'outcome', outcome: 'admitted', target: 'shop', refusal: null, revision: null };
+  for (const [transaction, warning] of [
+    ['poll', 'It wrote 3 files.'],
+    ['poll', 'It wrote 14 files.'],
+    ['ada', 'Ada has read this.'],
+  ])
+    hear({ ...admitted, transaction, warnings: [warning], durationMs: 1 } as unknown as EngineEvent);
+  await turn();
+  const title = 'shop: Deployed with a warning [home]';
+  assert.deepEqual(sent, [
+    [title, 'Warning: It wrote 3 files.', true],
+    [title, 'Warning: It wrote 14 files.', false],
+    [title, 'Warning: Ada has read this.', false],
+  ]);
+});

@@ -1,8 +1,9 @@
-import type { EngineApi, EngineEvent, IncidentEvent } from '@idunn/authority';
+import { type EngineApi, type EngineEvent, type IncidentEvent, isUnattended, TAGS_ACTOR } from '@idunn/authority';
 import { errorLineOf, nameOfActor, outputIn, remedyFor, withoutIds, withoutOutput } from '@idunn/client/words';
 import { pause, type Timers } from '@idunn/kernel';
 import { commitText, lastLinesText, type Message, type SubjectOf, titleOf } from './message.ts';
 import { deploymentPlace } from './page-link.ts';
+import { ToldWarnings, warningText } from './warnings.ts';
 
 /** How long the announcement of a failure waits for an incident about the same deployment. */
 export const INCIDENT_WAIT_MS = 15_000;
@@ -19,7 +20,8 @@ interface AnnouncerParts {
   readonly triedCommit: (transaction: string) => Promise<string | undefined>;
   readonly subjectOf: SubjectOf;
   readonly redact: (target: string, text: string) => Promise<string>;
-  readonly announce: (message: Message, actor: string) => void;
+  /** `mustArrive`: the message also goes to the channels that did not ask for deployments. */
+  readonly announce: (message: Message, mustArrive: boolean) => void;
   readonly log: (text: string) => void;
 }
 
@@ -32,6 +34,7 @@ export function announcer(parts: AnnouncerParts): (event: EngineEvent) => void {
   const { fleet, engine, timers, triedCommit, subjectOf, redact, announce, log } = parts;
   /** The recently opened incidents. Each replaces the announcement of one deployment. */
   const opened: IncidentEvent[] = [];
+  const told = new ToldWarnings();
   let turn: Promise<void> = Promise.resolve();
 
   async function announceOutcome({
@@ -58,11 +61,15 @@ export function announcer(parts: AnnouncerParts): (event: EngineEvent) => void {
     const [failed, done] =
       view.kind === 'deploy' ? ['Deployment failed', 'Deployed'] : ['Rollback failed', 'Rolled back'];
     const took = `Took ${Math.ceil(result.durationMs / 1_000)} s.${reason === undefined ? '' : ` Reason: ${reason}`}`;
-    const { refusal } = result;
+    const { refusal, warnings = [] } = result;
+    const hasNews = isLive && told.note(target, view.kind, warnings);
     const output = refusal ? outputIn(refusal) : [];
     const message = {
-      title: titleOf(fleet, target, isLive ? done : failed),
-      detail: await redact(target, refusal ? failureText(refusal) : took),
+      title: titleOf(fleet, target, isLive ? `${done}${warnings.length > 0 ? ' with a warning' : ''}` : failed),
+      detail: await redact(
+        target,
+        refusal ? failureText(refusal) : [warningText(warnings), took].filter(Boolean).join('\n'),
+      ),
       place: deploymentPlace(target, transaction),
       footer: [
         ...(revision === null ? [] : [`Commit: ${commitText(revision, subjectOf(target, revision))}`]),
@@ -72,7 +79,8 @@ export function announcer(parts: AnnouncerParts): (event: EngineEvent) => void {
       ],
       isUrgent: false,
     };
-    announce(message, actor);
+    // Nobody watches an automatic update of an image, and nobody has read the warnings of a push.
+    announce(message, actor === TAGS_ACTOR || (hasNews && isUnattended(view)));
   }
 
   return (event) => {

@@ -19,7 +19,6 @@ export interface Notifiers {
   /** Returns the function that removes the channel again, and drops its queue. */
   add(way: NotifyChannel<ChannelNotice>, subscription: Subscription): () => void;
   hasListeners(): boolean;
-  announces(): boolean;
   waitingFor(id: string): number;
   hear(event: EngineEvent): void;
   announce(message: Message): void;
@@ -143,7 +142,6 @@ export function createNotifiers(parts: {
       };
     },
     hasListeners: () => channels.size > 0,
-    announces: () => [...channels.values()].some(({ deployments }) => deployments === true),
     waitingFor: (id) => channels.get(id)?.notifier.waiting.length ?? 0,
     hear(event) {
       if (event.event === 'incident' && channels.size > 0) tellNext(event);

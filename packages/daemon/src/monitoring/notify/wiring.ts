@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { askedEntry, type EngineApi, type EngineEvent, TAGS_ACTOR, WHOLE_FLEET } from '@idunn/authority';
+import { askedEntry, type EngineApi, type EngineEvent, WHOLE_FLEET } from '@idunn/authority';
 import type { DoctorCheck } from '@idunn/client';
 import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from '../../access/api/deps.ts';
@@ -9,7 +9,6 @@ import type { Drivers } from '../../core/drivers.ts';
 import type { TriedCommits } from '../../deploy/tried-commits.ts';
 import { admittedOf, builtLast } from '../../deploy/verify/dossier.ts';
 import { redactOn } from '../../hosts/machines/redact.ts';
-import { followingTimeOf } from '../../projects/followed-tags/time.ts';
 import { announcer } from './announcer.ts';
 import { appErrorOf } from './app-error.ts';
 import { Channels } from './channels.ts';
@@ -17,11 +16,13 @@ import { notifyChecks } from './checks.ts';
 import type { Message } from './message.ts';
 import { createNotifiers } from './notifiers.ts';
 import { notifyRoutes } from './routes.ts';
+import { backupWarningMessage, ToldWarnings } from './warnings.ts';
 
 export interface Notify {
   hasListeners(): boolean;
   hear(event: EngineEvent): void;
   tellPeople(message: Message): void;
+  readonly tellBackupWarnings: (target: string, warnings: readonly string[]) => void;
   start(): void;
   stop(): Promise<void>;
   doctor(): Promise<DoctorCheck[]>;
@@ -69,9 +70,9 @@ export async function wireNotify(
   const announce = announcer({
     ...shared,
     triedCommit: (id) => tried.of(id),
-    // Nobody watches an automatic image update, so it is announced even to channels that did not ask for deployments.
-    announce: (message, actor) => (actor === TAGS_ACTOR ? notifiers.tellPeople(message) : notifiers.announce(message)),
+    announce: (message, mustArrive) => (mustArrive ? notifiers.tellPeople(message) : notifiers.announce(message)),
   });
+  const told = new ToldWarnings();
   const file = join(directories.state, 'notify.json');
   const own = { file, notifiers, wallMs, uid: machine.user.uid, freshId: () => machine.ids.fresh('inc') };
   const channels = new Channels({ ...shared, ...own, pageOrigin }, files);
@@ -83,11 +84,13 @@ export async function wireNotify(
     hasListeners: () => notifiers.hasListeners(),
     hear(event) {
       notifiers.hear(event);
-      const followsTags = followingTimeOf(context.fleet.last.fleet.bindings.get(event.target)?.binding);
-      const isWanted = notifiers.announces() || followsTags !== undefined;
+      const isWanted = notifiers.hasListeners();
       if (event.target !== OBSERVER_TARGET && isWanted && !shared.isMuted(event.target)) announce(event);
     },
     tellPeople: (message) => notifiers.tellPeople(message),
+    tellBackupWarnings(target, warnings) {
+      if (told.note(target, 'backup', warnings)) notifiers.tellPeople(backupWarningMessage(fleet, target, warnings));
+    },
     start: () => notifiers.start(),
     stop() {
       notifiers.stop();
