@@ -235,6 +235,16 @@ test('the advice for Git LFS and for hidden changes works as printed', async () 
   assert.equal(folder.shell('git show HEAD:www/c'), 'changed\n');
 });
 
+test('a file of Git LFS that only a later commit uses is a question', async () => {
+  const files = { '.gitattributes': '*.bin filter=lfs', 'docs/a.bin': 'a', 'www/c': 'c' };
+  using folder = new ProjectFolder({ ...compose('volumes: ["./www:/www:ro"]'), ...files }, {});
+  folder.shell(`git config filter.lfs.clean 'echo pointer' && git add --renormalize . && git commit -qm lfs`);
+  assert.equal(await folder.up(FIRST), '');
+  folder.shell('git mv docs/a.bin www && git commit -qm move');
+  assert.match(await folder.up(), /refused: .* pointers in place of www\/a\.bin.*--accept ignore:lfs-files/s);
+  assert.doesNotMatch(await folder.up({ options: { yes: true, accept: ['ignore:lfs-files'] } }), /refused/);
+});
+
 test('a later profile is added, and another COMPOSE_FILE is a question', async () => {
   using folder = new ProjectFolder({ ...compose('init: true'), 'other.yaml': 'services: {a: {image: a}}' }, {});
   await folder.up(FIRST);

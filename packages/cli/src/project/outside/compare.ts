@@ -18,7 +18,7 @@ import { gitInputs, withoutLfs } from './git.ts';
 import { type FolderInput, type InputVerdict, verdictOn } from './input.ts';
 import { openMemory, seenBeforeStoring } from './memory.ts';
 import { modeInputs } from './modes.ts';
-import { questionAboutUnread, questionsAbout } from './questions.ts';
+import { questionAboutPointers, questionAboutUnread, questionsAbout } from './questions.ts';
 import { renderDifferences, renderStored, renderUnencrypted } from './render.ts';
 import { composeFilesInput, localFiles, profileInputs, profilesIn, serverFiles, shellInputs } from './settings.ts';
 import { storeChanges } from './store.ts';
@@ -171,6 +171,9 @@ async function listInputs(request: Request, basis: Basis, chosen: readonly strin
     const reason = `the project uses ${someFiles(git.usedLfsFiles)}, of which the commit has only Git LFS pointers`;
     const remedy = `Commit the files themselves: ${withoutLfs(found.comparison, git.usedLfsFiles)}`;
     if (!basis.server.keepsLfsPointers) return declined('source-lfs-pointers', reason, remedy);
+    // Idunn itself allows pointers while the project uses none, so that setting is no consent.
+    const consent = await needConsent(request, basis, [questionAboutPointers(git.usedLfsFiles, remedy)]);
+    if (!consent.ok) return consent;
     printLines(environment.err, [`warning: ${reason}. ${remedy}`]);
   } else if (git.hasLfsFiles && !basis.server.keepsLfsPointers) {
     const kept = await client.changeProject(target, { keepsLfsPointers: true });

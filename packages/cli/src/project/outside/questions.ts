@@ -27,3 +27,8 @@ export const questionAboutUnread = (reason: string, untracked: readonly string[]
   consent: consentTo('ignore', 'untracked-files'),
   danger: `${reason}. So the server would not get what the project uses of ${someFiles(untracked)}.`,
 });
+
+export const questionAboutPointers = (paths: readonly string[], remedy: string): Question => ({
+  consent: consentTo('ignore', 'lfs-files'),
+  danger: `The containers would get only Git LFS pointers in place of ${someFiles(paths)}. ${remedy}`,
+});
