@@ -126,7 +126,12 @@ test('the guides do what they say for several projects', { skip }, async (t) => 
   await t.test('a shared network', async () => {
     const database = await addProject(fleet, 'store', store('one'));
     await database.must('up', 'store', '--yes', '--allow-root', '--website', 'none');
-    await follow(await addProject(fleet, 'shop', linkedShop(write('first'))), 'dependencies', 'idunn up shop --grant');
+    const ownVolume = String(linkedShop(write('first'))['compose.yaml']).replace('{ name: rows }', '{}');
+    await follow(
+      await addProject(fleet, 'shop', { 'compose.yaml': ownVolume }),
+      'dependencies',
+      'idunn up shop --grant',
+    );
   });
 
   await t.test('a monorepo', async () => {

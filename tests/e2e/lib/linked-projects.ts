@@ -46,4 +46,11 @@ export async function fetchIn(project: Project, service: string, url: string): P
 
 export const rowsSeenBy = (app: Project): Promise<string> => fetchIn(app, 'web', 'http://database/cgi-bin/add');
 
-export const SHARING = ['--yes', '--allow-root', '--grant', 'shared-network:backend'] as const;
+export const SHARING = [
+  '--yes',
+  '--allow-root',
+  '--grant',
+  'shared-network:backend',
+  '--accept',
+  'ignore:volume:rows',
+] as const;

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Binding, Fleet, ProjectOutline } from '@idunn/config';
+import { questionsOf } from '@idunn/kernel';
 import type { CommonName } from '@idunn/schemas';
-import { commonNameWarnings, whyNoSharedNetwork, withSharingOffers } from './common-names.ts';
+import { commonNameWarnings, whyNoSharedNetwork, whyVolumesApart, withSharingOffers } from './common-names.ts';
 
 const SHARED = 'shared-network:backend';
 const project = (target: string, grants: readonly string[] = [], more: object = {}): Binding =>
@@ -37,4 +38,17 @@ test('a network that only a project on another machine shares is refused', () =>
     whyNoSharedNetwork(fleetOf(shop, project('store', [SHARED], { node })), shop, outlineWith(backend(true)));
   assert.equal(refusal('local'), null);
   assert.match(refusal('raven')?.remedy ?? '', /does not reach another machine/);
+});
+
+test('a volume that two projects name is a question, until one of them has answered', () => {
+  const accepting = { accept: ['ignore:volume:rows'] };
+  function asked(ofShop: object, ofStore: object, isExternal = false): readonly string[] {
+    const rows: CommonName = { kind: 'volume', name: 'rows', isExternal, others: [{ target: 'store', isExternal }] };
+    const outline = outlineWith([rows, ...backend(false)]);
+    const why = whyVolumesApart(fleetOf(project('store', [], ofStore)), project('shop', [], ofShop), outline);
+    return questionsOf(why).map(({ consent }) => consent);
+  }
+  assert.deepEqual(asked({}, {}), accepting.accept);
+  assert.deepEqual([asked(accepting, {}), asked({}, accepting)], [[], []]);
+  assert.deepEqual(asked({}, {}, true), [], 'Docker’s own volume reaches both');
 });

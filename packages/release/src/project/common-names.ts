@@ -7,7 +7,7 @@ import {
   sharedNetworkGrant,
   sharedNetworksIn,
 } from '@idunn/config';
-import { type Refusal, refusal } from '@idunn/kernel';
+import { asking, consentTo, type Refusal, refusal, unanswered } from '@idunn/kernel';
 import type { CommonName, ProjectSurvey } from '@idunn/schemas';
 
 type Bindings = Pick<Fleet, 'bindings'>;
@@ -67,6 +67,26 @@ export function whyNoSharedNetwork({ bindings }: Bindings, own: Binding, outline
     return refusal('provider-missing', reason, { remedy });
   }
   return null;
+}
+
+/**
+ * Under Compose, two projects that name one volume have the same files. Here each has its own, so Idunn asks. One
+ * project's answer holds for both.
+ */
+export function whyVolumesApart(fleet: Bindings, own: Binding, outline: ProjectOutline): Refusal | null {
+  const volumes = withPeers(fleet, own, outline.commonNames).filter(({ kind }) => kind === 'volume');
+  const questions = volumes.flatMap(({ name, others }) => {
+    const consent = consentTo('ignore', `volume:${name}`);
+    const unaware = others.filter(({ target }) => !fleet.bindings.get(target)?.binding.accept?.includes(consent));
+    const danger =
+      `${own.target} and ${namesOf(others)} name the volume ${name}, and Compose would give them the same files. ` +
+      'Here a volume stays its project’s data, so neither sees what the other writes.';
+    return unaware.length === 0 ? [] : { consent, danger };
+  });
+  const open = unanswered(questions, own.accept);
+  if (open.length === 0) return null;
+  const otherwise = 'To share the files, put the containers into one project, or mount a folder of the server in both.';
+  return asking('compose-not-granted', open, { otherwise });
 }
 
 export function commonNameWarnings(fleet: Bindings, own: Binding, outline: ProjectOutline): readonly string[] {
