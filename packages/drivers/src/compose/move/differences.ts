@@ -91,7 +91,7 @@ export async function differences(
     const found = await inspect(context.engine, id);
     const written = found.ok && found.value ? await writtenPlaces(context, found.value, layersOf(found.value)) : null;
     const copied = unmounted.filter(({ container }) => container === id);
-    const places = (written ?? []).filter((place) => copied.every((volume) => below(volume.target, place) === null));
+    const places = (written ?? []).filter((place) => copied.every(({ from }) => below(from.path, place) === null));
     if (places.length === 0) continue;
     warnings.push(
       `${service} wrote ${places.slice(0, PLACES_SHOWN).join(', ')} outside its volumes, and ${target} starts ` +

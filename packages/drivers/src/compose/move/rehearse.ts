@@ -14,6 +14,7 @@ import { rehearseProject } from '../trial/rehearse.ts';
 import { isEmptyData } from '../trial/written.ts';
 import { differences, whyIncomplete } from './differences.ts';
 import { readMoveNote, stagingRoot } from './note.ts';
+import { droppedData } from './own-files.ts';
 import { plainContainers } from './plain-project.ts';
 import { readOldProject } from './sources.ts';
 import { copyOldData } from './staging.ts';
@@ -69,6 +70,8 @@ async function copyAndTry(
   if (!old.ok) return old;
   const why = change.newState ? null : await whyIncomplete(context, old.value, project.value);
   if (why !== null) return refused(why);
+  const dropped = change.newState ? ok([]) : await droppedData(context, old.value, project.value);
+  if (!dropped.ok) return dropped;
   progress?.({ step: 'trial', text: `copying the data of ${movesFrom}` });
   const copy = (stop: AbortSignal) =>
     copyOldData({ context, old: old.value, project: project.value, root, signal: stop, progress });
@@ -85,6 +88,7 @@ async function copyAndTry(
   const obstacles = [refusal('migration-rehearsal-failed', reason, { remedy: warnings.join(' ') })];
   return ok({
     ...tried.value,
+    ...(dropped.value.length > 0 && { dropped: dropped.value }),
     ...(database.untried !== undefined && !servesOnlyByRouter(plan) && { undo: { obstacles, losses: [] } }),
     database: { ...database, containers: { ...database.containers, movesFrom } },
     warnings: [...warnings, ...(await differences(context, old.value, project.value))],

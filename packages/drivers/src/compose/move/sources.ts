@@ -7,10 +7,12 @@ import { namesIn } from '@idunn/system/files';
 import { escaped } from '../model.ts';
 import { LABEL, placeOfPath, TREE_PATH, volumePath } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
+import type { CarriedFiles } from '../run/carry.ts';
 import type { WithEngine } from '../run/engine-api.ts';
-import { type ImplicitVolume, implicitVolumes, mountsInData } from '../run/mounts.ts';
+import { mountsInData } from '../run/mounts.ts';
 import { mapValues } from '../run/services.ts';
 import { below, deviceOf, pathsOf } from '../run/storage.ts';
+import { unmountedData } from './own-files.ts';
 import { type MountPair, type OldMount, pairMounts, type SharedMounts, unpaired } from './pairing.ts';
 import {
   allContainers,
@@ -25,16 +27,12 @@ export interface OldProject {
   readonly name: string;
   readonly containers: readonly PlainContainer[];
   readonly pairs: readonly MountPair[];
-  readonly unmounted: readonly UnmountedData[];
+  /** The new volumes whose data lies in an old container's own files. */
+  readonly unmounted: readonly CarriedFiles[];
   /** The volumes and paths with data that the new project does not mount. */
   readonly leftBehind: readonly string[];
   /** The running containers outside the project that read its data, each as `NAME also mounts PATH`. */
   readonly readers: readonly string[];
-}
-
-/** An implicit volume whose data lies in an old container's own files. */
-export interface UnmountedData extends ImplicitVolume {
-  readonly container: string;
 }
 
 type FoundMount = OldMount & { readonly isWritable: boolean };
@@ -67,12 +65,9 @@ export async function readOldProject(
 
   const readers = await outsideReaders(context, name, pairs);
   if (!readers.ok) return readers;
-  const unmounted = implicitVolumes(project).flatMap((volume) => {
-    const container = containers.value.find(({ service, isOneOff }) => service === volume.service && !isOneOff);
-    const isPaired = pairs.some(({ path }) => path === volume.path);
-    return container === undefined || isPaired ? [] : [{ ...volume, container: container.id }];
-  });
-  const found = { pairs, unmounted, leftBehind: [...leftBehind], readers: readers.value };
+  const unmounted = await unmountedData(context, { containers: containers.value, mounts: old.value, pairs }, project);
+  if (!unmounted.ok) return unmounted;
+  const found = { pairs, unmounted: unmounted.value, leftBehind: [...leftBehind], readers: readers.value };
   return ok({ name, containers: containers.value, ...found });
 }
 

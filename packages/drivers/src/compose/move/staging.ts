@@ -51,10 +51,9 @@ export async function copyOldData(staging: StagingCopy): Promise<Outcome<readonl
     if (!copied.ok) return copied;
     warnings.push(...copied.value.map((flaw) => `In ${pair.source}, ${flaw}.`));
   }
-  for (const { container, target, path } of old.unmounted) {
-    await removeTree(join(data, path));
-    const from = { path: target, isFile: false };
-    const copied = await copyFromContainer(context, data, { container, from, path }, signal);
+  for (const carried of old.unmounted) {
+    await removeTree(join(data, carried.path));
+    const copied = await copyFromContainer(context, data, carried, signal);
     if (!copied.ok) return copied;
   }
   // Delete the uploaded files from the copy. The binding provides them from its secrets, and no backup may contain

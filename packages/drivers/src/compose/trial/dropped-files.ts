@@ -70,7 +70,7 @@ export async function surveyOwnFiles(
   return ok({ dropped: isUp ? [...dropped.values()] : [], carried });
 }
 
-function howToKeep(service: string, { path, isFile }: LayerData, isLoneDockerfile: boolean): string {
+export function howToKeep(service: string, { path, isFile }: LayerData, isLoneDockerfile: boolean): string {
   const volume = isFile ? volumeForFile(path) : path;
   const step = isLoneDockerfile
     ? `add the line "VOLUME ${volume}" to the Dockerfile`
