@@ -132,12 +132,14 @@ export class ActivationOwner {
 
     const ledger = await readLedger(this.#placement);
     const pages = new FrontPages({ probe, clock: compose.clock }, health, ledger, isDeployment);
+    const dataWarnings: string[] = [];
+    const serverStart = { project: project.value, isDeployment, warn: (text: string) => void dataWarnings.push(text) };
     const orders: StartOrders = {
       runsOneOffs,
       isDeployment,
       // Compare with the rehearsal only in a deployment, because only a deployment has an old version to go back to.
       steadyOnCopy: isDeployment ? await steadyInTrial(compose, target, release) : [],
-      prepareData: (starting) => reindexAtStart(compose, { project: project.value, starting, isDeployment }, signal),
+      prepareData: (starting) => reindexAtStart(compose, { ...serverStart, starting }, signal),
       isServing: (address, website) => pages.of(website).isServing(address),
       isBadGateway: (address, website) => pages.of(website).isBadGateway(address),
       progress: ({ text }) => void (this.awaited = text),
@@ -169,7 +171,7 @@ export class ActivationOwner {
       containers: containers.map(({ id, service }) => ({ id, service })),
       ...notedAddresses(websites),
       hosts: Object.fromEntries(hosts),
-      warnings: [...warnings, ...pages.warnings(target).map(project.value.redact)],
+      warnings: [...dataWarnings, ...warnings, ...pages.warnings(target).map(project.value.redact)],
     };
     const routed = await ports.prepare(target, this.#portsOf(running));
     return routed.ok ? ok(running) : refused(routed.refusal);

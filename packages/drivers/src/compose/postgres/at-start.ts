@@ -16,12 +16,14 @@ interface ServerStart {
   readonly starting: readonly string[];
   /** Only a deployment may fail for this, because only it has something to go back to. */
   readonly isDeployment: boolean;
+  /** Adds a warning to the start's result. */
+  readonly warn: (text: string) => void;
 }
 
 /** If a rebuild is interrupted, the ledger still names the old image, so the next start repeats it. */
 export async function reindexAtStart(
   context: ComposeContext,
-  { project, starting, isDeployment }: ServerStart,
+  { project, starting, isDeployment, warn }: ServerStart,
   signal: AbortSignal,
 ): Promise<Outcome<unknown>> {
   const { target, placement } = project;
@@ -46,7 +48,9 @@ export async function reindexAtStart(
       const reason = `Idunn could not rebuild the indexes of ${describeUpgrade(upgrade)}: ${because}`;
       if (isDeployment || signal.aborted) return refused(refusal('migration-failed', reason));
       const command = `idunn exec ${target} ${service} -- reindexdb --all --username USER`;
-      context.warn(`${reason}\nQueries may miss rows until you run ${command}`, target);
+      const warning = `${reason}\nQueries may miss rows until you run ${command}`;
+      context.warn(warning, target);
+      warn(warning);
     }
   }
   return ok(null);
