@@ -128,8 +128,11 @@ export const MARKS = {
   // A backup's manifest.
   forPreviews: 'a copy for previews, which the next such copy replaces',
   leftOut: 'is left out',
+  longPath: 'its path is too long',
+  noImage: 'it lacks the image ',
   restoreObstacle: 'A restore here would be refused.',
   snapshot: ' backed up with it',
+  torn: 'it may not be of one instant',
   unsaved: 'it may lack the latest writes to ',
   // An agent's answers and progress.
   keptDatabase: 'the database ',

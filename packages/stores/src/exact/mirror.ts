@@ -238,7 +238,7 @@ class Pass {
 
   /** Whether an entry is copied. A socket is left out without a note, because its program makes a new one. */
   #isCopied(path: RawPath, status: Stats): boolean {
-    if (path.length > PATH_LIMIT_BYTES) this.#note(`${path.slice(0, 200)}…`, `${MARKS.leftOut}: its path is too long`);
+    if (path.length > PATH_LIMIT_BYTES) this.#note(`${path.slice(0, 200)}…`, `${MARKS.leftOut}: ${MARKS.longPath}`);
     else if (status.isBlockDevice() || status.isCharacterDevice()) this.#note(path, `${MARKS.leftOut}: it is a device`);
     else return !status.isSocket();
     return false;

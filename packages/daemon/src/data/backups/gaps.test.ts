@@ -16,3 +16,22 @@ test('hard links to the live files are a gap until the service has off-site back
       .length;
   assert.deepEqual([gaps(9e9, false), gaps(9e9, true), gaps(0, false)], [1, 0, 0]);
 });
+
+test('a torn copy, and a missing image, file or database are gaps, and a socket or a busy log is none', () => {
+  const serious = [
+    'it may not be of one instant: db started during the copy',
+    'it lacks the image shop, which no registry has: the disk is full',
+    'a/b… is left out: its path is too long',
+    'shop.db is left out: the recipe does not declare it as a store',
+    'old.db is a damaged database',
+  ];
+  const losses = [
+    { kind: 'damaged', text: 'old.db is a damaged database' },
+    { kind: 'changing', text: 'app.log kept changing while it was copied' },
+  ] as const;
+  const flaws = [...serious, losses[1].text, 'app.sock is left out: it is a socket, fifo or device'];
+  assert.deepEqual(
+    gapsOf({ target: 'shop', flaws, losses: [...losses] }, true),
+    serious.map((flaw) => `shop is backed up, but ${flaw}.`),
+  );
+});

@@ -1,17 +1,24 @@
 import { megabytes } from '@idunn/kernel';
-import { startsWithMark } from '@idunn/kernel/messages';
+import { hasMark, leavesOutDatabase, startsWithMark } from '@idunn/kernel/messages';
 import type { BackupManifest } from '@idunn/stores';
+
+/** Whether a restore would lack data, or might not start, because of this flaw. */
+const isGap = (flaw: string): boolean =>
+  (['unsaved', 'torn', 'noImage'] as const).some((mark) => startsWithMark(flaw, mark)) ||
+  hasMark(flaw, 'longPath') ||
+  leavesOutDatabase(flaw);
 
 /**
  * What a backup leaves unprotected although it succeeded. Nobody reads the notes of a scheduled backup, so each gap
  * becomes an incident.
  */
 export function gapsOf(
-  { target, flaws, linked }: Pick<BackupManifest, 'target' | 'flaws' | 'linked'>,
+  { target, flaws, losses = [], linked }: Pick<BackupManifest, 'target' | 'flaws' | 'losses' | 'linked'>,
   hasOffsiteBackups: boolean,
 ): readonly string[] {
-  const unsaved = flaws.filter((flaw) => startsWithMark(flaw, 'unsaved'));
-  const gaps = unsaved.map((flaw) => `${target} is backed up, but ${flaw}.`);
+  // A file that keeps changing is usually a log, and one that SQLite cannot read is usually encrypted.
+  const lost = losses.flatMap(({ kind, text }) => (kind === 'odd-name' || kind === 'damaged' ? text : []));
+  const gaps = [...new Set([...flaws.filter(isGap), ...lost])].map((flaw) => `${target} is backed up, but ${flaw}.`);
   if (!linked?.liveBytes || hasOffsiteBackups) return gaps;
   const size = megabytes(linked.liveBytes);
   return [

@@ -1,5 +1,6 @@
 // The daemon's side of a copy: it runs the copier's steps, and tells the operator what they mean.
 import { type Outcome, ok } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere } from '@idunn/kernel/state-files';
 import type { ReleaseProgress } from '@idunn/release';
@@ -177,7 +178,7 @@ export class ProjectDataCopy {
       frozenMs += copied.value.frozenMs;
       const because = whyNotOneInstant(copied.value, before, after);
       if (because !== null && attempt < FREEZES_LIMIT && copied.value.frozenMs < step.limitMs) continue;
-      if (because !== null) this.#notes.push(`it may not be of one instant: ${because}`);
+      if (because !== null) this.#notes.push(`${MARKS.torn}: ${because}`);
       if (frozenMs > FREEZE_BUDGET_MS) this.#notes.push(`the containers stood still for ${seconds(frozenMs)}`);
       return ok({ ...this.#result({ ...copied.value, frozenMs }, containers), whyTorn: because });
     }

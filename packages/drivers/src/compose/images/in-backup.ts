@@ -7,6 +7,7 @@ import { json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { type Digest, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
+import { MARKS } from '@idunn/kernel/messages';
 import { tarEntries, tarOf } from '@idunn/release/tar';
 import { makeDirectory, namesIn, unlinkIfThere } from '@idunn/system/files';
 import { z } from 'zod';
@@ -62,7 +63,7 @@ export async function addImages(
       if (!written.ok) throw new Error(written.refusal.reason);
     } catch (error) {
       await unlinkIfThere(file);
-      notes.push(`it lacks the image ${name}, which no registry has: ${messageOf(error).replace(/\.$/, '')}`);
+      notes.push(`${MARKS.noImage}${name}, which no registry has: ${messageOf(error).replace(/\.$/, '')}`);
     }
   }
   return notes;
