@@ -74,7 +74,9 @@ export function* stopEverything(
   // A forced stop does not end the candidate of a deployment that waits for the target.
   if (!isForcedStop(tx)) yield* stopUnrecorded(tx, e);
   const last = lastServed(e.target);
-  if (last !== null) yield* stopKeptAfter(e, planOf(e, last.plan), tx.id, { isFinal: true });
+  // After a restore, the same containers start again.
+  const ending = tx.request.kind === 'restore' ? {} : ({ isFinal: true } as const);
+  if (last !== null) yield* stopKeptAfter(e, planOf(e, last.plan), tx.id, ending);
   if (empty !== null) yield* retryForever(e, empty, { what, untilMs: null });
   if (can(e).runsPods) yield* awaitPodsGone(tx, e);
 }
