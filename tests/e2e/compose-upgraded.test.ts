@@ -63,9 +63,9 @@ test(`a project of ${RELEASE} keeps running, and gets the protections of a new o
   await t.test('a version that deletes the uploads waits for consent', async () => {
     const deletes = 'command: sh -c "rm -rf /entries/uploads/*; exec sleep 1d"';
     await project.commit({ 'compose.yaml': COMPOSE.replace('command: sleep 1d', deletes) });
-    const { code, err } = await project.idunn('up', 'guestbook', '--yes');
+    const { code, out, err } = await project.idunn('up', 'guestbook', '--yes');
     assert.notEqual(code, 0);
-    assert.match(err, /--accept loss:\S*uploads/);
+    assert.match(out + err, /--accept loss:\S*uploads/);
     assert.deepEqual([await shown(project), await inWeb('ls /entries/uploads | wc -l')], ['one: first', '30']);
   });
 });
