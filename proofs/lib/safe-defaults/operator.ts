@@ -68,10 +68,14 @@ export class IdunnSide extends Side {
     }
   }
 
+  override async createStorage(): Promise<void> {
+    await super.createStorage();
+    git(this.#fleet.work, 'init', '--quiet', '--initial-branch=main', this.site.directory);
+  }
+
   async commit(version: Version): Promise<void> {
     const { directory } = this.site;
     await this.writeFiles({ ...version, password: null });
-    git(directory, 'init', '--quiet', '--initial-branch=main');
     git(directory, 'add', '--all');
     if (git(directory, 'status', '--porcelain') !== '') git(directory, 'commit', '--quiet', '--message', 'A change');
   }

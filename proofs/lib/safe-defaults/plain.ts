@@ -36,7 +36,7 @@ export class PlainSide extends Side {
 
   async restore(backup: number): Promise<void> {
     await this.recreate();
-    await this.settle();
+    if ((await this.settle()) === null) throw new Error('the project does not start again under plain Compose');
     for (const { live, copy } of this.#mounts(backup)) {
       for (const name of await readdir(live)) await rm(join(live, name), { recursive: true });
       await copyContents(copy, live);

@@ -1,6 +1,6 @@
 // Takes one project through its life, under Idunn and under plain Compose, and compares the two after each step.
 import { join } from 'node:path';
-import { kindOfConsent, messageOf } from '@idunn/kernel';
+import { kindOfConsent, messageOf, systemTimers, within } from '@idunn/kernel';
 import type { Fleet } from '../../../tests/e2e/lib/fleet.ts';
 import { compare, type Finding } from './compare.ts';
 import { FIRST_VERSION, filesOf, PASSWORD_VARIABLE, type Site, type Version } from './files.ts';
@@ -10,6 +10,7 @@ import { PlainSide } from './plain.ts';
 
 type Happening = Step | { readonly kind: HostEvent };
 
+const STEP_LIMIT_MS = 10 * 60_000;
 /** These steps may replace a container. */
 const REPLACING: readonly Happening['kind'][] = ['release', 'edit-env', 'edit-settings', 'set-password'];
 
@@ -46,8 +47,8 @@ export class Trial {
       this.happened.push(happening);
       if (happening.kind !== 'write') this.#note(happening.kind);
       try {
-        await this.#perform(happening);
-        await this.#judge(happening);
+        const step = this.#perform(happening).then(() => this.#judge(happening));
+        if ((await within(systemTimers, STEP_LIMIT_MS, step)) === 'late') throw new Error('it did not end');
       } catch (error) {
         this.#end({ figure: 'failed', subject: happening.kind, detail: messageOf(error) });
       }
