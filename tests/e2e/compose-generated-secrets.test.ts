@@ -6,6 +6,7 @@ import { gunzipSync } from 'node:zlib';
 import type { Backups } from '@idunn/client';
 import { enterComposeHost } from './lib/compose-host.ts';
 import { addProject, composeFleet } from './lib/compose-project.ts';
+import { until } from './lib/until.ts';
 
 const skip = await enterComposeHost();
 
@@ -32,7 +33,9 @@ test('a backup holds the generated key of its data, and a restore brings it back
   const fleet = await composeFleet(t);
   await fleet.daemon();
   const project = await addProject(fleet, 'safe', { 'compose.yaml': COMPOSE, start: START });
-  const page = async (): Promise<string> => (await fetch(await project.url())).text();
+  // A file with Coolify's variables publishes its ports as they are, so no route holds a request until the app listens.
+  const read = async (): Promise<string> => (await fetch('http://127.0.0.1:8080')).text();
+  const page = (): Promise<string> => until(() => read().catch(() => ''), Boolean);
   await project.firstUp();
   const [first, file] = [await page(), join(fleet.directory, 'first.tar.gz')];
   await project.must('backup', 'safe', '--to', file);
