@@ -26,7 +26,7 @@ async function urlOf(fleet: Fleet, target: string): Promise<string> {
 const machineStateOf = async (fleet: Fleet, target: string) =>
   must(await fleet.client.status()).targets.find((one) => one.target === target)?.machine?.state;
 
-/** Ghostlight without a route, with its state on raven. The agent is attached, and has no power, not even for backups. */
+/** Ghostlight without a route, with its state on raven. The agent is attached, and has no power at all. */
 async function ghostlightOnRaven(t: TestContext) {
   const raven = await makeFleetWithAgent(t);
   const { fleet, home } = raven;

@@ -1,4 +1,4 @@
-// Generates projects, and lets the real Compose judge: `up` must store, ask about or name whatever the server would lack.
+// Generates projects, and lets the real Compose judge: `up` must store, ask about or name what the server would lack.
 // IDUNN_TEST_RUNS and IDUNN_TEST_SEED try more projects, and other ones.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

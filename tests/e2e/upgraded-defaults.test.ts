@@ -21,7 +21,8 @@ fs.writeFileSync('dist/built', fs.existsSync('${file}') ? 'on the machine' : 'in
 const SERVER = `import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 const built = readFileSync(new URL('dist/built', import.meta.url), 'utf8');
-createServer(({ headers }, response) => response.end(JSON.stringify({ built, pid: process.pid, client: headers['x-real-ip'] })))
+createServer(({ headers }, response) =>
+  response.end(JSON.stringify({ built, pid: process.pid, client: headers['x-real-ip'] })))
   .listen(Number(process.env.PORT), '127.0.0.1');
 process.on('SIGTERM', () => process.exit(0));
 `;

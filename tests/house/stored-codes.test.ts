@@ -24,7 +24,6 @@ const NOT_STORED_BY_DEFAULT: Readonly<Record<string, string>> = {
   'look-outdated': 'needs up --go-live',
   'look-unavailable': 'needs up --look or rehearsal.look',
   'scrub-failed': 'needs previews.data or copy',
-  'update-not-tried': 'needs compose',
   'mysql-busy': 'needs state.mysql',
   'mysql-copy-failed': 'needs state.mysql',
   'mysql-programs-missing': 'needs state.mysql',

@@ -1,3 +1,4 @@
+export { looksSecret } from '@idunn/schemas/variable-names';
 export { inherited, sharedCredentialsOf } from './binding/access.ts';
 export type { ComposeBinding } from './binding/compose.ts';
 export {

@@ -59,7 +59,7 @@ export function isLasting(consent: string): boolean {
   return kind !== undefined && CONSENT_KINDS[kind] === 'lasting';
 }
 
-/** Whether only an operator may give these consents. A service's developers decide only about its own rows and files. */
+/** Whether only an operator may give these consents. A developer decides only about the service's rows and files. */
 export const needsOperator = (consents: unknown): boolean =>
   Array.isArray(consents) && consents.some((consent) => kindOfConsent(String(consent)) !== 'loss');
 

@@ -102,7 +102,7 @@ export { Loop } from './loop.ts';
 export { megabytes } from './megabytes.ts';
 export { holdsNoData, isWithin } from './paths.ts';
 export { isPrivateAddress } from './private-address.ts';
-export { asking, isDiskFull, type Outcome, ok, type Refusal, refusal, refused } from './refusal.ts';
+export { asking, DROPS_DATA, isDiskFull, type Outcome, ok, type Refusal, refusal, refused } from './refusal.ts';
 export { RoundLoop } from './round-loop.ts';
 export { sideBySide } from './side-by-side.ts';
 export {

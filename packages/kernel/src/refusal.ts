@@ -42,6 +42,9 @@ export function asking(
   return refusal(code, reason, { remedy, detail: { ...detail, questions: [...questions] } });
 }
 
+/** The code with which the engine and the drivers refuse to leave a container's data behind. */
+export const DROPS_DATA: Code = 'compose-drops-data';
+
 /** Goes by the reason, which quotes the error of the OS, of SQLite or of a program. */
 export const isDiskFull = ({ reason }: Refusal): boolean => NO_ROOM.test(reason);
 

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { backupFile, pathInBackup } from './backup-file.ts';
+import { acceptShape, checkpointShape } from './change-fields.ts';
 import { splitShare } from './split.ts';
 
 /** A valid name for a target, profile or operation. These names appear in file names and record ids. */
@@ -53,12 +54,6 @@ const artifacts = z.exactOptional(
 
 /** The one pair of contract documents for which a breaking change is allowed, as a refusal identified it. */
 const allowance = { allowBreaking: z.exactOptional(sha256) };
-
-/** Consents, as the `questions` of a refusal name them. The daemon stores a lasting one in the binding. */
-export const acceptShape = { accept: z.exactOptional(z.array(z.string().min(1).max(4_200)).max(256)) };
-
-/** Names a service's settings as they were before a change. They return if the deployment of the change fails. */
-export const checkpointShape = { checkpoint: z.exactOptional(z.string().max(128)) };
 
 const choices = {
   artifacts,

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { certificateAnswer } from './certificates.ts';
-import { checkpointShape, reasonShape } from './command.ts';
+import { checkpointShape } from './change-fields.ts';
+import { reasonShape } from './command.ts';
 
 const typedNames = z.array(z.string().max(2_048)).max(16).optional();
 /** With `deploys: false`, the change is only saved. */

@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { checkpointShape, expectShape, reasonShape } from './command.ts';
+import { checkpointShape } from './change-fields.ts';
+import { expectShape, reasonShape } from './command.ts';
 
 const name = z
   .string()

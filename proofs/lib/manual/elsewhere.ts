@@ -92,6 +92,12 @@ export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
     begins,
     because: 'tests/e2e/compose-catalogue.test.ts does the same',
   })),
+  { page: 'docs/reference/large-folders.md', begins: 'idunn up', because: 'the proof large-data does the same' },
+  {
+    page: 'docs/reference/outside-storage.md',
+    begins: 'idunn restore',
+    because: 'tests/e2e/compose-server-folders.test.ts does the same',
+  },
   { page: 'docs/reference/compose-questions.md', begins: 'idunn up', because: 'the proof grow does the same' },
   ...['idunn domain login admin', 'idunn people invite'].map((begins) => ({
     page: 'docs/guides/website-login.md',

@@ -13,11 +13,9 @@ export function renderBackup(what: 'backed up' | 'intact', backup: BackupAnswer,
   const names = stores.map(({ kind, path }) => (isServerKind(kind) ? `the ${SERVERS[kind].title} database` : path));
   const doubt = what === 'intact' ? 'unchanged, but may not be consistent:' : 'copied, but may not be consistent:';
   const head = backup.unverified === true ? style.note(doubt) : style.good(`${signsOf(style).yes} ${what}:`);
+  const headline = `${head} the state of ${style.bold(printable(target))} as of ${dateTimeOf(takenAt)}`;
   return [
-    withWarningCount(
-      `${head} the state of ${style.bold(printable(target))} as of ${dateTimeOf(takenAt)}${warnings.length > 0 ? '.' : ''}`,
-      warnings.length,
-    ),
+    warnings.length === 0 ? headline : withWarningCount(`${headline}.`, warnings.length),
     ...table([
       ['  file', `${printable(file)} (${bytes(backup.bytes)})`],
       ...parts.flatMap((part) => (part.file?.startsWith(file) ? [['  and', printable(part.file)]] : [])),

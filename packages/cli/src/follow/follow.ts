@@ -141,7 +141,8 @@ function leave(
   const { expect } = request;
   const guards = expect === undefined ? '' : ` --if-generation ${expect.generation} --if-state ${expect.stateVersion}`;
   const consents = 'accept' in request ? ` ${acceptFlags(request.accept)}` : '';
-  const again = `${request.kind} ${about}${repeatFlags(request)}${consents}${guards} --operation-id ${request.operationId}`;
+  const flags = repeatFlags(request) + consents + guards;
+  const again = `${request.kind} ${about}${flags} --operation-id ${request.operationId}`;
   if (json) printJson(environment, stillGoing(target, transaction, environment.nowMs()));
   else {
     environment.err.write(

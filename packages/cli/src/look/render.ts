@@ -50,9 +50,10 @@ export function waitingAdvice({ server }: Pick<Context, 'server'>, target: strin
 export function waitingLines({ target, waiting }: TargetStatus, nowMs: number, style: Style): string[] {
   if (waiting === undefined) return [];
   const { revision, commitSubject, reason = commitSubject, since, stoppedBy, needs, copy } = waiting;
+  const label = style.note(needs ? 'waits for consent:' : 'waits for a look:');
   const what = [commitOf(revision), reason && `(${printable(reason)})`].filter(Boolean).join(' ');
   return [
-    `${style.note(needs ? 'waits for consent:' : 'waits for a look:')} ${what}, prepared ${ago(since, nowMs)}${copy ? `; its copy is ${copy}` : ''}`,
+    `${label} ${what}, prepared ${ago(since, nowMs)}${copy ? `; its copy is ${copy}` : ''}`,
     ...(stoppedBy === undefined
       ? []
       : [`  ${needs ? '' : 'The rehearsal would have stopped it: '}${printable(stoppedBy)}`]),

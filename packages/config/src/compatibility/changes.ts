@@ -6,9 +6,9 @@ import { runtimeHas } from '../combinations/runtimes.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { isWasmtime } from '../plan/component.ts';
 import { explicitWaits } from '../plan/waits.ts';
+import { projectProtections } from '../project/new-protections.ts';
 import { restrictsBothDays } from '../schedule/schedule.ts';
 import { gainedDefaults, lostDefaults } from './new-defaults.ts';
-import { projectProtections } from './new-protections.ts';
 import { schedulesOf } from './warnings.ts';
 
 /** The releases of Idunn, oldest first. Three call themselves 0.1.0 and two 0.2.0, so each is named by its commit. */

@@ -30,7 +30,7 @@ import { EXEC_KINDS } from '../apps/exec/record.ts';
 import { FOLLOWED_KIND, PREVIEW_KIND } from '../apps/previews/record.ts';
 import { REAL_IP_KIND } from '../apps/routes/real-ip.ts';
 import { secretsWithWayBack, secretUsers } from '../apps/secret-users.ts';
-import { CHECKPOINT_KIND } from '../apps/settings/checkpoints.ts';
+import { CHECKPOINT_KIND } from '../apps/settings/checkpoint-record.ts';
 import { PROMOTED_IMAGE_KIND } from '../apps/staging/image-record.ts';
 import { TRIAL_KIND } from '../data/backups/trial-record.ts';
 import { BUILD_SECRETS_KIND } from '../deploy/build-secrets.ts';

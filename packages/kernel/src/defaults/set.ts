@@ -1,4 +1,5 @@
 // The defaults that depend on what else a file says. Every binding has them, whichever version wrote it.
+import { runsContainers } from './project/kind.ts';
 
 /**
  * A recipe with `defaults` of this value is written in the short form. Commits rely on its meaning, so a change needs
@@ -46,12 +47,12 @@ function* ofService({ service, health }: TomlTable): Defaults {
 }
 
 function* ofBinding(file: TomlTable): Defaults {
-  const { source, secret, route, workload, state, compose } = file;
+  const { source, secret, route, workload, state } = file;
   for (const [name, table] of Object.entries(tableOf(secret))) {
     if (tableOf(table)['generate'] === true) yield [['secret', name, 'stored'], true];
   }
   const isSite = tableOf(workload)['driver'] === 'static-release';
-  if (route !== undefined && !isSite && compose === undefined) yield [['endpoint'], {}];
+  if (route !== undefined && !isSite && !runsContainers(file)) yield [['endpoint'], {}];
   // An added server is backed up and watched with its app.
   if (tableOf(source)['server'] !== undefined) return;
   const isHttp = route !== undefined && tableOf(route)['protocol'] !== 'tcp';
@@ -62,7 +63,7 @@ function* ofBinding(file: TomlTable): Defaults {
   if (isHttp) yield [['rehearsal', 'replay'], 'stop'];
   if (isHttp) yield [['watch', 'roll_back'], true];
   // A project is not restarted for an error on `/`, because its databases would restart too.
-  if (compose !== undefined) return;
+  if (runsContainers(file)) return;
   yield [['continuity', 'failed_after_ms'], 60_000];
   if (tableOf(state)['backup_on_deploy'] === true) yield [['state', 'backup_in_parts'], true];
   if (tableOf(state)['transition'] === 'migrate') yield [['state', 'require_undo'], true];
@@ -82,7 +83,8 @@ function* ofBackups(state: TomlTable): Defaults {
  * had under Docker. Without its headers, the app would take every visitor for a local client. Version 0.3.0 wrote
  * `defaults` in place of `trusted_proxies = []`, and such a route must not become more open.
  */
-function mayBeBehindLocalProxy({ route, compose, defaults }: TomlTable): boolean {
+function mayBeBehindLocalProxy(file: TomlTable): boolean {
+  const { route, defaults } = file;
   const { host = '127.0.0.1' } = tableOf(tableOf(route)['listen']);
-  return defaults === undefined && (compose !== undefined || /^(?:127\.|::1$|localhost$)/.test(String(host)));
+  return defaults === undefined && (runsContainers(file) || /^(?:127\.|::1$|localhost$)/.test(String(host)));
 }

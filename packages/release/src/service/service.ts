@@ -26,6 +26,7 @@ import type { SourcePort, StageId } from '../ports/source-port.ts';
 import type { ToolProvider } from '../ports/tool-port.ts';
 import { createCommitReader, queuedReader } from '../project/commit-reader.ts';
 import { createProjectReader } from '../project/reader.ts';
+import { whyUnsaved } from '../project/unsaved.ts';
 import { withCredentials } from '../source/access.ts';
 import { NEEDS_WHOLE_TREE } from '../source/listed-tree.ts';
 import { selectSource, sourceRequest } from '../source/selection.ts';
@@ -45,7 +46,6 @@ import { usePlannedRoots, useSourceRoot } from './roots.ts';
 import { type SealContext, seal } from './seal.ts';
 import { createStageLists } from './stage-lists.ts';
 import { whyOriginStale } from './stale-origin.ts';
-import { whyUnsaved } from './unsaved.ts';
 import { createLanes, orDiskRefusal } from './work.ts';
 
 /** Converts a result of `planAny` into a result of `plan`. */

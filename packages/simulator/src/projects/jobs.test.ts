@@ -84,7 +84,7 @@ async function falseSuccesses({ sim, containers }: ProjectRun): Promise<readonly
 }
 
 for (const [name, script] of Object.entries(SCRIPTS)) {
-  test(`no run of a project’s job outlives its container or overlaps if ${name}, wherever the engine dies`, async () => {
+  test(`no run of a job outlives its container or overlaps if ${name}, wherever the engine dies`, async () => {
     const faultless = await play(script);
     assert.deepEqual([faultless.violations(), await falseSuccesses(faultless), faultless.ends], [[], [], script.ends]);
     const stride = EVERY_POINT || faultless.to - faultless.from < 20 ? 1 : 11;

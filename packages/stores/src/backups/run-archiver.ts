@@ -5,7 +5,7 @@ import type { PlaceOrders } from '../exact/links/place.ts';
 import type { SetAsideOrders, UnshareOrders } from '../exact/links/unshare.ts';
 import type { ExactPartsOrders } from '../exact/pack-parts.ts';
 import type { LinkedUse } from '../exact/unpack.ts';
-import type { PlaceOrders as OutsideOrders } from '../outside/trees.ts';
+import type { OutsideOrders } from '../outside/trees.ts';
 import type { NamedStatements } from '../scrub/sqlite.ts';
 import type { TrimOrders } from '../scrub/trim-copy.ts';
 import type { ProjectTrimOrders } from '../scrub/trim-project.ts';

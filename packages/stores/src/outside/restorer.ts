@@ -27,7 +27,7 @@ import { entryOfPlace, placeOfEntry } from './names.ts';
 import { inPlace, OUTSIDE_AREA, readPlaces } from './places.ts';
 
 /** A backup that is unpacked. */
-export interface Unpacked {
+export interface UnpackedBackup {
   /** It has the layout of a state root. */
   readonly root: string;
   /** Set if only these paths are restored. */
@@ -75,7 +75,7 @@ export class OutsideRestorer {
   }
 
   /** Asks while the service still runs. */
-  async check(request: RestoreRequest, unpacked: Unpacked, signal: AbortSignal): Promise<Outcome<unknown>> {
+  async check(request: RestoreRequest, unpacked: UnpackedBackup, signal: AbortSignal): Promise<Outcome<unknown>> {
     if (!isOfProject(request)) return ok(null);
     const judged = await this.#judge(request, unpacked, signal);
     return judged.ok && judged.value.questions.length > 0 ? ask(judged.value.questions) : judged;
@@ -85,7 +85,7 @@ export class OutsideRestorer {
    * Call it when the service has stopped, just before the data is swapped. It compares again, copies what will be
    * overwritten into the old data, and records what `finish` has to write. It changes no place.
    */
-  async prepare(request: ReplaceRequest, unpacked: Unpacked, signal: AbortSignal): Promise<Outcome<unknown>> {
+  async prepare(request: ReplaceRequest, unpacked: UnpackedBackup, signal: AbortSignal): Promise<Outcome<unknown>> {
     if (!isOfProject(request)) return ok(null);
     const [{ id, plan, file, accept = [] }, state] = [request, stateOf(request.plan)];
     await clear(state);
@@ -134,7 +134,11 @@ export class OutsideRestorer {
     return ok({ ...swapped.value, warnings: [...(swapped.value.warnings ?? []), ...warnings] });
   }
 
-  async #judge(request: RestoreRequest, { root, paths }: Unpacked, signal: AbortSignal): Promise<Outcome<Judgement>> {
+  async #judge(
+    request: RestoreRequest,
+    { root, paths }: UnpackedBackup,
+    signal: AbortSignal,
+  ): Promise<Outcome<Judgement>> {
     const { id, plan, accept = [] } = request;
     const places = readPlaces(stateOf(plan)) ?? [];
     const saved = (await namesIn(join(root, OUTSIDE_AREA))).map(placeOfEntry);

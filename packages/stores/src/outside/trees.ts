@@ -15,7 +15,7 @@ const NAMED = 3;
 /** After this many entries or chunks, a copy checks that its disk has room. */
 const CHECK_EVERY = 64;
 
-export interface PlaceOrders {
+export interface OutsideOrders {
   /** The place's real path. */
   readonly live: string;
   /** Its entry in a private copy. */
@@ -27,7 +27,7 @@ export interface PlaceOrders {
 const isNoData = (status: Stats): boolean => status.isSocket() || status.isBlockDevice() || status.isCharacterDevice();
 
 /** Returns a test of whether a path below the place is restored, or lies above a path that is. */
-function concerns({ parts }: PlaceOrders): (path: RawPath) => boolean {
+function concerns({ parts }: OutsideOrders): (path: RawPath) => boolean {
   const raw = parts.map((part) => `${part.split('/').map(decodeName).join('/')}/`);
   return (path) => raw.some((part) => `${path}/`.startsWith(part) || part.startsWith(`${path}/`));
 }
@@ -50,7 +50,7 @@ function isSame(file: Buffer, saved: Buffer): boolean {
 }
 
 /** The first few entries that a restore would overwrite or delete, relative to the place's parent. */
-export function changedIn(orders: PlaceOrders): readonly string[] {
+export function changedIn(orders: OutsideOrders): readonly string[] {
   const [top, isConcerned] = [basename(orders.live), concerns(orders)];
   const below = (path: RawPath): RawPath => path.slice(rawPath(top).length);
   const saved = (path: RawPath): Buffer => bytesOf(rawPath(orders.copy) + below(path));
@@ -77,7 +77,7 @@ async function copyPlace(
 }
 
 /** Copies what a restore is about to replace. Throws `ENOSPC` before the disk is full. */
-export async function keepPlace(orders: PlaceOrders): Promise<'written' | 'none'> {
+export async function keepPlace(orders: OutsideOrders): Promise<'written' | 'none'> {
   const [{ live, copy }, isConcerned] = [orders, concerns(orders)];
   if (statusOf(Buffer.from(live)) === undefined) return 'none';
   mkdirSync(dirname(copy), { recursive: true, mode: 0o700 });
@@ -91,7 +91,7 @@ export async function keepPlace(orders: PlaceOrders): Promise<'written' | 'none'
 }
 
 /** Writes the backup's content into the place. The project must be stopped. It is safe to repeat. */
-export async function writePlace(orders: PlaceOrders & { readonly mayDelete: boolean }): Promise<void> {
+export async function writePlace(orders: OutsideOrders & { readonly mayDelete: boolean }): Promise<void> {
   const [{ live, copy, mayDelete }, isConcerned] = [orders, concerns(orders)];
   function stays(path: RawPath): boolean {
     if (!isConcerned(path)) return true;

@@ -6,6 +6,9 @@ import { isInside, oneOf, type Surface, type Tree } from './tree.ts';
 
 /** What was released wrong and had to change: by release, a break as the test tells it, with the reason. */
 export const CORRECTED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  a39c0851: {
+    'binding guard_production is no longer true': 'It also takes false now, because the guard is the default.',
+  },
   a3f8b42: {
     'recipe migration [] argv is gone': 'Every recipe with a migration was refused. It is args, as for every program.',
     'recipe migration [] reversible is no longer boolean, else false': 'Every recipe with a migration was refused.',

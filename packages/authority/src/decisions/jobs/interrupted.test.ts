@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { OUTLINE } from '@idunn/config/testing';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { evidence, NEW, OLD, transaction } from '../../testing/samples.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { awaitJobs, interruptedJobs, JOB_WAIT_MS } from './interrupted.ts';
 
 const services = [{ name: 'web' }, { name: 'worker' }, { name: 'migrate', isOneOff: true }];
-const launch = { ...OLD.plan.launch, manager: { driver: 'compose', services, ports: [] } };
+const launch = { ...OLD.plan.launch, manager: { ...OUTLINE.contract, services } };
 const runningJobs = ['web', 'worker', 'migrate', 'tools'].map((name) => ({ job: `in-${name}`, processType: name }));
 const base = evidence();
 const e = { ...base, runningJobs, plans: { [OLD.subject.plan]: { ...OLD.plan, launch } } } as unknown as DeployEvidence;

@@ -1,7 +1,7 @@
 // Asks before a deployment drops the data that a container has outside its volumes.
 
 import type { Plan } from '@idunn/config';
-import { asking, consentTo, type Question, type Refusal, unanswered } from '@idunn/kernel';
+import { asking, consentTo, DROPS_DATA, type Question, type Refusal, unanswered } from '@idunn/kernel';
 import type { DroppedData } from '../../ports/migration-port.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { asksForLook } from '../candidate/look.ts';
@@ -23,5 +23,5 @@ export function whyDrops(
   if (open.length === 0) return null;
   const advice = open.map((one) => one.advice).join(' ');
   const otherwise = `${advice} A new volume starts with the present files, and is in every backup.`;
-  return asking('compose-drops-data', open.map(questionOf), { otherwise });
+  return asking(DROPS_DATA, open.map(questionOf), { otherwise });
 }

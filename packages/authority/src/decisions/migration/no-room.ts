@@ -1,5 +1,5 @@
 // Decides whether a deployment goes on if the disk has no room for its backup, or only for hard links.
-import { codeVersionOfPlan, type Plan } from '@idunn/config';
+import { codeVersionOfPlan, type Plan, snapshotFindings } from '@idunn/config';
 import { asking, consentTo, type Outcome, ok, type Question, refused, unanswered } from '@idunn/kernel';
 import type { MigrationRehearsal } from '../../ports/migration-port.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
@@ -21,7 +21,7 @@ function needsConsent(
 ): boolean {
   if (request.kind !== 'up' || request.withoutUndo || request.accept?.includes(consentTo('no-undo'))) return false;
   const isNewCode = backupVersionOf(e).revision !== codeVersionOfPlan(plan);
-  return isNewCode || (isAdmittedServing(e) && database?.containers?.replaced.length !== 0);
+  return isNewCode || (isAdmittedServing(e) && snapshotFindings({ database })?.replaced.length !== 0);
 }
 
 /** Returns the warnings with which the deployment goes on. */

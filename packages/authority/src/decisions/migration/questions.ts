@@ -1,7 +1,7 @@
 // What a rehearsal leaves to ask: nothing that lost data on the copy, or was not tried there, touches the real data
 // unasked.
 
-import { codeVersionOf } from '@idunn/config';
+import { codeVersionOf, snapshotFindings } from '@idunn/config';
 import { asking, consentTo, type Question, type Refusal, unanswered } from '@idunn/kernel';
 import type { MigrationRehearsal } from '../../ports/migration-port.ts';
 import type { Deployable } from '../../records/replica.ts';
@@ -31,8 +31,7 @@ export const isOneWay = (
   rehearsal: MigrationRehearsal,
 ): boolean =>
   isUntried(rehearsal) &&
-  (bringsOtherCode(tx, e, subject) ||
-    (tx.request.kind === 'up' && Boolean(rehearsal.database?.containers?.replaced[0])));
+  (bringsOtherCode(tx, e, subject) || (tx.request.kind === 'up' && Boolean(snapshotFindings(rehearsal)?.replaced[0])));
 
 /** False for whatever only brings a service back, because no question may keep a site down. */
 function bringsOtherCode(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): boolean {

@@ -276,7 +276,7 @@ test('a file that Idunn cannot read is a question, unless Git tracks everything'
   assert.match(await ignored.up(FIRST), /^refused: .*repeat too much.* \.env\..*--accept ignore:untracked-files\n$/);
 });
 
-test('a file behind a link is stored unless the commit has both, and one outside the folder is a question', async () => {
+test('a file behind a link is stored unless the commit has both, and one outside is a question', async () => {
   const files = compose('env_file: .env, volumes: ["./a.conf:/a:ro", "./b.conf:/b:ro", "./c.conf:/c:ro", "./d:/d:ro"]');
   using folder = new ProjectFolder(
     { ...files, 'tracked.conf': 'tracked' },

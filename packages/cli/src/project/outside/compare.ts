@@ -115,7 +115,7 @@ export async function compareFolder(request: Request): Promise<Answer<readonly s
   return answered(isTakeOver ? [] : env.paths);
 }
 
-/** Refuses while a question is open. No question keeps a site down, so `up` after `down` leaves them to the next `up`. */
+/** Refuses while a question is open. No question keeps a site down, so `up` after `down` asks none. */
 async function needConsent(
   { context, target, options, ref }: Request,
   { server }: Basis,

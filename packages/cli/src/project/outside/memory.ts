@@ -1,5 +1,5 @@
-// Remembers what a folder had outside Git at its last `up`. If the file is lost, Idunn asks about differences instead of
-// storing them.
+// Remembers what a folder had outside Git at its last `up`. If the file is lost, Idunn asks about differences instead
+// of storing them.
 import { randomBytes } from 'node:crypto';
 import { mkdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';

@@ -1,13 +1,14 @@
 // Puts a service's binding and secrets back if the command that has changed them fails. Otherwise the failed change
 // would fail every later deployment too.
+
 import { askedEntry, type EngineApi, type Requester, recordsOf, releaseUp, requesterIn } from '@idunn/authority';
 import type { BindingDocument } from '@idunn/config';
 import { inline, withTopLevel } from '@idunn/config/toml';
-import { questionsOf, type RecordKind, type Refusal, StoreFault, Turns } from '@idunn/kernel';
+import { questionsOf, type Refusal, StoreFault, Turns } from '@idunn/kernel';
 import { rewriteBinding } from '@idunn/release';
-import { z } from 'zod';
 import type { DaemonContext } from '../../core/context.ts';
 import { readRecord } from '../../core/records.ts';
+import { CHECKPOINT_KIND, changeSchema, type PendingChange } from './checkpoint-record.ts';
 
 /** How many checkpoints stay in memory. A command that has succeeded, or has died, never closes its own. */
 const OPEN_LIMIT = 256;
@@ -15,33 +16,9 @@ const SUCCEEDED: ReadonlySet<string> = new Set(['admitted', 'unchanged', 'done']
 /** After these refusals, the command may ask for a grant or a value, and deploy again. */
 const ANSWERABLE: ReadonlySet<string> = new Set(['compose-not-granted', 'compose-invalid', 'compose-database-older']);
 
-const changeSchema = z.strictObject({
-  schema: z.literal('idunn.settings-checkpoint/v1'),
-  target: z.string(),
-  checkpoint: z.string(),
-  by: z.strictObject({ actor: z.string(), tenant: z.string(), reason: z.string().exactOptional() }),
-  /** The release that was live. With any other, the earlier settings may no longer fit. */
-  live: z.string(),
-  before: z.string(),
-  /** The binding's digest after the change. An edit since then is somebody else's, and stays. */
-  after: z.string(),
-  /** The changed secrets, with their new versions. */
-  secrets: z.array(z.strictObject({ name: z.string(), version: z.int(), isNew: z.boolean() })),
-  /** The operation that deploys the change. */
-  operation: z.string(),
-  /** Nobody follows that deployment, so nobody will answer its questions. */
-  isLeft: z.boolean(),
-});
-type Change = z.infer<typeof changeSchema>;
-type Edit = Omit<Change, 'operation' | 'isLeft'>;
+type Edit = Omit<PendingChange, 'operation' | 'isLeft'>;
 
-export const CHECKPOINT_KIND: RecordKind = {
-  space: 'journal',
-  kind: 'settings-checkpoint',
-  versions: { 'idunn.settings-checkpoint/v1': changeSchema },
-};
-
-interface Checkpoint extends Pick<Change, 'target' | 'by' | 'live' | 'before'> {
+interface Checkpoint extends Pick<PendingChange, 'target' | 'by' | 'live' | 'before'> {
   readonly versions: ReadonlyMap<string, number>;
   /** `tied`: a deployment has what the command has changed, so a later edit is somebody else's. */
   state: 'open' | 'tied' | 'undone';
@@ -60,7 +37,7 @@ export class Checkpoints {
   readonly #onUndo: (target: string) => Promise<unknown>;
   readonly #open = new Map<string, Checkpoint>();
   /** By target. They are also records, so that the next daemon finishes the work (I6). */
-  readonly #changes = new Map<string, Change>();
+  readonly #changes = new Map<string, PendingChange>();
   readonly #turns = new Turns();
 
   constructor(
@@ -96,7 +73,7 @@ export class Checkpoints {
   }
 
   /** Ties what has changed since a checkpoint to the operation that deploys it. Call it before the submission. */
-  tie(target: string, checkpoint: string, deployment: Pick<Change, 'operation' | 'isLeft'>): Promise<void> {
+  tie(target: string, checkpoint: string, deployment: Pick<PendingChange, 'operation' | 'isLeft'>): Promise<void> {
     return this.#turns.take(target, async () => {
       const opened = this.#open.get(checkpoint);
       if (opened?.target !== target) return;
@@ -186,7 +163,7 @@ export class Checkpoints {
     };
   }
 
-  async #save(target: string, next: Change | null): Promise<void> {
+  async #save(target: string, next: PendingChange | null): Promise<void> {
     const key = { space: CHECKPOINT_KIND.space, kind: CHECKPOINT_KIND.kind, id: target };
     const { kind } = await this.#context.store.commit({ mutations: [{ key, expect: 'any', next }] });
     if (kind !== 'committed') throw new StoreFault('store-write-failed', kind);

@@ -51,7 +51,7 @@ export function machinePorts(
   }
   function dataPortsOf(host: Host): Pick<MachinePorts, 'restore' | 'migration'> {
     if (host !== hosts.local || host.restore === undefined) return host;
-    return Object.create(host, { restore: { value: withGeneratedSecrets(host.restore, context) } });
+    return Object.create(host, { restore: { value: withGeneratedSecrets(host.restore, hosts.local, context) } });
   }
   // Inherit instead of spreading. A spread would freeze the optional ports, which change when the agent reconnects.
   const portsOf = (host: Host): MachinePorts =>

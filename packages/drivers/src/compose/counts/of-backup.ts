@@ -51,7 +51,7 @@ export async function countRestored(
   return (await Promise.all([...inServers, ...inFiles])).flat();
 }
 
-export interface RowVerdict {
+export interface CountsVerdict {
   readonly tables: number;
   readonly rows: number;
   /** The databases that had rows when the backup was taken, and have none in it. */
@@ -63,7 +63,7 @@ export interface RowVerdict {
  * The live servers were counted before the copy, and not at its instant. So only an empty database is certain to be
  * wrong.
  */
-export function judgeRows(recorded: RecordedRows, found: readonly PlaceReading[]): RowVerdict {
+export function judgeRows(recorded: RecordedRows, found: readonly PlaceReading[]): CountsVerdict {
   const uncounted = found.filter(({ sizes }) => sizes === null).map(nameOf);
   const mayHaveRows = found.filter((one) => rowsOf(one) > 0 || (one.skipped?.length ?? 0) > 0).map(nameOf);
   const isEmptied = (database: string): boolean =>

@@ -3,7 +3,6 @@
 import { dirname } from 'node:path';
 import { type CopyContext, type Failed, runProgram } from '@idunn/kernel/helper';
 import { makeDirectory } from '@idunn/system/files';
-import type { CopiedPlace } from '../outside/copy.ts';
 import type { PassCost } from './budget.ts';
 import type { FoundFolders, LinkingOrders } from './folders/survey.ts';
 import type { Freezable } from './freezer.ts';
@@ -89,3 +88,6 @@ export async function runDataCopier(orders: CopierOrders, context: CopyContext):
   for (const path of [orders.to, orders.index ?? orders.to]) await makeDirectory(dirname(path));
   return runProgram<CopierAnswer>(COPIER, orders, context);
 }
+
+/** An outside place of a project, as the copier gets it. */
+export type CopiedPlace = Readonly<{ name: string; source: string }>;

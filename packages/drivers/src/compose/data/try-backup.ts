@@ -16,7 +16,7 @@ import type { PlaceReading } from '@idunn/stores/counts';
 import { makeDirectory } from '@idunn/system/files';
 import { type BackupFindings, type BackupTrialRequest, unloaded } from '../../runtime/rehearsal/migrate/try-backup.ts';
 import type { ComposeContext } from '../context.ts';
-import { countRestored, judgeRows, type RowVerdict } from '../counts/of-backup.ts';
+import { type CountsVerdict, countRestored, judgeRows } from '../counts/of-backup.ts';
 import { dataDirectory } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
 import { whyNotMounted } from '../trial/layers.ts';
@@ -28,7 +28,7 @@ import type { ProjectStore } from './store.ts';
 const QUOTED = { lines: 3, characters: 500 } as const;
 
 type Verdict = Pick<BackupFindings, 'outcome' | 'reason' | 'isUnfit'> &
-  Partial<Pick<RowVerdict, 'tables' | 'rows'>> & { readonly warnings?: readonly string[] };
+  Partial<Pick<CountsVerdict, 'tables' | 'rows'>> & { readonly warnings?: readonly string[] };
 
 export async function tryProjectBackup(
   store: ProjectStore,
@@ -109,7 +109,7 @@ async function judge(
 }
 
 /** A database may lie in what the backups leave out. It is then rightly empty, but not verified either. */
-function verdictOnRows({ emptied, uncounted, ...counts }: RowVerdict, unprotected: readonly string[]): Verdict {
+function verdictOnRows({ emptied, uncounted, ...counts }: CountsVerdict, unprotected: readonly string[]): Verdict {
   if (emptied.length > 0) {
     const reason = `The project starts on it, but without the rows that ${emptied.join(' and ')} had at the time.`;
     return { ...counts, outcome: unprotected.length > 0 ? 'loaded' : 'failed', reason };

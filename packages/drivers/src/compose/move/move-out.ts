@@ -1,8 +1,7 @@
 // Adds to a backup's copy of the data a folder in which plain Compose runs the project.
 import { chmod, rename, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { looksSecret } from '@idunn/client/words';
-import { PROJECT_ARTIFACTS, projectOf } from '@idunn/config';
+import { looksSecret, PROJECT_ARTIFACTS, projectOf } from '@idunn/config';
 import { type Digest, messageOf } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { makeDirectory } from '@idunn/system/files';

@@ -14,9 +14,7 @@ import {
   writeIndex,
 } from '@idunn/stores/exact';
 import { isAsCopied } from '../data/compare.ts';
-import type { MirrorPaths } from '../data/orders.ts';
-
-export type CopiedPlace = Readonly<{ name: string; source: string }>;
+import { type CopiedPlace, type MirrorPaths } from '../data/orders.ts';
 
 type PassSetting = Pick<PassOrders, 'beganMs' | 'mapped' | 'checksCopy' | 'mayBeLinked' | 'onChunk' | 'onWritten'>;
 type PassSums = { changes: number; entries: number; bytes: number; flaws: string[] };

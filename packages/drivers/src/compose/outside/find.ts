@@ -26,7 +26,7 @@ const volumeSchema = z.object({
   Options: z.record(z.string(), z.string()).nullish(),
 });
 
-export type ListedContainer = z.infer<typeof containersSchema>[number];
+export type MountingContainer = z.infer<typeof containersSchema>[number];
 
 /** A place's path on the machine, or else why it has none that Idunn could copy. */
 export type FoundPlace = Readonly<{ name: string } & ({ path: string } | { path: null; because: string })>;
@@ -40,7 +40,7 @@ export interface PlannedStorage {
 }
 
 /** Returns `null` if Docker does not answer. */
-export async function listContainers({ engine }: ComposeContext): Promise<readonly ListedContainer[] | null> {
+export async function listContainers({ engine }: ComposeContext): Promise<readonly MountingContainer[] | null> {
   const listed = await readJson(
     engine,
     { method: 'GET', path: '/containers/json', query: { all: 'true' } },
@@ -49,13 +49,13 @@ export async function listContainers({ engine }: ComposeContext): Promise<readon
   return listed.ok ? listed.value : null;
 }
 
-export const projectOfContainer = ({ Labels }: ListedContainer): string | undefined => Labels?.[LABEL.project];
+export const projectOfContainer = ({ Labels }: MountingContainer): string | undefined => Labels?.[LABEL.project];
 
 /** A plan names its volumes only in its grants, and does not say which are written. `own` shows that. */
 export async function findPlaces(
   context: ComposeContext,
   { unprotected, grants, readOnly = [] }: PlannedStorage,
-  { all, own }: Readonly<Record<'all' | 'own', readonly ListedContainer[]>>,
+  { all, own }: Readonly<Record<'all' | 'own', readonly MountingContainer[]>>,
 ): Promise<readonly FoundPlace[]> {
   const granted = (kind: string): readonly string[] =>
     grants.flatMap((grant) => (grant.startsWith(`${kind}:`) ? grant.slice(kind.length + 1) : []));

@@ -7,7 +7,7 @@ import { type OutsidePlace, placesFile, readPlaces } from '@idunn/stores';
 import { OUTSIDE, placeOfEntry } from '@idunn/stores/exact';
 import { namesIn, unlinkIfThere } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
-import type { CopiedPlace } from './copy.ts';
+import type { CopiedPlace } from '../data/orders.ts';
 import { NO_ANSWER } from './find.ts';
 import { surveyPlaces } from './survey.ts';
 

@@ -14,8 +14,8 @@ import { LABEL, projectName } from '../names.ts';
 import {
   type FoundPlace,
   findPlaces,
-  type ListedContainer,
   listContainers,
+  type MountingContainer,
   ON_NETWORK,
   type PlannedStorage,
   projectOfContainer,
@@ -54,14 +54,14 @@ interface Machine {
   readonly engine: string | null;
   /** Idunn's own directories. */
   readonly own: readonly string[];
-  readonly others: readonly ListedContainer[];
+  readonly others: readonly MountingContainer[];
 }
 
 export async function surveyPlaces(context: ComposeContext, order: SurveyOrder): Promise<readonly SurveyedPlace[]> {
   if (order.unprotected.length === 0) return [];
   const all = (await listContainers(context)) ?? [];
-  const isOwn = (one: ListedContainer): boolean => projectOfContainer(one) === projectName(context, order.target);
-  const isOther = (one: ListedContainer): boolean =>
+  const isOwn = (one: MountingContainer): boolean => projectOfContainer(one) === projectName(context, order.target);
+  const isOther = (one: MountingContainer): boolean =>
     one.State === 'running' &&
     !isOwn(one) &&
     one.Labels?.[LABEL.copy] === undefined &&

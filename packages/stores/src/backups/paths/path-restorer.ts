@@ -7,7 +7,7 @@ import { messageOf, type Outcome, ok, type Refusal, refusal, refused, restoreSou
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere } from '@idunn/kernel/state-files';
 import { takeBack } from '@idunn/system';
-import type { OutsideRestorer, Unpacked } from '../../outside/restorer.ts';
+import type { OutsideRestorer, UnpackedBackup } from '../../outside/restorer.ts';
 import { isRestoredBy, isRestoring } from '../../sqlite-lease/exchange.ts';
 import { readMarker } from '../../sqlite-lease/marker-file.ts';
 import { migrationFacts } from '../manifest.ts';
@@ -194,7 +194,7 @@ export class PathRestorer {
   }
 }
 
-const unpackedOf = ({ id, plan }: RestoreRequest, { paths }: StagedPath): Unpacked => ({
+const unpackedOf = ({ id, plan }: RestoreRequest, { paths }: StagedPath): UnpackedBackup => ({
   root: join(draftIn(stateOf(plan), id), STAGED),
   paths,
 });

@@ -2,7 +2,7 @@
 import type { Binding } from '../binding/schema.ts';
 import { projectOf } from '../model/project.ts';
 import type { AnyPlan } from '../model/site.ts';
-import { isClosedStaging } from '../project/staging-network.ts';
+import { isClosedStaging } from './staging-network.ts';
 
 export function projectProtections(binding: Binding, live: AnyPlan | null): readonly (string | false)[] {
   const project = projectOf(live?.launch);
