@@ -17,7 +17,7 @@ import {
   stateOf,
 } from '@idunn/stores';
 import { INDEX_FILE } from '@idunn/stores/exact';
-import { readIfThere, unlinkIfThere } from '@idunn/system/files';
+import { isDirectory, readIfThere, unlinkIfThere } from '@idunn/system/files';
 import { dataDirectory } from '../names.ts';
 import { type CopierSetting, runDataCopier } from './orders.ts';
 import { isUnpacked, packingJobs } from './packing.ts';
@@ -85,7 +85,9 @@ export async function unshareSetAside(
   const unshare = (from: { root: string } | { backup: string }) =>
     runArchiver({ kind: 'unshare-set-aside', from, ...places }, store.deps.backup.scratch.contextOf(id, signal));
   const ofUnpacked = await onUnpacked(store, request, (root) => unshare({ root }));
-  return ofUnpacked ?? (isThere(join(file, LINKED_TREE)) ? unshare({ backup: file }) : ok(null));
+  // Only a backup in parts is a directory.
+  const hasLinks = isDirectory(file) && isThere(join(file, LINKED_TREE));
+  return ofUnpacked ?? (hasLinks ? unshare({ backup: file }) : ok(null));
 }
 
 /** Finishes an undo whose data is in place already. */
