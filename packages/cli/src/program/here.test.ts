@@ -15,8 +15,9 @@ async function inRepository(t: TestContext, files: Record<string, string>) {
   const typed = async (directory: string, ...words: string[]): Promise<string> => {
     staged.asked.length = staged.err.length = 0;
     const code = await run(staged.environment(words, { directory: join(top, directory) }));
-    // `up` first asks whether the service has ever been live, and what it lacks on its machine.
-    const isPreparation = (what: string): boolean => /^(?:GET \/v1\/status|POST \/v1\/machines\/prepare)/.test(what);
+    // `up` first opens a checkpoint, and asks whether the service has ever been live and what it lacks on its machine.
+    const isPreparation = (what: string): boolean =>
+      /^(?:GET \/v1\/status|POST \/v1\/(?:machines\/prepare|.*\/checkpoint))/.test(what);
     const asked = staged.asked.find(({ what }) => words[0] !== 'up' || !isPreparation(what));
     return asked === undefined ? `${code} ${staged.err.join('')}` : JSON.stringify(asked);
   };

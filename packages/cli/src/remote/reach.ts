@@ -87,7 +87,8 @@ export const worksRemotely = (command: string, options: readonly string[]): bool
   (REMOTE.has(command) || restoresRemotely(command, options)) &&
   !options.includes('ladder') &&
   options.every(
-    (option) => /^(?:ifGeneration|ifState|verbose)$/.test(option) || (ONLY_WITH[command]?.includes(option) ?? true),
+    (option) =>
+      /^(?:ifGeneration|ifState|verbose|accept)$/.test(option) || (ONLY_WITH[command]?.includes(option) ?? true),
   );
 
 export interface TypedCommand {
