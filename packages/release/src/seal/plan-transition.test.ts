@@ -120,11 +120,12 @@ test('I2: the provenance names an interpreter that only a migration uses', () =>
   assert.deepEqual([named(plan), named({ ...plan, transition })], [1, 2]);
 });
 
-test('a backup stays one file unless there is a release command, or the binding asks for parts', () => {
+test('a deployment’s backup is in parts if each release gets one, unless the binding says otherwise', () => {
   const uploads = '\n[[state.store]]\nid = "more"\nkind = "files"\npath = "more"\n';
   const isInParts = (asked: string, state: string) => valueOf(compiled(uploads + asked, state)).state?.backupInParts;
-  assert.equal(isInParts(step(1, 2), `${PERMIT}backup_on_deploy = true\n`), undefined);
-  assert.equal(isInParts('', 'backup_on_deploy = true\nbackup_in_parts = true\n'), true);
+  assert.equal(isInParts(step(1, 2), PERMIT), undefined);
+  assert.equal(isInParts('', 'backup_on_deploy = true\n'), true);
+  assert.equal(isInParts('', 'backup_on_deploy = true\nbackup_in_parts = false\n'), undefined);
   assert.equal(isInParts(COMMAND, PERMIT), true);
   assert.equal(isInParts(COMMAND, `${PERMIT}backup_in_parts = false\n`), undefined);
 });
