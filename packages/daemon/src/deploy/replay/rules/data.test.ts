@@ -196,3 +196,10 @@ test('the report leads with findings, is bounded, and masks the names of people'
   assert.equal(counts.length, 60);
   assert.doesNotMatch(JSON.stringify([counts, findings.map(({ text }) => text)]), /alice|bob/);
 });
+
+test('a folder of the machine is a cache only by its own name', () => {
+  const suspicionAt = (root: string) =>
+    data.suspicion?.({ target: 'blog', pages: [], candidate: { data: countsOf([files({ '': 80 }, {}, { root })]) } });
+  assert.ok(suspicionAt('/mnt/cache/appdata/blog'));
+  assert.equal(suspicionAt('/srv/blog/cache'), null);
+});

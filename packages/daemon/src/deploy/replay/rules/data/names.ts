@@ -28,8 +28,10 @@ export const holdsAccounts = (name: string): boolean => ACCOUNTS.test(name);
  * The tables or folders of a database or root that had lasting data. The machine has already left out passing folders.
  */
 export function lastingIn({ kind, root, path, before }: CountedPlace): readonly CountedSize[] {
+  // The parents of a machine's folder say nothing about it: Unraid keeps every app's data below /mnt/cache.
+  const ofRoot = root.split('/').slice(root.startsWith('/') ? -1 : 0);
   // A server has its service's name, which says nothing about one of its databases.
-  const names = [...path.replace(/\.(?:db|sqlite)3?$/, '').split('/'), ...(kind === 'server' ? [] : root.split('/'))];
+  const names = [...path.replace(/\.(?:db|sqlite)3?$/, '').split('/'), ...(kind === 'server' ? [] : ofRoot)];
   if (names.some(isPassingName)) return [];
   const tables = (before ?? []).map(({ name }) => name);
   const isLasting = (name: string): boolean =>
