@@ -100,8 +100,8 @@ const PROMISES = {
   'a refusal says what to do next': ['failures'],
 };
 const CORE = Object.values(PROMISES).flat();
-/** Any change to what Idunn records can break it. */
-const IN_CI = ['way-back'];
+/** Any change to what Idunn records can break the first, and any change to projects the second. */
+const IN_CI = ['way-back', 'safe-defaults'];
 /** It rehearses, backs up and restores a project. CI runs it on the newest Docker, and `compose-up` on the other. */
 const PROJECT_IN_CI = 'compose-protects';
 /** The tests that run on both Dockers. `compose-hooks` always takes the newest. */
