@@ -191,12 +191,10 @@ async function staleSchedule({ page, binding }: Scene): Promise<Claim> {
   await submit(page, 'Apply', 'Saved.');
   await press(card(page, 'Compression'), 'Turn on');
   await submit(page, 'Apply', 'Saved.');
-  const parts = (await readFile(binding, 'utf8')).split(
-    /^(?:backup_schedule = .*|backup_keep = 12|compress = true)\n/m,
-  );
+  const parts = (await readFile(binding, 'utf8')).split(/^(?:backup_keep = 12|compress = true)\n/m);
   return claim(
     'a stale edit is refused, and forms add only their lines',
-    parts.length === 4 && parts.join('') === edited,
+    parts.length === 3 && parts.join('') === edited,
   );
 }
 
