@@ -77,6 +77,6 @@ test('D2: a folder, a file and an external volume are rehearsed, backed up and r
   await project.commit({ 'compose.yaml': composeFile(3, places, ', "/var/spool:/spool"') });
   const question = await refusal('up', 'site', '--grant=host-path:/var/spool');
   assert.match(question, /\/var\/spool \(.*B\).* belongs to the system[^]*no-backup:\/var\/spool/);
-  await project.must('up', 'site', '--accept=no-backup:/var/spool');
+  await project.must('up', 'site', '--grant=host-path:/var/spool', '--accept=no-backup:/var/spool');
   assert.match(await project.must('status', 'site'), /No backup holds \/var\/spool\./);
 });
