@@ -77,7 +77,9 @@ export async function saveAndDeploy(
   // is deployed like any other, because that also applies the changes that `--no-restart` has saved.
   if (saved.value.noEffect === 'overridden' && !options.isSaved) {
     const reason = `The containers of ${target} keep their own ${names.join(', ')}, so Idunn deployed nothing.`;
-    return reject(context, target, { code: 'compose-invalid', reason, remedy: saved.value.notes?.at(-1) ?? '' });
+    const code = reject(context, target, { code: 'compose-invalid', reason, remedy: saved.value.notes?.at(-1) ?? '' });
+    await closeCheckpoint(context, target, saved.value.checkpoint, code);
+    return code;
   }
   // To ask for the previous values again would undo the change.
   const repeat = { ...request.value, ...(previous && { previous: [] }) };

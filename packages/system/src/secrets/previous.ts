@@ -37,8 +37,9 @@ export interface PreviousValue extends SecretValue {
 export type SecretsStanding = 'unsettled' | 'unproven' | 'proven';
 
 export interface PreviousSecrets extends PreviousSecretsPort {
-  /** Whether a value of this secret, or of any, is kept. It may equal the current one. */
-  has(target: string, name?: string): Promise<boolean>;
+  has(target: string): Promise<boolean>;
+  /** Whether the secret has gone back to the previous value that the service runs with. */
+  hasGoneBack(target: string, name: string): Promise<boolean>;
   /**
    * The previous values that differ from the current ones. A secret's first is the one to go back to: the one in use,
    * or else the oldest, which is the last that has passed a watch.
@@ -100,17 +101,18 @@ export function previousSecrets(vault: Vault, usersOf: (target: string) => Promi
     return kept.filter((one) => isUsedBy(one, live));
   }
 
-  async function values(target: string): Promise<readonly PreviousValue[]> {
+  async function values(target: string): Promise<readonly (PreviousValue & { isCurrent: boolean })[]> {
     const kept = await previousValues(vault, target);
     const keys = kept.length === 0 ? null : await vault.keys();
     if (!keys?.ok) return [];
     const last = lastUsers(await usersOf(target));
-    const found: PreviousValue[] = [];
+    const found: (PreviousValue & { isCurrent: boolean })[] = [];
     for (const one of kept) {
       const record = await vault.records.get(keyIn(SECRET_KIND, target, one.name));
       const [current, bytes] = [record && vault.open(keys, record), decrypt(keys.value, one.record.key, one.encrypted)];
-      if (bytes === null || (current?.ok === true && current.value.equals(bytes))) continue;
-      found.push({ name: one.name, bytes, isInUse: isUsedBy(one, last) });
+      if (bytes === null) continue;
+      const isCurrent = current?.ok === true && current.value.equals(bytes);
+      found.push({ name: one.name, bytes, isInUse: isUsedBy(one, last), isCurrent });
     }
     return found.toSorted((a, b) => Number(b.isInUse) - Number(a.isInUse));
   }
@@ -132,8 +134,11 @@ export function previousSecrets(vault: Vault, usersOf: (target: string) => Promi
   }
 
   return {
-    values: (target) => vault.inTurn(() => values(target)),
-    has: async (target, name) => (await previousValues(vault, target)).some((one) => one.name === (name ?? one.name)),
+    values: (target) =>
+      vault.inTurn(async () => (await values(target)).flatMap(({ isCurrent, ...one }) => (isCurrent ? [] : one))),
+    has: async (target) => (await previousValues(vault, target)).length > 0,
+    hasGoneBack: (target, name) =>
+      vault.inTurn(async () => (await values(target)).some((one) => one.name === name && one.isInUse && one.isCurrent)),
     async planFor(plan, user) {
       const owners = new Set(plan.launch.secrets.flatMap((secret) => ('storedFor' in secret ? secret.storedFor : [])));
       const reads = [...owners].map((owner) => (owner === plan.target ? usedBy(owner, user) : acceptedBy(owner)));

@@ -12,6 +12,8 @@ import { CHECKPOINT_KIND, changeSchema, type PendingChange } from './checkpoint-
 
 /** How many checkpoints stay in memory. A command that has succeeded, or has died, never closes its own. */
 const OPEN_LIMIT = 256;
+/** A command saves its changes at once. If it took longer, as at a prompt, some changes may be another person's. */
+const CHANGE_MS = 60_000;
 const SUCCEEDED: ReadonlySet<string> = new Set(['admitted', 'unchanged', 'done']);
 /** After these refusals, the command may ask for a grant or a value, and deploy again. */
 const ANSWERABLE: ReadonlySet<string> = new Set(['compose-not-granted', 'compose-invalid', 'compose-database-older']);
@@ -20,6 +22,7 @@ type Edit = Omit<PendingChange, 'operation' | 'isLeft'>;
 
 interface Checkpoint extends Pick<PendingChange, 'target' | 'by' | 'live' | 'before'> {
   readonly versions: ReadonlyMap<string, number>;
+  readonly untilMs: number;
   /** `tied`: a deployment has what the command has changed, so a later edit is somebody else's. */
   state: 'open' | 'tied' | 'undone';
 }
@@ -66,7 +69,9 @@ export class Checkpoints {
       if (live === null || bound === undefined) return null;
       const id = this.#context.machine.ids.fresh('checkpoint');
       const versions = await this.#versions(target);
-      this.#open.set(id, { target, by: requesterIn(by), live, before: bound.document.text, versions, state: 'open' });
+      const untilMs = this.#context.machine.clock.monotonicMs() + CHANGE_MS;
+      const before = bound.document.text;
+      this.#open.set(id, { target, by: requesterIn(by), live, before, versions, untilMs, state: 'open' });
       if (this.#open.size > OPEN_LIMIT) this.#open.delete(this.#open.keys().next().value ?? '');
       return id;
     });
@@ -77,7 +82,10 @@ export class Checkpoints {
     return this.#turns.take(target, async () => {
       const opened = this.#open.get(checkpoint);
       if (opened?.target !== target) return;
-      const change = await this.#changeSince(checkpoint, opened);
+      // A second attempt, after a question, deploys the same change.
+      const tied = this.#changes.get(target);
+      const earlier = tied?.checkpoint === checkpoint ? tied : null;
+      const change = opened.state === 'open' ? await this.#changeSince(checkpoint, opened) : earlier;
       opened.state = 'tied';
       if (change !== null) await this.#save(target, { ...change, ...deployment });
     });
@@ -143,8 +151,10 @@ export class Checkpoints {
     await this.#onUndo(target);
   }
 
-  /** `null` if nothing has changed. */
-  async #changeSince(checkpoint: string, { target, by, live, before, versions }: Checkpoint): Promise<Edit | null> {
+  /** `null` if nothing has changed, or if the changes may not be the command's own. */
+  async #changeSince(checkpoint: string, opened: Checkpoint): Promise<Edit | null> {
+    const { target, by, live, before, versions, untilMs } = opened;
+    if (this.#context.machine.clock.monotonicMs() > untilMs) return null;
     const bound = await this.#binding(target);
     const secrets = (await this.#context.secrets.list(target))
       .filter(({ name, version, changedBy }) => versions.get(name) !== version && changedBy === by.actor)

@@ -10,10 +10,10 @@ import { boundTo, settingOf } from './settings.ts';
 type Context = Pick<DaemonContext, 'secrets'>;
 
 export async function previousValue({ secrets }: Context, target: string, name: string): Promise<Outcome<Buffer>> {
+  // A failed command has gone back by itself, and a script that follows it must not go back further.
+  if (await secrets.previous.hasGoneBack(target, name)) return secrets.read(target, name);
   const found = (await secrets.previous.values(target)).find((one) => one.name === name);
   if (found !== undefined) return ok(found.bytes);
-  // A failed command has gone back by itself.
-  if (await secrets.previous.has(target, name)) return secrets.read(target, name);
   const reason =
     `Idunn has no previous value of ${name} of ${target}. ` +
     'It keeps one only until the new value has passed its watch, and none after secret rotate.';
