@@ -138,11 +138,12 @@ test('a newer MySQL is rehearsed on files that the live one has closed', {
   });
   const project = await newProject(t, withMysql('8'));
   const query = async (statements: string): Promise<string> =>
-    docker('exec', '-e', 'MYSQL_PWD=of-the-root', await idOf(project, 'db'), 'mysql', '-h127.0.0.1', '-Ne', statements);
+    docker('exec', '-e', 'MYSQL_PWD=of-the-root', await idOf(project, 'db'), 'mysql', '-Ne', statements);
+  // The image's first start runs a server without a network, which it ends again.
   const answers = () =>
     until(
-      () => query('SELECT 1').catch(String),
-      (reply) => reply === '1',
+      () => query('SELECT @@skip_networking').catch(String),
+      (reply) => reply === '0',
       { againMs: 250 },
     );
   await project.firstUp();
