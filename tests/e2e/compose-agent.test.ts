@@ -78,9 +78,9 @@ test('a project on an agent', { skip }, async (t) => {
     const path = join(fleet.work, 'it’s a file');
     await writeFile(path, 'of the machine');
     await project.commit({ 'compose.yaml': COMPOSE.replace('/entries"]', `/entries", "${path}:/www/index.html:ro"]`) });
-    const ran = await refused(/raven has not allowed host-path:/, 'up', 'guestbook', '--grant', `host-path:${path}:ro`);
-    assert.ok(await agent.allow(ran));
-    await project.must('up', 'guestbook');
+    const up = ['up', 'guestbook', '--grant', `host-path:${path}:ro`];
+    assert.ok(await agent.allow(await refused(/raven has not allowed host-path:/, ...up)));
+    await project.must(...up);
     assert.equal(await shown(project), 'of the machine: first');
   });
 
