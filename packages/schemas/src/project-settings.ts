@@ -131,6 +131,8 @@ export const projectInputs = z.object({
   modes: z.record(z.string(), z.string()),
   takesOver: z.boolean(),
   keepsLfsPointers: z.boolean(),
+  /** A staging is meant to differ from the folder, whose values are production's. */
+  isStaging: z.exactOptional(z.literal(true)),
   /** The binding's lasting consents. */
   accept: z.exactOptional(z.array(z.string())),
 });

@@ -28,6 +28,7 @@ export class MemoryServer {
   files: string[] = [];
   profiles: string[] = [];
   keepsLfsPointers = false;
+  isStaging = false;
   writes = 0;
   /** The commit of a service that was taken down. */
   downAt: string | undefined;
@@ -61,6 +62,7 @@ export class MemoryServer {
         modes: readMountModes(this.stored(MOUNT_MODES_FILE) ?? ''),
         takesOver: false,
         keepsLfsPointers: this.keepsLfsPointers,
+        ...(this.isStaging && { isStaging: true }),
       });
     },
     changeProject: async (_target: string, request: ChangeProjectRequest) => {

@@ -65,6 +65,17 @@ test('another clone asks and stores nothing by itself, and a script in the first
   assert.equal(mine.server.stored('app.yml'), 'newer');
 });
 
+test('a staging keeps its own values, and gets no question about them', async () => {
+  const files = compose('env_file: .env');
+  using staging = new ProjectFolder(files, { '.env': 'KEY=test\n' });
+  await staging.up(FIRST);
+  staging.server.isStaging = true;
+  const { writes } = staging.server;
+  using production = new ProjectFolder(files, { '.env': 'KEY=real\nMAIL_TOKEN=real\n' }, staging.server);
+  assert.doesNotMatch(await production.up(), /refused/);
+  assert.equal(staging.server.writes, writes);
+});
+
 test('a later edit in another clone is a question, until that clone has stored the file', async () => {
   const files = compose('env_file: .env');
   using mine = new ProjectFolder(files, { '.env': 'HOST=db\nMAIL=on\n' });

@@ -115,14 +115,17 @@ export async function compareFolder(request: Request): Promise<Answer<readonly s
   return answered(isTakeOver ? [] : env.paths);
 }
 
-/** Refuses while a question is open. No question keeps a site down, so `up` after `down` asks none. */
+/**
+ * Refuses while a question is open. No question keeps a site down, so `up` after `down` asks none. Neither does a
+ * staging, because the answer would be to give it production's secrets.
+ */
 async function needConsent(
   { context, target, options, ref }: Request,
   { server }: Basis,
   questions: readonly Question[],
 ): Promise<Answer<'given' | 'postponed'>> {
   const open = unanswered(questions, [...(server.accept ?? []), ...(options.accept ?? [])]);
-  if (open.length === 0) return answered('given');
+  if (open.length === 0 || server.isStaging) return answered('given');
   const status = ref ? await context.client.status(target) : null;
   if (status?.ok && status.value.targets[0]?.down?.revision === ref) return answered('postponed');
   // `askConsent` shows the dangers of several questions itself.

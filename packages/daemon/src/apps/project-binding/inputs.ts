@@ -48,6 +48,7 @@ export async function projectInputs(
     modes: readMountModes(String(modes ?? '')),
     takesOver: takeOver !== undefined,
     keepsLfsPointers: binding.source.lfs_pointers === 'keep',
+    ...(binding.staging_of !== undefined && { isStaging: true }),
     accept: [...(binding.accept ?? [])],
   });
 }
