@@ -23,8 +23,11 @@ export const CONSENT_KINDS = {
   /** A restore leaves this folder as it is, although the backup holds it. */
   'no-restore': 'once',
 
-  /** The change goes ahead although Idunn could not undo it. */
+  /** The change goes ahead although Idunn could not undo it, or could not in this other project. */
   'no-undo': 'once',
+
+  /** A move leaves this storage on the old machine. */
+  leave: 'once',
 
   /** A container's own files at this path are dropped whenever the container is replaced. */
   drop: 'lasting',

@@ -1,9 +1,11 @@
 import { z } from 'zod';
+import { acceptShape } from './change-fields.ts';
 import { name, reasonShape } from './command.ts';
 import { instant, refusal } from './common.ts';
 
 export const serviceMoveRequest = z.strictObject({
   ...reasonShape,
+  ...acceptShape,
   /** An agent's machine, or the daemon's own: its host name, or `local`. */
   machine: name,
   /** If the old machine is lost: for each service with data, a backup on the daemon's machine. */

@@ -109,6 +109,8 @@ export interface ReplaySummary {
   readonly hasFailedAlike?: true;
   /** Only for a look: the finding that would have stopped an ordinary deployment. */
   readonly stoppedBy?: string;
+  /** Why the new version's data could not be counted on a copy, as a clause. */
+  readonly whyNotCompared?: string;
   /** How long the work on the copies took. */
   readonly tookMs?: number;
 }

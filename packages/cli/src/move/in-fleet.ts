@@ -1,9 +1,10 @@
 // `idunn move` between the daemon's machine and its agents: shows the plan, asks, and follows the move.
 
 import { type Answer, answered, type DeepReadonly, type ServiceMove, type ServiceMoveRequest } from '@idunn/client';
-import { pause } from '@idunn/kernel';
+import { pause, questionsOf } from '@idunn/kernel';
 import { type Context, refuse } from '../context.ts';
 import { EXIT, exitOfRefusal } from '../exit.ts';
+import { askConsent } from '../follow/consent.ts';
 import type { FollowOptions } from '../follow/follow.ts';
 import { grantOnMachine } from '../machines/grant.ts';
 import { reasonIn } from '../region/members.ts';
@@ -13,7 +14,7 @@ import { notConfirmed } from '../server/further.ts';
 import { planLines, resultLines } from './render.ts';
 
 export interface FleetMoveOptions extends FollowOptions {
-  readonly yes?: boolean;
+  readonly yes?: true;
   /** False with `--no-forward`. */
   readonly forward?: boolean;
   readonly forwardTo?: string;
@@ -43,6 +44,13 @@ const EXIT_CODES: Readonly<Record<Move['state'], number>> = {
 export async function moveInFleet(context: Context, request: Request, options: FleetMoveOptions): Promise<number> {
   const { environment, json } = context;
   const begun = await begin(context, request, options);
+  if (!begun.ok && questionsOf(begun.refusal).length > 0) {
+    const exit = refuse(environment, json, begun.refusal);
+    const given = await askConsent(context, questionsOf(begun.refusal), options);
+    return given === null
+      ? exit
+      : moveInFleet(context, request, { ...options, accept: [...(options.accept ?? []), ...given] });
+  }
   const followed = begun.ok && options.detach !== true ? await follow(context, begun.value, options) : begun;
   if (!followed.ok) return refuse(environment, json, followed.refusal);
   const move = followed.value;
@@ -64,7 +72,7 @@ async function begin(
   options: FleetMoveOptions,
 ): Promise<Answer<Move>> {
   const { client } = context;
-  const request = { ...given, ...forwardingIn(options) };
+  const request = { ...given, ...forwardingIn(options), ...(options.accept && { accept: [...options.accept] }) };
   const planned = await client.moveService(service, { ...request, dryRun: true });
   // Naming the app's current machine cancels a move that has not yet stopped the app.
   if (planned.ok && planned.value.state === 'unchanged') return client.moveService(service, request);

@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { machineName, regionName, targetName } from '../program/arguments.ts';
-import { detach, type Finish, reason, timeout } from '../program/options.ts';
+import { accept, detach, type Finish, reason, timeout } from '../program/options.ts';
 import { hostOf, type SshHost } from '../remote/host.ts';
 
 const INIT_HELP = `
@@ -210,6 +210,7 @@ function moveCommands(idunn: Command, environment: Environment, finish: Finish):
       )
       .option('--no-forward', 'outside a region: neither hold nor forward requests on the old machine')
       .option('--stop-forwarding', 'move nothing; end the forwarding from the old machine before its 48 hours are over')
+      .addOption(accept)
       .option('--yes', 'ask no questions'),
   ).action(async (service: string, machine: string | undefined, _options, command: Command) => {
     const { move } = await import('../move/move.ts');

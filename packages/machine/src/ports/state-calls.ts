@@ -113,6 +113,7 @@ export const migration: CallRows<MigrationPort> = {
         changedNothing: flag,
         emptied: z.array(z.string()).readonly().exactOptional(),
         untriedContainers: z.array(z.string()).readonly().exactOptional(),
+        unsavedProviders: z.array(z.string()).readonly().exactOptional(),
         advice: z.string().exactOptional(),
         hasNoData: flag,
         programMs,

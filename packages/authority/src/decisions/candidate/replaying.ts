@@ -18,6 +18,7 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { isFarRollback } from '../checks/far-rollback.ts';
 import { admissionsOf } from '../checks/retention.ts';
 import { recordedVersion } from '../data-version/version.ts';
+import { whyAskUncompared } from '../migration/questions.ts';
 import { suggestRestore } from '../migration/ways-back.ts';
 import { goesBack } from '../operator/restore-code.ts';
 import { selfEndingWait } from '../steps/decision.ts';
@@ -137,9 +138,13 @@ export function* replayRequests(
       : selfEndingWait('the comparison with the live version on a copy', 'it ends by itself', { code: 'rehearsal' });
   }
   const { outcome } = yield* ask(e, effect);
-  if (outcome.ok) return outcome.value;
-  const { code, reason } = outcome.refusal;
-  if (code !== 'rehearsal-failed') return notTried(reason);
+  if (outcome.ok || outcome.refusal.code !== 'rehearsal-failed') {
+    const because = outcome.ok ? outcome.value.whyNotCompared : outcome.refusal.reason;
+    const question = because === undefined ? null : whyAskUncompared(tx, e, subject, because.replace(/\.$/, ''));
+    if (question !== null) return yield fail(question);
+    return outcome.ok ? outcome.value : notTried(outcome.refusal.reason);
+  }
+  const { reason } = outcome.refusal;
   if (tx.request.kind === 'rollback' && questionsOf(outcome.refusal).length === 0) {
     const { remedy } = suggestRestore(outcome.refusal, e.target, subject);
     return yield fail({ ...outcome.refusal, remedy: [...new Set([remedy, outcome.refusal.remedy])].join(' ') });

@@ -5,8 +5,8 @@ import type { MigrationRehearsal } from '../../ports/migration-port.ts';
 import type { TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { evidence, NEW, NOW, OLD, TARGET, transaction } from '../../testing/samples.ts';
-import { FINDINGS } from '../testing/migration.ts';
-import { whyAskFirst } from './questions.ts';
+import { FINDINGS, MIGRATION } from '../testing/migration.ts';
+import { whyAskFirst, whyAskUncompared } from './questions.ts';
 
 const UP = { kind: 'up', ref: null } as const;
 const UNTRIED = { database: { ...FINDINGS, untried: 'memory is short' } };
@@ -55,4 +55,23 @@ test('each table that a migration empties needs its own consent', () => {
   const found = { emptied: ['orders', 'tags'] };
   assert.equal(asked(found, { ...UP, deployAnyway: true, accept: ['loss:tags'] }), 'loss:orders');
   assert.equal(asked(found, { ...UP, accept: ['loss:tags', 'loss:orders'] }), '');
+});
+
+test('a migration in another project’s data needs the consent that names that project', () => {
+  const found = { unsavedProviders: ['store'] };
+  assert.equal(asked(found, { ...UP, accept: ['no-undo', 'unrehearsed'] }), 'no-undo:store');
+  assert.equal(asked(found, { ...UP, accept: ['no-undo:store'] }), '');
+  assert.equal(asked(found, UP, { subject: OLD.subject }), '');
+});
+
+test('new code that was rehearsed, and then not compared, needs consent', () => {
+  const rehearsed = { ...FINDINGS, containers: { replaced: ['web'], notes: [], hasOldSurvived: true } };
+  function asks(database: typeof FINDINGS, request: TransactionRecord['request'] = UP, { subject } = NEW): boolean {
+    const tx = { ...sealed, request, migration: { ...MIGRATION, database } };
+    return whyAskUncompared(tx, evidence(), subject, 'memory is short') !== null;
+  }
+  assert.equal(asks(rehearsed, { ...UP, deployAnyway: true }), true);
+  assert.equal(asks(rehearsed, { ...UP, accept: ['unrehearsed'] }), false);
+  assert.equal(asks(rehearsed, UP, OLD), false);
+  assert.equal(asks({ ...rehearsed, untried: 'memory is short' }), false, 'that question has been dealt with');
 });

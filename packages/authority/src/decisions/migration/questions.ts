@@ -51,9 +51,20 @@ function questionsOnUntried(target: string, { database, untriedContainers = [] }
   }));
 }
 
+const questionOnProvider = (name: string): Question => ({
+  consent: consentTo('no-undo', name),
+  danger:
+    'On a copy, the live version no longer works after the new one has run. ' +
+    `This deployment's snapshot lacks the data of ${name}, so Idunn cannot undo a migration there.`,
+});
+
 export const describeEmptied = (table: string): string => `On a copy, the migration deletes every row of ${table}.`;
 
-/** Refuses with the questions that are still open. A look changes nothing, and a preview has only a copy. */
+/** A look changes nothing, and a preview has only a copy. */
+const putsDataAtStake = (tx: TransactionRecord, e: DeployEvidence, subject: Deployable): boolean =>
+  !asksForLook(tx) && planOf(e, subject.plan).previewOf === undefined && bringsOtherCode(tx, e, subject);
+
+/** Refuses with the questions that are still open. */
 export function whyAskFirst(
   tx: TransactionRecord,
   e: DeployEvidence,
@@ -62,9 +73,8 @@ export function whyAskFirst(
 ): Refusal | null {
   const { request, target } = tx;
   if (request.kind !== 'up' && request.kind !== 'rollback') return null;
-  if (asksForLook(tx) || planOf(e, subject.plan).previewOf !== undefined) return null;
-  if (!bringsOtherCode(tx, e, subject)) return null;
-  const { emptied = [], advice } = rehearsal;
+  if (!putsDataAtStake(tx, e, subject)) return null;
+  const { emptied = [], unsavedProviders = [], advice } = rehearsal;
   const losses = unanswered(
     emptied.map((table) => ({ consent: consentTo('loss', table), danger: describeEmptied(table) })),
     request.accept,
@@ -72,11 +82,40 @@ export function whyAskFirst(
   if (losses.length > 0)
     return asking('migration-rehearsal-failed', losses, { otherwise: 'Your data is untouched. Check the migration.' });
 
+  if (admissionsOf(e.target).length === 0) return null;
+  const unsaved = unanswered(unsavedProviders.map(questionOnProvider), request.accept);
+  if (unsaved.length > 0) {
+    const backups = unsavedProviders.map((name) => `idunn backup ${name}`).join(' and ');
+    return asking('migration-rehearsal-failed', unsaved, { otherwise: `Run ${backups} first.` });
+  }
+
   // Whoever lets the whole version run untried has said so of each container.
   const isAccepted = request.accept?.includes(consentTo('unrehearsed')) === true;
-  const isFirst = admissionsOf(e.target).length === 0;
-  if (isAccepted || isFirst || !isUntried(rehearsal)) return null;
+  if (isAccepted || !isUntried(rehearsal)) return null;
   const untried = unanswered(questionsOnUntried(target, rehearsal), request.accept);
   if (untried.length === 0) return null;
   return asking('migration-rehearsal-failed', untried, { ...(advice !== undefined && { otherwise: advice }) });
+}
+
+/**
+ * Refuses a project's version that has passed its rehearsal, but whose data could then not be compared. If the
+ * rehearsal did not run either, `whyAskFirst` has dealt with it. `because` is a clause.
+ */
+export function whyAskUncompared(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  subject: Deployable,
+  because: string,
+): Refusal | null {
+  const { request, target, migration } = tx;
+  if (request.kind !== 'up' && request.kind !== 'rollback') return null;
+  const wasRehearsed = migration?.database?.containers !== undefined && migration.database.untried === undefined;
+  if (!wasRehearsed || !putsDataAtStake(tx, e, subject)) return null;
+  const danger =
+    `This version of ${target} could not be compared with the live one: ${because}. ` +
+    'Idunn would not notice if it lost data.';
+  const open = unanswered([{ consent: consentTo('unrehearsed'), danger }], request.accept);
+  return open.length === 0
+    ? null
+    : asking('rehearsal-failed', open, { otherwise: 'If the cause has passed, try again.' });
 }

@@ -41,7 +41,8 @@ export async function replay(
     : await inspectOnCopy(deps, candidate, ordersOf(scope, candidate.plan, 'failing'), signal);
   if (!inspected.ok) {
     const because = clauseOf(inspected.refusal, visits);
-    return ok({ ...notTried(because), warnings: checksNotRun(checks, because) });
+    const uncounted = scope.measures.countsData && { whyNotCompared: because };
+    return ok({ ...notTried(because), warnings: checksNotRun(checks, because), ...uncounted });
   }
 
   const checked = await checkApart(deps, candidate, scope, signal, progress);

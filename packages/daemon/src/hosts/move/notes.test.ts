@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { examplePlan } from '@idunn/config/testing';
-import { visitorNotes } from './notes.ts';
+import { questionsOnOutside, visitorNotes } from './notes.ts';
 
 test('a move names the domains and the ports of all websites', () => {
   const plan = examplePlan();
@@ -16,4 +16,18 @@ test('a move names the domains and the ports of all websites', () => {
     'In DNS, replace the records of a.org and api.a.org with an A record that points to 203.0.113.9.',
     'Send its clients to raven, where it listens on 0.0.0.0:9000.',
   ]);
+});
+
+test('each host path and external volume is one question, however many projects write it', () => {
+  const plan = examplePlan();
+  assert.ok(plan.state);
+  const { state } = plan;
+  const writing = (...unprotected: string[]) => ({
+    ...plan,
+    state: { ...state, project: { volumes: [], unprotected } },
+  });
+  const asked = (...plans: ReturnType<typeof writing>[]) =>
+    questionsOnOutside({ from: 'raven', to: 'wolf' }, plans).map(({ consent }) => consent);
+  assert.deepEqual(asked(writing()), []);
+  assert.deepEqual(asked(writing('/srv/media', '/mnt/a'), writing('/srv/media')), ['leave:/srv/media', 'leave:/mnt/a']);
 });

@@ -1,5 +1,6 @@
 // What the operator must know before a move.
 import { type AnyPlan, acmeNamesOf, addressName, isStaticPlan, websitesOf } from '@idunn/config';
+import { consentTo, type Question } from '@idunn/kernel';
 import { recordFor } from '../../apps/domains/dns.ts';
 import type { MoveMember, ServiceMoveRecord } from './record.ts';
 import { shownName } from './view.ts';
@@ -28,12 +29,30 @@ export function visitorNotes(
   });
 }
 
+const statesOf = (plans: readonly AnyPlan[]) => plans.flatMap((plan) => (isStaticPlan(plan) ? [] : (plan.state ?? [])));
+
+/** The host paths and external volumes that the projects write. */
+const outsideOf = (plans: readonly AnyPlan[]): string[] => [
+  ...new Set(statesOf(plans).flatMap(({ project }) => project?.unprotected ?? [])),
+];
+
+export const questionsOnOutside = (
+  { from, to }: Pick<ServiceMoveRecord, 'from' | 'to'>,
+  plans: readonly AnyPlan[],
+): Question[] =>
+  outsideOf(plans).map((place) => ({
+    consent: consentTo('leave', place),
+    danger:
+      `${place} belongs to ${shownName(from)}, and does not move. ` +
+      `The containers would get whatever ${shownName(to)} has under that name, which may be nothing.`,
+  }));
+
 export function leftBehind(machine: string, plans: readonly AnyPlan[]): string[] {
   const from = shownName(machine);
-  const states = plans.flatMap((plan) => (isStaticPlan(plan) ? [] : (plan.state ?? [])));
+  const states = statesOf(plans);
   if (states.length === 0) return [];
   const roots = states.map(({ root }) => root).join(', ');
-  const outside = states.flatMap(({ project }) => project?.unprotected ?? []);
+  const outside = outsideOf(plans);
   return [
     `${from} keeps the earlier backups, and an unused copy of the data in ${roots}.`,
     ...(outside.length === 0 ? [] : [`These belong to ${from}, and do NOT move: ${outside.join(', ')}.`]),

@@ -10,7 +10,7 @@ import {
   pinnedRef,
 } from '@idunn/config';
 import { manifestAt } from '@idunn/host';
-import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { asking, messageOf, type Outcome, ok, refusal, refused, unanswered } from '@idunn/kernel';
 import { listRecords, readRecord } from '../../core/records.ts';
 import { MACHINE } from '../machine.ts';
 import { scheduleToKeep } from './bindings.ts';
@@ -18,7 +18,7 @@ import { findsItsDatabase } from './database.ts';
 import { partsLeftDown, stepsOf } from './decide.ts';
 import type { ServiceMoveDeps } from './deps.ts';
 import { howMembersMove } from './how.ts';
-import { leftBehind, peerNotes, scheduleNotes, visitorNotes } from './notes.ts';
+import { leftBehind, peerNotes, questionsOnOutside, scheduleNotes, visitorNotes } from './notes.ts';
 import { notMovable } from './obstacles.ts';
 import { MOVE_SCHEMA, type MoveMember, type ServiceMoveRecord } from './record.ts';
 import { shownName } from './view.ts';
@@ -27,7 +27,7 @@ type Surveyed = Readonly<{ member: MoveMember; plan: AnyPlan | null }>;
 
 export async function surveyMove(
   deps: ServiceMoveDeps,
-  { service, machine: to, backups, forward, forwardTo }: ServiceMoveRequest & Readonly<{ service: string }>,
+  { service, machine: to, backups, forward, forwardTo, accept }: ServiceMoveRequest & Readonly<{ service: string }>,
   by: Requester,
 ): Promise<Outcome<ServiceMoveRecord>> {
   const { context, engine, drivers } = deps;
@@ -58,6 +58,10 @@ export async function surveyMove(
   const ordered = providersFirst(surveyed);
   const down = backups ? partsLeftDown({ service, members: ordered }, records, drivers.moves.records.get(service)) : [];
   const [from, plans] = [engine.machineOf(service), surveyed.flatMap(({ plan }) => plan ?? [])];
+  // After the loss of a machine, no question may keep the service down.
+  const open = backups || from === to ? [] : unanswered(questionsOnOutside({ from, to }, plans), accept);
+  const otherwise = `Copy or mount that on ${shownName(to)} first, or make it a volume of the project.`;
+  if (open.length > 0) return refused(asking('service-not-movable', open, { otherwise }));
   const hosts = new Map([from, to].map((machine) => [machine, drivers.hosts.on(machine)]));
   const how = howMembersMove(backups ? [] : plans, hosts, { service, forwards: forward !== 'never' });
   const members = ordered.map(

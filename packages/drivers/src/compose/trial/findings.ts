@@ -102,12 +102,6 @@ export function passed(trial: PassedTrial, { plan, changed, leftOut, hostPaths }
     },
   };
   const warnings = missed.length === 0 ? [] : [`These changed, and were not rehearsed: ${missed.join(', ')}.`];
-  if (breaksOld.length > 0 && providers.length > 0) {
-    const names = providers.join(', ');
-    warnings.push(
-      `The snapshot of this deployment lacks the data of ${names}. Only its own backups can undo a migration there.`,
-    );
-  }
   return {
     // If the old version breaks, every container stops, so the pause includes the start of the whole project.
     expectedGapMs: Math.ceil(SWITCH_MS + data.frozenMs + (breaksOld.length > 0 ? startMs : Math.max(0, changedMs))),
@@ -115,6 +109,7 @@ export function passed(trial: PassedTrial, { plan, changed, leftOut, hostPaths }
     database,
     ...replayed,
     ...(missed.length > 0 && { untriedContainers: [...changedLeftOut.keys()] }),
+    ...(breaksOld.length > 0 && providers.length > 0 && { unsavedProviders: providers }),
     ...(warnings.length > 0 && { warnings }),
   };
 }

@@ -23,7 +23,7 @@ test('only exit code 0 passes', () => {
   assert.match(judged(PASSED, browser({ ending: 'unstarted' })), /^stop: .*could not be started/);
 });
 
-test('a check that did not run is never passed in silence', () => {
-  assert.match(judged(PASSED, browser({ ending: 'unseen' })), /^warning: The check browser did not run.* Why\.\n/);
-  assert.match(judged(), /^warning: The check login did not run.*\nwarning: The check browser did not run[^\n]*$/);
+test('a check that did not run stops the deployment', () => {
+  assert.match(judged(PASSED, browser({ ending: 'unseen' })), /^stop: The check browser did not run.* Why\.\n/);
+  assert.match(judged(), /^stop: The check login did not run.*\nstop: The check browser did not run[^\n]*$/);
 });

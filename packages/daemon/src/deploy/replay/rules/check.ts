@@ -20,7 +20,7 @@ export const check: InspectionRule = {
         const why = results.find((result) => result.name === name)?.lastLines.join(' ');
         return checksNotRun([name], why ?? 'the agent of its machine is too old');
       })
-      .map((text): RuleFinding => ({ severity: 'warning', text }));
+      .map((text): RuleFinding => ({ severity: 'stop', text, remedy: 'Remove that cause, and deploy again.' }));
     const covered = `the check${passed.length > 1 ? 's' : ''} ${passed.join(', ')} passed`;
     return { findings, covered: passed.length === 0 ? undefined : covered };
   },
