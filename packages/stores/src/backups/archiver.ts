@@ -7,6 +7,7 @@ import { unshareBackups, unshareSetAside } from '../exact/links/unshare.ts';
 import { CHECK_ONLY, packExact } from '../exact/pack.ts';
 import { packExactParts } from '../exact/pack-parts.ts';
 import { unpackExact } from '../exact/unpack.ts';
+import { obstaclesIn } from '../outside/obstacles.ts';
 import { changedIn, keepPlace, writePlace } from '../outside/trees.ts';
 import { neutraliseSqlite } from '../scrub/sqlite.ts';
 import { trimCopy } from '../scrub/trim-copy.ts';
@@ -63,6 +64,8 @@ async function follow(orders: ArchiverOrders): Promise<Outcome<ArchiverResult<Ar
       return ok('written');
     case 'compare-place':
       return ok(changedIn(orders));
+    case 'check-places':
+      return ok(obstaclesIn(orders.places));
     case 'keep-place':
       return keepPlace(orders).then(ok, (error: unknown) => {
         if (!isErrno(error, 'ENOSPC', 'EDQUOT')) throw error;

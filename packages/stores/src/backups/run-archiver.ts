@@ -42,6 +42,7 @@ export type ArchiverOrders =
   | ({ readonly kind: 'stage-path' } & StageOrders)
   | { readonly kind: 'add-missing'; readonly state: StateContract; readonly id: string }
   | ({ readonly kind: 'compare-place' } & OutsideOrders)
+  | { readonly kind: 'check-places'; readonly places: readonly OutsideOrders[] }
   | ({ readonly kind: 'keep-place' } & OutsideOrders)
   | ({ readonly kind: 'write-place'; readonly mayDelete: boolean } & OutsideOrders)
   | ({ readonly kind: 'repack' } & RepackOrders)
@@ -75,6 +76,7 @@ export type ArchiverResult<Orders extends ArchiverOrders> = {
   'stage-path': StagedPath;
   'add-missing': 'written';
   'compare-place': readonly string[];
+  'check-places': readonly (string | null)[];
   'keep-place': 'written' | 'none';
   'write-place': 'written';
   repack: BackupManifest;
@@ -107,6 +109,7 @@ const FAILURES = {
   'stage-path': ['restore-failed', 'The path could not be unpacked'],
   'add-missing': ['restore-failed', 'Not all missing files could be put back'],
   'compare-place': ['restore-failed', 'A folder of the machine could not be compared with the backup'],
+  'check-places': ['restore-failed', 'A folder of the machine could not be checked before its restore'],
   'keep-place': ['restore-failed', 'A folder of the machine could not be copied before its restore'],
   'write-place': ['restore-failed', 'A folder of the machine could not be written'],
   repack: ['backup-failed', 'The backup could not be packed'],

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
   existsSync,
@@ -60,7 +61,8 @@ function site(t: TestContext, saved: Files, now: Files) {
     return finish(more);
   }
   const read = (path: string, top = live): string => readFileSync(join(top, path), 'utf8');
-  return { home, root, live, kept: join(aside, entry), restore, finish, read };
+  const check = (more = {}) => restorer.check(requestOf(more), { root: unpacked }, signal);
+  return { home, root, live, kept: join(aside, entry), check, restore, finish, read };
 }
 
 const consentsOf = (outcome: Outcome<unknown>): readonly string[] =>
@@ -112,3 +114,22 @@ test('a place that the plan does not mount is not written', async (t) => {
   assert.match(must(await restore()).warnings?.join() ?? '', /\/srv\/app was not restored/);
   assert.equal(existsSync(live), false);
 });
+
+const asRoot = { skip: process.geteuid?.() !== 0 && 'a mount needs root' };
+
+for (const [options, obstacle] of [
+  ['size=64k', /because it needs .* more, and its disk has .* free/],
+  ['ro', /because it is read-only/],
+] as const)
+  for (const inside of ['', 'disk'])
+    test(`a place with a disk of ${options} at /${inside} is asked about, and an undo skips it`, asRoot, async (t) => {
+      const { live, check, restore } = site(t, { 'disk/large': 'x'.repeat(100_000) }, {});
+      mkdirSync(join(live, inside), { recursive: true });
+      execFileSync('mount', ['-t', 'tmpfs', '-o', `${options},mode=755`, 'tmpfs', join(live, inside)]);
+      using _ = { [Symbol.dispose]: () => void execFileSync('umount', [join(live, inside)]) };
+      for (const accept of [[], [`overwrite:${NAME}`]])
+        assert.deepEqual(consentsOf(await check({ accept })), [`no-restore:${NAME}`]);
+      must(await check({ accept: [`no-restore:${NAME}`] }));
+      assert.match(must(await restore({ replaced: { afterFailure: true } })).warnings?.join() ?? '', obstacle);
+      assert.deepEqual(readdirSync(join(live, inside)), []);
+    });

@@ -42,7 +42,16 @@ const intentSchema = z.object({
   warnings: z.array(z.string()),
 });
 type Intent = z.infer<typeof intentSchema>;
-type Judgement = Omit<Intent, 'id'> & { readonly questions: (Question & { readonly name: string })[] };
+/** `obstacle` says why the place cannot be written, as the end of a sentence that begins with "it". */
+type PlaceQuestion = Question & { readonly name: string; readonly obstacle?: string | undefined };
+type Judgement = Omit<Intent, 'id'> & { readonly questions: PlaceQuestion[] };
+
+const unwritable = (name: string, obstacle: string | undefined): PlaceQuestion => ({
+  name,
+  obstacle,
+  consent: consentTo('no-restore', name),
+  danger: `The backup holds ${name}, which cannot be restored: it ${obstacle}.`,
+});
 
 const intentFile = ({ root }: StateContract): string => join(root, `${OWN_FILES}outside-restore.json`);
 const entryIn = (root: string, name: string): string => join(root, OUTSIDE_AREA, entryOfPlace(name));
@@ -59,7 +68,9 @@ async function clear({ root }: StateContract): Promise<void> {
 
 function ask(questions: Judgement['questions']): Outcome<never> {
   const without = acceptFlags(questions.map(({ name }) => consentTo('no-restore', name)));
-  const otherwise = `To add only what is missing, use --path with --missing. To restore all else, add ${without}.`;
+  const otherwise = questions.some(({ obstacle }) => obstacle === undefined)
+    ? `To add only what is missing, use --path with --missing. To restore all else, add ${without}.`
+    : 'Otherwise remove the cause, and run the restore again.';
   const plain = questions.map(({ consent, danger }) => ({ consent, danger }));
   return refused(asking('backup-not-accepted', plain, { otherwise }));
 }
@@ -91,16 +102,12 @@ export class OutsideRestorer {
     await clear(state);
     const judged = await this.#judge(request, unpacked, signal);
     if (!judged.ok) return judged;
-    const { writes, warnings, questions } = judged.value;
     // An undo never waits for consent, so it leaves such a place as it is.
-    if (questions.length > 0 && request.replaced?.afterFailure !== true) return ask(questions);
-    for (const { name } of questions) {
-      const command = `idunn restore ${plan.target} --from ${file}`;
-      warnings.push(`${name} stays as the failed version left it. To bring back all data as it was, run ${command}`);
-    }
-    if (writes.length + warnings.length === 0) return ok(await removeTree(intentFile(state)));
+    const mayAsk = request.replaced?.afterFailure !== true;
+    if (judged.value.questions.length > 0 && mayAsk) return ask(judged.value.questions);
 
-    for (const { name, live, parts } of writes.filter(({ mayDelete }) => mayDelete)) {
+    const overwritten = judged.value.writes.filter(({ mayDelete }) => mayDelete);
+    for (const { name, live, parts } of overwritten) {
       const orders = { kind: 'keep-place', live, copy: entryIn(state.root, name), parts } as const;
       const kept = await runArchiver(orders, this.#scratch.contextOf(id, signal));
       if (kept.ok) continue;
@@ -108,6 +115,24 @@ export class OutsideRestorer {
       if (!accept.includes(consentTo('no-undo'))) return kept;
       break;
     }
+    // Those copies may have taken the room that a place needs.
+    const checked = overwritten.length > 0 ? await this.#withoutUnwritable(id, unpacked, judged.value, signal) : judged;
+    if (!checked.ok || (checked.value.questions.length > 0 && mayAsk)) {
+      await clear(state);
+      return checked.ok ? ask(checked.value.questions) : checked;
+    }
+
+    const { writes, warnings, questions } = checked.value;
+    for (const { name, obstacle } of questions) {
+      const [because, command] = [
+        obstacle ? `, because it ${obstacle}` : '',
+        `idunn restore ${plan.target} --from ${file}`,
+      ];
+      warnings.push(
+        `${name} stays as the failed version left it${because}. To bring back all data as it was, run ${command}`,
+      );
+    }
+    if (writes.length + warnings.length === 0) return ok(await removeTree(intentFile(state)));
     const written = await replaceFile(intentFile(state), JSON.stringify({ id, writes, warnings } satisfies Intent));
     if (written.kind === 'durable') return ok(null);
     return refused(refusal('restore-failed', `The restore cannot be recorded in ${state.root}: ${written.because}.`));
@@ -153,8 +178,7 @@ export class OutsideRestorer {
         const because = place === undefined ? `, because ${plan.target} no longer writes there` : '';
         warnings.push(`${name} was not restored${because}. For a copy of it, add --path ${name} --beside.`);
       } else if (place.source === null) {
-        const danger = `The backup holds ${name}, which cannot be restored: it ${place.leftOut}.`;
-        judgement.questions.push({ name, consent: noRestore, danger });
+        judgement.questions.push(unwritable(name, place.leftOut));
       } else {
         const write = { live: place.source, parts: paths?.flatMap((path) => inPlace(path)?.rest ?? []) ?? [''] };
         const mayDelete = accept.includes(overwrite);
@@ -168,6 +192,23 @@ export class OutsideRestorer {
         else judgement.writes.push({ name, ...write, mayDelete });
       }
     }
-    return ok(judgement);
+    return this.#withoutUnwritable(id, { root }, judgement, signal);
+  }
+
+  /** Turns each write that would fail into a question. After the swap, such a failure would keep the site down. */
+  async #withoutUnwritable(
+    id: string,
+    { root }: UnpackedBackup,
+    { writes, warnings, questions }: Judgement,
+    signal: AbortSignal,
+  ): Promise<Outcome<Judgement>> {
+    const places = writes.map(({ name, live, parts }) => ({ live, parts, copy: entryIn(root, name) }));
+    const found =
+      places.length === 0
+        ? ok([])
+        : await runArchiver({ kind: 'check-places', places }, this.#scratch.contextOf(id, signal));
+    if (!found.ok) return found;
+    const more = writes.flatMap(({ name }, at) => (found.value[at] ? unwritable(name, found.value[at]) : []));
+    return ok({ writes: writes.filter((_, at) => !found.value[at]), warnings, questions: [...questions, ...more] });
   }
 }

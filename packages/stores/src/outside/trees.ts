@@ -27,7 +27,7 @@ export interface OutsideOrders {
 const isNoData = (status: Stats): boolean => status.isSocket() || status.isBlockDevice() || status.isCharacterDevice();
 
 /** Returns a test of whether a path below the place is restored, or lies above a path that is. */
-function concerns({ parts }: OutsideOrders): (path: RawPath) => boolean {
+export function concerns({ parts }: OutsideOrders): (path: RawPath) => boolean {
   const raw = parts.map((part) => `${part.split('/').map(decodeName).join('/')}/`);
   return (path) => raw.some((part) => `${path}/`.startsWith(part) || part.startsWith(`${path}/`));
 }
