@@ -77,10 +77,17 @@ export const manifestSchema = z.object({
   project: z.exactOptional(projectSchema),
   /**
    * The files that a backup in parts holds unpacked. `liveBytes` of them are hard links to the live data in the state
-   * root `root`. Without that figure, all may be.
+   * root `root`. Without that figure, all may be. `liveFolders` is set once the backup has been given its own files
+   * afterwards: other backups may then share, as their copy, each file outside those folders of the archive.
    */
   linked: z.exactOptional(
-    z.object({ files: z.int(), bytes: z.int(), root: z.string(), liveBytes: z.exactOptional(z.int()) }),
+    z.object({
+      files: z.int(),
+      bytes: z.int(),
+      root: z.string(),
+      liveBytes: z.exactOptional(z.int()),
+      liveFolders: z.exactOptional(z.array(z.string())),
+    }),
   ),
   entries: z.int().nonnegative(),
   contentBytes: z.int().nonnegative(),

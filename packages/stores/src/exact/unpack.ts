@@ -11,14 +11,7 @@ import {
 import { dirname } from 'node:path';
 import type { StateContract } from '@idunn/config';
 import { isErrno, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import {
-  type ArchiveEntry,
-  type BackupManifest,
-  type EntryDetails,
-  hasLiveFiles,
-  STATE,
-  withWarnings,
-} from '../backups/manifest.ts';
+import { type ArchiveEntry, type BackupManifest, type EntryDetails, STATE, withWarnings } from '../backups/manifest.ts';
 import { liveStatus } from '../backups/paths/live.ts';
 import { readArchive } from '../backups/read-archive.ts';
 import { schemaIn } from '../backups/schema-in.ts';
@@ -28,7 +21,7 @@ import { metadataIn } from './headers.ts';
 import { editedWarnings } from './links/edited.ts';
 import { canClone } from './links/linked-file.ts';
 import { hasOwner } from './links/owners.ts';
-import { mayLinkBack } from './links/place.ts';
+import { mayBeHardLink, mayLinkBack } from './links/place.ts';
 import { applyMetadata, type Metadata, makeFifo } from './metadata.ts';
 import { bytesOf, decodeName, decodePath, rawPath } from './names.ts';
 
@@ -51,7 +44,12 @@ export async function unpackExact(
   fromService?: string,
   linked?: LinkedUse,
 ): Promise<Outcome<BackupManifest>> {
-  const links = { areLeftOut: false, edited: [] as string[], copiedBytes: 0, mustCopy: false };
+  const links = {
+    areLeftOut: false,
+    edited: [] as string[],
+    copiedBytes: 0,
+    mustCopy: (_path: string, _isCopy: boolean): boolean => false,
+  };
   const directories = new Map<string, Metadata>();
   const found: { unfit: Refusal | null; warnings: string[] } = { unfit: null, warnings: [] };
   const placeOf = (path: string): Buffer => bytesOf(`${rawPath(to)}/${decodePath(path)}`);
@@ -70,8 +68,8 @@ export async function unpackExact(
       isExact: true,
       begin(read) {
         links.areLeftOut = linked === 'none' || (linked === 'link-back' && mayLinkBack(read, file, state));
-        links.mustCopy =
-          links.areLeftOut && linked === 'link-back' && !hasLiveFiles(read) && !canClone(file, state.root);
+        if (links.areLeftOut && linked === 'link-back' && !canClone(file, state.root))
+          links.mustCopy = (path, isCopy) => isCopy || !mayBeHardLink(read, path);
         const contentBytes = read.contentBytes - (links.areLeftOut ? (read.linked?.bytes ?? 0) : 0);
         found.unfit = whyUnfit(read, state, fromService) ?? whyNoRoom({ ...read, contentBytes }, to);
         return found.unfit === null;
@@ -79,7 +77,8 @@ export async function unpackExact(
       async entry(entry, details, chunks) {
         if (details.linked?.isEdited === true) links.edited.push(entry.path);
         if (details.linked !== undefined && links.areLeftOut) {
-          if (links.mustCopy && !isStillLive(state, entry, details)) links.copiedBytes += entry.size;
+          if (links.mustCopy(entry.path, details.linked.isCopy) && !isStillLive(state, entry, details))
+            links.copiedBytes += entry.size;
           return;
         }
         const place = placeOf(entry.path);

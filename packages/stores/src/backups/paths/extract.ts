@@ -63,7 +63,7 @@ export async function extract(extraction: Extraction): Promise<readonly string[]
       if (!wanted.has(path) && !sparePlaces.has(path)) return NOWHERE.entry(entry, details, chunks);
       const place = placeOf(path);
       if (details.linked?.isEdited === true) edited.push(path);
-      if (type === 'file' && linkBack(details, place)) return;
+      if (type === 'file' && linkBack(path, details, place)) return;
       await (type === 'file' ? writeContent(place, details.isSparse, chunks) : NOWHERE.entry(entry, details, chunks));
       if (type === 'link') return linkSync(placeOf(firstPaths.get(path) ?? path), place);
       if (type === 'symlink') symlinkSync(bytesOf((isExact ? decodeName : rawPath)(linkname ?? '')), place);

@@ -6,9 +6,9 @@ import { sizeText } from '@idunn/kernel/helper';
 import { isMapped, RANGE_IDS } from '@idunn/system/user/id-range';
 import { RESERVE_BYTES } from '../../copy/stores.ts';
 import { canClone } from '../../exact/links/linked-file.ts';
-import { mayLinkBack } from '../../exact/links/place.ts';
+import { mayBeHardLink, mayLinkBack } from '../../exact/links/place.ts';
 import { syncCopy } from '../../exact/mirror-index.ts';
-import { type BackupManifest, hasLiveFiles } from '../manifest.ts';
+import type { BackupManifest } from '../manifest.ts';
 import { ancestorsOf } from './ancestors.ts';
 import { type BrowsedBackup, type BrowseQuery, browse } from './browse.ts';
 import { type ArchiveContents, type ContentsEntry, readContents } from './contents.ts';
@@ -70,9 +70,11 @@ export async function stagePath(orders: StageOrders): Promise<Outcome<StagedPath
   if (!chosen.ok) return chosen;
   const { entries, notes } = chosen.value;
   // A copy beside the live data is for a person to change, so it shares nothing with that data.
-  const mayShare = orders.mode !== 'beside' && mayLinkBack(manifest, file, state);
-  const linksBack = mayShare && (hasLiveFiles(manifest) || canClone(file, state.root));
-  const copied = entries.filter(({ isLinked }) => !(isLinked && linksBack));
+  const linksBack = orders.mode !== 'beside' && mayLinkBack(manifest, file, state);
+  const isClone = linksBack && canClone(file, state.root);
+  const copied = entries.filter(
+    ({ isLinked, path }) => !(isLinked && linksBack && (isClone || mayBeHardLink(manifest, path))),
+  );
   const noRoom = whyNoRoom(selection.name, copied, state.root);
   if (noRoom !== null) return refused(noRoom);
 

@@ -6,6 +6,8 @@ import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import * as fc from 'fast-check';
 import { removeBackup } from '../../backups/directory.ts';
+import { readContents } from '../../backups/paths/contents.ts';
+import { extract } from '../../backups/paths/extract.ts';
 import { readManifest } from '../../backups/read-archive.ts';
 import { repack } from '../../backups/repack.ts';
 import { unmountBelow } from '../../copy/trial/overlays.ts';
@@ -403,6 +405,27 @@ test('backups with hard links get their own files once a copy fits', onlyHardLin
     assert.equal(inodeOf(project.at('a/photo.jpg', inBackup(file))), inodeOf(project.at('a/photo.jpg', to)));
   }
   assert.equal(fs.statSync(project.at('a/moved.jpg', inBackup(files[0] ?? ''))).nlink, 2);
+});
+
+test('a backup that got its own files in one folder links only the other folder back', onlyHardLinks, async (t) => {
+  const project = new Project(t);
+  project.write('b/video.mp4', 'a video');
+  await project.pass();
+  const file = await project.backUp();
+  const orders = { target: facts.target, stateRoot: project.root, directory: project.root };
+  await unshareBackups({ ...orders, hardLinked: [`${UPLOADS}/b`] });
+  // The disk has filled since.
+  await unshareBackups({ ...orders, hardLinked: [UPLOADS] });
+  fs.rmSync(project.at('.'), { recursive: true });
+
+  const [{ state }, to] = [project, join(project.root, 'staged')];
+  const { entries, manifest } = await readContents(file, join(project.root, 'lists'));
+  const ownerOf = () => ({ uid: 0, gid: 0 });
+  await extract({ file, digest: manifest.digest, state, entries: [...entries.values()], ownerOf, linksBack: true, to });
+  for (const data of [(await project.restore(file, 'link-back')).data, join(to, 'data')]) {
+    const isShared = (path: string) => inodeOf(project.at(path, data)) === inodeOf(project.at(path, inBackup(file)));
+    assert.deepEqual(['a/photo.jpg', 'b/video.mp4'].map(isShared), [false, true]);
+  }
 });
 
 test('a rehearsal takes no file that a symbolic link in the snapshot leads to', onlyHardLinks, async (t) => {

@@ -1,6 +1,6 @@
 // Puts linked files back into a project's data, for a restore or an undo. No program may run on that data meanwhile.
 import { linkSync, lstatSync, readFileSync, type Stats, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { PROJECT_STORE, type StateContract } from '@idunn/config';
 import { OWN_FILES } from '@idunn/kernel/state-files';
 import { copyMeter } from '@idunn/kernel/trees';
@@ -9,12 +9,13 @@ import { LINKED_TREE } from '../../backups/parts/layout.ts';
 import { removeEntry, statusOf } from '../entries.ts';
 import { applyMetadata, metadataOf } from '../metadata.ts';
 import { indexIn, syncCopy } from '../mirror-index.ts';
-import { bytesOf, encodePath, type RawPath, rawPath } from '../names.ts';
+import { bytesOf, decodePath, encodePath, type RawPath, rawPath } from '../names.ts';
 import { editedWarnings } from './edited.ts';
 import { linkedDirectoriesOf } from './in-backup.ts';
 import { canClone, hasOtherContent, type LinkedDirectory, type LinkedFile, linkedIn, linkFile } from './linked-file.ts';
 import { copyFile, isSameFile } from './own-file.ts';
 import { hasOwner, type OwnerAndMode, ownerOf, recordFormerOwners } from './owners.ts';
+import { isInFolders } from './rules.ts';
 import { UnchangedFiles } from './unchanged.ts';
 
 const DATA = PROJECT_STORE.path;
@@ -45,14 +46,33 @@ export function mayLinkBack({ linked, stateId }: BackupManifest, backup: string,
 }
 
 /**
+ * Whether a backup's files in this directory of the data may be hard links, unless its list says that they are copies.
+ * A backup that got its own files later says so only in its manifest, because the digest covers the list.
+ */
+const mayHaveHardLinks = ({ linked }: Pick<BackupManifest, 'linked'>, directory: RawPath): boolean =>
+  linked !== undefined &&
+  hasLiveFiles({ linked }) &&
+  isInFolders(linked.liveFolders?.map(decodePath) ?? [DATA], DATA + directory);
+
+/** Like `mayHaveHardLinks`, for a file by its path in the archive. */
+export const mayBeHardLink = (manifest: BackupManifest, path: string): boolean =>
+  mayHaveHardLinks(manifest, dirname(decodePath(path)).slice(DATA.length));
+
+const manifestIn = (backup: string): BackupManifest =>
+  JSON.parse(readFileSync(join(backup, MANIFEST), 'utf8')) as BackupManifest;
+
+/**
  * Returns a function that links one file of a backup into `to` while the service may run. That returns false for a file
  * that must be copied: the backup's own copy, or a file whose old owner or mode would apply to the live one too.
  */
-export function linkerBack(backup: string, to: string): (details: EntryDetails, place: Buffer) => boolean {
-  const isClone = canClone(backup, to);
-  return ({ linked, uid, gid, mode }, place) => {
-    if (linked === undefined || (linked.isCopy && !isClone) || !hasOwner(lstatSync(linked.file), { mode, uid, gid }))
-      return false;
+export function linkerBack(
+  backup: string,
+  to: string,
+): (path: string, details: EntryDetails, place: Buffer) => boolean {
+  const [isClone, manifest] = [canClone(backup, to), manifestIn(backup)];
+  return (path, { linked, uid, gid, mode }, place) => {
+    if (linked === undefined || !hasOwner(lstatSync(linked.file), { mode, uid, gid })) return false;
+    if (!isClone && (linked.isCopy || !mayBeHardLink(manifest, path))) return false;
     return linkFile(linked.file, place, isClone);
   };
 }
@@ -108,9 +128,11 @@ export function readSource(from: LinkedSource): Readonly<{ data: string; directo
     const top = indexIn(from.root);
     return { data: join(from.root, DATA), directories: top === undefined ? [] : [...linkedIn(top)] };
   }
-  // A backup that got its own files later says so only in its manifest, because the digest covers the list.
-  const isOwn = !hasLiveFiles(JSON.parse(readFileSync(join(from.backup, MANIFEST), 'utf8')) as BackupManifest);
-  const directories = linkedDirectoriesOf(from.backup).map((one) => ({ ...one, areCopies: isOwn || one.areCopies }));
+  const manifest = manifestIn(from.backup);
+  const directories = linkedDirectoriesOf(from.backup).map((one) => ({
+    ...one,
+    areCopies: one.areCopies || !mayHaveHardLinks(manifest, one.path),
+  }));
   return { data: join(from.backup, LINKED_TREE, DATA), directories };
 }
 

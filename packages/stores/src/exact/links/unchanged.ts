@@ -43,7 +43,8 @@ export class UnchangedFiles {
         const [status, copied] = [statusOf(file), lstatSync(copy)];
         if (status?.isFile() !== true || status.dev !== copied.dev || this.#taken.has(status.ino)) return undefined;
         const isKnown = known.get(name) === factsOfOriginal(status) && isSameFile(statusOf(inSnapshot), copied);
-        if (!isKnown && !isCopyOf(file, copy)) return undefined;
+        // A backup still has the live file itself where the disk had no room for a copy.
+        if (!isKnown && !isSameFile(status, copied) && !isCopyOf(file, copy)) return undefined;
         this.#taken.add(status.ino);
         return file;
       },

@@ -3,6 +3,7 @@
 
 import { linkSync, lstatSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { PROJECT_STORE } from '@idunn/config';
 import { bytesForCopiesAtSync, replaceFile } from '@idunn/kernel';
 import { isThere } from '@idunn/kernel/state-files';
@@ -13,7 +14,7 @@ import { roomOf } from '../../copy/sparse.ts';
 import { statusOf } from '../entries.ts';
 import { applyMetadata, metadataOf } from '../metadata.ts';
 import { syncCopy } from '../mirror-index.ts';
-import { bytesOf, type RawPath, rawPath } from '../names.ts';
+import { bytesOf, decodePath, encodePath, type RawPath, rawPath } from '../names.ts';
 import { nameIn, pinDirectoryBelow, walkTree } from '../walk.ts';
 import { linkedDirectoriesOf } from './in-backup.ts';
 import { linkFile } from './linked-file.ts';
@@ -54,7 +55,9 @@ export function unshareSetAside({ from, stateRoot, setAside }: SetAsideOrders): 
     for (const name of files.keys()) {
       const status = statusOf(nameIn(aside, name));
       if (status === undefined || !isSameFile(statusOf(nameIn(live, name)), status)) continue;
-      linkSync(bytesOf(`${rawPath(data)}${path}/${name}`), draft);
+      const saved = bytesOf(`${rawPath(data)}${path}/${name}`);
+      if (isSameFile(statusOf(saved), status)) continue;
+      linkSync(saved, draft);
       renameSync(draft, nameIn(aside, name));
     }
     // A new entry has moved the directory's time.
@@ -79,8 +82,11 @@ export async function unshareBackups(orders: UnshareOrders): Promise<void> {
   for (const { file, manifest } of backups) {
     if (manifest.linked?.root !== orders.stateRoot || !hasLiveFiles(manifest)) continue;
     try {
+      // This comes first, so that no restore takes a copy for a hard link, also after a crash.
+      const liveFolders = stillHardLinked(manifest.linked.liveFolders, orders.hardLinked);
+      if (!isDeepStrictEqual(liveFolders, manifest.linked.liveFolders)) await record(file, { liveFolders });
       const liveBytes = copies.giveTo(file);
-      if (liveBytes !== manifest.linked.liveBytes) await recordLiveBytes(file, liveBytes);
+      if (liveBytes !== manifest.linked.liveBytes) await record(file, { liveBytes });
     } catch (error) {
       // Retention may delete a backup meanwhile.
       if (isThere(join(file, MANIFEST))) throw error;
@@ -88,11 +94,19 @@ export async function unshareBackups(orders: UnshareOrders): Promise<void> {
   }
 }
 
-async function recordLiveBytes(backup: string, liveBytes: number): Promise<void> {
+/** A folder that has had copies once keeps them, also if no further copy of it fits. */
+function stillHardLinked(recorded: readonly string[] | undefined, hardLinked: readonly RawPath[]): string[] {
+  const now = hardLinked.map((folder) => DATA + folder);
+  const before = recorded?.map(decodePath) ?? now;
+  const inBoth = [...before, ...now].filter((folder) => isInFolders(before, folder) && isInFolders(now, folder));
+  return [...new Set(inBoth)].map(encodePath);
+}
+
+async function record(backup: string, facts: Partial<BackupManifest['linked']>): Promise<void> {
   syncCopy(backup, null);
   // The text is kept whole, because the manifest's schema would drop a later release's fields.
   const stored = JSON.parse(readFileSync(join(backup, MANIFEST), 'utf8')) as BackupManifest;
-  const text = JSON.stringify({ ...stored, linked: { ...stored.linked, liveBytes } }, null, 2);
+  const text = JSON.stringify({ ...stored, linked: { ...stored.linked, ...facts } }, null, 2);
   const written = await replaceFile(join(backup, MANIFEST), `${text}\n`);
   if (written.kind !== 'durable') throw new Error(written.because);
 }
