@@ -97,6 +97,30 @@ test('the same containers start again, with their files and host names', { skip 
   });
 });
 
+test('a container that its own files keep from starting is replaced, unless it holds data', { skip }, async (t) => {
+  const guarded = (program: string): string => `command: [sh, -c, "mkdir /run.lock && exec ${program}"]`;
+  const compose = `services:
+  web: { image: busybox, init: true, ${guarded('httpd -f -h /etc')}, ports: ["127.0.0.1:8080:80"] }
+  worker: { image: busybox, init: true, restart: always, ${guarded('sleep 1d')} }
+`;
+  const project = await live(t, compose);
+  const [[web = ''], [worker = '']] = [await running(project, 'web'), await running(project, 'worker')];
+  await inEach([worker], 'mkdir /uploads; echo picture > /uploads/one');
+  await docker('kill', worker, web);
+  await until(
+    () => running(project, 'web'),
+    (ids) => ids.length === 1 && ids[0] !== web,
+    { againMs: 250, limitMs: 90_000 },
+  );
+  const url = await project.url();
+  await until(
+    () => fetch(`${url}/hostname`).catch(() => null),
+    (answer) => answer?.ok === true,
+    { againMs: 250 },
+  );
+  assert.ok((await project.containers())['worker']?.id.startsWith(worker));
+});
+
 test('a change keeps each replica’s anonymous volume, and the host name beside a volume', { skip }, async (t) => {
   const compose = (version: number, replicas = 2): string => `services:
   web: { ${WEB} }

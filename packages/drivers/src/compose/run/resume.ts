@@ -1,11 +1,16 @@
 // Decides which stopped containers of the live project start again, and so keep their own files and their host names.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { projectWebsites } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
+import type { ComposeContext } from '../context.ts';
 import { isSharedNetwork } from '../links/networks.ts';
 import { unescaped } from '../model.ts';
 import type { RunnableProject } from '../ports.ts';
 import { isImplicit } from '../redis/volume.ts';
+import { SHORT_RUN_MS } from '../watch/events.ts';
+import { dataInLayer } from '../watch/layer-data.ts';
+import { readNote } from '../watch/notes.ts';
 import { matchingContainers } from './digests.ts';
 import { inspectContainer, type ProjectContainer, type WithEngine } from './engine-api.ts';
 import { mountsInData } from './mounts.ts';
@@ -15,10 +20,12 @@ import { countOf, isDeclaredOneOff } from './services.ts';
 
 /** Docker finds its own networks by name. */
 const BUILT_IN = ['bridge', 'host', 'none'];
+/** After this many failed starts in a row, a container's own files may be the cause, such as a stale pid file. */
+const FAILED_STARTS = 3;
 
 /** Those of the `stopped` containers that start again instead of being replaced, beside the `staying` ones. */
 export async function resumableAmong(
-  context: WithEngine,
+  context: ComposeContext,
   project: RunnableProject,
   stopped: readonly ProjectContainer[],
   staying: readonly ProjectContainer[],
@@ -30,7 +37,8 @@ export async function resumableAmong(
   for (const container of stopped) {
     const isFit =
       fitsModel(project, container) && hasItsVolumes(project, container) && hasItsNetworks(container, networkIds);
-    if (isFit && (await hasItsNetworkOwner(context, container))) fit.push(container);
+    if (!isFit || (await isBetterReplaced(context, project, container))) continue;
+    if (await hasItsNetworkOwner(context, container)) fit.push(container);
   }
   return ok(matchingContainers(project.model, [...staying, ...fit]).filter((container) => fit.includes(container)));
 }
@@ -45,6 +53,20 @@ function fitsModel({ model, written }: RunnableProject, container: ProjectContai
   return (
     hasSlot && (service.volumes ?? []).filter(isImplicit).every(({ target }) => mounts.includes(unescaped(target)))
   );
+}
+
+/** Whether a container keeps failing at its start, and certainly holds no data of its own. */
+async function isBetterReplaced(
+  context: ComposeContext,
+  { target, launch }: RunnableProject,
+  { id, service, exitCode, startedAtMs, finishedAtMs, anonymous }: ProjectContainer,
+): Promise<boolean> {
+  // Apache exits with 0 if it finds its pid file.
+  const hasFailed = exitCode !== 0 || projectWebsites(launch).some((website) => website.service === service);
+  if (!hasFailed || finishedAtMs - startedAtMs >= SHORT_RUN_MS || anonymous.length > 0) return false;
+  if ((readNote(context, target, id).shortRuns ?? 0) < FAILED_STARTS) return false;
+  const data = await dataInLayer(context, target, id);
+  return data.ok && data.value.length === 0;
 }
 
 /** A restore may remove a volume. Docker fills the new one from the image only when it creates a container. */

@@ -45,15 +45,20 @@ export async function followEvents(
   });
 }
 
-/** Counts restarts, stops and crashes. `before` has the actions since the container last started. */
+/** A container that ends by itself within this time has not come up. */
+export const SHORT_RUN_MS = 60_000;
+
+/** Counts restarts, stops, short runs and crashes. `before` has the actions since the container last started. */
 export function noteAfter(note: ContainerNote, event: ContainerEvent, before: ReadonlySet<string>): ContainerNote {
   const { action, atMs, exitCode } = event;
-  if (action === 'start' && note.isAtRest) return { ...FIRST_NOTE, loggedNs: note.loggedNs, layers: note.layers };
-  if (action === 'start') return { ...note, hasEnded: false, restarts: note.restarts + Number(note.hasEnded) };
+  const { loggedNs, layers, restarts, hasEnded, startedAtMs = 0, shortRuns = 0 } = note;
+  if (action === 'start' && note.isAtRest) return { ...FIRST_NOTE, loggedNs, layers, startedAtMs: atMs };
+  if (action === 'start') return { ...note, hasEnded: false, restarts: restarts + Number(hasEnded), startedAtMs: atMs };
   if (action !== 'die') return note;
   // A container that was told to stop has not crashed.
-  if (before.has('kill')) return { ...note, hasEnded: true, stops: (note.stops ?? 0) + 1 };
-  if (exitCode === 0) return { ...note, hasEnded: true };
+  if (before.has('kill')) return { ...note, hasEnded: true, stops: (note.stops ?? 0) + 1, shortRuns: 0 };
+  const ended = { ...note, hasEnded: true, shortRuns: atMs - startedAtMs < SHORT_RUN_MS ? shortRuns + 1 : 0 };
+  if (exitCode === 0) return ended;
   const crashes = [...note.crashes, { atMs, exitCode, isOutOfMemory: before.has('oom') }];
-  return { ...note, hasEnded: true, crashes: crashes.slice(-CRASH_LOOP.crashes) };
+  return { ...ended, crashes: crashes.slice(-CRASH_LOOP.crashes) };
 }

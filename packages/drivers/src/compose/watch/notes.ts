@@ -1,4 +1,4 @@
-// What the daemon remembers of a project and its containers. Nothing is decided from it, so a lost file costs little.
+// What the daemon remembers of a project and its containers. A lost file costs little: its counts begin anew.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseJsonOrNull } from '@idunn/kernel';
@@ -22,6 +22,9 @@ const containerNote = z.object({
   /** How often it has exited after a signal through Docker. */
   stops: z.int().exactOptional(),
   hasEnded: z.boolean(),
+  startedAtMs: z.number().exactOptional(),
+  /** How many of its last runs in a row were short, and ended by themselves. */
+  shortRuns: z.int().exactOptional(),
   /** Idunn has stopped it for a sleep, a restart or the like. Its counts begin anew with its next start. */
   isAtRest: z.literal(true).exactOptional(),
   /** Its last crashes, oldest first. */
