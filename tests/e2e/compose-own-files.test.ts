@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { enterComposeHost } from './lib/compose-host.ts';
 import { addProject, composeFleet } from './lib/compose-project.ts';
 
@@ -53,4 +53,61 @@ test('a deployment asks before it drops a container’s data, and a new volume k
   await inside('echo rows > /other.db');
   await project.must('rollback', 'shop');
   assert.equal(await inside(kept), '2\nphoto\nrows\nnewest\n1000\n');
+});
+
+const UPLOADS = `mkdir -p /srv/uploads/2030; echo photo > /srv/uploads/2030/one
+ln /srv/uploads/2030/one /srv/uploads/two
+chown -R 1000 /srv/uploads; echo rows > /app.db; echo newest > /app.db-wal`;
+
+async function withUploads(t: TestContext, text: string) {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const project = await addProject(fleet, 'shop', { 'compose.yaml': text });
+  await project.firstUp();
+  const inside = async (script: string): Promise<string> =>
+    (await project.idunn('exec', 'shop', 'web', '--', 'sh', '-c', script)).out;
+  await inside(UPLOADS);
+  return { project, inside };
+}
+
+for (const [what, migration] of [
+  ['fails', 'true'],
+  // The rehearsal finds that the old version fails on such data, so a failure is undone.
+  ['is undone', 'touch /state/newer'],
+] as const)
+  test(`a container’s data comes back if the version with its new volume ${what}`, { skip }, async (t) => {
+    const version = (number: number, volumes: string, first = 'true'): string =>
+      compose(number, volumes).replace(/command: .*/, `command: [sh, -c, "${first} && exec httpd -f -h /etc"]`);
+    const { project, inside } = await withUploads(t, version(1, '/state', 'test ! -e /state/newer'));
+    await inside('echo rows > /state/state.db');
+    const volumes = '/state, /srv/uploads, /app.db.d';
+    // The rehearsal's copy has no uploads, so this version fails only on the live data.
+    const failing = `${migration}; if test -e /srv/uploads/two; then rm -r /srv/uploads/2030; exit 1; fi`;
+    await project.commit({ 'compose.yaml': version(2, volumes, failing) });
+    const { code, out, err } = await project.idunn('up', 'shop', '--yes');
+    assert.notEqual(code, 0, err + out);
+    assert.match((err + out).replaceAll(/\s+/g, ' '), /exited with code 1/);
+    const uploads = 'echo $VERSION; cat /srv/uploads/2030/* /srv/uploads/two; stat -c %u /srv/uploads/two';
+    assert.equal(await inside(`${uploads}; cat /app.db*`), '1\nphoto\nphoto\n1000\nrows\nnewest\n', err + out);
+
+    await inside('echo later > /srv/uploads/2030/three');
+    await project.commit({ 'compose.yaml': version(3, volumes) });
+    await project.must('up', 'shop');
+    assert.equal(await inside(`${uploads}; cat /app.db.d/*`), '3\nphoto\nlater\nphoto\n1000\nrows\nnewest\n');
+  });
+
+test('after down, other code asks about a container’s data, and the same code starts', { skip }, async (t) => {
+  const { project, inside } = await withUploads(t, compose(1));
+  await project.must('down', 'shop');
+  await project.commit({ 'compose.yaml': compose(2) });
+  const { code, out, err } = await project.idunn('up', 'shop', '--yes');
+  assert.notEqual(code, 0, err + out);
+  assert.match(err + out, /drop:web:\/srv\/uploads/);
+
+  await project.commit({ 'compose.yaml': compose(2, '/srv/uploads, /app.db.d') });
+  await project.must('up', 'shop');
+  assert.equal(await inside('cat /srv/uploads/two /app.db.d/app.db; echo rows > /other.db'), 'photo\nrows\n');
+  await project.must('down', 'shop');
+  await project.must('up', 'shop');
+  assert.equal(await inside('cat /other.db'), 'rows\n');
 });

@@ -120,6 +120,8 @@ export interface DroppedData {
   readonly path: string;
   /** How to keep it, in whole sentences. */
   readonly advice: string;
+  /** The site is down, so a question would keep it down. */
+  readonly isDown?: true;
 }
 
 export interface MigrationRehearsal extends ReplayedStart {

@@ -106,7 +106,14 @@ export const migration: CallRows<MigrationPort> = {
     answer: outcome(
       object({
         dropped: z
-          .array(object({ service: z.string(), path: z.string(), advice: z.string() }))
+          .array(
+            object({
+              service: z.string(),
+              path: z.string(),
+              advice: z.string(),
+              isDown: z.literal(true).exactOptional(),
+            }),
+          )
           .readonly()
           .exactOptional(),
         expectedGapMs: z.number(),

@@ -20,7 +20,7 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { awaitRestart, blockedBy, type CandidateContext, isRestarting } from '../candidate/intent.ts';
 import { replayInRehearsal } from '../candidate/replaying.ts';
 import { prepareStop } from '../candidate/stopping.ts';
-import { currentVersion, isBehindData, needsDeployment } from '../data-version/version.ts';
+import { currentVersion, isBehindData, needsDeployment, servedCode } from '../data-version/version.ts';
 import { passFirstDatabase } from '../database/first.ts';
 import { repeatsRollback } from '../operator/restore-code.ts';
 import { arrivedSchemas } from '../region/home.ts';
@@ -34,7 +34,7 @@ import { whyForeign, whyUnfit } from './cut.ts';
 import { whyDrops } from './dropped.ts';
 import { incumbentOn, isSkippable, withFindings, withoutCommand } from './findings.ts';
 import { judgeNoRoom } from './no-room.ts';
-import { describeEmptied, isOneWay, whyAskFirst } from './questions.ts';
+import { bringsOtherCode, describeEmptied, isOneWay, whyAskFirst } from './questions.ts';
 import { judgeUndo } from './undo-outlook.ts';
 import { suggestRollback } from './ways-back.ts';
 
@@ -224,7 +224,8 @@ export function* rehearseMigration(
   if (!outcome.ok) return yield fail(suggestRollback(outcome.refusal, e.target, subject, migration));
 
   const { expectedGapMs, tookMs, programMs = tookMs, database, undo, changedNothing } = outcome.value;
-  yield* failOn(whyAskFirst(tx, e, subject, outcome.value) ?? whyDrops(tx, plan, outcome.value.dropped));
+  const replacesCode = servedCode(e.target) !== undefined && bringsOtherCode(tx, e, subject);
+  yield* failOn(whyAskFirst(tx, e, subject, outcome.value) ?? whyDrops(tx, plan, replacesCode, outcome.value.dropped));
   const tried = { ...migration, step: 'rehearsed', expectedGapMs: database?.untried ? null : expectedGapMs } as const;
   const isIdle = changedNothing === true || database?.changesState === false;
   const rehearsed = maySkip && isIdle ? withoutCommand(tried, database) : tried;

@@ -34,7 +34,7 @@ export const isOneWay = (
   (bringsOtherCode(tx, e, subject) || (tx.request.kind === 'up' && Boolean(snapshotFindings(rehearsal)?.replaced[0])));
 
 /** False for whatever only brings a service back, because no question may keep a site down. */
-function bringsOtherCode(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): boolean {
+export function bringsOtherCode(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): boolean {
   if (tx.request.kind !== 'up') return isFarRollback(tx, e, subject);
   const known = [servedCode(e.target), backupVersionOf(e).revision];
   return e.isResuming !== true && !known.includes(codeVersionOf(subject));

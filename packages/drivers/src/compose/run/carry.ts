@@ -9,18 +9,26 @@ import { loadUntar } from '@idunn/release';
 import { isDirectory, makeDirectory, namesIn } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { SPARE_BYTES } from '../data/room.ts';
+import { unescaped } from '../model.ts';
 import type { RunnableProject } from '../ports.ts';
+import { keepVolume } from '../watch/kept.ts';
 import { dataInLayer, isAtOrBelow, type LayerData } from '../watch/layer-data.ts';
-import type { ProjectContainer, WithEngine } from './engine-api.ts';
-import { slotOfMount } from './own-volumes.ts';
+import {
+  type Archives,
+  archivesOf,
+  type CarriedCopy,
+  carriedCopies,
+  forgetCopy,
+  saveCopy,
+  volumeFor,
+  withSideFiles,
+} from './carried-copies.ts';
+import type { ProjectContainer } from './engine-api.ts';
+import { mountsInData } from './mounts.ts';
+import { bySlot, mountsOfSlot, slotOfMount } from './own-volumes.ts';
 import { MODES, makeOpenDirectory, walk } from './pinned.ts';
 import { below, pathsOf } from './storage.ts';
-
-/** SQLite keeps its newest writes in these files beside the database. */
-const SIDE_FILES = ['', '-wal', '-journal'];
-
-/** A volume at this path starts with the file, which no volume at its own directory could keep. */
-export const volumeForFile = (path: string): string => `${path}.d`;
+import { readLedger } from './stored.ts';
 
 export interface CarriedFiles {
   /** The container's id. */
@@ -31,19 +39,27 @@ export interface CarriedFiles {
   readonly path: string;
 }
 
+type CarriedForService = CarriedFiles & { readonly service: string; readonly slot: number };
+
+/** The containers that a start replaces, and those that it leaves running or starts again. */
+type Succession = Readonly<Record<'replaced' | 'remaining', readonly ProjectContainer[]>>;
+
 /** What the project's empty volumes get from the containers that it replaces. */
 export async function carriedFrom(
   context: ComposeContext,
   project: RunnableProject,
-  containers: readonly ProjectContainer[],
-): Promise<Outcome<readonly CarriedFiles[]>> {
+  { replaced, remaining }: Succession,
+): Promise<Outcome<readonly CarriedForService[]>> {
   const { target, model, placement } = project;
-  const carried: CarriedFiles[] = [];
-  for (const [service, replaced] of Map.groupBy(containers, (container) => container.service)) {
-    for (const mount of model.services[service]?.volumes ?? []) {
+  const carried: CarriedForService[] = [];
+  for (const [service, definition] of Object.entries(model.services)) {
+    const ownAmong = (containers: readonly ProjectContainer[]) => containers.filter((one) => one.service === service);
+    const old = ownAmong(replaced).filter(({ hasRun }) => hasRun);
+    const slots = bySlot(definition, old, ownAmong(remaining));
+    for (const mount of definition.volumes ?? []) {
       const [mounted] = pathsOf(model, { volumes: [mount] });
       const [path, slot] = [mounted && below(placement.data, mounted.path), slotOfMount(mount)];
-      const container = replaced.filter(({ hasRun }) => hasRun)[(slot ?? 1) - 1];
+      const container = slot === undefined ? old[0] : slots.get(slot);
       if (!path || !mounted?.isWritable || container === undefined) continue;
       const inside = posix.resolve('/', mounted.target);
       const isAnonymous = container.anonymous.includes(inside);
@@ -54,10 +70,10 @@ export async function carriedFrom(
         ? ok([{ path: inside, isFile: false }])
         : await dataInLayer(context, target, container.id);
       if (!data.ok) return data;
-      const file = data.value.find((place) => place.isFile && volumeForFile(place.path) === inside);
+      const file = data.value.find((place) => place.isFile && volumeFor(place) === inside);
       const hasData = data.value.some((place) => isAtOrBelow(inside, place.path) || isAtOrBelow(place.path, inside));
-      if (file || hasData)
-        carried.push({ container: container.id, from: file ?? { path: inside, isFile: false }, path });
+      const from = file ?? { path: inside, isFile: false };
+      if (file || hasData) carried.push({ service, slot: slot ?? 1, container: container.id, from, path });
     }
   }
   return ok(carried);
@@ -76,21 +92,74 @@ async function isUnfilled(context: ComposeContext, { release, placement }: Runna
 export async function carryIntoVolumes(
   context: ComposeContext,
   project: RunnableProject,
-  containers: readonly ProjectContainer[],
+  { isDeployment, ...succession }: Succession & { readonly isDeployment: boolean },
   signal: AbortSignal,
 ): Promise<Outcome<unknown>> {
-  const carried = await carriedFrom(context, project, containers);
+  const carried = await carriedFrom(context, project, succession);
   if (!carried.ok) return carried;
+  const earlier = await carriedCopies(context, project);
   for (const one of carried.value) {
-    const copied = await copyFromContainer(context, project.placement.data, one, signal);
+    const saved = isDeployment ? await saveCopy(context, project.target, one, signal) : ok('no undo follows');
+    const copied = saved.ok ? await copyFromContainer(context, project.placement.data, one, signal) : saved;
     if (!copied.ok) return copied;
+  }
+  for (const copy of earlier.filter(({ path }) => !carried.value.some((one) => one.path === path))) {
+    const finished = await finishEarlier(context, project, copy, signal);
+    if (!finished.ok) return finished;
   }
   return carried;
 }
 
+/** Brings the data in line with a copy that an earlier deployment has left. */
+async function finishEarlier(
+  context: ComposeContext,
+  project: RunnableProject,
+  copy: CarriedCopy,
+  signal: AbortSignal,
+): Promise<Outcome<unknown>> {
+  const { target, model, placement } = project;
+  const volumes = mountsOfSlot(model.services[copy.service] ?? {}, copy.slot);
+  const mounted = pathsOf(model, { volumes }).find((one) => posix.resolve('/', one.target) === volumeFor(copy.from));
+  const path = mounted && below(placement.data, mounted.path);
+  if (await isOutdated(project, copy)) return ok(path && (await forgetCopy(copy)));
+  if (path && (await isUnfilled(context, project, path)))
+    return copyFromContainer({ engine: archivesOf(copy) }, placement.data, { ...copy, path }, signal);
+
+  // The failed version's volume must go, or the next deployment would prefer it to the container's newer files.
+  const isInUse = mountsInData(project, Object.keys(model.services)).some(
+    (one) => isAtOrBelow(one.path, copy.path) || isAtOrBelow(copy.path, one.path),
+  );
+  if (isInUse) return ok('in use');
+  await using volume = await walk(placement.data, copy.path);
+  const directory = join(placement.data, copy.path);
+  if (volume.isWhole && volume.found?.status.isDirectory())
+    await keepVolume(context, target, { service: copy.service, place: volumeFor(copy.from), directory });
+  return ok('set aside');
+}
+
+/** Whether a version has served with the copy's volume, and no undo has taken that volume away since. */
+const isOutdated = async ({ placement }: RunnableProject, { hasServed, path }: CarriedCopy): Promise<boolean> =>
+  hasServed && (await readLedger(placement)).volumes.includes(path);
+
+/** The copies that these services' new containers get as their own files, because they have no volume for them. */
+export async function copiesToGiveBack(
+  context: ComposeContext,
+  project: RunnableProject,
+  services: readonly string[],
+): Promise<readonly CarriedCopy[]> {
+  const copies: CarriedCopy[] = [];
+  for (const copy of await carriedCopies(context, project)) {
+    const hasVolume = project.model.services[copy.service]?.volumes?.some(({ target }) =>
+      isAtOrBelow(unescaped(target), volumeFor(copy.from)),
+    );
+    if (services.includes(copy.service) && !hasVolume && !(await isOutdated(project, copy))) copies.push(copy);
+  }
+  return copies;
+}
+
 /** Fills a missing or empty directory of `data` with one rename. The container may be stopped. */
 export async function copyFromContainer(
-  { engine }: WithEngine,
+  { engine }: { readonly engine: Archives },
   data: string,
   { container, from, path }: CarriedFiles,
   signal: AbortSignal,
@@ -100,9 +169,9 @@ export async function copyFromContainer(
   await makeDirectory(work);
   await using _ = { [Symbol.asyncDispose]: () => removeTree(work) };
   const draft = join(work, 'volume');
-  for (const suffix of from.isFile ? SIDE_FILES : ['']) {
-    const [name, top] = [basename(from.path + suffix), join(work, `archive${suffix}`)];
-    const copied = await engine.archive(container, from.path + suffix, signal, async (tar) => {
+  for (const [at, source] of withSideFiles(from).entries()) {
+    const [name, top] = [basename(source), join(work, `archive-${at}`)];
+    const copied = await engine.archive(container, source, signal, async (tar) => {
       for (const [file, { kind }] of await untar(tar, top, freeBytesAtSync(work) - SPARE_BYTES, signal, `/${name}`))
         if (kind !== 'link') await syncToDisk(join(top, file));
     });

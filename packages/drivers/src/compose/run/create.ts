@@ -5,6 +5,8 @@ import type { PlacedAttachment } from '../links/attachments.ts';
 import { connectContainers } from '../links/networks.ts';
 import type { ModelService } from '../model.ts';
 import type { RunnableProject } from '../ports.ts';
+import { giveBack } from './carried-copies.ts';
+import { copiesToGiveBack } from './carry.ts';
 import { composeUp } from './compose-up.ts';
 import type { ProjectContainer } from './engine-api.ts';
 import type { ContainerFeed } from './feed.ts';
@@ -31,8 +33,9 @@ export async function startServices(
   const found = services.map(definitionOf).some(hasOwnVolumes) ? await feed.containers(0) : ok([]);
   if (!found.ok) return found;
   const free = services.map((name) => [name, freeSlots(definitionOf(name), ownAmong(found.value, name))] as const);
-  const isAttached = attachments.some(({ service }) => services.includes(service));
-  const rounds = Math.max(Number(isAttached), ...free.map(([, slots]) => slots.length));
+  const copies = await copiesToGiveBack(context, project, services);
+  const needsMore = copies.length > 0 || attachments.some(({ service }) => services.includes(service));
+  const rounds = Math.max(Number(needsMore), ...free.map(([, slots]) => slots.length));
 
   // Each round adds one container to each service that has a free slot.
   for (let round = 0; round < rounds; round++) {
@@ -47,8 +50,12 @@ export async function startServices(
     if (!created.ok) return created;
   }
 
-  const created = isAttached ? await feed.containers(0) : ok([]);
+  const created = needsMore ? await feed.containers(0) : ok([]);
   if (!created.ok) return created;
+  for (const copy of copies) {
+    const container = ownAmong(created.value, copy.service)[copy.slot - 1];
+    if (container?.hasRun === false) await giveBack(context, project.target, copy, container, signal);
+  }
   const unstarted = services.flatMap((name) => ownAmong(created.value, name)).filter(({ hasRun }) => !hasRun);
   const connected = await connectContainers(context, attachments, unstarted);
   return connected.ok ? composeUp(context, project, services, signal, { spared }) : connected;

@@ -61,6 +61,17 @@ export function freeSlots(
   return hasOwnVolumes(service) && missing > 0 ? free.slice(-missing) : [];
 }
 
+/** The `replaced` containers of a service, by the slot of their successors. Those get the `freeSlots`. */
+export function bySlot<Container extends Pick<ProjectContainer, 'labels'>>(
+  service: ModelService,
+  replaced: readonly Container[],
+  remaining: readonly Container[],
+): ReadonlyMap<number, Container | undefined> {
+  const withoutSlot = replaced.filter((container) => slotOf(container) === undefined);
+  const containerOf = (slot: number) => replaced.find((container) => slotOf(container) === slot) ?? withoutSlot.shift();
+  return new Map(freeSlots(service, remaining).map((slot) => [slot, containerOf(slot)]));
+}
+
 /** The model without the slots that a smaller number of containers in `next` leaves unused. Their volumes stay. */
 export const withSlotsOf = (model: ComposeModel, next: ComposeModel): ComposeModel => ({
   ...model,

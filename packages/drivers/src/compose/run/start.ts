@@ -11,6 +11,7 @@ import type { RunnableProject, StartOrders, StartProject } from '../ports.ts';
 import { checkNoFilesMissed, recordImages } from '../postgres/locate.ts';
 import { preparePreview, withRootAdvice } from '../preview/start.ts';
 import { seedImplicitVolumes, seedVolumes } from '../watch/seed.ts';
+import { settleCopies } from './carried-copies.ts';
 import { carryIntoVolumes } from './carry.ts';
 import { writeModel } from './compose-up.ts';
 import type { ProjectContainer } from './engine-api.ts';
@@ -101,7 +102,7 @@ async function start(context: ComposeContext, request: StartRequest): Promise<Ou
   const connected = withHookAttachments(withHostnames(guarded, project, ledger.hostnames), attached.value);
   await writeModel(context, { ...project, model: withSuccessorLabels(connected, spared) }, addresses.value);
   await savePreStopHooks(project, found.value);
-  return new Startup(context, {
+  const started = await new Startup(context, {
     ...request,
     orders: orders.value,
     kept,
@@ -109,6 +110,9 @@ async function start(context: ComposeContext, request: StartRequest): Promise<Ou
     ledger,
     attachments: attached.value,
   }).run();
+  // A full disk must not fail a start that has succeeded. The next start tries again.
+  if (started.ok) await settleCopies(context, project, started.value.containers).catch(() => null);
+  return started;
 }
 
 /**
@@ -117,7 +121,7 @@ async function start(context: ComposeContext, request: StartRequest): Promise<Ou
  */
 async function makeWay(
   context: ComposeContext,
-  { project, signal }: StartRequest,
+  { project, orders, signal }: StartRequest,
   { staying, leaving, spared }: Readonly<Record<'staying' | 'leaving' | 'spared', readonly ProjectContainer[]>>,
 ): Promise<Outcome<readonly ProjectContainer[]>> {
   const { placement } = project;
@@ -133,7 +137,9 @@ async function makeWay(
   const replaced = halted.filter((container) => !resumed.value.includes(container));
 
   await rememberHostnames(project, [...leaving, ...spared, ...staying]);
-  const carried = await carryIntoVolumes(context, project, [...spared, ...replaced], signal);
+  const succession = { replaced: [...spared, ...replaced], remaining: [...staying, ...resumed.value] };
+  const isDeployment = orders.isDeployment === true;
+  const carried = await carryIntoVolumes(context, project, { ...succession, isDeployment }, signal);
   const removed = carried.ok ? await removeContainers(context, placement, replaced, DEFAULT_GRACE_MS) : carried;
   return removed.ok ? resumed : removed;
 }

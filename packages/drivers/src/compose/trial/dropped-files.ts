@@ -5,7 +5,8 @@ import { type Outcome, ok } from '@idunn/kernel';
 import { stateOf } from '@idunn/stores';
 import type { ComposeContext } from '../context.ts';
 import { livePlacement } from '../names.ts';
-import { carriedFrom, volumeForFile } from '../run/carry.ts';
+import { volumeForFile } from '../run/carried-copies.ts';
+import { carriedFrom } from '../run/carry.ts';
 import { matchingContainers } from '../run/digests.ts';
 import { containersOf, isExtra, type ProjectContainer } from '../run/engine-api.ts';
 import { rememberHostnames } from '../run/hostnames.ts';
@@ -18,14 +19,13 @@ import { dataInLayer, isAtOrBelow, type LayerData } from '../watch/layer-data.ts
 export type CarriedPath = Pick<ImplicitVolume, 'service' | 'target'>;
 
 export interface OwnFilesSurvey {
-  /** Empty while the site is down, because a question would keep it down. */
   readonly dropped: readonly DroppedData[];
   readonly carried: readonly CarriedPath[];
 }
 
 /**
- * Looks at the live containers' own files. It also records their host names, which the copy and the snapshot need
- * before any start would record them.
+ * Looks at the own files of the live project's containers, running or not. It also records their host names, which the
+ * copy and the snapshot need before any start would record them.
  */
 export async function surveyOwnFiles(
   context: ComposeContext,
@@ -34,7 +34,7 @@ export async function surveyOwnFiles(
 ): Promise<Outcome<OwnFilesSurvey>> {
   const { target, launch } = plan;
   const placement = livePlacement(context, target, stateOf(plan));
-  const found = incumbent === undefined ? ok([]) : await containersOf(context, placement.name, () => true);
+  const found = await containersOf(context, placement.name, () => true);
   if (!found.ok) return found;
   if (found.value.length === 0) return ok({ dropped: [], carried: [] });
   const next = await prepareProject(context, { target, release, launch }, placement, signal);
@@ -47,9 +47,11 @@ export async function surveyOwnFiles(
     isExtra(one)
       ? one.labels[RUN_LABEL.digest] !== model.services[one.service]?.labels?.[RUN_LABEL.digest]
       : !kept.includes(one);
-  const copied = await carriedFrom(context, next.value, first.filter(isReplaced));
+  const copied = await carriedFrom(context, next.value, { replaced: first.filter(isReplaced), remaining: kept });
   if (!copied.ok) return copied;
 
+  const website = projectOf(incumbent?.plan.launch)?.website?.service;
+  const isUp = first.some(({ service, isRunning }) => isRunning && service === (website ?? service));
   const dropped = new Map<string, DroppedData>();
   const carried: CarriedPath[] = [];
   for (const { id, service } of found.value.filter(isReplaced)) {
@@ -62,12 +64,10 @@ export async function surveyOwnFiles(
     carried.push(...saved.map((path) => ({ service, target: path })));
     for (const place of data.value.filter(({ path }) => !saved.some((one) => isAtOrBelow(one, path)))) {
       const advice = howToKeep(service, place, projectOf(launch)?.dockerfile !== undefined);
-      dropped.set(`${service}:${place.path}`, { service, path: place.path, advice });
+      dropped.set(`${service}:${place.path}`, { service, path: place.path, advice, ...(!isUp && { isDown: true }) });
     }
   }
-  const website = projectOf(incumbent?.plan.launch)?.website?.service;
-  const isUp = first.some(({ service, isRunning }) => isRunning && service === (website ?? service));
-  return ok({ dropped: isUp ? [...dropped.values()] : [], carried });
+  return ok({ dropped: [...dropped.values()], carried });
 }
 
 export function howToKeep(service: string, { path, isFile }: LayerData, isLoneDockerfile: boolean): string {

@@ -71,15 +71,17 @@ export async function rehearseProject(
   const { plan, release, incumbent } = change;
   const { target, launch, state, rehearsal } = plan;
   if (state === null || rehearsal === null) throw new TypeError('a project always has a state and a rehearsal');
-  if ((incumbent ?? change.movesFrom) === undefined && (await isEmptyData(dataDirectory(state)))) {
-    // An older command knows only the second text.
-    for (const text of [MARKS.noData, MARKS.notTried]) progress({ step: 'trial', text });
-    return ok({ ...untried(projectOf(launch)?.services.map(({ name }) => name) ?? [], MARKS.noData), hasNoData: true });
-  }
+  const isEmpty = (incumbent ?? change.movesFrom) === undefined && (await isEmptyData(dataDirectory(state)));
   const own = await surveyOwnFiles(context, change, signal);
   if (!own.ok) return own;
   const { dropped, carried } = own.value;
   const withDropped = (found: MigrationRehearsal) => (dropped.length === 0 ? found : { ...found, dropped });
+  if (isEmpty) {
+    // An older command knows only the second text.
+    for (const text of [MARKS.noData, MARKS.notTried]) progress({ step: 'trial', text });
+    const services = projectOf(launch)?.services.map(({ name }) => name) ?? [];
+    return ok(withDropped({ ...untried(services, MARKS.noData), hasNoData: true }));
+  }
   const scaled = await rehearseScaling(context, change, signal);
   if (!scaled.ok) return scaled;
   if (scaled.value !== null) return ok(withDropped(scaled.value));

@@ -4,7 +4,7 @@
 import { readdirSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { isErrno, messageOf, parseJsonOrNull } from '@idunn/kernel';
+import { digestBytes, isErrno, messageOf, parseJsonOrNull } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { renameOrCopy } from '@idunn/kernel/programs';
 import { loadUntar } from '@idunn/release';
@@ -74,13 +74,8 @@ export async function keepFiles(
   const whole =
     lower.length === 0 ? [] : places.filter((place) => !lower.some((layer) => hasFiles(join(layer, place))));
   const [service, atMs] = [serviceOf(container), context.clock.wallMs()];
-  const time = new Date(atMs).toISOString().replaceAll(/[-:]|\..*/g, '');
-  const name = `${service.replaceAll(/[^\w-]/g, '_')}-${time}-${container.Id.slice(0, 6)}`;
-  const files = join(keptDirectory(context, target), name, 'files');
-  await makeDirectory(files);
-  // The note comes first, so that the files are found if the daemon dies in between.
   const ranMs = atMs - (Date.parse(container.Created) || atMs);
-  await placePrivate(join(dirname(files), NOTE), JSON.stringify({ service, places, whole, atMs, ranMs }));
+  const files = await beginSet(context, target, container.Id, { service, places: [...places], whole, atMs, ranMs });
   const signal = AbortSignal.timeout(COPY.ms);
   for (const place of places) {
     const to = join(files, place);
@@ -95,6 +90,35 @@ export async function keepFiles(
   }
   context.warn(`The container ${service} wrote ${places.join(', ')} outside its volumes. See ${files}.`, target);
   forgetSurplus(context, target, service).catch((error: unknown) => context.warn(messageOf(error), target));
+}
+
+/** Moves the volume of a failed version out of the data. If that fails, the volume stays. */
+export async function keepVolume(
+  context: ComposeContext,
+  target: string,
+  { service, place, directory }: Readonly<Record<'service' | 'place' | 'directory', string>>,
+): Promise<void> {
+  const about = `The failed version's volume at ${place} of ${service}`;
+  try {
+    const note = { service, places: [place], whole: [], atMs: context.clock.wallMs(), ranMs: 0 };
+    const to = join(await beginSet(context, target, digestBytes(directory).slice(7), note), place);
+    await makeDirectory(dirname(to));
+    await renameOrCopy(directory, to, AbortSignal.timeout(COPY.ms));
+    await removeTree(directory);
+    context.warn(`${about} was moved to ${to}.`, target);
+  } catch (error) {
+    context.warn(`${about} stays in ${directory}: ${messageOf(error)}`, target);
+  }
+}
+
+/** Returns the directory for a new set of files. Its note comes first, so that they are found after a crash. */
+async function beginSet(machine: Machine, target: string, id: string, note: z.infer<typeof keptNote>): Promise<string> {
+  const time = new Date(note.atMs).toISOString().replaceAll(/[-:]|\..*/g, '');
+  const name = `${note.service.replaceAll(/[^\w-]/g, '_')}-${time}-${id.slice(0, 6)}`;
+  const files = join(keptDirectory(machine, target), name, 'files');
+  await makeDirectory(files);
+  await placePrivate(join(dirname(files), NOTE), JSON.stringify(note));
+  return files;
 }
 
 /** Whether a directory has files, apart from placeholders such as `.gitkeep`. */
