@@ -45,6 +45,7 @@ const ON_DOCKER = [
   'large-data',
   'project-failover',
   'real-upgrades',
+  'safe-defaults',
   '--all',
 ];
 if (['postgres-fence', 'undo', ...ON_DOCKER].some((word) => words.includes(word))) installPostgres();
