@@ -49,7 +49,7 @@ const WRITES = [
 const FILES = ['a', 'b', 'c'];
 /** Above the 128 MiB from which Idunn treats a folder as large. */
 const GROW = 'dd if=/dev/zero of=film bs=1M count=135';
-/** Idunn waits longer after each further crash, and rolls a new version back after a few. */
+/** Idunn waits longer after each further crash. */
 const CRASHES_LIMIT = 2;
 const EVENTS = [
   ...(['crash', 'crash', 'crash', 'release', 'release', 'release', 'harmful-release'] as const),
@@ -66,7 +66,7 @@ class Author {
   readonly #project: Project;
   #texts = 0;
   #backups = 0;
-  #crashes = 0;
+  readonly #crashed = new Set<string>();
 
   constructor(dice: Dice, project: Project) {
     this.#dice = dice;
@@ -91,7 +91,12 @@ class Author {
 
   #stepsOf(kind: (typeof EVENTS)[number]): readonly Step[] {
     const { service, replica } = this.#dice.pick(containersOf(this.#project));
-    if (kind === 'crash' && ++this.#crashes <= CRASHES_LIMIT) return [{ kind, service, replica }];
+    // Idunn rolls a new version back after a container's third exit, and the restart of Docker is one.
+    const container = `${service} ${replica}`;
+    if (kind === 'crash' && this.#crashed.size < CRASHES_LIMIT && !this.#crashed.has(container)) {
+      this.#crashed.add(container);
+      return [{ kind, service, replica }];
+    }
     if (kind === 'crash' || kind === 'release') return [{ kind: 'release', service }];
     if (kind === 'restore') return [{ kind, backup: this.#dice.between(0, this.#backups - 1) }];
     if (kind === 'backup') this.#backups += 1;
