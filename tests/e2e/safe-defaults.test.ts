@@ -5,7 +5,7 @@ import { runLives } from '../../proofs/lib/safe-defaults/run.ts';
 import { enterComposeHost } from './lib/compose-host.ts';
 
 const skip = await enterComposeHost();
-const SEEDS = [4];
+const SEEDS = [2, 4, 7];
 
 test('generated projects lose and expose nothing that plain Compose would not', { skip }, async () => {
   const trials = await Array.fromAsync(runLives(SEEDS));
