@@ -136,7 +136,7 @@ export interface MigrationRehearsal extends ReplayedStart {
   readonly emptied?: readonly string[];
   /** The changed containers that the copy ran without. */
   readonly untriedContainers?: readonly string[];
-  /** The other projects whose data the new version may have changed so that the old one breaks. No snapshot has it. */
+  /** The other services whose data the new version may have changed so that the old one breaks. No snapshot has it. */
   readonly unsavedProviders?: readonly string[];
   /** What would let the copy run all of this version, in whole sentences. */
   readonly advice?: string;

@@ -57,7 +57,7 @@ test('each table that a migration empties needs its own consent', () => {
   assert.equal(asked(found, { ...UP, accept: ['loss:tags', 'loss:orders'] }), '');
 });
 
-test('a migration in another project’s data needs the consent that names that project', () => {
+test('a migration in another service’s data needs the consent that names that service', () => {
   const found = { unsavedProviders: ['store'] };
   assert.equal(asked(found, { ...UP, accept: ['no-undo', 'unrehearsed'] }), 'no-undo:store');
   assert.equal(asked(found, { ...UP, accept: ['no-undo:store'] }), '');

@@ -98,8 +98,8 @@ export function whyAskFirst(
 }
 
 /**
- * Refuses a project's version that has passed its rehearsal, but whose data could then not be compared. If the
- * rehearsal did not run either, `whyAskFirst` has dealt with it. `because` is a clause.
+ * Refuses a version whose containers have passed their rehearsal, but whose data could then not be compared. If
+ * the rehearsal did not run either, `whyAskFirst` has dealt with it. `because` is a clause.
  */
 export function whyAskUncompared(
   tx: TransactionRecord,
@@ -109,7 +109,7 @@ export function whyAskUncompared(
 ): Refusal | null {
   const { request, target, migration } = tx;
   if (request.kind !== 'up' && request.kind !== 'rollback') return null;
-  const wasRehearsed = migration?.database?.containers !== undefined && migration.database.untried === undefined;
+  const wasRehearsed = snapshotFindings(migration) !== undefined && migration?.database?.untried === undefined;
   if (!wasRehearsed || !putsDataAtStake(tx, e, subject)) return null;
   const danger =
     `This version of ${target} could not be compared with the live one: ${because}. ` +
