@@ -4,6 +4,7 @@ import { type DatabaseProduct, type Outcome, ok, SERVERS } from '@idunn/kernel';
 import { diskUsage } from '@idunn/system';
 import { z } from 'zod';
 import { findJson } from '../../runtime/containers/http.ts';
+import { boundDirectory } from '../inspected.ts';
 import { type Engine, liveContainers, serviceOf } from './containers.ts';
 import { type DatabaseSettings, databaseSettings } from './database-settings.ts';
 
@@ -14,7 +15,6 @@ const words = z.array(z.string()).nullish();
 const configured = z.object({ Config: z.object({ Env: words, Cmd: words }) });
 const mount = z.object({ Name: z.string().optional(), Source: z.string(), Destination: z.string() });
 const mounted = configured.extend({ Mounts: z.array(mount).nullish() });
-const volume = z.object({ Options: z.object({ device: z.string().optional() }).nullish() });
 
 /** Reads the database's settings and its size on disk. The value is `null` if the service has no container. */
 export async function containerDatabase(
@@ -51,9 +51,9 @@ async function bytesIn(
 ): Promise<number | null> {
   let total: number | null = null;
   for (const { Name, Source } of mounts) {
-    const named = Name ? await findJson(context.engine, { method: 'GET', path: `/volumes/${Name}` }, volume) : ok(null);
+    const bound = Name ? await boundDirectory(context.engine, Name) : ok(null);
     // Docker's own directory for a bound volume is empty while no container runs, so measure the bound path.
-    const bytes = named.ok ? await diskUsage(named.value?.Options?.device ?? Source, signal) : null;
+    const bytes = bound.ok ? await diskUsage(bound.value ?? Source, signal) : null;
     if (bytes === null) return null;
     total = (total ?? 0) + bytes;
   }

@@ -11,7 +11,7 @@ import { loadUntar } from '@idunn/release';
 import { isDirectory, makeDirectory, namesIn, placePrivate, readOwnIfThere } from '@idunn/system/files';
 import { z } from 'zod';
 import type { ComposeContext } from '../context.ts';
-import type { InspectedContainer } from '../inspected.ts';
+import { boundDirectory, type InspectedContainer } from '../inspected.ts';
 import { projectDirectory } from '../names.ts';
 import { serviceOf } from './containers.ts';
 
@@ -81,7 +81,7 @@ export async function keepFiles(
     const to = join(files, place);
     try {
       await makeDirectory(dirname(to));
-      if (upper === undefined) await download(context, container.Id, place, { to, beside: dirname(files) }, signal);
+      if (upper === undefined) await download(context, container, place, { to, beside: dirname(files) }, signal);
       else await renameOrCopy(join(upper, place), to, signal);
     } catch (error) {
       const why = signal.aborted ? `the copy took more than ${COPY.ms / 1_000} s` : messageOf(error);
@@ -130,15 +130,28 @@ export function hasFiles(directory: string): boolean {
   }
 }
 
+/**
+ * Docker mounts a container's volumes for a download. If one fails, as after an undo has taken its directory away,
+ * Docker never releases the others. They would then still show today's directory after a later restore.
+ */
+async function checkMountable(engine: ComposeContext['engine'], { Mounts }: InspectedContainer): Promise<void> {
+  for (const { Name, Destination } of Mounts ?? []) {
+    const bound = Name === undefined ? null : await boundDirectory(engine, Name);
+    if (bound?.ok === false) throw new Error(bound.refusal.reason);
+    if (bound?.value && !isDirectory(bound.value)) throw new Error(`its volume at ${Destination} is gone`);
+  }
+}
+
 async function download(
   { engine, ids }: ComposeContext,
-  id: string,
+  container: InspectedContainer,
   place: string,
   { to, beside }: { readonly to: string; readonly beside: string },
   signal: AbortSignal,
 ): Promise<void> {
+  await checkMountable(engine, container);
   const [untar, top] = [await loadUntar(), join(beside, ids.fresh('copy'))];
-  const copied = await engine.archive(id, place, signal, (tar) => untar(tar, top, COPY.bytes, signal));
+  const copied = await engine.archive(container.Id, place, signal, (tar) => untar(tar, top, COPY.bytes, signal));
   // Keep whatever was copied, even after a failure.
   for (const name of await namesIn(top)) await rename(join(top, name), to);
   await removeTree(top);
