@@ -14,10 +14,10 @@ async function up(project: Project, files: Files, expected: 'passes' | 'stops', 
   return (err + out).replaceAll(/\s+/g, ' ');
 }
 
-const app = (migration: string): string => `import { mkdirSync, writeFileSync } from 'node:fs';
+const app = (migration: string): string => `import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { DatabaseSync } from 'node:sqlite';
-mkdirSync(process.env.DATA + '/uploads', { recursive: true });
+for (const name of ['/uploads', '/backups']) mkdirSync(process.env.DATA + name, { recursive: true });
 const database = new DatabaseSync(process.env.DATA + '/notes');
 database.exec(\`PRAGMA journal_mode = WAL; CREATE TABLE IF NOT EXISTS users (name);
   CREATE TABLE IF NOT EXISTS notes (text); CREATE TABLE IF NOT EXISTS tags (name); ${migration}\`);
@@ -25,6 +25,8 @@ createServer(({ method, url }, response) => {
   if (method === 'POST') {
     for (const table of ['users', 'notes', 'tags']) database.exec(\`INSERT INTO \${table} VALUES (1)\`);
     writeFileSync(process.env.DATA + '/uploads' + url, '');
+    cpSync('/etc/passwd', process.env.DATA + '/plugins/passwd');
+    writeFileSync(process.env.DATA + '/backups' + url, '');
   }
   response.end(String(database.prepare('SELECT count(*) AS n FROM notes').get().n));
 }).listen(80);
@@ -61,8 +63,11 @@ test('a version that does not find its SQLite database is stopped, and lost rows
 
   const sound = await up(project, { 'compose.yaml': notes('/data'), ...pages(null) }, 'passes');
   assert.match(sound, /rows and files are all there/);
-  const deleting = `${app('')}(await import('node:fs')).rmSync('/data/uploads', { recursive: true });`;
-  assert.match(await up(project, { 'app/app.mjs': deleting }, 'stops'), /--accept loss:data\/uploads/);
+  const deleting = `${app('')}for (const path of ['uploads', 'backups/a', 'plugins'])
+    (await import('node:fs')).rmSync('/data/' + path, { recursive: true, force: true });`;
+  const deleted = await up(project, { 'app/app.mjs': deleting }, 'stops');
+  assert.match(deleted, /--accept loss:data\/backups --accept loss:data\/uploads/);
+  assert.doesNotMatch(deleted, /plugins/, 'the image has that file');
   const cascade = await up(project, { 'app/app.mjs': app('DELETE FROM tags') }, 'stops', '--yes', '--deploy-anyway');
   assert.match(cascade, /loses rows of notes in data: tags \(5 → 0 rows\).* --accept loss:tags/);
   await project.must('up', 'notes', '--accept', 'loss:tags');
@@ -82,21 +87,21 @@ const shop = (statement: string): string => `services:
     depends_on: { db: { condition: service_healthy } }
 ${databaseService('17')}`;
 
-test('a one-off migration that empties PostgreSQL is stopped, also after down, and one that renames is not', {
+test('a one-off migration that deletes rows in PostgreSQL is stopped, also after down, and one that renames is not', {
   skip: noHost || noImages('postgres:17'),
 }, async (t) => {
   const fleet = await composeFleet(t);
   await fleet.daemon();
   const project = await addProject(fleet, 'shop', { 'compose.yaml': shop('SELECT 1'), 'init.sql': INIT_SQL });
   await project.firstUp();
-  const emptied = await up(project, { 'compose.yaml': shop('TRUNCATE goods') }, 'stops');
-  assert.match(emptied, /loses nearly all rows of shop in db: goods \(at least 10,000 → 0 rows\)/);
+  const thinned = await up(project, { 'compose.yaml': shop('DELETE FROM goods WHERE id <= 70') }, 'stops');
+  assert.match(thinned, /loses rows of shop in db: goods \(20,000 → 19,930 rows\)/);
   const renamed = await up(project, { 'compose.yaml': shop('ALTER TABLE goods RENAME TO products') }, 'passes');
   assert.match(renamed, /counted rows, of which 1 table or folder shrank or moved/);
   assert.doesNotMatch(renamed, /loses/);
 
   await project.must('down', 'shop');
   const whileDown = await up(project, { 'compose.yaml': shop('TRUNCATE products') }, 'stops');
-  assert.match(whileDown, /loses nearly all rows of shop in db: products \(at least 10,000 → 0 rows\)/);
+  assert.match(whileDown, /loses nearly all rows of shop in db: products \(20,000 → 0 rows\)/);
   assert.match(await up(project, { 'compose.yaml': shop('SELECT 2') }, 'passes'), /rows are all there/);
 });

@@ -5,7 +5,7 @@
  * other covers only the command that carries it.
  */
 export const CONSENT_KINDS = {
-  /** The new version empties or deletes this table or folder. */
+  /** The new version deletes rows or files of this table or folder. */
   loss: 'once',
 
   /** No version of the service can be tried on a copy. */

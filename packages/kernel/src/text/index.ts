@@ -12,7 +12,14 @@ export {
   readMountModes,
 } from './mount-modes.ts';
 export { whyInstallReadsSource } from './npm-manifest.ts';
-export { isBookkeeping, isPassingName, isPassingTable, wordsOf } from './passing-names.ts';
+export {
+  isBookkeeping,
+  isPassingName,
+  isPassingTable,
+  type MixedFolder,
+  mixedFolderOn,
+  wordsOf,
+} from './passing-names.ts';
 export { isPlainHeader } from './plain-header.ts';
 export { PUSHED_TAG, PUSHED_TAGS_LIMIT } from './pushed-tags.ts';
 export { bareLine, SECRET_LIMIT_BYTES, SECRET_NAME, SECRET_NAME_RULE } from './secret.ts';

@@ -11,7 +11,7 @@ test('sessions, caches and queues may be emptied', () => {
   assert.deepEqual(tables.filter(isPassing), tables);
   assert.ok(isPassingTable('phpbb_sessions', ['phpbb_users', 'phpbb_posts', 'phpbb_sessions']));
   assert.ok(isPassingTable('jobs', ['jobs', 'failed_jobs']));
-  const folders = namesIn('sessions model-cache queues tmp logs indexers thumbnails static_volume app-static');
+  const folders = namesIn('sessions model-cache queues tmp logs indexers thumbnails staticfiles');
   assert.deepEqual(folders.filter(isPassingName), folders);
 });
 
@@ -19,6 +19,7 @@ test('a name that only contains such a word is lasting', () => {
   const tables = namesIn(`job_applications audit_log jobs logs time_logs therapy_sessions gym_sessions session_notes
     saved_searches api_tokens schedules notifications quiz_attempts temp_readings price_index door_locks old_orders`);
   assert.deepEqual(tables.filter(isPassing), []);
-  const folders = namesIn('audit-logs old-invoices job-data session-recordings build-plans vendor-invoices data');
+  const folders = namesIn(`audit-logs old-invoices job-data session-recordings build-plans vendor-invoices data backups
+    plugins static spool`);
   assert.deepEqual(folders.filter(isPassingName), []);
 });

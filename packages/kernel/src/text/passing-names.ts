@@ -17,10 +17,12 @@ const BOOKKEEPING =
   /migrat|changelog|(?:^|_)(?:schema|version|alembic|seq(?:uence)?|permission|content_?type)s?(?:_|$)/i;
 /** A folder whose name ends in one of these holds what a program makes or installs. */
 const GENERATED = setOf(
-  'build compiled dist generated index indexe indexer indice npm plugin preview static staticfile thumb vendor venv',
+  'build compiled dist generated index indexe indexer indice npm preview staticfile thumb vendor venv',
 );
 /** These make a folder passing only if they are its whole name. */
-const HOUSEKEEPING = setOf('backup bak log run spool trash');
+const HOUSEKEEPING = setOf('log run trash');
+/** A folder whose name ends in one of these holds users' data in some apps, and a program's own files in others. */
+const MIXED = { static: setOf('static'), plugins: setOf('plugin'), backups: setOf('backup bak') } as const;
 /** These words say nothing about a folder's content. */
 const FILLER = setOf('data dir file vol volume');
 /** A longer first word may be part of what the table is about. */
@@ -50,6 +52,15 @@ export function isPassingTable(table: string, tables: readonly string[]): boolea
   if (!isTransient(rest)) return false;
   const alike = tables.filter((other) => other !== table && wordsOf(other)[0] === first);
   return first.length <= PREFIX_CHARACTERS || 2 * alike.length >= tables.length;
+}
+
+export type MixedFolder = keyof typeof MIXED;
+
+/** The kind of the outermost folder on this path that may hold both users' data and a program's own files. */
+export function mixedFolderOn(path: readonly string[]): MixedFolder | undefined {
+  const kinds = Object.keys(MIXED) as MixedFolder[];
+  const lastWords = path.map((folder) => wordsOf(folder).findLast((word) => !FILLER.has(word)) ?? '');
+  return lastWords.flatMap((word) => kinds.filter((kind) => MIXED[kind].has(word)))[0];
 }
 
 /** Also for a volume, and for a database as a whole. */

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import {
   copyFileSync,
+  linkSync,
   lstatSync,
   mkdirSync,
   mkdtempSync,
@@ -153,7 +154,27 @@ test('two looks tell a used database from an untouched, a deleted and a new one'
   assert.deepEqual(uncounted, [{ root: 'data', path: 'linked' }]);
 });
 
-test('of a website’s built files, only the uploads are counted', async (t) => {
-  const base = directory(t, ['static/app.js', 'static/css/a.css', 'static/uploads/1', 'static/uploads/2']);
-  assert.deepEqual(filesIn(await look(base)), { 'static/uploads': 2 });
+test('static files, plugins and backups are counted, except for what a build makes', async (t) => {
+  const built = ['static/app.js', 'static/css/a.css.gz', 'static/logo.5af66c1b1797.png'];
+  const base = directory(t, [...built, 'static/ann.jpg', 'static/uploads/1.js', 'plugins/a.jar', 'backups/a.bak']);
+  database(join(base, 'backups/app.db'), 5).close();
+  const seen = await look(base);
+  assert.deepEqual(filesIn(seen), { static: 1, 'static/uploads': 1, plugins: 1, backups: 2 });
+  assert.equal(seen.readings.length, 1);
+});
+
+test('for a comparison, large tables and folders are counted to their end', async (t) => {
+  const base = directory(t, ['flat/first', ...Array.from({ length: 1_100 }, (_, at) => `many/${at}/file`)]);
+  for (let at = 0; at < 10_050; at++) linkSync(join(base, 'flat/first'), join(base, `flat/${at}`));
+  using own = database(join(base, 'app.db'), 0);
+  own.exec(insert('notes', 20_000, 200));
+  const { readings } = await lookAtRoot({ name: 'data', base, path: '.', countsAll: true }, NEVER);
+  assert.deepEqual(
+    readings.flatMap(({ sizes }) => sizes),
+    [
+      { name: 'notes', count: 20_000 },
+      { name: 'flat', count: 10_051 },
+      { name: 'many', count: 1_100 },
+    ],
+  );
 });

@@ -1,5 +1,13 @@
 export { compareLooks, compareReadings, joinCounts, NO_COUNTS } from './compare.ts';
-export { type DatabaseEngine, isPassingFolder } from './names.ts';
-export { type DataRoot, lookAtRoot, type RootLook } from './root.ts';
-export { COUNTING, firstRowsOf, ROW_LIMIT, readingsOf, type ServerTable } from './server-rows.ts';
-export { type PlaceReading, TABLE_LIMIT } from './tally.ts';
+export { type DatabaseEngine } from './names.ts';
+export { type DataRoot, filesOf, lookAtRoot, type RootLook } from './root.ts';
+export {
+  COUNTING,
+  FIRST_ROWS_MS,
+  firstRowsOf,
+  ROW_LIMIT,
+  readingsOf,
+  type ServerTable,
+  withLargeCounted,
+} from './server-rows.ts';
+export { FULL_COUNT_MS, type PlaceReading, TABLE_LIMIT } from './tally.ts';

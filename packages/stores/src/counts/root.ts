@@ -5,14 +5,16 @@ import { pin } from '@idunn/kernel/ownership';
 import { pinDirectory } from '@idunn/kernel/state-files';
 import { isSqlite } from './sqlite-pages.ts';
 import { countSqlite } from './sqlite-rows.ts';
-import type { PlaceReading } from './tally.ts';
+import { FULL_COUNT_MS, type PlaceReading } from './tally.ts';
 import { type CountedTree, readTree, type TreeOrders } from './tree.ts';
 
 const DATABASE_LIMIT = 20;
+const PATH_LIMIT = 200_000;
 const TIME_LIMIT_MS = 10_000;
 
-export interface DataRoot extends Omit<TreeOrders, 'signal'> {
-  readonly name: string;
+export interface DataRoot extends Omit<TreeOrders, 'signal' | 'inFull'> {
+  /** Large folders and tables are counted to their end, as far as time allows. Otherwise they are estimated. */
+  readonly countsAll?: true;
   /** A directory that no app can replace, and the root's path below it. The root may be a single file. */
   readonly base: string;
   readonly path: string;
@@ -25,8 +27,8 @@ export interface RootLook extends Pick<CountedTree, 'layouts' | 'engines'> {
 
 /** Never throws: what cannot be read has no sizes. The databases of an `earlier` look are sought where they were. */
 export async function lookAtRoot(root: DataRoot, outer: AbortSignal, earlier?: RootLook): Promise<RootLook> {
-  const signal = AbortSignal.any([outer, AbortSignal.timeout(TIME_LIMIT_MS)]);
-  const tree = await treeOf(root, signal).catch(() => null);
+  const tree = await treeOf(root, limitsFor(root, outer)).catch(() => null);
+  const limits = limitsFor(root, outer);
   const known = new Map(earlier?.readings.flatMap((one) => (one.kind === 'sqlite' ? [[one.path, one]] : [])));
   const paths = [...new Set([...known.keys(), ...(tree?.databases ?? [])])];
   const readings: PlaceReading[] = [];
@@ -34,7 +36,7 @@ export async function lookAtRoot(root: DataRoot, outer: AbortSignal, earlier?: R
   const limit = known.size + DATABASE_LIMIT;
   for (const path of paths.slice(0, limit)) {
     const unread = { kind: 'sqlite', root: root.name, path, sizes: null } as const;
-    const reading = await readDatabase(root, unread, known.get(path), signal).catch(() => unread);
+    const reading = await readDatabase(root, unread, known.get(path), limits).catch(() => unread);
     if (reading !== null) readings.push(reading);
   }
   const { layouts = new Map(), engines = [], sizes = null } = tree ?? {};
@@ -43,11 +45,28 @@ export async function lookAtRoot(root: DataRoot, outer: AbortSignal, earlier?: R
   return { root, readings, layouts, engines };
 }
 
-async function treeOf({ base, path, ...orders }: DataRoot, signal: AbortSignal): Promise<CountedTree> {
+type TimeLimits = Pick<TreeOrders, 'signal' | 'inFull'>;
+
+const limitsFor = ({ countsAll }: DataRoot, outer: AbortSignal): TimeLimits => ({
+  inFull: countsAll ? AbortSignal.timeout(FULL_COUNT_MS) : AbortSignal.abort(),
+  signal: AbortSignal.any([outer, AbortSignal.timeout(TIME_LIMIT_MS + (countsAll ? FULL_COUNT_MS : 0))]),
+});
+
+/** The paths of the files that a look counts, as far as it names them. Throws if the root cannot be read. */
+export async function filesOf(root: DataRoot, signal: AbortSignal): Promise<ReadonlySet<string>> {
+  const paths = new Set<string>();
+  function onFile(path: string): void {
+    if (paths.add(path).size > PATH_LIMIT) throw new RangeError(`${root.name} has too many files`);
+  }
+  await treeOf({ ...root, onFile }, limitsFor(root, signal));
+  return paths;
+}
+
+async function treeOf({ base, path, ...orders }: DataRoot, limits: TimeLimits): Promise<CountedTree> {
   using parent = pinDirectory(base, dirname(path));
   const name = `${parent?.path}/${basename(path)}`;
   await using top = parent && (await pin(name));
-  if (top?.status.isDirectory()) return await readTree(top.path, { ...orders, signal });
+  if (top?.status.isDirectory()) return await readTree(top.path, { ...orders, ...limits });
   if (top?.status.isFile() === false) throw new Error('it is neither a directory nor a file');
   return { sizes: [], databases: top && (await isSqlite(name)) ? [''] : [], layouts: new Map(), engines: [] };
 }
@@ -57,7 +76,7 @@ async function readDatabase(
   root: DataRoot,
   unread: PlaceReading,
   earlier: PlaceReading | undefined,
-  signal: AbortSignal,
+  { signal, inFull }: TimeLimits,
 ): Promise<PlaceReading | null> {
   const path = join(root.path, unread.path);
   using directory = pinDirectory(root.base, dirname(path));
@@ -69,5 +88,5 @@ async function readDatabase(
   const stamp = files.map((status) => status && `${status.ino} ${status.size} ${status.mtimeMs}`).join();
   if (stamp === earlier?.stamp) return earlier;
   const isEmpty = files[0].isFile() && files[0].size === 0;
-  return { ...unread, stamp, sizes: isEmpty ? [] : await countSqlite(name, signal) };
+  return { ...unread, stamp, sizes: isEmpty ? [] : await countSqlite(name, signal, inFull) };
 }

@@ -1,14 +1,17 @@
 // Counts the rows in a database server. Each table has a short statement of its own, so no lock is held for long.
 import type { Session } from '../server/session.ts';
-import { type PlaceReading, sizeOf, TABLE_LIMIT } from './tally.ts';
+import { FULL_COUNT_MS, type PlaceReading, sizeOf, TABLE_LIMIT } from './tally.ts';
 
-/** No more rows of a table are read. For a larger one, the server's statistics give an estimate. */
+/** The first count reads no more rows of a table. For a larger one, the server's statistics give an estimate. */
 export const ROW_LIMIT = 10_000;
 
-/** `limits` keep a statement from waiting in a server that is in use. `tables` lists what is counted. */
+/** The time for each table's first rows. */
+export const FIRST_ROWS_MS = 1_000;
+
+/** `limits` keep a statement from waiting or running long in a server that is in use. `tables` lists what is counted. */
 export const COUNTING = {
   postgres: {
-    limits: ['SET lock_timeout = 100', 'SET statement_timeout = 1000'],
+    limits: (ms: number) => ['SET lock_timeout = 100', `SET statement_timeout = ${ms}`] as const,
     // A partition counts with its parent. An unlogged table is empty in a copy, and an extension fills its own tables.
     tables: `SELECT nspname::text AS place, relname::text AS name, reltuples::float8 AS estimate,
         format('%I.%I', nspname, relname) AS quoted
@@ -20,7 +23,12 @@ export const COUNTING = {
   },
   mysql: {
     // MariaDB and MySQL each know only one of the last two.
-    limits: ['SET lock_wait_timeout = 1', 'SET max_statement_time = 1', 'SET max_execution_time = 1000'],
+    limits: (ms: number) =>
+      [
+        'SET lock_wait_timeout = 1',
+        `SET max_statement_time = ${ms / 1_000}`,
+        `SET max_execution_time = ${ms}`,
+      ] as const,
     // The other engines keep their rows in memory, or on another server.
     tables: `SELECT TABLE_SCHEMA AS place, TABLE_NAME AS name, coalesce(TABLE_ROWS, 0) AS estimate,
         concat('\`', replace(TABLE_SCHEMA, '\`', '\`\`'), '\`.\`', replace(TABLE_NAME, '\`', '\`\`'), '\`') AS quoted
@@ -41,6 +49,28 @@ export interface ServerTable {
   /** `null` if the table could not be read. */
   readonly count: number | null;
   readonly estimate: number;
+  /** Set if the count has gone beyond the first rows, to the table's end. */
+  readonly isWhole?: true;
+}
+
+/**
+ * Counts the large tables to their end, the smallest first, and begins none once the time is up. A table for which
+ * `countAll` fails keeps its estimate. It must end within `FULL_COUNT_MS`.
+ */
+export async function withLargeCounted<Table extends ServerTable>(
+  tables: readonly Table[],
+  countAll: (table: Table) => Promise<number>,
+): Promise<readonly ServerTable[]> {
+  const timeUp = AbortSignal.timeout(FULL_COUNT_MS);
+  const large = tables
+    .filter(({ count }) => count === ROW_LIMIT)
+    .toSorted((one, other) => one.estimate - other.estimate);
+  const counted = new Map<Table, ServerTable>();
+  for (const table of large) {
+    const count = timeUp.aborted ? Number.NaN : await countAll(table).catch(() => Number.NaN);
+    if (Number.isInteger(count)) counted.set(table, { ...table, count, isWhole: true });
+  }
+  return tables.map((table) => counted.get(table) ?? table);
 }
 
 /** Groups a server's tables by their database. Throws if the list was cut short. */
@@ -50,8 +80,8 @@ export function readingsOf(root: string, tables: readonly ServerTable[]): readon
     kind: 'server',
     root,
     path,
-    sizes: own.flatMap(({ name, count, estimate }) =>
-      count === null ? [] : sizeOf(name, { count, estimate, isExact: count < ROW_LIMIT }),
+    sizes: own.flatMap(({ name, count, estimate, isWhole }) =>
+      count === null ? [] : sizeOf(name, { count, estimate, isExact: isWhole ?? count < ROW_LIMIT }),
     ),
     skipped: own.flatMap(({ name, count }) => (count === null ? name : [])),
   }));
@@ -64,13 +94,15 @@ export async function countInSession(
   signal: AbortSignal,
 ): Promise<readonly ServerTable[]> {
   const listed = await session.query<Omit<ServerTable, 'count'> & { quoted: string }>(COUNTING[kind].tables);
-  const tables: ServerTable[] = [];
-  for (const { place, name, estimate, quoted } of listed.filter((table) => !table.name.startsWith('idunn_'))) {
-    signal.throwIfAborted();
-    const [row] = await session
-      .query<{ n: unknown }>(`SELECT count(*) AS n FROM ${firstRowsOf(quoted)}`)
-      .catch(() => []);
-    tables.push({ place, name, estimate, count: row ? Number(row.n) : null });
+  async function countOf(rows: string): Promise<number> {
+    const [row] = await session.query<{ n: unknown }>(`SELECT count(*) AS n FROM ${rows}`);
+    return Number(row?.n);
   }
-  return tables;
+  const tables: (ServerTable & { quoted: string })[] = [];
+  for (const table of listed.filter(({ name }) => !name.startsWith('idunn_'))) {
+    signal.throwIfAborted();
+    tables.push({ ...table, count: await countOf(firstRowsOf(table.quoted)).catch(() => null) });
+  }
+  // The size of the copy bounds these statements.
+  return withLargeCounted(tables, ({ quoted }) => countOf(quoted));
 }

@@ -9,6 +9,8 @@ const HEADER_BYTES = { database: 100, log: 32, frame: 24 } as const;
 const LOG_MAGIC = 0x377f_0682;
 const LOG_LIMIT_BYTES = 256 * 1_024 ** 2;
 const CHUNK_BYTES = 512 * 1_024;
+/** The size of the largest page. */
+const READ_AHEAD_BYTES = 65_536;
 const ENCODINGS = ['utf-8', 'utf-8', 'utf-16le', 'utf-16be'] as const;
 
 export interface SqlitePages {
@@ -38,14 +40,24 @@ export async function withPages<T>(
   if (pageBytes < 512) throw new Error('its header is damaged');
   const logged = log === null ? new Map<number, number>() : await committedFrames(log, pageBytes, signal);
 
-  async function read(page: number): Promise<Buffer> {
+  // A table's pages mostly lie near each other, and each read costs far more than its bytes.
+  let ahead: { readonly start: number; readonly bytes: Buffer } | undefined;
+  async function fromDatabase(file: FileHandle, position: number): Promise<Buffer> {
+    const start = position - (position % READ_AHEAD_BYTES);
+    if (ahead?.start !== start) ahead = { start, bytes: await bytesAt(file, start, READ_AHEAD_BYTES) };
+    return ahead.bytes.subarray(position - start, position - start + pageBytes);
+  }
+
+  const read = async (page: number): Promise<Buffer> => {
     signal.throwIfAborted();
     const inLog = logged.get(page);
-    const file = inLog === undefined ? database : log;
-    const bytes = file && page > 0 ? await bytesAt(file, inLog ?? (page - 1) * pageBytes, pageBytes) : null;
-    if (bytes?.length !== pageBytes) throw new Error(`it has no page ${page}`);
+    if (page < 1) throw new Error('its pages are damaged');
+    const bytes = await (log && inLog
+      ? bytesAt(log, inLog, pageBytes)
+      : fromDatabase(database, (page - 1) * pageBytes));
+    if (bytes.length !== pageBytes) throw new Error(`it has no page ${page}`);
     return bytes;
-  }
+  };
 
   const first = await read(1);
   const encoding = ENCODINGS[first.readUInt32BE(56)] ?? 'utf-8';

@@ -3,26 +3,36 @@ import type { CountedSize } from '@idunn/authority';
 import { type SqlitePages, withPages } from './sqlite-pages.ts';
 import { type SizeTally, sizeOf, TABLE_LIMIT } from './tally.ts';
 
-/** How many pages are read. Once the database's share is spent, each further table gets the least. */
+/** How many pages an estimate reads. Once the database's share is spent, each further table gets the least. */
 const PAGE_LIMITS = { table: 256, database: 4_096, least: 8, schema: 1_024 } as const;
 /** SQLite allows no deeper tree. */
 const DEPTH_LIMIT = 20;
-const TRIES = 3;
+const TRIES = 5;
+const FULL_TRIES = 2;
 const PAGE_TYPES = { indexInterior: 2, tableInterior: 5, indexLeaf: 10, tableLeaf: 13 } as const;
 const OWN_TABLE = /^(?:sqlite_|idunn_(?:lease|nonce)$)/;
 /** The tables in which a full-text or spatial index keeps what it derives from the rows. */
 const SHADOW = /_(?:data|idx|docsize|config|segments|segdir|stat|node|rowid|parent)$/;
 
-/** The size of each table, or `null` if the database cannot be read. `name` lies in a pinned directory. */
-export async function countSqlite(name: string, signal: AbortSignal): Promise<readonly CountedSize[] | null> {
-  for (let tried = 0; tried < TRIES; tried++) {
-    const sizes = await withPages(name, signal, countTables).catch(() => null);
+/**
+ * The size of each table, or `null` if the database cannot be read. `name` lies in a pinned directory. Until `inFull` is
+ * aborted, it reads beyond the limits on pages.
+ */
+export async function countSqlite(
+  name: string,
+  signal: AbortSignal,
+  inFull: AbortSignal = AbortSignal.abort(),
+): Promise<readonly CountedSize[] | null> {
+  for (let tried = 1; tried <= TRIES; tried++) {
+    // A program that keeps writing may leave time only for an estimate.
+    const until = tried <= FULL_TRIES ? inFull : AbortSignal.abort();
+    const sizes = await withPages(name, signal, (pages) => countTables(pages, until)).catch(() => null);
     if (sizes !== null) return sizes;
   }
   return null;
 }
 
-async function countTables(pages: SqlitePages): Promise<readonly CountedSize[]> {
+async function countTables(pages: SqlitePages, inFull: AbortSignal): Promise<readonly CountedSize[]> {
   const tables = await readSchema(pages);
   // A virtual table has no root page.
   const isShadow = (name: string): boolean => SHADOW.test(name) && tables.get(name.replace(SHADOW, '')) === 0;
@@ -31,7 +41,7 @@ async function countTables(pages: SqlitePages): Promise<readonly CountedSize[]> 
   for (const [name, root] of tables) {
     if (root === 0 || OWN_TABLE.test(name) || isShadow(name)) continue;
     const share = Math.max(PAGE_LIMITS.least, Math.min(PAGE_LIMITS.table, pagesLeft));
-    const budget = { pages: share };
+    const budget = { pages: share, inFull };
     sizes.push(sizeOf(name, await countCells(pages, root, budget, 0)));
     pagesLeft -= share - budget.pages;
   }
@@ -42,7 +52,7 @@ async function countTables(pages: SqlitePages): Promise<readonly CountedSize[]> 
 async function countCells(
   pages: SqlitePages,
   page: number,
-  budget: { pages: number },
+  budget: { pages: number; readonly inFull: AbortSignal },
   depth: number,
 ): Promise<SizeTally> {
   if (depth > DEPTH_LIMIT) throw new Error('its pages form a circle');
@@ -53,7 +63,7 @@ async function countCells(
   const below = { count: 0, estimate: 0, isExact: true };
   let read = 0;
   for (const child of children) {
-    if (read > 0 && budget.pages <= 0) break;
+    if (read > 0 && budget.pages <= 0 && budget.inFull.aborted) break;
     const { count, estimate, isExact } = await countCells(pages, child, budget, depth + 1);
     below.count += count;
     below.estimate += estimate;

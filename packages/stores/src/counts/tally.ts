@@ -2,6 +2,8 @@ import type { CountedSize } from '@idunn/authority';
 
 /** A database with more tables is not counted. */
 export const TABLE_LIMIT = 2_000;
+/** How long a comparison goes on counting a root's files, its SQLite databases, or a server's large tables. */
+export const FULL_COUNT_MS = 15_000;
 const NAME_CHARACTERS = 200;
 
 /** What was seen of a table or a folder, and how much it may hold in all. */

@@ -1,30 +1,37 @@
 // Counts the files of a tree by folder, and finds its SQLite databases. It follows no link, and writes nothing.
 import { createHash } from 'node:crypto';
-import type { Dirent } from 'node:fs';
 import { lstat, opendir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { CountedSize } from '@idunn/authority';
 import { DATABASE_NAME, pin } from '@idunn/kernel/ownership';
 import { OWN_FILES } from '@idunn/kernel/state-files';
 import { bytesOf, readable } from '../exact/names.ts';
-import { type DatabaseEngine, engineOf, isCodeFolder, isPassingFile, isPassingFolder } from './names.ts';
+import { type DatabaseEngine, engineOf, filterFor, isCodeFolder, isPassingFolder } from './names.ts';
 import { isSqlite } from './sqlite-pages.ts';
 import { type SizeTally, sizeOf } from './tally.ts';
 
-/** The work that a tree may take, and what each step costs of it. A folder with a count of its own gets the least. */
+/**
+ * The work that examining a tree may take, and what each step costs of it. A folder with a count of its own gets the
+ * least. Beyond that, files are only counted.
+ */
 const WORK = { tree: 20_000, least: 200, directory: 20, status: 3, entry: 1 } as const;
-const ENTRY_LIMIT = 10_000;
 const DEPTH_LIMIT = 32;
 /** Down to this depth, each folder has a count of its own, unless it has too many siblings. */
 const NAMED = { depth: 2, siblings: 24 } as const;
 /** Down to this depth, the first files of a folder are looked at. Below it, only those named like a database are. */
-const EXAMINED = { depth: 4, files: 32, folders: 200 } as const;
+const EXAMINED = { depth: 4, files: 32, folders: 200, entries: 10_000 } as const;
 
 export interface TreeOrders {
+  /** The root's name, as the operator has written it. */
+  readonly name: string;
   /** Whether a path is none of the app's data, such as a file that the repository provides. */
   readonly isGiven?: (path: string) => boolean;
   /** Also enters caches and temporary folders, where an app may begin a database by mistake. */
   readonly entersAll?: boolean;
+  /** Gets the path of each file that is counted. */
+  readonly onFile?: (path: string) => void;
+  /** Until this is aborted, the walk counts beyond its budget of work. */
+  readonly inFull: AbortSignal;
   readonly signal: AbortSignal;
 }
 
@@ -50,15 +57,22 @@ export async function readTree(directory: string, orders: TreeOrders): Promise<C
   return walk.tree;
 }
 
-const isStaticFolder = (name: string): boolean => name === 'static';
-const UPLOADS = /^uploads?$/;
-
 interface Visit {
   readonly path: string;
   readonly depth: number;
   readonly isNamed: boolean;
-  /** The walk enters no further folder here once its work has reached this. */
+  /** The walk examines no further folder here once its work has reached this. */
   readonly workLimit: number;
+}
+
+/** What a folder holds that may be data. `files` are among its first entries, and `further` counts the others. */
+interface Listing {
+  readonly files: readonly string[];
+  readonly further: number;
+  readonly folders: readonly string[];
+  readonly engine: DatabaseEngine | undefined;
+  readonly hasDatabases: boolean;
+  readonly isWhole: boolean;
 }
 
 class TreeWalk {
@@ -71,34 +85,32 @@ class TreeWalk {
   }
 
   async visit(directory: string, { path, depth, isNamed, workLimit }: Visit): Promise<SizeTally & { stamp: string }> {
-    const { signal, isGiven, entersAll } = this.#orders;
+    const { signal, isGiven, onFile, inFull } = this.#orders;
     signal.throwIfAborted();
-    const listed = await list(directory);
-    this.#work += WORK.directory + WORK.entry * listed.length;
-    const engine = engineOf(listed.map(({ name }) => name));
+    const isExamined = isNamed || this.#work < workLimit;
+    const { files: plain, further, folders, engine, hasDatabases, isWhole } = await this.#list(directory, path);
+    if (isExamined) this.#work += WORK.directory + WORK.entry * (plain.length + folders.length);
     if (engine !== undefined) this.tree.engines.push({ path, engine });
-    // Of a folder for a website's built files, only the uploads are data.
-    const isBuilt = !entersAll && isStaticFolder(basename(path));
-    const entries = listed.filter(({ name }) => (isBuilt ? UPLOADS.test(name) : !name.startsWith(OWN_FILES)));
     const pathOf = (name: string): string => join(path, readable(name));
 
-    const plain = entries.flatMap((entry) => (entry.isFile() && !isPassingFile(entry.name) ? entry.name : []));
     const isOwn = (name: string): boolean => engine === undefined && isGiven?.(pathOf(name)) !== true;
-    const { databases, stamps } = await this.#examine(directory, plain, depth <= EXAMINED.depth ? isOwn : () => false);
+    const mayBeDatabase = depth <= EXAMINED.depth ? isOwn : () => false;
+    const { databases, stamps } = await this.#examine(
+      directory,
+      isExamined && hasDatabases ? plain : [],
+      mayBeDatabase,
+    );
     this.tree.databases.push(...databases.map(pathOf));
     const files = plain.filter((name) => isOwn(name) && !databases.includes(name));
-    const own = { count: files.length, estimate: files.length, isExact: listed.length < ENTRY_LIMIT };
+    if (onFile) for (const name of files) onFile(pathOf(name));
+    const own = { count: files.length + further, estimate: files.length + further, isExact: isWhole };
 
-    const isSkipped = entersAll ? isCodeFolder : isPassingFolder;
-    const folders = entries.flatMap((entry) =>
-      entry.isDirectory() && !engine && (isStaticFolder(entry.name) || !isSkipped(entry.name)) ? entry.name : [],
-    );
     const namesEach = isNamed && depth < NAMED.depth && folders.length <= NAMED.siblings;
     const hash = createHash('sha256').update(JSON.stringify([files, folders, stamps]));
     const below = { count: 0, estimate: 0, isExact: true };
     let entered = 0;
     for (const name of folders) {
-      if (depth >= DEPTH_LIMIT || (!namesEach && entered > 0 && this.#work >= workLimit)) break;
+      if (depth >= DEPTH_LIMIT || (!namesEach && entered > 0 && this.#work >= workLimit && inFull.aborted)) break;
       entered++;
       await using inner = await pin(Buffer.concat([Buffer.from(`${directory}/`), bytesOf(name)]));
       if (!inner?.status.isDirectory()) continue;
@@ -120,11 +132,38 @@ class TreeWalk {
     };
     const size = sizeOf(path, namesEach ? own : all);
     if (isNamed && (size.count > 0 || size.estimate !== undefined)) this.tree.sizes.push(size);
-    if (depth <= NAMED.depth || (depth <= EXAMINED.depth && this.tree.layouts.size < EXAMINED.folders)) {
+    const hasRoom = depth <= EXAMINED.depth && this.tree.layouts.size < EXAMINED.folders;
+    if (isExamined && (depth <= NAMED.depth || hasRoom)) {
       const names = [...files, ...databases, ...folders.filter(isOwn)].toSorted().slice(0, EXAMINED.files);
       this.tree.layouts.set(path, { names, files: all.count, stamp: all.stamp });
     }
     return all;
+  }
+
+  async #list(directory: string, path: string): Promise<Listing> {
+    const { name: root, isGiven, entersAll, inFull } = this.#orders;
+    const { isCounted, hasDatabases } = filterFor([basename(root), ...path.split('/')]);
+    const isSkipped = entersAll ? isCodeFolder : isPassingFolder;
+    const listing = { files: [] as string[], further: 0, folders: [] as string[], hasDatabases, isWhole: true };
+    let engine: DatabaseEngine | undefined;
+    let seen = 0;
+    // Each character of a name stands for one byte.
+    for await (const entry of await opendir(directory, { encoding: 'latin1', bufferSize: 512 })) {
+      const { name } = entry;
+      const isFurther = ++seen > EXAMINED.entries;
+      if (isFurther && inFull.aborted) {
+        listing.isWhole = false;
+        break;
+      }
+      engine ??= engineOf(name);
+      if (name.startsWith(OWN_FILES)) continue;
+      if (entry.isDirectory() && !isSkipped(name)) listing.folders.push(name);
+      if (!entry.isFile() || !isCounted(name)) continue;
+      if (!isFurther) listing.files.push(name);
+      else if (isGiven?.(join(path, readable(name))) !== true) listing.further++;
+    }
+    const ofEngine = engine !== undefined && { further: 0, folders: [] };
+    return { ...listing, engine, files: listing.files.toSorted(), folders: listing.folders.toSorted(), ...ofEngine };
   }
 
   /** Finds the databases among a folder's files, and notes the size and the time of the files that it looks at. */
@@ -141,12 +180,4 @@ class TreeWalk {
     const seen = await Promise.all(looks);
     return { databases: seen.flatMap((one) => (one.isDatabase ? one.name : [])), stamps: seen.map((one) => one.stamp) };
   }
-}
-
-/** The first entries of a directory, sorted. Each character of a name stands for one byte. */
-async function list(directory: string): Promise<readonly Dirent[]> {
-  const entries: Dirent[] = [];
-  for await (const entry of await opendir(directory, { encoding: 'latin1', bufferSize: 512 }))
-    if (entries.push(entry) >= ENTRY_LIMIT) break;
-  return entries.toSorted((one, other) => (one.name < other.name ? -1 : 1));
 }

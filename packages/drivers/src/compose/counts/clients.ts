@@ -1,14 +1,12 @@
 // Counts a server's rows with the client program and the login of its own container. No statement writes.
-import type { ServerTable } from '@idunn/stores/counts';
-import type { RunInContainer } from '../postgres/containers.ts';
+import type { ServerCounter } from './client-output.ts';
 import type { ServerEngine } from './containers.ts';
-import { countMongo } from './mongodb/count.ts';
-import { countMysql } from './mysql/count.ts';
-import { countPostgres } from './postgres/count.ts';
+import { mongoCounter } from './mongodb/count.ts';
+import { mysqlCounter } from './mysql/count.ts';
+import { postgresCounter } from './postgres/count.ts';
 
-/** Each throws unless it has listed every table. */
-export const COUNTERS: Readonly<Record<ServerEngine, (run: RunInContainer) => Promise<readonly ServerTable[]>>> = {
-  postgres: countPostgres,
-  mysql: countMysql,
-  mongodb: countMongo,
+export const COUNTERS: Readonly<Record<ServerEngine, ServerCounter>> = {
+  postgres: postgresCounter,
+  mysql: mysqlCounter,
+  mongodb: mongoCounter,
 };

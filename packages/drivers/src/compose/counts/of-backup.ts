@@ -25,7 +25,7 @@ export async function countLiveRows(
   signal: AbortSignal,
 ): Promise<RecordedRows> {
   const containers = await containersAt(context, { target, name: projectName(context, target) });
-  const servers = await countLiveServers(context, target, containers, signal).catch(() => []);
+  const servers = await countLiveServers(context, target, containers, 'first-rows', signal).catch(() => []);
   const databases = servers.flatMap(({ readings }) => readings ?? []).slice(0, RECORDED_LIMIT);
   return Object.fromEntries(databases.map((database) => [nameOf(database), rowsOf(database)]));
 }
@@ -42,7 +42,7 @@ export async function countRestored(
   );
   const earlier = Object.keys(recorded).map(serviceOf);
   const inServers = [...new Set([...running, ...earlier])].map(async (service): Promise<readonly PlaceReading[]> => {
-    const counted = await countOnCopy(context, project.placement, { service }, signal);
+    const counted = await countOnCopy(context, project.placement, { service, extent: 'first-rows' }, signal);
     return counted?.readings ?? [{ kind: 'server', root: service, path: '', sizes: null }];
   });
   const inFiles = rootsOf(project).map(async (root) =>

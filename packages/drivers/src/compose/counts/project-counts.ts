@@ -1,5 +1,5 @@
 // Counts a project's data around its start on a copy.
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import type { CountedPlace, DataCounts } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
 import { messageOf } from '@idunn/kernel';
@@ -21,6 +21,7 @@ import { containersOf } from '../run/engine-api.ts';
 import { mountsInData } from '../run/mounts.ts';
 import { below } from '../run/storage.ts';
 import { containersAt, reaches, reachesOnMachine } from './containers.ts';
+import { hasFewerFiles, imageLayersOf, withoutImageFiles } from './image-files.ts';
 import { rootsOf, withoutProvided } from './roots.ts';
 import { compareServer, countLiveServers, countServer, type LiveServer, serversAmong } from './servers.ts';
 import { countStoppedServers, type StartServices } from './stopped-servers.ts';
@@ -47,12 +48,14 @@ interface Before {
  * Call this before the data is copied, and the returned function before anything changes the copy. A failure of the
  * counting gives a warning in the daemon's log and no counts, so it stops no deployment.
  */
-export function beginCounts(orders: CountOrders): (start: StartServices) => Promise<CountAfter> {
+export async function beginCounts(orders: CountOrders): Promise<(start: StartServices) => Promise<CountAfter>> {
   const { context, project, state, signal } = orders;
   const { target } = project;
   const placement = livePlacement(context, target, state);
   const containers = containersAt(context, placement);
-  const servers = containers.then((running) => countLiveServers(context, target, running, signal));
+  const servers = containers.then((running) => countLiveServers(context, target, running, 'all-rows', signal));
+  // A row that the live version adds after the copy must not count as one that the copy has lost.
+  await Promise.allSettled([servers]);
   const giveUp = (error: unknown): undefined => {
     if (!signal.aborted) context.warn(`The data of ${target} was not counted: ${messageOf(error)}`, target);
     return undefined;
@@ -60,7 +63,8 @@ export function beginCounts(orders: CountOrders): (start: StartServices) => Prom
 
   async function countBefore(start: StartServices): Promise<Before> {
     const live = { containers: await containers, data: placement.data };
-    const roots = await withoutProvided(project, rootsOf(await onItsCopy(project)));
+    const counted = rootsOf(await onItsCopy(project)).map((root): DataRoot => ({ ...root, countsAll: true }));
+    const roots = await withoutProvided(project, counted);
     const looked = await Promise.all(roots.map(async (root) => ({ ...root, look: await lookAtRoot(root, signal) })));
     if (live.containers.length > 0) return { live, servers, roots: looked };
     return { live, servers: Promise.resolve(await countStoppedServers(orders, looked, start)), roots: looked };
@@ -105,7 +109,9 @@ async function countAfter(
   const newServers = servers.filter(({ container }) => !liveServices.has(container.service));
   const elsewhere = await Promise.all([
     ...programs.map((container) => countLayer(container, signal)),
-    ...newServers.map(async (server) => compareReadings([], (await countServer(context, server, signal)) ?? [])),
+    ...newServers.map(async (server) =>
+      compareReadings([], (await countServer(context, server, 'all-rows', signal)) ?? []),
+    ),
   ]);
   const counts = joinCounts([...parts, ...elsewhere]);
 
@@ -122,9 +128,19 @@ async function countAfter(
   return { ...counts, places: await Promise.all(places), ...addsPrograms };
 }
 
-async function compareRoots({ project, signal }: CountOrders, before: Before): Promise<readonly DataCounts[]> {
-  const roots = await withoutProvided(project, before.roots);
-  return Promise.all(roots.map(async ({ look, ...root }) => compareLooks(look, await lookAtRoot(root, signal, look))));
+async function compareRoots(orders: CountOrders, before: Before): Promise<readonly DataCounts[]> {
+  const { context, project, state, signal } = orders;
+  const compared = (await withoutProvided(project, before.roots)).map(async ({ look, ...root }) => {
+    const counts = compareLooks(look, await lookAtRoot(root, signal, look));
+    if (!hasFewerFiles(counts)) return counts;
+    const outside = livePathOf(state, root.path);
+    const inLive = outside === null ? { base: before.live.data } : { base: dirname(outside), path: basename(outside) };
+    const containers = [...before.live.containers, ...(await containersAt(context, project.placement))];
+    const sides = { live: { ...look.root, ...inLive }, copy: root, layers: containers.flatMap(imageLayersOf) };
+    // If that cannot be told, every missing file counts as lost.
+    return withoutImageFiles(counts, sides, signal).catch(() => counts);
+  });
+  return Promise.all(compared);
 }
 
 /** Compares the servers whose files the copy has. The files of any other engine are named as not counted. */

@@ -1,19 +1,19 @@
-// Counts a project's database servers: the live ones during the copying, and those on the copy after the start.
+// Counts a project's database servers: the live ones before the copying, and those on the copy after the start.
 import type { DataCounts } from '@idunn/authority';
 import { pause, within } from '@idunn/kernel';
-import { compareReadings, NO_COUNTS, type PlaceReading, readingsOf } from '@idunn/stores/counts';
+import { compareReadings, NO_COUNTS, type PlaceReading, readingsOf, withLargeCounted } from '@idunn/stores/counts';
 import type { ComposeContext } from '../context.ts';
 import type { Freezable } from '../data/freezer.ts';
 import { betweenFreezes } from '../data/thaw.ts';
 import { type ProjectPlacement, projectName } from '../names.ts';
-import { runIn } from '../postgres/containers.ts';
+import { type RunInContainer, runIn } from '../postgres/containers.ts';
 import { listensOutward } from '../run/listeners.ts';
 import { usageOf } from '../trial/usage.ts';
 import { COUNTERS } from './clients.ts';
 import { containersAt, engineIn, type ServerEngine } from './containers.ts';
 
-const COUNT_LIMIT_MS = 15_000;
-/** Docker starts no command in a frozen container, so the copy's freeze waits this long for the live count. */
+const CLIENT_LIMIT_MS = 15_000;
+/** Docker starts no command in a frozen container, so a backup's freeze waits this long for the live count. */
 const FREEZE_WAITS_MS = 1_000;
 /**
  * How long a server may take to answer after the start. If it has the live one's files, nobody can have changed them
@@ -40,25 +40,37 @@ export function serversAmong(containers: readonly Freezable[]): readonly Omit<Li
   });
 }
 
-export function countServer(
+/** A comparison needs every row. A backup's record needs only to know which databases have any. */
+export type CountExtent = 'all-rows' | 'first-rows';
+
+export async function countServer(
   context: ComposeContext,
   { container, engine }: Omit<LiveServer, 'readings'>,
+  extent: CountExtent,
   outer: AbortSignal,
 ): Promise<readonly PlaceReading[] | null> {
-  const signal = AbortSignal.any([outer, AbortSignal.timeout(COUNT_LIMIT_MS)]);
-  return COUNTERS[engine]((argv, options = {}) => runIn(context, container.id, argv, options, signal))
-    .then((tables) => readingsOf(container.service, tables))
-    .catch(() => null);
+  const { list, countAll } = COUNTERS[engine];
+  const run: RunInContainer = (argv, options = {}) =>
+    runIn(context, container.id, argv, options, AbortSignal.any([outer, AbortSignal.timeout(CLIENT_LIMIT_MS)]));
+  try {
+    const listed = await list(run);
+    const tables =
+      extent === 'all-rows' ? await withLargeCounted(listed, ({ address }) => countAll(run, address)) : listed;
+    return readingsOf(container.service, tables);
+  } catch {
+    return null;
+  }
 }
 
 /**
  * The copy's files cannot be read without a server, and the new version's server may already differ. The live one gives
- * the same rows at no cost in time.
+ * the same rows without a start.
  */
 export async function countLiveServers(
   context: ComposeContext,
   target: string,
   containers: readonly Freezable[],
+  extent: CountExtent,
   signal: AbortSignal,
 ): Promise<readonly LiveServer[]> {
   const servers = serversAmong(containers);
@@ -71,7 +83,7 @@ export async function countLiveServers(
       server.engine,
       usage.find(({ id }) => id === server.container.id),
     )
-      ? countServer(context, server, signal)
+      ? countServer(context, server, extent, signal)
       : null;
   const { counted } = await betweenFreezes(context, target, async () => {
     const all = Promise.all(servers.map(async (one) => ({ ...one, readings: await count(one) })));
@@ -110,7 +122,7 @@ export async function compareServer(
     return { ...NO_COUNTS, places: places.map((place) => ({ ...place, use: 'retired' })) };
   }
   const waitMs = fate === 'same-files' ? SERVER_WAIT.sameFilesMs : SERVER_WAIT.otherFilesMs;
-  const counted = await countOnCopy(context, copy, { service: container.service, waitMs }, signal);
+  const counted = await countOnCopy(context, copy, { service: container.service, waitMs, extent: 'all-rows' }, signal);
   return counted?.readings ? compareReadings(before, counted.readings) : uncounted;
 }
 
@@ -118,7 +130,11 @@ export async function compareServer(
 export async function countOnCopy(
   context: ComposeContext,
   copy: ProjectPlacement,
-  { service, waitMs = SERVER_WAIT.firstStartMs }: { readonly service: string; readonly waitMs?: number },
+  {
+    service,
+    extent,
+    waitMs = SERVER_WAIT.firstStartMs,
+  }: Readonly<{ service: string; extent: CountExtent; waitMs?: number }>,
   signal: AbortSignal,
 ): Promise<LiveServer | null> {
   const { clock, timers } = context;
@@ -129,7 +145,7 @@ export async function countOnCopy(
     const isLate = clock.monotonicMs() >= untilMs;
     // While an image's init scripts run, its server answers on its socket, but does not listen in the network yet.
     const isReady = server !== undefined && (isLate || (await listensOutward(server.container.pid)));
-    const readings = isReady ? await countServer(context, server, signal) : null;
+    const readings = isReady ? await countServer(context, server, extent, signal) : null;
     if (isReady && readings !== null) return { ...server, readings };
     if (isLate) break;
     await pause(timers, SERVER_WAIT.lookMs, signal);

@@ -48,7 +48,7 @@ export async function countStoppedServers(
   const services = serversOn(files, facts);
   if (services.length === 0 || !(await start(services))) return [];
   const servers = await Promise.all(
-    services.map((service) => countOnCopy(context, project.placement, { service }, signal)),
+    services.map((service) => countOnCopy(context, project.placement, { service, extent: 'all-rows' }, signal)),
   );
   // These servers have the new version's settings. One without tables may have begun anew beside the old files (I10).
   return servers.flatMap((server) => (server?.readings?.length ? server : []));

@@ -116,8 +116,10 @@ export function attempt<T>(
   return yielding<T>(copy, progress, outer, async (signal) => {
     const cleared = await clearCopy(copy);
     if (!cleared.ok) return cleared;
+    const countBefore = start.countsData
+      ? await beginCounts({ context, project: start.project, state, signal })
+      : undefined;
     const beganMs = context.clock.monotonicMs();
-    const countBefore = start.countsData ? beginCounts({ context, project: start.project, state, signal }) : undefined;
     const copying = copyLiveData(copy, start, signal);
     await Promise.allSettled([copying, createNetworks(copy, start)]);
     const data = await copying;

@@ -45,7 +45,7 @@ async function beginFiles({ copy, isMigrated }: CountedCopy, signal: AbortSignal
   // Of a store under an overlay, the copy holds only the databases and what has changed.
   const overlaid = copy.overlays.map(({ store }) => store);
   const isGiven = (path: string): boolean => overlaid.some((store) => isWithin(path, store));
-  const root = { name: ROOT_NAMES.files, base: copy.path, path: '.', isGiven };
+  const root = { name: ROOT_NAMES.files, base: copy.path, path: '.', isGiven, countsAll: true } as const;
   const before = await lookAtRoot(root, signal);
 
   // Idunn itself writes to a database around a migration, so only its rows tell whether the version has used it.

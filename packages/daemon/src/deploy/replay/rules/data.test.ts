@@ -51,6 +51,10 @@ const SOUND: Readonly<Record<string, readonly CountedPlace[]>> = {
   'splits a table': [rows(SITE, { ...without('post'), article: 20, page: 10 })],
   'merges tables': [rows(SITE, { ...without('comment'), tag: 0, post: 46 })],
   'drops a table of one row': [rows(SITE, without('site'))],
+  'drops some settings': [rows({ ...SITE, wp_options: 200 }, { ...SITE, wp_options: 180 })],
+  'moves some rows to a new table': [rows(SITE, { ...SITE, post: 20, page: 10, country: 200 })],
+  'deletes a marker': [files({ '': 4, uploads: 9 }, { '': 3, uploads: 9 })],
+  'replaces a plugin': [files({ 'plugins/a-1': 40 }, { 'plugins/a-2': 55 })],
   'squashes its migrations': [rows(SITE, { ...SITE, django_migrations: 1 })],
   'moves its database': [rows(SITE, null), rows(null, SITE, { path: 'db/app.db' })],
   'copies its database and leaves the old one': [rows(SITE, SITE), rows(null, SITE, { path: 'v2.db' })],
@@ -93,6 +97,28 @@ test('it asks about each table or folder that is emptied, dropped or much smalle
   assert.deepEqual(consentsFor(files({ invoices: 20, photos: 100 }, { photos: 100 })), ['loss:data/invoices']);
   for (const name of ['job_applications', 'audit_log'])
     assert.deepEqual(consentsFor(rows({ ...SITE, [name]: 4 }, { ...SITE, [name]: 0 })), [`loss:${name}`]);
+});
+
+test('it asks about any loss of users’ rows or files, whatever else has grown', () => {
+  const shop = { ...SITE, customer: 150 };
+  for (const customer of [0, 80, 149])
+    assert.deepEqual(consentsFor(rows(shop, { ...shop, customer, country: 200 })), ['loss:customer']);
+  assert.deepEqual(consentsFor(rows(shop, { ...SITE, client: 140 })), ['loss:customer']);
+  assert.deepEqual(consentsFor(files({ photos: 150 }, { photos: 149, resized: 300 })), ['loss:data/photos']);
+  assert.deepEqual(consentsFor(files({ photos: 9, a: 99 }, { static: 300, a: 99 })), ['loss:data/photos']);
+  for (const root of ['backups', 'plugins', 'static'])
+    assert.deepEqual(consentsFor(files({ '': 30 }, { '': 20 }, { root })), [`loss:${root}/.`]);
+});
+
+test('the live version’s run excuses what shrinks by itself, and no more', () => {
+  const run = (before: number, after: number): DataCounts =>
+    countsOf([rows({ reading: before }, { reading: after }, { kind: 'server' })]);
+  // Both prune 50 rows, and users have added 3 between the two copies.
+  assert.equal(said(run(1_000, 950), run(1_003, 953)), '');
+  assert.match(said(run(1_000, 940), run(1_003, 953)), /^asks/);
+  // Users deleted two rows between the count and the copy, and have added others since.
+  assert.equal(said(run(1_000, 998), run(1_020, 1_020)), '');
+  assert.match(said(run(1_000, 980), run(1_020, 1_020)), /^asks/);
 });
 
 test('sessions and log entries that a start adds explain no loss', () => {
@@ -167,7 +193,7 @@ test('the summary claims only what was counted', () => {
   assert.equal(judge(countsOf([uploads], { uncounted })).covered, 'files are all there (not counted: redis)');
   assert.equal(judge(countsOf([], { uncounted })).covered, 'not counted: redis');
   assert.equal(judge(countsOf([])).covered, undefined);
-  const smaller = judge(countsOf([rows(SITE, { ...SITE, post: 29 })]));
+  const smaller = judge(countsOf([rows(SITE, without('site'))]));
   assert.equal(smaller.covered, 'counted rows, of which 1 table or folder shrank or moved');
 });
 

@@ -12,6 +12,8 @@ const ELSEWHERE =
 const DELETED = 'Your data is untouched. Check the new version’s migrations, and where it expects its data.';
 /** If more tables or folders of one database or root shrink, one question covers them all. */
 const SINGLE_QUESTIONS = 5;
+/** The live users' writes excuse at most this share of a table. */
+const DRIFT_SHARE = 0.01;
 
 export const data: InspectionRule = {
   name: 'data',
@@ -76,18 +78,23 @@ function harmIn(
   return { fresh, shrunk: shrinkingIn(places) };
 }
 
-/** Lowers each count before the start to what the live version has left on its copy. */
+/** Lowers each count before the start by what would have vanished without the new version too. */
 function asLiveLeavesIt(place: CountedPlace, live: DataCounts): CountedPlace {
   const same = live.places.find((one) => isSamePlace(one, place));
   if (same === undefined || place.before === null) return place;
-  const left = new Map(
-    same.after?.map(({ name, count, estimate }) => [name, estimate === undefined ? count : Infinity]),
+  const [found, left, after] = [same.before, same.after, place.after].map(
+    (sizes) => new Map(sizes?.map((size) => [size.name, size])),
   );
-  const after = new Map(place.after?.map(({ name, count }) => [name, count]));
   const before = place.before.map((size) => {
+    const [start, end] = [found?.get(size.name), left?.get(size.name)];
+    if (end?.estimate !== undefined) return size;
+    const [started, ended] = [start?.count ?? 0, end?.count ?? 0];
+    // A live server is counted just before its copy is made, so a table in use may differ a little from the copy's.
+    const isInUse = place.kind === 'server' && (size.estimate ?? start?.estimate) === undefined;
+    const drift = isInUse ? Math.min(Math.abs(started - size.count), Math.floor(DRIFT_SHARE * size.count)) : 0;
+    const expected = Math.min(ended, size.count - Math.max(started - ended, 0) - drift);
     // Not below what the new version has left, because the difference would count as a gain.
-    const least = Math.max(left.get(size.name) ?? 0, after.get(size.name) ?? 0);
-    return { ...size, count: Math.min(size.count, least) };
+    return { ...size, count: Math.min(size.count, Math.max(expected, after?.get(size.name)?.count ?? 0)) };
   });
   return { ...place, before };
 }

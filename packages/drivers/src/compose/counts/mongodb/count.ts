@@ -1,17 +1,18 @@
-import { ROW_LIMIT, type ServerTable, TABLE_LIMIT } from '@idunn/stores/counts';
+import { FIRST_ROWS_MS, FULL_COUNT_MS, ROW_LIMIT, TABLE_LIMIT } from '@idunn/stores/counts';
 import type { RunInContainer } from '../../postgres/containers.ts';
-import { END, linesOf, tablesIn } from '../client-output.ts';
+import { END, linesOf, numberIn, type ServerCounter, tablesIn } from '../client-output.ts';
 
 /**
  * For `mongosh` and for the older `mongo`. A collection's own count is wrong after a start on a copy, so it serves only
- * as the estimate.
+ * as the estimate. The query `all` makes the server count.
  */
-const MONGO_COUNTS = `var setting = function (name) {
+const MONGO_LOGIN = `var setting = function (name) {
   return typeof process === 'object' ? process.env[name] : _getEnv(name);
 };
 try { if (setting('IDUNN_USER')) db.getSiblingDB('admin').auth(setting('IDUNN_USER'), setting('IDUNN_PASSWORD')); }
 catch (error) {}
-var listed = db.adminCommand({ listDatabases: 1, nameOnly: true }).databases, left = ${TABLE_LIMIT + 1};
+var all = { _id: { $exists: true } };`;
+const MONGO_COUNTS = `var listed = db.adminCommand({ listDatabases: 1, nameOnly: true }).databases, left = ${TABLE_LIMIT + 1};
 for (var database of listed) {
   if (['admin', 'config', 'local'].indexOf(database.name) >= 0) continue;
   var one = db.getSiblingDB(database.name);
@@ -19,15 +20,13 @@ for (var database of listed) {
     if (info.name.indexOf('system.') === 0 || left-- <= 0) continue;
     var count = null, estimate = 0;
     try {
-      var all = { _id: { $exists: true } };
-      var counted = one.runCommand({ count: info.name, query: all, limit: ${ROW_LIMIT}, maxTimeMS: 1000 });
+      var counted = one.runCommand({ count: info.name, query: all, limit: ${ROW_LIMIT}, maxTimeMS: ${FIRST_ROWS_MS} });
       if (counted.ok) count = Number(counted.n);
       if (count === ${ROW_LIMIT}) estimate = Number(one.runCommand({ count: info.name }).n);
     } catch (error) {}
-    print(JSON.stringify([database.name, info.name, count, estimate]));
+    print(JSON.stringify([database.name, info.name, count, estimate, database.name, info.name]));
   }
-}
-print('${END}');`;
+}`;
 /** The shell writes its log below `HOME`, which is the data directory in the official image. */
 const MONGO_CLIENT = `
 export IDUNN_USER="\${MONGO_INITDB_ROOT_USERNAME:-$(cat "\${MONGO_INITDB_ROOT_USERNAME_FILE:-/dev/null}")}"
@@ -35,5 +34,16 @@ export IDUNN_PASSWORD="\${MONGO_INITDB_ROOT_PASSWORD:-$(cat "\${MONGO_INITDB_ROO
 HOME=$(mktemp -d); export HOME; trap 'rm -rf "$HOME"' EXIT
 "$(command -v mongosh || echo mongo)" --quiet --norc --eval "$1"`;
 
-export const countMongo = async (run: RunInContainer): Promise<readonly ServerTable[]> =>
-  tablesIn(await linesOf(run, ['sh', '-ec', MONGO_CLIENT, 'sh', MONGO_COUNTS], {}));
+const evaluate = (run: RunInContainer, script: string): Promise<readonly string[]> =>
+  linesOf(run, ['sh', '-ec', MONGO_CLIENT, 'sh', [MONGO_LOGIN, script, `print('${END}');`].join('\n')], {});
+
+export const mongoCounter: ServerCounter = {
+  list: async (run) => tablesIn(await evaluate(run, MONGO_COUNTS)),
+  async countAll(run, address) {
+    const [database, collection] = address.map((name) => JSON.stringify(name));
+    const command = `{ count: ${collection}, query: all, maxTimeMS: ${FULL_COUNT_MS} }`;
+    const script = `var counted = db.getSiblingDB(${database}).runCommand(${command});
+      print(String(Number(counted.n)));`;
+    return numberIn(await evaluate(run, script));
+  },
+};

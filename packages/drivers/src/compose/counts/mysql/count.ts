@@ -1,27 +1,41 @@
 import { clientCommand } from '@idunn/config';
-import { COUNTING, firstRowsOf, type ServerTable } from '@idunn/stores/counts';
+import { COUNTING, FIRST_ROWS_MS, FULL_COUNT_MS, firstRowsOf } from '@idunn/stores/counts';
 import type { RunInContainer } from '../../postgres/containers.ts';
-import { END, linesOf } from '../client-output.ts';
+import { END, type ListedTable, linesOf, numberIn, type ServerCounter } from '../client-output.ts';
+
+export const mysqlCounter: ServerCounter = {
+  list: listTables,
+  async countAll(run, [quoted]) {
+    const statements = [...COUNTING.mysql.limits(FULL_COUNT_MS), `SELECT count(*) FROM ${quoted}`];
+    return numberIn((await query(run, statements, ['--force'])).flat());
+  },
+};
+
+async function query(
+  run: RunInContainer,
+  statements: readonly string[],
+  options: readonly string[],
+): Promise<readonly string[][]> {
+  const client = clientCommand('mysql', 'read', ['--batch', '--skip-column-names', '--binary-mode', ...options]);
+  const script = [...statements, `SELECT '${END}'`].map((statement) => `${statement};\n`).join('');
+  const lines = await linesOf(run, client, { input: bytesOf(script) });
+  return lines.map((line) => line.split('\t'));
+}
 
 /** The client cannot build statements, so it runs twice. Names travel in hexadecimal, since they may hold any sign. */
-export async function countMysql(run: RunInContainer): Promise<readonly ServerTable[]> {
-  const ask = async (statements: readonly string[], options: readonly string[]): Promise<readonly string[][]> => {
-    const client = clientCommand('mysql', 'read', ['--batch', '--skip-column-names', '--binary-mode', ...options]);
-    const script = [...statements, `SELECT '${END}'`].map((statement) => `${statement};\n`).join('');
-    const lines = await linesOf(run, client, { input: bytesOf(script) });
-    return lines.map((line) => line.split('\t'));
-  };
+async function listTables(run: RunInContainer): Promise<readonly ListedTable[]> {
+  const limits = COUNTING.mysql.limits(FIRST_ROWS_MS);
   const list = `SELECT hex(place), hex(name), hex(quoted), estimate FROM (${COUNTING.mysql.tables}) listed`;
-  const listed = (await ask([COUNTING.mysql.limits[0], list], [])).map(([place, name, quoted, estimate]) => ({
+  const listed = (await query(run, [limits[0], list], [])).map(([place, name, quoted, estimate]) => ({
     place: fromHex(place),
     name: fromHex(name),
     quoted: fromHex(quoted),
     estimate: Number(estimate),
   }));
   const queries = listed.map(({ quoted }, at) => `SELECT ${at}, count(*) FROM ${firstRowsOf(quoted)}`);
-  const rows = await ask([...COUNTING.mysql.limits, ...queries], ['--force']);
+  const rows = await query(run, [...limits, ...queries], ['--force']);
   const counts = new Map(rows.map(([at, count]) => [Number(at), Number(count)]));
-  return listed.map(({ place, name, estimate }, at) => ({ place, name, estimate, count: counts.get(at) ?? null }));
+  return listed.map(({ quoted, ...table }, at) => ({ ...table, address: [quoted], count: counts.get(at) ?? null }));
 }
 
 const fromHex = (hex = ''): string => Buffer.from(hex, 'hex').toString();

@@ -1,7 +1,14 @@
 // Tells by their names which tables hold data that people would miss, and which names may be shown.
 import { createHash } from 'node:crypto';
 import type { CountedPlace, CountedSize, DataCounts, DataLocation } from '@idunn/authority';
-import { isBookkeeping, isPassingName, isPassingTable, wordsOf } from '@idunn/kernel/text';
+import {
+  isBookkeeping,
+  isPassingName,
+  isPassingTable,
+  type MixedFolder,
+  mixedFolderOn,
+  wordsOf,
+} from '@idunn/kernel/text';
 import { maskPath } from '../../mask.ts';
 import { ROUTE_WORDS, SECTIONS } from '../../route-words.ts';
 
@@ -10,6 +17,7 @@ const setOf = (words: string): ReadonlySet<string> => new Set(words.split(/\s+/)
 /** The words with which an app names a database that it has copied, or has put out of use. */
 const SET_ASIDE = setOf('backup bak broken corrupt corrupted old orig');
 const RECORDS_USE = /(?:^|_)(?:log|audit|event|job|task|notification|metric|heartbeat)s?$/i;
+const SETTINGS = /(?:^|_)(?:setting|option|config|configuration|preference|appconfig|flag)s?$/i;
 const ACCOUNTS = /(?:^|_)(?:user|account)s?(?:_entity)?$/i;
 /** Beside the words of routes, these are common in the names of folders. */
 const FOLDER_WORDS = setOf(`conf content custom database db etc flow git lfs lib library local main mysql opt original
@@ -23,15 +31,20 @@ const DIGEST_CHARACTERS = 6;
 export const isSetAside = ({ before, path }: CountedPlace): boolean =>
   before === null && wordsOf(path).some((word) => SET_ASIDE.has(word));
 export const holdsAccounts = (name: string): boolean => ACCOUNTS.test(name);
+export const holdsSettings = (table: string): boolean => SETTINGS.test(table);
+
+/** The parents of a machine's folder say nothing about it: Unraid keeps every app's data below /mnt/cache. */
+const namesOfRoot = (root: string): readonly string[] => root.split('/').slice(root.startsWith('/') ? -1 : 0);
+
+export const mixedFolderOf = ({ kind, root }: CountedPlace, name: string): MixedFolder | undefined =>
+  kind === 'files' ? mixedFolderOn([...namesOfRoot(root), ...name.split('/')]) : undefined;
 
 /**
  * The tables or folders of a database or root that had lasting data. The machine has already left out passing folders.
  */
 export function lastingIn({ kind, root, path, before }: CountedPlace): readonly CountedSize[] {
-  // The parents of a machine's folder say nothing about it: Unraid keeps every app's data below /mnt/cache.
-  const ofRoot = root.split('/').slice(root.startsWith('/') ? -1 : 0);
   // A server has its service's name, which says nothing about one of its databases.
-  const names = [...path.replace(/\.(?:db|sqlite)3?$/, '').split('/'), ...(kind === 'server' ? [] : ofRoot)];
+  const names = [...path.replace(/\.(?:db|sqlite)3?$/, '').split('/'), ...(kind === 'server' ? [] : namesOfRoot(root))];
   if (names.some(isPassingName)) return [];
   const tables = (before ?? []).map(({ name }) => name);
   const isLasting = (name: string): boolean =>

@@ -1,23 +1,13 @@
 // Finds the tables and folders that have lost data which turns up nowhere else.
 import type { CountedPlace, CountedSize } from '@idunn/authority';
-import { isBookkeeping } from '@idunn/kernel/text';
-import { growsByItself, holdsAccounts, isSetAside, lastingIn } from './names.ts';
+import { type DataLoss, explainedLosses, lostBy } from './moves.ts';
+import { holdsAccounts, holdsSettings, isSetAside, lastingIn } from './names.ts';
 
-/** A gain explains a loss of which it is this share, because a migration may drop duplicates as it moves rows. */
-const MOVED_SHARE = 0.9;
 const NEARLY_ALL = 0.9;
-/**
- * The least loss that is worth a question: all of a dropped table or a folder, half of one, or a part of a large one.
- * A single row or file is mostly a setting or a marker.
- */
-const SHARP = { dropped: 2, halved: 3, many: 100, manyShare: 0.1 } as const;
-
-export interface DataLoss {
-  readonly name: string;
-  readonly before: number;
-  /** `null` if the table or the folder is gone. */
-  readonly after: number | null;
-}
+/** Versions often drop settings that they no longer have. So many of them are a loss. */
+const SETTINGS = { halved: 3, many: 100, manyShare: 0.1 } as const;
+/** One file among so few at the top of a root is a marker, such as `.needs-upgrade`. */
+const MARKER_SIBLINGS = 20;
 
 export interface Shrinking {
   readonly place: CountedPlace;
@@ -28,7 +18,6 @@ export interface Shrinking {
 
 export const unitOf = ({ kind }: CountedPlace): 'rows' | 'files' => (kind === 'files' ? 'files' : 'rows');
 export const sumOf = (sizes: readonly CountedSize[]): number => sizes.reduce((sum, { count }) => sum + count, 0);
-const lostBy = ({ before, after }: DataLoss): number => before - (after ?? 0);
 const lostIn = (losses: readonly DataLoss[]): number => losses.reduce((sum, loss) => sum + lostBy(loss), 0);
 
 /** The lasting rows or files of all databases and roots. */
@@ -46,52 +35,6 @@ export function lossesIn(place: CountedPlace, sizes: readonly CountedSize[] = la
   });
 }
 
-interface Gain {
-  readonly name: string;
-  left: number;
-}
-
-/** What a container has outside its volumes is no gain, because it ends with the container. */
-function gainsOf(places: readonly CountedPlace[], unit: 'rows' | 'files'): Gain[] {
-  return places.flatMap((place) => {
-    if (unitOf(place) !== unit || place.isInContainer) return [];
-    const before = new Map(place.before?.map((size) => [size.name, size]));
-    return (place.after ?? []).flatMap(({ name, count, estimate }) => {
-      const old = before.get(name);
-      const hasOutgrown = estimate !== undefined && old?.estimate === undefined;
-      const left = hasOutgrown ? Infinity : count - (old?.count ?? 0);
-      const isNoise = unit === 'rows' && (isBookkeeping(name) || (old !== undefined && growsByItself(name)));
-      return left > 0 && !isNoise ? { name, left } : [];
-    });
-  });
-}
-
-/** The losses that no rename, move, split or merge explains. Each gain explains only as much as it holds. */
-function unexplained(losses: readonly DataLoss[], gains: readonly Gain[]): ReadonlySet<DataLoss> {
-  const open = new Set(losses.toSorted((one, other) => lostBy(other) - lostBy(one)));
-  // The likely pairs come first, so that a real loss does not take the gain of a rename.
-  const matches: readonly ((loss: DataLoss, gain: Gain) => boolean)[] = [
-    (loss, gain) => gain.name === loss.name,
-    (loss, gain) => loss.after === null && gain.left === lostBy(loss),
-    (loss) => loss.after === null,
-    () => true,
-  ];
-  for (const isMatch of matches) {
-    for (const loss of open) {
-      const matching = gains.filter((gain) => gain.left > 0 && isMatch(loss, gain));
-      if (matching.reduce((sum, { left }) => sum + left, 0) < MOVED_SHARE * lostBy(loss)) continue;
-      let needed = lostBy(loss);
-      for (const gain of matching) {
-        const taken = Math.min(needed, gain.left);
-        gain.left -= taken;
-        needed -= taken;
-      }
-      open.delete(loss);
-    }
-  }
-  return open;
-}
-
 /**
  * Whether nearly all of a database or root is lost. Rows alone do not tell: one large table may be summed up, and a new
  * database of a small site has as many rows of its framework as the old one.
@@ -106,12 +49,15 @@ function isNearlyAll(lasting: readonly CountedSize[], losses: readonly DataLoss[
   return hasLostAccounts && emptied.length >= 3 && 3 * emptied.length >= lasting.length;
 }
 
-function isSharp(loss: DataLoss, unit: 'rows' | 'files'): boolean {
+/** Every lost row or file is worth a question, unless it looks like the app's own setting or marker. */
+function isMissed(loss: DataLoss, unit: 'rows' | 'files'): boolean {
+  const { name, before, after } = loss;
   const lost = lostBy(loss);
-  if (loss.after === 0 && unit === 'rows') return true;
-  if (!loss.after) return lost >= SHARP.dropped || holdsAccounts(loss.name);
+  if (unit === 'files') return lost > 1 || name !== '' || before > MARKER_SIBLINGS;
+  if (after === null) return lost > 1 || holdsAccounts(name);
+  if (after === 0 || !holdsSettings(name)) return true;
   return (
-    (lost >= SHARP.halved && 2 * lost >= loss.before) || (lost >= SHARP.many && lost >= SHARP.manyShare * loss.before)
+    (lost >= SETTINGS.halved && 2 * lost >= before) || (lost >= SETTINGS.many && lost >= SETTINGS.manyShare * before)
   );
 }
 
@@ -121,14 +67,17 @@ export function shrinkingIn(places: readonly CountedPlace[]): readonly Shrinking
   const inUse = places.filter((place) => !isSetAside(place));
   return (['rows', 'files'] as const).flatMap((unit) => {
     const own = new Map(places.flatMap((place) => (unitOf(place) === unit ? [[place, lossesIn(place)]] : [])));
-    const open = unexplained([...own.values()].flat(), gainsOf(inUse, unit));
+    const moved = explainedLosses(
+      own,
+      inUse.filter((place) => unitOf(place) === unit),
+    );
     return [...own].flatMap(([place, all]): Shrinking[] => {
-      const losses = all.filter((loss) => open.has(loss));
+      const losses = all.filter((loss) => !moved.has(loss));
       if (losses.length === 0) return [];
-      if (lostIn(losses) >= Math.min(SHARP.dropped, total) && isNearlyAll(lastingIn(place), losses))
+      if (lostIn(losses) >= Math.min(2, total) && isNearlyAll(lastingIn(place), losses))
         return [{ place, extent: 'gone', losses }];
-      const sharp = losses.filter((loss) => isSharp(loss, unit));
-      return sharp.length === 0 ? [] : [{ place, extent: 'part', losses: sharp }];
+      const missed = losses.filter((loss) => isMissed(loss, unit));
+      return missed.length === 0 ? [] : [{ place, extent: 'part', losses: missed }];
     });
   });
 }
