@@ -303,7 +303,7 @@ const CALLS_BY_POWER = {
   backups: 'backups.take,check,tryOut,list,remove servers.placeSnapshot',
   offsite: 'certificates.send backups.read',
   migrations: 'migration.rehearse,backUp,run,isUnchanged,whyUnshared,discardUndo,moveIn',
-  restore: 'backups.write,upload,browse,copyPath restore.verify,replace',
+  restore: 'backups.write,upload,browse,copyPath,secretsIn restore.verify,replace',
   secrets: 'secrets.give',
   contracts: 'contracts.check',
   keys: 'keys.create,newest,rotate',

@@ -53,6 +53,7 @@ const BY_CALL: Readonly<Record<string, AgentPower>> = {
   'backups.upload': 'restore',
   'backups.browse': 'restore',
   'backups.copyPath': 'restore',
+  'backups.secretsIn': 'restore',
   changes: 'restore',
   'changes.images': 'backups',
   'changes.snapshot': 'backups',

@@ -13,7 +13,6 @@ import type {
 } from '@idunn/drivers';
 import type { Outcome, Refusal } from '@idunn/kernel';
 import type { HostPort, ReleaseService, ToolProvider } from '@idunn/release';
-import { type BackupManifest } from '@idunn/stores';
 import type { DriverTrial, Headroom } from '@idunn/system';
 import type { HostAdoption } from './adopt/adoption.ts';
 import type { HostBackups, WithStateCopy } from './backups/port.ts';
@@ -117,8 +116,6 @@ export interface LocalHost extends Host, ToolProvider {
   readonly beginAttending: () => void;
   /** Aborts the backups under way, so that a stopping daemon does not wait for them. */
   readonly endBackups: () => Promise<void>;
-  /** Checks nothing. `null` for a dump, and for a file that a restore would refuse. */
-  readonly manifestOf: (file: string) => Promise<BackupManifest | null>;
   /** Closes connections and files. Programs and helpers keep running. */
   readonly close: () => Promise<void>;
 }

@@ -17,7 +17,7 @@ import {
   stagesDirectory,
   toolsDirectory,
 } from '@idunn/release';
-import { backupAt, loginsOf, placeSnapshot, serverFor } from '@idunn/stores';
+import { loginsOf, placeSnapshot, serverFor } from '@idunn/stores';
 import { measureHeadroom } from '@idunn/system';
 import { findServersIn } from '@idunn/system/installed-servers';
 import { createAdoption } from './adopt/adoption.ts';
@@ -242,7 +242,6 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
     headroomOf: measureHeadroom,
     beginAttending: () => attending.begin(),
     endBackups: () => backup.close(),
-    manifestOf: async (file) => (await backupAt(file).catch(() => null))?.manifest ?? null,
     async close() {
       traffic.close();
       dispatch.close();

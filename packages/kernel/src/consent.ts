@@ -20,7 +20,7 @@ export const CONSENT_KINDS = {
   /** A restore or an undo may overwrite and delete in this folder, which Idunn does not own. */
   overwrite: 'once',
 
-  /** A restore leaves this folder as it is, although the backup holds it. */
+  /** A restore leaves this folder or this generated secret as it is, although the backup has another. */
   'no-restore': 'once',
 
   /** The change goes ahead although Idunn could not undo it, or could not in this other project. */

@@ -13,7 +13,7 @@ import type {
   ReplayedStart,
   ReplayOrders,
 } from './replay-port.ts';
-import type { BackupVersion } from './restore-port.ts';
+import type { BackupSecrets, BackupVersion } from './restore-port.ts';
 
 /** What to expect if Idunn has to undo a failed migration. */
 export const undoOutlookSchema = z.object({
@@ -71,7 +71,7 @@ export interface InspectedChange extends ReplayChange {
 /**
  * Permits one run. The driver consumes the grant before the program starts, so a retry never runs the program again.
  */
-export interface MigrationGrant extends StateChange, Omit<BackupVersion, 'revision'> {
+export interface MigrationGrant extends StateChange, BackupSecrets, Omit<BackupVersion, 'revision'> {
   readonly id: string;
   readonly incarnation: IncarnationKey;
   /** The lease has no holder under this epoch. Under any other epoch the grant is invalid. */

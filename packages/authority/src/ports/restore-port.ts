@@ -33,6 +33,11 @@ export interface BackupVersion {
   readonly afterFailure?: true;
 }
 
+export interface BackupSecrets {
+  /** The secrets that Idunn has generated for the service, encrypted, for the backup's manifest. */
+  readonly generatedSecrets?: Readonly<Record<string, string>>;
+}
+
 /** The metadata of a backup that passed every check. */
 export interface VerifiedBackup extends BackupVersion {
   readonly digest: string;
@@ -59,7 +64,7 @@ export interface ReplaceRequest extends RestoreRequest {
   readonly actor: string;
   readonly askedAtMs: number;
   /** The version of the old state. If omitted, the saved copy of the old state names the plan's commit. */
-  readonly replaced?: BackupVersion & { readonly generatedSecrets?: Readonly<Record<string, string>> };
+  readonly replaced?: BackupVersion & BackupSecrets;
   /** The release that the old state belongs to. The saved copy of that state names this release's images. */
   readonly servedRelease?: Digest;
   /** Where to save the copy of the old state. If omitted, the machine uses its own directory for the target. */

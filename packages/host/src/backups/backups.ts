@@ -94,6 +94,10 @@ export function openBackups(
     check: (_target, request, signal) => inBackground('verification', signal, (stop) => driver.check(request, stop)),
     browse: driver.browse,
     copyPath: driver.copyPath,
+    async secretsIn(_target, file) {
+      const generatedSecrets = (await manifestAt(file).catch(() => null))?.generatedSecrets;
+      return ok(generatedSecrets ? { generatedSecrets } : {});
+    },
     async list(location) {
       const directory = backupDirectory(directories, location);
       return listBackups(directory, location.target).then(

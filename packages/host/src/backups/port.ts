@@ -63,6 +63,13 @@ export interface HostBackups {
   readonly browse?: ((request: BrowseRequest, signal: AbortSignal) => Promise<Outcome<BrowsedBackup>>) | undefined;
   /** Copies a path of a backup while the service runs. It changes nothing that exists. */
   readonly copyPath?: ((request: PathCopyRequest, signal: AbortSignal) => Promise<Outcome<CopiedPath>>) | undefined;
+  /**
+   * Reads a backup's generated secrets, and checks nothing. There are none in a dump, or in a file that a restore would
+   * refuse. An agent that lacks this call also refuses a request that has such secrets.
+   */
+  readonly secretsIn?:
+    | ((target: string, file: string) => Promise<Outcome<Pick<BackupFacts, 'generatedSecrets'>>>)
+    | undefined;
   list(location: BackupLocation): Promise<Outcome<LocatedBackups>>;
   /** The bytes of a backup, as one archive. Reading throws if the file is not a backup of this target. */
   read(target: string, file: string): AsyncGenerator<Uint8Array>;

@@ -33,7 +33,7 @@ export type DriverUpkeep = Required<Omit<HostUpkeep, MachineUpkeep>>;
 
 /** A finished backup is an ordinary file, whichever driver took it. */
 export type DriverBackups = {
-  readonly [Name in Exclude<keyof HostBackups, 'tryOut' | 'list' | 'write' | 'upload' | 'remove'>]: NonNullable<
+  readonly [Name in Exclude<keyof HostBackups, 'tryOut' | 'secretsIn' | 'list' | 'write' | 'upload' | 'remove'>]: NonNullable<
     HostBackups[Name]
   >;
 };

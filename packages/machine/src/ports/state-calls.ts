@@ -18,6 +18,7 @@ import { backupTrial, backup as shownBackup } from '@idunn/schemas/backup';
 import { z } from 'zod';
 import { backupPaths } from './backup-path-calls.ts';
 import {
+  byName,
   count,
   done,
   evidence,
@@ -61,6 +62,7 @@ const change = {
 };
 const buildOnCopy = { plan, release: digest, from: text, migrations: list(count), rehearsal };
 const version = { revision: text.exactOptional(), migratedBy: list(text).exactOptional(), afterFailure: flag };
+const secrets = { generatedSecrets: byName(text).exactOptional() };
 const grant = z.tuple([
   object({
     ...change,
@@ -73,6 +75,7 @@ const grant = z.tuple([
     keepsSchema: z.boolean(),
     servedRelease: digest.exactOptional(),
     ...version,
+    ...secrets,
   }),
 ]);
 const programMs = z.number().exactOptional();
@@ -217,7 +220,7 @@ export const restore: CallRows<RestorePort> = {
         over: claim.nullable(),
         actor: text,
         askedAtMs: z.number(),
-        replaced: object(version).exactOptional(),
+        replaced: object({ ...version, ...secrets }).exactOptional(),
         servedRelease: digest.exactOptional(),
         backupRoot,
       }),
@@ -238,7 +241,7 @@ const location = { target: name, backupRoot };
 // `target` and `takenAt` are checked strictly, because they become part of the backup's file name.
 export const aboutBackup = shownBackup
   .pick({ fleet: true, kind: true, actor: true, reason: true, revision: true, migratedBy: true, afterFailure: true })
-  .extend({ target: name, takenAt: z.iso.datetime() });
+  .extend({ target: name, takenAt: z.iso.datetime(), ...secrets });
 const taking = {
   id: name,
   state,
@@ -298,6 +301,7 @@ export const backups: CallRows<CarriedBackups> = {
     optional: true,
   },
   ...backupPaths,
+  secretsIn: { ...ofFile, answer: outcome(object(secrets)), optional: true },
   list: {
     args: z.tuple([object(location)]),
     answer: outcome(
@@ -344,6 +348,9 @@ export const remoteBackups = (calls: CarriedBackups, streams: RemoteStreams): Ho
   },
   get copyPath() {
     return calls.copyPath;
+  },
+  get secretsIn() {
+    return calls.secretsIn;
   },
   get write(): HostBackups['write'] {
     const open = calls.write;

@@ -9,6 +9,8 @@ import { type MigrationFacts, migrationFacts } from './manifest.ts';
 import { sharedIn } from './parts/layout.ts';
 import { stateOf } from './restore.ts';
 
+type BackedUpChange = Pick<MigrationGrant, 'plan' | 'from' | 'keepsSchema' | 'generatedSecrets'> & MigrationFacts;
+
 export interface BackupPlace {
   readonly id: string;
   readonly directory: string;
@@ -41,7 +43,7 @@ const withRemedy = <T>(outcome: Outcome<T>, target: string): Outcome<T> =>
  */
 export async function backUpFor(
   backup: BackupDriver,
-  { plan, from, keepsSchema, ...version }: Pick<MigrationGrant, 'plan' | 'from' | 'keepsSchema'> & MigrationFacts,
+  { plan, from, keepsSchema, generatedSecrets, ...version }: BackedUpChange,
   { id, directory, preparedIn, atMs, revision }: BackupPlace,
   signal: AbortSignal,
 ): Promise<Outcome<BackupFile>> {
@@ -52,6 +54,7 @@ export async function backUpFor(
     target,
     revision,
     ...migrationFacts(version),
+    ...(generatedSecrets && { generatedSecrets }),
     actor: 'idunn',
     takenAt: new Date(atMs).toISOString(),
     kind: keepsSchema ? 'deployment' : 'migration',

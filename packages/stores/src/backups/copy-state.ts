@@ -118,7 +118,10 @@ function factsOf(
     ...position,
     stateId: state.stateId,
     stores: backedUpStores(state),
-    rows: recordedRows(Object.fromEntries(snapshots.flatMap((result) => Object.entries(result.rows ?? {})))),
+    rows: recordedRows(
+      Object.fromEntries(snapshots.flatMap((result) => Object.entries(result.rows ?? {}))),
+      about.generatedSecrets,
+    ),
     flaws,
     ...(flaws.length > 0 && { losses: snapshots.flatMap((result) => result.losses ?? []) }),
     ...(snapshots.some((result) => result.unverified) && { unverified: true }),

@@ -46,7 +46,7 @@ export const manifestSchema = z.object({
   migratedBy: z.exactOptional(z.array(commit).readonly()),
   /** The data is what a failed deployment of `revision` has left, and may be half migrated. */
   afterFailure: z.exactOptional(z.literal(true)),
-  /** The secrets that Idunn has generated for the service, by name, each encrypted with its machine's key. */
+  /** The secrets that Idunn has generated for the service, by name, each encrypted with the daemon's key. */
   generatedSecrets: z.exactOptional(z.record(z.string(), z.string())),
   stateId: name,
   stateSchema: name,
@@ -116,9 +116,15 @@ export function withWarnings<Facts extends BackupFacts>(facts: Facts, more: read
   return more.length === 0 ? facts : { ...facts, warnings: [...new Set([...(facts.warnings ?? []), ...more])] };
 }
 
-/** The counts that fit into a manifest, whose size every version of Idunn limits. The largest tables come first. */
-export function recordedRows(rows: NonNullable<BackupManifest['rows']>): NonNullable<BackupManifest['rows']> {
-  let leftBytes = MANIFEST_LIMIT_BYTES / 2;
+/**
+ * The counts that fit into a manifest beside its secrets. Every version of Idunn limits a manifest's size. The largest
+ * tables come first.
+ */
+export function recordedRows(
+  rows: NonNullable<BackupManifest['rows']>,
+  secrets: BackupManifest['generatedSecrets'] = {},
+): NonNullable<BackupManifest['rows']> {
+  let leftBytes = MANIFEST_LIMIT_BYTES / 2 - Buffer.byteLength(JSON.stringify(secrets));
   const fits = (table: readonly [string, number]): boolean => {
     leftBytes -= Buffer.byteLength(JSON.stringify(table, null, 2));
     return leftBytes > 0;

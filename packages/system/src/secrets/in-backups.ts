@@ -1,18 +1,40 @@
 // Encrypts secrets for a service's backup. The backup is of no use for them without the machine's key.
 
-import { type Outcome, ok, type RecordKey } from '@idunn/kernel';
+import { randomBytes, scrypt } from 'node:crypto';
+import type { RecordKey } from '@idunn/kernel';
 import { decrypt, encrypt } from './machine-key.ts';
 import type { SecretValue } from './records.ts';
 import type { Vault } from './vault.ts';
 
-/** Encrypted values by their names. */
+/**
+ * `CIPHERTEXT:SALT:HASH` by name, each part in base64. The hash lets a machine without the key see that it has the same
+ * value. The ciphertext is empty for a value that the backup lacks.
+ */
 export type EncryptedSecrets = Readonly<Record<string, string>>;
 
 export interface BackupSecrets {
-  encrypt(target: string, values: readonly SecretValue[]): Promise<Outcome<EncryptedSecrets>>;
+  encrypt(target: string, values: readonly SecretValue[]): Promise<EncryptedSecrets>;
   /** Leaves out each value that was not encrypted with this machine's key, for this target and this name. */
   decrypt(target: string, encrypted: EncryptedSecrets): Promise<readonly SecretValue[]>;
+  /** Whether the backup has this value under its name. That needs no key. */
+  matches(encrypted: EncryptedSecrets, value: SecretValue): Promise<boolean>;
 }
+
+/**
+ * What all values of one backup may take, because its manifest's size is limited. The smallest come first, so only a
+ * large value that an operator has set in place of a generated one can be left out.
+ */
+const VALUES_LIMIT_BYTES = 70_000;
+const SALT_BYTES = 9;
+/** An operator may have set a weak value. The hash is slow and short, so that it is of little use for guessing. */
+const HASH = { bytes: 4, cost: 2_048 } as const;
+
+const hashOf = (bytes: Buffer, salt: string): Promise<string> =>
+  new Promise((resolve, reject) =>
+    scrypt(bytes, salt, HASH.bytes, { cost: HASH.cost }, (error, hash) =>
+      error ? reject(error) : resolve(hash.toString('base64')),
+    ),
+  );
 
 /** No record has this kind, so a value from a backup cannot pass for a record's, nor the reverse. */
 const placeOf = (target: string, name: string): RecordKey => ({
@@ -22,19 +44,30 @@ const placeOf = (target: string, name: string): RecordKey => ({
 });
 
 export const backupSecrets = (vault: Vault): BackupSecrets => ({
-  encrypt: (target, values) =>
-    vault.inTurn(async () => {
-      const keys = await vault.keysToWrite();
-      if (!keys.ok) return keys;
-      const entries = values.map(({ name, bytes }) => [name, encrypt(keys.value, placeOf(target, name), bytes)]);
-      return ok(Object.fromEntries(entries));
-    }),
-  decrypt: (target, encrypted) =>
-    vault.inTurn(async () => {
-      const keys = await vault.keys();
-      return Object.entries(encrypted).flatMap(([name, text]) => {
-        const bytes = keys.ok ? decrypt(keys.value, placeOf(target, name), text) : null;
-        return bytes === null ? [] : { name, bytes };
+  async encrypt(target, values) {
+    const keys = await vault.inTurn(() => vault.keys());
+    let leftBytes = VALUES_LIMIT_BYTES;
+    const entries = values
+      .toSorted((a, b) => a.bytes.length - b.bytes.length)
+      .map(async ({ name, bytes }) => {
+        leftBytes -= bytes.length;
+        const isHeld = leftBytes >= 0 && keys.ok && keys.value.length > 0;
+        const ciphertext = isHeld ? encrypt(keys.value, placeOf(target, name), bytes) : '';
+        const salt = randomBytes(SALT_BYTES).toString('base64');
+        return [name, `${ciphertext}:${salt}:${await hashOf(bytes, salt)}`];
       });
-    }),
+    return Object.fromEntries(await Promise.all(entries));
+  },
+  async decrypt(target, encrypted) {
+    const keys = await vault.inTurn(() => vault.keys());
+    return Object.entries(encrypted).flatMap(([name, text]) => {
+      const [ciphertext = ''] = text.split(':');
+      const bytes = keys.ok ? decrypt(keys.value, placeOf(target, name), ciphertext) : null;
+      return bytes === null ? [] : { name, bytes };
+    });
+  },
+  async matches(encrypted, { name, bytes }) {
+    const [, salt, hash] = encrypted[name]?.split(':') ?? [];
+    return salt !== undefined && (await hashOf(bytes, salt)) === hash;
+  },
 });

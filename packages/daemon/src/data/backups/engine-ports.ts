@@ -1,20 +1,25 @@
-import type { MachinePorts, MigrationPort, RestorePort } from '@idunn/authority';
+import type { MigrationPort, RestorePort } from '@idunn/authority';
+import type { Host } from '@idunn/host';
 import { isDigest, ok, restoreSourceOf } from '@idunn/kernel';
 import { withCopyProgress } from '@idunn/kernel/helper';
+import type { DaemonContext } from '../../core/context.ts';
 import type { MoveStore } from '../../hosts/move/move-store.ts';
+import { generatedSecretsOf } from './generated-secrets.ts';
 import type { BackupKeeper } from './manager.ts';
+import { withGeneratedSecrets } from './restore-secrets.ts';
 
 /**
  * Wraps a host's restore and migration ports. A host reads neither bindings nor records, so the wrappers add to each
- * request where backups go, and which release the state belongs to. They also record the backup of each deployment in
- * the history.
+ * request where backups go, which release the state belongs to, and its generated secrets. They also record the backup
+ * of each deployment in the history.
  */
 export function withBackupSettings(
-  host: Pick<MachinePorts, 'restore' | 'migration'>,
+  host: Pick<Host, 'restore' | 'migration' | 'backups'>,
+  context: Pick<DaemonContext, 'fleet' | 'secrets' | 'store' | 'log'>,
   keeper: BackupKeeper,
-  warn: (error: unknown) => void,
   moves?: Pick<MoveStore, 'dataVersion'>,
 ): PropertyDescriptorMap {
+  const warn = (error: unknown): void => context.log.warn({ part: 'backups' }, String(error));
   const withRoot = <Request extends { readonly plan: { readonly target: string } }>(request: Request): Request => {
     const { backupRoot } = keeper.settingsOf(request.plan.target).location;
     return backupRoot === undefined ? request : { ...request, backupRoot };
@@ -40,7 +45,11 @@ export function withBackupSettings(
     rehearse: (change, ...rest) => port.rehearse(withRoot(change), ...rest),
     async backUp(grant, ...rest) {
       const servedRelease = await keeper.projectRelease(grant.plan);
-      const taken = await port.backUp(withRoot({ ...grant, ...(servedRelease && { servedRelease }) }), ...rest);
+      const secrets = await generatedSecretsOf(context, grant.plan.target, host.backups);
+      const taken = await port.backUp(
+        withRoot({ ...grant, ...secrets, ...(servedRelease && { servedRelease }) }),
+        ...rest,
+      );
       if (!taken.ok) return taken;
       // Record the backup before returning. The engine never repeats this call, so a later crash would lose the entry.
       const { undo: _, ...backup } = taken.value;
@@ -57,7 +66,7 @@ export function withBackupSettings(
   });
   // These are getters, because an agent's ports depend on what it announces each time it connects.
   return {
-    restore: { get: () => host.restore && restore(host.restore) },
+    restore: { get: () => host.restore && restore(withGeneratedSecrets(host.restore, host, context)) },
     migration: { get: () => host.migration && migration(host.migration) },
   };
 }

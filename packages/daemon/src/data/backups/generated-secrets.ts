@@ -2,16 +2,15 @@
 // those secrets, encrypted, and a restore brings them back.
 
 import type { Requester } from '@idunn/authority';
-import { type Outcome, ok } from '@idunn/kernel';
+import type { HostBackups } from '@idunn/host';
+import { consentTo, type Outcome, ok, type Question } from '@idunn/kernel';
 import type { BackupManifest } from '@idunn/stores';
 import type { SecretValue } from '@idunn/system';
 import type { DaemonContext } from '../../core/context.ts';
 
 type Context = Pick<DaemonContext, 'fleet' | 'secrets'>;
-type Field = Pick<BackupManifest, 'generatedSecrets'>;
+export type SecretsField = Pick<BackupManifest, 'generatedSecrets'>;
 
-/** An operator may have replaced a generated value with a larger one, and a manifest's size is limited. */
-const VALUE_LIMIT_BYTES = 256;
 const BY_RESTORE: Requester = { actor: 'idunn', tenant: 'local', reason: 'the restored data needs it' };
 
 /** An added server's password opens no data, and its clients run with today's. A preview's data is only a copy. */
@@ -21,41 +20,61 @@ function generatedNames({ fleet }: Context, target: string): readonly string[] {
   return Object.keys(binding.secret).filter((name) => binding.secret[name]?.generate === true);
 }
 
-/** The manifest's field, with the values that the service runs with. A secret that cannot be read stops no backup. */
-export async function generatedSecretsOf(context: Context, target: string): Promise<Field> {
-  const [{ secrets }, names] = [context, generatedNames(context, target)];
-  if (names.length === 0) return {};
-  const inUse = (await secrets.previous.values(target)).filter(({ isInUse }) => isInUse);
-  const values: SecretValue[] = [];
-  for (const name of names) {
-    const current = await secrets.read(target, name);
-    const bytes = inUse.find((one) => one.name === name)?.bytes ?? (current.ok ? current.value : null);
-    if (bytes !== null && bytes.length <= VALUE_LIMIT_BYTES) values.push({ name, bytes });
-  }
-  const encrypted = await secrets.inBackups.encrypt(target, values);
-  return encrypted.ok && values.length > 0 ? { generatedSecrets: encrypted.value } : {};
+/** The values of a secret that the target has now: first the one that it runs with, then the one that is stored. */
+async function valuesOf({ secrets }: Context, target: string, name: string): Promise<readonly SecretValue[]> {
+  const inUse = (await secrets.previous.values(target)).filter((one) => one.isInUse && one.name === name);
+  const current = await secrets.read(target, name);
+  return [...inUse, ...(current.ok ? [{ name, bytes: current.value }] : [])];
 }
 
 /**
- * Stores the backup's secrets that have no value. That changes nothing that runs, so it may precede the restore.
- * Returns a warning if the data may need some that this machine cannot decrypt.
+ * The manifest's field for a backup on a machine. A secret that cannot be read stops no backup. It gets an empty entry,
+ * so that a restore asks about it.
  */
-export async function addMissingSecrets(
+export async function generatedSecretsOf(
   context: Context,
   target: string,
-  { generatedSecrets = {} }: Field,
-): Promise<Outcome<readonly string[]>> {
-  const { secrets } = context;
-  const values = await secrets.inBackups.decrypt(target, generatedSecrets);
-  const added = await secrets.add(target, values, BY_RESTORE);
-  if (!added.ok) return added;
-  const given = (await secrets.list(target)).filter(({ changedBy }) => changedBy !== BY_RESTORE.actor);
-  const known = new Set([...values, ...given].map(({ name }) => name));
-  const unread = generatedNames(context, target).filter((name) => name in generatedSecrets && !known.has(name));
-  const warning =
-    `The backup holds ${unread.join(', ')} encrypted with another secrets.key, so ${target} keeps today’s values. ` +
-    `If the data needs the earlier ones: idunn secret set ${target} NAME`;
-  return ok(unread.length === 0 ? [] : [warning]);
+  backups: Pick<HostBackups, 'secretsIn'> | undefined,
+): Promise<SecretsField> {
+  const [{ secrets }, generated] = [context, generatedNames(context, target)];
+  if (generated.length === 0 || backups?.secretsIn === undefined) return {};
+  const names = (await secrets.list(target)).flatMap(({ name }) => (generated.includes(name) ? name : []));
+  if (names.length === 0) return {};
+  const values = await Promise.all(names.map(async (name) => (await valuesOf(context, target, name)).slice(0, 1)));
+  const encrypted = await secrets.inBackups.encrypt(target, values.flat());
+  return { generatedSecrets: Object.fromEntries(names.map((name) => [name, encrypted[name] ?? ''])) };
+}
+
+/** Stores the backup's secrets that have no value. That changes nothing that runs, so it may precede the restore. */
+export async function addMissingSecrets(
+  { secrets }: Context,
+  target: string,
+  { generatedSecrets }: SecretsField,
+): Promise<Outcome<unknown>> {
+  if (generatedSecrets === undefined) return ok(null);
+  return secrets.add(target, await secrets.inBackups.decrypt(target, generatedSecrets), BY_RESTORE);
+}
+
+/** One question for each secret of the backup that this machine can neither decrypt nor has already. */
+export async function questionsOnSecrets(
+  context: Context,
+  target: string,
+  { generatedSecrets }: SecretsField,
+): Promise<readonly Question[]> {
+  if (generatedSecrets === undefined) return [];
+  const { inBackups } = context.secrets;
+  const readable = (await inBackups.decrypt(target, generatedSecrets)).map(({ name }) => name);
+  const questions: Question[] = [];
+  for (const name of generatedNames(context, target)) {
+    if (!Object.hasOwn(generatedSecrets, name) || readable.includes(name)) continue;
+    const values = await valuesOf(context, target, name);
+    if ((await Promise.all(values.map((value) => inBackups.matches(generatedSecrets, value)))).includes(true)) continue;
+    const danger =
+      `The backup’s data was written with another ${name}, and ${target} may be unable to read it with today’s. ` +
+      'Idunn cannot decrypt the earlier value: the backup lacks it, or is of another secrets.key or service.';
+    questions.push({ consent: consentTo('no-restore', name), danger });
+  }
+  return questions;
 }
 
 /**
@@ -65,8 +84,9 @@ export async function addMissingSecrets(
 export async function replaceRegeneratedSecrets(
   context: Context,
   target: string,
-  { generatedSecrets = {} }: Field,
+  { generatedSecrets }: SecretsField,
 ): Promise<Outcome<unknown>> {
+  if (generatedSecrets === undefined) return ok(null);
   const [{ secrets }, names] = [context, generatedNames(context, target)];
   const own = (await secrets.list(target)).filter(
     ({ name, changedBy }) => names.includes(name) && changedBy === BY_RESTORE.actor,

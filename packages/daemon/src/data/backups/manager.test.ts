@@ -108,7 +108,7 @@ test('I6: the backup of a deployment is recorded once, before the engine hears o
   // Each round is a new daemon. The second one repeats the call of the first.
   for (const id of ['first', 'first', 'second']) {
     const keeper = new BackupKeeper(context, drivers);
-    const added = withBackupSettings({ migration } as unknown as MachinePorts, keeper, assert.ifError);
+    const added = withBackupSettings({ migration } as unknown as MachinePorts, context, keeper);
     const port: MigrationPort = Object.create(null, added).migration;
     await port.backUp({ id, plan: { target: 'app', source: {} }, keepsSchema: false } as MigrationGrant, t.signal);
     recorded.push(history.map(({ body }) => Object(body).file).join());

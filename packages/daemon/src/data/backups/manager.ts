@@ -246,7 +246,7 @@ export class BackupKeeper {
     if (gone) return refused(gone);
 
     const build = await projectBuild(this.#context.store, plan.value);
-    const keys = machine === this.#context.machine.name && (await generatedSecretsOf(this.#context, target));
+    const keys = await generatedSecretsOf(this.#context, target, backups.value);
     // Nothing is awaited between this read and the call of the host, so a later migration waits for the copy.
     const records = await readDataRecords(this.#context.store, target);
     const record = records?.target ?? null;

@@ -73,6 +73,5 @@ export function sharingFor(
   const accept = (fleet.bindings.get(target)?.binding.accept ?? []).filter(
     (one) => kindOfConsent(one) === 'hard-links',
   );
-  // An older agent refuses the field, and has never asked for these consents.
   return { isInParts, ...(accept.length > 0 && { accept }) };
 }

@@ -7,7 +7,6 @@ import type { DaemonContext } from '../../core/context.ts';
 import { type Drivers, hiddenFromSteps } from '../../core/drivers.ts';
 import { withBackupSettings } from '../../data/backups/engine-ports.ts';
 import { BackupKeeper } from '../../data/backups/manager.ts';
-import { withGeneratedSecrets } from '../../data/backups/restore-secrets.ts';
 import type { Replays } from '../../deploy/replay/replays.ts';
 
 /** Which ports the engine gets for which machine. */
@@ -16,7 +15,7 @@ export function machinePorts(
   drivers: Drivers,
   local: MachinePorts,
 ): Pick<FleetPorts, 'on' | 'machineOf' | 'otherMachines'> {
-  const { machine, machines, fleet, log } = context;
+  const { machine, machines, fleet } = context;
   const { hosts } = drivers;
   const keeper = new BackupKeeper(context, drivers);
   const portsByHost = new Map<Host, MachinePorts>();
@@ -49,22 +48,13 @@ export function machinePorts(
       },
     };
   }
-  function dataPortsOf(host: Host): Pick<MachinePorts, 'restore' | 'migration'> {
-    if (host !== hosts.local || host.restore === undefined) return host;
-    return Object.create(host, { restore: { value: withGeneratedSecrets(host.restore, hosts.local, context) } });
-  }
   // Inherit instead of spreading. A spread would freeze the optional ports, which change when the agent reconnects.
   const portsOf = (host: Host): MachinePorts =>
     Object.create(host === hosts.local ? local : host, {
       // The engine wraps a further replica's ports in a Proxy, which may replace only configurable properties.
       removal: { value: local.removal, configurable: true },
       ...replayPorts(host),
-      ...withBackupSettings(
-        dataPortsOf(host),
-        keeper,
-        (error) => log.warn({ part: 'backups' }, String(error)),
-        drivers.moves,
-      ),
+      ...withBackupSettings(host, context, keeper, drivers.moves),
     });
   return {
     on(name) {

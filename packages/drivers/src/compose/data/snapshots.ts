@@ -205,6 +205,7 @@ export class ProjectSnapshots {
         reason: `before commit ${source.commit.slice(0, 12)}`,
         revision: grant.revision ?? source.commit,
         ...migrationFacts(grant),
+        ...(grant.generatedSecrets && { generatedSecrets: grant.generatedSecrets }),
         ...(await positionOf(lease, state)),
         stateId: state.stateId,
         stores: [...state.stores],
