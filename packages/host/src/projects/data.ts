@@ -62,14 +62,16 @@ export function openProjectData(
   const withdraw = opening && timers.after(PACK_AFTER_START_MS, () => packLater());
   opening?.catch(report);
 
-  /** Loads the driver, and has it look at the storage that the plan writes outside its state root. */
+  /**
+   * Loads the driver, and has it look at the storage that the plan writes outside its state root. A caller must
+   * check `places`, unless it only reads or has stopped the service: a full disk must not hold up an undo.
+   */
   async function loadFor(
     { plan, backupRoot }: { readonly plan: Plan; readonly backupRoot?: string },
     how = { isForRestore: false },
   ) {
     const loaded = await load();
-    await loaded.driver.updatePlaces(loaded.context, { ...plan, backupRoot, ...how });
-    return loaded;
+    return { ...loaded, places: await loaded.driver.updatePlaces(loaded.context, { ...plan, backupRoot, ...how }) };
   }
 
   /** Reads a backup, which may have to be packed first. */
@@ -85,11 +87,11 @@ export function openProjectData(
 
   const migrationOf = (files: DataDriver['migration']): DataDriver['migration'] => ({
     async rehearse(change, signal, progress) {
-      const { driver, context, snapshots } = await loadFor(change);
+      const { driver, context, snapshots, places } = await loadFor(change);
       const moving = await driver.rehearseMoveIn(context, change, signal, progress);
       if (moving !== null) return moving;
       const rehearsed = await driver.rehearseProject(context, change, signal, progress);
-      return rehearsed.ok ? snapshots.prepare(change, rehearsed.value, signal, progress) : rehearsed;
+      return rehearsed.ok ? snapshots.prepare(change, rehearsed.value, places, signal, progress) : rehearsed;
     },
     inspect: (change, signal) =>
       loadFor(change).then(({ driver, context }) => driver.inspectProject(context, change, signal)),
@@ -126,7 +128,9 @@ export function openProjectData(
       ),
     copyPath: (request, signal) =>
       reading(request.plan.target, request.file, signal, () =>
-        loadFor(request, { isForRestore: true }).then(() => files.copyPath(request, signal)),
+        loadFor(request, { isForRestore: true }).then(({ places }) =>
+          places.ok ? files.copyPath(request, signal) : places,
+        ),
       ),
     async *read(target, file) {
       const packed = await (await load()).store.packWaiting(target, new AbortController().signal, file);
@@ -162,7 +166,9 @@ export function openProjectData(
       restore: {
         verify: (request, signal) =>
           reading(request.plan.target, restoreSourceOf(request.file).file, signal, () =>
-            loadFor(request, { isForRestore: true }).then(() => files.restore.verify(request, signal)),
+            loadFor(request, { isForRestore: true }).then(({ places }) =>
+              places.ok ? files.restore.verify(request, signal) : places,
+            ),
           ),
         replace: (request, signal) =>
           loadFor(request, { isForRestore: true }).then(({ driver, store }) =>

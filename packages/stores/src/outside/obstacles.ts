@@ -1,20 +1,32 @@
 // Finds the outside places that a restore could not write. Runs in the archiver.
-import { accessSync, constants, existsSync, type Stats, statSync } from 'node:fs';
+import { accessSync, constants, existsSync, type Stats, statfsSync, statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { sizeText } from '@idunn/kernel/helper';
-import { freeBytesAtSync, isErrno } from '@idunn/kernel/trees';
+import { isErrno } from '@idunn/kernel/trees';
 import { roomOf } from '../copy/sparse.ts';
+import { RESERVE_BYTES } from '../copy/stores.ts';
 import { type RawPath, rawPath } from '../exact/names.ts';
 import { pinBelow, walkTree } from '../exact/walk.ts';
 import { concerns, type OutsideOrders } from './trees.ts';
 
 const BLOCK_BYTES = 4_096;
+/** A small disk keeps only this share of its size as a reserve. */
+const RESERVE_SHARE = 0.1;
 
-/** By device, the bytes that a restore adds to a disk, and those that are free there. */
-type Needs = Map<number, { bytes: number; readonly freeBytes: number }>;
+/** By device, the bytes that a restore adds to a disk, and those that it may use there. */
+type Needs = Map<number, { bytes: number; readonly usableBytes: number }>;
 
 const blocksOf = (status: Stats): number => Math.ceil(roomOf(status) / BLOCK_BYTES) * BLOCK_BYTES;
 const nearestTo = (path: string): string => (existsSync(path) ? path : nearestTo(dirname(path)));
+
+/**
+ * The places are written after the swap, when a full disk keeps the site down. So a reserve stays for the file system's
+ * own needs, and for what others write meanwhile.
+ */
+function usableBytesAt(path: string): number {
+  const { bavail, blocks, bsize } = statfsSync(path);
+  return Math.max(0, bavail * bsize - Math.min(RESERVE_BYTES, RESERVE_SHARE * blocks * bsize));
+}
 
 /** For each place, why it cannot be written, as the end of a sentence that begins with "it", or else `null`. */
 export function obstaclesIn(places: readonly OutsideOrders[]): readonly (string | null)[] {
@@ -22,13 +34,13 @@ export function obstaclesIn(places: readonly OutsideOrders[]): readonly (string 
   const taken = new Map<number, number>();
   return places.map((place) => {
     try {
-      const needs = [...needsOf(place)].map(([device, { bytes, freeBytes }]) => ({
+      const needs = [...needsOf(place)].map(([device, { bytes, usableBytes }]) => ({
         device,
         bytes,
-        leftBytes: freeBytes - (taken.get(device) ?? 0),
+        leftBytes: usableBytes - (taken.get(device) ?? 0),
       }));
       const short = needs.find(({ bytes, leftBytes }) => bytes > leftBytes);
-      if (short) return `needs ${sizeText(short.bytes)} more, and its disk has ${sizeText(short.leftBytes)} free`;
+      if (short) return `needs ${sizeText(short.bytes)} more, and its disk has ${sizeText(short.leftBytes)} to spare`;
       for (const { device, bytes } of needs) taken.set(device, (taken.get(device) ?? 0) + bytes);
       return null;
     } catch (error) {
@@ -44,7 +56,7 @@ function needsOf(orders: OutsideOrders): Needs {
   function deviceOf(path: string): number {
     accessSync(path, constants.W_OK);
     const { dev } = statSync(path);
-    if (!needs.has(dev)) needs.set(dev, { bytes: 0, freeBytes: freeBytesAtSync(path) });
+    if (!needs.has(dev)) needs.set(dev, { bytes: 0, usableBytes: usableBytesAt(path) });
     return dev;
   }
   const below = (path: RawPath): RawPath => path.slice(rawPath(top).length);

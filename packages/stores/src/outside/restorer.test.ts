@@ -118,7 +118,9 @@ test('a place that the plan does not mount is not written', async (t) => {
 const asRoot = { skip: process.geteuid?.() !== 0 && 'a mount needs root' };
 
 for (const [options, obstacle] of [
-  ['size=64k', /because it needs .* more, and its disk has .* free/],
+  ['size=64k', /because it needs .* more, and its disk has .* to spare/],
+  // The file would just fit, and any other write would then stop the restore after the swap.
+  ['size=108k', /because it needs .* more/],
   ['ro', /because it is read-only/],
 ] as const)
   for (const inside of ['', 'disk'])

@@ -61,11 +61,12 @@ export class ProjectSnapshots {
 
   /**
    * Copies as much as possible before the pause. That also reveals a full disk while the old version still serves. The
-   * engine then decides whether the deployment goes on without a snapshot.
+   * engine then decides whether the deployment goes on without a snapshot. `places` is the outcome of `updatePlaces`.
    */
   async prepare(
     { plan, backupRoot }: StateChange,
     rehearsed: MigrationRehearsal,
+    places: Outcome<unknown>,
     signal: AbortSignal,
     progress?: ReleaseProgress,
   ): Promise<Outcome<MigrationRehearsal>> {
@@ -83,7 +84,9 @@ export class ProjectSnapshots {
           return copy.approach();
         }),
       );
-    const approached = await context.inBackground('backup', signal, approach, { directories: [state.root], progress });
+    const approached = places.ok
+      ? await context.inBackground('backup', signal, approach, { directories: [state.root], progress })
+      : places;
     // An upgrade deletes the old files, so it must be possible to undo it.
     const needsUndo = rehearsed.database?.containers?.upgrades !== undefined;
     if (!approached.ok) {
@@ -182,7 +185,8 @@ export class ProjectSnapshots {
       if (earlierJob !== undefined) return ok(await backupAt(earlierJob.file));
 
       // At a first deployment, the state root did not exist before this step.
-      if (readPlaces(state) === null) await updatePlaces(context, { ...plan, backupRoot: grant.backupRoot });
+      const places = readPlaces(state) ? null : await updatePlaces(context, { ...plan, backupRoot: grant.backupRoot });
+      if (places?.ok === false) return places;
       // Take the time first. The old version may keep writing, so only earlier writes are certain to be in the copy.
       const takenAt = new Date(context.clock.wallMs()).toISOString();
       const update = { target, state, isDurable: true, isPaused: true };

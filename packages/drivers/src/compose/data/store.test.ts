@@ -7,7 +7,7 @@ import { type TestContext, test } from 'node:test';
 import { PROJECT_STORE, type StateContract } from '@idunn/config';
 import { ok, questionsOf, systemTimers } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
-import type { StorePort } from '@idunn/stores';
+import { placesFile, type StorePort } from '@idunn/stores';
 import type { ComposeContext } from '../context.ts';
 import { snapshotRoot } from './snapshot-place.ts';
 import { ProjectStore, type ProjectStoreDeps } from './store.ts';
@@ -29,8 +29,9 @@ function onSmallDisk(t: TestContext) {
   const context = {
     fleet: 'home',
     directories: { state: home, runtime: home },
-    engine: { socket: join(home, 'none'), list: async () => ok([]) },
+    engine: { socket: join(home, 'none'), list: async () => ok([]), storeDirectory: async () => null },
     timers: systemTimers,
+    warn: () => {},
     ids: { fresh: (kind: string) => kind },
   } as unknown as ComposeContext;
   const port = new ProjectStore({ context } as ProjectStoreDeps).storeOf(undefined);
@@ -74,4 +75,15 @@ test('a folder that outgrows the room for its copy is asked about', asRoot, asyn
   assert.equal(await backUp(), 'copy');
   writeFileSync(join(state.root, dirname(FILM), 'second.mp4'), Buffer.alloc(100 * 1_024 ** 2, 2));
   assert.equal(await backUp(), 'hard-links:uploads');
+});
+
+test('a backup fails if the list of outside places cannot be stored', asRoot, async (t) => {
+  const { state, backUp, resize } = onSmallDisk(t);
+  resize('500m');
+  const withFolder = { ...state, project: { unprotected: ['/etc'] } };
+  const order = { state: withFolder, launch: { program: {} } };
+  mkdirSync(`${placesFile(state)}.next`);
+  assert.match(await backUp(order), /The list of the folders that shop writes cannot be stored/);
+  rmSync(`${placesFile(state)}.next`, { recursive: true });
+  assert.equal(await backUp(order), 'copy');
 });

@@ -84,7 +84,8 @@ export class ProjectStore {
     return {
       snapshot: async ({ state, launch, about, shared, sharedIfLinked, accept }, { signal }) => {
         const backupRoot = shared ?? sharedIfLinked;
-        await updatePlaces(this.deps.context, { target: about.target, state, launch, backupRoot });
+        const places = await updatePlaces(this.deps.context, { target: about.target, state, launch, backupRoot });
+        if (!places.ok) return places;
         // The count comes first, so that the copy cannot be older than the rows that its manifest expects.
         const rows = await countLiveRows(this.deps.context, about.target, signal);
         const copied = await this.updateSnapshot({ target: about.target, state }, signal, (copy) => copy.complete());

@@ -6,7 +6,7 @@ import type { ProjectOrder } from '@idunn/release';
 import type { ComposeContext } from '../context.ts';
 import { type ComposeModel, unescaped } from '../model.ts';
 import { NO_ANSWER, NO_VOLUME } from './find.ts';
-import { type SurveyedPlace, surveyPlaces, usageOf } from './survey.ts';
+import { measureWithDu, type SurveyedPlace, surveyPlaces } from './survey.ts';
 
 /** A question gives a size only if it can be had this quickly. */
 const SIZE_LIMIT_MS = 5_000;
@@ -29,7 +29,7 @@ const needsConsent = ({ leftOut, isExcluded, sharedWith }: SurveyedPlace): boole
   leftOut === undefined ? sharedWith.length > 0 : !isExcluded && leftOut !== NO_ANSWER && leftOut !== NO_VOLUME;
 
 async function questionAbout(target: string, { name, path, leftOut, sharedWith }: SurveyedPlace): Promise<Question> {
-  const bytes = await usageOf(path, 'bytes', SIZE_LIMIT_MS);
+  const bytes = await measureWithDu(path, 'bytes', SIZE_LIMIT_MS);
   const size = bytes === null ? 'size unknown' : sizeText(bytes);
   const because = leftOut ?? `is shared with ${sharedWith.join(', ')}`;
   const danger = `${target} writes to ${name} (${size}), and no backup would hold that: it ${because}.`;

@@ -1,7 +1,7 @@
 // Updates the list of a project's outside places, by which its copies and restores go.
 import { join } from 'node:path';
 import { copiedFolders, type LaunchContract, projectOf, type StateContract } from '@idunn/config';
-import { replaceFile, Turns } from '@idunn/kernel';
+import { isDiskFull, type Outcome, ok, refusal, refused, replaceFile, Turns } from '@idunn/kernel';
 import { isThere } from '@idunn/kernel/state-files';
 import { type OutsidePlace, placesFile, readPlaces } from '@idunn/stores';
 import { OUTSIDE, placeOfEntry } from '@idunn/stores/exact';
@@ -22,16 +22,19 @@ export interface PlacesRequest {
 
 const turns = new Turns();
 
-/** It needs only what every plan has, so it also serves a project that an earlier release deployed. */
-export async function updatePlaces(context: ComposeContext, request: PlacesRequest): Promise<void> {
+/**
+ * It needs only what every plan has, so it also serves a project that an earlier release deployed. After a refusal, a
+ * copy by the stored list would lack a place, and not say so (D2).
+ */
+export async function updatePlaces(context: ComposeContext, request: PlacesRequest): Promise<Outcome<unknown>> {
   const { target, state, launch, backupRoot } = request;
-  if (state?.project === undefined || !isThere(state.root)) return;
+  if (state?.project === undefined || !isThere(state.root)) return ok(null);
   const { unprotected, excluded = [] } = state.project;
   const included = copiedFolders(state.folderLinks?.folders);
   const { grants = [], takeOver } = projectOf(launch) ?? {};
   const order = { target, root: state.root, backupRoot, unprotected, grants, excluded, included, takeOver };
-  await turns.take(state.root, async () => {
-    if (unprotected.length === 0) return void (await unlinkIfThere(placesFile(state)));
+  return turns.take<Outcome<unknown>>(state.root, async () => {
+    if (unprotected.length === 0) return ok(await unlinkIfThere(placesFile(state)));
     const before = readPlaces(state);
     const measured = request.isForRestore === true ? (before ?? []) : undefined;
     const surveyed = await surveyPlaces(context, { ...order, measured });
@@ -42,10 +45,12 @@ export async function updatePlaces(context: ComposeContext, request: PlacesReque
         context.warn(`no backup of ${target} holds ${place.name}: it ${place.leftOut}`, target);
       return place;
     });
-    if (JSON.stringify(places) === JSON.stringify(before)) return;
+    if (JSON.stringify(places) === JSON.stringify(before)) return ok(null);
     const written = await replaceFile(placesFile(state), JSON.stringify(places));
-    // A full disk must not hold up an undo. A backup then goes by the earlier list, and names what it lacks.
-    if (written.kind === 'failed') context.warn(`${placesFile(state)} was not updated: ${written.because}`, target);
+    if (written.kind !== 'failed') return ok(null);
+    const reason = `The list of the folders that ${target} writes cannot be stored in ${state.root}: ${written.because}.`;
+    const why = refusal('backup-failed', reason);
+    return refused(isDiskFull(why) ? refusal('backup-no-space', reason) : why);
   });
 }
 

@@ -130,7 +130,10 @@ async function withRoom(places: readonly SurveyedPlace[], { root }: SurveyOrder)
   if (fresh.length === 0) return places;
   const measured = await Promise.all(
     fresh.map(async (place) => {
-      const [bytes, entries] = await Promise.all([usageOf(place.source, 'bytes'), usageOf(place.source, 'entries')]);
+      const [bytes, entries] = await Promise.all([
+        measureWithDu(place.source, 'bytes'),
+        measureWithDu(place.source, 'entries'),
+      ]);
       return { place, entries, bytes: bytes === null || (entries ?? 0) > ENTRIES_LIMIT ? Infinity : bytes };
     }),
   );
@@ -147,8 +150,11 @@ async function withRoom(places: readonly SurveyedPlace[], { root }: SurveyOrder)
   });
 }
 
-/** Returns `null` if the path cannot be read in time. */
-export async function usageOf(
+/**
+ * Returns `null` if the path cannot be read in time. `diskUsage` would not do: a call to a share that is away may never
+ * return, and only a child process can then be ended.
+ */
+export async function measureWithDu(
   path: string | null,
   unit: 'bytes' | 'entries',
   limitMs: number = MEASURE_LIMIT_MS,
