@@ -59,16 +59,20 @@ export async function backup(environment: Environment, service: string, options:
 }
 
 /** Takes a backup and prints it or the refusal. Returns the exit code. */
-export function takeBackup(context: Context, target: string, { to, reason }: TakeOptions): Promise<number> {
-  const { environment, style, server } = context;
+export const takeBackup = (context: Context, target: string, options: TakeOptions): Promise<number> =>
+  showBackup(context, backUp(context, target, options));
+
+export const showBackup = (context: Context, taken: Promise<Answer<BackupAnswer>>): Promise<number> =>
+  show(context, taken, (value) => renderBackup('backed up', value, context.style));
+
+export function backUp(context: Context, target: string, { to, reason }: TakeOptions): Promise<Answer<BackupAnswer>> {
+  const { environment, server } = context;
   const place = to === undefined ? {} : { to: `${resolve(environment.directory, to)}${to.endsWith('/') ? '/' : ''}` };
   announce(context, `Copying and packing the data of ${target}…`);
   const request = { target, ...place, ...(reason === undefined ? {} : { reason }) };
-  const taken =
-    server === undefined || request.to === undefined
-      ? requestBackup(context, request)
-      : downloadBackup(server, request.to, (there) => requestBackup(context, { ...request, to: there }));
-  return show(context, taken, (value) => renderBackup('backed up', value, style));
+  return server === undefined || request.to === undefined
+    ? requestBackup(context, request)
+    : downloadBackup(server, request.to, (there) => requestBackup(context, { ...request, to: there }));
 }
 
 async function requestBackup(context: Context, request: BackupRequest): Promise<Answer<BackupAnswer>> {

@@ -96,6 +96,34 @@ test('a serverâ€™s data is deleted without a backup only after that of its appâ€
   }
 });
 
+test('a database whose backup lacks values is deleted only by consent', async (t) => {
+  const removal = { schema: 'idunn.removal/v1', target: 'shop', deleteState: true, stores: ['/srv/shop'], leaves: [] };
+  const about = { target: 'shop', takenAt: REMOVED.at, file: '/backup', revision: 'a', stateSchema: '1', stores: [] };
+  const warnings = ['A restore cannot bring back the history of the table prices.'];
+  for (const [consent, kinds] of [
+    [[], ['down']],
+    [
+      ['--accept', 'loss:shop'],
+      ['down', 'remove'],
+    ],
+  ]) {
+    const { environment, asked, err } = await stage(t, {
+      'GET /v1/targets/shop/removal?deleteState=true': removal,
+      'GET /v1/targets/shop/backups': { schema: 'idunn.backups/v1', backups: [] },
+      'POST /v1/backups': { schema: 'idunn.backup/v1', ...about, bytes: 1, contentBytes: 1, flaws: [], warnings },
+      'POST /v1/commands': RECEIPT,
+      'GET /v1/events?transaction=tx-1': stream({ data: REMOVED }),
+    });
+    await run(environment(['remove', 'shop', '--confirm', 'shop', '--delete-state', '--backup', ...(consent ?? [])]));
+    assert.deepEqual(
+      asked.flatMap(({ body }) => Object(body).kind ?? []),
+      kinds,
+      err.join(''),
+    );
+    assert.equal(err.join('').includes('--accept loss:shop'), consent?.length === 0);
+  }
+});
+
 test('the prompt names the secrets that stay', () => {
   const about = { schema: 'idunn.removal/v1', target: 'shop', deleteState: false } as const;
   const lines = renderRemoval({ ...about, stores: [], leaves: [], keptSecrets: ['SERVICE_PASSWORD_DB'] });

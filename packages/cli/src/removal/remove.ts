@@ -1,12 +1,14 @@
-import type { Removal } from '@idunn/client';
-import { parseServer, refusal, SERVERS } from '@idunn/kernel';
+import type { BackupAnswer, Removal } from '@idunn/client';
+import { asking, consentTo, parseServer, refusal, SERVERS, unanswered } from '@idunn/kernel';
+import { inexactValuesIn } from '@idunn/kernel/messages';
 import { type AppPart, readParts } from '../apps/members.ts';
-import { takeBackup } from '../backups/backup.ts';
+import { backUp, showBackup } from '../backups/backup.ts';
 import { whyNoPlace } from '../backups/backup-place.ts';
 import { type Context, openContext, refuse, withSuggestion } from '../context.ts';
 import type { OperationOptions } from '../deploy/restart.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import { askConsent } from '../follow/consent.ts';
 import { run } from '../follow/submit.ts';
 import { agrees, confirmName } from '../render/confirm.ts';
 import { printJson, printLines } from '../render/print.ts';
@@ -200,6 +202,16 @@ function refuseBackupWithPreconditions({ environment, json }: Context, target: s
   return EXIT.usage;
 }
 
+/** Asks before a database is deleted whose last backup does not hold every value. */
+async function acceptsInexact(context: Context, backup: BackupAnswer, options: RemoveOptions): Promise<boolean> {
+  const danger = inexactValuesIn(backup).join(' ');
+  const questions =
+    danger === '' ? [] : unanswered([{ consent: consentTo('loss', backup.target), danger }], options.accept);
+  if (questions.length === 0) return true;
+  refuse(context.environment, context.json, asking('backup-failed', questions));
+  return (await askConsent(context, questions, options)) !== null;
+}
+
 /** The target goes down first, so that the backup holds its last write. */
 async function stopAndBackUp(context: Context, removal: Removal, options: RemoveOptions): Promise<number> {
   const { target } = removal;
@@ -221,9 +233,9 @@ async function stopAndBackUp(context: Context, removal: Removal, options: Remove
   const down = await run(context, request, { ...options, detach: false });
   if (down !== EXIT.done) return down;
   const place = backupTo === undefined ? {} : { to: backupTo };
-  if ((await takeBackup(context, target, { ...place, ...(reason === undefined ? {} : { reason }) })) === EXIT.done) {
-    return EXIT.done;
-  }
+  const taking = backUp(context, target, { ...place, ...(reason === undefined ? {} : { reason }) });
+  const [, taken] = await Promise.all([showBackup(context, taking), taking]);
+  if (taken.ok && (!options.deleteState || (await acceptsInexact(context, taken.value, options)))) return EXIT.done;
   environment.err.write(`${target} is down and was not removed; idunn up ${target} starts it again.\n`);
   return EXIT.failed;
 }

@@ -5,6 +5,7 @@ export {
   advisesBindingChange,
   commitIn,
   hasMark,
+  inexactValuesIn,
   isCachedStep,
   isCleanExit,
   isGeneralRemedy,

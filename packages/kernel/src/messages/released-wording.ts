@@ -127,6 +127,7 @@ export const MARKS = {
   unrecorded: 'No record names ',
   // A backup's manifest.
   forPreviews: 'a copy for previews, which the next such copy replaces',
+  inexactDump: 'A restore cannot bring back ',
   leftOut: 'is left out',
   longPath: 'its path is too long',
   noImage: 'it lacks the image ',
@@ -180,6 +181,10 @@ export const isCachedStep = (text: string): boolean => startsWithMark(text, 'reu
 /** Whether a flaw in a backup's manifest names a SQLite file that the backup lacks. */
 export const leavesOutDatabase = (flaw: string): boolean =>
   ['.db', '.sqlite', '.sqlite3', '-wal'].some((ending) => flaw.includes(`${ending} ${MARKS.leftOut}`));
+
+/** The warnings of a backup that name values which its dump does not hold exactly. Each has its remedy. */
+export const inexactValuesIn = ({ warnings = [] }: { readonly warnings?: readonly string[] }): readonly string[] =>
+  warnings.filter((warning) => startsWithMark(warning, 'inexactDump'));
 
 /** The beginning of the phase's note that `replayIn` reads. */
 export const replayNote = (tried: number, failed: number): string =>

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import type { OwnerClaim, Replaced, ReplaceRequest } from '@idunn/authority';
 import { hasOwnUser, PROJECT_STORE, traitsOf } from '@idunn/config';
 import { isDiskFull, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { inexactValuesIn } from '@idunn/kernel/messages';
 import { removeTree } from '@idunn/kernel/ownership';
 import { outputOf, renameOrCopy } from '@idunn/kernel/programs';
 import { isThere } from '@idunn/kernel/state-files';
@@ -81,7 +82,7 @@ export class Restorer {
     if (!replaced.ok && (await mayBeSwapped(database))) return unfinished(replaced.refusal);
     if (!isRestoring(state)) await removeTree(join(state.root, INCOMING));
     if (!replaced.ok) return refused(withCodeOfFullDisk(replaced.refusal));
-    const kept = (await database?.finish(!isThere(takenAs(oldFile)))) ?? ok([]);
+    const kept = (await database?.finish(await keepsDatabase(oldFile))) ?? ok([]);
     if (!kept.ok) return unfinished(kept.refusal);
     const keptIn = [...[takenAs(oldFile), replacedIn(state, id)].filter(isThere), ...kept.value];
     return ok({ keptIn, ...(replaced.value.length > 0 && { warnings: replaced.value }) });
@@ -189,6 +190,13 @@ const takenAs = (file: string): string => (isThere(inParts(file)) ? inParts(file
 const keepsFiles = async (request: ReplaceRequest, oldFile: string): Promise<boolean> =>
   replacedPartOf(request.plan, request).stores.length > 0 &&
   !(await backupAt(takenAs(oldFile)).then(isComplete, () => false));
+
+/** Whether the old database must stay, because no backup holds all of its values. */
+const keepsDatabase = (oldFile: string): Promise<boolean> =>
+  backupAt(takenAs(oldFile)).then(
+    ({ manifest }) => inexactValuesIn(manifest).length > 0,
+    () => true,
+  );
 
 /** Describes the backup of the old state. The result is deterministic, so that a retried restore makes only one. */
 export const aboutOld = ({ id, plan, actor, askedAtMs, replaced }: ReplaceRequest) =>

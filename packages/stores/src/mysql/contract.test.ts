@@ -25,6 +25,9 @@ for (const version of TESTED_MYSQL) {
         run: ({ url }, script, who) => mysqlScriptAt(who === 'owner' ? url : root, script),
         content: () => mysqlContent(root),
         vendorDumps: () => Promise.all([[], ['--skip-comments']].map((words) => vendorDump(version, root, words))),
+        inexactValue: `SET time_zone = '+09:00';
+          CREATE TABLE inexact (at timestamp NULL, day date AS (DATE(at)) STORED);
+          INSERT INTO inexact (at) VALUES ('2026-01-01 01:00')`,
         blockUndo: () => setPacket(1).then(() => () => setPacket(2)),
       };
     },

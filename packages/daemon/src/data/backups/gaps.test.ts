@@ -35,3 +35,10 @@ test('a torn copy, and a missing image, file or database are gaps, and a socket 
     serious.map((flaw) => `shop is backed up, but ${flaw}.`),
   );
 });
+
+test('a value that the dump does not hold exactly is a gap, and a broken view is none', () => {
+  const warnings = ['A restore cannot bring back the history of the table prices.', 'The view top is broken.'];
+  assert.deepEqual(gapsOf({ target: 'shop', flaws: [], warnings }, true), [
+    `shop is backed up, but not exactly. ${warnings[0]}`,
+  ]);
+});

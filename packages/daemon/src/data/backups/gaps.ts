@@ -1,5 +1,5 @@
 import { megabytes } from '@idunn/kernel';
-import { hasMark, leavesOutDatabase, startsWithMark } from '@idunn/kernel/messages';
+import { hasMark, inexactValuesIn, leavesOutDatabase, startsWithMark } from '@idunn/kernel/messages';
 import type { BackupManifest } from '@idunn/stores';
 
 /** Whether a restore would lack data, or might not start, because of this flaw. */
@@ -13,12 +13,16 @@ const isGap = (flaw: string): boolean =>
  * becomes an incident.
  */
 export function gapsOf(
-  { target, flaws, losses = [], linked }: Pick<BackupManifest, 'target' | 'flaws' | 'losses' | 'linked'>,
+  manifest: Pick<BackupManifest, 'target' | 'flaws' | 'losses' | 'warnings' | 'linked'>,
   hasOffsiteBackups: boolean,
 ): readonly string[] {
+  const { target, flaws, losses = [], linked } = manifest;
   // A file that keeps changing is usually a log, and one that SQLite cannot read is usually encrypted.
   const lost = losses.flatMap(({ kind, text }) => (kind === 'odd-name' || kind === 'damaged' ? text : []));
-  const gaps = [...new Set([...flaws.filter(isGap), ...lost])].map((flaw) => `${target} is backed up, but ${flaw}.`);
+  const gaps = [
+    ...[...new Set([...flaws.filter(isGap), ...lost])].map((flaw) => `${target} is backed up, but ${flaw}.`),
+    ...inexactValuesIn(manifest).map((warning) => `${target} is backed up, but not exactly. ${warning}`),
+  ];
   if (!linked?.liveBytes || hasOffsiteBackups) return gaps;
   const size = megabytes(linked.liveBytes);
   return [

@@ -1,5 +1,6 @@
 // The steps of a move that copy its data, and that clean up.
 import { megabytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { inexactValuesIn } from '@idunn/kernel/messages';
 import { backupOfServer, snapshotParts } from '../../core/fleet/apps.ts';
 import { BackupKeeper } from '../../data/backups/manager.ts';
 import { sendBackup } from '../../data/backups/send.ts';
@@ -33,6 +34,12 @@ export async function backUp({
   if (loss !== undefined) {
     const remedy = 'Rename that file, or end the program that writes it. Then move again.';
     return refused(refusal('backup-failed', `The copy of ${target} is incomplete: ${loss.text}.`, { remedy }));
+  }
+  // The way back of a failed move goes on regardless, or the site would stay down.
+  const [inexact] = move.state === 'returning' || memberOf(move, target).keepsDatabase ? [] : inexactValuesIn(manifest);
+  if (inexact !== undefined) {
+    const reason = `The copy of ${target} is incomplete. ${inexact}`;
+    return refused(refusal('backup-failed', reason, { remedy: 'Remove that cause. Then move again.' }));
   }
   // Skip a server's warnings. Its variables name the server itself, which the backup mistakes for another database.
   if (memberOf(move, target).isServer) return ok({ file });

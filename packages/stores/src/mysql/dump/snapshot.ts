@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { type Outcome, ok, refused } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import { dumpNameOf, noDatabase } from '../../backups/stores.ts';
 import { bounded } from '../../copy/findings.ts';
 import { whyNoRoomForDump } from '../../server/room.ts';
@@ -25,7 +26,7 @@ export async function dumpDatabase(
     dump: file,
     rows: Object.fromEntries([...rows].map(([table, count]) => [`${db.storeId}/${table}`, count])),
     warnings: [
-      ...bounded(inexact.map(({ what, remedy }) => `A restore cannot bring back ${what}. ${remedy}`)),
+      ...bounded(inexact.map(({ what, remedy }) => `${MARKS.inexactDump}${what}. ${remedy}`)),
       ...bounded(brokenViews.map((view) => `The view ${view} is broken in this backup. A migration can replace it.`)),
     ],
   });

@@ -39,6 +39,8 @@ export interface StoreUnderTest {
   readonly vendorDumps?: () => Promise<readonly string[]>;
   /** For a server: brings about something that would fail an undo. Returns the way to end that. */
   readonly blockUndo?: () => Promise<() => Promise<unknown>>;
+  /** For a server: a script that stores a value which no dump holds exactly. */
+  readonly inexactValue?: string;
 }
 
 /** What holds for every kind of store. The tests share one state, because each backup starts several processes. */
@@ -102,6 +104,7 @@ export function storeContract(
 
     await importContract(t, bench, site);
     await undoContract(t, bench, site);
+    await inexactContract(t, bench, site, file);
 
     await t.test('drop deletes the data and nothing else, and can be repeated', async () => {
       writeFileSync(join(state.root, 'foreign'), '');
@@ -129,6 +132,15 @@ async function importContract(t: TestContext, { vendorDumps, list }: StoreUnderT
       writeFileSync(file, dump, 'latin1');
       assert.deepEqual(await list(await site.restore(`import-${at}`, file)), names);
     }
+  });
+}
+
+async function inexactContract(t: TestContext, bench: StoreUnderTest, site: Site, file: string): Promise<void> {
+  const { inexactValue, run } = bench;
+  if (inexactValue === undefined) return;
+  await t.test('a restore keeps the database that it replaces, if no dump holds all its values', async () => {
+    await run(await site.serve(), inexactValue, 'owner');
+    assert.match((await site.replace('inexact', file)).keptIn.join(), /the database \w+_replaced_/);
   });
 }
 
@@ -205,13 +217,13 @@ function siteOf(t: TestContext, { state, lease, servers }: StoreUnderTest) {
     return must(await newDriver().take({ id: 'take', state, launch, file, about }, t.signal));
   }
 
-  async function restore(id: string, file: string): Promise<DataAddress> {
+  async function replace(id: string, file: string) {
     const [driver, request] = [newDriver(), { id, plan, file }];
     const backup = must(await driver.verify(request, t.signal));
     const intent = { epoch: lastEpoch + 1, over: null, actor: 'ada', askedAtMs: lastEpoch * 1_000 };
-    must(await driver.replace({ ...request, ...backup, ...intent }, t.signal));
-    return serve();
+    return must(await driver.replace({ ...request, ...backup, ...intent }, t.signal));
   }
+  const restore = (id: string, file: string): Promise<DataAddress> => replace(id, file).then(() => serve());
 
-  return { top, plan, serve, newDriver, backUp, restore };
+  return { top, plan, serve, newDriver, backUp, replace, restore };
 }
