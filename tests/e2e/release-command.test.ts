@@ -102,16 +102,17 @@ args = ["{state-root}"]
   });
 
   await t.test(
-    'a database beside the stores or in a scratch path is named, with the lines that make it a store',
+    'a database beside the stores or in a scratch path is asked about, with the lines that make it a store',
     async () => {
       const more = `for (const file of [process.argv[2] + '/queue.db', 'tmp/cache.db']) {
       using other = new DatabaseSync(file);
       other.exec('CREATE TABLE IF NOT EXISTS jobs (x)');
     }`;
       await fleet.commit({ 'shop/release.mjs': command(), 'shop/server.mjs': server(more) });
-      const out = await said(0, 'up', 'shop');
+      const out = await said(3, 'up', 'shop');
       assert.match(out, /outside the stores: \S+\/shop\/queue\.db.*path = "queue\.db"/s);
       assert.match(out, /mount = "tmp\/cache\.db"/);
+      await said(0, 'up', 'shop', '--accept', 'no-backup:queue.db', '--accept', 'no-backup:tmp');
     },
   );
 

@@ -14,6 +14,7 @@ import type {
   ReplayOrders,
 } from './replay-port.ts';
 import type { BackupSecrets, BackupVersion } from './restore-port.ts';
+import type { UnsavedFindings } from './workload-port.ts';
 
 /** What to expect if Idunn has to undo a failed migration. */
 export const undoOutlookSchema = z.object({
@@ -124,7 +125,7 @@ export interface DroppedData {
   readonly isDown?: true;
 }
 
-export interface MigrationRehearsal extends ReplayedStart {
+export interface MigrationRehearsal extends ReplayedStart, UnsavedFindings {
   readonly expectedGapMs: number;
   /** How long the migration's programs and the builds ran on the copy. An older agent omits this field. */
   readonly programMs?: number;

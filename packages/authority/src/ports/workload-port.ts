@@ -1,5 +1,5 @@
 import type { HealthContract, LaunchContract, RehearsalContract, StartKind, StateContract } from '@idunn/config';
-import type { Digest, Evidence, Outcome } from '@idunn/kernel';
+import type { Digest, Evidence, Outcome, Question } from '@idunn/kernel';
 import type { Activation, Expected, IncarnationKey, ObservedRuntime } from '@idunn/readiness';
 import type { ReleaseProgress } from '@idunn/release';
 import type { CompanionPort } from './companion-port.ts';
@@ -200,4 +200,9 @@ export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle>
  * A result with `warnings` is also a pass. It reports findings for the operator, such as a database outside the stores.
  * `programMs` runs from the program's start to its verdict, without the copy and the sandbox.
  */
-export type RehearsalPass = 'passed' | (ReplayedStart & { readonly warnings: readonly string[] });
+export type RehearsalPass = 'passed' | (ReplayedStart & UnsavedFindings & { readonly warnings: readonly string[] });
+
+export interface UnsavedFindings {
+  /** One question for each database that the program has written outside its stores. */
+  readonly unsaved?: readonly Question[];
+}

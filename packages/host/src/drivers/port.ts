@@ -33,9 +33,10 @@ export type DriverUpkeep = Required<Omit<HostUpkeep, MachineUpkeep>>;
 
 /** A finished backup is an ordinary file, whichever driver took it. */
 export type DriverBackups = {
-  readonly [Name in Exclude<keyof HostBackups, 'tryOut' | 'secretsIn' | 'list' | 'write' | 'upload' | 'remove'>]: NonNullable<
-    HostBackups[Name]
-  >;
+  readonly [Name in Exclude<
+    keyof HostBackups,
+    'tryOut' | 'secretsIn' | 'list' | 'write' | 'upload' | 'remove'
+  >]: NonNullable<HostBackups[Name]>;
 };
 
 /** The ports that every system has. */

@@ -64,6 +64,7 @@ export const inspectionAnswered = {
   inspection: inspectionSchema.exactOptional(),
   inspectionMs: z.number().exactOptional(),
 };
+export const questions = list(object({ consent: text, danger: text })).exactOptional();
 export const exit = object({ code: z.int().nullable(), signal: text.nullable() }).nullable();
 
 /** Parses a value, or returns where it violates the schema. An unknown field is a violation. */

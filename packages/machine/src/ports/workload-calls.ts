@@ -131,7 +131,12 @@ export const workload: CallRows<CarriedWorkload> = {
     answer: outcome(
       z.union([
         z.literal('passed'),
-        object({ warnings: warningsSchema, programMs: z.number().exactOptional(), ...is.inspectionAnswered }),
+        object({
+          warnings: warningsSchema,
+          unsaved: is.questions,
+          programMs: z.number().exactOptional(),
+          ...is.inspectionAnswered,
+        }),
       ]),
     ),
     about: (asked) => ({

@@ -32,6 +32,7 @@ import { awaitJobs } from '../jobs/interrupted.ts';
 import { moved, whyNotMoved, whyNotThere } from '../machine/moving.ts';
 import { foreignRow } from '../migration/cut.ts';
 import { forecast, planMigration, rehearseMigration } from '../migration/preparing.ts';
+import { whyAskUnsaved } from '../migration/questions.ts';
 import { undoWarnings } from '../migration/undo-outlook.ts';
 import { suggestRestore } from '../migration/ways-back.ts';
 import { passFreeze } from '../operator/freeze.ts';
@@ -378,7 +379,9 @@ function* rehearse(tx: TransactionRecord, e: DeployEvidence, subject: Deployable
   const what = `the rehearsal on a copy of the state; the build is refused unless it is healthy within ${seconds} s`;
   const effect = { kind: 'rehearse', subject, explicit, ...asks } as const;
   const outcome = yield* outcomeOf(e, effect, { what, code: 'rehearsal', untilMs, failFast: true });
-  return outcome.ok ? outcome.value.tookMs : yield fail(suggestRestore(outcome.refusal, e.target, subject));
+  if (!outcome.ok) return yield fail(suggestRestore(outcome.refusal, e.target, subject));
+  yield* failOn(whyAskUnsaved(tx, e, subject, outcome.value));
+  return outcome.value.tookMs;
 }
 
 function* awaitObserverUp(e: DeployEvidence): Steps {

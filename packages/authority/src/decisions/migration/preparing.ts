@@ -34,7 +34,7 @@ import { whyForeign, whyUnfit } from './cut.ts';
 import { whyDrops } from './dropped.ts';
 import { incumbentOn, isSkippable, withFindings, withoutCommand } from './findings.ts';
 import { judgeNoRoom } from './no-room.ts';
-import { bringsOtherCode, describeEmptied, isOneWay, whyAskFirst } from './questions.ts';
+import { bringsOtherCode, describeEmptied, isOneWay, whyAskFirst, whyAskUnsaved } from './questions.ts';
 import { judgeUndo } from './undo-outlook.ts';
 import { suggestRollback } from './ways-back.ts';
 
@@ -226,6 +226,7 @@ export function* rehearseMigration(
   const { expectedGapMs, tookMs, programMs = tookMs, database, undo, changedNothing } = outcome.value;
   const replacesCode = servedCode(e.target) !== undefined && bringsOtherCode(tx, e, subject);
   yield* failOn(whyAskFirst(tx, e, subject, outcome.value) ?? whyDrops(tx, plan, replacesCode, outcome.value.dropped));
+  yield* failOn(whyAskUnsaved(tx, e, subject, outcome.value));
   const tried = { ...migration, step: 'rehearsed', expectedGapMs: database?.untried ? null : expectedGapMs } as const;
   const isIdle = changedNothing === true || database?.changesState === false;
   const rehearsed = maySkip && isIdle ? withoutCommand(tried, database) : tried;

@@ -6,7 +6,7 @@ import type { TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { evidence, NEW, NOW, OLD, TARGET, transaction } from '../../testing/samples.ts';
 import { FINDINGS, MIGRATION } from '../testing/migration.ts';
-import { whyAskFirst, whyAskUncompared } from './questions.ts';
+import { whyAskFirst, whyAskUncompared, whyAskUnsaved } from './questions.ts';
 
 const UP = { kind: 'up', ref: null } as const;
 const UNTRIED = { database: { ...FINDINGS, untried: 'memory is short' } };
@@ -49,6 +49,14 @@ test('only a rollback past the previous release asks', () => {
   const rollback = { kind: 'rollback', to: NEW.subject.revision } as const;
   assert.equal(asked(UNTRIED, rollback, { target: after(OLD.subject, NEW.subject) }), '');
   assert.equal(asked(UNTRIED, rollback, { target: after(OLD.subject, between, NEW.subject) }), 'unrehearsed');
+});
+
+test('new code with a database outside its stores needs consent, and the code that served needs none', () => {
+  const unsaved = [{ consent: 'no-backup:queue.db', danger: 'No backup holds it.' }];
+  const open = (request: TransactionRecord['request'], subject = NEW.subject) =>
+    questionsOf(whyAskUnsaved({ ...sealed, request }, evidence({ target: TARGET }), subject, { unsaved }));
+  assert.deepEqual(open(UP), unsaved);
+  assert.deepEqual([open({ ...UP, accept: ['no-backup:queue.db'] }), open(UP, OLD.subject)], [[], []]);
 });
 
 test('each table that a migration empties needs its own consent', () => {

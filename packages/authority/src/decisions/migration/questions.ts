@@ -4,6 +4,7 @@
 import { codeVersionOf, snapshotFindings } from '@idunn/config';
 import { asking, consentTo, type Question, type Refusal, unanswered } from '@idunn/kernel';
 import type { MigrationRehearsal } from '../../ports/migration-port.ts';
+import type { UnsavedFindings } from '../../ports/workload-port.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { asksForLook } from '../candidate/look.ts';
@@ -63,6 +64,19 @@ export const describeEmptied = (table: string): string => `On a copy, the migrat
 /** A look changes nothing, and a preview has only a copy. */
 const putsDataAtStake = (tx: TransactionRecord, e: DeployEvidence, subject: Deployable): boolean =>
   !asksForLook(tx) && planOf(e, subject.plan).previewOf === undefined && bringsOtherCode(tx, e, subject);
+
+/** Refuses a version that keeps a database where no backup would hold it (D2). */
+export function whyAskUnsaved(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  subject: Deployable,
+  { unsaved = [] }: UnsavedFindings,
+): Refusal | null {
+  const { request } = tx;
+  if (request.kind !== 'up' && request.kind !== 'rollback') return null;
+  const open = unanswered(unsaved, request.accept);
+  return open.length > 0 && putsDataAtStake(tx, e, subject) ? asking('rehearsal-failed', open) : null;
+}
 
 /** Refuses with the questions that are still open. */
 export function whyAskFirst(

@@ -29,7 +29,7 @@ import type {
   SwitchCounts,
 } from '../../ports/route-port.ts';
 import type { ShareOrder, Tally } from '../../ports/share-port.ts';
-import type { Exit, StopAnswer } from '../../ports/workload-port.ts';
+import type { Exit, StopAnswer, UnsavedFindings } from '../../ports/workload-port.ts';
 import type { LeaseMove } from '../../records/handover.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { Requester } from '../../records/requester.ts';
@@ -117,7 +117,7 @@ export interface EffectShapes extends SiteEffectShapes {
   /** `tookMs` is the program's start on the copy, which predicts the pause. */
   rehearse: {
     asks: { subject: Deployable; replay?: ReplayAsks } & Explicit;
-    answers: { tookMs: number; warnings?: readonly string[] };
+    answers: { tookMs: number; warnings?: readonly string[] } & UnsavedFindings;
   };
   replay: { asks: ReplayAsks; answers: ReplaySummary };
   'publish-expected': { asks: { subject: Deployable }; answers: 'acknowledged' };

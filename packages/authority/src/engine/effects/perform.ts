@@ -331,8 +331,9 @@ async function rehearse(context: Performing, effect: EffectOf<'rehearse'>): Prom
       : pass;
   });
   if (!outcome.ok) return outcome;
-  const { warnings, programMs } = outcome.value;
-  return ok({ ...(warnings.length > 0 && { warnings }), tookMs: programMs ?? ports.clock.monotonicMs() - begunMs });
+  const { warnings, unsaved, programMs } = outcome.value;
+  const tookMs = programMs ?? ports.clock.monotonicMs() - begunMs;
+  return ok({ ...(warnings.length > 0 && { warnings }), ...(unsaved && { unsaved }), tookMs });
 }
 
 async function diagnose(

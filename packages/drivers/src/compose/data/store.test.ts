@@ -83,7 +83,7 @@ test('a backup fails if the list of outside places cannot be stored', asRoot, as
   const withFolder = { ...state, project: { unprotected: ['/etc'] } };
   const order = { state: withFolder, launch: { program: {} } };
   mkdirSync(`${placesFile(state)}.next`);
-  assert.match(await backUp(order), /The list of the folders that shop writes cannot be stored/);
+  assert.match(await backUp(order), /list of outside storage cannot be stored/);
   rmSync(`${placesFile(state)}.next`, { recursive: true });
   assert.equal(await backUp(order), 'copy');
 });

@@ -48,7 +48,7 @@ export async function updatePlaces(context: ComposeContext, request: PlacesReque
     if (JSON.stringify(places) === JSON.stringify(before)) return ok(null);
     const written = await replaceFile(placesFile(state), JSON.stringify(places));
     if (written.kind !== 'failed') return ok(null);
-    const reason = `The list of the folders that ${target} writes cannot be stored in ${state.root}: ${written.because}.`;
+    const reason = `${target}’s list of outside storage cannot be stored in ${state.root}: ${written.because}.`;
     const why = refusal('backup-failed', reason);
     return refused(isDiskFull(why) ? refusal('backup-no-space', reason) : why);
   });

@@ -146,6 +146,7 @@ async function startAndCompare(
       ...(unshared !== null && change.incumbent && { unshared: bounded([unshared]).join() }),
     },
     ...(emptied.length > 0 && { emptied }),
+    ...(started.value.unsaved && { unsaved: started.value.unsaved }),
     ...(warnings.length > 0 && { warnings }),
   });
 }

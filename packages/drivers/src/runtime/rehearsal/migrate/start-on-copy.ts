@@ -1,8 +1,8 @@
-import type { RehearsalRequest, ReplayedStart } from '@idunn/authority';
+import type { RehearsalRequest, ReplayedStart, UnsavedFindings } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { MigrationDeps } from './deps.ts';
 
-export interface StartOnCopy extends ReplayedStart {
+export interface StartOnCopy extends ReplayedStart, UnsavedFindings {
   readonly warnings: readonly string[];
   /** How long the program took to become healthy. */
   readonly programMs: number;

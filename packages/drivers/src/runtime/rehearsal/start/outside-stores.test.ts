@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { refusal } from '@idunn/kernel';
-import { type ProgramView, strayWarning, withDatabaseHint } from './outside-stores.ts';
+import { type ProgramView, strayQuestion, strayWarning, withDatabaseHint } from './outside-stores.ts';
 
 const VIEW = {
   launch: { program: { kind: 'interpreter' } },
@@ -23,6 +23,15 @@ test('the recipe lines fit the place of the database', () => {
     /^id = "app-2"; kind = "sqlite"; path = "app.sqlite"; .*"state-path:app-2"/,
   );
   assert.match(strayWarning('/srv/shop-2/x.db', VIEW), /outside the stores: \/srv\/shop-2\/x\.db\..*the real file/);
+});
+
+test('the consent to a database names nothing that the next release or start would change', () => {
+  const view = { ...VIEW, launch: { ...VIEW.launch, writable: { artifact: 'app', scratch: ['tmp'], mounts: [] } } };
+  const files = ['/srv/shop/queue/jobs.db', '/releases/1/app/tmp/1.db', '/tmp/x7Kq.sqlite', '/var/lib/shop.db'];
+  assert.deepEqual(
+    files.map((file) => strayQuestion(file, view).consent),
+    ['no-backup:queue/jobs.db', 'no-backup:tmp', 'no-backup:/tmp', 'no-backup:/var/lib/shop.db'],
+  );
 });
 
 test('a failure speaks of stores only where SQLite could not write', () => {

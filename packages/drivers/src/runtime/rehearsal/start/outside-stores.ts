@@ -1,8 +1,8 @@
-// Says where to search for SQLite databases that a program keeps outside its stores, and words the warnings about them.
+// Says where to search for SQLite databases that a program keeps outside its stores, and words what it finds.
 import { posix } from 'node:path';
 import type { LaunchRequest } from '@idunn/authority';
 import { containerOf, type LaunchContract, type StateContract } from '@idunn/config';
-import type { Refusal } from '@idunn/kernel';
+import { consentTo, type Question, type Refusal } from '@idunn/kernel';
 import type { DatabaseSearch } from '@idunn/kernel/ownership';
 
 /** A program's directories, as it sees them. */
@@ -16,6 +16,8 @@ export function treeOf({ program }: LaunchContract, directoryOf: (artifact: stri
   return directoryOf((program.kind === 'interpreter' ? program.entry : program).artifact);
 }
 
+const TEMPORARY = ['/tmp', '/var/tmp'];
+
 export function searchFor({ launch, state, tree }: ProgramView, uid: number): DatabaseSearch {
   const scratch = (launch.writable?.scratch ?? []).map((path) => posix.join(tree ?? '', path));
   const container = containerOf(launch) ?? { scratch: [], stores: [] };
@@ -25,7 +27,7 @@ export function searchFor({ launch, state, tree }: ProgramView, uid: number): Da
       ...container.stores.map(({ mount }) => mount),
     ],
     own: [...(state === null ? [] : [state.root]), ...container.scratch, ...scratch],
-    shared: ['/tmp', '/var/tmp'],
+    shared: TEMPORARY,
     uid,
   };
 }
@@ -60,6 +62,19 @@ export function strayWarning(file: string, { launch, state, tree }: ProgramView)
   const pathSlot = `{ slot = "state-path:${id}" }`;
   const pathAdvice = `Then give the program its new path, with ${pathSlot} in an argument or a variable.`;
   return warning(outsideRisk, { kind: 'sqlite', path: name }, pathAdvice);
+}
+
+/**
+ * The consent must fit later releases too. So it names neither the release's directory, nor a file of a temporary
+ * directory, whose name may be random.
+ */
+export function strayQuestion(file: string, view: ProgramView): Question {
+  const { launch, state, tree } = view;
+  const inState = state && pathInside(state.root, file);
+  const path = (tree && pathInside(tree, file)) ?? file;
+  const temporary = [...(launch.writable?.scratch ?? []), ...(containerOf(launch)?.scratch ?? []), ...TEMPORARY];
+  const subject = inState ?? temporary.find((directory) => pathInside(directory, path) !== null) ?? path;
+  return { consent: consentTo('no-backup', subject), danger: strayWarning(file, view) };
 }
 
 const FIRST_STORE = 'The binding then needs root = "DIRECTORY" under [state]. The new store begins empty.';

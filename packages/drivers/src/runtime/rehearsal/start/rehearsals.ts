@@ -32,7 +32,7 @@ import { type EmptyCopy, makeEmptyCopy } from '../try/empty-copy.ts';
 import { type TrialFacts, type TrialStartRequest, tryStart } from '../try/try-start.ts';
 import { checksIn } from './check.ts';
 import { keptToCopy } from './exposure.ts';
-import { strayWarning, withDatabaseHint } from './outside-stores.ts';
+import { strayQuestion, withDatabaseHint } from './outside-stores.ts';
 import { RehearsalDirectories, type RehearsalPaths, removePlace } from './place.ts';
 import { notReplayed, whatIsReachable, withLastLines, withOutput } from './replay.ts';
 import { reportProbes } from './report-probes.ts';
@@ -308,7 +308,11 @@ export class Rehearsals {
     const redactor = await redactorFor(place.files.keptSecrets);
     const lastLines = await tailOf(place.log, LAST_LINES, redactor);
     const redact = (text: string): string => redactText(redactor, text);
-    const warnings = (result?.databases ?? []).map((file) => redact(strayWarning(file, staged.seen)));
+    const unsaved = (result?.databases ?? [])
+      .map((file) => strayQuestion(file, staged.seen))
+      .map(({ consent, danger }) => ({ consent: redact(consent), danger: redact(danger) }));
+    const warnings = unsaved.map(({ danger }) => danger);
+    const found = { warnings, ...(unsaved.length > 0 && { unsaved }) };
 
     if (result !== null && (result.pages ?? result.processes) !== undefined) {
       const pages = withOutput(result.pages ?? [], await wholeLog(place.log, redactor));
@@ -317,10 +321,10 @@ export class Rehearsals {
         ...withLastLines(result.processes, lastLines),
         ...checksIn(result.check, request.replay?.requests ?? [], redact),
       };
-      return ok({ warnings, inspection, ...(time && { ...time, inspectionMs: result.requestsMs }) });
+      return ok({ ...found, inspection, ...(time && { ...time, inspectionMs: result.requestsMs }) });
     }
     if (request.replay) return refused(notReplayed(lastLines, redact(result?.said ?? NO_VERDICT)));
-    if (result?.passed === true) return ok({ warnings, ...time });
+    if (result?.passed === true) return ok({ ...found, ...time });
 
     const probe = result && {
       said: redact(result.said),
