@@ -125,6 +125,13 @@ export interface DroppedData {
   readonly isDown?: true;
 }
 
+/** A server that keeps its data in memory, and did not write it to the disk when Idunn asked. */
+export interface UnsavedServer {
+  readonly container: string;
+  /** A clause. */
+  readonly because: string;
+}
+
 export interface MigrationRehearsal extends ReplayedStart, UnsavedFindings {
   readonly expectedGapMs: number;
   /** How long the migration's programs and the builds ran on the copy. An older agent omits this field. */
@@ -151,6 +158,8 @@ export interface MigrationRehearsal extends ReplayedStart, UnsavedFindings {
   readonly noRoomForBackup?: Refusal;
   /** One question for each folder of which no copy fits, so that the backup would hold only hard links to it. */
   readonly hardLinked?: readonly Question[];
+  /** The servers whose latest writes the backup may lack. */
+  readonly unsavedServers?: readonly UnsavedServer[];
   /** What the replaced containers would take along. */
   readonly dropped?: readonly DroppedData[];
 }

@@ -133,6 +133,7 @@ export const migration: CallRows<MigrationPort> = {
         noRoomForBackup: undoOutlookSchema.shape.obstacles.unwrap().element.exactOptional(),
         hardLinked: questions,
         unsaved: questions,
+        unsavedServers: list(object({ container: text, because: text })).exactOptional(),
         database: databaseFindingsSchema.exactOptional(),
         ...inspectionAnswered,
       }),

@@ -5,7 +5,7 @@ import { questionsOf, refusal } from '@idunn/kernel';
 import type { MigrationRehearsal } from '../../ports/migration-port.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
-import { judgeNoRoom } from './no-room.ts';
+import { judgeNoRoom, judgeUnsaved } from './no-room.ts';
 
 const FULL = {
   noRoomForBackup: refusal('backup-no-space', 'A copy needs 9 MB; 1 MB is free.', { remedy: 'Free space.' }),
@@ -19,9 +19,9 @@ const SERVING = {
 const replacing = (...replaced: string[]) => ({ database: { containers: { replaced } } });
 
 /** The consents that are asked for, or else the warnings. */
-function judged(evidence: object, commit: string, request: object, rehearsal: object): string {
+function judged(evidence: object, commit: string, request: object, rehearsal: object, judge = judgeNoRoom): string {
   const [tx, plan] = [{ target: 'photos', request } as TransactionRecord, { source: { commit }, launch: {} } as Plan];
-  const outcome = judgeNoRoom(tx, evidence as DeployEvidence, plan, rehearsal as MigrationRehearsal);
+  const outcome = judge(tx, evidence as DeployEvidence, plan, rehearsal as MigrationRehearsal);
   if (outcome.ok) return outcome.value.join();
   return ['asks', ...questionsOf(outcome.refusal).map(({ consent }) => consent)].join(' ');
 }
@@ -46,4 +46,21 @@ test('hard links need the consent that names their folder, unless that would kee
   const accepting = (...accept: string[]) => judged(SERVING, 'new', { kind: 'up', accept }, LINKED);
   assert.deepEqual([accepting('hard-links:videos'), accepting('hard-links:uploads')], ['asks hard-links:uploads', '']);
   assert.match(judged(STOPPED, 'old', { kind: 'up' }, LINKED), /^No copy of uploads fits.*off-site/);
+});
+
+test('a server that has not saved is asked about if the deployment stops it, except in a rollback', () => {
+  const unsavedServers = [{ container: 'queue', because: 'the disk is too full' }];
+  const deploying = (request: object, replaced: string, migration: { keepsUnchanged?: true }) =>
+    judged(SERVING, 'new', request, { unsavedServers, ...replacing(replaced) }, (...given) =>
+      judgeUnsaved(...given, migration),
+    );
+  assert.equal(deploying({ kind: 'up' }, 'web', {}), 'asks no-undo:queue');
+  assert.equal(deploying({ kind: 'up' }, 'queue', { keepsUnchanged: true }), 'asks no-undo:queue');
+  assert.equal(deploying({ kind: 'up', accept: ['no-undo:cache'] }, 'web', {}), 'asks no-undo:queue');
+  for (const outcome of [
+    deploying({ kind: 'up' }, 'web', { keepsUnchanged: true }),
+    deploying({ kind: 'up', accept: ['no-undo:queue'] }, 'web', {}),
+    deploying({ kind: 'rollback' }, 'web', {}),
+  ])
+    assert.match(outcome, /may lack the latest writes to queue: the disk is too full/);
 });

@@ -33,7 +33,7 @@ import { chooseMigration, keepsSchema, limitMs, named, SNAPSHOT_CHANGE, unmarked
 import { whyForeign, whyUnfit } from './cut.ts';
 import { whyDrops } from './dropped.ts';
 import { incumbentOn, isSkippable, withFindings, withoutCommand } from './findings.ts';
-import { judgeNoRoom } from './no-room.ts';
+import { judgeNoRoom, judgeUnsaved } from './no-room.ts';
 import { bringsOtherCode, describeEmptied, isOneWay, whyAskFirst, whyAskUnsaved } from './questions.ts';
 import { judgeUndo } from './undo-outlook.ts';
 import { suggestRollback } from './ways-back.ts';
@@ -235,11 +235,14 @@ export function* rehearseMigration(
 
   const noRoom = found.withoutBackup ? null : judgeNoRoom(tx, e, plan, outcome.value);
   if (noRoom?.ok === false) return yield fail(noRoom.refusal);
+  const unsaved = judgeUnsaved(tx, e, plan, outcome.value, found);
+  if (!unsaved.ok) return yield fail(unsaved.refusal);
   const next: Migration = outcome.value.noRoomForBackup ? { ...found, withoutBackup: true } : found;
   const warnings = [
     ...(outcome.value.warnings ?? []),
     ...(outcome.value.emptied ?? []).map(describeEmptied),
     ...(noRoom?.value ?? []),
+    ...unsaved.value,
     ...(yield* judgeUndo(tx, plan, next, undo)),
   ];
   const changes = { foreignMs: programMs, ...(warnings.length > 0 && { warnings }) };

@@ -1,4 +1,5 @@
 // The daemon's side of a copy: it runs the copier's steps, and tells the operator what they mean.
+import type { UnsavedServer } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import { removeTree } from '@idunn/kernel/ownership';
@@ -7,7 +8,7 @@ import type { ReleaseProgress } from '@idunn/release';
 import { makeDirectory } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import type { DataCopy } from '../ports.ts';
-import { saveBeforeCopy } from '../redis/before-copy.ts';
+import { saveBeforeCopy, unsavedNotes } from '../redis/before-copy.ts';
 import { FREEZE_BUDGET_MS, freezeLimitMs, planFreeze } from './budget.ts';
 import type { FolderLinks } from './folders/seen.ts';
 import type { Freezable } from './freezer.ts';
@@ -51,7 +52,7 @@ export interface FinishedCopy extends DataCopy {
 
 interface InstantCopy extends FinishedCopy {
   readonly cpuMs: number;
-  /** The notes of `save`. */
+  /** A note for each server that did not save. */
   readonly unsaved: readonly string[];
 }
 
@@ -70,8 +71,8 @@ export class ProjectDataCopy {
     this.#signal = signal;
   }
 
-  /** Makes Redis and Valkey save. That takes time, so no visitor may be waiting. Returns the notes for the copy. */
-  save(): Promise<readonly string[]> {
+  /** Makes Redis and Valkey save. That takes time, so no visitor may be waiting. Returns those that did not. */
+  save(): Promise<readonly UnsavedServer[]> {
     return saveBeforeCopy(this.#context, this.#request, this.#signal);
   }
 
@@ -82,7 +83,7 @@ export class ProjectDataCopy {
 
   /** Makes the whole copy, and keeps the freeze within its budget where possible. `isNear` follows `approach`. */
   async complete(isNear = false): Promise<Outcome<FinishedCopy>> {
-    this.#notes.push(...(await this.save()));
+    this.#notes.push(...unsavedNotes(await this.save()));
     const containers = await this.#containers();
     const near = this.#copied(await this.#run({ kind: 'approach', isNear }, containers));
     if (!near.ok) return near;
@@ -114,7 +115,7 @@ export class ProjectDataCopy {
    * the freeze.
    */
   async atOneInstant(isUrgent: boolean): Promise<Outcome<InstantCopy>> {
-    const unsaved = await this.save();
+    const unsaved = unsavedNotes(await this.save());
     const copied = await (isThere(this.#request.from) ? this.#withoutServerCopies(isUrgent) : this.catchUp());
     if (!copied.ok) return copied;
     const because = copied.value.whyTorn ?? null;
@@ -132,9 +133,9 @@ export class ProjectDataCopy {
     return this.#finish(near.value.nextMs, { checksCopy: false, isNear: true });
   }
 
-  /** Updates a copy that `approach` has made. Nothing may have used that copy since. `notes` are those of `save`. */
-  async catchUp(notes: readonly string[] = []): Promise<Outcome<FinishedCopy>> {
-    this.#notes.push(...notes);
+  /** Updates a copy that `approach` has made. Nothing may have used that copy since. `unsaved` is from `save`. */
+  async catchUp(unsaved: readonly UnsavedServer[] = []): Promise<Outcome<FinishedCopy>> {
+    this.#notes.push(...unsavedNotes(unsaved));
     const { from, to, index, outside } = this.#request;
     // A folder of the machine may have years of data at the first start.
     if (Array.isArray(outside) && outside.some(({ source }) => isThere(source))) await makeDirectory(from);

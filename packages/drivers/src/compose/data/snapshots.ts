@@ -2,7 +2,14 @@
 // nothing except a PostgreSQL upgrade.
 
 import { join } from 'node:path';
-import type { MigrationBackup, MigrationEnd, MigrationGrant, MigrationRehearsal, StateChange } from '@idunn/authority';
+import type {
+  MigrationBackup,
+  MigrationEnd,
+  MigrationGrant,
+  MigrationRehearsal,
+  StateChange,
+  UnsavedServer,
+} from '@idunn/authority';
 import {
   absent,
   type Evidence,
@@ -51,8 +58,8 @@ export class ProjectSnapshots {
   readonly #turns = new Turns();
   /** The abort controller of each running call, by grant. */
   readonly #busy = new Map<string, AbortController>();
-  /** By target, the notes of the save before its pause. The snapshot in that pause makes no server save. */
-  readonly #saveNotes = new Map<string, readonly string[]>();
+  /** By target, the servers that did not save before its pause. The snapshot in that pause makes no server save. */
+  readonly #unsaved = new Map<string, readonly UnsavedServer[]>();
 
   constructor(store: ProjectStore) {
     this.#store = store;
@@ -80,7 +87,7 @@ export class ProjectSnapshots {
     const approach = (stop: AbortSignal) =>
       backup.inTurn(state.root, () =>
         this.#store.updateSnapshot({ target: plan.target, state, isDurable: true }, stop, async (copy) => {
-          this.#saveNotes.set(plan.target, await copy.save());
+          this.#unsaved.set(plan.target, await copy.save());
           return copy.approach();
         }),
       );
@@ -99,7 +106,6 @@ export class ProjectSnapshots {
     if (nextMs > FREEZE_BUDGET_MS) progress?.({ step: 'snapshot', text });
     const added = [
       ...(nextMs > FREEZE_BUDGET_MS ? [`${text}.`] : []),
-      ...(this.#saveNotes.get(plan.target) ?? []).map((note) => `The deployment has a snapshot, but ${note}.`),
       ...(await folderWarnings(context, plan.target, state, backupRoot === undefined ? directory : null)),
     ];
     const warnings = added.length > 0 && { warnings: [...(rehearsed.warnings ?? []), ...added] };
@@ -112,7 +118,12 @@ export class ProjectSnapshots {
     const folders = await readSeen(context, plan.target);
     const hardLinked = hardLinkQuestions(state.folderLinks, folders, folders.hardLinked);
     const expectedGapMs = rehearsed.expectedGapMs + Math.round(nextMs);
-    return ok({ ...rehearsed, expectedGapMs, ...undo, ...warnings, ...(hardLinked.length > 0 && { hardLinked }) });
+    const unsavedServers = this.#unsaved.get(plan.target) ?? [];
+    const lacks = {
+      ...(hardLinked.length > 0 && { hardLinked }),
+      ...(unsavedServers.length > 0 && { unsavedServers }),
+    };
+    return ok({ ...rehearsed, expectedGapMs, ...undo, ...warnings, ...lacks });
   }
 
   backUp(grant: MigrationGrant, callerSignal: AbortSignal): Promise<Outcome<MigrationBackup>> {
@@ -192,7 +203,7 @@ export class ProjectSnapshots {
       const update = { target, state, isDurable: true, isPaused: true };
       // With overlap, the old version still serves, so only the freeze delays visitors. `complete` keeps it short.
       const copied = await this.#store.updateSnapshot(update, signal, (copy) =>
-        grant.overlap ? copy.complete(this.#saveNotes.has(target)) : copy.catchUp(this.#saveNotes.get(target)),
+        grant.overlap ? copy.complete(this.#unsaved.has(target)) : copy.catchUp(this.#unsaved.get(target)),
       );
       if (!copied.ok) return copied;
 

@@ -1,5 +1,6 @@
 // Makes the Redis and Valkey servers of a project save, so that a copy of its files holds their data.
 
+import type { UnsavedServer } from '@idunn/authority';
 import { MARKS } from '@idunn/kernel/messages';
 import { z } from 'zod';
 import { readJson } from '../../runtime/containers/http.ts';
@@ -24,21 +25,26 @@ export interface SaveRequest {
   readonly from: string;
 }
 
-/** The servers save side by side, and keep serving. Returns a note for each whose data the copy may lack. */
+/** The notes of a copy that may lack the data of these servers. */
+export const unsavedNotes = (servers: readonly UnsavedServer[]): readonly string[] => [
+  ...new Set(servers.map(({ container, because }) => `${MARKS.unsaved}${container}: ${because}`)),
+];
+
+/** The servers save side by side, and keep serving. Returns those whose data the copy may lack. */
 export async function saveBeforeCopy(
   context: ComposeContext,
   { target, project, from }: SaveRequest,
   signal: AbortSignal,
-): Promise<readonly string[]> {
+): Promise<readonly UnsavedServer[]> {
   // If Docker does not answer, the copy reports that.
   const containers = await runningContainers(context, target, project);
   const saves = (containers.ok ? containers.value : []).flatMap((container) =>
     redisProcesses(processesOf(container)).map(async (server) => {
       const because = await whyUnsaved(context, { container, server, from }, signal);
-      return because === null ? [] : [`${MARKS.unsaved}${container.service}: ${because}`];
+      return because === null ? [] : [{ container: container.service, because }];
     }),
   );
-  return [...new Set((await Promise.all(saves)).flat())];
+  return (await Promise.all(saves)).flat();
 }
 
 async function whyUnsaved(
