@@ -120,6 +120,37 @@ test('PostgreSQL finds its rows after each change of its C library', { skip: noP
   assert.equal(await sortOrderAndRows(), 't\n2000');
 });
 
+test('a failed rebuild after the restore of a path is an incident until a start repeats it', {
+  skip: noPostgres,
+}, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const project = await addProject(fleet, 'shop', { ...on('17-alpine'), 'init.sql': PEOPLE });
+  const awaitIncident = (isOpen: boolean) =>
+    until(
+      () => fleet.client.incidents(),
+      (answer) => answer.ok && answer.value.incidents.some(({ code }) => code === 'indexes-wrong') === isOpen,
+      { againMs: 500 },
+    );
+  await project.firstUp();
+  // This index can be built only in the sort order of musl.
+  await sql(project, "CREATE INDEX in_the_way ON people (name, (1 / (name < 'a' OR name > 'Z')::int))");
+  const ofAlpine = JSON.parse((await project.idunn('backup', 'shop', '--json')).out);
+  await sql(project, 'DROP INDEX in_the_way');
+  await project.commit(on('17-bookworm'));
+  await project.must('up', 'shop');
+
+  await project.must('restore', 'shop', '--from', ofAlpine.file, '--path', 'db');
+  await awaitIncident(true);
+  await project.must('down', 'shop');
+  assert.match(await project.must('up', 'shop'), /could not rebuild the indexes of db/);
+
+  await sql(project, 'DROP INDEX in_the_way');
+  await project.must('restart', 'shop');
+  await awaitIncident(false);
+  assert.equal(await sql(project, "SELECT 'a' < 'B'", ...FOUND_BY_INDEX), 't\n2000');
+});
+
 test('PostgreSQL finds its rows after a take-over with another C library', { skip: noPostgres }, async (t) => {
   const project = await newProject(t, { ...on('17-alpine'), 'init.sql': PEOPLE });
   await using _ = await runPlain(project, 'plain');

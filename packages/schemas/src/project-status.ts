@@ -62,6 +62,8 @@ export const projectStatus = z.object({
   /** The writable host paths and external volumes that no backup holds. */
   unprotected: z.array(z.string()),
   largeFolders: z.exactOptional(z.array(largeFolder)),
+  /** For each PostgreSQL whose indexes may have another sort order than its image, why they are not rebuilt. */
+  wrongIndexes: z.exactOptional(z.array(z.string())),
   /** The tags that somebody has given to another image than the live one, each with that image's id. */
   movedTags: z.exactOptional(z.record(z.string(), z.string())),
   /** The images of the compose file that no registry is known to have. Idunn adds them to each backup. */

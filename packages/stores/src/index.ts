@@ -34,6 +34,7 @@ export { dropUnfinishedParts } from './backups/parts/unfinished.ts';
 export type { BrowsedBackup } from './backups/paths/browse.ts';
 export { PROJECT_AREAS, PROJECT_NAMES } from './backups/paths/names.ts';
 export type { BrowseRequest, CopiedPath, PathCopyRequest } from './backups/paths/path-restorer.ts';
+export { UNKNOWN_IMAGE } from './backups/paths/servers.ts';
 export { receiveBackup, receiveTemporary } from './backups/receive.ts';
 export { aboutOld, carry } from './backups/restore.ts';
 export { runArchiver } from './backups/run-archiver.ts';

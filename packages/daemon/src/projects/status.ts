@@ -3,6 +3,7 @@ import type { TargetView } from '@idunn/authority';
 import type { DeepReadonly, ProjectStatus, TargetStatus } from '@idunn/client';
 import { type Plan, projectOf } from '@idunn/config';
 import type { LocalHost } from '@idunn/host';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { websiteViews } from '../apps/domains/website-views.ts';
 import type { RecordReader } from '../core/records.ts';
 import { admittedOf, servedLast } from '../deploy/verify/dossier.ts';
@@ -28,6 +29,13 @@ export const projectReader =
 
 export const isSettled = ({ admitted, transaction }: Pick<TargetView, 'admitted' | 'transaction'>): boolean =>
   admitted !== null && transaction === null;
+
+/** Why a project's indexes may be wrong. It is refused if that is not known. */
+export async function wrongIndexesOf(read: ReadProject, target: string): Promise<Outcome<readonly string[]>> {
+  const status = await read(target, false);
+  const isKnown = status !== undefined && status.unknownBecause === undefined;
+  return isKnown ? ok(status.wrongIndexes ?? []) : refused(refusal('evidence-unknown', `${target} was not seen.`));
+}
 
 /** What is wrong with a project's containers, as the detail of an incident. */
 export function troubleOf({ containers, unknownBecause }: DeepReadonly<ProjectStatus>): string | undefined {

@@ -27,6 +27,11 @@ export const offsiteErrors = entries({
     remedy:
       'Remove the cause. Backups wait on this machine, and Idunn tries again within five minutes; idunn offsite backup tries at once.',
   }),
+  'offsite-damaged': systemRetryable({
+    reason: 'The off-site place has lost data that some of its backups need. Idunn restores only from the others.',
+    remedy:
+      'Find out what deleted files there. idunn offsite list marks those backups. The incident closes once they are whole again, or retention has dropped them.',
+  }),
   'offsite-second-machine': userRetryable({
     reason: 'Another machine also backs up this fleet, so both may serve, each with its own data.',
     remedy:

@@ -1,4 +1,4 @@
-import { entries, systemRetryable, userFinal } from './entry.ts';
+import { entries, systemRetryable, userFinal, userRetryable } from './entry.ts';
 
 export const operatingErrors = entries({
   'deployment-failed': userFinal({
@@ -39,6 +39,11 @@ export const operatingErrors = entries({
     reason: 'A website answers each HTTPS request with a redirect to the same URL, so no visitor gets a page.',
     remedy:
       'Turn off its own HTTPS, or let it trust X-Forwarded-Proto. If it is only a proxy, use idunn up --leave-out.',
+  }),
+  'indexes-wrong': userRetryable({
+    reason: 'PostgreSQL’s indexes were not rebuilt for its image’s sort order, so queries may miss rows.',
+    remedy:
+      'Remove the cause, such as duplicates in a unique index. Then run idunn restart SERVICE, which tries again.',
   }),
   'writes-refused': systemRetryable({
     reason: 'A Redis or Valkey server refuses writes.',

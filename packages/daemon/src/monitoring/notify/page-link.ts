@@ -30,6 +30,7 @@ const TAB_OF: Readonly<Record<string, keyof typeof TABS>> = {
   'errors-after-deployment': 'log',
   'job-failed': 'log',
   'many-errors': 'log',
+  'offsite-damaged': 'backups',
   'offsite-failed': 'backups',
   'offsite-overdue': 'backups',
   'operator-required': 'timeline',

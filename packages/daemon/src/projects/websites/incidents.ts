@@ -1,5 +1,6 @@
 // Opens an incident while a project's website redirects to itself, or lacks a protection that its files declare for
 // another proxy. Planning refuses the latter, so it only happens to what an older Idunn deployed, or was restored.
+// The same checks after each start find a database whose indexes could not be rebuilt.
 import type { EngineApi, IncidentCode } from '@idunn/authority';
 import { type Outcome, RoundLoop, type Timers } from '@idunn/kernel';
 
@@ -29,12 +30,13 @@ export function watchWebsites({ engine, serving, checks, timers }: WebsiteIncide
       if (found?.ok !== true) unsure.add(code);
       else if (found.value.length > 0) causes.set(code, found.value.join(' '));
     }
-    if (unsure.size > 0) due.add(target);
+    // A cause may end without a transaction, as with the restart after a crash.
+    if (unsure.size + causes.size > 0) due.add(target);
     if (!loop.stopped.aborted) engine.reportCauses(target, 'websites', causes, unsure);
   }
 
   const loop: RoundLoop = new RoundLoop(timers, async () => {
-    // `look` adds a target again if it is unsure. That waits for the next round.
+    // `look` adds a target again unless all is well. That waits for the next round.
     const round = [...due];
     for (const target of round) if (due.delete(target) && !loop.stopped.aborted) await look(target);
     return due.size > 0 ? RETRY_MS : null;

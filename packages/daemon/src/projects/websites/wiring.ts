@@ -2,6 +2,7 @@ import type { EngineApi } from '@idunn/authority';
 import type { DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import { fleetContainers } from '../containers.ts';
+import { projectReader, wrongIndexesOf } from '../status.ts';
 import { watchWebsites } from './incidents.ts';
 import { observePorts, portChecks, redirectLoops } from './observe.ts';
 
@@ -17,6 +18,7 @@ export function wireWebsites(context: DaemonContext, { hosts }: Drivers, engine:
       (target: string, signal: AbortSignal) => hosts.local.release.droppedProtections(target, signal),
     ],
     ['redirect-loop', (target: string, signal: AbortSignal) => redirectLoops(deps, target, signal)],
+    ['indexes-wrong', (target: string) => wrongIndexesOf(projectReader(deps.store, deps.containers), target)],
   ] as const);
   return {
     ...watchWebsites({ engine, serving, checks, timers: context.machine.timers }),

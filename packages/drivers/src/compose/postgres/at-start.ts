@@ -1,12 +1,13 @@
 // Rebuilds indexes before a server starts on files that another image has used, as after a restore or a take-over.
 // A deployment has done that in its migration already.
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { UNKNOWN_IMAGE } from '@idunn/stores';
 import type { ComposeContext } from '../context.ts';
 import type { RunnableProject } from '../ports.ts';
-import { readLedger } from '../run/stored.ts';
+import { readLedger, updateLedger } from '../run/stored.ts';
 import { onCopy } from '../trial/copy.ts';
 import { findReindex } from './find.ts';
-import { describeUpgrade } from './judge.ts';
+import type { PostgresUpgrade } from './judge.ts';
 import { isLikeOfficial, majorOfFiles, postgresService } from './locate.ts';
 import { reindexServer } from './upgrade.ts';
 
@@ -20,14 +21,14 @@ interface ServerStart {
   readonly warn: (text: string) => void;
 }
 
-/** If a rebuild is interrupted, the ledger still names the old image, so the next start repeats it. */
+/** Each start repeats a rebuild that has failed or was interrupted. */
 export async function reindexAtStart(
   context: ComposeContext,
   { project, starting, isDeployment, warn }: ServerStart,
   signal: AbortSignal,
 ): Promise<Outcome<unknown>> {
   const { target, placement } = project;
-  const { postgresImages = {} } = await readLedger(placement);
+  const { postgresImages = {}, wrongIndexes = {} } = await readLedger(placement);
   if (Object.keys(postgresImages).length === 0) return ok(null);
 
   for (const service of starting.filter((name) => isLikeOfficial(project, name))) {
@@ -36,22 +37,43 @@ export async function reindexAtStart(
     const major = server.value && (await majorOfFiles(placement.data, server.value.directory));
     // The server itself refuses the files of another major version.
     if (server.value === null || major === null || (server.value.major ?? major) !== major) continue;
-    const search = { data: placement.data, old: null, next: project };
+    const { directory } = server.value;
+    // A rebuild that did not succeed may have left indexes of both sort orders.
+    const isRetry = directory in wrongIndexes;
+    const search = { data: placement.data, old: null, next: project, ...(isRetry && { lastImage: UNKNOWN_IMAGE }) };
     const found = await findReindex(context, search, { service, to: { ...server.value, major } }, signal);
     if (!found.ok) return found;
-    const upgrade = found.value;
-    if (upgrade === null) continue;
-    try {
-      await onCopy(context, { ...placement, kind: 'upgrade' }, (copy) => reindexServer(copy, project, upgrade, signal));
-    } catch (error) {
-      const because = project.redact(messageOf(error));
-      const reason = `Idunn could not rebuild the indexes of ${describeUpgrade(upgrade)}: ${because}`;
-      if (isDeployment || signal.aborted) return refused(refusal('migration-failed', reason));
-      const command = `idunn exec ${target} ${service} -- reindexdb --all --username USER`;
-      const warning = `${reason}\nQueries may miss rows until you run ${command}`;
-      context.warn(warning, target);
-      warn(warning);
-    }
+    const failure = found.value && (await rebuild(context, project, found.value, signal));
+    if (failure === null) continue;
+    // The site has served with these indexes before, so a failed retry must not keep it down.
+    if ((isDeployment && !isRetry) || signal.aborted) return refused(refusal('migration-failed', failure));
+    const warning = `${failure}\nQueries may miss rows. Remove the cause, and run idunn restart ${target}.`;
+    context.warn(warning, target);
+    warn(warning);
   }
   return ok(null);
+}
+
+/** Returns why it failed, or `null`. The ledger names the rebuild until it has succeeded. */
+async function rebuild(
+  context: ComposeContext,
+  project: RunnableProject,
+  upgrade: Required<PostgresUpgrade>,
+  signal: AbortSignal,
+): Promise<string | null> {
+  const [{ placement }, { service, to }] = [project, upgrade];
+  const note = (reason: string | null) =>
+    updateLedger(placement, ({ wrongIndexes: { [to.directory]: _earlier, ...others } = {}, ...ledger }) => ({
+      ...ledger,
+      wrongIndexes: { ...others, ...(reason !== null && { [to.directory]: { service, reason } }) },
+    }));
+  await note(`The rebuild of the indexes of ${service} has not ended.`);
+  const failure = await onCopy(context, { ...placement, kind: 'upgrade' }, (copy) =>
+    reindexServer(copy, project, upgrade, signal),
+  ).then(
+    () => null,
+    (error: unknown) => `Idunn could not rebuild the indexes of ${service}: ${project.redact(messageOf(error))}`,
+  );
+  await note(failure);
+  return failure;
 }

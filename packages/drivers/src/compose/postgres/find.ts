@@ -72,14 +72,14 @@ async function findUpgrade(
   return judged.ok && judged.value === null ? findReindex(context, search, { service, to }, signal) : judged;
 }
 
-/** Finds out whether files of the right version were last used with other libraries. */
+/** Finds out whether files of the right version were last used with other libraries. `lastImage` overrides the records. */
 export async function findReindex(
   context: ComposeContext,
-  { data, old, next }: Omit<UpgradeSearch, 'leavesData'>,
+  { data, old, next, lastImage }: Omit<UpgradeSearch, 'leavesData'> & { readonly lastImage?: string },
   { service, to }: Pick<PostgresUpgrade, 'service' | 'to'>,
   signal: AbortSignal,
 ): Promise<Outcome<Required<PostgresUpgrade> | null>> {
-  const earlier = old?.images[service]?.id ?? (await readLedger({ data })).postgresImages?.[to.directory];
+  const earlier = lastImage ?? old?.images[service]?.id ?? (await readLedger({ data })).postgresImages?.[to.directory];
   if (earlier === undefined || earlier === next.images[service]?.id) return ok(null);
   // A standby cannot write. It gets the new indexes from its primary.
   if (isThere(join(data, to.directory, 'standby.signal'))) return ok(null);

@@ -13,7 +13,7 @@ import { readImageList } from '../images/list.ts';
 import { imageStatus } from '../images/status.ts';
 import { livePlacement } from '../names.ts';
 import { unsavedPlaces } from '../outside/record.ts';
-import { readLedger } from '../run/stored.ts';
+import { type DataLedger, readLedger } from '../run/stored.ts';
 import { serviceOf } from './containers.ts';
 import { type ContainerCircumstances, describeContainers, nameAmong } from './describe.ts';
 import { keptFiles } from './kept.ts';
@@ -38,7 +38,8 @@ export async function projectStatus(
 ): Promise<ProjectStatus> {
   const watcher = watcherOf(context);
   const live = await watcher.containers(target);
-  const now = { ...rest, outline: await outlineOf(context, target, plan), nowMs: context.clock.wallMs() };
+  const ledger = plan?.state ? await readLedger(livePlacement(context, target, plan.state)).catch(() => null) : null;
+  const now = { ...rest, outline: outlineOf(plan, ledger), nowMs: context.clock.wallMs() };
   const unprotected = unsavedPlaces(plan?.state);
   if (!live.ok) return { containers: describeContainers(null, now), unknownBecause: live.refusal.reason, unprotected };
 
@@ -63,17 +64,25 @@ export async function projectStatus(
   const running = new Map(live.value.map((container) => [serviceOf(container), container.Image]));
   const images = launch && plan && (await imageStatus(context, { ...launch, launch: plan.launch }, running));
   const largeFolders = plan?.state ? await largeFoldersOf(context, target, plan.state) : [];
-  return { containers, unprotected, ...(largeFolders.length > 0 && { largeFolders }), ...images };
+  const wrongIndexes = Object.entries(ledger?.wrongIndexes ?? {})
+    .filter(([directory, { service }]) => ledger?.postgresImages?.[directory] !== undefined && running.has(service))
+    .map(([, { reason }]) => reason);
+  return {
+    containers,
+    unprotected,
+    ...(largeFolders.length > 0 && { largeFolders }),
+    ...(wrongIndexes.length > 0 && { wrongIndexes }),
+    ...images,
+  };
 }
 
 /**
  * The plan's outline of the project, with completed one-offs marked from the ledger. If nothing waits for a service,
  * only its completion shows that it is a one-off.
  */
-async function outlineOf(context: ComposeContext, target: string, plan: Pick<Plan, 'launch' | 'state'> | null) {
+function outlineOf(plan: Pick<Plan, 'launch'> | null, ledger: DataLedger | null) {
   const outline = projectOf(plan?.launch);
-  if (outline === null || !plan?.state) return outline;
-  const ledger = await readLedger(livePlacement(context, target, plan.state)).catch(() => null);
+  if (outline === null) return null;
   const completed = new Set(ledger?.oneOffs.map(({ service }) => service));
   const services = outline.services.map((one) => (completed.has(one.name) ? { ...one, isOneOff: true } : one));
   return { ...outline, services };

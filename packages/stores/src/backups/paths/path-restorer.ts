@@ -155,7 +155,7 @@ export class PathRestorer {
     const waiting = this.#waiting.get(id);
     const staged = waiting === undefined ? await this.#stageForSwap(request, signal) : ok(waiting);
     if (!staged.ok) return staged;
-    const { manifest, name, paths } = staged.value;
+    const { manifest, name, paths, images } = staged.value;
     if (manifest.digest !== digest)
       return refused(refusal('restore-failed', `${restoreSourceOf(file).file} has changed since it was checked.`));
     // The service ran on after the check. Now that it is stopped, the way to the path cannot change again.
@@ -163,8 +163,8 @@ export class PathRestorer {
       return refused(refusal('restore-failed', `A folder above ${name} has become a link or a file.`));
     const prepared = await this.#outside.prepare(request, unpackedOf(request, staged.value), signal);
     if (!prepared.ok) return prepared;
-    beginSwap(state, { id, paths });
-    finishSwap(state, { id, paths });
+    beginSwap(state, { id, paths, images });
+    finishSwap(state, { id, paths, images });
     return ok(null);
   }
 

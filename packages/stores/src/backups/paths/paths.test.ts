@@ -27,6 +27,7 @@ import { finishExchange, isRestoredBy, isRestoring } from '../../sqlite-lease/ex
 import { FACTS, STATE } from '../testing/state.ts';
 import { writeArchive } from '../write-archive.ts';
 import { addMissing, beginSwap, besideIn, draftIn, finishSwap, keptIn, placeBeside, unfinishedSwap } from './place.ts';
+import { UNKNOWN_IMAGE } from './servers.ts';
 import { browseBackup, type StageOrders, stagePath } from './stage.ts';
 
 type Files = Readonly<Record<string, string>>;
@@ -76,7 +77,8 @@ async function backedUp(t: TestContext, files: Files, { kind = PROJECT, more = (
   const stage = (path: string, mode: StageOrders['mode']) =>
     stagePath({ ...source, launch: {} as LaunchContract, path, mode, draft: draftIn(state, 'one') });
   async function replace(path: string, after?: () => void): Promise<void> {
-    const swap = { id: 'one', paths: must(await stage(path, 'replace')).paths };
+    const { paths, images } = must(await stage(path, 'replace'));
+    const swap = { id: 'one', paths, images };
     beginSwap(state, swap);
     finishSwap(state, swap, after);
   }
@@ -147,15 +149,27 @@ test('another version of PostgreSQL, half a server, another schema and a lease a
   assert.equal(reasonOf(await managed.stage('uploads', 'replace')), 'accepted');
 });
 
-test('a server whose image has changed gets a warning, and one that reads another folder now is refused', async (t) => {
+test('after the restore of a server, the ledger names the image that has used those files', async (t) => {
+  const [ofPg, ofOther] = [{ 'volumes/pg': 'bookworm' }, { 'volumes/other': 'bookworm' }];
+  const live = { volumes: ['volumes/pg'], postgresImages: { 'volumes/pg': 'alpine', 'volumes/other': 'alpine' } };
+  for (const [ledger, image] of [
+    [{ postgresImages: { ...ofPg, ...ofOther } }, 'bookworm'],
+    [{ postgresImages: ofPg, wrongIndexes: { 'volumes/pg': {} } }, UNKNOWN_IMAGE],
+    [{}, UNKNOWN_IMAGE],
+  ] as const) {
+    const { data, replace, read } = await backedUp(t, { ...SHOP, 'project.json': JSON.stringify(ledger) });
+    plant(data, { 'project.json': JSON.stringify(live) });
+    await replace('pg');
+    const postgresImages = { ...live.postgresImages, 'volumes/pg': image };
+    assert.deepEqual(JSON.parse(read('project.json')), { ...live, postgresImages });
+  }
+});
+
+test('a server that reads another folder now is refused', async (t) => {
   const ledger = (directory: string, image: string): Files => ({
     'project.json': JSON.stringify({ postgresImages: { [directory]: image } }),
   });
-  const { state, data, stage } = await backedUp(t, { ...SHOP, ...ledger('volumes/pg', 'bookworm') });
-  assert.deepEqual(must(await stage('pg', 'replace')).warnings, []);
-  await removeTree(draftIn(state, 'one'));
-  plant(data, ledger('volumes/pg', 'alpine'));
-  assert.match(String(must(await stage('pg', 'replace')).warnings), /reindexdb/);
+  const { data, stage } = await backedUp(t, { ...SHOP, ...ledger('volumes/pg', 'bookworm') });
   rmSync(join(data, 'volumes/pg/PG_VERSION'));
   plant(data, ledger('volumes/pg/18/docker', 'trixie'));
   assert.match(reasonOf(await stage('pg', 'replace')), /PostgreSQL 15, and the present server would not find it/);

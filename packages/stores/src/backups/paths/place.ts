@@ -17,6 +17,7 @@ import { readMarker, writeMarker } from '../../sqlite-lease/marker-file.ts';
 import { isInside } from '../manifest.ts';
 import { isAt } from './ancestors.ts';
 import { outsideOf, pinOwn, rawPathIn } from './live.ts';
+import { recordRestoredImages, serverImagesSchema } from './servers.ts';
 
 /*
  * How a path is replaced, while the service is stopped.
@@ -24,7 +25,7 @@ import { outsideOf, pinOwn, rawPathIn } from './live.ts';
  *   1. The draft has STAGED, and gets SWAP. The live data is untouched.
  *   2. The draft becomes RESTORING, as for a whole restore. Nothing starts on the data now, and no backup copies it.
  *   3. The live paths move to `keptIn`, and STAGED becomes PLACING. So an old log never lies beside a new database.
- *   4. What PLACING has moves to its place.
+ *   4. What PLACING has moves to its place, and the ledger learns which images have used the restored servers.
  *   5. RESTORED gets the restore's id, and RESTORING becomes the draft again, which the caller removes.
  *
  * Every later restore first finishes the swap. A whole restore uses other names inside RESTORING, so that of an older
@@ -38,6 +39,7 @@ const SWAP_LIMIT_BYTES = 65_536;
 const swapSchema = z.object({
   id: z.string().regex(/^[\w-]+$/),
   paths: z.array(z.string().refine(isInside)).readonly(),
+  images: serverImagesSchema.optional(),
 });
 type Swap = z.infer<typeof swapSchema>;
 
@@ -145,7 +147,7 @@ export function unfinishedSwap({ root }: StateContract): Swap | null {
 }
 
 /** Steps 3 to 5. It is safe to repeat. */
-export function finishSwap(state: StateContract, { id, paths }: Swap, after?: AfterRename): void {
+export function finishSwap(state: StateContract, { id, paths, images = {} }: Swap, after?: AfterRename): void {
   const { root } = state;
   using work = pinOwn(join(root, RESTORING));
   if (isThere(`${work.path}/${STAGED}`)) {
@@ -159,6 +161,7 @@ export function finishSwap(state: StateContract, { id, paths }: Swap, after?: Af
     after?.();
   }
   moveIntoRoot(state, `${work.path}/${PLACING}`, after);
+  recordRestoredImages(state, images, `${work.path}/ledger`);
   forgetStoresAt(root, paths);
   writeDraft(`${work.path}/restored`, id);
   renameSync(`${work.path}/restored`, join(root, RESTORED));

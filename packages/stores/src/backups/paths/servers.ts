@@ -1,22 +1,36 @@
 // Compares the PostgreSQL servers in a selection with the live ones, whose programs will start on the restored files.
-import { basename, dirname } from 'node:path';
+import { renameSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { PROJECT_STORE, type StateContract } from '@idunn/config';
 import { parseJsonOrNull, readPlainFileSync } from '@idunn/kernel';
 import { z } from 'zod';
 import { nameIn, pinBelow } from '../../exact/walk.ts';
+import { syncDirectory, writeDraft } from '../../sqlite-lease/claim-file.ts';
 import { isAt } from './ancestors.ts';
 import { type ArchiveContents, type ContentsEntry, LEDGER_FILE, TEXT_LIMIT_BYTES, VERSION_FILE } from './contents.ts';
 import { liveStatus, rawPathIn } from './live.ts';
 
-/** The Compose driver records which image has used each server's directory last. */
-const ledgerSchema = z.object({ postgresImages: z.record(z.string(), z.string()) });
+/** An id that no image has. Files that it has used may have any sort order. */
+export const UNKNOWN_IMAGE = `sha256:${'0'.repeat(64)}`;
 
-/** The images by the path of their server's files, for the servers at or below `top`. */
-function imagesIn(ledger: string | undefined, top: string): ReadonlyMap<string, string> {
-  const images = Object.entries(ledgerSchema.safeParse(parseJsonOrNull(ledger ?? '')).data?.postgresImages ?? {});
-  const byPath = images.map(([directory, image]) => [`${PROJECT_STORE.path}/${directory}`, image] as const);
-  return new Map(byPath.filter(([path]) => isAt(top, path)));
-}
+export const serverImagesSchema = z.record(z.string(), z.string());
+export type ServerImages = Readonly<z.infer<typeof serverImagesSchema>>;
+
+/** The Compose driver records which image has used each server's directory last, and where a rebuild has failed. */
+const ledgerSchema = z.object({
+  postgresImages: serverImagesSchema.default({}),
+  wrongIndexes: z.record(z.string(), z.unknown()).default({}),
+});
+type Ledger = z.infer<typeof ledgerSchema>;
+
+const ledgerIn = (text: string | undefined): Ledger =>
+  ledgerSchema.safeParse(parseJsonOrNull(text ?? '')).data ?? ledgerSchema.parse({});
+
+const pathOf = (directory: string): string => `${PROJECT_STORE.path}/${directory}`;
+
+/** The directories of the servers at or below `top`. */
+const serversIn = ({ postgresImages }: Ledger, top: string): string[] =>
+  Object.keys(postgresImages).filter((directory) => isAt(top, pathOf(directory)));
 
 function liveText(state: StateContract, path: string): string | undefined {
   const status = liveStatus(state, path);
@@ -34,18 +48,29 @@ export function whyOtherServer(state: StateContract, top: string, entries: reado
   if (/^[\d.]+$/.test(live) && live !== ofBackup)
     return `The backup has data of PostgreSQL ${ofBackup}, and ${live} runs now.`;
   // Since PostgreSQL 18, the official image has a directory for each version.
-  const directories = [...imagesIn(liveText(state, LEDGER_FILE), top).keys()];
+  const directories = serversIn(ledgerIn(liveText(state, LEDGER_FILE)), top).map(pathOf);
   const isMoved = directories.some((directory) => versions.every(({ path }) => dirname(path) !== directory));
   return isMoved ? `The backup has data of PostgreSQL ${ofBackup}, and the present server would not find it.` : null;
 }
 
-/** A deployment rebuilds the indexes if a new image sorts text differently. The restored files may predate that. */
-export function serverWarnings({ entries }: ArchiveContents, state: StateContract, top: string): readonly string[] {
-  const live = imagesIn(liveText(state, LEDGER_FILE), top);
-  const earlier = [...imagesIn(entries.get(LEDGER_FILE)?.text, top)];
-  if (earlier.every(([path, image]) => (live.get(path) ?? image) === image)) return [];
-  return [
-    'The image of PostgreSQL has changed since this backup. If the new one has another C library, its indexes of ' +
-      'text are wrong now: run reindexdb --all in its container.',
-  ];
+/**
+ * The image that has used each selected server's files last, by the server's directory in the data. The next start
+ * compares it with the present one, and rebuilds the indexes if the two sort text differently.
+ */
+export function imagesOfRestored({ entries }: ArchiveContents, state: StateContract, top: string): ServerImages {
+  const ofBackup = ledgerIn(entries.get(LEDGER_FILE)?.text);
+  const directories = [ofBackup, ledgerIn(liveText(state, LEDGER_FILE))].flatMap((ledger) => serversIn(ledger, top));
+  const imageOf = (directory: string): string | undefined =>
+    directory in ofBackup.wrongIndexes ? undefined : ofBackup.postgresImages[directory];
+  return Object.fromEntries(directories.map((directory) => [directory, imageOf(directory) ?? UNKNOWN_IMAGE]));
+}
+
+/** Writes these images into the live ledger, by way of the new file `draft`. No container may run meanwhile. */
+export function recordRestoredImages(state: StateContract, images: ServerImages, draft: string): void {
+  if (Object.keys(images).length === 0) return;
+  const [file, text] = [join(state.root, LEDGER_FILE), liveText(state, LEDGER_FILE)];
+  const postgresImages = { ...ledgerIn(text).postgresImages, ...images };
+  writeDraft(draft, `${JSON.stringify({ ...Object(parseJsonOrNull(text ?? '')), postgresImages })}\n`);
+  renameSync(draft, file);
+  syncDirectory(dirname(file));
 }

@@ -25,7 +25,7 @@ import {
   whyNotRenamed,
   whyNotReplaced,
 } from './selection.ts';
-import { serverWarnings } from './servers.ts';
+import { imagesOfRestored, type ServerImages } from './servers.ts';
 
 const BLOCK_BYTES = 4_096;
 
@@ -51,6 +51,7 @@ export interface StagedPath extends Pick<PathSelection, 'name' | 'paths' | 'hasD
   readonly files: number;
   readonly bytes: number;
   readonly warnings: readonly string[];
+  readonly images: ServerImages;
 }
 
 export async function browseBackup(orders: BrowseOrders): Promise<Outcome<BrowsedBackup>> {
@@ -89,7 +90,8 @@ export async function stagePath(orders: StageOrders): Promise<Outcome<StagedPath
     const size = { files: files.length, bytes: files.reduce((sum, entry) => sum + entry.size, 0) };
     const { name, paths, hasDatabase } = selection;
     const losses = (manifest.losses ?? []).map(({ text }) => `The backup is not exact: ${text}.`);
-    return ok({ manifest, name, paths, hasDatabase, ...size, warnings: [...losses, ...notes, ...warnings] });
+    const images = imagesOfRestored(contents.value, state, selection.entry.path);
+    return ok({ manifest, name, paths, hasDatabase, images, ...size, warnings: [...losses, ...notes, ...warnings] });
   } catch (error) {
     if (isErrno(error, 'ENOSPC', 'EDQUOT')) return refused(refusal('backup-no-space', `${state.root} is full.`));
     if (isErrno(error, 'EPERM', 'EACCES', 'EIO')) throw error;
@@ -117,10 +119,8 @@ type Chosen = Readonly<{ entries: readonly ContentsEntry[]; notes: readonly stri
 
 function choose(contents: ArchiveContents, selection: PathSelection, { state, mode }: StageOrders): Outcome<Chosen> {
   if (mode === 'missing') return chooseMissing(state, selection);
-  const { entry, entries } = selection;
-  if (mode === 'beside') return ok({ entries, notes: [] });
-  const why = whyNotReplaced(contents, state, selection);
-  return why === null ? ok({ entries, notes: serverWarnings(contents, state, entry.path) }) : refused(why);
+  const why = mode === 'beside' ? null : whyNotReplaced(contents, state, selection);
+  return why === null ? ok({ entries: selection.entries, notes: [] }) : refused(why);
 }
 
 /** A database deletes files of its own, and one that came back could ruin it. So databases are left out. */
