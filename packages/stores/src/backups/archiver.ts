@@ -40,7 +40,7 @@ async function follow(orders: ArchiverOrders): Promise<Outcome<ArchiverResult<Ar
         orders.to,
         orders.state,
         orders.fromService,
-        orders.linked,
+        orders,
       );
     case 'place-linked':
       return placeLinked(orders).then(ok, (error: unknown) => {

@@ -179,9 +179,14 @@ export interface EntryDetails {
   readonly header?: Header;
   /**
    * Set for a file that the backup holds unpacked. Unless it `isCopy`, it may be the live file. `isEdited` says that it
-   * was changed in place since.
+   * was changed in place since. `check` reads all of a copy, and repairs it if it can.
    */
-  readonly linked?: Readonly<{ file: Buffer; isCopy: boolean; isEdited: boolean }>;
+  readonly linked?: Readonly<{
+    file: Buffer;
+    isCopy: boolean;
+    isEdited: boolean;
+    check(): 'intact' | 'repaired' | 'damaged';
+  }>;
 }
 
 /** The pax comment that marks a sparse file. Every tar silently ignores comments. */

@@ -4,7 +4,7 @@ import { type CopyContext, type Failed, runProgram } from '@idunn/kernel/helper'
 import type { PlaceOrders } from '../exact/links/place.ts';
 import type { SetAsideOrders, UnshareOrders } from '../exact/links/unshare.ts';
 import type { ExactPartsOrders } from '../exact/pack-parts.ts';
-import type { LinkedUse } from '../exact/unpack.ts';
+import type { LinkedOptions } from '../exact/unpack.ts';
 import type { OutsideOrders } from '../outside/trees.ts';
 import type { NamedStatements } from '../scrub/sqlite.ts';
 import type { TrimOrders } from '../scrub/trim-copy.ts';
@@ -25,14 +25,13 @@ export type ArchiverOrders =
   /** The same for a Compose project, whose backup keeps every owner, mode, name and link. */
   | { readonly kind: 'pack-exact'; readonly file: string; readonly copy: string; readonly facts: BackupFacts }
   | ({ readonly kind: 'pack-exact-parts' } & ExactPartsOrders)
-  | {
+  | ({
       readonly kind: 'unpack';
       readonly file: string;
       readonly to: string;
       readonly state: StateContract;
       readonly fromService?: string | undefined;
-      readonly linked?: LinkedUse | undefined;
-    }
+    } & LinkedOptions)
   | ({ readonly kind: 'place-linked' } & PlaceOrders)
   | ({ readonly kind: 'unshare-set-aside' } & SetAsideOrders)
   | ({ readonly kind: 'unshare-backups' } & UnshareOrders)

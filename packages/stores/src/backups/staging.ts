@@ -69,7 +69,10 @@ export class RestoreStaging {
     return loaded;
   }
 
-  async unpack({ id, plan, file, fromService }: RestoreRequest, signal: AbortSignal): Promise<Outcome<VerifiedBackup>> {
+  async unpack(
+    { id, plan, file, fromService, accept }: RestoreRequest,
+    signal: AbortSignal,
+  ): Promise<Outcome<VerifiedBackup>> {
     const { scratch } = this.#deps;
     const state = stateOf(plan);
     const server = serverFor(this.#deps.servers, state);
@@ -90,7 +93,7 @@ export class RestoreStaging {
     // A missing root is created after the backup has been verified.
     const immovable = isThere(state.root) ? whyImmovable(state) : null;
     if (immovable !== null) return refused(immovable);
-    const verified = await this.#verified({ id, file, state, fromService, linked: 'link-back' }, signal);
+    const verified = await this.#verified({ id, file, state, fromService, linked: 'link-back', accept }, signal);
     if (!verified.ok) return verified;
     const manifest = verified.value;
     const { digest, takenAt, stateSchema, epoch, revision, unverified, warnings } = manifest;

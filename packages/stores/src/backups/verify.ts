@@ -2,18 +2,17 @@ import { access, constants } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { StateContract } from '@idunn/config';
 import { isErrno, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { LinkedUse } from '../exact/unpack.ts';
+import type { LinkedOptions } from '../exact/unpack.ts';
 import { type BackupFile, bytesOf } from './directory.ts';
 import { runArchiver } from './run-archiver.ts';
 import type { Scratch } from './scratch.ts';
 
-export interface VerifyRequest {
+export interface VerifyRequest extends LinkedOptions {
   readonly id: string;
   readonly file: string;
   readonly state: StateContract;
   /** The backup may be of this other service. */
   readonly fromService?: string | undefined;
-  readonly linked?: LinkedUse;
 }
 
 /** Where a verified backup is unpacked, until its scratch directory is removed. */
@@ -22,13 +21,13 @@ export const unpackedIn = (scratch: Scratch, id: string): string => join(scratch
 /** Unpacks a backup away from the state and checks all of it. A refusal leaves nothing behind. */
 export async function verifyBackup(
   scratch: Scratch,
-  { id, file, state, fromService, linked }: VerifyRequest,
+  { id, file, state, fromService, linked, accept }: VerifyRequest,
   signal: AbortSignal,
 ): Promise<Outcome<BackupFile>> {
   const bytes = await sizeOf(file);
   if (!bytes.ok) return bytes;
   await scratch.begin(id);
-  const orders = { kind: 'unpack', file, to: unpackedIn(scratch, id), state, fromService, linked } as const;
+  const orders = { kind: 'unpack', file, to: unpackedIn(scratch, id), state, fromService, linked, accept } as const;
   const unpacked = await runArchiver(orders, scratch.contextOf(id, signal));
   if (unpacked.ok) return ok({ file, bytes: bytes.value, manifest: unpacked.value });
   await scratch.end(id);

@@ -79,7 +79,7 @@ export function moveMicroseconds(copy: Buffer, before: Stats, original: Stats): 
  * Call this for a copy that no index knew. A power cut or a killed pass may have changed its bytes since a reader saw
  * them, and the time that the reader saw is lost. The last digit differs from that of a new copy.
  */
-export function shuffleMicroseconds(copy: Buffer, original: Stats): void {
+export function shuffleMicroseconds(copy: Buffer, original: Pick<Stats, 'mtimeMs'>): void {
   setTime(copy, Math.floor(original.mtimeMs), 10 * randomInt(1, 98) + randomInt(1, 9));
 }
 

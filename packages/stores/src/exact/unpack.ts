@@ -18,6 +18,7 @@ import { schemaIn } from '../backups/schema-in.ts';
 import { oddStore, whyNoRoom, whyUnfit } from '../backups/unpack.ts';
 import { writeSparse } from '../copy/sparse.ts';
 import { metadataIn } from './headers.ts';
+import { damageWarnings, whyDamaged } from './links/damage.ts';
 import { editedWarnings } from './links/edited.ts';
 import { canClone } from './links/linked-file.ts';
 import { hasOwner } from './links/owners.ts';
@@ -26,10 +27,16 @@ import { applyMetadata, type Metadata, makeFifo } from './metadata.ts';
 import { bytesOf, decodeName, decodePath, rawPath } from './names.ts';
 
 /**
- * What the caller does with a backup's linked files, which are copied otherwise. It may need none of them, or link them
- * into the live data if `mayLinkBack` allows that.
+ * What the caller does with a backup's linked files, which are copied otherwise. It may need none of them, use all of
+ * them where they lie once they are checked, or link them into the live data if `mayLinkBack` allows that.
  */
-export type LinkedUse = 'none' | 'link-back';
+export type LinkedUse = 'none' | 'check' | 'link-back';
+
+export interface LinkedOptions {
+  readonly linked?: LinkedUse | undefined;
+  /** The consents of a restore. */
+  readonly accept?: readonly string[] | undefined;
+}
 
 export const ATTRIBUTES_LOST = 'This disk does not take all extended attributes of the backup.';
 
@@ -42,7 +49,7 @@ export async function unpackExact(
   to: string,
   state: StateContract,
   fromService?: string,
-  linked?: LinkedUse,
+  { linked, accept = [] }: LinkedOptions = {},
 ): Promise<Outcome<BackupManifest>> {
   const links = {
     areLeftOut: false,
@@ -50,6 +57,7 @@ export async function unpackExact(
     copiedBytes: 0,
     mustCopy: (_path: string, _isCopy: boolean): boolean => false,
   };
+  const damage = { repaired: [] as string[], damaged: [] as string[] };
   const directories = new Map<string, Metadata>();
   const found: { unfit: Refusal | null; warnings: string[] } = { unfit: null, warnings: [] };
   const placeOf = (path: string): Buffer => bytesOf(`${rawPath(to)}/${decodePath(path)}`);
@@ -67,7 +75,7 @@ export async function unpackExact(
     const manifest = await readArchive(file, {
       isExact: true,
       begin(read) {
-        links.areLeftOut = linked === 'none' || (linked === 'link-back' && mayLinkBack(read, file, state));
+        links.areLeftOut = linked === 'link-back' ? mayLinkBack(read, file, state) : linked !== undefined;
         if (links.areLeftOut && linked === 'link-back' && !canClone(file, state.root))
           links.mustCopy = (path, isCopy) => isCopy || !mayBeHardLink(read, path);
         const contentBytes = read.contentBytes - (links.areLeftOut ? (read.linked?.bytes ?? 0) : 0);
@@ -77,8 +85,10 @@ export async function unpackExact(
       async entry(entry, details, chunks) {
         if (details.linked?.isEdited === true) links.edited.push(entry.path);
         if (details.linked !== undefined && links.areLeftOut) {
-          if (links.mustCopy(entry.path, details.linked.isCopy) && !isStillLive(state, entry, details))
-            links.copiedBytes += entry.size;
+          const isMissed = linked === 'link-back' && !isStillLive(state, entry, details);
+          if (isMissed && links.mustCopy(entry.path, details.linked.isCopy)) links.copiedBytes += entry.size;
+          const copy = isMissed || linked === 'check' ? details.linked.check() : 'intact';
+          if (copy !== 'intact') damage[copy].push(entry.path);
           return;
         }
         const place = placeOf(entry.path);
@@ -92,7 +102,8 @@ export async function unpackExact(
         directories.set(entry.path, metadataIn(details));
       },
     });
-    if (found.unfit !== null) return refused(found.unfit);
+    const unusable = found.unfit ?? whyDamaged(file, damage.damaged, linked === 'link-back' ? accept : null);
+    if (unusable !== null) return refused(unusable);
     // The linked files come back only once the service has stopped, so a lack of room for them must show now.
     const rest = { ...manifest, contentBytes: links.copiedBytes, holeBytes: 0 };
     const noRoom = links.copiedBytes === 0 ? null : whyNoRoom(rest, `${state.root}/.`);
@@ -101,7 +112,7 @@ export async function unpackExact(
     if (odd !== null) throw new Error(odd);
     for (const [path, metadata] of [...directories].toReversed()) finish(path, metadata);
     if (!links.areLeftOut) delete manifest.linked;
-    const warnings = [...found.warnings, ...editedWarnings(links.edited)];
+    const warnings = [...found.warnings, ...editedWarnings(links.edited), ...damageWarnings(damage)];
     return ok(withWarnings({ ...manifest, stateSchema: schemaIn(state, manifest) }, warnings));
   } catch (error) {
     if (isErrno(error, 'ENOSPC', 'EDQUOT')) return refused(refusal('backup-no-space', `${dirname(to)} is full.`));

@@ -43,7 +43,7 @@ export async function tryProjectBackup(
   const tried = await context.inBackground('verification', outer, async (stop) => {
     const packed = await store.packWaiting(plan.target, stop, file);
     if (!packed.ok) return packed;
-    return backup.withUnpacked({ id, file, state, linked: 'none' }, stop, async ({ manifest }, root, signal) => {
+    return backup.withUnpacked({ id, file, state, linked: 'check' }, stop, async ({ manifest }, root, signal) => {
       const counted = await runArchiver({ kind: 'count', copy: root, state }, backup.scratch.contextOf(id, signal));
       if (!counted.ok) return counted;
       const judged = await judge(context, request, { manifest, data: dataDirectory({ root }) }, signal);

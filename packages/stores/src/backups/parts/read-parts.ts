@@ -52,6 +52,7 @@ export async function readParts(directory: string, sink: ArchiveSink): Promise<B
   }
   deltas.checkApplied();
   const linked = parts.find(({ name }) => name === LINKED_LIST);
-  if (linked !== undefined) await readLinked(directory, linked.digest, passingOn(new Set()));
+  if (linked !== undefined)
+    await readLinked(directory, linked.digest, manifest.linked?.root ?? directory, passingOn(new Set()));
   return manifest;
 }

@@ -15,7 +15,8 @@ import { paxOf } from '../headers.ts';
 import { metadataOf } from '../metadata.ts';
 import { syncCopy } from '../mirror-index.ts';
 import { bytesOf, decodePath, encodePath, type RawPath, rawPath, readable } from '../names.ts';
-import { hasOtherContent, type LinkedDirectory, type LinkedFile } from './linked-file.ts';
+import { type CopyState, checkCopy } from './damage.ts';
+import { isEdited, type LinkedDirectory, type LinkedFile } from './linked-file.ts';
 
 const DATA = PROJECT_STORE.path;
 const NEWLINE = 10;
@@ -26,6 +27,8 @@ const lineSchema = z.object({
   directory: z.string(),
   areCopies: z.boolean().default(false),
   files: z.array(z.tuple([z.string(), count, z.int(), count, count, count, z.number()])),
+  /** For copies, in the order of `files`. */
+  digests: z.array(z.string()).default([]),
 });
 
 export interface LinkedPart {
@@ -37,28 +40,37 @@ export interface LinkedPart {
 }
 
 /**
- * Links the files from the data in `root` into the backup's directory, and lists them there. Returns `null` if the
- * backup lies on another file system.
+ * Links the files from the data in `root` into the backup's directory. Returns false if the backup lies on another file
+ * system.
  */
-export function linkIntoBackup(root: string, backup: string, linked: readonly LinkedDirectory[]): LinkedPart | null {
+export function linkIntoBackup(root: string, backup: string, linked: readonly LinkedDirectory[]): boolean {
   const [from, to] = [rawPath(join(root, DATA)), rawPath(join(backup, LINKED_TREE, DATA))];
-  const several = inodesWithSeveralNames(linked);
-  const [lines, size] = [[] as Buffer[], { files: 0, bytes: 0, liveBytes: 0 }];
-  for (const { path, files, areCopies } of linked) {
+  for (const { path, files } of linked) {
     mkdirSync(bytesOf(to + path), { recursive: true, mode: 0o700 });
     try {
       for (const name of files.keys()) linkSync(bytesOf(`${from}${path}/${name}`), bytesOf(`${to}${path}/${name}`));
     } catch (error) {
-      if (isErrno(error, 'EXDEV', 'EPERM', 'EMLINK', 'ENOTSUP')) return null;
+      if (isErrno(error, 'EXDEV', 'EPERM', 'EMLINK', 'ENOTSUP')) return false;
       throw error;
     }
+  }
+  return true;
+}
+
+/** Writes the list of a backup's links, and makes both durable. */
+export function listInBackup(backup: string, linked: readonly LinkedDirectory[]): LinkedPart {
+  const several = inodesWithSeveralNames(linked);
+  const [lines, size] = [[] as Buffer[], { files: 0, bytes: 0, liveBytes: 0 }];
+  for (const { path, files, areCopies } of linked) {
     const listed = [...files].map(([name, { size: bytes, mtimeMs, mode, uid, gid, inode }]) => {
       size.bytes += bytes;
       if (!areCopies) size.liveBytes += bytes;
       return [encodePath(name), bytes, mtimeMs, mode, uid, gid, several.has(inode) ? inode : 0];
     });
     size.files += files.size;
-    lines.push(Buffer.from(`${JSON.stringify({ directory: encodePath(DATA + path), areCopies, files: listed })}\n`));
+    const digests = [...files.values()].flatMap(({ digest }) => digest ?? []);
+    const line = { directory: encodePath(DATA + path), areCopies, files: listed, digests };
+    lines.push(Buffer.from(`${JSON.stringify(line)}\n`));
   }
   const list = gzipSync(Buffer.concat(lines), { level: 1 });
   writeFileSync(join(backup, LINKED_LIST), list, { mode: 0o600 });
@@ -83,9 +95,9 @@ export function* linkedInBackup(backup: string, digest: string): Generator<Linke
     const place = `${top}/${directory}`;
     if (!directory.startsWith(`${DATA}/`) || realpathSync.native(bytesOf(place), 'latin1') !== place)
       throw new Error(`${line.directory} is no directory of the backup`);
-    const files = line.files.map(([name, size, mtimeMs, mode, uid, gid, inode]): [RawPath, LinkedFile] => {
+    const files = line.files.map(([name, size, mtimeMs, mode, uid, gid, inode], index): [RawPath, LinkedFile] => {
       if (name.includes('/')) throw new Error(`${name} is no name of a file`);
-      return [decodePath(name), { size, mtimeMs, mode, uid, gid, inode }];
+      return [decodePath(name), { size, mtimeMs, mode, uid, gid, inode, digest: line.digests[index] }];
     });
     yield { path: directory.slice(DATA.length), files: new Map(files), areCopies: line.areCopies };
   }
@@ -98,8 +110,16 @@ export function linkedDirectoriesOf(backup: string): readonly LinkedDirectory[] 
   return list === undefined ? [] : [...linkedInBackup(backup, list.digest)];
 }
 
-/** Gives a backup's linked files to `take`, as if an archive had them. A file is read only if `take` reads it. */
-export async function readLinked(backup: string, digest: string, take: ArchiveSink['entry']): Promise<void> {
+/**
+ * Gives a backup's linked files to `take`, as if an archive had them. A file is read and checked only if `take` reads
+ * it. The data in `stateRoot` may have what repairs a damaged one.
+ */
+export async function readLinked(
+  backup: string,
+  digest: string,
+  stateRoot: string,
+  take: ArchiveSink['entry'],
+): Promise<void> {
   const [top, firstNames] = [rawPath(join(backup, LINKED_TREE, DATA)), new Map<number, string>()];
   for (const { path: directory, files, areCopies } of linkedInBackup(backup, digest))
     for (const [name, recorded] of files) {
@@ -107,21 +127,33 @@ export async function readLinked(backup: string, digest: string, take: ArchiveSi
       const status = lstatSync(file, { throwIfNoEntry: false });
       const shown = (): string => `${readable(directory.slice(1))}/${readable(name)}`;
       if (status?.isFile() !== true) throw new Error(`${shown()} is missing`);
-      if (areCopies && status.size !== recorded.size) throw new Error(`${shown()} has another size than its list says`);
+      const check = (): CopyState => checkCopy(file, recorded, stateRoot, `${directory}/${name}`);
+      const size = areCopies ? recorded.size : status.size;
+      if (status.size !== size && check() !== 'repaired')
+        throw new Error(`${shown()} has another size than its list says`);
       const linkname = firstNames.get(recorded.inode) ?? null;
       if (recorded.inode !== 0 && linkname === null) firstNames.set(recorded.inode, `${STATE}/${path}`);
-      const content = linkname === null ? { type: 'file', size: status.size } : { type: 'link', size: 0 };
+      const content = linkname === null ? { type: 'file', size } : { type: 'link', size: 0 };
       const entry = { path, mode: recorded.mode & 0o777, linkname, ...content } as ArchiveEntry;
-      await take(entry, detailsOf(file, status, recorded, areCopies), contentOf(file, entry.size));
+      async function* checkedContent(): AsyncGenerator<Uint8Array> {
+        if (entry.size > 0 && check() === 'damaged') throw new Error(`${shown()} is damaged`);
+        yield* contentOf(file, entry.size);
+      }
+      await take(entry, detailsOf(file, status, recorded, { isCopy: areCopies, check }), checkedContent());
     }
 }
 
-function detailsOf(file: Buffer, status: Stats, recorded: LinkedFile, isCopy: boolean): EntryDetails {
-  const [{ mode, uid, gid }, isEdited] = [recorded, hasOtherContent(recorded, status)];
-  const mtime = new Date(isEdited ? Math.floor(status.mtimeMs) : recorded.mtimeMs);
+function detailsOf(
+  file: Buffer,
+  status: Stats,
+  recorded: LinkedFile,
+  copy: Pick<NonNullable<EntryDetails['linked']>, 'isCopy' | 'check'>,
+): EntryDetails {
+  const [{ mode, uid, gid }, wasEdited] = [recorded, isEdited(recorded, status)];
+  const mtime = new Date(wasEdited ? Math.floor(status.mtimeMs) : recorded.mtimeMs);
   const pax = paxOf({ ...metadataOf(file, status), uid, gid });
   const header = { name: '', mode, uid, gid, pax } as NonNullable<EntryDetails['header']>;
-  return { mtime, mode, isSparse: isSparse(status), uid, gid, header, linked: { file, isCopy, isEdited } };
+  return { mtime, mode, isSparse: isSparse(status), uid, gid, header, linked: { file, isEdited: wasEdited, ...copy } };
 }
 
 async function* contentOf(file: Buffer, size: number): AsyncGenerator<Uint8Array> {

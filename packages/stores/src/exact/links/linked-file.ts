@@ -17,6 +17,8 @@ export interface LinkedFile {
   readonly mode: number;
   readonly uid: number;
   readonly gid: number;
+  /** Of a copy's content. Only a backup's list has it. */
+  readonly digest?: string | undefined;
 }
 
 export interface LinkedDirectory {
@@ -62,6 +64,10 @@ export function* linkedIn({ linked, children }: MirrorEntry, path: RawPath = '')
 
 export const hasOtherContent = (file: LinkedFile, { size, mtimeMs }: Stats): boolean =>
   size !== file.size || Math.floor(mtimeMs) !== file.mtimeMs;
+
+/** Whether a backup's file was changed in place. For a copy that has a digest, only that tells. */
+export const isEdited = (file: LinkedFile, status: Stats): boolean =>
+  file.digest === undefined && hasOtherContent(file, status);
 
 /** Whether a file of one directory can be cloned into another. The type of the file system does not tell. */
 export function canClone(from: string, to: string): boolean {

@@ -1,17 +1,22 @@
 // Finds the linked files of a copy that is packed in parts, and gives the backup links to them.
-import { lstatSync } from 'node:fs';
+import { lstatSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { PROJECT_STORE } from '@idunn/config';
-import { type BackupFacts, withWarnings } from '../../backups/manifest.ts';
+import { OWN_FILES } from '@idunn/kernel/state-files';
+import { type BackupFile, listBackups } from '../../backups/directory.ts';
+import { type BackupFacts, hasLiveFiles, withWarnings } from '../../backups/manifest.ts';
 import { LINKED_TREE } from '../../backups/parts/layout.ts';
+import { statusOf } from '../entries.ts';
 import { indexIn } from '../mirror-index.ts';
 import { bytesOf, encodePath, type RawPath, rawPath } from '../names.ts';
 import type { NameFilter } from '../walk.ts';
+import { withDigests } from './digests.ts';
 import { editedWarnings } from './edited.ts';
-import { type LinkedPart, linkIntoBackup } from './in-backup.ts';
+import { type LinkedPart, linkIntoBackup, listInBackup } from './in-backup.ts';
 import { removeLinks } from './layers.ts';
 import { factsOf, fileOf, hasOtherContent, type LinkedDirectory, type LinkedFile, linkedIn } from './linked-file.ts';
 import { type FormerOwners, formerOwnersOf, hasOwner, type OwnerAndMode, ownerOf, withFormerOwner } from './owners.ts';
+import { type LinkedSource, readSource } from './place.ts';
 import { type LinkRules, linkableFiles } from './rules.ts';
 import { sharedInodesIn } from './unshare.ts';
 
@@ -40,8 +45,10 @@ export interface PackedLinks {
  */
 export async function packLinks({ root, file, facts, links }: LinkingOrders): Promise<PackedLinks> {
   const [top, owners] = [indexIn(root), formerOwnersOf(root)];
-  const directories = top === undefined ? linkableIn(root, links, owners) : [...linkedIn(top)];
-  const linked = directories.length === 0 ? null : linkIntoBackup(root, file, directories);
+  const others = await othersWithLinks(file, facts.target);
+  const directories = top === undefined ? linkableIn(root, links, owners, others) : [...linkedIn(top)];
+  const isLinked = directories.length > 0 && linkIntoBackup(root, file, directories);
+  const linked = isLinked ? listInBackup(file, withDigests(file, directories, others)) : null;
   if (linked === null) {
     await removeLinks(join(file, LINKED_TREE));
     const changes = changesIn(root, directories);
@@ -51,24 +58,63 @@ export async function packLinks({ root, file, facts, links }: LinkingOrders): Pr
       facts: withWarnings(facts, editedWarnings(changes.edited)),
     };
   }
-  const byPath = new Map(directories.map(({ path, files }) => [DATA + path, files]));
-  const namesIn: NameFilter = (path, names) => names.filter((name) => byPath.get(path)?.has(name) !== true);
+  const byPath = Map.groupBy(directories, ({ path }) => DATA + path);
+  const namesIn: NameFilter = (path, names) =>
+    names.filter((name) => byPath.get(path)?.some(({ files }) => files.has(name)) !== true);
   const shared = { files: linked.files, bytes: linked.bytes, root: dirname(root), liveBytes: linked.liveBytes };
   return { linked, namesIn, owners, facts: { ...facts, linked: shared } };
 }
 
-function linkableIn(root: string, rules: LinkRules | undefined, owners: FormerOwners): readonly LinkedDirectory[] {
-  const found = new Map<RawPath, Map<RawPath, LinkedFile>>();
-  for (const { path, status } of rules === undefined ? [] : linkableFiles(join(root, DATA), rules)) {
-    const files = found.get(dirname(path)) ?? new Map<RawPath, LinkedFile>();
-    found.set(dirname(path), files.set(basename(path), fileOf(factsOf(withFormerOwner(status, owners)))));
-  }
-  const live = found.size === 0 ? new Set<number>() : sharedInodesIn(join(dirname(root), DATA));
-  return [...found].map(([path, files]) => ({
+/** The backups with linked files beside `file`, newest first. */
+async function othersWithLinks(file: string, target: string): Promise<readonly BackupFile[]> {
+  const { backups } = await listBackups(dirname(file), target);
+  return backups.filter((backup) => backup.file !== file && backup.manifest.linked !== undefined);
+}
+
+/** A directory that has both hard links and shared copies is listed twice, so that no restore links a copy back. */
+function linkableIn(
+  root: string,
+  rules: LinkRules | undefined,
+  owners: FormerOwners,
+  others: readonly BackupFile[],
+): readonly LinkedDirectory[] {
+  const found = Array.from(rules === undefined ? [] : linkableFiles(join(root, DATA), rules), ({ path, status }) => ({
     path,
-    files,
-    areCopies: ![...files.values()].some(({ inode }) => live.has(inode)),
+    links: status.nlink,
+    file: fileOf(factsOf(withFormerOwner(status, owners))),
   }));
+  const live = found.length === 0 ? new Set<number>() : inodesThatMayBeLive(dirname(root), others);
+  return [...Map.groupBy(found, ({ path }) => dirname(path))].flatMap(([directory, all]) => {
+    const hasHardLinks = all.some(({ file }) => live.has(file.inode));
+    // A file that nothing shares can be either. As a hard link it takes no room when it is restored.
+    const kinds = Map.groupBy(all, ({ file, links }) => !live.has(file.inode) && !(hasHardLinks && links === 1));
+    return [...kinds].map(([areCopies, some]) => ({
+      path: directory,
+      files: new Map<RawPath, LinkedFile>(some.map(({ path, file }) => [basename(path), file])),
+      areCopies,
+    }));
+  });
+}
+
+/** The shared files that are live, or that the restore of another backup or of a snapshot would link back. */
+function inodesThatMayBeLive(stateRoot: string, backups: readonly BackupFile[]): ReadonlySet<number> {
+  const inodes = new Set(sharedInodesIn(join(stateRoot, DATA)));
+  const sources: readonly LinkedSource[] = [
+    ...readdirSync(stateRoot, { withFileTypes: true })
+      .filter((entry) => entry.isDirectory() && entry.name.startsWith(OWN_FILES))
+      .map(({ name }) => ({ root: join(stateRoot, name) })),
+    ...backups.filter(({ manifest }) => hasLiveFiles(manifest)).map(({ file }) => ({ backup: file })),
+  ];
+  for (const source of sources) {
+    try {
+      const { data, directories } = readSource(source);
+      for (const { path, files } of directories.filter(({ areCopies }) => !areCopies))
+        for (const name of files.keys()) inodes.add(statusOf(bytesOf(`${rawPath(data)}${path}/${name}`))?.ino ?? 0);
+    } catch {
+      // A backup that is damaged, or was deleted meanwhile, links nothing back.
+    }
+  }
+  return inodes;
 }
 
 /** Finds what has happened to hard-linked files since the copy. */

@@ -10,9 +10,10 @@ import { removeEntry, statusOf } from '../entries.ts';
 import { applyMetadata, metadataOf } from '../metadata.ts';
 import { indexIn, syncCopy } from '../mirror-index.ts';
 import { bytesOf, decodePath, encodePath, type RawPath, rawPath } from '../names.ts';
+import { checkCopy, damageWarnings } from './damage.ts';
 import { editedWarnings } from './edited.ts';
 import { linkedDirectoriesOf } from './in-backup.ts';
-import { canClone, hasOtherContent, type LinkedDirectory, type LinkedFile, linkedIn, linkFile } from './linked-file.ts';
+import { canClone, isEdited, type LinkedDirectory, type LinkedFile, linkedIn, linkFile } from './linked-file.ts';
 import { copyFile, isSameFile } from './own-file.ts';
 import { hasOwner, type OwnerAndMode, ownerOf, recordFormerOwners } from './owners.ts';
 import { isInFolders } from './rules.ts';
@@ -73,7 +74,7 @@ export function linkerBack(
   return (path, { linked, uid, gid, mode }, place) => {
     if (linked === undefined || !hasOwner(lstatSync(linked.file), { mode, uid, gid })) return false;
     if (!isClone && (linked.isCopy || !mayBeHardLink(manifest, path))) return false;
-    return linkFile(linked.file, place, isClone);
+    return linked.check() !== 'damaged' && linkFile(linked.file, place, isClone);
   };
 }
 
@@ -84,6 +85,7 @@ export async function placeLinked({ from, to, stateRoot, setAside }: PlaceOrders
   const meter = copyMeter('linking the files', () => directories.reduce((sum, one) => sum + bytesIn(one), 0));
   const [isClone, edited, firstNames] = [canClone(data, to), [] as string[], new Map<number, Buffer>()];
   const [toChange, formerOwners] = [[] as (readonly [path: RawPath, LinkedFile])[], new Map<number, OwnerAndMode>()];
+  const damage = { repaired: [] as string[], damaged: [] as string[] };
   for (const { path, files, areCopies } of directories) {
     const directory = bytesOf(rawPath(to) + path);
     const status = lstatSync(directory);
@@ -92,13 +94,17 @@ export async function placeLinked({ from, to, stateRoot, setAside }: PlaceOrders
     using live = areCopies && !isClone ? unchanged.in(path) : null;
     for (const [name, recorded] of files) {
       const [source, place] = [data, to].map((top) => bytesOf(`${rawPath(top)}${path}/${name}`)) as [Buffer, Buffer];
-      const present = lstatSync(source);
-      if (hasOtherContent(recorded, present)) edited.push(encodePath(`${DATA}${path}/${name}`));
+      const [present, inArchive] = [lstatSync(source), encodePath(`${DATA}${path}/${name}`)];
+      if (isEdited(recorded, present)) edited.push(inArchive);
       const first = firstNames.get(recorded.inode);
       const equal = first ?? (hasOwner(present, recorded) ? live?.take(name, source) : undefined);
+      // A copy may differ from the live file only because it is damaged.
+      const found =
+        equal === undefined && !isClone ? checkCopy(source, recorded, stateRoot, `${path}/${name}`) : 'intact';
+      if (found !== 'intact') damage[found].push(inArchive);
       await placeFile({ source, place, equal }, present, isClone ? 'clone' : areCopies ? 'copy' : 'hard-link');
       if (!isSameFile(lstatSync(place), present))
-        applyMetadata(place, { ...metadataOf(source, present), ...ownerOf(recorded) });
+        applyMetadata(place, { ...metadataOf(source, lstatSync(source)), ...ownerOf(recorded) });
       else if (!hasOwner(present, recorded)) {
         toChange.push([`${path}/${name}`, recorded]);
         formerOwners.set(present.ino, ownerOf(present));
@@ -117,7 +123,7 @@ export async function placeLinked({ from, to, stateRoot, setAside }: PlaceOrders
     applyMetadata(place, { ...metadataOf(place, lstatSync(place)), ...ownerOf(recorded) });
   }
   if (directories.length > 0) syncCopy(to, null);
-  return editedWarnings(edited);
+  return [...editedWarnings(edited), ...damageWarnings(damage)];
 }
 
 const bytesIn = ({ files }: LinkedDirectory): number => [...files.values()].reduce((sum, { size }) => sum + size, 0);
