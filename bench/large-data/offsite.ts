@@ -37,7 +37,7 @@ export async function measureUploads(
   const at = (name: string): string => join(home, name);
   const peaks = [
     await peakMibDuring(async () => {
-      await project.must('offsite', 'init', at('idunn'), '--key', at('key'));
+      await project.must('offsite', 'init', at('idunn'), '--key', at('key'), '--accept', 'same-disk');
       await project.must('offsite', 'backup');
       await idle();
     }),

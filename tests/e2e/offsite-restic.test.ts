@@ -146,9 +146,11 @@ test('a server comes back from SFTP, and leaves a marker there', { skip: NO_REST
 
 test('a folder gets only the changes, and Idunn copes with what goes wrong there', { skip: NO_RESTIC }, async (t) => {
   const { fleet, must, fails, list, key, safe, uploads } = await liveSite(t);
-  const folder = join(safe, 'second disk');
+  const disk = await mkdtemp('/dev/shm/idunn-offsite-');
+  t.after(() => rm(disk, { recursive: true }));
+  const folder = join(disk, 'second disk');
   assert.match(await fails('offsite', 'init', folder, '--key', key, '--format', 'age'), /need the format restic/);
-  assert.match(await must('offsite', 'init', `${folder}/`, '--key', key), /on the same disk/);
+  await must('offsite', 'init', `${folder}/`, '--key', key);
   await must('offsite', 'backup');
   const { source } = await list();
   const repository = join(folder, 'restic', source);
@@ -218,6 +220,29 @@ test('a folder gets only the changes, and Idunn copes with what goes wrong there
     assert.match(await fails('offsite', 'fetch', 'notes', '--key', key, '--to', to), /could not be fetched/);
     assert.deepEqual(await readdir(to), []);
   });
+
+  await t.test('backups that have lost data are marked, and are an incident', async () => {
+    await rm(uploads, { recursive: true });
+    await mkdir(uploads);
+    await must('offsite', 'backup');
+    const [newest, ...older] = (await list()).backups.filter(({ subject }) => subject === 'notes');
+    assert.deepEqual(
+      [newest?.isDamaged, new Set(older.map(({ isDamaged }) => isDamaged))],
+      [undefined, new Set([true])],
+    );
+    assert.match(await must('offsite', 'list'), /notes_\S+ \(damaged\)/);
+    await untilIncidents(fleet, 'offsite-damaged');
+  });
+});
+
+test('a folder on the disk of the data needs consent, and is not called safe', { skip: NO_RESTIC }, async (t) => {
+  const { must, fails, key, safe } = await liveSite(t);
+  const init = ['offsite', 'init', join(safe, 'backups'), '--key', key];
+  assert.match(await fails(...init), /on the same disk.*--accept same-disk/s);
+  await must(...init, '--accept', 'same-disk');
+  await must(...init);
+  await must('offsite', 'backup');
+  assert.match(await must('status', 'notes'), /on the same disk as the data/);
 });
 
 const NO_MOUNTS = process.geteuid?.() !== 0 && 'a small disk needs root';

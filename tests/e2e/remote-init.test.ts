@@ -120,7 +120,7 @@ test('a repository that remembers its server', { skip: NO_SSHD }, async (t) => {
   });
 
   await t.test('offsite init makes its key on the laptop', { skip: NO_RESTIC }, async () => {
-    const place = await mkdtemp('/tmp/ioffsite-');
+    const place = await mkdtemp('/dev/shm/ioffsite-');
     t.after(() => rm(place, { recursive: true }));
     await says(`offsite init ${place} --key offsite.key`, /tested/);
     assert.match(readFileSync(join(sshd.laptop, 'offsite.key'), 'utf8'), /AGE-SECRET-KEY-/);

@@ -5,7 +5,7 @@
  * other covers only the command that carries it.
  */
 export const CONSENT_KINDS = {
-  /** The new version deletes rows or files of this table or folder. */
+  /** The new version deletes rows or files of this table or folder, or a restore brings back this file damaged. */
   loss: 'once',
 
   /** No version of the service can be tried on a copy. */
@@ -23,11 +23,14 @@ export const CONSENT_KINDS = {
   /** A restore leaves this folder or this generated secret as it is, although the backup has another. */
   'no-restore': 'once',
 
-  /** The change goes ahead although Idunn could not undo it, or could not in this other project. */
+  /** The change goes ahead although Idunn could not undo it, or could not in this container or other project. */
   'no-undo': 'once',
 
   /** A move leaves this storage on the old machine. */
   leave: 'once',
+
+  /** The folder for off-site backups lies on the disk of the data. */
+  'same-disk': 'once',
 
   /** A container's own files at this path are dropped whenever the container is replaced. */
   drop: 'lasting',

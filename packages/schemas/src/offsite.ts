@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { acceptShape } from './change-fields.ts';
 import { name, reasonShape } from './command.ts';
 import { instant } from './common.ts';
 import { bucketCredentials } from './region.ts';
@@ -18,6 +19,7 @@ export const offsiteInitRequest = z.strictObject({
   format: z.exactOptional(offsiteFormat),
   /** restic's password: the SHA-256 of the secret age key, in hexadecimal. */
   password: z.exactOptional(z.string().regex(/^[0-9a-f]{64}$/)),
+  ...acceptShape,
 });
 
 export const offsiteBackupRequest = z.strictObject({ ...reasonShape });
@@ -41,6 +43,8 @@ const storedBackup = z.object({
   bytes: z.int(),
   /** The id of the restic snapshot. Absent if the object itself is the backup, encrypted with age. */
   snapshot: z.exactOptional(z.string()),
+  /** The repository has lost data that this snapshot needs. */
+  isDamaged: z.exactOptional(z.literal(true)),
 });
 
 export const offsite = z.object({

@@ -2,8 +2,10 @@ import { join, resolve } from 'node:path';
 import { type Answer, answered, type Client, type Offsite, type OffsiteInitRequest } from '@idunn/client';
 import { resticPasswordOf } from '@idunn/client/words';
 import { decline, exists } from '@idunn/install/system';
+import { questionsOf } from '@idunn/kernel';
 import { type CommonOptions, type Context, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
+import { askConsent } from '../follow/consent.ts';
 import { type CredentialOptions, copiedCredentials, credentialsOf, withDaemon } from './bucket-access.ts';
 import { checkKeyPlace, makeKeyFile } from './key-file.ts';
 import { renderInit } from './render.ts';
@@ -13,6 +15,7 @@ export interface OffsiteInitOptions extends CommonOptions, CredentialOptions {
   readonly key?: string;
   readonly recipient?: readonly string[];
   readonly format?: 'restic' | 'age';
+  readonly accept?: readonly string[];
 }
 
 /** `idunn offsite init URL`. Running it again changes the bucket or its key, and keeps the format and the key file. */
@@ -32,10 +35,11 @@ export async function offsiteInit(environment: Environment, url: string, options
   const credentials = await getCredentials(environment, { ...options, url }, !isNew);
   if (!credentials.ok) return refuse(environment, json, credentials.refusal);
 
-  const { caFile, format, recipient = [] } = options;
+  const { caFile, format, recipient = [], accept = [] } = options;
   const request = {
     bucket: url,
     ...credentials.value,
+    ...(accept.length > 0 && { accept: [...accept] }),
     ...(caFile === undefined ? {} : { caFile: resolve(environment.directory, caFile) }),
   };
   if (!json) environment.err.write('Testing the bucket…\n');
@@ -47,6 +51,12 @@ export async function offsiteInit(environment: Environment, url: string, options
           ...(recipient.length > 0 && { recipients: [...recipient] }),
         })
       : initWithKey(context, request, keyFile.value, { ...options, isNew });
+  const answer = await configured;
+  if (!answer.ok && questionsOf(answer.refusal).length > 0) {
+    const exit = refuse(environment, json, answer.refusal);
+    const given = await askConsent(context, questionsOf(answer.refusal), {});
+    return given === null ? exit : offsiteInit(environment, url, { ...options, accept: [...accept, ...given] });
+  }
   const hasOtherKey = ({ recipients }: Offsite): boolean =>
     present === null ? keyFile.value !== null || recipient.length > 0 : present.recipients.join() !== recipients.join();
   return show(context, configured, (value) =>

@@ -35,6 +35,7 @@ export function offsiteCommands(idunn: Command, environment: Environment, finish
         'restic uploads changes hourly, age whole backups daily (default: the present one, else restic)',
       ).choices(['restic', 'age']),
     )
+    .addOption(accept)
     .action(async (url: string, _options, command: Command) => {
       const { offsiteInit } = await import('./init.ts');
       finish(await offsiteInit(environment, url, command.optsWithGlobals()));

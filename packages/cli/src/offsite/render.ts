@@ -65,7 +65,7 @@ export function renderOffsite(offsite: Offsite, style: Style): string[] {
       dateTimeOf(backup.takenAt),
       bytes(backup.bytes),
       backup.source === source ? 'this machine' : backup.source,
-      backup.name,
+      backup.isDamaged ? `${backup.name} (damaged)` : backup.name,
     ].map(printable),
   );
   const sharingNote = `Backups in restic/${source} share their data, so they need less than these sizes.`;
@@ -80,7 +80,7 @@ export function renderOffsite(offsite: Offsite, style: Style): string[] {
 }
 
 export function renderUploaded(offsite: Offsite, style: Style): string[] {
-  const fromThisMachine = offsite.backups.filter(({ source }) => source === offsite.source);
+  const fromThisMachine = offsite.backups.filter(({ source, isDamaged }) => source === offsite.source && !isDamaged);
   if (fromThisMachine.length === 0) return ['Nothing was uploaded: no service has served on this machine yet.'];
   const newest = [...Map.groupBy(fromThisMachine, ({ subject }) => subject).values()].flatMap((group) =>
     group.slice(0, 1),

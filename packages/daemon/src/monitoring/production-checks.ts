@@ -7,7 +7,7 @@ import { type Binding, boundWebsites, type Fleet, isStaticBinding } from '@idunn
 import { addressesAt } from '../apps/domains/address.ts';
 import { runtimeSettingsOf } from '../apps/settings/runtime.ts';
 import { backupSettings, scheduledSettings } from '../data/backups/settings.ts';
-import { isCovered } from '../data/offsite/settings.ts';
+import { isOffsite } from '../data/offsite/settings.ts';
 
 const NAMES_LIMIT = 8;
 const OF_A_SERVICE: ReadonlySet<string> = new Set([
@@ -64,7 +64,7 @@ export function productionChecks(
         'Run idunn offsite init s3://BUCKET.',
       );
     }
-    const lacking = stateful.map(({ target }) => target).filter((target) => !isCovered(fleet, target));
+    const lacking = stateful.map(({ target }) => target).filter((target) => !isOffsite(fleet, target));
     if (lacking.length === 0) return unlessFailing(check, 'offsite-', 'set up for the fleet and all data');
     return note(check, `none of ${named(lacking)}`, 'Run idunn offsite list, which says why.');
   }

@@ -2,6 +2,8 @@
 export interface MountInfo {
   readonly point: string;
   readonly kind: string;
+  /** Such as `/dev/sda1`. */
+  readonly source: string;
   /** The directories that an overlay is made of. */
   readonly layers: readonly string[];
 }
@@ -11,10 +13,17 @@ export function parseMounts(mountinfo: string): readonly MountInfo[] {
   return mountinfo.split('\n').flatMap((line) => {
     const [left = '', right = ''] = line.split(' - ');
     const point = left.split(' ')[4];
-    const [kind = '', , options = ''] = right.split(' ');
+    const [kind = '', source = '', options = ''] = right.split(' ');
     return point === undefined
       ? []
-      : [{ point: unescape(point), kind, layers: kind === 'overlay' ? layersOf(options) : [] }];
+      : [
+          {
+            point: unescape(point),
+            kind,
+            source: unescape(source),
+            layers: kind === 'overlay' ? layersOf(options) : [],
+          },
+        ];
   });
 }
 

@@ -19,7 +19,7 @@ import type { Drivers } from '../../core/drivers.ts';
 import { backupOfServer, onlyDataIn, snapshotParts } from '../../core/fleet/apps.ts';
 import { readDataRecords, readRecord, readServicePlan } from '../../core/records.ts';
 import { asRefused, notAttached, whyMachineRefuses } from '../../hosts/machines/refusals.ts';
-import { isCovered } from '../offsite/settings.ts';
+import { isOffsite } from '../offsite/settings.ts';
 import { gapsOf } from './gaps.ts';
 import { generatedSecretsOf } from './generated-secrets.ts';
 import { liveBuild, projectBuild } from './project-build.ts';
@@ -123,7 +123,7 @@ export class BackupKeeper {
     const taken = await this.#take(order, signal, settings, occasion).catch(asRefused);
     const missed = [...snapshots].flatMap(([target, snapshot]) => (snapshot.ok ? [] : snapshotNote(target, snapshot)));
     if (taken.ok && order.kind === 'scheduled')
-      missed.push(...gapsOf(taken.value.manifest, isCovered(fleet, order.target)));
+      missed.push(...gapsOf(taken.value.manifest, isOffsite(fleet, order.target)));
     if (taken.ok) return missed.length === 0 ? taken : ok({ ...taken.value, missed });
 
     // An app that has no data directory yet may still have data in its Redis.

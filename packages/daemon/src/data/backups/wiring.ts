@@ -12,7 +12,7 @@ import type { Drivers } from '../../core/drivers.ts';
 import { serversOn } from '../../hosts/machines/servers.ts';
 import { localBackup } from '../offsite/local.ts';
 import type { BucketKnowledge } from '../offsite/marker-ports.ts';
-import { fileKeyPath, isCopiedByRestic, isCovered } from '../offsite/settings.ts';
+import { fileKeyPath, isCopiedByRestic, isCovered, isOffsite } from '../offsite/settings.ts';
 import type { OffsiteUploader } from '../offsite/uploader.ts';
 import { wireOffsite } from '../offsite/wiring.ts';
 import { awaitRestore } from './await-restore.ts';
@@ -163,7 +163,7 @@ export function wireBackups(
         directory: listed.value.directory,
         schedule: schedule === null ? null : { ...schedule, keep, nextAt },
         ...partsOfListing(fleet.last.fleet, target),
-        hasOffsite: isCovered(fleet.last.fleet, target),
+        hasOffsite: isOffsite(fleet.last.fleet, target),
         ...(hasOwnOffsiteCopies && { hasOwnOffsiteCopies }),
         ...(unprotected.length > 0 && { unprotected: [...unprotected] }),
         backups: listed.value.backups.map((backup) => {

@@ -1,10 +1,20 @@
 // Sets up off-site backups, or changes their destination, key or format.
-import { rm, stat } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { join, normalize } from 'node:path';
 import type { OffsiteInitRequest } from '@idunn/client';
 import { type OffsiteSettings, placeKindOf } from '@idunn/config';
 import { withTableValues } from '@idunn/config/toml';
-import { type Outcome, ok, refusal, refused, replaceFile } from '@idunn/kernel';
+import {
+  asking,
+  consentTo,
+  type Outcome,
+  ok,
+  type Refusal,
+  refusal,
+  refused,
+  replaceFile,
+  unanswered,
+} from '@idunn/kernel';
 import { provideRestic } from '@idunn/release';
 import { credentialsText, parseBucketUrl, parseCredentials } from '@idunn/replication/s3';
 import type { DaemonContext } from '../../core/context.ts';
@@ -14,7 +24,8 @@ import { encrypterFor } from './age.ts';
 import { OffsiteBucket } from './bucket.ts';
 import { ownFolders } from './folders.ts';
 import { inventoryFile, openRepository, passwordFile, readPassword, resticHome } from './restic/open.ts';
-import { placeSettings } from './settings.ts';
+import { isOnDiskOf } from './same-disk.ts';
+import { placeSettings, sharesDisk } from './settings.ts';
 
 type Credentials = NonNullable<OffsiteInitRequest['credentials']> | null;
 
@@ -33,6 +44,9 @@ export async function init(context: DaemonContext, request: OffsiteInitRequest):
   const { state } = context.directories;
   const url = urlOf(context, request, present);
   if (!url.ok) return url;
+  // A fleet that has such a folder can still change its key.
+  const sameDisk = url.value === present?.bucket ? null : whySameDisk(context, url.value, request.accept);
+  if (sameDisk !== null) return refused(sameDisk);
   const credentials = credentialsFor(url.value, request, present);
   if (!credentials.ok) return credentials;
   const recipients = request.recipients?.map((recipient) => recipient.trim()) ?? present?.recipients ?? [];
@@ -75,7 +89,7 @@ export async function init(context: DaemonContext, request: OffsiteInitRequest):
   const written = await change.value.write();
   if (!written.ok) return written;
   if (url.value !== present?.bucket) await rm(inventoryFile(state), { force: true });
-  return ok([...notes, ...(await sameDiskNote(url.value, state)), ...versionsNote(url.value)]);
+  return ok([...notes, ...versionsNote(url.value)]);
 }
 
 /** A new format brings its schedule, unless the operator has chosen one. */
@@ -158,9 +172,14 @@ async function chooseFormat(
   return opened.ok ? ok({ password: password.value, notes: [] }) : opened;
 }
 
-async function sameDiskNote(url: string, state: string): Promise<string[]> {
-  const isSame = placeKindOf(url) === 'folder' && (await stat(url)).dev === (await stat(state)).dev;
-  return isSame ? [`${url} is on the same disk as Idunn, so the loss of that disk takes the backups too.`] : [];
+/** Before the first service has data, the fleet's own records show where that will lie. */
+function whySameDisk({ fleet, directories }: DaemonContext, url: string, accept?: readonly string[]): Refusal | null {
+  const { fleet: present, targets } = fleet.last;
+  const isSame = isOnDiskOf(url, [directories.state]) || targets.some((target) => sharesDisk(present, target, url));
+  const danger = `${url} is on the same disk as Idunn’s data, so the loss of that disk would take the backups too.`;
+  const open = unanswered(isSame ? [{ consent: consentTo('same-disk'), danger }] : [], accept);
+  const otherwise = 'Name a bucket, an SFTP server or a folder on another disk. If it is one, mount that disk.';
+  return open.length === 0 ? null : asking('bucket-url-invalid', open, { otherwise });
 }
 
 /** Every bucket of Backblaze B2 is versioned, and a deletion through S3 only hides a file. */

@@ -9,6 +9,7 @@ import {
   KEEP_LAST,
   objectOf,
   secondMachine,
+  snapshotObjectOf,
   storedAs,
   toDelete,
   toUpload,
@@ -100,4 +101,17 @@ test('a restore does not guess between two fleets, or between a machine and its 
     const named = chooseSource(stored, OLD);
     assert.deepEqual(named.ok && hoursOf(named.value.backups), [7, 1]);
   }
+});
+
+test('a damaged backup is never chosen, displaces no sound one, and is uploaded again', () => {
+  const at = (hour: number, isDamaged: boolean) => {
+    const name = `shop_2026-01-01T0${hour}-00-00.000Z_scheduled.tar.gz`;
+    return storedAs(snapshotObjectOf('f/m', name, { id: 'a'.repeat(64), bytes: 1, isDamaged }), 1) ?? assert.fail();
+  };
+  const [newest, sound, oldest] = [at(3, true), at(2, false), at(1, true)];
+  const [stored, nowMs] = [[newest, sound, oldest], Date.parse('2026-01-02')];
+  assert.deepEqual(backupsFor(stored, 'f/m'), [sound]);
+  assert.deepEqual(toDelete(stored, 'f/m', 1, nowMs, 1), [oldest]);
+  assert.deepEqual(toUpload([newest], stored, 'f/m', 1, nowMs, 1), [newest]);
+  assert.deepEqual(toDelete([newest, at(3, false)], 'f/m', 1, nowMs, 1), [newest]);
 });

@@ -16,13 +16,21 @@ const SKEW_MS = 3_600_000;
 const AGE = { headerBytes: 184, tagBytes: 16, chunkBytes: 65_536 } as const;
 
 const OBJECT = /^([\w-]+\/[\w-]+)\/(([\w.-]+)_(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3}Z)_[a-z]+\.tar\.gz)$/;
-const ENDING = /\.(?:age|restic-([0-9a-f]{64})-(\d{1,15}))$/;
+const ENDING = /\.(?:age|restic-([0-9a-f]{64})-(\d{1,15})(\.damaged)?)$/;
 
 export const objectOf = (source: string, name: string): string => `${source}/${name}.age`;
 
+export interface NamedSnapshot {
+  readonly id: string;
+  readonly bytes: number;
+  readonly isDamaged?: boolean;
+}
+
 /** The name of the small file that stands for a restic snapshot. */
-export const snapshotObjectOf = (source: string, name: string, snapshot: { id: string; bytes: number }): string =>
-  `${source}/${name}.restic-${snapshot.id}-${snapshot.bytes}`;
+export const snapshotObjectOf = (source: string, name: string, snapshot: NamedSnapshot): string =>
+  `${source}/${name}.restic-${snapshot.id}-${snapshot.bytes}${snapshot.isDamaged ? '.damaged' : ''}`;
+
+export const isSound = ({ isDamaged }: StoredBackup): boolean => isDamaged !== true;
 
 /** The fleet's folder in `FLEET/MACHINE`. */
 export const fleetOf = (source: string): string => source.split('/')[0] ?? '';
@@ -32,12 +40,20 @@ export const fleetOf = (source: string): string => source.split('/')[0] ?? '';
  * the time of the upload by the bucket's clock, or 0 if that is unknown.
  */
 export function storedAs(object: string, bytes: number, uploadedMs = 0): StoredBackup | null {
-  const [ending, snapshot, contentBytes] = ENDING.exec(object) ?? [];
+  const [ending, snapshot, contentBytes, damaged] = ENDING.exec(object) ?? [];
   if (ending === undefined) return null;
   const [, source, name, subject, ...time] = OBJECT.exec(object.slice(0, -ending.length)) ?? [];
   if (source === undefined || name === undefined || subject === undefined) return null;
   const content = snapshot === undefined ? { bytes } : { bytes: Number(contentBytes), snapshot };
-  const stored = { object, name, subject, source, takenAt: time.join(':'), ...content };
+  const stored = {
+    object,
+    name,
+    subject,
+    source,
+    takenAt: time.join(':'),
+    ...content,
+    ...(damaged !== undefined && { isDamaged: true as const }),
+  };
   const isMisdated = uploadedMs > 0 && Date.parse(stored.takenAt) > uploadedMs + SKEW_MS;
   return isMisdated ? { ...stored, uploadedAt: new Date(uploadedMs).toISOString() } : stored;
 }
@@ -107,14 +123,17 @@ export function toUpload<T extends Dated>(
 ): T[] {
   // Include this machine's earlier folders, so that a changed identity does not upload pruned backups again.
   const kept = retained(upTo(nowMs, [...local, ...backupsFor(stored, source)]), keepDays, keepLast);
-  const inBucket = new Set(stored.map(({ name }) => name));
+  const inBucket = new Set(stored.filter(isSound).map(({ name }) => name));
   return newestFirst(local)
     .toReversed()
     .filter(({ name }) => kept.has(name) && !inBucket.has(name))
     .toSorted((a, b) => Number(isOfFleet(b)) - Number(isOfFleet(a)));
 }
 
-/** A machine deletes only in its own folder, and counts only that folder's backups for retention. */
+/**
+ * A machine deletes only in its own folder, and counts only that folder's backups for retention. A damaged backup may
+ * still have single files, so it stays for its time unless it was uploaded again. It displaces no sound one.
+ */
 export function toDelete(
   stored: readonly StoredBackup[],
   source: string,
@@ -123,8 +142,9 @@ export function toDelete(
   keepLast = KEEP_LAST,
 ): StoredBackup[] {
   const ownBackups = upTo(nowMs, stored).filter((backup) => backup.source === source);
-  const kept = retained(ownBackups, keepDays, keepLast);
-  return ownBackups.filter(({ name }) => !kept.has(name));
+  const sound = retained(ownBackups.filter(isSound), keepDays, keepLast);
+  const all = retained(ownBackups, keepDays, keepLast);
+  return ownBackups.filter(({ name, isDamaged }) => (isDamaged ? sound.has(name) || !all.has(name) : !sound.has(name)));
 }
 
 interface Span {
@@ -152,12 +172,14 @@ export function secondMachine(stored: readonly StoredBackup[], source: string): 
   return ownSpan && spans.find((span) => span !== ownSpan && !precedes(span, ownSpan));
 }
 
-/** The backups of a machine and of those that it replaced, newest first. `stored` is of one fleet. */
+/** The sound backups of a machine and of those that it replaced, newest first. `stored` is of one fleet. */
 export function backupsFor(stored: readonly StoredBackup[], source: string): StoredBackup[] {
   const spans = spansOf(stored);
   const ownSpan = spans.find((span) => span.source === source);
   const lineage = spans.filter((span) => ownSpan === undefined || span === ownSpan || precedes(span, ownSpan));
-  return lastMadeFirst(stored).filter((backup) => lineage.some((span) => span.source === backup.source));
+  return lastMadeFirst(stored.filter(isSound)).filter((backup) =>
+    lineage.some((span) => span.source === backup.source),
+  );
 }
 
 /**

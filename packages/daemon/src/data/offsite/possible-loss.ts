@@ -4,7 +4,7 @@ import type { Fleet } from '@idunn/config';
 import { backupOfServer, snapshotTaker, storesIn } from '../../core/fleet/apps.ts';
 import type { SeenInBucket } from './last-seen.ts';
 import { isOfFleet, madeAt } from './layout.ts';
-import { isCovered } from './settings.ts';
+import { isCovered, sharesDisk } from './settings.ts';
 
 /**
  * Chooses the backup that a restore would use. `backups` are sorted newest first. For a database server it returns
@@ -47,6 +47,8 @@ export function possibleLoss(
   const holders = dataHolders(fleet, target);
   if (holders.length === 0 || binding?.preview_of !== undefined) return undefined;
   if (fleet.offsite === undefined) return everything('no off-site backups; run idunn offsite init URL');
+  if (holders.some((holder) => sharesDisk(fleet, holder)))
+    return everything(`${fleet.offsite.bucket} is on the same disk as the data; run idunn offsite init URL`);
   if (uploaded === undefined) return { kind: 'unknown', since: null, reason: 'the bucket has not answered yet' };
 
   const times: string[] = [];

@@ -8,6 +8,7 @@ import { MACHINE } from '../../hosts/machine.ts';
 import { metadataOf } from '../../hosts/region/settings.ts';
 import { pathsIn } from '../records-tool/content.ts';
 import type { PlaceSettings } from './places/port.ts';
+import { isOnDiskOf } from './same-disk.ts';
 
 export const NOT_CONFIGURED: Outcome<never> = refused(
   refusal('offsite-not-configured', 'fleet.toml has no [offsite], so backups stay on this machine.'),
@@ -26,6 +27,17 @@ export function isCovered(fleet: Fleet, target: string): boolean {
   const isScheduled = taker.state?.backup_schedule !== undefined || backupOfServer(taker) === 'snapshot';
   return (machineOfFiles(binding) === MACHINE && !binding.staging_of) || isScheduled;
 }
+
+/** Whether the bucket is a folder on the disk that has a target's data. It still gets the backups. */
+export function sharesDisk({ offsite, bindings }: Fleet, target: string, url = offsite?.bucket): boolean {
+  const binding = bindings.get(target)?.binding;
+  if (url === undefined || binding?.state === undefined || machineOfFiles(binding) !== MACHINE) return false;
+  return isOnDiskOf(url, [binding.state.root]);
+}
+
+/** Whether a target has backups that survive the loss of its disk. */
+export const isOffsite = (fleet: Fleet, target: string): boolean =>
+  isCovered(fleet, target) && !sharesDisk(fleet, target);
 
 /**
  * Whether restic reads a copy of a target's data, in place of its backup files. An agent gets no key of the bucket, so
@@ -81,6 +93,9 @@ export function lacksOf(fleet: Fleet): string[] {
     );
     return [
       ...(binding.state === undefined || isCovered(fleet, target) ? [] : [`the data of ${target}: ${why}`]),
+      ...(sharesDisk(fleet, target)
+        ? [`a copy of ${target} that survives its disk: this folder is on the same disk`]
+        : []),
       ...(binding.prebuilt === undefined ? [] : [`the prebuilt artifacts of ${target}`]),
       ...files.map(({ field, path }) => `${path}, which ${target} names as ${field}`),
     ];

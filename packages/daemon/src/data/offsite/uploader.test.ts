@@ -341,3 +341,16 @@ test('an object of the format age that is cut short is uploaded again', async ()
   await uploader.run(false);
   assert.deepEqual(world.stored.at(-1), whole);
 });
+
+test('a damaged backup is an incident, also for the next daemon, until it is gone', async () => {
+  const { world, start, pass } = bench();
+  const object = `f/m/shop_1970-01-01T00-00-00.000Z_scheduled.tar.gz.restic-${'a'.repeat(64)}-1.damaged`;
+  const damaged = storedAs(object, 1) ?? assert.fail();
+  world.stored.push(damaged);
+  const uploader = start();
+  await pass(MINUTE_MS);
+  assert.deepEqual([world.causes, uploader.holds(damaged.name)], [['offsite-damaged'], false]);
+  world.stored = world.stored.filter((backup) => backup !== damaged);
+  await uploader.run(false);
+  assert.deepEqual(world.causes, []);
+});

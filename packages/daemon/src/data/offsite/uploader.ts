@@ -3,7 +3,7 @@ import type { StoredBackup } from '@idunn/client';
 import { nextTime, type OffsiteSettings } from '@idunn/config';
 import { type Clock, type Outcome, ok, type Refusal, RoundLoop, refusal, refused, type Timers } from '@idunn/kernel';
 import type { Folders } from './folders.ts';
-import { backupsFor, isOfFleet, newestFirst, secondMachine, upTo } from './layout.ts';
+import { backupsFor, isOfFleet, isSound, newestFirst, secondMachine, upTo } from './layout.ts';
 import type { LocalBackup, LocalBackups } from './local.ts';
 import type { StoredMarker } from './markers.ts';
 import type { CopiedServices, CopyRound } from './restic/copies.ts';
@@ -25,7 +25,12 @@ export const WAITING_LIMIT = 3;
 export const PRUNE_EVERY_MS = 24 * 3_600_000;
 /** While uploads fail, the destination may be full. Pruning is then tried this often. */
 export const PRUNE_AFTER_FAILURE_MS = 3_600_000;
-const CODES: ReadonlySet<IncidentCode> = new Set(['offsite-failed', 'offsite-overdue', 'offsite-second-machine']);
+const CODES: ReadonlySet<IncidentCode> = new Set([
+  'offsite-damaged',
+  'offsite-failed',
+  'offsite-overdue',
+  'offsite-second-machine',
+]);
 
 export interface UploaderDeps {
   readonly settings: () => OffsiteSettings | undefined;
@@ -85,6 +90,8 @@ export class OffsiteUploader {
   #failure: { readonly because: string; readonly waitMs: number; readonly isIncident: boolean } | null = null;
   /** The names in the bucket; `null` until it has answered. */
   #stored: ReadonlySet<string> | null = null;
+  /** How many of this machine's backups the bucket listed as damaged. */
+  #damaged = 0;
   #hasTried = false;
   #prunedMs = Number.NEGATIVE_INFINITY;
   #prunedAfterFailureMs = Number.NEGATIVE_INFINITY;
@@ -162,8 +169,9 @@ export class OffsiteUploader {
     this.#followed = JSON.stringify(settings);
     this.#dueMs = 0;
     this.#stored = null;
-    if (settings === undefined)
-      [this.#failure, this.#behindSinceMs, this.#lacks, this.#secondMachine] = [null, null, null, null];
+    if (settings !== undefined) return settings;
+    [this.#failure, this.#behindSinceMs, this.#lacks, this.#secondMachine] = [null, null, null, null];
+    this.#damaged = 0;
     return settings;
   }
 
@@ -235,7 +243,8 @@ export class OffsiteUploader {
       hasListed = true;
       // Ignore a listing that was made with settings that have changed since.
       if (followed !== this.#followed) return;
-      this.#stored = new Set(stored.map(({ name }) => name));
+      this.#stored = new Set(stored.filter(isSound).map(({ name }) => name));
+      this.#damaged = stored.filter((backup) => backup.source === source && !isSound(backup)).length;
       this.#deps.listed?.(backupsFor(stored, source));
       const other = secondMachine(stored, source);
       const isRunning = other !== undefined && mayStillRun(settings, Date.parse(other.last), nowMs);
@@ -299,6 +308,8 @@ export class OffsiteUploader {
       causes.set('offsite-failed', because);
     }
     if (this.#failure?.isIncident === true) causes.set('offsite-failed', this.#failure.because);
+    if (this.#damaged > 0)
+      causes.set('offsite-damaged', `The off-site place has lost files that ${this.#damaged} of its backups need.`);
     const [settings, drill] = [this.#deps.settings(), this.#deps.lastDrill?.()];
     if (settings !== undefined && drill !== undefined && mayStillRun(settings, drill.atMs, nowMs)) {
       const at = new Date(drill.atMs).toISOString();

@@ -13,7 +13,7 @@ test('an app’s own folder is not the system’s, wherever it lies', () => {
 
 test('a path is on a network if the innermost mount above it is, or any mount inside it', () => {
   const kinds = { '/': 'ext4', '/mnt/nas': 'nfs4', '/mnt/nas/usb': 'xfs', '/srv/media/far': 'fuse.rclone' };
-  const mounts = Object.entries(kinds).map(([point, kind]) => ({ point, kind, layers: [] }));
+  const mounts = Object.entries(kinds).map(([point, kind]) => ({ point, kind, source: '', layers: [] }));
   const paths = ['/mnt/nas/a', '/mnt/nas2', '/mnt/nas/usb/a', '/srv/media', '/srv/media/near'];
   assert.deepEqual(
     paths.filter((path) => isOnNetwork(path, mounts)),

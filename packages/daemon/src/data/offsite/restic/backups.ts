@@ -8,7 +8,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import type { DaemonContext } from '../../../core/context.ts';
 import { OffsiteBucket } from '../bucket.ts';
 import { type Folders, ownFolders } from '../folders.ts';
-import { snapshotObjectOf } from '../layout.ts';
+import { isSound, type NamedSnapshot, snapshotObjectOf } from '../layout.ts';
 import { REPOSITORIES } from '../places/port.ts';
 import type { UploadRound } from '../round.ts';
 import { placeSettings } from '../settings.ts';
@@ -67,9 +67,13 @@ export class ResticBackups {
       });
       const backups = new ResticBackups(bucket, repository.value, folders, inventory);
       const outcome = await work(backups);
+      if (signal.aborted) return outcome;
       if (inventory.hasLost) context.log.warn({ part: 'offsite' }, LOST_FILES);
-      if (!signal.aborted) await inventory.save({ hasDeleted: backups.#hasDeleted });
-      return outcome;
+      // This follows the uploads, which may bring back data that older snapshots need.
+      const marked = inventory.hasLost ? await backups.#markDamaged(() => true, signal) : ok(null);
+      // With the old inventory, the next write finds the loss again.
+      if (marked.ok) await inventory.save({ hasDeleted: backups.#hasDeleted });
+      return outcome.ok && !marked.ok ? marked : outcome;
     }
     return OffsiteBucket.use(placeSettings(context.machine, state, settings), withRepository, signal);
   }
@@ -92,11 +96,39 @@ export class ResticBackups {
     const last = this.#listed.find(({ subject, snapshot }) => subject === backup.subject && snapshot !== undefined);
     const snapshot = await this.repository.backUp({ ...backup, expectedBytes: last?.bytes }, source, signal);
     if (!snapshot.ok) return snapshot;
-    const { id } = snapshot.value;
-    const content = Readable.from([Buffer.from(`This backup is the restic snapshot ${id}.\n`)]);
-    const object = snapshotObjectOf(this.folders.source, backup.name, snapshot.value);
-    const named = await this.#bucket.place.upload(object, content);
-    return named.ok ? ok(id) : named;
+    const named = await this.#name(backup.name, snapshot.value);
+    return named.ok ? ok(snapshot.value.id) : named;
+  }
+
+  #name(name: string, snapshot: NamedSnapshot): Promise<Outcome<unknown>> {
+    const content = Readable.from([Buffer.from(`This backup is the restic snapshot ${snapshot.id}.\n`)]);
+    return this.#bucket.place.upload(snapshotObjectOf(this.folders.source, name, snapshot), content);
+  }
+
+  /** Looks at these backups, and renames each whose name no longer says whether it is damaged. */
+  async #markDamaged(isInDoubt: (backup: StoredBackup) => boolean, signal: AbortSignal): Promise<Outcome<unknown>> {
+    const stored = await this.list();
+    if (!stored.ok) return stored;
+    const doubted = stored.value
+      .filter(isInDoubt)
+      .flatMap((backup) => (backup.snapshot === undefined ? [] : { backup, id: backup.snapshot }));
+    if (doubted.length === 0) return ok(null);
+    const checked = await this.inventory.check();
+    const damaged = checked.ok
+      ? await this.repository.damagedAmong(
+          doubted.map(({ id }) => id),
+          signal,
+        )
+      : checked;
+    if (!damaged.ok) return damaged;
+    for (const { backup, id } of doubted) {
+      const isDamaged = damaged.value.has(id);
+      if (isDamaged !== isSound(backup)) continue;
+      const named = await this.#name(backup.name, { id, bytes: backup.bytes, isDamaged });
+      const renamed = named.ok ? await this.#bucket.remove([backup]) : named;
+      if (!renamed.ok) return renamed;
+    }
+    return ok(null);
   }
 
   /** The bucket for a round of uploads, which sends backup files to restic. */
@@ -113,6 +145,8 @@ export class ResticBackups {
    * Otherwise that is worth keeping, because the next attempt need not send it again.
    */
   async prune(cause: PruneCause, signal: AbortSignal): Promise<Outcome<unknown>> {
+    // A later upload may have brought back what a damaged backup lacked.
+    if (cause === 'daily') await this.#markDamaged((backup) => !isSound(backup), signal);
     const stored = await this.list();
     if (!stored.ok) return stored;
     if (stored.value.every(({ snapshot }) => snapshot === undefined)) return ok(null);

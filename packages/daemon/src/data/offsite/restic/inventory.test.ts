@@ -63,6 +63,19 @@ for (const [what, damage] of Object.entries(DAMAGE)) {
   });
 }
 
+for (const kind of ['data', 'trees', 'snapshots']) {
+  test(`the snapshots are found that have lost their ${kind}`, { skip }, async (t) => {
+    const { repository, at, backUp, packs } = await bench(t);
+    const older = await backUp();
+    const [trees = '', data = ''] = packs();
+    rmSync({ data, trees }[kind] ?? at(`place/snapshots/${older.id}`));
+    await rm(at('live/data/photo'));
+    const newer = await backUp();
+    const damaged = await repository.damagedAmong([older.id, newer.id], t.signal);
+    assert.deepEqual(damaged, { ok: true, value: new Set([older.id]) });
+  });
+}
+
 test('pruning says so if an older backup lacks data that no service has any more', { skip }, async (t) => {
   const { repository, at, backUp, packs } = await bench(t);
   const older = await backUp();

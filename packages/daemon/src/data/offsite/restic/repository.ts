@@ -26,6 +26,8 @@ const REPACK_LIMIT = '2G';
 
 const LAST_SNAPSHOT_DAMAGED = /not found in the repository index|repository could be damaged|could not be loaded/;
 
+const BLOB_MISSING = /blob .* not found|not found in repository/;
+
 const OLDER_BACKUPS_DAMAGED = refused(
   refusal('offsite-failed', 'The place has lost data that older backups need, so restic cannot prune.', {
     remedy:
@@ -172,6 +174,22 @@ export class ResticRepository {
     const read = sizes.safeParse(parseJsonOrNull(answer.value)).data;
     if (read === undefined) return failed('it named no size');
     return ok({ distinctBytes: Math.max(read.total_uncompressed_size, read.total_size), storedBytes: read.total_size });
+  }
+
+  /** Those of these snapshots that are gone, or need data that the index lacks. It reads only their trees. */
+  async damagedAmong(ids: readonly string[], signal: AbortSignal): Promise<Outcome<ReadonlySet<string>>> {
+    const present = await this.snapshots(signal);
+    if (!present.ok) return present;
+    const damaged = new Set(ids.filter((id) => !present.value.some((snapshot) => snapshot.id === id)));
+    for (const id of ids.filter((one) => !damaged.has(one))) {
+      const ended = await this.#run(['stats', id, '--quiet', '--no-lock', '--mode=raw-data'], { signal });
+      const measured = outcomeOf(ended);
+      if (measured.ok) continue;
+      // A place that has stopped answering says nothing about the snapshot (I10).
+      if (!BLOB_MISSING.test(ended.stderr)) return measured;
+      damaged.add(id);
+    }
+    return ok(damaged);
   }
 
   /** Downloads all of a snapshot, and keeps nothing. restic compares each piece with its hash from the backup. */

@@ -2,7 +2,7 @@
 import type { StoredBackup } from '@idunn/client';
 import { nextTime, type Schedule } from '@idunn/config';
 import type { Refusal } from '@idunn/kernel';
-import { upTo } from '../layout.ts';
+import { isSound, upTo } from '../layout.ts';
 import type { ResticSnapshot } from './repository.ts';
 
 /** Why a repository is pruned. After a `failure` its destination may be full, and with `full` the error has said so. */
@@ -18,12 +18,14 @@ interface Times {
 }
 
 /**
- * Whether a service lacks a snapshot since the last scheduled time, or since uploads began to fail. `stored` are this
+ * Whether a service lacks a sound snapshot since the last scheduled time, or since uploads began to fail. `stored` are this
  * machine's backups, newest first.
  */
 export function isDue(target: string, stored: readonly StoredBackup[], times: Times): boolean {
   const { schedule, nowMs, failedSinceMs = Number.NEGATIVE_INFINITY } = times;
-  const last = upTo(nowMs, stored).find(({ subject, snapshot }) => subject === target && snapshot !== undefined);
+  const last = upTo(nowMs, stored.filter(isSound)).find(
+    ({ subject, snapshot }) => subject === target && snapshot !== undefined,
+  );
   if (last === undefined) return true;
   const lastMs = Date.parse(last.takenAt);
   return lastMs < failedSinceMs || (nextTime(schedule, lastMs) ?? Number.POSITIVE_INFINITY) <= nowMs;
