@@ -75,3 +75,33 @@ test('ignored files, owners and a submodule are deployed, and env set has an eff
   await shop.must('restore', 'shop', '--from', backup);
   assert.equal(await seen(), 'second-key overridden second-file initial saved\n');
 });
+
+test('a key that a container adds to its mounted .env outlasts a stop, and is in a backup', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const shop = await addProject(fleet, 'shop', {
+    'compose.yaml': `services:
+  web:
+    image: busybox
+    init: true
+    command: httpd -f -p 8000
+    ports: ["8080:8000"]
+    volumes: ["./.env:/app/.env", "data:/data"]
+volumes: { data: {} }
+`,
+    '.gitignore': '.env\n',
+    '.env': 'TITLE=Shop\n',
+  });
+  await shop.firstUp();
+  const inWeb = async (line: string) => (await shop.idunn('exec', 'shop', 'web', '--', 'sh', '-c', line)).out;
+  await inWeb('echo APP_KEY=first >> /app/.env');
+  const backup = hostFile('with-key.tar.gz');
+  await shop.must('backup', 'shop', '--to', backup);
+  await inWeb('echo LATER=second >> /app/.env');
+
+  await shop.must('down', 'shop');
+  await shop.must('up', 'shop', '--yes');
+  assert.equal(await inWeb('cat /app/.env'), 'TITLE=Shop\nAPP_KEY=first\nLATER=second\n');
+  await shop.must('restore', 'shop', '--from', backup);
+  assert.equal(await inWeb('cat /app/.env'), 'TITLE=Shop\nAPP_KEY=first\n');
+});

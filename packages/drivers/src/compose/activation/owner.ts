@@ -9,6 +9,7 @@ import type { StartOrders } from '../ports.ts';
 import { reindexAtStart } from '../postgres/at-start.ts';
 import { containersOf, type ProjectContainer } from '../run/engine-api.ts';
 import { ContainerFeed } from '../run/feed.ts';
+import { followEdits } from '../run/file-edits.ts';
 import { routesElsewhere } from '../run/gateway.ts';
 import { listenersOf } from '../run/listeners.ts';
 import { prepareProject } from '../run/prepare.ts';
@@ -86,6 +87,8 @@ export class ActivationOwner {
     if (this.#note.phase === 'leaving') return this.#follow(restarts, async () => LEAVING_LOOK_MS);
     await notes.change(this.#note.activation, ['starting'], { phase: 'running', running: started.value });
     const opening = Promise.all(this.#portsOf(started.value).map((port) => this.#open(port)));
+    const warn = (fault: unknown): void => compose.warn(messageOf(fault), this.#note.target);
+    await followEdits(this.#placement, signal, warn).catch(warn);
     const attending = this.#attendWebsites(started.value);
     await this.#follow(restarts, (containers) => restarts.tend(containers));
     await Promise.all([opening, attending]);

@@ -22,6 +22,7 @@ import { mapValues } from '../run/services.ts';
 import { readLedger } from '../run/stored.ts';
 import { syncFiles } from '../run/sync-files.ts';
 import { resolveInTree } from '../run/tracked.ts';
+import { withEdits } from '../run/file-edits.ts';
 import { splitUploads } from '../run/writable-uploads.ts';
 import { isLargerThan } from '../trial/written.ts';
 import { withEncodedPasswords } from './lone-services.ts';
@@ -85,6 +86,7 @@ async function writeFolder(
   const tracked = trackedText(tree, dotEnv);
   const isTracked = tracked !== null && tracked !== 'too-large';
   if (isTracked) provided.set(dotEnv, editedEnvFile(tracked.text, variables));
+  for (const [path, bytes] of storage.uploads) provided.set(path, await withEdits(placement, path, bytes));
   await copySources(tree, folder);
   const template = await templateIn(tree, contract);
   const asEnvFile = (all: Record<string, string>): Buffer =>

@@ -43,9 +43,6 @@ export function changesOf({ written, judged, replaced, mounted, writable, inspec
   const isFromGit = ({ tracked }: MountedDataPath): boolean => tracked !== 'untracked';
   const uploaded = Object.keys(inspection.reading.project.untracked);
   const inState = mounted.filter((mount) => !isFromGit(mount) && !uploaded.includes(mount.inTree ?? '/'));
-  const notKept = uploaded.filter(
-    (path) => !writable.includes(path) && mounted.some(({ inTree, isWritable }) => isWritable && inTree === path),
-  );
   const withoutHostPort = publicationsOf(written).filter(
     (publication) =>
       publication.published === null && !replaced.some((other) => portName(other) === portName(publication)),
@@ -69,7 +66,6 @@ export function changesOf({ written, judged, replaced, mounted, writable, inspec
       (names) => `Each release provides ${names}. What a container writes there is kept as data.`,
     ),
     ...about(writable, (names) => `The data directory holds the stored ${names}, with what a container writes there.`),
-    ...about(notKept, (names) => `What a container writes to ${names} is not kept, because no backup may hold it.`),
     ...about(
       inspection.madeFiles,
       (names) => `Idunn makes ${names} from the service’s variables, because Git has no such file.`,

@@ -25,8 +25,19 @@ function quoted(value: string): string {
 
 const ASSIGNMENT = /^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*[=:][ \t]*(?:"(?:\\[^]|[^"\\])*"|'[^']*')?.*/gm;
 
-export const assignedIn = (text: string): readonly string[] =>
-  Array.from(text.matchAll(ASSIGNMENT), ([, name = '']) => name);
+/** The line that assigns each variable. Of several, the last counts. */
+export const assignmentsIn = (text: string): ReadonlyMap<string, string> =>
+  new Map(Array.from(text.matchAll(ASSIGNMENT), ([line, name = '']) => [name, line]));
+
+export const assignedIn = (text: string): readonly string[] => [...assignmentsIn(text).keys()];
+
+/** Replaces the lines of these variables, and appends those that the file lacks. `null` deletes a line. */
+export function withAssignments(text: string, lines: ReadonlyMap<string, string | null>): string {
+  const present = assignmentsIn(text);
+  const edited = text.replaceAll(ASSIGNMENT, (line, name: string) => (lines.has(name) ? (lines.get(name) ?? '') : line));
+  const added = [...lines].flatMap(([name, line]) => (present.has(name) || line === null ? [] : `${line}\n`));
+  return [edited, added.length > 0 && /[^\n]$/.test(edited) ? '\n' : '', ...added].join('');
+}
 
 /**
  * Writes variables into an env file, replacing their old lines. They go first, so that other lines can use them. The

@@ -133,9 +133,8 @@ test('a stored file in a writable mount is data, unless it is an env file or a s
   const untracked = Object.fromEntries(paths.map((path) => [path, { secret: path }]));
   const volumes = [bind('app.yml'), { ...bind('read.yml'), read_only: true }, bind('.env'), bind('uploads')];
   const secrets = { password: { file: `${TREE_PATH}/uploads/password` } };
-  const { contract, state } = outline({ services: { web: { image: 'a', volumes } }, secrets }, { untracked });
+  const { state } = outline({ services: { web: { image: 'a', volumes } }, secrets }, { untracked });
   assert.deepEqual(state.volumes, ['files/app.yml', 'files/uploads', 'files/uploads/users.json']);
-  assert.match(contract.changes.join(), /writes to \.env is not kept/);
 });
 
 test('mounted sources and a development server are named', () => {

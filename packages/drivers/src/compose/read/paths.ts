@@ -78,11 +78,11 @@ export function stateVolumes(
   );
 }
 
-const isEnvFile = (path: string): boolean => /^\.env(?:\.[\w.-]+)?$|\.env$/.test(basename(path));
+export const isEnvFile = (path: string): boolean => /^\.env(?:\.[\w.-]+)?$|\.env$/.test(basename(path));
 
 /**
  * The uploaded files in a writable mount, whose changes by a container are kept as data. Env files, compose files and
- * the files of `secrets` are left out, because backups hold the data and must not hold those.
+ * the files of `secrets` are left out, because backups hold the data and must not hold those. Only their edits are kept.
  */
 export function writableUploadPaths(
   model: ComposeModel,

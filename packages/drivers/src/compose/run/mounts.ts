@@ -12,9 +12,10 @@ import type { ComposeContext } from '../context.ts';
 import { PLAIN_PATH, type ProjectPlacement } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
 import { isImplicit } from '../redis/volume.ts';
+import { noteOrigin, saveEdits, withEdits } from './file-edits.ts';
 import { applyModes } from './owners.ts';
 import { MODES, makeOpenDirectory, walk } from './pinned.ts';
-import { below, type MountedPath, pathsOf, uploadFile } from './storage.ts';
+import { below, type MountedPath, pathsOf, uploadFile, uploadsDirectory } from './storage.ts';
 import { readLedger, updateLedger } from './stored.ts';
 import { syncFiles } from './sync-files.ts';
 import { providedAt } from './writable-uploads.ts';
@@ -143,13 +144,18 @@ export async function placeUploads(
   mounts: readonly MountedPath[],
 ): Promise<ReadonlySet<string>> {
   const { placement, uploads, modes = {} } = project;
-  const directory = join(placement.privateDirectory, 'uploads');
+  const directory = uploadsDirectory(placement);
   await makeDirectory(directory);
+  await saveEdits(placement);
   const existing = new Set((await namesIn(directory)).map((name) => join(directory, name)));
   for (const [inTree, content] of uploads) {
     const file = uploadFile(placement, inTree, content);
     // Do not rewrite a file that exists, because a running container may have it mounted.
-    if (!existing.delete(file)) await placeReadable(file, content);
+    if (!existing.delete(file)) {
+      const placed = await withEdits(placement, inTree, content);
+      await noteOrigin(placement, file, { inTree, given: content, placed });
+      await placeReadable(file, placed);
+    }
     if (modes[inTree] !== undefined) {
       const { uid, gid, mode } = mountModeOf(modes[inTree]);
       await chown(file, uid, gid);

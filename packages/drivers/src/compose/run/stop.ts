@@ -1,6 +1,6 @@
 // Stops and removes a project's containers, each after those that depend on it.
 
-import { type Outcome, ok, within } from '@idunn/kernel';
+import { messageOf, type Outcome, ok, within } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { send } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
@@ -10,6 +10,7 @@ import { isOfJob, LABEL, type ProjectPlacement, privateDirectory, serviceIn } fr
 import type { StopProject } from '../ports.ts';
 import { afterStop, beforeRemoval } from '../watch/removal.ts';
 import { containersWith, type ProjectContainer } from './engine-api.ts';
+import { saveEdits } from './file-edits.ts';
 import { removePreStartContainers, runPreStopHooks } from './hooks.ts';
 import { listensOutward } from './listeners.ts';
 import { removeResources } from './resources.ts';
@@ -35,7 +36,12 @@ export const stopProject: StopProject = async (context, placement, { graceMs }) 
   // A stopped container can start again only in the very networks that it had.
   const cleared = lasting.length > 0 ? left : await removeResources(context, { [LABEL.project]: placement.name });
   if (!cleared.ok) return cleared;
-  await removeTree(privateDirectory(context, placement.name));
+  const inMemory = privateDirectory(context, placement.name);
+  // A full disk must not keep the stop from ending. The files then stay in memory, and the next start saves them.
+  await saveEdits({ privateDirectory: inMemory }).then(
+    () => removeTree(inMemory),
+    (fault: unknown) => context.warn(messageOf(fault), placement.target),
+  );
   return removed;
 };
 

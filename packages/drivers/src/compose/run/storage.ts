@@ -23,12 +23,14 @@ export function below(root: string, path: string): string | null {
   return inside === '..' || inside.startsWith('../') ? null : inside;
 }
 
+export const uploadsDirectory = ({ privateDirectory }: Pick<ProjectPlacement, 'privateDirectory'>): string => join(privateDirectory, 'uploads');
+
 /**
  * The path of an uploaded file. The name changes with the content, so a container that mounts the file is replaced when
  * it changes.
  */
-export const uploadFile = ({ privateDirectory }: ProjectPlacement, inTree: string, content: Buffer): string =>
-  join(privateDirectory, 'uploads', digestBytes(Buffer.concat([Buffer.from(`${inTree}\0`), content])).slice(7, 39));
+export const uploadFile = (placement: ProjectPlacement, inTree: string, content: Buffer): string =>
+  join(uploadsDirectory(placement), digestBytes(Buffer.concat([Buffer.from(`${inTree}\0`), content])).slice(7, 39));
 
 /** The directory of a volume that is only a bind mount. */
 export function deviceOf({ external, driver = 'local', driver_opts: options = {} }: Resource): string | null {

@@ -1,0 +1,99 @@
+// Keeps what containers write to the uploads that lie only in memory, such as a key that an installer adds to `.env`
+// (D1). The data gets only the changed variables, so no backup holds a secret that the operator has stored.
+import { watch } from 'node:fs';
+import { readFile, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { digestBytes, isErrno, parseJsonOrNull, replaceFile, Turns } from '@idunn/kernel';
+import { makeDirectory, namesIn } from '@idunn/system/files';
+import { z } from 'zod';
+import type { ProjectPlacement } from '../names.ts';
+import { assignmentsIn, withAssignments } from '../read/env-file.ts';
+import { isEnvFile } from '../read/paths.ts';
+import { uploadsDirectory } from './storage.ts';
+import { readStored, updateStored } from './stored.ts';
+
+/** Every byte is one character, so a file that is no UTF-8 stays as it is. */
+const BYTES = 'latin1';
+/** The only part of a file that is no env file. */
+const WHOLE_FILE = '';
+
+/** `replaces` is the digest of the operator's text of that part. `null` stands for a part that is not there. */
+const editSchema = z.object({ replaces: z.string().nullable(), text: z.string().nullable() });
+/** By the path in the tree, and then by the part. */
+const editsSchema = z.record(z.string(), z.record(z.string(), editSchema));
+/** A mounted file: its project's data directory, its path, the operator's text, and the text whose edits were saved last. */
+const originSchema = z.object({ data: z.string(), inTree: z.string(), given: z.string(), saved: z.string() });
+
+type Edits = Readonly<Record<string, z.infer<typeof editSchema>>>;
+type InMemory = Pick<ProjectPlacement, 'privateDirectory'>;
+
+const turns = new Turns();
+const editsFile = ({ data }: Pick<ProjectPlacement, 'data'>): string => join(data, 'edits.json');
+const originsDirectory = ({ privateDirectory }: InMemory): string => join(privateDirectory, 'origins');
+const digestOf = (text: string | undefined): string | null => (text === undefined ? null : digestBytes(text));
+
+const partsOf = (inTree: string, text: string): ReadonlyMap<string, string> =>
+  isEnvFile(inTree) ? assignmentsIn(text) : new Map([[WHOLE_FILE, text]]);
+
+function editsBetween(inTree: string, given: string, written: string): Edits {
+  const [before, after] = [partsOf(inTree, given), partsOf(inTree, written)];
+  const changed = [...new Set([...before.keys(), ...after.keys()])].filter((one) => before.get(one) !== after.get(one));
+  return Object.fromEntries(
+    changed.map((part) => [part, { replaces: digestOf(before.get(part)), text: after.get(part) ?? null }]),
+  );
+}
+
+/** The upload with the containers' edits. If the operator has since changed the same variable, that value wins. */
+export async function withEdits(placement: ProjectPlacement, inTree: string, content: Buffer): Promise<Buffer> {
+  const given = content.toString(BYTES);
+  const parts = partsOf(inTree, given);
+  const edits = Object.entries((await readStored(editsFile(placement), editsSchema))[inTree] ?? {});
+  const texts = new Map(
+    edits.flatMap(([part, { replaces, text }]) => (replaces === digestOf(parts.get(part)) ? [[part, text]] : [])),
+  );
+  return Buffer.from(isEnvFile(inTree) ? withAssignments(given, texts) : (texts.get(WHOLE_FILE) ?? given), BYTES);
+}
+
+/** Notes where a mounted file comes from, so that `saveEdits` can tell what a container has changed. */
+export async function noteOrigin(
+  placement: ProjectPlacement,
+  file: string,
+  { inTree, given, placed }: { readonly inTree: string; readonly given: Buffer; readonly placed: Buffer },
+): Promise<void> {
+  if (placement.isCopy) return;
+  await makeDirectory(originsDirectory(placement));
+  const origin = { data: placement.data, inTree, given: given.toString(BYTES), saved: placed.toString(BYTES) };
+  await writeFile(join(originsDirectory(placement), basename(file)), JSON.stringify(origin), { mode: 0o600 });
+}
+
+/** Saves the edits in the data. Call it before a mounted file is deleted. */
+export function saveEdits(place: InMemory): Promise<void> {
+  return turns.take(place.privateDirectory, async () => {
+    for (const name of await namesIn(uploadsDirectory(place))) {
+      const originFile = join(originsDirectory(place), name);
+      const origin = originSchema.safeParse(parseJsonOrNull(await textOf(originFile, 'utf8'))).data;
+      const written = await textOf(join(uploadsDirectory(place), name), BYTES);
+      // A program that saves a file first empties it.
+      if (origin === undefined || written === '' || written === origin.saved) continue;
+      const edits = { [origin.inTree]: editsBetween(origin.inTree, origin.given, written) };
+      await updateStored(editsFile(origin), editsSchema, { isCopy: false }, (all) => ({ ...all, ...edits }));
+      await replaceFile(originFile, JSON.stringify({ ...origin, saved: written }), 'process');
+    }
+  });
+}
+
+/** A file that is gone counts as empty. */
+const textOf = (file: string, encoding: BufferEncoding): Promise<string> =>
+  readFile(file, encoding).catch((error: unknown) => (isErrno(error, 'ENOENT') ? '' : Promise.reject(error)));
+
+/** Saves each edit at once, so that a power cut loses none and each backup has it. It goes on until the signal. */
+export async function followEdits(
+  placement: ProjectPlacement,
+  signal: AbortSignal,
+  onFault: (fault: unknown) => void,
+): Promise<void> {
+  if ((await namesIn(uploadsDirectory(placement))).length === 0 || signal.aborted) return;
+  const save = (): void => void saveEdits(placement).catch(onFault);
+  watch(uploadsDirectory(placement), { signal, persistent: false }, save).on('error', onFault);
+  save();
+}
