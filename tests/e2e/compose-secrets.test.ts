@@ -86,6 +86,10 @@ test('a project keeps the secret that opens its data', { skip }, async (t) => {
     await project.must('env', 'set', 'safe', 'KEY', '--previous');
     await project.firstUp();
     assert.equal(await page(), 'opens-the-data');
+    const withBackup = await project.must('remove', 'safe', '--confirm', 'safe', '--backup', '--delete-state');
+    assert.match(withBackup, /secrets stay with its data.*\n +KEY/);
+    assert.doesNotMatch(await project.must('secret', 'list', 'safe'), /KEY.*not set/);
+    await project.firstUp();
     await project.must(...remove, '--delete-state');
     assert.match(await project.must('secret', 'list', 'safe'), /KEY.*not set/);
   });

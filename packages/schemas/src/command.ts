@@ -105,7 +105,14 @@ export const commandRequest = z.discriminatedUnion('kind', [
   z.strictObject({ ...asked, kind: z.literal('scale'), replicas: z.int().min(1).max(1_000) }),
   z.strictObject({ ...asked, kind: z.literal('down') }),
   z.strictObject({ ...asked, kind: z.literal('rollback'), to: retained, ...allowance, ...acceptShape }),
-  z.strictObject({ ...asked, kind: z.literal('remove'), deleteState: z.boolean(), ...acceptShape }),
+  z.strictObject({
+    ...asked,
+    kind: z.literal('remove'),
+    deleteState: z.boolean(),
+    /** The secrets of the data stay although the state is deleted, because a backup of it needs them. */
+    keepSecrets: z.exactOptional(z.literal(true)),
+    ...acceptShape,
+  }),
   /** These end another transaction: `cancel` before its fence, `expire` in a phase that is taking too long. */
   z.strictObject({ ...withdrawn, kind: z.literal('cancel') }),
   z.strictObject({ ...withdrawn, kind: z.literal('expire') }),

@@ -55,7 +55,7 @@ export type Command = Requester & {
         readonly parts?: readonly { readonly target: string; readonly file: string }[];
       }
     /** Takes the target down and deletes Idunn's data about it, except the history. */
-    | { readonly kind: 'remove'; readonly deleteState: boolean }
+    | { readonly kind: 'remove'; readonly deleteState: boolean; readonly keepSecrets?: true }
   );
 
 /** Ends another transaction: `cancel` before its fence, `expire` in a phase that lasts too long. */

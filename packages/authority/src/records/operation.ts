@@ -22,7 +22,12 @@ export const operationSchema = z.strictObject({
     scaleRequestSchema,
     steerRequestSchema,
     z.strictObject({ kind: z.literal('down') }),
-    z.strictObject({ kind: z.literal('remove'), deleteState: z.boolean(), ...acceptShape }),
+    z.strictObject({
+      kind: z.literal('remove'),
+      deleteState: z.boolean(),
+      keepSecrets: z.exactOptional(z.literal(true)),
+      ...acceptShape,
+    }),
     z.strictObject({ kind: z.enum(['cancel', 'expire']), transaction: nameSchema }),
   ]),
   expect: z.exactOptional(preconditionsSchema),

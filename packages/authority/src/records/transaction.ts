@@ -172,7 +172,12 @@ export const transactionSchema = z.strictObject({
     scaleRequestSchema,
     replicateRequestSchema,
     z.strictObject({ kind: z.literal('down') }),
-    z.strictObject({ kind: z.literal('remove'), deleteState: z.boolean(), ...acceptShape }),
+    z.strictObject({
+      kind: z.literal('remove'),
+      deleteState: z.boolean(),
+      keepSecrets: z.exactOptional(z.literal(true)),
+      ...acceptShape,
+    }),
     leaveRequestSchema,
     arriveRequestSchema,
     /**

@@ -1,4 +1,4 @@
-import type { BackupAnswer, Removal } from '@idunn/client';
+import { type Answer, answered, type BackupAnswer, type Removal } from '@idunn/client';
 import { asking, consentTo, parseServer, refusal, SERVERS, unanswered } from '@idunn/kernel';
 import { inexactValuesIn } from '@idunn/kernel/messages';
 import { type AppPart, readParts } from '../apps/members.ts';
@@ -142,11 +142,12 @@ async function removeOne(
   if (prepared !== EXIT.done) return prepared;
   const backedUp = backup ? await stopAndBackUp(context, preview.value, options) : EXIT.done;
   if (backedUp !== EXIT.done) return backedUp;
-  const removal = backup ? await client.removal(target, { deleteState }) : preview;
+  const removal = backup ? await previewAfterBackup(context, target, deleteState) : preview;
   if (!removal.ok) return refuse(environment, json, removal.refusal);
   if (json) printJson(environment, removal.value);
 
-  const code = await run(context, request, options);
+  const keepSecrets = deleteState && removal.value.keptSecrets !== undefined;
+  const code = await run(context, { ...request, ...(keepSecrets && { keepSecrets }) }, options);
   const head = code === EXIT.done ? 'The removal left:' : 'The removal will leave:';
   const wasAccepted = code === EXIT.done || code === EXIT.going;
   if (!json && wasAccepted)
@@ -156,6 +157,16 @@ async function removeOne(
       ...previews,
     ]);
   return code;
+}
+
+/** The backup may not open without the secrets of its data, so those stay as if the data did. */
+async function previewAfterBackup({ client }: Context, target: string, deleteState: boolean): Promise<Answer<Removal>> {
+  const removal = await client.removal(target, { deleteState });
+  if (!removal.ok || !deleteState) return removal;
+  const withData = await client.removal(target, { deleteState: false });
+  if (!withData.ok) return withData;
+  const { keptSecrets } = withData.value;
+  return answered({ ...removal.value, ...(keptSecrets && { keptSecrets }) });
 }
 
 async function previewsLine({ client, json }: Context, target: string): Promise<string[]> {

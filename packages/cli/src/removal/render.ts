@@ -80,6 +80,7 @@ export function renderRemoval(removal: Removal): string[] {
     `This stops ${target}, and deletes its route, releases, caches, logs, keys${secrets} and records.`,
     ...keptSecretLines(removal),
     ...state,
+    ...(state.length > 0 ? ['If you take a backup now, the secrets that it needs stay.'] : []),
     ...renderLeftovers('It leaves:', removal.leaves, keptOnServer(removal)),
   ];
 }

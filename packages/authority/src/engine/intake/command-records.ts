@@ -132,7 +132,12 @@ export function requestOf(
     case 'down':
       return { kind: 'down' };
     case 'remove':
-      return { kind: 'remove', deleteState: command.deleteState, ...consentsOf(command) };
+      return {
+        kind: 'remove',
+        deleteState: command.deleteState,
+        ...(command.keepSecrets && { keepSecrets: true }),
+        ...consentsOf(command),
+      };
   }
 }
 

@@ -1,5 +1,7 @@
 // The websites that the page's New service proposes for a project. They are those that a first `idunn up` would. Pure.
+import { isLoopback } from '@idunn/config';
 import {
+  portsOf,
   proposeWebsites,
   websiteCandidates,
   websitesNamed,
@@ -14,6 +16,20 @@ import { domainOf } from '../domains/name.ts';
 
 /** `wanted` is what the user has typed as the website. The websites have the domains that the file declares. */
 export function pageWebsites(survey: ProjectSurvey, wanted: string | undefined): Outcome<readonly ProposedWebsite[]> {
+  const chosen = chooseWebsites(survey, wanted);
+  if (!chosen.ok) return chosen;
+  return ok(chosen.value.map((one) => (isLocal(survey, one) ? { ...one, listen: { host: '127.0.0.1' } } : one)));
+}
+
+/** Whether the file publishes the website only on loopback. It must not become more open by default (D5). */
+function isLocal({ services }: ProjectSurvey, { to, names }: ProposedWebsite): boolean {
+  const hosts = portsOf(services).flatMap(({ service, port, published }) =>
+    published && [service, `${service}:${port}`].includes(to) ? published.host : [],
+  );
+  return names.length === 0 && hosts.length > 0 && hosts.every(isLoopback);
+}
+
+function chooseWebsites(survey: ProjectSurvey, wanted: string | undefined): Outcome<readonly ProposedWebsite[]> {
   const named = (to: string) =>
     ok(withProtections(withSiblings(websitesNamed([{ domain: '', path: '', to }]), survey), survey));
   if (wanted !== undefined) return wanted === 'none' ? ok([]) : named(wanted);
@@ -50,5 +66,9 @@ export function withAddresses(
     (websites, [site, name]) => withSiteDomains(websites, site, [name.toLowerCase()]),
     takesDomains ? proposed : withOnly(proposed, []),
   );
-  return named.map((website) => (opensPorts ? { ...website, listen: { host: '0.0.0.0' } } : website));
+  // The user has chosen who may open the first site. A further one that the file keeps local stays so.
+  const mayOpen = ({ site, listen }: ProposedWebsite): boolean => site === proposed[0]?.site || listen === undefined;
+  return named.map((website) =>
+    opensPorts && mayOpen(website) ? { ...website, listen: { host: '0.0.0.0' } } : website,
+  );
 }

@@ -51,5 +51,6 @@ export async function secretsToKeep(context: Context, target: string): Promise<r
   const { store } = context;
   const [running] = (await readRecord(store, 'target', target))?.queue ?? [];
   const request = running === undefined ? undefined : (await readRecord(store, 'transaction', running))?.request;
-  return request?.kind === 'remove' && request.deleteState ? [] : secretsOfData(context, target);
+  const leavesNoData = request?.kind === 'remove' && request.deleteState && !request.keepSecrets;
+  return leavesNoData ? [] : secretsOfData(context, target);
 }

@@ -34,7 +34,9 @@ export const assignedIn = (text: string): readonly string[] => [...assignmentsIn
 /** Replaces the lines of these variables, and appends those that the file lacks. `null` deletes a line. */
 export function withAssignments(text: string, lines: ReadonlyMap<string, string | null>): string {
   const present = assignmentsIn(text);
-  const edited = text.replaceAll(ASSIGNMENT, (line, name: string) => (lines.has(name) ? (lines.get(name) ?? '') : line));
+  const edited = text.replaceAll(ASSIGNMENT, (line, name: string) =>
+    lines.has(name) ? (lines.get(name) ?? '') : line,
+  );
   const added = [...lines].flatMap(([name, line]) => (present.has(name) || line === null ? [] : `${line}\n`));
   return [edited, added.length > 0 && /[^\n]$/.test(edited) ? '\n' : '', ...added].join('');
 }

@@ -23,7 +23,8 @@ export function below(root: string, path: string): string | null {
   return inside === '..' || inside.startsWith('../') ? null : inside;
 }
 
-export const uploadsDirectory = ({ privateDirectory }: Pick<ProjectPlacement, 'privateDirectory'>): string => join(privateDirectory, 'uploads');
+export const uploadsDirectory = ({ privateDirectory }: Pick<ProjectPlacement, 'privateDirectory'>): string =>
+  join(privateDirectory, 'uploads');
 
 /**
  * The path of an uploaded file. The name changes with the content, so a container that mounts the file is replaced when

@@ -42,7 +42,8 @@ export function Launch({ target, isWebsite, disabled = false, websites, prefersD
   const [, navigate] = useLocation();
   const hasDomains = websites.some(({ names }) => names.length > 0);
   const audiences = Object.entries(AUDIENCES).filter(([value]) => hasDomains || value !== 'declared');
-  const usual = hasDomains ? 'declared' : 'port';
+  const withoutDomain = websites[0]?.listen?.host === '127.0.0.1' ? 'server' : 'port';
+  const usual = hasDomains ? 'declared' : withoutDomain;
   const [chosen, setAudience] = useState<keyof typeof AUDIENCES>(prefersDomain ? 'domain' : usual);
   const audience = isWebsite ? chosen : usual;
   const [step, setStep] = useState('');
