@@ -24,6 +24,7 @@ import { fetchStored } from '../offsite/restic/fetch.ts';
 import { resticHome } from '../offsite/restic/open.ts';
 import { bundleOf, localOrigin } from '../offsite/settings.ts';
 import type { MaintenanceContext } from './context.ts';
+import { isUnchangedSince } from './disk-age.ts';
 
 /** A recovery's working directory. It has the plan and the current backup, and stays until every target is back. */
 export const workOf = ({ directory }: MaintenanceContext, service?: string): string =>
@@ -155,6 +156,9 @@ function mayChoose(source: Binding['source'], servedRef: string): boolean {
   return imageName?.digest === null && imageName.repository === parseImageName(servedRef)?.repository;
 }
 
+const staysOnDisk = (root: string, backup: StoredBackup | null): boolean =>
+  existsSync(join(root, CLAIM_FILE)) && (backup === null || !isUnchangedSince(root, backup));
+
 export function recoveryOf(
   target: string,
   { fleet, faults }: FleetReading,
@@ -184,7 +188,7 @@ export function recoveryOf(
     ...(server && { server }),
     ...(databaseIn && { databaseIn }),
     ...(binding && kind === null && { needsDataOf: storesInReach(fleet, binding) }),
-    state: root === undefined ? null : { root, isClaimed: existsSync(join(root, CLAIM_FILE)), backup },
+    state: root === undefined ? null : { root, staysOnDisk: staysOnDisk(root, backup), backup },
     repository: origin !== null && existsSync(bundle) ? { ...origin, bundle } : null,
   };
 }
