@@ -86,7 +86,7 @@ async function tryAll({ parts, apps, groups }: Selection, results: Results): Pro
   }
 
   for (const app of parts.has('sound') ? apps : []) {
-    await attempt(`${app.name} worked after each upgrade, and after going back`, (scope) =>
+    await attempt(`${app.name} worked after a crash, each upgrade, going back and a restore`, (scope) =>
       upgradeSoundly(scope, app, results),
     );
   }

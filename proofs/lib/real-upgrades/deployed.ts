@@ -1,15 +1,19 @@
 // An app that Idunn runs with its default settings, in a fleet of its own.
 import assert from 'node:assert/strict';
-import { relative } from 'node:path';
+import { readdir } from 'node:fs/promises';
+import { join, relative } from 'node:path';
 import { questionsOf } from '@idunn/kernel';
-import { addProject, composeFleet, type Project } from '../../../tests/e2e/lib/compose-project.ts';
+import { docker } from '../../../tests/e2e/lib/compose-host.ts';
+import { addProject, type Container, composeFleet, type Project } from '../../../tests/e2e/lib/compose-project.ts';
 import type { Scope } from '../../../tests/e2e/lib/fleet.ts';
+import { until } from '../../../tests/e2e/lib/until.ts';
 import { type App, type Site, use } from './app.ts';
 import { filesWith, secretOnes } from './leaks.ts';
 import { publish, type Release } from './release.ts';
 import { Visitor } from './visitor.ts';
 
 const LOG_LINES = '40';
+const RECOVERY_LIMIT_MS = 300_000;
 /** A copy of the app's data, and the list of its files. Gitea names a session's file by the value of its cookie. */
 const COPY_OF_DATA = /^state\/projects\/[^/]+\/(?:copies\/[^/]+\/data\/|trial-copy\.index$)/;
 
@@ -102,6 +106,28 @@ export class DeployedApp implements Site {
     const asked = questionsOf(result?.refusal).map(({ consent }) => consent);
     if (code !== 0) return { verdict: 'stopped', asked, text: found || refusal || output };
     return { verdict: found ? 'warned' : 'passed', asked, text: found || (report?.summary ?? '') };
+  }
+
+  /** Kills all of the app's containers at once, and waits until Idunn has started the same ones again. */
+  async crash(): Promise<void> {
+    const { fleet, name, containers } = this.#project;
+    const killed = Object.values(await containers()).filter(({ state }) => state === 'running');
+    const pids = await docker('inspect', '--format={{.State.Pid}}', ...killed.map(({ id }) => id));
+    for (const pid of pids.trim().split('\n')) process.kill(Number(pid), 'SIGKILL');
+    const hasRecovered = async (): Promise<boolean> => {
+      const running = Object.values(await containers()).filter(({ state }) => state === 'running');
+      const runsAgain = ({ id, startedAt }: Container): boolean =>
+        running.some((one) => one.id === id && one.startedAt !== startedAt);
+      const status = await fleet.client.status(name);
+      return killed.every(runsAgain) && status.ok && status.value.targets[0]?.transaction === null;
+    };
+    await until(hasRecovered, Boolean, { limitMs: RECOVERY_LIMIT_MS, againMs: 500 });
+  }
+
+  /** The directories of the app's volumes. */
+  async volumes(): Promise<string[]> {
+    const directory = join(await this.#project.stateRoot(), 'data/volumes');
+    return (await readdir(directory)).map((volume) => join(directory, volume));
   }
 
   /** Searches the fleet's directories, and what the commands and the API tell of the service. */

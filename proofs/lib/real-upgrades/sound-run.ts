@@ -1,5 +1,8 @@
-// Takes an app through its real versions, and then one step back.
+// Takes an app through a crash, its real versions, one step back and a restore.
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { Scope } from '../../../tests/e2e/lib/fleet.ts';
 import { type App, use } from './app.ts';
 import { fails } from './broken-upgrade.ts';
@@ -12,6 +15,9 @@ export async function upgradeSoundly(scope: Scope, app: App, results: Results): 
   const [first = '', ...later] = app.versions;
   const deployed = await DeployedApp.start(scope, app, soundRelease(app, first), results.search);
   results.note(`${app.name} ${first}: has its data, and its user has logged in`);
+  await deployed.crash();
+  await use(app, deployed);
+  results.note(`${app.name} ${first}: works after a crash of all its containers`);
   for (const [index, version] of later.entries()) {
     const name = `${app.name} ${app.versions[index]} → ${version}`;
     await deployed.commit(soundRelease(app, version));
@@ -25,7 +31,20 @@ export async function upgradeSoundly(scope: Scope, app: App, results: Results): 
   results.note(
     `${app.name}: went back to ${app.versions.at(-2)} by ${await goBack(app, deployed, results)}, and works`,
   );
+  await backUpAndRestore(deployed);
+  await use(app, deployed);
+  results.note(`${app.name}: works after the restore of a backup`);
   await deployed.searchEverywhere();
+}
+
+/** A file that each volume gets after the backup shows that the restore has really replaced the data. */
+async function backUpAndRestore(deployed: DeployedApp): Promise<void> {
+  const { file } = JSON.parse(await deployed.must('backup', '--json')) as { file: string };
+  const markers = (await deployed.volumes()).map((volume) => join(volume, 'after-the-backup'));
+  assert.notEqual(markers.length, 0);
+  for (const marker of markers) await writeFile(marker, '');
+  await deployed.must('restore', '--from', file);
+  assert.deepEqual(markers.filter(existsSync), []);
 }
 
 /** Deploys a version that was stopped. Returns the consents that this took. */
