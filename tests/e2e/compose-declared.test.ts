@@ -125,7 +125,10 @@ test('--yes guesses no website, and a further port becomes one only if it answer
   // The website moves away, and its published port must not stay as a way past its protection.
   await project.must('domain', 'add', 'shelf', '127.0.0.1:18001', '--to', 'api');
   assert.equal(await visit('http://127.0.0.1:18000'), 'api');
-  const protection = await project.must('domain', 'allow', 'shelf', '203.0.113.7', '--website', 'api');
+  const allow = ['domain', 'allow', 'shelf', '203.0.113.7', '--website', 'api'];
+  assert.match((await project.idunn(...allow)).err, /first run idunn up shelf --accept local-proxy/);
+  await project.must('up', 'shelf', '--accept', 'local-proxy');
+  const protection = await project.must(...allow);
   assert.match(protection, /Port 18000 of the compose file is closed/);
   await assert.rejects(fetch('http://127.0.0.1:18000'));
   await project.must('up', 'shelf', '--grant', 'port:127.0.0.1:18000');

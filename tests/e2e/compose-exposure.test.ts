@@ -75,3 +75,25 @@ test('Traefik’s prefixes hold as text, and a rule that the router lacks needs 
   }
   assert.deepEqual(await Promise.all(['/', '/staff.php', '/help/faq'].map(visit)), ['index.html', '401', 'manual/faq']);
 });
+
+test('a UDP port that the firewall closes needs consent, and one that it closes later is an incident', {
+  skip,
+}, async (t) => {
+  const close = (port: number) =>
+    execFileSync('iptables', ['-I', 'INPUT', '-p', 'udp', `--dport=${port}`, '-j', 'DROP']);
+  const fleet = await composeFleet(t);
+  const game = { ...serving('true'), ports: ['5353:53/udp', '5454:54/udp'] };
+  const project = await addProject(fleet, 'game', composeFile({ game }));
+  await fleet.daemon();
+  close(5353);
+  const grants = [5353, 5454].flatMap((port) => ['--grant', `port:0.0.0.0:${port}/udp`]);
+  const { out, err } = await project.idunn('up', 'game', '--yes', '--allow-root', '--website', 'none', ...grants);
+  assert.deepEqual([...new Set((out + err).match(/--accept \S+/g))], ['--accept bypass-firewall:5353/udp'], out + err);
+  await project.must('up', 'game', '--accept', 'bypass-firewall:5353/udp');
+
+  close(5454);
+  await project.must('down', 'game');
+  await project.must('up', 'game');
+  const incidents = async () => JSON.stringify(await fleet.client.incidents());
+  await until(incidents, (one) => /firewall-bypassed.*bypass-firewall:5454/.test(one), { againMs: 500 });
+});

@@ -210,3 +210,39 @@ test('a lone Dockerfile moves out', { skip }, async (t) => {
   assert.equal(await out.compose('exec', 'app', 'sh', '-c', 'cat /data/index.html; echo $WORD'), 'kept\na $b');
   assert.match(await out.compose('port', 'app', '80'), /^127\.0\.0\.1:/);
 });
+
+test('a take-over keeps nginx-proxy’s password, asks about other tools, and stops the old project again', {
+  skip,
+}, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const web = {
+    image: 'busybox',
+    init: true,
+    command: 'httpd -f',
+    expose: [80],
+    environment: { VIRTUAL_HOST: 'wiki.localhost' },
+    labels: { 'coolify.managed': 'true' },
+    volumes: ['pages:/pages'],
+  };
+  const file = JSON.stringify({ services: { web }, volumes: { pages: {} } });
+  const project = await addProject(fleet, 'wiki', { 'compose.yaml': file });
+  await using old = await runPlain(project, 'wiki');
+  await using tools = new AsyncDisposableStack();
+  tools.defer(async () => void (await docker('rm', '--force', '--volumes', 'saver', 'front')));
+  await docker('run', '--detach', '--name', 'saver', '--volume', 'wiki_pages:/in:ro', 'busybox', 'sleep', '1d');
+  const passwords = '/etc/nginx/htpasswd';
+  await docker('run', '--name', 'front', '--volume', passwords, 'busybox', 'touch', `${passwords}/wiki.localhost`);
+
+  const asked = await refusalOf(project, 'up', 'wiki', '--yes', '--allow-root', '--take-over', 'wiki');
+  assert.match(asked, /--accept outside-tool:coolify --accept outside-tool:saver/);
+  await project.must('up', 'wiki', '--accept', 'outside-tool:coolify', '--accept', 'outside-tool:saver');
+  assert.equal((await fetch(await project.url())).status, 401);
+
+  const incidents = async () => JSON.stringify(await fleet.client.incidents());
+  await old.compose('up', '--detach', '--force-recreate');
+  await until(incidents, (one) => one.includes('old-project-restarted'), { limitMs: 60_000, againMs: 500 });
+  assert.deepEqual(await old.states(), ['web exited no']);
+  await old.compose('down');
+  await until(incidents, (one) => !one.includes('old-project-restarted'), { limitMs: 60_000, againMs: 500 });
+});

@@ -75,7 +75,7 @@ test('a project gets several websites, protects them, and keeps them in a rollba
   await fleet.daemon();
   await must('up', 'shop', '--yes', '--allow-root', '--website', 'none');
   await project.commit(shop('v2'));
-  await must('up', 'shop');
+  await must('up', 'shop', '--accept', 'local-proxy');
   const before = await ids();
 
   await t.test('a project without a website must be told the container', async () => {

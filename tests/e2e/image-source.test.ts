@@ -167,7 +167,7 @@ test('a staging’s image is promoted by its digest, and production keeps its ta
   const image = `${registry.address}/wiki`;
   await fleet.daemon();
   await done('up', 'wiki', '--image', `${image}:1`, '--port', port);
-  await done('ladder', 'add', 'staging', '--service', 'wiki');
+  await done('ladder', 'add', 'staging', '--service', 'wiki', '--accept', 'network');
   await done('up', 'wiki-staging', '--image', `${image}:2`);
   assert.equal(await get('add-a'), '1 hello a');
   await promoteWithKeys(done, 'staging', '--service', 'wiki');
@@ -194,7 +194,7 @@ test('a refused or rolled back image leaves production’s binding', { skip: NO_
   const promote = () => promoteWithKeys((...words) => fleet.idunn(...words), 'staging', '--service', 'wiki');
   const daemon = await fleet.daemon();
   await done('up', 'wiki', '--image', `${image}:1`, '--port', port);
-  await done('ladder', 'add', 'staging', '--service', 'wiki');
+  await done('ladder', 'add', 'staging', '--service', 'wiki', '--accept', 'network');
   await done('env', 'set', 'wiki', 'LIVE=1');
 
   await done('up', 'wiki-staging', '--image', `${image}:picky`);

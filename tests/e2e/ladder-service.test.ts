@@ -73,7 +73,7 @@ test('ladder files copy all stores of a service between fleets', async (t) => {
 
   await t.test('without a ladder file, the stagings are listed', async () => {
     assert.match((await near.idunn('ladder', 'check')).err, /ladder\.yaml/);
-    await near.must('ladder', 'add', 'demo');
+    await near.must('ladder', 'add', 'demo', '--accept', 'network');
     for (const command of ['show', 'graph', 'check'])
       assert.match(await near.must('ladder', command), /demo +mail-demo +([\da-f]+) +mail +\1/);
   });

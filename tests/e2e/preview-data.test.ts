@@ -79,10 +79,11 @@ async function shopFleet(t: TestContext, kind: 'sqlite' | 'postgres' | 'mysql', 
   const fleet = await makeFleet(t);
   if (engine)
     await appendFile(join(fleet.directory, 'fleet.toml'), `\n[containers]\nsocket = "${(await engine()).socket}"\n`);
-  async function asPreview(target: string): Promise<void> {
+  async function prepend(target: string, line: string): Promise<void> {
     const file = join(fleet.directory, `bindings/${target}.toml`);
-    await writeFile(file, `preview_of = "shop"\n${await readFile(file, 'utf8')}`);
+    await writeFile(file, `${line}\n${await readFile(file, 'utf8')}`);
   }
+  const asPreview = (target: string): Promise<void> => prepend(target, 'preview_of = "shop"');
   async function start() {
     const child = fork(join(import.meta.dirname, 'lib/data-daemon.mjs'), [fleet.directory], { execArgv: [] });
     // A wait for a message then fails at once. A test that kills the daemon leaves no exit code.
@@ -122,7 +123,7 @@ protocol = "http"\nrouted = true`,
       binding: `[state]\nroot = "${root}"\nbackup_schedule = false\n${url ? `${kind} = { secret = "server" }` : ''}
 [environment]\nPORT = "{endpoint-port}"\nDB = "{state-${slot}:db}"\nFILES = "{state-path:files}"\n`,
     });
-    if (target !== 'shop') await asPreview(target);
+    await (target === 'shop' ? prepend(target, 'accept = ["unscrubbed:no match"]') : asPreview(target));
     const words = [fleet.command, '--fleet', fleet.directory, 'secret', 'set', target, 'server'];
     if (url) execFileSync(process.execPath, words, { input: url });
     return root;
@@ -231,6 +232,8 @@ test('no old row of PostgreSQL reaches the preview’s server', { skip: skip || 
   assert.match(String(must(await call('serverOf', 'shop'))), /^postgres:\d\d$/);
   const wrong = await copy('one', { neutralise: [{ what: 'mail', statement: 'DELETE FROM outbox' }] });
   assert.match(reasonOf(wrong), /^scrub-failed: .*"mail": .*"outbox" does not exist/);
+  const idle = await copy('one', { neutralise: [{ what: 'typo', statement: 'DELETE FROM people WHERE id = 9' }] });
+  assert.match(reasonOf(idle), /^scrub-failed: .*"typo" changed no row/);
   const neutralise = [...SCRUB.neutralise, { what: 'notes', statement: 'DELETE FROM hidden' }, ...IDLE];
   const { changedRows } = must(await copy('one', { ...SCRUB, neutralise }));
   assert.deepEqual(changedRows, [{ what: 'phones', rows: 4 }, { what: 'notes', rows: 1 }, ...IDLE_ROWS]);

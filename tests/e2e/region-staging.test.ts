@@ -23,7 +23,7 @@ test('a staging follows its production to another member of the region', { skip:
   await writeFile(join(a.fleet, 'bindings/mail.toml'), text);
   await sh(`mkdir ${a.fleet}/disk/data`);
   await a.run('up --from .');
-  await a.run('ladder add staging');
+  await a.run('ladder add staging --accept network');
   await a.run(`region init ${minio.url} --machine a < ${minio.credentialsFile}`);
   await a.run(`region code | ${b.command} region join --machine b`);
   await a.run('move mail b --timeout 90');

@@ -6,6 +6,7 @@ import { addProject, projectAt } from './lib/compose-project.ts';
 import { makeFleet } from './lib/fleet.ts';
 import { promoteWithKeys, withGuardVariable } from './lib/guard.ts';
 import { binding, program, RECIPE, visit } from './lib/mail-app.ts';
+import { until } from './lib/until.ts';
 
 const SCRUB = `[copy]
 neutralise = [
@@ -41,8 +42,11 @@ test('a build climbs from qa through staging to a guarded production, and data c
     return JSON.stringify(events.ok ? await Array.fromAsync(events.value) : events);
   }
 
-  assert.match(await ladder('add staging'), /Production is guarded[^]*IDUNN_ALLOW_GUARDED=1 idunn ladder promote/);
-  assert.match(await ladder('add qa --promotes-to staging'), /idunn ladder promote qa staging/);
+  assert.match(
+    await ladder('add staging --accept network'),
+    /Production is guarded[^]*IDUNN_ALLOW_GUARDED=1 idunn ladder promote/,
+  );
+  assert.match(await ladder('add qa --promotes-to staging --accept network'), /idunn ladder promote qa staging/);
   await mail.commit({ 'app/main.mjs': program(2) });
   await mail.must('up', qa.name, '--from', '.');
 
@@ -73,6 +77,9 @@ test('a build climbs from qa through staging to a guarded production, and data c
     await appendFile(fileOf(qa.name), '[copy]\nscrub = false\n');
     assert.match(await refusal('copy production qa'), /copy production staging first/);
     assert.match(await refusal('copy production qa --allow-skip'), /would skip the scrub of staging/);
+    assert.match(await refusal('copy production staging'), /idunn up mail-staging --accept unscrubbed:admins/);
+    assert.deepEqual((await visit(staging))['users'], []);
+    await mail.must('up', staging.name, '--accept', 'unscrubbed:admins');
     assert.match(
       await ladder('copy production staging'),
       /"addresses" changed 2 rows\.\nwarning: .*"admins" changed no row/,
@@ -97,5 +104,14 @@ test('a build climbs from qa through staging to a guarded production, and data c
     assert.match(await mail.must('status', qa.name, '--json'), /"down": ?\{/, 'a stopped staging stays stopped');
     for (const name of ['qa', 'staging'])
       assert.match(await refusal(`promote ${name} production`), /guard-key-missing/);
+  });
+
+  await t.test('the stagings get the password that production gets later', async () => {
+    const saved = await fleet.client.setPassword('mail', { login: { user: 'guest', password: 'quince jam' } });
+    assert.ok(saved.ok, JSON.stringify(saved));
+    for (const one of [staging, qa]) {
+      const status = async (): Promise<number> => (await fetch(await one.url())).status;
+      await until(status, (code) => code === 401, { againMs: 250 });
+    }
   });
 });

@@ -33,7 +33,9 @@ test('an app gets a staging, promotes its build, and copies scrubbed data down',
   ] as const) {
     await t.test(where.length === 0 ? 'on the same machine' : 'on an agent', async () => {
       const staging = projectAt(fleet, `mail-${name}`, mail.repository);
-      assert.match(await mail.must('ladder', 'add', name, ...where), /random values.*API_KEY/);
+      const asked = await refusal(['ladder', 'add', name, ...where].join(' '));
+      assert.match(asked, /random values.*API_KEY[^]*--accept network/);
+      await mail.must('ladder', 'add', name, ...where, '--accept', 'network');
       assert.deepEqual((await visit(staging, 'POST', 'tester'))['users'], ['tester']);
 
       await mail.commit({ 'app/main.mjs': program(version) });

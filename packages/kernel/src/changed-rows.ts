@@ -1,6 +1,8 @@
 // How many rows the statements of a scrub have changed. A statement that matches no row succeeds, and may leave real
 // data in the copy, so every path reports the counts.
 import type { DatabaseSync } from 'node:sqlite';
+import { consentTo, unanswered } from './consent.ts';
+import { asking, type Refusal } from './refusal.ts';
 
 export interface ChangedRows {
   /** The operator's description of the statement. */
@@ -36,6 +38,22 @@ export function changeSqliteRows(database: DatabaseSync, statement: string): num
   database.exec(statement);
   const rows = changes() - changesBefore;
   return rows === 0 && columns() !== columnsBefore ? null : rows;
+}
+
+/** Asks before a copy is used that one of the statements has left as it was. `owner`'s binding keeps the consents. */
+export function whyUnscrubbed(
+  statements: readonly ChangedRows[],
+  owner: { readonly target: string; readonly accept?: readonly string[] | undefined },
+): Refusal | null {
+  const questions = statements
+    .filter(({ rows }) => rows === 0)
+    .map(({ what }) => ({
+      consent: consentTo('unscrubbed', what),
+      danger: `The statement "${what}" changed no row. If the data has such rows, the copy would still have them.`,
+    }));
+  const open = unanswered(questions, owner.accept);
+  const otherwise = 'The copy was not used. Check the statement.';
+  return open.length === 0 ? null : asking('scrub-failed', open, { otherwise, through: owner.target });
 }
 
 export const noRowWarning = (what: string): string =>

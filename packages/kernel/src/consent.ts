@@ -38,6 +38,21 @@ export const CONSENT_KINDS = {
   /** Idunn leaves out this part of the compose file. */
   ignore: 'lasting',
 
+  /** This tool may start a project again that Idunn takes over, or goes on reading its old data. */
+  'outside-tool': 'lasting',
+
+  /** Every program on the machine may name the client whose address a website's list judges. */
+  'local-proxy': 'lasting',
+
+  /** Docker publishes these UDP ports although the machine's firewall closes them. */
+  'bypass-firewall': 'lasting',
+
+  /** The service behind a public TCP route takes every client for a local one. */
+  'hidden-clients': 'lasting',
+
+  /** A copy of production's data is used although this statement of its scrub changed no row. */
+  unscrubbed: 'lasting',
+
   /** A staging reaches the network, and so whatever production's code and variables name. */
   network: 'lasting',
 

@@ -8,6 +8,7 @@ export {
   noRowWarning,
   rowsOfTags,
   totalRows,
+  whyUnscrubbed,
 } from './changed-rows.ts';
 export {
   type Clock,
@@ -101,7 +102,7 @@ export { LETS_ENCRYPT } from './lets-encrypt.ts';
 export { Loop } from './loop.ts';
 export { megabytes } from './megabytes.ts';
 export { holdsNoData, isWithin } from './paths.ts';
-export { isPrivateAddress } from './private-address.ts';
+export { admitsLoopback, isPrivateAddress } from './private-address.ts';
 export { asking, DROPS_DATA, isDiskFull, type Outcome, ok, type Refusal, refusal, refused } from './refusal.ts';
 export { RoundLoop } from './round-loop.ts';
 export { sideBySide } from './side-by-side.ts';

@@ -27,6 +27,13 @@ export function refusal(code: Code, reason: string, more: { remedy?: string; det
   };
 }
 
+interface AskingOptions {
+  readonly otherwise?: string;
+  readonly detail?: { readonly [key: string]: Json };
+  /** The service whose `idunn up` gives the consent, if the refused command may take none. */
+  readonly through?: string;
+}
+
 /**
  * A refusal that consent lifts. The command and the page ask its questions, and repeat the request with the answers.
  * `otherwise` names the safe way out, in whole sentences.
@@ -34,10 +41,11 @@ export function refusal(code: Code, reason: string, more: { remedy?: string; det
 export function asking(
   code: Code,
   questions: readonly Question[],
-  { otherwise, detail }: { readonly otherwise?: string; readonly detail?: { readonly [key: string]: Json } } = {},
+  { otherwise, detail, through }: AskingOptions = {},
 ): Refusal {
   const flags = acceptFlags(questions.map(({ consent }) => consent));
-  const remedy = [otherwise, `To go on all the same, repeat the command with ${flags}`].filter(Boolean).join(' ');
+  const how = through === undefined ? 'repeat the command with' : `first run idunn up ${through}`;
+  const remedy = [otherwise, `To go on all the same, ${how} ${flags}`].filter(Boolean).join(' ');
   const reason = questions.map(({ danger }) => danger).join('\n');
   return refusal(code, reason, { remedy, detail: { ...detail, questions: [...questions] } });
 }

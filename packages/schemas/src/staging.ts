@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { acceptShape } from './change-fields.ts';
 import { changedRows } from './changed-rows.ts';
 import { reasonShape } from './command.ts';
 import { problem } from './common.ts';
@@ -24,6 +25,8 @@ export const stagingRequest = z.strictObject({
   guard: z.boolean().optional(),
   /** For `add`: the machine that runs the staging service. It defaults to production's machine. */
   machine: z.string().min(1).max(255).optional(),
+  /** For `add`: the lasting consents that the staging and its parts get. */
+  ...acceptShape,
   /** For `promote`: the commit that the caller saw in staging. */
   commit: z.string().max(64).optional(),
 });

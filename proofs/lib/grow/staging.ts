@@ -15,7 +15,8 @@ export async function addStaging(app: App, writer: Writer, source: string, on: M
   const [staging, domain, row] = [`${app.name}-staging`, `staging.${app.domain}`, app.row('staging')];
   const versionAt = async (name: string): Promise<number> => (await app.get<Served>('/', name)).version;
   await world.point(domain, on);
-  await row.type(`idunn ladder add staging --domain ${domain}${on === world.web1 ? '' : ` --on root@${on.name}`}`);
+  const where = on === world.web1 ? '' : ` --on root@${on.name}`;
+  await row.type(`idunn ladder add staging --domain ${domain}${where} --accept network`);
   app.claim('staging began without customers', (await app.get<string[]>('/emails', domain)).length === 0);
 
   await app.commitNextVersion(source);

@@ -90,8 +90,10 @@ export const LATER_INCIDENT_CODES = [
 
 /** The codes of the record kind `further-incident`. A release skips those that it lacks, so new codes go here. */
 const FURTHER_INCIDENT_CODES = [
+  'firewall-bypassed',
   'indexes-wrong',
   'offsite-damaged',
+  'old-project-restarted',
   'protection-dropped',
   'redirect-loop',
   'writes-refused',

@@ -45,6 +45,13 @@ test('a route believes programs of its machine only if a proxy there is likely',
   assert.deepEqual(['', `${PUBLIC}\ncompose = {}`].map(trusted), [undefined, undefined]);
 });
 
+test('a public project with allowed addresses believes nobody, unless only the header keeps visitors out', () => {
+  const trusted = (host: string, allow: string) =>
+    parsed(`route.listen.host = "${host}"\nroute.allow = ["${allow}"]\ncompose = {}`).binding.route?.trusted_proxies;
+  assert.deepEqual(trusted('0.0.0.0', '192.0.2.0/24'), []);
+  assert.deepEqual([trusted('0.0.0.0', '127.0.0.0/8'), trusted('127.0.0.1', '192.0.2.0/24')], [undefined, undefined]);
+});
+
 test('a default that a machine lacks does not stop a deployment there, and the written value does', () => {
   const isRefused = (state: string): boolean =>
     checkBindingForAgent(parsed('node = "raven"', state), ['agent', 'windows']).some(

@@ -14,6 +14,8 @@ export interface ProjectOutline {
   readonly unsaved?: readonly Question[];
   /** The TCP ports that a project which is still to be taken over has now. */
   readonly freedPorts?: readonly number[];
+  /** About the tools that would go on starting or reading that project. */
+  readonly outsideTools?: readonly Question[];
   /** The networks and volumes that it shares, or that other projects name too. They enter no plan. */
   readonly commonNames?: readonly CommonName[];
   /** The routes that the files declare for other proxies. Set only if one has a domain, a path or a protection. */

@@ -28,6 +28,11 @@ export function fleetContainers(
     }
   }
 
+  async function readOutcome<T>(...request: Parameters<typeof read<Outcome<T>>>): Promise<Outcome<T>> {
+    const result = await read(...request);
+    return result.ok ? result.value : result;
+  }
+
   return {
     has(target) {
       const host = hosts.on(engine.machineOf(target));
@@ -47,18 +52,10 @@ export function fleetContainers(
       const unprotected = [...(plan?.state?.project?.unprotected ?? [])];
       return result.ok ? result.value : { containers: [], unknownBecause: result.refusal.reason, unprotected };
     },
-    newerImages: (target, ...rest) =>
-      read(target, (containers) => containers.newerImages(target, ...rest)).then((result) =>
-        result.ok ? result.value : result,
-      ),
-    probe: (target, ...rest) =>
-      read(target, (containers) => containers.probe(target, ...rest)).then((result) =>
-        result.ok ? result.value : result,
-      ),
-    database: (target, ...rest) =>
-      read(target, (containers) => containers.database(target, ...rest)).then((result) =>
-        result.ok ? result.value : result,
-      ),
+    newerImages: (target, ...rest) => readOutcome(target, (containers) => containers.newerImages(target, ...rest)),
+    probe: (target, ...rest) => readOutcome(target, (containers) => containers.probe(target, ...rest)),
+    database: (target, ...rest) => readOutcome(target, (containers) => containers.database(target, ...rest)),
+    stopRestarted: (target, ...rest) => readOutcome(target, (containers) => containers.stopRestarted(target, ...rest)),
     usage: (target) => read(target, (containers) => containers.usage(target)).then(orNone),
     writes: (target) => read(target, (containers) => containers.writes(target)).then(orNone),
   };

@@ -19,6 +19,7 @@ export interface ProjectContainers {
   readonly database: OfProject<typeof ComposeDriver.containerDatabase>;
   readonly probe: OfProject<typeof ComposeDriver.probeContainers>;
   readonly newerImages: OfProject<typeof ComposeDriver.newerImages>;
+  readonly stopRestarted: OfProject<typeof ComposeDriver.stopRestarted>;
 }
 
 export interface WatchedProjects {
@@ -51,6 +52,7 @@ export function watchProjects(projects: Projects, { directories }: Pick<HostOpti
       database: (...request) => using((driver, context) => driver.containerDatabase(context, ...request)),
       probe: (...request) => using((driver, context) => driver.probeContainers(context, ...request)),
       newerImages: (...asked) => using((driver, context) => driver.newerImages(context, ...asked)),
+      stopRestarted: (...request) => using((driver, context) => driver.stopRestarted(context, ...request)),
     },
     follow: ({ target, release, launch, activation: { activation } }) =>
       using((driver, context) => {

@@ -20,7 +20,8 @@ export function projectReading(projects: Projects, cache: string): ProjectPort {
         treeOf(stage),
         signal,
         unenforced.ok ? unenforced.value : [],
-        async ({ model }, outlined) => ({
+        async ({ model, declared }, outlined) => ({
+          ...(declared && driver.declaredInOutline(await driver.withProxyFiles(context, order, declared))),
           ...(await driver.commonNamesOf(context, order, model, signal)),
           ...(await driver.storageQuestions(context, order, outlined, model)),
         }),
@@ -30,6 +31,7 @@ export function projectReading(projects: Projects, cache: string): ProjectPort {
     async survey(order, stage, signal) {
       const { driver, context } = await projects.load();
       return driver.surveyProject(context, order, treeOf(stage), signal, async (survey, inspection) => ({
+        ...(survey.declared && { declared: await driver.withProxyFiles(context, order, survey.declared) }),
         ...(await driver.surveyEngine(context, order, survey, inspection)),
         ...(await driver.commonNamesOf(context, order, inspection.model, signal)),
       }));

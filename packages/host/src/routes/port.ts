@@ -20,7 +20,7 @@ export interface TrafficPort {
   tryProxy(route: RouteContract): Promise<DriverTrial>;
   tryFirewall(): Promise<DriverTrial>;
   /** Reads the firewall's rules for these addresses. `isMarked` is `route.firewall`. Absent on an older agent. */
-  portAccess?(addresses: readonly ListenAddress[], isMarked: boolean): Promise<readonly PortAccess[]>;
+  portAccess?(addresses: readonly ListenAddress[], isMarked: boolean, protocol?: 'udp'): Promise<readonly PortAccess[]>;
 }
 
 /** The certificates that a machine obtains by ACME. The daemon decides when to order. */

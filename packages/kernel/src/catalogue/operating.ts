@@ -35,6 +35,14 @@ export const operatingErrors = entries({
     reason: 'A compose file protects a website for another proxy, and Idunn’s router lets everyone in.',
     remedy: 'Run idunn password set SERVICE or idunn domain allow SERVICE, or give the grant that the incident names.',
   }),
+  'old-project-restarted': userFinal({
+    reason: 'Something has started a project again that Idunn took over, so it may have written to the old data.',
+    remedy: 'Turn off what starts it, and run docker compose down for it. To let both run, use --take-over none.',
+  }),
+  'firewall-bypassed': userFinal({
+    reason: 'The firewall closes a UDP port of a project, and Docker lets everybody reach it all the same.',
+    remedy: 'Publish the port on 127.0.0.1, open it in the firewall, or give the consent that the incident names.',
+  }),
   'redirect-loop': userFinal({
     reason: 'A website answers each HTTPS request with a redirect to the same URL, so no visitor gets a page.',
     remedy:

@@ -1,4 +1,5 @@
 // The defaults that depend on what else a file says. Every binding has them, whichever version wrote it.
+import { admitsLoopback } from '../private-address.ts';
 import { runsContainers } from './project/kind.ts';
 
 /**
@@ -84,7 +85,17 @@ function* ofBackups(state: TomlTable): Defaults {
  * `defaults` in place of `trusted_proxies = []`, and such a route must not become more open.
  */
 function mayBeBehindLocalProxy(file: TomlTable): boolean {
-  const { route, defaults } = file;
-  const { host = '127.0.0.1' } = tableOf(tableOf(route)['listen']);
-  return defaults === undefined && (runsContainers(file) || /^(?:127\.|::1$|localhost$)/.test(String(host)));
+  const { route, compose, defaults } = file;
+  if (defaults !== undefined) return false;
+  if (!runsContainers(file)) return isOnLoopback(tableOf(route));
+  const websites = [route, ...Object.values(tableOf(tableOf(compose)['websites']))].map(tableOf);
+  const lists = websites.flatMap(({ allow }) => (Array.isArray(allow) ? [allow.map(String)] : []));
+  // A tunnel's visitors could claim an allowed address, so a public website with a list believes nobody. But if a list
+  // admits loopback, only the header keeps a proxy's visitors out.
+  return lists.length === 0 || lists.some(admitsLoopback) || websites.some(isOnLoopback);
+}
+
+function isOnLoopback({ listen }: TomlTable): boolean {
+  const { host = '127.0.0.1' } = tableOf(listen);
+  return /^(?:127\.|::1$|localhost$)/.test(String(host));
 }

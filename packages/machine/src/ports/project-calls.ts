@@ -71,12 +71,15 @@ const order = typed<ProjectOrder>(
   } satisfies ShapeOf<ProjectOrder>),
 );
 
+const questions = list(object({ consent: text, danger: text }));
+
 const outline = typed<ProjectOutline>(
   object({
     contract: compose,
     state: projectState,
     covers: byName(list(text)),
-    unsaved: list(object({ consent: text, danger: text })).exactOptional(),
+    unsaved: questions.exactOptional(),
+    outsideTools: questions.exactOptional(),
     graceMs: z.number(),
     freedPorts: list(count).exactOptional(),
     commonNames: projectSurvey.shape.commonNames,
@@ -133,6 +136,11 @@ export const containers: CallRows<NonNullable<Host['containers']>> = {
     about: ofTarget,
   },
   newerImages: { args: z.tuple([name, digest]), answer: outcome(byName(text)), about: ofTarget, long: 'shared' },
+  stopRestarted: {
+    args: z.tuple([name, text]),
+    answer: outcome(list(text)),
+    about: (target, takeOver) => ({ target, takeOver }),
+  },
   probe: {
     args: z.tuple([name, list(object({ service: text, port: count, url: text.exactOptional() }))]),
     answer: outcome(z.array(z.enum(['http', 'loop', 'other', 'closed']))),

@@ -81,7 +81,7 @@ export const trafficRows: CallRows<CarriedTraffic> = {
   tryProxy: { args: z.tuple([routeContract]), answer: driverTrial, about: (route) => ({ route }) },
   tryFirewall: { args: z.tuple([]), answer: driverTrial, about: () => ({}) },
   portAccess: {
-    args: z.tuple([list(address), z.boolean()]),
+    args: z.tuple([list(address), z.boolean(), z.literal('udp').optional()]),
     answer: list(portAccess),
     about: () => ({}),
     optional: true,

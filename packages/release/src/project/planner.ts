@@ -12,12 +12,16 @@ import {
   unrelayedWarnings,
   withPortsFreed,
 } from '@idunn/config';
-import { ok, refused } from '@idunn/kernel';
+import { asking, ok, refused, unanswered } from '@idunn/kernel';
 import type { PlanCheck, Planner } from '../service/planner.ts';
 import { chooseProviders, declaredBy, providersIn } from '../service/relations.ts';
 import { commonNameWarnings, whyNoSharedNetwork } from './common-names.ts';
 import { openWayWarnings } from './open-ways.ts';
 import { notTried } from './reader.ts';
+
+const TURN_OFF =
+  'Turn off the automatic deployments of the old project, and have a backup tool read Idunn’s backups. ' +
+  'Idunn has not touched that project.';
 
 const check: PlanCheck = (inputs, live) => {
   const outline = live && outlineIn(live);
@@ -49,6 +53,8 @@ export const projectPlanner: Planner = {
     if (!compiled.ok) return compiled;
     const unshared = whyNoSharedNetwork(inputs.fleet, binding, outline);
     if (unshared !== null) return refused(unshared);
+    const tools = unanswered(outline.outsideTools ?? [], binding.accept);
+    if (tools.length > 0) return refused(asking('compose-not-granted', tools, { otherwise: TURN_OFF }));
     const { take_over: stops, grants = [] } = binding.compose ?? {};
     return ok({
       plan: compiled.value,

@@ -48,6 +48,7 @@ export interface LocalReleaseOptions {
   readonly isRemoved?: ReleaseServicePorts['isRemoved'];
   readonly isRevoked?: ReleaseServicePorts['isRevoked'];
   readonly firewall?: ReleaseServicePorts['firewall'];
+  readonly closedUdp?: ReleaseServicePorts['closedUdp'];
   readonly bindProvider?: ReleaseServicePorts['bindProvider'];
   readonly otherMachine?: ReleaseServicePorts['otherMachine'];
   /** If omitted, no registry can be contacted. */
@@ -162,6 +163,7 @@ export function createLocalReleaseService(options: LocalReleaseOptions): Release
     served: options.served ?? (() => Promise.resolve(null)),
     host: createHost({ digests, uid, signer: options.signer, ...options.machineFacts }),
     firewall: options.firewall,
+    closedUdp: options.closedUdp,
     bindProvider: options.bindProvider,
     otherMachine: options.otherMachine,
     stages: createStages(stages, keptStages.filesOf),

@@ -37,6 +37,7 @@ import { judgeOwnBuild } from '../trust/judge.ts';
 import { plannerOf } from './choose-planner.ts';
 import { createCollector } from './collect.ts';
 import { declare, resolveWithoutGit } from './declare.ts';
+import { whyExposed } from './exposure.ts';
 import { judgeFirewall } from './firewall.ts';
 import { accepted, checkRemoteSteward, ownTools, placeOfBinding } from './place.ts';
 import type { ReleaseServicePorts } from './ports.ts';
@@ -150,6 +151,11 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     // A trial runs on throwaway data.
     const unsaved = order.trial ? null : whyUnsaved(bound.binding, { plan: draft, served }, compiled.value.unsaved);
     if (unsaved !== null) return refused(unsaved);
+    // A restore only brings back what has served.
+    if (!order.trial && !choices.restored) {
+      const exposed = whyExposed(bound.binding, { plan: draft, served }, (await ports.closedUdp?.(draft)) ?? []);
+      if (exposed !== null) return refused(exposed);
+    }
     const original = draft.previewOf ?? bound.binding.staging_of;
     const production = original === undefined ? null : await ports.served(original);
     const chosen = withChoices(withPinsOf(draft, production?.plan), bound.binding, choices, served);

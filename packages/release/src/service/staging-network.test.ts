@@ -4,15 +4,14 @@ import type { AnyPlan, Binding } from '@idunn/config';
 import { questionsOf } from '@idunn/kernel';
 import { whyStagingAsks } from './staging-network.ts';
 
-const asked = (binding: Partial<Binding>, launch: object): readonly string[] =>
-  questionsOf(whyStagingAsks(binding as Binding, { launch } as AnyPlan)).map(({ consent }) => consent);
+const asked = (binding: object, launch?: object): readonly string[] =>
+  questionsOf(whyStagingAsks({ source: {}, ...binding } as Binding, { launch } as AnyPlan)).map((one) => one.consent);
 
-test('only a staging with workers or jobs asks for its network, and only once', () => {
+test('a staging that runs production’s code asks for its network, and only once', () => {
   const staging = { target: 'shop-qa', staging_of: 'shop' };
-  for (const launch of [{ jobs: [{}] }, { companions: [{}] }]) {
-    assert.deepEqual(asked(staging, launch), ['network']);
-    assert.deepEqual(asked({ ...staging, accept: ['network'] }, launch), []);
-    assert.deepEqual(asked({ target: 'shop' }, launch), []);
-  }
-  assert.deepEqual(asked(staging, {}), []);
+  assert.deepEqual(asked(staging, {}), ['network']);
+  assert.deepEqual(asked({ ...staging, accept: ['network'] }, {}), []);
+  assert.deepEqual(asked({ target: 'shop' }, {}), []);
+  assert.deepEqual(asked({ ...staging, source: { server: 'redis' } }, {}), []);
+  assert.deepEqual(asked(staging), [], 'a static site runs nothing');
 });

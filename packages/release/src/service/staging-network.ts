@@ -2,14 +2,14 @@
 import { type AnyPlan, type Binding, isClosedStaging } from '@idunn/config';
 import { asking, consentTo, type Refusal } from '@idunn/kernel';
 
-/** `null` unless the staging would run workers or jobs. Those act without anybody having tried them. */
+/** `null` for a static site, which runs no code. Any program may send mail, or keep a schedule of its own. */
 export function whyStagingAsks(binding: Binding, { launch }: AnyPlan): Refusal | null {
-  const works = launch !== undefined && (launch.companions ?? launch.jobs) !== undefined;
-  if (!works || !isClosedStaging(binding)) return null;
+  // An added server runs none of production's code.
+  if (launch === undefined || binding.source.server !== undefined || !isClosedStaging(binding)) return null;
   const { target, staging_of: production } = binding;
   const danger =
-    `${target} would run the workers and jobs of ${production} with a network. ` +
-    'They could reach real customers through any address in the code or the variables.';
-  const otherwise = `To run none of them, set workers = false under [workload] with idunn edit ${target}.`;
+    `${target} would run the code of ${production} with a network. ` +
+    'It could reach real customers through any address in the code, the variables or a copy of the data.';
+  const otherwise = `Check idunn env list ${target}. With workers = false under [workload], it runs no workers or jobs.`;
   return asking('not-admitted', [{ consent: consentTo('network'), danger }], { otherwise });
 }

@@ -35,6 +35,8 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'deployment-rolled-back': 'the daemon’s watch reports it, and the simulated world has none',
   'errors-after-deployment': 'the daemon’s watch reports it, and the simulated world has none',
   'many-errors': 'the daemon’s watch reports it, and the simulated world has none',
+  'firewall-bypassed': 'the daemon reports it; tests/e2e/compose-exposure.test.ts reaches it',
+  'old-project-restarted': 'the daemon reports it; tests/e2e/compose-move.test.ts reaches it',
   'protection-dropped': 'the daemon reports it; websites/incidents.test.ts reaches it',
   'indexes-wrong': 'the daemon reports it; tests/e2e/compose-stock-servers.test.ts reaches it',
   'redirect-loop': 'the daemon reports it; websites/incidents.test.ts reaches it',

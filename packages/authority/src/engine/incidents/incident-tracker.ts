@@ -38,6 +38,8 @@ export type IncidentSource =
   | 'deployments'
   | 'health'
   | 'resources'
+  | 'firewall'
+  | 'take-over'
   | 'websites'
   | 'jobs'
   | 'work'

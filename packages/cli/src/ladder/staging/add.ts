@@ -36,7 +36,8 @@ export const addStaging = (
     const target = `${service}-${name}`;
     const added = await prepare(context, service, name, options);
     if (!added.ok) return reject(context, target, added.refusal);
-    const { domain, ...rest } = options;
+    // The bindings have the consents by now. With them, the deployment would leave out the staging's parts.
+    const { domain, accept: _stored, ...rest } = options;
     const deploys = await needsDeployment(context, target, options);
     if (!deploys.ok) return reject(context, target, deploys.refusal);
     if (!deploys.value) return EXIT.done;
@@ -81,7 +82,7 @@ async function prepare(
   name: string,
   options: AddStagingOptions,
 ): Promise<Answer<StagingResult>> {
-  const { on, domain, promotesTo: upper, guard } = options;
+  const { on, domain, promotesTo: upper, guard, accept } = options;
   // Check the service's name first, so that a typo does not install Idunn on another server.
   const known = await context.client.status(service);
   if (!known.ok) return known;
@@ -97,6 +98,7 @@ async function prepare(
     machine: machine.value.name,
     upper,
     guard,
+    ...(accept && { accept }),
   });
   if (!added.ok) return added;
   const hasSeveral = known.value.targets.some(({ project }) => (project?.websites?.length ?? 0) > 1);

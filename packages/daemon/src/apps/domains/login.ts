@@ -6,9 +6,9 @@ import { type BindingDocument, isUnderPrefix, placesOfBinding, refusedCell, with
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { PROVIDER_KEY, type ProviderRecord } from '../../access/page/record.ts';
 import { loginOrigin } from '../../access/visits/admitted.ts';
-import { applyEdit, othersThan } from './apply.ts';
+import { applyEdit } from './apply.ts';
 import type { DomainDeps } from './list.ts';
-import { openStagingNotes, providerNotes } from './login-notes.ts';
+import { providerNotes } from './login-notes.ts';
 import { protect, readSubject } from './protect.ts';
 import { refuseUnsupported } from './routed.ts';
 
@@ -48,7 +48,6 @@ export async function setLogin(
   }
   const closed = website.login?.open.filter((path) => !login.open.includes(path)) ?? [];
   const provider = (await deps.context.store.get(PROVIDER_KEY))?.value as ProviderRecord | undefined;
-  const others = othersThan(deps, target).map(({ binding }) => binding);
   const notes = [
     `Visitors of ${title} now log in at ${origin}. Only people who may see ${target} there get in.`,
     ...openNote(login.open),
@@ -57,7 +56,6 @@ export async function setLogin(
     ...(website.tls ? [] : ['Without HTTPS, browsers send the login’s cookie unencrypted.']),
     ...callers.map((caller) => `${caller} has a link to ${target}, and reaches only its open paths.`),
     ...providerNotes(provider?.issuer, { ...website, login }),
-    ...openStagingNotes(target, website, others),
   ];
   const settings = { login, password: undefined };
   return protect(deps, subject.value, { settings, entry: entryOf(login), notes, deploys, by });

@@ -6,6 +6,7 @@ import { type BindingDocument, type BindingWebsite, boundWebsites, isProtected, 
 import { loginDigest, loginHash } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
 import { closeBypasses } from '../../projects/websites/bypasses.ts';
+import { protectStagings } from '../staging/protection.ts';
 import { applyEdit, othersThan, type RouteEdit } from './apply.ts';
 import { callersOf } from './edit.ts';
 import { findWebsite } from './find-website.ts';
@@ -73,10 +74,11 @@ export async function protect(
   const otherNotes = Object.values(settings).some(Boolean)
     ? others.filter((one) => !isProtected(one)).map((one) => unprotectedNote(target, one, websites))
     : others.filter(isProtected).map(({ name }) => `The website ${name} stays protected.`);
+  const stagingNotes = Object.values(settings).some(Boolean) ? await protectStagings(deps, bound, websites, edit) : [];
   return ok({
     schema: 'idunn.route-change/v1',
     target,
-    notes: [...notes, ...(closed?.notes ?? []), ...otherNotes],
+    notes: [...notes, ...(closed?.notes ?? []), ...otherNotes, ...stagingNotes],
     dns: [],
     deployment: applied.value,
   });

@@ -3,7 +3,7 @@
 import { lastServed, type Requester } from '@idunn/authority';
 import { codeVersionOfPlan, type PreviewSettings } from '@idunn/config';
 import { changedRowsIn } from '@idunn/host';
-import { type ChangedRows, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type ChangedRows, type Outcome, ok, refusal, refused, whyUnscrubbed } from '@idunn/kernel';
 import type { DaemonContext } from '../../core/context.ts';
 import { readRecord, readServicePlan } from '../../core/records.ts';
 import { BackupKeeper } from '../../data/backups/manager.ts';
@@ -80,7 +80,11 @@ export async function copyData(deps: PreviewDeps, order: DataCopyOrder): Promise
   let changedRows: readonly ChangedRows[] = [];
   const restored = await scrubBackup(request, signal, async (scrubbed) => {
     changedRows = await changedRowsIn(scrubbed);
-    return restore(order, scrubbed, commit);
+    const unscrubbed = whyUnscrubbed(
+      changedRows,
+      context.fleet.last.fleet.bindings.get(from)?.binding ?? { target: from },
+    );
+    return unscrubbed === null ? restore(order, scrubbed, commit) : refused(unscrubbed);
   });
   return restored.ok ? ok({ backup: file, takenAt: manifest.takenAt, commit, changedRows }) : restored;
 }

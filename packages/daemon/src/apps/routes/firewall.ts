@@ -2,11 +2,19 @@
 import { releaseUp, servedSite } from '@idunn/authority';
 import type { DoctorCheck } from '@idunn/client';
 import type { AnyPlan } from '@idunn/config';
-import { within } from '@idunn/kernel';
-import { type FirewallNote, firewallNotes, type PortAccess, publicAddresses } from '@idunn/release';
+import { acceptFlags, type Outcome, ok, refused, unanswered, within } from '@idunn/kernel';
+import {
+  bypassQuestions,
+  type FirewallNote,
+  firewallNotes,
+  type PortAccess,
+  publicAddresses,
+  publicUdpRanges,
+} from '@idunn/release';
 import type { DaemonContext } from '../../core/context.ts';
 import { readRecord } from '../../core/records.ts';
 import type { Hosts } from '../../hosts/machines/hosts.ts';
+import { notAttached } from '../../hosts/machines/refusals.ts';
 import { unlessSilent } from './checks.ts';
 
 /** The longest that a command waits for a machine's rules. */
@@ -31,16 +39,52 @@ export async function firewallNotesOf(
   return firewallNotes(plan.target, plan.machine === machine.name ? 'the server' : plan.machine, access);
 }
 
+/** The names of the plan's UDP ranges of which the firewall closes a port. `null` if the machine does not tell. */
+export async function closedUdpOf(
+  { machine }: Context,
+  hosts: Hosts,
+  plan: AnyPlan,
+): Promise<readonly string[] | null> {
+  const ranges = publicUdpRanges(plan);
+  if (ranges.length === 0) return [];
+  const addresses = ranges.flatMap(({ samples }) => samples);
+  const reading = hosts.on(plan.machine).traffic?.portAccess?.(addresses, false, 'udp');
+  const answer = reading && (await within(machine.timers, READ_MS, reading.catch(unlessSilent)));
+  if (!Array.isArray(answer)) return null;
+  const closed = answer
+    .filter(({ state }) => state === 'closed' || state === 'limited')
+    .map(({ listen }) => listen.port);
+  return ranges.filter(({ samples }) => samples.some(({ port }) => closed.includes(port))).map(({ name }) => name);
+}
+
+async function livePlan({ store }: Context, target: string): Promise<AnyPlan | null> {
+  const record = await readRecord(store, 'target', target);
+  const serving = record && (releaseUp(record) ?? servedSite(record));
+  return (serving && (await readRecord(store, 'plan', serving.plan)))?.plan ?? null;
+}
+
+/** A sentence for each UDP range that serves past the firewall without consent, as after a change of its rules. */
+export async function liveBypasses(
+  context: Context,
+  hosts: Hosts,
+  target: string,
+): Promise<Outcome<readonly string[]>> {
+  const plan = await livePlan(context, target);
+  if (plan === null) return ok([]);
+  const closed = await closedUdpOf(context, hosts, plan);
+  if (closed === null) return refused(notAttached(plan.machine));
+  const open = unanswered(bypassQuestions(plan, closed), context.fleet.last.fleet.bindings.get(target)?.binding.accept);
+  return ok(open.map(({ consent, danger }) => `${danger} To accept it: idunn up ${target} ${acceptFlags([consent])}`));
+}
+
 /** Empty for a service that is not live. */
 export async function liveFirewallNotes(
   context: Context,
   hosts: Hosts,
   target: string,
 ): Promise<readonly FirewallNote[]> {
-  const record = await readRecord(context.store, 'target', target);
-  const serving = record && (releaseUp(record) ?? servedSite(record));
-  const stored = serving && (await readRecord(context.store, 'plan', serving.plan));
-  return stored === null ? [] : firewallNotesOf(context, hosts, stored.plan);
+  const plan = await livePlan(context, target);
+  return plan === null ? [] : firewallNotesOf(context, hosts, plan);
 }
 
 /** A closed port is only a note, because the operator may have closed it on purpose. */

@@ -44,7 +44,7 @@ export const withheldGrants = ({ compose, workload }: Binding): readonly string[
   ...(workload.grants ?? []),
 ];
 
-/** Empty for a recipe, whose staging has a network. */
+/** Empty for a recipe, whose staging asks for its network before it starts. */
 export const networkNote = ({ compose }: Binding, staging: string): string =>
   compose ? `Its containers reach no other machine until you run idunn up ${staging} --accept network.` : '';
 

@@ -7,6 +7,7 @@ import type { ApiParts } from '../../access/api/deps.ts';
 import { admitBindings } from '../../core/fleet/admit-bindings.ts';
 import { builtLast } from '../../deploy/verify/dossier.ts';
 import { asRefused } from '../../hosts/machines/refusals.ts';
+import { storeConsents } from '../consents.ts';
 import { bindingFileOf } from '../previews/members.ts';
 import { addStaging } from './add.ts';
 import { copyDown } from './copy.ts';
@@ -59,6 +60,10 @@ export async function changeStaging(
   if (!done.ok) return done;
   const { plan } = (await builtLast(context.store, target)) ?? live.value;
   const members = membersOf(work);
+  for (const member of action === 'add' ? members : []) {
+    const stored = await storeConsents(parts, { ...caller.by, target: member.target, accept: request.accept ?? [] });
+    if (!stored.ok) return stored;
+  }
   return ok({
     schema: 'idunn.staging/v1',
     services: members.map((one) => one.target),

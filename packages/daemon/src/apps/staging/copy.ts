@@ -1,8 +1,8 @@
 // Copies production's data to staging: a backup, the previews' scrub, and a restore. Staging gets only scrubbed bytes.
 
 import type { Readable } from 'node:stream';
-import { type Binding, isFromGit, isProtected, isStaticPlan, type StateContract, websitesOf } from '@idunn/config';
-import { changedRowsLines, type Outcome, ok, refused } from '@idunn/kernel';
+import { type Binding, boundWebsites, isFromGit, isProtected, isStaticPlan, type StateContract } from '@idunn/config';
+import { changedRowsLines, type Outcome, ok, refused, whyUnscrubbed } from '@idunn/kernel';
 import { inTransit } from '@idunn/stores';
 import { partsWithData } from '../../core/fleet/apps.ts';
 import { backupSettings } from '../../data/backups/settings.ts';
@@ -11,6 +11,7 @@ import { projectScrub } from '../../projects/previews.ts';
 import { resultOf } from '../new-service/add.ts';
 import { bindingFileOf } from '../previews/members.ts';
 import { tooOldOrAway } from './carry.ts';
+import { protectStaging, withProtectionOf } from './protection.ts';
 import { cannot, membersOf, queue, type StagingCall, type StagingChange, type StagingWork } from './work.ts';
 
 type CopySettings = NonNullable<Binding['copy']>;
@@ -21,13 +22,23 @@ neutralise = [{ what = "addresses", statement = "UPDATE users SET email = concat
 export const namesScrub = ({ scrub, neutralise }: Pick<CopySettings, 'scrub' | 'neutralise'>): boolean =>
   scrub !== undefined || neutralise.length > 0;
 
-export const copyDown = (work: StagingWork): Promise<Outcome<StagingChange>> =>
-  replaceData(work, {
-    target: work.target,
-    app: work.upper,
-    reason: `a copy of the data of ${work.upper.target}`,
+export async function copyDown(work: StagingWork): Promise<Outcome<StagingChange>> {
+  const { target, upper, context, parts, signal, by } = work;
+  // The deployment that follows the restore applies this, before the staging serves the copy.
+  const staging = context.fleet.last.fleet.bindings.get(target);
+  const deps = { ...parts.domains, parts, signal };
+  const protectedNotes = staging
+    ? await protectStaging(deps, staging, withProtectionOf(staging, boundWebsites(upper)), { deploys: false, by })
+    : ok([]);
+  if (!protectedNotes.ok) return protectedNotes;
+  const replaced = await replaceData(work, {
+    target,
+    app: upper,
+    reason: `a copy of the data of ${upper.target}`,
     open: (state) => scrubbedBackup(work, state),
   });
+  return replaced.ok ? ok({ ...replaced.value, notes: [...protectedNotes.value, ...replaced.value.notes] }) : replaced;
+}
 
 interface IncomingCopy {
   readonly target: string;
@@ -51,11 +62,17 @@ export async function replaceData(
   const scrubbed = await open(staged.state);
   if (!scrubbed.ok) return scrubbed;
   progress(`Sending the copy to ${target}`);
-  const { location } = backupSettings(target, context.fleet.last.fleet.bindings.get(target)?.binding);
+  const binding = context.fleet.last.fleet.bindings.get(target)?.binding;
+  const { location } = backupSettings(target, binding);
   const copy = inTransit(scrubbed.value);
   const file = await backups.write(location, copy.bytes).finally(() => scrubbed.value.destroy());
   if (!file.ok) return file;
   const { changedRows } = await copy.manifest();
+  const unscrubbed = whyUnscrubbed(changedRows ?? [], binding ?? { target });
+  if (unscrubbed !== null) {
+    await backups.remove(target, file.value);
+    return refused(unscrubbed);
+  }
   // The restore starts nothing while staging is down. The deployment then migrates the data, as production's will.
   const commands = await queue(
     work,
@@ -75,10 +92,10 @@ export async function replaceData(
   const notes = [
     ...(changedRows ? changedRowsLines(changedRows) : ['An older Idunn made the copy, and counted no changed rows.']),
     ...(leftOut.length > 0 ? [`Not copied, because the scrub does not reach it: ${leftOut.join(', ')}.`] : []),
-    ...websitesOf(staged.route)
+    ...boundWebsites(binding ?? {})
       .filter((website) => website.names.length > 0 && !isProtected(website))
-      .map(({ website, names }) =>
-        website === undefined
+      .map(({ key: website, names }) =>
+        website === null
           ? `Anybody can visit ${target}. To prevent that, run idunn password set ${target}.`
           : `Anybody can visit ${names[0]}. To prevent that, run idunn password set ${target} --website ${website}.`,
       ),

@@ -6,6 +6,7 @@ import {
   type BindingDocument,
   behaviourChanges,
   changesOnReturn,
+  compileRoute,
   FALLBACK_RECIPE,
   type Fleet,
   faultsOf,
@@ -16,8 +17,8 @@ import {
   sandboxQuestions,
 } from '@idunn/config';
 import { cachedSource, draftFacts, linuxSystem } from '@idunn/host';
-import { acceptFlags, digestBytes, type Outcome, ok, questionsOf } from '@idunn/kernel';
-import { type HostPort, heldPackage, whyNotReplanned, whyStagingAsks } from '@idunn/release';
+import { acceptFlags, digestBytes, type Outcome, ok, questionsOf, unanswered } from '@idunn/kernel';
+import { type HostPort, heldPackage, routeQuestions, whyNotReplanned, whyStagingAsks } from '@idunn/release';
 import { passwordsIn } from '../../apps/variables/encrypt-passwords.ts';
 import { RECORDS } from '../../core/context.ts';
 import { openFleet } from '../../core/fleet/fleet-source.ts';
@@ -58,6 +59,7 @@ export async function serviceChanges(
     const questions = [
       ...(isHere ? sandboxQuestions(plan, inputs) : []),
       ...questionsOf(whyStagingAsks(bound.binding, plan)),
+      ...unanswered(routeQuestions(bound.binding, compileRoute(bound, undefined)), bound.binding.accept),
     ];
     add(
       'question',

@@ -3,14 +3,15 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import type { EngineEvent } from '@idunn/authority';
 import { ok } from '@idunn/kernel';
-import { watchWebsites } from './incidents.ts';
+import { watchProjects } from './incidents.ts';
 
 test('each project is checked after the start and after each deployment, and silence closes nothing', async () => {
   const reports: string[] = [];
   const timers: (() => void)[] = [];
   let listener: (event: EngineEvent) => void = () => {};
   let loops: readonly string[] | 'silent' = ['It loops.'];
-  const watch = watchWebsites({
+  const watch = watchProjects({
+    source: 'websites',
     engine: {
       reportCauses: (target, _, causes, unsure = new Set()) =>
         void reports.push(`${target}: ${[...causes.keys()].join()} / ${[...unsure].join()}`),

@@ -1,6 +1,4 @@
-// Opens an incident while a project's website redirects to itself, or lacks a protection that its files declare for
-// another proxy. Planning refuses the latter, so it only happens to what an older Idunn deployed, or was restored.
-// The same checks after each start find a database whose indexes could not be rebuilt.
+// Runs checks of each project that serves, after the daemon's start and each command, and opens their incidents.
 import type { EngineApi, IncidentCode } from '@idunn/authority';
 import { type Outcome, RoundLoop, type Timers } from '@idunn/kernel';
 
@@ -11,15 +9,18 @@ const RETRY_MS = 300_000;
 /** Returns a sentence for each thing that is wrong. */
 type Check = (target: string, signal: AbortSignal) => Promise<Outcome<readonly string[]>>;
 
-export interface WebsiteIncidentDeps {
+export interface ProjectWatch {
   readonly engine: Pick<EngineApi, 'reportCauses' | 'subscribe'>;
   /** The projects that serve now. */
   readonly serving: () => readonly string[];
   readonly checks: ReadonlyMap<IncidentCode, Check>;
   readonly timers: Timers;
+  readonly source: Parameters<EngineApi['reportCauses']>[1];
+  /** Repeats the checks, if their cause can arise without a command. */
+  readonly everyMs?: number;
 }
 
-export function watchWebsites({ engine, serving, checks, timers }: WebsiteIncidentDeps) {
+export function watchProjects({ engine, serving, checks, timers, source, everyMs }: ProjectWatch) {
   const due = new Set<string>();
 
   async function look(target: string): Promise<void> {
@@ -32,21 +33,22 @@ export function watchWebsites({ engine, serving, checks, timers }: WebsiteIncide
     }
     // A cause may end without a transaction, as with the restart after a crash.
     if (unsure.size + causes.size > 0) due.add(target);
-    if (!loop.stopped.aborted) engine.reportCauses(target, 'websites', causes, unsure);
+    if (!loop.stopped.aborted) engine.reportCauses(target, source, causes, unsure);
   }
 
   const loop: RoundLoop = new RoundLoop(timers, async () => {
+    if (everyMs !== undefined) for (const target of serving()) due.add(target);
     // `look` adds a target again unless all is well. That waits for the next round.
     const round = [...due];
     for (const target of round) if (due.delete(target) && !loop.stopped.aborted) await look(target);
-    return due.size > 0 ? RETRY_MS : null;
+    return everyMs ?? (due.size > 0 ? RETRY_MS : null);
   });
 
   return {
     start(): void {
       for (const target of serving()) {
         due.add(target);
-        engine.reportCauses(target, 'websites', new Map(), new Set(checks.keys()));
+        engine.reportCauses(target, source, new Map(), new Set(checks.keys()));
       }
       loop.runIn(FIRST_LOOK_MS);
       engine.subscribe((event) => {

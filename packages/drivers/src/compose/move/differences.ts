@@ -79,7 +79,7 @@ export async function whyIncomplete(
 /** The differences from the old project that deserve a warning, but do not stop the take-over. */
 export async function differences(
   context: ComposeContext,
-  { containers, pairs, unmounted, leftBehind, readers }: OldProject,
+  { containers, pairs, unmounted, leftBehind }: OldProject,
   { target, uploads, launch }: RunnableProject,
 ): Promise<readonly string[]> {
   const warnings = leftBehind.length === 0 ? [] : [`Not taken over: ${leftBehind.join(', ')}.`];
@@ -98,6 +98,5 @@ export async function differences(
         `without that. To get the files: docker cp ${id.slice(0, 12)}:${places[0]} .`,
     );
   }
-  for (const reader of readers) warnings.push(`The container ${reader}, and stays on the old data.`);
   return warnings;
 }

@@ -14,6 +14,7 @@ import { readLedger } from '../run/stored.ts';
 import { isEmptyData } from '../trial/written.ts';
 import { stagingRoot, updateMoveNote } from './note.ts';
 import { restartOld, stopOld } from './old-containers.ts';
+import { directoryOf } from './plain-project.ts';
 import { readOldProject } from './sources.ts';
 import { copyOldData } from './staging.ts';
 import { mayHaveServed, whyOutdated } from './way-back.ts';
@@ -62,14 +63,15 @@ async function freePorts(move: Move): Promise<Outcome<MoveInReport>> {
 
 async function finishCopy(move: Move): Promise<Outcome<MoveInReport>> {
   const { context, target, from, state, data } = move;
-  const stopped = await stopOld(move);
-  if (!stopped.ok) return stopped;
+  const old = await stopOld(move);
+  if (!old.ok) return old;
+  const stopped = { atMs: context.clock.wallMs(), directory: directoryOf(old.value) };
   const copied = (await readLedger({ data })).movedFrom === from ? DONE : await copyIntoPlace(move);
   if (!copied.ok) return copied;
   const outdated = await whyOutdated(context, move);
   if (outdated !== null) return refused(outdated);
   await syncToDisk(state.root);
-  await updateMoveNote(context, target, (note) => ({ ...note, movedFrom: from }));
+  await updateMoveNote(context, target, (note) => ({ ...note, movedFrom: from, stopped }));
   await removeTree(stagingRoot(state));
   return copied;
 }

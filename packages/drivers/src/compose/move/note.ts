@@ -13,6 +13,8 @@ const noteSchema = z.object({
   containers: z.record(z.string(), z.object({ policy: restartPolicy, wasRunning: z.boolean() })).default({}),
   /** Set once the data directory holds this project's data. */
   movedFrom: z.string().optional(),
+  /** From when the old project must stay stopped, and the directory from which it was started. */
+  stopped: z.object({ atMs: z.number(), directory: z.string().nullable() }).optional(),
 });
 export type MoveNote = z.infer<typeof noteSchema>;
 

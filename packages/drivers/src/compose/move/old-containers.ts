@@ -35,11 +35,11 @@ const setPolicy = (context: ComposeContext, id: string, policy: PlainContainer['
     allow: [404],
   });
 
-/** Removes every container's restart policy, so that no boot brings it back, and stops the chosen ones. */
+/** Notes how the old containers are now, so that `restartOld` can undo this, and then stops the chosen ones. */
 export async function stopOld(
   { context, target, from }: Move,
-  isChosen: (container: PlainContainer) => boolean = () => true,
-): Promise<Outcome<unknown>> {
+  isChosen?: (container: PlainContainer) => boolean,
+): Promise<Outcome<readonly PlainContainer[]>> {
   const listed = await plainContainers(context, from);
   if (!listed.ok) return listed;
   const currentStates = listed.value.map(
@@ -50,8 +50,16 @@ export async function stopOld(
     ...note,
     containers: { ...Object.fromEntries(currentStates), ...note.containers },
   }));
+  return stopForGood(context, listed.value, isChosen);
+}
 
-  for (const { id } of listed.value.filter(({ policy }) => !['', NO_RESTART.Name].includes(policy.Name))) {
+/** Removes every container's restart policy, so that no boot brings it back, and stops the chosen ones. */
+export async function stopForGood(
+  context: ComposeContext,
+  containers: readonly PlainContainer[],
+  isChosen: (container: PlainContainer) => boolean = () => true,
+): Promise<Outcome<readonly PlainContainer[]>> {
+  for (const { id } of containers.filter(({ policy }) => !['', NO_RESTART.Name].includes(policy.Name))) {
     const updated = await setPolicy(context, id, NO_RESTART);
     if (!updated.ok) return updated;
   }
@@ -60,11 +68,11 @@ export async function stopOld(
     const container = await inspectContainer(context, id);
     return container.ok && container.value ? stopContainer(context, container.value, DEFAULT_GRACE_MS) : container;
   };
-  for (const group of inStartOrder(listed.value.filter(isChosen)).toReversed()) {
+  for (const group of inStartOrder(containers.filter(isChosen)).toReversed()) {
     const failed = (await Promise.all(group.map(stop))).find((result) => !result.ok);
     if (failed !== undefined) return failed;
   }
-  return ok('stopped');
+  return ok(containers);
 }
 
 /** Undoes `stopOld`. Returns a sentence for each container that did not come back. */

@@ -30,6 +30,8 @@ export const restartPolicy = z.object({ Name: z.string(), MaximumRetryCount: z.i
 const listed = z.object({
   Id: z.string(),
   Names: z.array(z.string()).nullish(),
+  Image: z.string().default(''),
+  Command: z.string().default(''),
   State: z.string(),
   Labels: texts.nullish(),
   Mounts: z.array(mount).nullish(),
@@ -82,6 +84,8 @@ export interface PlainContainer {
 
 export type ListedContainer = z.infer<typeof listed>;
 
+export const nameOf = ({ Names, Id }: ListedContainer): string => Names?.[0]?.slice(1) ?? Id;
+
 export const allContainers = (context: WithEngine): Promise<Outcome<readonly ListedContainer[]>> =>
   readJson(context.engine, { method: 'GET', path: '/containers/json', query: { all: 'true' } }, z.array(listed));
 
@@ -103,9 +107,9 @@ export async function plainContainers(context: WithEngine, name: string): Promis
   if (!all.ok) return all;
   const containers: PlainContainer[] = [];
   for (const { Id } of all.value.filter((one) => plainProjectOf(one) === name)) {
-    const read = await readJson(context.engine, { method: 'GET', path: `/containers/${Id}/json` }, inspected);
+    const read = await plainContainer(context, Id);
     if (!read.ok) return read;
-    containers.push(containerOf(read.value));
+    containers.push(read.value);
   }
   if (containers.length > 0) return ok(containers);
   const reason = `Docker has no container of a project ${name}, so Idunn cannot tell where its data lies.`;
@@ -113,6 +117,11 @@ export async function plainContainers(context: WithEngine, name: string): Promis
     'Check the name with docker compose ls --all. After docker compose down, run docker compose create in its ' +
     'directory. To take nothing over, use --take-over none.';
   return refused(refusal('compose-invalid', reason, { remedy }));
+}
+
+export async function plainContainer(context: WithEngine, id: string): Promise<Outcome<PlainContainer>> {
+  const read = await readJson(context.engine, { method: 'GET', path: `/containers/${id}/json` }, inspected);
+  return read.ok ? ok(containerOf(read.value)) : read;
 }
 
 function containerOf(container: z.infer<typeof inspected>): PlainContainer {

@@ -18,6 +18,7 @@ import {
   allContainers,
   allVolumes,
   directoryOf,
+  nameOf,
   type PlainContainer,
   plainContainers,
   plainProjectOf,
@@ -31,8 +32,6 @@ export interface OldProject {
   readonly unmounted: readonly CarriedFiles[];
   /** The volumes and paths with data that the new project does not mount. */
   readonly leftBehind: readonly string[];
-  /** The running containers outside the project that read its data, each as `NAME also mounts PATH`. */
-  readonly readers: readonly string[];
 }
 
 type FoundMount = OldMount & { readonly isWritable: boolean };
@@ -63,38 +62,33 @@ export async function readOldProject(
     leftBehind.add(`${what} (${mount.target} in ${mount.service})`);
   }
 
-  const readers = await outsideReaders(context, name, pairs);
-  if (!readers.ok) return readers;
+  const unshared = await checkNoOtherWriter(context, name, pairs);
+  if (!unshared.ok) return unshared;
   const unmounted = await unmountedData(context, { containers: containers.value, mounts: old.value, pairs }, project);
   if (!unmounted.ok) return unmounted;
-  const found = { pairs, unmounted: unmounted.value, leftBehind: [...leftBehind], readers: readers.value };
+  const found = { pairs, unmounted: unmounted.value, leftBehind: [...leftBehind] };
   return ok({ name, containers: containers.value, ...found });
 }
 
-/**
- * Lists the containers outside the old project that mount its data. Refuses if one of them can write, because the
- * take-over would not stop it.
- */
-async function outsideReaders(
+/** Refuses if a container outside the old project can write to its data, because the take-over would not stop it. */
+async function checkNoOtherWriter(
   context: WithEngine,
   name: string,
   pairs: readonly MountPair[],
-): Promise<Outcome<readonly string[]>> {
+): Promise<Outcome<unknown>> {
   const all = await allContainers(context);
   if (!all.ok) return all;
-  const readers: string[] = [];
   for (const other of all.value.filter((one) => one.State === 'running' && plainProjectOf(one) !== name)) {
-    const container = other.Names?.[0]?.slice(1) ?? other.Id;
+    const container = nameOf(other);
     for (const { Name, Source, RW } of other.Mounts ?? []) {
-      if (!pairs.some(({ source }) => below(source, Source) !== null)) continue;
-      readers.push(`${container} also mounts ${Name ?? Source}`);
-      if (!RW) continue;
-      const reason = `The container ${readers.at(-1)}, and the copy would lack what it writes there.`;
+      if (!RW || !pairs.some(({ source }) => below(source, Source) !== null)) continue;
+      const mounts = `${container} also mounts ${Name ?? Source}`;
+      const reason = `The container ${mounts}, and the copy would lack what it writes there.`;
       const remedy = `Run docker stop ${container}. Or share the data: mount it as an external volume or a host path.`;
       return refused(refusal('compose-drops-data', reason, { remedy }));
     }
   }
-  return ok(readers);
+  return ok(null);
 }
 
 async function oldMounts(

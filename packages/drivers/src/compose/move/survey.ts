@@ -12,6 +12,7 @@ import { LABEL, projectDirectory } from '../names.ts';
 import { dotEnvOf } from '../read/config.ts';
 import type { InspectedProject } from '../read/inspect.ts';
 import { readMoveNote } from './note.ts';
+import { outsideToolQuestions } from './outside-tools.ts';
 import {
   allContainers,
   allVolumes,
@@ -97,11 +98,15 @@ export async function withTakeOver(
 ): Promise<ProjectOutline> {
   const { takeOver } = order;
   if (takeOver === undefined) return outline;
-  const freedPorts = (await awaitedContainers(context, order))
+  const containers = await awaitedContainers(context, order);
+  const moving = { target: order.target, from: takeOver, containers, shared: outline.state.unprotected };
+  const outsideTools = await outsideToolQuestions(context, moving);
+  const freedPorts = containers
     .flatMap(({ ports, isRunning }) => (isRunning ? ports : []))
     .flatMap(({ protocol, published }) => (protocol === 'tcp' ? published : []));
   const changes = [...outline.contract.changes, `The first deployment stops ${takeOver}, and takes over its data.`];
-  return { ...outline, freedPorts, contract: { ...outline.contract, changes, takeOver } };
+  const contract = { ...outline.contract, changes, takeOver };
+  return { ...outline, freedPorts, ...(outsideTools.length > 0 && { outsideTools }), contract };
 }
 
 /** The exact image that a service of the old project runs. Its tag `name` may point to a newer image by now. */

@@ -18,7 +18,7 @@ const BAD_REQUEST = 400;
 let lastNegotiated: { readonly socket: string; readonly version: string } | undefined;
 
 export interface Call {
-  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
+  readonly method: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE';
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;

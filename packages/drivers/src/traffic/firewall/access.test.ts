@@ -22,6 +22,7 @@ const USUAL = 'ct state established,related accept; ct state invalid drop; iif l
 const table = (policy: string, rules: string, more = '', head = 'inet t', priority = 0): string =>
   `table ${head} { ${more} chain input { type filter hook input priority ${priority}; policy ${policy}; ${rules} }; };`;
 const PACKET: Packet = {
+  protocol: 'tcp',
   family: 'ip',
   device: 'eth0',
   address: '192.0.2.1',
@@ -29,6 +30,16 @@ const PACKET: Packet = {
   isMarked: true,
   isFromStranger: true,
 };
+
+test('a rule for one protocol says nothing about the other', { skip }, () => {
+  const rules = table('drop', 'tcp dport 443 accept; udp dport 53 accept;');
+  const listing = JSON.parse(isolated('sh', '-c', 'nft -- "$0" && nft --json list ruleset', rules).stdout);
+  const statesOf = (protocol: 'tcp' | 'udp') =>
+    [443, 53].flatMap((port) =>
+      nftInputChains([listing], { ...PACKET, protocol, port }).map((chain) => passageThrough(chain).state),
+    );
+  assert.deepEqual([statesOf('tcp').join(), statesOf('udp').join()], ['open,closed', 'closed,open']);
+});
 
 for (const [state, rules] of [
   ['closed', table('drop', `${USUAL} tcp dport 22 accept;`)],

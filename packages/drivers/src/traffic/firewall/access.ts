@@ -2,7 +2,7 @@
 import type { ListenAddress } from '@idunn/config';
 import type { PortAccess } from '@idunn/release';
 import { type DeviceAddress, entrancesOf, readDeviceAddresses } from './entrances.ts';
-import type { InputChain } from './packet.ts';
+import type { InputChain, Packet } from './packet.ts';
 import { passageThrough } from './passage.ts';
 import { type RuleSets, readRuleSets } from './rule-sets.ts';
 
@@ -12,24 +12,25 @@ type Obstacle = PortAccess['obstacles'][number];
 export async function readPortAccess(
   addresses: readonly ListenAddress[],
   isMarked: boolean,
+  protocol: Packet['protocol'] = 'tcp',
 ): Promise<readonly PortAccess[]> {
   const [rules, devices] = [await readRuleSets(), readDeviceAddresses()];
-  return addresses.map((listen) => accessTo(listen, isMarked, rules, devices));
+  return addresses.map((listen) => accessTo(listen, { isMarked, protocol }, rules, devices));
 }
 
 function accessTo(
   listen: ListenAddress,
-  isMarked: boolean,
+  { isMarked, protocol }: Pick<Packet, 'isMarked' | 'protocol'>,
   rules: RuleSets,
   devices: readonly DeviceAddress[],
 ): PortAccess {
   const { host, port } = listen;
   const passages = entrancesOf(host, devices).flatMap((entrance) =>
-    rules.inputChains({ ...entrance, port, isMarked }).map((chain) => ({ chain, ...passageThrough(chain) })),
+    rules.inputChains({ ...entrance, port, isMarked, protocol }).map((chain) => ({ chain, ...passageThrough(chain) })),
   );
   const blocking = passages.filter(({ state }) => state !== 'open');
   const obstacles = new Map(
-    blocking.map(({ chain, entered }) => obstacleOf(chain, entered, port)).map((one) => [one.command, one]),
+    blocking.map(({ chain, entered }) => obstacleOf(chain, entered, port, protocol)).map((one) => [one.command, one]),
   );
   const worst = (['closed', 'limited', 'unknown'] as const).find((one) => blocking.some(({ state }) => state === one));
   const [unread] = rules.unread;
@@ -38,27 +39,27 @@ function accessTo(
 }
 
 /** Uses the tool that wrote the rules, because its next reload would delete a rule that another tool had added. */
-function obstacleOf(input: InputChain, entered: readonly string[], port: number): Obstacle {
+function obstacleOf(input: InputChain, entered: readonly string[], port: number, protocol: string): Obstacle {
   const { program, table, name } = input;
   const ufwRules = entered.find((chain) => /^ufw6?-user-input$/.test(chain));
   if (ufwRules !== undefined) {
     // `prepend` gets ahead of a wider `ufw deny`, and the plain command replaces one for exactly this port.
     const isDenied = passageThrough({ ...input, name: ufwRules, policy: 'accept' }).state !== 'open';
-    const command = `${isDenied ? `ufw prepend allow ${port}/tcp && ` : ''}ufw allow ${port}/tcp`;
+    const command = `${isDenied ? `ufw prepend allow ${port}/${protocol} && ` : ''}ufw allow ${port}/${protocol}`;
     return { firewall: 'ufw', command, isSaved: true };
   }
 
   const zone = entered.map((chain) => /^(?:filter_)?IN_(?!policy_)(.+)_allow$/.exec(chain)?.[1]).find(Boolean);
   if (zone !== undefined) {
-    const add = `--zone=${zone} --add-port=${port}/tcp`;
+    const add = `--zone=${zone} --add-port=${port}/${protocol}`;
     return { firewall: 'firewalld', command: `firewall-cmd ${add} && firewall-cmd --permanent ${add}`, isSaved: true };
   }
 
   if (program === 'nft') {
-    const command = `nft insert rule ${table} ${name} tcp dport ${port} accept`;
+    const command = `nft insert rule ${table} ${name} ${protocol} dport ${port} accept`;
     return { firewall: `nftables, chain ${table} ${name}`, command, isSaved: false };
   }
   const inTable = table === 'filter' ? '' : ` -t ${table}`;
-  const command = `${program}${inTable} -I INPUT -p tcp --dport ${port} -j ACCEPT`;
+  const command = `${program}${inTable} -I INPUT -p ${protocol} --dport ${port} -j ACCEPT`;
   return { firewall: program, command, isSaved: false };
 }

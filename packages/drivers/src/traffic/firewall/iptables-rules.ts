@@ -13,6 +13,7 @@ import {
 import { ALLOW_MARK } from './table.ts';
 
 const WORD = /"(?:[^"\\]|\\.)*"|\S+/g;
+const PROTOCOL_NUMBERS = { tcp: '6', udp: '17' } as const;
 const VERDICTS: Readonly<Record<string, RuleVerdict>> = {
   ACCEPT: 'accept',
   DROP: 'drop',
@@ -75,7 +76,7 @@ function matchOf({ name, values: [value = '', second = ''] }: Option, packet: Pa
   const items = value.split(',');
   switch (name) {
     case '-p':
-      return ['tcp', '6', 'all'].includes(value);
+      return [packet.protocol, PROTOCOL_NUMBERS[packet.protocol], 'all'].includes(value);
     case '-i':
       return matchDevice(packet, items);
     case '-s':

@@ -22,7 +22,7 @@ interface Scope {
   elementsOf(name: string): readonly unknown[] | undefined;
 }
 
-const OTHER_PROTOCOLS = /^(?:udp|udplite|icmp|icmpv6|igmp|sctp|dccp|esp|ah)$/;
+const PROTOCOLS = /^(?:tcp|udp|udplite|icmp|icmpv6|igmp|sctp|dccp|esp|ah)$/;
 
 const tree = (value: unknown): Tree => Object(value) as Tree;
 const list = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : [value]);
@@ -108,7 +108,8 @@ function subjectOf(left: unknown): string {
 
 function compare({ op = '==', left, right }: Tree, scope: Scope): Match {
   const protocol = String(tree(tree(left)['payload'])['protocol']);
-  if (OTHER_PROTOCOLS.test(protocol) || (/^ip6?$/.test(protocol) && protocol !== scope.packet.family)) return false;
+  if (PROTOCOLS.test(protocol) && protocol !== scope.packet.protocol) return false;
+  if (/^ip6?$/.test(protocol) && protocol !== scope.packet.family) return false;
   if (op !== '==' && op !== 'in' && op !== '!=') return 'unknown';
   const isNamed = typeof right === 'string' && right.startsWith('@');
   const values = isNamed ? scope.elementsOf(right.slice(1)) : list(tree(right)['set'] ?? right);
@@ -141,9 +142,9 @@ function valueOf(left: unknown, { packet, mark }: Scope): string | number | unde
     mark,
     dport: packet.port,
     nfproto: packet.family === 'ip' ? 'ipv4' : 'ipv6',
-    l4proto: 'tcp',
-    protocol: 'tcp',
-    nexthdr: 'tcp',
+    l4proto: packet.protocol,
+    protocol: packet.protocol,
+    nexthdr: packet.protocol,
     pkttype: 'host',
     'ct state': 'new',
     'fib daddr type': 'local',

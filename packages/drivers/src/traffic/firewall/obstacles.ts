@@ -13,7 +13,7 @@ export interface DroppingChain {
 
 /** The input chains in a listing of `nft --json` that may drop a connection to an allowed endpoint. */
 export function obstaclesTo(listing: string, { host, port }: ListenAddress): readonly DroppingChain[] {
-  const packet = { device: null, address: null, port, isMarked: true, isFromStranger: false };
+  const packet = { protocol: 'tcp', device: null, address: null, port, isMarked: true, isFromStranger: false } as const;
   const families = host === '::' ? (['ip', 'ip6'] as const) : ([isIPv4(host) ? 'ip' : 'ip6'] as const);
   const chains = families.flatMap((family) => nftInputChains([JSON.parse(listing)], { ...packet, family }));
   return [...Map.groupBy(chains, ({ table, name }) => `${table} ${name}`)].flatMap(([chain, byFamily]) => {

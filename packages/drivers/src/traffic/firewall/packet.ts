@@ -1,8 +1,9 @@
 // The model in which the rules of nftables and iptables are judged: one packet, and what each rule does with it.
 import { BlockList, isIPv4 } from 'node:net';
 
-/** The first packet of a TCP connection to this machine. */
+/** The first packet of a connection to this machine. */
 export interface Packet {
+  readonly protocol: 'tcp' | 'udp';
   readonly family: 'ip' | 'ip6';
   /** The interface on which it arrives, and the address that it goes to. `null` if that is not known. */
   readonly device: string | null;

@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { BindingDocument } from '@idunn/config';
+import { withProtectionOf } from './protection.ts';
+
+const TEXT = '[route]\n';
+const password = (hash: string) => ({ key: null, password: { user: 'guest', hash } });
+const stagingWith = (route: object, host = '0.0.0.0') =>
+  ({ binding: { route: { listen: { host }, ...route } }, document: { text: TEXT } }) as unknown as BindingDocument;
+
+test('a staging gets a new or changed password, keeps its own, and loses none', () => {
+  const [old, next] = [password('old'), password('next')];
+  assert.match(withProtectionOf(stagingWith({}), [next]), /hash = "next"/);
+  assert.match(withProtectionOf(stagingWith(old), [next], [old]), /hash = "next"/);
+  assert.equal(withProtectionOf(stagingWith(password('own')), [next], [old]), TEXT);
+  assert.equal(withProtectionOf(stagingWith(old), [{ key: null }], [old]), TEXT);
+});
+
+test('a staging gets a login, and a list of addresses unless it is on loopback', () => {
+  assert.match(withProtectionOf(stagingWith({}), [{ key: null, login: { open: [] } }]), /login = /);
+  const listed = [{ key: null, allow: ['192.0.2.7'] }];
+  assert.match(withProtectionOf(stagingWith({}), listed), /allow = \["192.0.2.7"\]/);
+  assert.equal(withProtectionOf(stagingWith({}, '127.0.0.1'), listed), TEXT);
+});

@@ -1,0 +1,67 @@
+// A staging may hold a copy of production's data, so it gets the protection that production gains later (D5).
+import { isDeepStrictEqual } from 'node:util';
+import { type BindingDocument, type BindingWebsite, boundWebsites, isLoopback, withWebsite } from '@idunn/config';
+import { type Outcome, ok } from '@idunn/kernel';
+import { applyEdit, othersThan, type RouteEdit } from '../domains/apply.ts';
+import type { DomainDeps } from '../domains/list.ts';
+
+type Guards = Pick<BindingWebsite, 'key' | 'password' | 'login' | 'allow'>;
+
+const gateOf = ({ password, login }: Guards) => ({ password, login });
+const hasGate = ({ password, login }: Guards): boolean => (password ?? login) !== undefined;
+
+/**
+ * The staging's binding with the protections of production's websites. `before` are those websites before a change. A
+ * staging keeps a protection of its own, and never loses one. Pure.
+ */
+export function withProtectionOf(
+  { binding, document }: BindingDocument,
+  production: readonly Guards[],
+  before: readonly Guards[] = production,
+): string {
+  return boundWebsites(binding).reduce((text, own) => {
+    const [now, old] = [production, before].map((websites) => websites.find(({ key }) => key === own.key));
+    if (now === undefined || old === undefined) return text;
+    const takesGate = hasGate(now) && (!hasGate(own) || isDeepStrictEqual(gateOf(own), gateOf(old)));
+    // On loopback, production's list would only shut out the operator's own tunnel.
+    const hasVisitors = own.allow !== undefined || !isLoopback(own.listen.host);
+    const takesList = now.allow && hasVisitors && (own.allow === undefined || isDeepStrictEqual(own.allow, old.allow));
+    return withWebsite(text, own.key, {
+      ...(takesGate && !isDeepStrictEqual(gateOf(own), gateOf(now)) && gateOf(now)),
+      ...(takesList && !isDeepStrictEqual(own.allow, now.allow) && { allow: now.allow }),
+    });
+  }, document.text);
+}
+
+/** Saves what `withProtectionOf` has returned. Returns a note if that changes anything. */
+export async function protectStaging(
+  deps: DomainDeps,
+  staging: BindingDocument,
+  text: string,
+  edit: Pick<RouteEdit, 'deploys' | 'by'>,
+): Promise<Outcome<readonly string[]>> {
+  if (text === staging.document.text) return ok([]);
+  const applied = await applyEdit(deps, staging, { ...edit, text, history: [] });
+  return applied.ok ? ok([`${staging.binding.target} gets the same protection.`]) : applied;
+}
+
+/** Passes a change of production's protection on to its stagings, and says how that went. */
+export async function protectStagings(
+  deps: DomainDeps,
+  { binding }: BindingDocument,
+  websites: readonly Guards[],
+  { deploys, by }: Pick<RouteEdit, 'deploys' | 'by'>,
+): Promise<readonly string[]> {
+  const notes: string[] = [];
+  for (const staging of othersThan(deps, binding.target).filter((one) => one.binding.staging_of === binding.target)) {
+    const { target } = staging.binding;
+    const text = withProtectionOf(staging, websites, boundWebsites(binding));
+    if (text === staging.document.text) continue;
+    const deployed = deploys ? await protectStaging(deps, staging, text, { deploys, by }) : null;
+    // A staging that cannot deploy now still gets the protection with its next deployment.
+    const saved = deployed?.ok ? deployed : await protectStaging(deps, staging, text, { deploys: false, by });
+    if (!saved.ok) notes.push(`${target} stays as open as it was. ${saved.refusal.reason}`);
+    else notes.push(...saved.value, ...(deployed?.ok ? [] : [`To apply it there, run idunn up ${target}.`]));
+  }
+  return notes;
+}

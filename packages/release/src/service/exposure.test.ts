@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { AnyPlan, Binding } from '@idunn/config';
+import { questionsOf } from '@idunn/kernel';
+import { publicUdpRanges, whyExposed } from './exposure.ts';
+
+const planOf = (route: object | null, tree = 'new', grants: readonly string[] = []): AnyPlan =>
+  ({
+    target: 'shop',
+    source: { tree },
+    route: route && { protocol: 'http', listen: { host: '127.0.0.1', port: 8_000 }, ...route },
+    launch: { manager: { driver: 'compose', grants } },
+  }) as unknown as AnyPlan;
+
+function asked(plan: AnyPlan, served: AnyPlan | null = null, more: object = {}): readonly string[] {
+  const binding = { target: 'shop', source: {}, workload: {}, ...more } as Binding;
+  return questionsOf(whyExposed(binding, { plan, served }, ['53/udp'])).map(({ consent }) => consent);
+}
+
+const LISTED = { allow: ['192.0.2.0/24'] };
+const STREAM = { protocol: 'tcp', listen: { host: '0.0.0.0', port: 25 } };
+
+test('a list of addresses asks whether the programs of the machine may name the client', () => {
+  assert.deepEqual(asked(planOf(LISTED)), ['local-proxy']);
+  assert.deepEqual(asked(planOf({ websites: [{ name: 'admin', ...LISTED }] })), ['local-proxy']);
+  for (const route of [{}, { allow: ['127.0.0.1'] }, { ...LISTED, trustedProxies: ['127.0.0.1'] }])
+    assert.deepEqual(asked(planOf(route)), []);
+});
+
+test('a public TCP route asks unless it tells the service its clients', () => {
+  assert.deepEqual(asked(planOf(STREAM)), ['hidden-clients']);
+  for (const route of [{ protocol: 'tcp' }, { ...STREAM, proxyProtocol: true }])
+    assert.deepEqual(asked(planOf(route)), []);
+  assert.deepEqual(asked(planOf(STREAM), null, { accept: ['hidden-clients'] }), []);
+});
+
+test('only a public UDP port that the firewall closes is a question, and a range is sampled to its ends', () => {
+  const withGrant = (grant: string): AnyPlan => planOf(null, 'new', [grant]);
+  assert.deepEqual(asked(withGrant('port:0.0.0.0:53/udp')), ['bypass-firewall:53/udp']);
+  for (const grant of ['port:127.0.0.1:53/udp', 'port:0.0.0.0:54/udp', 'port:0.0.0.0:53'])
+    assert.deepEqual(asked(withGrant(grant)), []);
+  const ports = publicUdpRanges(withGrant('port:0.0.0.0:10000-20000/udp'))[0]?.samples.map(({ port }) => port);
+  assert.deepEqual([ports?.length, ports?.[0], ports?.at(-1)], [16, 10_000, 20_000]);
+});
+
+test('what served starts again unasked, but not more open than it was', () => {
+  assert.deepEqual(asked(planOf(STREAM), planOf(STREAM)), []);
+  assert.deepEqual(asked(planOf(STREAM), planOf(STREAM, 'old')), ['hidden-clients']);
+  assert.deepEqual(asked(planOf(STREAM), planOf({ protocol: 'tcp' })), ['hidden-clients']);
+});
