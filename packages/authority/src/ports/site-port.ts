@@ -1,5 +1,5 @@
 import type { StaticPlan } from '@idunn/config';
-import type { Digest, Evidence, Outcome } from '@idunn/kernel';
+import type { Digest, Evidence, Outcome, Question } from '@idunn/kernel';
 
 /** One release directory. Its id is the id of the transaction that created it. */
 export interface SiteRelease {
@@ -20,6 +20,8 @@ export interface SiteCheck {
   readonly carry: Digest | null;
   /** Warnings about sealed files that will not be served, and about settings that have no effect. */
   readonly warnings?: readonly string[];
+  /** The protections that the site's files declare for another host, and that the site would lack. */
+  readonly questions?: readonly Question[];
 }
 
 /** The release directories of a static target, its link, and the serving of that link. Every call may be repeated. */

@@ -1,7 +1,7 @@
 import { digestSchema as digest, type SitePort, type SiteRelease } from '@idunn/authority';
 import { type StaticPlan, sitePaths } from '@idunn/config';
 import { z } from 'zod';
-import { done, evidence, list, name, object, outcome, staticPlan as plan, text } from './common-shapes.ts';
+import { done, evidence, list, name, object, outcome, questions, staticPlan as plan, text } from './common-shapes.ts';
 import { type CallRows, type CallSubject, ofTarget } from './row.ts';
 
 const release = object({ id: name, plan, release: digest });
@@ -21,7 +21,7 @@ export const site: CallRows<SitePort> = {
   install: { args: z.tuple([release]), answer: done('installed'), about: ofRelease, long: 'shared' },
   check: {
     args: z.tuple([release]),
-    answer: outcome(object({ carry: digest.nullable(), warnings: list(text).exactOptional() })),
+    answer: outcome(object({ carry: digest.nullable(), warnings: list(text).exactOptional(), questions })),
     about: ofRelease,
     long: 'own',
   },

@@ -25,3 +25,14 @@ test('a foreign link or the deadline aborts it before the intent', () => {
   const now = laterBy(PLAN.deadlines.materializeMs + PLAN.deadlines.sealMs);
   assert.equal(abortOf(built, { ...withLink(naming('tx-b')), now }, WELL), 'aborted: phase-deadline');
 });
+
+test('D5: a new commit that would lose a protection needs consent, and the served commit needs none', () => {
+  const questions = [{ consent: 'ignore:_headers', danger: 'Visitors would need no password.' }];
+  const answers = { ...WELL, 'check-site': { ...WELL['check-site'], questions } };
+  const evidence = withLink(naming('tx-b'));
+  assert.equal(abortOf(built, evidence, answers), 'aborted: not-admitted');
+
+  const accepted = { ...built, request: { kind: 'up', ref: null, accept: ['ignore:_headers'] } } as typeof built;
+  const again = transaction({ phase: 'sealing', plan: site.plan, site: siteIn('tx-1', siteIn('tx-b').revision) });
+  for (const tx of [accepted, again]) assert.equal(written(tx, evidence, answers).state.phase, 'flipping');
+});

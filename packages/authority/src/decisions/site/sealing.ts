@@ -1,6 +1,8 @@
 import type { StaticPlan } from '@idunn/config';
-import { refusal } from '@idunn/kernel';
+import { asking, type Question, type Refusal, refusal, unanswered } from '@idunn/kernel';
 import { type WaitCode } from '@idunn/kernel/messages';
+import type { SiteDirectory } from '../../records/site.ts';
+import { flipsOf } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { passPermit, whySourceRevoked } from '../checks/permit.ts';
 import { passFreeze } from '../operator/freeze.ts';
@@ -44,7 +46,8 @@ export function* sealSite(
 
   yield* passPermit({ tx, e, subject: site }, isArrival ? 'restart' : 'deploy');
   if (site.directory === tx.id) yield* attempt(e, { kind: 'install-site', site }, longWork('the release directory'));
-  const { warnings } = yield* attempt(e, checkOf(tx, site), longWork(CHECK));
+  const { warnings, questions } = yield* attempt(e, checkOf(tx, site), longWork(CHECK));
+  yield* failOn(whyUnprotected(tx, e, site, questions));
   const { takenBy } = e.target;
   if (takenBy !== null)
     yield selfEndingWait(`${takenBy}, which takes the service down`, 'it ends by itself', { untilMs });
@@ -60,6 +63,18 @@ export function* sealSite(
   const note = `to ${site.directory}${previous === null ? '' : `, from ${previous}`}`;
   const intent = { phase: 'flipping', step: 'intended', site, previous, carried: null } as const;
   return enter(intent, { ...freeze, note, target: { takenBy: tx.id }, ...(warnings && { warnings }) });
+}
+
+/** Only a new commit is asked about, because no question may keep a site down. */
+function whyUnprotected(
+  { request }: TransactionRecord,
+  e: DeployEvidence,
+  { revision }: SiteDirectory,
+  questions: readonly Question[] = [],
+): Refusal | null {
+  if (request.kind !== 'up' || flipsOf(e.target)[0]?.revision === revision) return null;
+  const open = unanswered(questions, request.accept);
+  return open.length === 0 ? null : asking('not-admitted', open);
 }
 
 /**

@@ -27,6 +27,7 @@ import {
 import { removeEmpty } from '@idunn/system/files';
 import { checkPlaces, makeOpen, makeRelease } from './directories.ts';
 import { flipTo, ownManifest, readCarry, readLink } from './link.ts';
+import { questionsOnHostSettings } from './netlify.ts';
 import { pruneReleases } from './prune.ts';
 import type { SiteRoutes } from './routes.ts';
 import { siteWarnings } from './warnings.ts';
@@ -110,9 +111,11 @@ export function createSiteDriver({ releases, routes, digests, clock }: SiteDrive
         const free = await routes.check(plan, directory);
         if (!free.ok) return free;
         const warnings = siteWarnings(plan, root, artifact.value.files);
+        const questions = await questionsOnHostSettings(plan, root, artifact.value.files);
         return ok({
           carry: carry === null ? null : digestBytes(carry.value),
           ...(warnings.length > 0 && { warnings }),
+          ...(questions.length > 0 && { questions }),
         });
       }),
     flip: (site) =>

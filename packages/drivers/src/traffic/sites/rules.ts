@@ -3,6 +3,12 @@ import type { SiteHeaders } from '@idunn/config';
 /** pnpm and Bun keep packages here, and Expo exports a package's fonts and images under that path. */
 const PACKAGE_STORES: ReadonlySet<string> = new Set(['.pnpm', '.bun']);
 
+/** Netlify and Cloudflare Pages read these files at a site's top, and never serve them. They may hold a password. */
+export const HOST_SETTINGS: readonly string[] = ['_headers', '_redirects'];
+
+/** Includes the compressed copies that a build may make of every file. */
+export const isHostSetting = (path: string): boolean => HOST_SETTINGS.includes(path.replace(/\.(?:br|gz|zst)$/, ''));
+
 /**
  * The index of the path segment that keeps a path from being served, or -1. Names that start with a dot are hidden,
  * because a site may be a whole repository. `dotfiles` are the recipe's exceptions.

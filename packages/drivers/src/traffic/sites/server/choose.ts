@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { lookup } from 'mime-types';
-import { hiddenAt } from '../rules.ts';
+import { hiddenAt, isHostSetting } from '../rules.ts';
 import type { Release, ServedFile, Tree } from './release.ts';
 
 /** A file to serve, with the path that determines its type and the tree that may hold compressed copies. */
@@ -42,9 +42,10 @@ export function choose(
   const notFound = (): Choice => ({ kind: 'missing', status: 404, found: within(release.tree, '404.html') });
   // No fallback under `.well-known`: browsers and password managers take a 200 there as support for a feature.
   const mayFallBack = names[0] !== '.well-known';
-  if (hiddenAt(names, release.dotfiles) !== -1) return fallbackIf(mayFallBack && isNavigation(headers)) ?? notFound();
-
   const path = names.join('/');
+  if (hiddenAt(names, release.dotfiles) !== -1 || isHostSetting(path))
+    return fallbackIf(mayFallBack && isNavigation(headers)) ?? notFound();
+
   const index = (): ChosenFile | null => within(release.tree, [...names, 'index.html'].join('/'));
   const found = rawPath.endsWith('/') ? index() : fileAt(release, path, nowMs);
   if (found !== null) return { kind: 'file', found };
