@@ -135,7 +135,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
     log,
   });
   const attending = attendWatched(workload, attendant, (text) => log('attendant', text));
-  const plainBackups = openBackups(options, lease, servers, inBackground, importOf);
+  const plainBackups = openBackups(options, lease, servers, inBackground, importOf, linux?.containers);
   const projectData = openProjectData(projects, options, plainBackups, lease, projectBuilds.keepImages);
   const { assemble, driver: backup, backups, restore, withCopy } = plainBackups;
   const migrations = linux && openMigration(options, linux, { backup, lease, release, servers, inBackground });

@@ -93,7 +93,7 @@ export { type MountInfo, parseMounts } from './sqlite-lease/mounts.ts';
 export { inspectRoot, makeStoreDirectory } from './sqlite-lease/store-file.ts';
 export { deleteState, stateEntries } from './store/delete-state.ts';
 export { databaseFingerprintSchema, isSameDatabase } from './store/fingerprint.ts';
-export type { DatabaseLogin, DatabaseLogins, HeldCopy, StorePort } from './store/port.ts';
+export type { DatabaseLogin, DatabaseLogins, HeldCopy, StorePort, WhileFrozen } from './store/port.ts';
 export { seedStore } from './store/seed.ts';
 export type { LoadedDump, ServerMigration, ServerStorePort, ServerUndo, TrialDatabase } from './store/server-port.ts';
 export { loginsOf, type ServerStores, serverFor, storesFor } from './store/stores.ts';

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type RestorePort } from '@idunn/authority';
-import type { Directories } from '@idunn/config';
+import { containerOf, type Directories } from '@idunn/config';
 import { ok, refusal, refused } from '@idunn/kernel';
 import {
   assembleBackup,
@@ -28,6 +28,7 @@ import {
 import { checkReadable, type InBackground, inForeground } from '@idunn/system';
 import type { DriverBackups } from '../drivers/port.ts';
 import { type HostOptions } from '../options.ts';
+import type { Containers } from '../runtime/containers.ts';
 import {
   type AssembleBackup,
   type BackupLocation,
@@ -58,6 +59,7 @@ export function openBackups(
   servers: ServerStores = {},
   inBackground: InBackground = inForeground,
   importOf?: SnapshotImport,
+  containers?: Pick<Containers, 'freezer'>,
 ): OpenedBackups {
   const driver = createBackupDriver({
     // Under root, a workload's user makes the copy. That user cannot enter the state directory.
@@ -82,7 +84,9 @@ export function openBackups(
     const root = snapshotFrom && { root: redisSnapshot(snapshotFrom, secrets) };
     // An app that has stored nothing yet still needs a backup, because a restore finds the snapshots by it.
     const mayBeEmpty = snapshots !== undefined && existsSync(request.state.root);
-    return { ...request, ...root, lacks, mayBeEmpty };
+    const isFreezable = containers !== undefined && containerOf(request.launch) !== null;
+    const freezer = isFreezable && { freezer: () => containers.freezer(request.about.target) };
+    return { ...request, ...root, ...freezer, lacks, mayBeEmpty };
   }
 
   let reads = 0;

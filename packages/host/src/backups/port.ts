@@ -27,7 +27,7 @@ interface WriteLocation extends BackupLocation {
 }
 
 export interface HostBackupRequest
-  extends Omit<TakeRequest, 'file' | 'mayBeEmpty' | 'shared' | 'isRehearsed' | 'lacks' | 'root'>,
+  extends Omit<TakeRequest, 'file' | 'mayBeEmpty' | 'shared' | 'isRehearsed' | 'lacks' | 'root' | 'freezer'>,
     BackupLocation {
   /** A new file, or a directory for one. Without it, the backup goes to the target's location. */
   readonly to?: string;

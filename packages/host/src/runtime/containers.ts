@@ -5,6 +5,7 @@ import type { ProcessManager } from '@idunn/drivers';
 import type { ContainerWrites, ReleaseImages } from '@idunn/drivers/containers';
 import { type Outcome, ok } from '@idunn/kernel';
 import { releaseDirectory } from '@idunn/release';
+import type { WhileFrozen } from '@idunn/stores';
 import type { DriverTrial } from '@idunn/system';
 import type { HostOptions } from '../options.ts';
 
@@ -19,6 +20,8 @@ export interface Containers {
   /** Removes the images of releases that are gone. */
   collectImages(): Promise<void>;
   writes(target: string): Promise<readonly ContainerWrites[]>;
+  /** Finds a way to freeze the target's containers for a backup. */
+  freezer(target: string): Promise<WhileFrozen | null>;
   /** Removes the target's containers that were kept for their files. */
   forget(target: string): Promise<void>;
 }
@@ -48,7 +51,7 @@ export function createContainers(options: HostOptions): Containers {
       timers,
       warn,
     });
-    return { socket, images, manager, trial: () => driver.tryContainers(socket(), directories.runtime) };
+    return { socket, engine, images, manager, trial: () => driver.tryContainers(socket(), directories.runtime) };
   }
   let loading: ReturnType<typeof load> | undefined;
   const loaded = () => (loading ??= load());
@@ -61,6 +64,10 @@ export function createContainers(options: HostOptions): Containers {
     // Using a writable image creates `directory`. If that is missing, there is no need to load the driver.
     writes: async (target) => (existsSync(directory) ? (await loaded()).manager.writes(target) : []),
     forget: async (target) => (existsSync(directory) ? (await loaded()).manager.forget(target) : undefined),
+    async freezer(target) {
+      const { freezerOf } = await import('@idunn/drivers/compose');
+      return freezerOf((await loaded()).engine, directories.runtime, target);
+    },
     async collectImages() {
       if (existsSync(directory)) await (await loaded()).images.collect();
     },

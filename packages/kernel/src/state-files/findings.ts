@@ -11,10 +11,13 @@ export const LOSSES: Readonly<Record<LossKind, string>> = {
   damaged: 'is a damaged database',
 };
 
+const LINK_OUT = 'is a link out of the stores: the link is kept, but not what it leads to';
+
 /** What a copy does not keep, though it has every byte of its stores. */
 export const OMISSIONS = {
-  undeclared: `${MARKS.leftOut}: the recipe does not declare it as a store`,
-  linkOut: 'is a link out of the stores: the link is kept, but not what it leads to',
+  undeclared: `${MARKS.leftOut}: ${MARKS.undeclared}`,
+  linkOut: LINK_OUT,
+  linkToData: `${LINK_OUT}, ${MARKS.linkToData}`,
   hardLink: 'is a hard link: it comes back as a file of its own',
   special: `${MARKS.leftOut}: it is a socket, fifo or device`,
   setId: 'comes back without its setuid, setgid or sticky bit',

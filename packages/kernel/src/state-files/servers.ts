@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { MARKS } from '../messages/index.ts';
 
 interface Server {
   readonly name: string;
@@ -38,5 +39,5 @@ export function serverOf(name: string, size: number): string | null {
   );
   if (server === undefined) return null;
   const remedy = `${server.tool === undefined ? '' : `use ${server.tool}, or `}run idunn down before the backup`;
-  return `holds data of ${server.name}, whose files may not fit together when copied while it runs: ${remedy}`;
+  return `holds data of ${server.name}, ${MARKS.runningServer}: ${remedy}`;
 }

@@ -17,6 +17,7 @@ import { test } from 'node:test';
 import { LOSSES, OMISSIONS } from '@idunn/kernel/state-files';
 import { asProgram, cipherText, PECULIAR } from '@idunn/kernel/testing';
 import { readManifest } from './read-archive.ts';
+import type { WhileFrozen } from '../store/port.ts';
 import { backupContext } from './testing/site.ts';
 import { describe } from './testing/trees.ts';
 
@@ -127,4 +128,32 @@ test('I7: a restore is refused if the service is to start again and lacks a secr
   const { top, verify } = backupContext(t);
   assert.match(JSON.stringify(await verify(join(top, 'none'), true)), /secret-missing/);
   assert.match(JSON.stringify(await verify(join(top, 'none'))), /backup-unreadable/);
+});
+
+test('D3: a running server’s files are copied again while it is frozen, and count only if that lasted', async (t) => {
+  const { uploads, take, restore } = backupContext(t);
+  const freezer = (isWhole: boolean) => async (): Promise<WhileFrozen> => async (_limitMs, work) => {
+    write(uploads, { journal: 'at the freeze' });
+    return { isWhole, result: await work() };
+  };
+  await take(true, () => assert.fail('nothing is frozen for plain files'));
+  write(uploads, { 'mongod.lock': '1', journal: 'earlier' });
+  const { file, manifest } = await take(true, freezer(true));
+  assert.deepEqual([manifest.unverified, manifest.flaws], [undefined, []]);
+  assert.equal((await take(true, freezer(false))).manifest.unverified, true);
+
+  write(uploads, { journal: 'later' });
+  await restore(file);
+  assert.equal(readFileSync(join(uploads, 'journal'), 'utf8'), 'at the freeze');
+});
+
+test('D2: data beside the stores or behind a link is named, and a log or an empty folder is not', async (t) => {
+  const { top, root, uploads, take } = backupContext(t);
+  write(root, { 'avatars/a/1.png': 'x', 'app.log': 'x', 'cache/page': 'x', 'exports/.keep': '' });
+  write(top, { 'disk/1.png': 'x' });
+  symlinkSync(join(top, 'disk'), join(uploads, 'photos'));
+  assert.deepEqual((await take()).manifest.flaws, [
+    `uploads/photos (to ${join(top, 'disk')}) ${OMISSIONS.linkToData}`,
+    `avatars ${OMISSIONS.undeclared}`,
+  ]);
 });

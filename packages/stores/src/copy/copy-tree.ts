@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
-import { existsSync, mkdirSync, readlinkSync, realpathSync, rmSync, type Stats, symlinkSync } from 'node:fs';
-import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { constants, existsSync, mkdirSync, readdirSync, readlinkSync, realpathSync, rmSync, type Stats, statSync, symlinkSync } from 'node:fs';
+import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { isErrno, messageOf, resultCodeOf } from '@idunn/kernel';
 import type { SyncPinned } from '@idunn/kernel/ownership';
 import {
@@ -18,6 +18,7 @@ import {
   serverOf,
   WARNINGS,
 } from '@idunn/kernel/state-files';
+import { PASSING_DIRECTORY } from '@idunn/kernel/writes';
 import { copyDatabase } from './copy-database.ts';
 import { copyBytes, copySettled, keptMode, makeLike } from './copy-file.ts';
 import { type CopyOrders, sourceAt } from './copy-orders.ts';
@@ -89,7 +90,21 @@ function copyLink({ orders, report }: TreeCopy, entry: WalkedEntry, path: string
   const pointsIntoStore = orders.stores.some((store) =>
     destinations.some((place) => `${place}/`.startsWith(`${store.path}/`)),
   );
-  if (!pointsIntoStore) report.omissions.add(path, OMISSIONS.linkOut, `to ${linkTarget}`);
+  if (pointsIntoStore) return;
+  const omission = leadsToData(join(orders.from, path), orders.from) ? OMISSIONS.linkToData : OMISSIONS.linkOut;
+  report.omissions.add(path, omission, `to ${linkTarget}`);
+}
+
+/** Whether a link leads to a folder with files that the state's owner may write. A release is read-only. */
+function leadsToData(link: string, root: string): boolean {
+  try {
+    const { uid, mode } = statSync(link);
+    const isWritable = uid === statSync(root).uid && (mode & constants.S_IWUSR) !== 0;
+    return isWritable && !PASSING_DIRECTORY.test(basename(link)) && readdirSync(link).length > 0;
+  } catch {
+    // It leads to a single file, or to nothing on this machine, as a link into a container's image does.
+    return false;
+  }
 }
 
 function staysInside(linkTarget: string, path: string): boolean {

@@ -41,7 +41,12 @@ export interface SnapshotOrder {
   readonly isRehearsed?: boolean;
   /** Whether its programs may be running, possibly with a database server in a file store. */
   readonly isLive?: boolean;
+  /** Finds a way to freeze those programs, or returns `null` if there is none. */
+  readonly freezer?: () => Promise<WhileFrozen | null>;
 }
+
+/** Runs `work` while a service stands still, for at most `limitMs`. `isWhole` says that it did so to the end. */
+export type WhileFrozen = <T>(limitMs: number, work: () => Promise<T>) => Promise<{ isWhole: boolean; result: T }>;
 
 /** A finished copy with the layout of a state root. Reading it keeps no deployment waiting. */
 export interface HeldCopy extends AsyncDisposable {

@@ -1,10 +1,12 @@
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { lstat, readdir, readFile } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
 import type { StateContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
+import { removeTree } from '@idunn/kernel/ownership';
 import { CopyFindings, OMISSIONS, OWN_FILES, SIDE_FILE } from '@idunn/kernel/state-files';
+import { PASSING_DIRECTORY, PASSING_FILE } from '@idunn/kernel/writes';
 import { namesIn } from '@idunn/system/files';
 import { restingRange } from '@idunn/system/user/id-range';
 import type { PartsOrders } from '../backups/parts/changes.ts';
@@ -16,8 +18,31 @@ import { outermost } from '../copy/stores.ts';
 import type { NameListing } from '../copy/walk.ts';
 import type { SnapshotOrder, StoreSnapshot } from './port.ts';
 
-/** Copies the stores in a state's root directory to `order.copy`. The copy is created even if the root has no store. */
+/** The longest that a service stands still for a copy. */
+const FREEZE_LIMIT_MS = 20_000;
+/** How many entries are searched for data in one undeclared folder. A larger folder counts as data. */
+const SEARCH_LIMIT = 1_000;
+
+/**
+ * Copies the stores in a state's root directory to `order.copy`. The copy is created even if the root has no store. If
+ * it finds a running database server, it copies again while the service is frozen, which gives the files of a crash.
+ */
 export async function snapshotRoot(order: SnapshotOrder, context: CopyContext): Promise<Outcome<StoreSnapshot>> {
+  const beganMs = performance.now();
+  const live = await copyRoot(order, context);
+  const fitsFreeze = performance.now() - beganMs < FREEZE_LIMIT_MS / 2;
+  const whileFrozen = live.ok && live.value.unverified && fitsFreeze ? await order.freezer?.() : null;
+  if (!whileFrozen) return live;
+
+  await removeTree(order.copy);
+  const { isWhole, result } = await whileFrozen(FREEZE_LIMIT_MS, () => copyRoot({ ...order, isLive: false }, context));
+  if (isWhole && result.ok) return result;
+  // A frozen program may also hold the lock of a SQLite database.
+  await removeTree(order.copy);
+  return copyRoot(order, context);
+}
+
+async function copyRoot(order: SnapshotOrder, context: CopyContext): Promise<Outcome<StoreSnapshot>> {
   const { state, launch, copy } = order;
   const parts = await compareWithParts(order, context);
   const copyOptions = {
@@ -62,7 +87,7 @@ export function notCopied(
   return refused(refusal('backup-no-space', reason));
 }
 
-/** Lists files beside the stores. No backup holds them, and the operator should know that before a restore. */
+/** Lists the data beside the stores, which no backup holds. */
 async function undeclaredIn({ root, stores }: StateContract): Promise<readonly string[]> {
   const declared = new Set(outermost(stores).map(({ path }) => path));
   const findings = new CopyFindings();
@@ -70,11 +95,25 @@ async function undeclaredIn({ root, stores }: StateContract): Promise<readonly s
     for (const path of (await namesIn(join(root, directory))).map((name) => join(directory, name))) {
       if (path.startsWith(OWN_FILES) || declared.has(path) || declared.has(path.replace(SIDE_FILE, ''))) continue;
       if ([...declared].some((store) => store.startsWith(`${path}/`))) await search(path);
-      else findings.add(path, OMISSIONS.undeclared);
+      else if (await holdsData(join(root, path))) findings.add(path, OMISSIONS.undeclared);
     }
   };
   await search('.');
   return findings.texts;
+}
+
+/** Whether there is a file with content at or below this path, apart from logs, caches and the like. */
+async function holdsData(top: string): Promise<boolean> {
+  const paths = [top];
+  for (const path of paths) {
+    const status = await lstat(path).catch(() => null);
+    if (status?.isFile() && status.size > 0 && !PASSING_FILE.test(path)) return true;
+    if (!status?.isDirectory() || PASSING_DIRECTORY.test(basename(path))) continue;
+    const names = await readdir(path).catch(() => null);
+    if (names === null || paths.length + names.length > SEARCH_LIMIT) return true;
+    paths.push(...names.map((name) => join(path, name)));
+  }
+  return false;
 }
 
 export const failed = ({ about }: { readonly about: { readonly target: string } }, because: string): Outcome<never> =>

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { gapsOf } from './gaps.ts';
+import { OMISSIONS, serverOf } from '@idunn/kernel/state-files';
+import { gapsOf, unacceptedFlaws } from './gaps.ts';
 
 test('a Redis that did not save is a gap, and a long freeze is none', () => {
   const flaws = [
@@ -17,12 +18,11 @@ test('hard links to the live files are a gap until the service has off-site back
   assert.deepEqual([gaps(9e9, false), gaps(9e9, true), gaps(0, false)], [1, 0, 0]);
 });
 
-test('a torn copy, and a missing image, file or database are gaps, and a socket or a busy log is none', () => {
+test('a torn copy, and a missing image or file are gaps, and a socket or a busy log is none', () => {
   const serious = [
     'it may not be of one instant: db started during the copy',
     'it lacks the image shop, which no registry has: the disk is full',
     'a/b… is left out: its path is too long',
-    'shop.db is left out: the recipe does not declare it as a store',
     'old.db is a damaged database',
   ];
   const losses = [
@@ -41,4 +41,18 @@ test('a value that the dump does not hold exactly is a gap, and a broken view is
   assert.deepEqual(gapsOf({ target: 'shop', flaws: [], warnings }, true), [
     `shop is backed up, but not exactly. ${warnings[0]}`,
   ]);
+});
+
+test('D2: data outside a recipe’s stores and a running server’s files are gaps until their paths are accepted', () => {
+  const flaws = [
+    `shop.db ${OMISSIONS.undeclared}`,
+    `uploads ${OMISSIONS.undeclared}`,
+    `files/photos (to /mnt/photos) ${OMISSIONS.linkToData}`,
+    `data/db ${serverOf('mongod.lock', 1)}`,
+    `files/theme (to /app/theme) ${OMISSIONS.linkOut}`,
+  ];
+  const paths = (...accept: string[]) =>
+    gapsOf({ target: 'shop', flaws: unacceptedFlaws(flaws, accept) }, true).map((gap) => /but (\S+)/.exec(gap)?.[1]);
+  assert.deepEqual(paths(), ['shop.db', 'uploads', 'files/photos', 'data/db']);
+  assert.deepEqual(paths('no-backup:shop', 'no-backup:uploads', 'no-backup:data'), ['shop.db', 'files/photos']);
 });

@@ -20,7 +20,7 @@ import { backupOfServer, onlyDataIn, snapshotParts } from '../../core/fleet/apps
 import { readDataRecords, readRecord, readServicePlan } from '../../core/records.ts';
 import { asRefused, notAttached, whyMachineRefuses } from '../../hosts/machines/refusals.ts';
 import { isOffsite } from '../offsite/settings.ts';
-import { gapsOf } from './gaps.ts';
+import { gapsOf, unacceptedFlaws } from './gaps.ts';
 import { generatedSecretsOf } from './generated-secrets.ts';
 import { liveBuild, projectBuild } from './project-build.ts';
 import { outdatedBackups } from './retention.ts';
@@ -122,8 +122,11 @@ export class BackupKeeper {
     const occasion = { takenAt, ...(notes.length > 0 && { snapshots: notes }) };
     const taken = await this.#take(order, signal, settings, occasion).catch(asRefused);
     const missed = [...snapshots].flatMap(([target, snapshot]) => (snapshot.ok ? [] : snapshotNote(target, snapshot)));
-    if (taken.ok && order.kind === 'scheduled')
-      missed.push(...gapsOf(taken.value.manifest, isOffsite(fleet, order.target)));
+    if (taken.ok && order.kind === 'scheduled') {
+      const { manifest } = taken.value;
+      const flaws = unacceptedFlaws(manifest.flaws, fleet.bindings.get(order.target)?.binding.accept);
+      missed.push(...gapsOf({ ...manifest, flaws }, isOffsite(fleet, order.target)));
+    }
     if (taken.ok) return missed.length === 0 ? taken : ok({ ...taken.value, missed });
 
     // An app that has no data directory yet may still have data in its Redis.

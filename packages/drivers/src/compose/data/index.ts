@@ -1,4 +1,5 @@
 export { assembleProjectBackup, type ProjectAssembly } from './assemble.ts';
+export { freezerOf } from './freeze-recipe.ts';
 export { type ApplyOrder, ProjectReceiver, type ReceivedData } from './receiving.ts';
 export { replaceProjectData } from './restore.ts';
 export * from './sending.ts';

@@ -25,6 +25,24 @@ export interface ContainerWrites {
   readonly places: readonly string[];
 }
 
+const isPassing = ({ Config }: Container): boolean => Config.Labels?.[PASSING] !== undefined;
+
+/** The containers of a service's own processes, oldest first. */
+export async function serviceContainers(
+  engine: ContainerEngine,
+  fleetLabels: Readonly<Record<string, string>>,
+  target: string,
+): Promise<Outcome<readonly Container[]>> {
+  const listed = await engine.list({ ...fleetLabels, 'idunn.target': target });
+  if (!listed.ok) return listed;
+  const containers: Container[] = [];
+  for (const found of await Promise.all(listed.value.map(({ Id }) => engine.inspect(Id)))) {
+    if (!found.ok) return found;
+    if (found.value !== null && !isPassing(found.value)) containers.push(found.value);
+  }
+  return ok(containers.toSorted((a, b) => Date.parse(a.State.StartedAt) - Date.parse(b.State.StartedAt)));
+}
+
 /** Keeps a container that wrote data outside its stores, in place of deleting it. */
 export function keptContainers(
   engine: ContainerEngine,
@@ -34,18 +52,12 @@ export function keptContainers(
 ) {
   const turns = new Turns();
   const isKept = ({ Name = '' }: Container): boolean => Name.endsWith(KEPT_SUFFIX);
-  const mayHoldData = ({ Config, HostConfig }: Container): boolean =>
-    HostConfig['ReadonlyRootfs'] === false && Config.Labels?.[PASSING] === undefined;
+  const mayHoldData = (container: Container): boolean =>
+    container.HostConfig['ReadonlyRootfs'] === false && !isPassing(container);
 
-  /** The target's writable containers, oldest first. */
   async function containersOf(target: string): Promise<Outcome<readonly Container[]>> {
-    const listed = await engine.list({ ...fleetLabels, 'idunn.target': target });
-    if (!listed.ok) return listed;
-    const inspected = await Promise.all(listed.value.map(({ Id }) => engine.inspect(Id)));
-    const containers = inspected.flatMap((result) =>
-      result.ok && result.value !== null && mayHoldData(result.value) ? result.value : [],
-    );
-    return ok(containers.toSorted((a, b) => Date.parse(a.State.StartedAt) - Date.parse(b.State.StartedAt)));
+    const containers = await serviceContainers(engine, fleetLabels, target);
+    return containers.ok ? ok(containers.value.filter(mayHoldData)) : containers;
   }
 
   /** The paths at which a container may have written data, or `null` if its diff cannot be read (I10). */

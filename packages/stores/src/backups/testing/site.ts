@@ -7,6 +7,7 @@ import type { StateContract } from '@idunn/config';
 import { refusal, refused, systemTimers } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { createSqliteLease } from '../../sqlite-lease/driver.ts';
+import type { SnapshotOrder } from '../../store/port.ts';
 import { createBackupDriver } from '../driver.ts';
 import { STORES } from './state.ts';
 
@@ -39,9 +40,9 @@ export function backupContext(t: TestContext, prepare?: (root: string) => () => 
     driver,
     lease,
     uploads: join(root, 'uploads'),
-    take: async (isLive = true) => {
+    take: async (isLive = true, freezer: SnapshotOrder['freezer'] = async () => null) => {
       const id = `backup-${++count}`;
-      return must(await driver.take({ id, state, launch, file: join(top, id), about, isLive }, t.signal));
+      return must(await driver.take({ id, state, launch, file: join(top, id), about, isLive, freezer }, t.signal));
     },
     check: async (file: string) => must(await driver.check({ id: 'check', file, state }, t.signal)),
     verify: (file: string, restarts = false) => driver.verify({ id: 'verify', plan, file, restarts }, t.signal),
