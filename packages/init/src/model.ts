@@ -180,6 +180,8 @@ export interface ProposedWiring {
   readonly published?: number | undefined;
   /** The compose files, if the translation leaves part of them out. */
   readonly partlyTranslated?: readonly string[];
+  /** Its route admits only this machine, because a proxy guarded it before. */
+  readonly isClosed?: true;
   /** `null`: it has no port. */
   readonly route?: 'http' | 'tcp' | null;
   readonly servers?: readonly ProposedServer['wanted'][];

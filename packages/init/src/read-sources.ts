@@ -17,8 +17,10 @@ const REQUIREMENTS = { path: /requirements[\w/-]*\.txt$|pnpm-lock\.yaml$/, fileB
 const NAMES_DOCKERFILE = /\bdockerfile(?:Path)?[ \t]*[:=][ \t]*["']?([\w./-]+)/g;
 const MANIFESTS: ReadonlySet<string> = new Set(['Procfile', '.env', ...STACKS.flatMap(({ manifests }) => manifests)]);
 const SITE_SETTINGS = /^(?:config\/_default\/)?(?:hugo|config)\.(?:toml|ya?ml|json)$/;
+const PROXY_SETTINGS = /(?:^|\/)(?:Caddyfile[\w.-]*|(?:traefik|dynamic)[\w./-]*\.(?:ya?ml|toml))$/;
 const DECLARATION_FILES = [
   SITE_SETTINGS,
+  PROXY_SETTINGS,
   /^(?:[^/]+\/){0,2}\.gitignore$/,
   VERSION_FILES,
   DEPLOYMENT_FILES,

@@ -3,6 +3,7 @@ import type { Facts } from '../facts.ts';
 import type { AnyProposal, Wishes } from '../model.ts';
 import { proposeAny } from '../propose.ts';
 import { declaredServers } from '../servers/variables.ts';
+import { closed } from './protections.ts';
 import { proposeWithParts } from './translate.ts';
 
 const USE_INIT = 'To take over all of it, run idunn init in a clone of the repository.';
@@ -15,11 +16,12 @@ export function proposeAlone(facts: Facts, wishes: Wishes): Answer<AnyProposal> 
   const withParts = proposeWithParts(facts, wishes);
   if (!withParts.ok) return proposeAny(facts, wishes);
   if (withParts.value.kind === 'static') return withParts;
-  const { target, parts = [], wiring: { ready, secrets = {} } = {} } = withParts.value;
+  const { target, parts = [], wiring: { ready, isClosed, secrets = {} } = {} } = withParts.value;
   if (parts.length === 0 && !ready && Object.keys(secrets).length === 0) return withParts;
 
-  const alone = proposeAny(facts, wishes);
-  const app = alone.ok && alone.value.kind !== 'static' ? alone.value : null;
+  const plain = proposeAny(facts, wishes);
+  const app = plain.ok && plain.value.kind !== 'static' ? plain.value : null;
+  const alone = app && isClosed ? answered(closed(app)) : plain;
   // The page adds these servers by itself.
   const addedByPage = app
     ? [app.postgres && 'postgres', declaredServers(facts, app).find(({ kind }) => kind === 'redis')?.kind]

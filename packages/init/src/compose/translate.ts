@@ -26,6 +26,7 @@ import { gap, projectGaps, serverGaps } from './gaps.ts';
 import { unsetMark, valueOf } from './interpolate.ts';
 import type { ComposeProject } from './load.ts';
 import { type ComposeMember, memberOf, proposalOf, withTasks } from './member.ts';
+import { withProtection } from './protections.ts';
 import { byRank, imageOf, isProxy, runsOnce, serverIn, tasksBeside } from './roles.ts';
 import { type ComposeService, serviceOf } from './service.ts';
 import { type ComposeWiring, withVariables } from './variables.ts';
@@ -99,9 +100,11 @@ function translated(
   const clients = clientsOf(members, servers, wishes, ownApp);
   const used = servers.filter((server) => clients.some((one) => one.server === server));
   const unused = [...left, ...servers.filter((one) => !used.includes(one)).map(({ service }) => service)];
-  const [app, ...siblings] = members.map((member) =>
-    proposeMember(facts, wishes, member, { file, members, clients, unused }, member.partOf ? null : ownApp),
-  ) as [Proposal, ...Proposal[]];
+  const [app, ...siblings] = members.map((member) => {
+    const own = member.partOf ? null : ownApp;
+    const proposal = proposeMember(facts, wishes, member, { file, members, clients, unused }, own);
+    return own?.isOutside ? proposal : withProtection(proposal, member.service, project.services, facts);
+  }) as [Proposal, ...Proposal[]];
   const all = [app, ...siblings];
 
   const proposedServers = used.map(({ service, ...wanted }): ProposedServer => {

@@ -8,6 +8,8 @@ import { imageBindingText, withRecipe } from './image.ts';
 import { RECIPE, recipeText, tasksText } from './recipe.ts';
 import { paragraphs } from './toml.ts';
 
+const CLOSED = '# A proxy guarded this service. Set a password before you remove this line.\n';
+
 interface ProposedFiles {
   /** Relative to the program's directory. `null` for a service without a repository, whose `recipe` is empty. */
   readonly recipePath: string | null;
@@ -36,6 +38,7 @@ export function filesOf(proposal: AnyProposal | ProposedServer, facts: Facts, pl
     sectionsOf(written.reduce((all, one) => withServer(all, one, {}, place.stateRoot), text)),
   ];
   for (const [host, link] of Object.entries(links)) binding = withTable(binding, `link.${keyOf(host)}`, link, '');
+  if (wiring?.isClosed) binding = withKey(binding, 'route', 'allow', ['127.0.0.1', '::1'], CLOSED);
   if (ready !== undefined) {
     if ('releaseCommand' in proposal) binding = withKey(binding, 'state', 'transition', 'migrate', '');
     return { ...none, binding: textOfSections(binding) };

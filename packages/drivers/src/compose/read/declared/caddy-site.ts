@@ -1,7 +1,8 @@
 // Reads the directives of one site of Caddy: where its paths lead, and what protects them. Pure.
+import { mayProtect, CADDY_GUARD } from '@idunn/config';
 import type { DeclaredProtection } from '@idunn/release';
 import type { Directive } from './caddyfile.ts';
-import { addressList, domainIn, mayProtect, prefixIn } from './reading.ts';
+import { addressList, domainIn, prefixIn } from './reading.ts';
 
 export interface SiteReading {
   /** `isPartial` means that Idunn cannot tell which requests go there. */
@@ -22,7 +23,6 @@ interface Scope {
   readonly depth: number;
 }
 
-const PROTECTS = /^(?:basic_?auth|forward_auth|authorize|client_auth|remote_ip|client_ip)$/;
 /** The router does these by itself. */
 const APPLIED = ['encode', 'log'];
 /** What Caddy means by `private_ranges`. */
@@ -47,7 +47,7 @@ export function readSite(site: Directive, snippets: ReadonlyMap<string, Directiv
     const protect = (protection: DeclaredProtection) => reading.protections.push({ ...scope, protection });
     const snippet = name === 'import' ? snippets.get(`(${rest[0]})`) : undefined;
     const redirect = name === 'redir' ? /^https:\/\/([^/{]+)\{uri\}$/.exec(rest[0] ?? '')?.[1] : undefined;
-    const guard = wordsIn(directive).find((word) => PROTECTS.test(word));
+    const guard = wordsIn(directive).find((word) => CADDY_GUARD.test(word));
 
     if (++count > LIMIT.directives || scope.depth > LIMIT.depth) {
       if (!reading.lost.has('import')) protect({ kind: 'import' });
@@ -95,7 +95,7 @@ const namedRefusals = ({ block }: Directive): readonly string[] =>
   block.flatMap((one) => (isRefusal(one) && one.words[1]?.startsWith('@') ? one.words[1] : namedRefusals(one)));
 
 const usesAddresses = ({ block }: Directive, matcher: string | undefined): boolean =>
-  block.some((one) => one.words[0] === matcher && wordsIn(one).some((word) => PROTECTS.test(word)));
+  block.some((one) => one.words[0] === matcher && wordsIn(one).some((word) => CADDY_GUARD.test(word)));
 
 /** Reads `not remote_ip RANGE…`, the definition of a matcher whose requests are turned away. */
 function allowedBy(kind: string, [not, name, ...ranges]: readonly string[]): DeclaredProtection {

@@ -1,10 +1,10 @@
 // Reads the websites of Caddy: from caddy-docker-proxy's labels, or from the Caddyfile of a container. Pure.
-import { isUnderPrefix } from '@idunn/config';
+import { isUnderPrefix, listIn } from '@idunn/config';
 import type { DeclaredRoute } from '@idunn/release';
 import type { ComposeModel } from '../../model.ts';
 import { readSite, type SiteReading } from './caddy-site.ts';
 import { caddyLabels, type Directive } from './caddyfile.ts';
-import { domainIn, dropped, joined, labelsOf, listIn, type ProxyReading, portIn } from './reading.ts';
+import { domainIn, dropped, joined, labelsOf, type ProxyReading, portIn } from './reading.ts';
 
 const BY = 'Caddy';
 /** The global options that change nothing for visitors. */

@@ -1,21 +1,10 @@
 // Reads the variables with which a container asks nginx-proxy for a website. Pure.
+import { listIn } from '@idunn/config';
 import type { DeclaredProtection } from '@idunn/release';
 import { parseDocument } from 'yaml';
 import type { ComposeModel, ModelService } from '../../model.ts';
 import { tableOf, textOf } from '../grants/findings.ts';
-import {
-  domainIn,
-  dropped,
-  joined,
-  labelsOf,
-  listIn,
-  matchOf,
-  namedPorts,
-  type ProxyReading,
-  portIn,
-  prefixIn,
-  variableOf,
-} from './reading.ts';
+import { domainIn, dropped, joined, labelsOf, matchOf, namedPorts, type ProxyReading, portIn, prefixIn, variableOf } from './reading.ts';
 
 const BY = 'nginx-proxy';
 /** What nginx-proxy means by `NETWORK_ACCESS=internal`. */

@@ -33,8 +33,6 @@ export const labelsOf = ({ labels, deploy }: ModelService): readonly Label[] =>
 export const variableOf = ({ environment = {} }: ModelService, name: string): string =>
   unescaped(environment[name] ?? '').trim();
 
-export const listIn = (text: string): readonly string[] => text.match(/[^\s,]+/g) ?? [];
-
 export function portIn(text: string | undefined): number | null {
   const port = /^\d+$/.test(text ?? '') ? Number(text) : 0;
   return port > 0 && port <= 65_535 ? port : null;
@@ -74,16 +72,3 @@ function isRange(text: string): boolean {
 /** A list of addresses as a protection. If the list is unreadable, it is still a protection. */
 export const addressList = (kind: string, ranges: readonly string[]): DeclaredProtection =>
   ranges.length > 0 && ranges.length <= RANGE_LIMIT && ranges.every(isRange) ? { kind, allow: [...ranges] } : { kind };
-
-const HARMLESS_NAME =
-  /redirect|https|gzip|compress|headers?\b|hsts|cors|strip|rate-?limit|retry|buffer|\btls\b|\blogs?\b/i;
-const GUARD_NAME = /auth|login|sso|oidc|allow|white|passw|protect|restrict/i;
-const PRIVATE_NAME =
-  /internal|intranet|private|admin|vpn|tailscale|tailnet|wireguard|(?<![a-z])(?:lan|local)(?![a-z])/i;
-
-/** Whether a name says that something is for a private network or for the owner. */
-export const isNamedPrivate = (name: string): boolean => PRIVATE_NAME.test(name);
-
-/** A middleware or snippet that is defined elsewhere may protect the page, unless its name says what else it does. */
-export const mayProtect = (name: string): boolean =>
-  GUARD_NAME.test(name) || isNamedPrivate(name) || !HARMLESS_NAME.test(name);

@@ -1,57 +1,14 @@
 // Reads what the middlewares of a Traefik router do to a request. Pure.
+import { ADDRESS_LISTS, LOGINS, listIn, type Middleware, mayProtect } from '@idunn/config';
 import type { DeclaredProtection, DeclaredRoute } from '@idunn/release';
-import { addressList, domainIn, type Label, listIn, mayProtect, prefixIn } from './reading.ts';
-
-export interface Middleware {
-  readonly name: string;
-  /** Such as `basicauth`. `null` if no label defines the middleware, as with `auth@file`. */
-  readonly kind: string | null;
-  readonly options: ReadonlyMap<string, string>;
-}
+import { addressList, domainIn, prefixIn } from './reading.ts';
 
 type PathChange = Pick<DeclaredRoute, 'stripsPath' | 'addsPath'>;
 
-const LOGINS = ['basicauth', 'digestauth', 'forwardauth', 'plugin'];
-const ADDRESS_LISTS = ['ipallowlist', 'ipwhitelist'];
 /** The router does these by itself, or a website's settings say them. */
 const APPLIED = ['chain', 'compress', 'retry', 'redirectscheme', 'stripprefix', 'addprefix', 'redirectregex'];
 /** Without these, the container would get paths that it does not expect. */
 const REWRITES = ['replacepath', 'replacepathregex', 'stripprefixregex'];
-
-export const withoutProvider = (name: string): string => name.replace(/@(?:docker|swarm)$/, '').toLowerCase();
-
-export function definedMiddlewares(labels: readonly Label[]): readonly Middleware[] {
-  const found = new Map<string, Middleware & { readonly options: Map<string, string> }>();
-  for (const [key, value] of labels) {
-    const [, name, kind = '', option = ''] = /^traefik\.http\.middlewares\.([^.]+)\.([^.]+)\.?(.*)/.exec(key) ?? [];
-    if (name === undefined) continue;
-    const middleware = found.get(`${name}.${kind}`) ?? { name, kind, options: new Map() };
-    middleware.options.set(option, [middleware.options.get(option) ?? [], value].flat().join(','));
-    found.set(`${name}.${kind}`, middleware);
-  }
-  return [...found.values()];
-}
-
-/** The middlewares with these names, and the members of each chain among them, in the order in which they apply. */
-export function resolveMiddlewares(names: readonly string[], defined: readonly Middleware[]): readonly Middleware[] {
-  const seen = new Set<string>();
-  const resolved: Middleware[] = [];
-  const pending = names.map(withoutProvider).toReversed();
-  for (let name = pending.pop(); name !== undefined; name = pending.pop()) {
-    if (seen.has(name)) continue;
-    seen.add(name);
-    const found = defined.filter((one) => one.name === name);
-    resolved.push(...(found.length > 0 ? found : [{ name, kind: null, options: new Map() }]));
-    for (const { kind, options } of found)
-      if (kind === 'chain')
-        pending.push(
-          ...listIn(options.get('middlewares') ?? '')
-            .map(withoutProvider)
-            .toReversed(),
-        );
-  }
-  return resolved;
-}
 
 export function protectionOf({ name, kind, options }: Middleware): readonly DeclaredProtection[] {
   if (kind === null) return mayProtect(name) ? [{ kind: name }] : [];

@@ -1,7 +1,8 @@
 // Reads the static settings that a project gives its own Traefik, in its command or its variables. Pure.
+import { listIn } from '@idunn/config';
 import type { ComposeModel, ModelService } from '../../model.ts';
 import { itemsOf, textOf } from '../grants/findings.ts';
-import { type Label, listIn } from './reading.ts';
+import { type Label } from './reading.ts';
 
 export interface TraefikSettings {
   /** A container needs the label `traefik.enable=true`. */
