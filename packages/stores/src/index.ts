@@ -85,7 +85,7 @@ export { probeRedisWrites, type RedisWrites } from './redis/write-probe.ts';
 export { inTransit } from './scrub/manifest-in-transit.ts';
 export type { ProjectTrimOrders } from './scrub/trim-project.ts';
 export { readRootCertificates } from './server/certificates.ts';
-export { type SharingFindings, watchSchemas, whyLiveUnshared } from './sharing/findings.ts';
+export { type SharingFindings, watchForMigration, watchSchemas, whyLiveUnshared } from './sharing/findings.ts';
 export { CLAIM_FILE, syncDirectory } from './sqlite-lease/claim-file.ts';
 export { createSqliteLease, type SqliteLease } from './sqlite-lease/driver.ts';
 export { INCOMING, isRestoredBy, isRestoring, replacedIn } from './sqlite-lease/exchange.ts';

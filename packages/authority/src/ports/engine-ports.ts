@@ -1,5 +1,5 @@
 import type { ExternalProbe, Plan, StateContract } from '@idunn/config';
-import type { Clock, Ids, RecordStore, Timers } from '@idunn/kernel';
+import type { Clock, Ids, Outcome, RecordStore, Timers } from '@idunn/kernel';
 import type { ContractPort, ReleasePort } from '@idunn/release';
 import { targetOf } from '../model/replica-name.ts';
 import type { ChannelPort } from './channel-port.ts';
@@ -45,6 +45,8 @@ export interface MachinePorts {
   readonly site?: SitePort;
   /** If omitted, a deployment that needs a migration is refused. */
   readonly migration?: MigrationPort;
+  /** Backs up a service that runs, before this commit is deployed. If omitted, no such backup is taken. */
+  readonly backUpLive?: (target: string, commit: string, signal: AbortSignal) => Promise<Outcome<unknown>>;
   /** If omitted, no logged requests are replayed against a new build. */
   readonly replay?: ReplayPort;
   /** If omitted, a replay always starts the program again. */

@@ -200,7 +200,13 @@ export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle>
  * A result with `warnings` is also a pass. It reports findings for the operator, such as a database outside the stores.
  * `programMs` runs from the program's start to its verdict, without the copy and the sandbox.
  */
-export type RehearsalPass = 'passed' | (ReplayedStart & UnsavedFindings & { readonly warnings: readonly string[] });
+export type RehearsalPass = 'passed' | (ReplayedStart & StartFindings);
+
+interface StartFindings extends UnsavedFindings {
+  readonly warnings: readonly string[];
+  /** The start has changed the schema of a SQLite database. Only set if `timed`, and without `migrated`. */
+  readonly migratesAtStart?: true;
+}
 
 export interface UnsavedFindings {
   /** One question for each database that the program has written outside its stores. */

@@ -66,8 +66,9 @@ function* ofBinding(file: TomlTable): Defaults {
   // A project is not restarted for an error on `/`, because its databases would restart too.
   if (runsContainers(file)) return;
   yield [['continuity', 'failed_after_ms'], 60_000];
-  if (tableOf(state)['backup_on_deploy'] === true) yield [['state', 'backup_in_parts'], true];
-  if (tableOf(state)['transition'] === 'migrate') yield [['state', 'require_undo'], true];
+  const backsUp = tableOf(state)['backup_on_deploy'] === true;
+  if (backsUp) yield [['state', 'backup_in_parts'], true];
+  if (backsUp || tableOf(state)['transition'] === 'migrate') yield [['state', 'require_undo'], true];
   if (!isHttp || tableOf(source)['image'] === undefined) return;
   yield [['deadlines', 'relinquish_ms'], 10_000];
   yield [['deadlines', 'handover_ms'], 20_000];

@@ -134,6 +134,7 @@ export const workload: CallRows<CarriedWorkload> = {
         object({
           warnings: warningsSchema,
           unsaved: is.questions,
+          migratesAtStart: z.literal(true).exactOptional(),
           programMs: z.number().exactOptional(),
           ...is.inspectionAnswered,
         }),

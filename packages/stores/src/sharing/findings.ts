@@ -65,21 +65,41 @@ function whyUnshared(answer: InspectorAnswer, when = ''): string | null {
 export const whyLiveUnshared = async ({ root, stores }: StateContract, context: CopyContext): Promise<string | null> =>
   whyUnshared(await inspect({ root, stores }, context));
 
+type InspectedCopy = { readonly path: string; readonly runs: RunsAs | null };
+
+/** Inspects as the program's user, except in a range of ids, whose users cannot read each other's files. */
+function ordersFor({ path, runs }: InspectedCopy, stores: readonly StateStore[]): InspectorOrders {
+  return { root: path, stores, readsSchemas: true, ...(runs !== null && runs.range === undefined && { as: runs }) };
+}
+
+/** Call this before a program runs on the copy. The returned function says whether that has changed a schema. */
+export async function watchForMigration(
+  { stores }: StateContract,
+  copy: InspectedCopy,
+  context: CopyContext,
+): Promise<() => Promise<boolean>> {
+  const orders = ordersFor(copy, stores);
+  const before = databasesOf(await inspect(orders, context)).filter(({ catalog }) => catalog?.tables.length);
+  const known = before.map(({ path }) => path);
+  return async () => {
+    if (known.length === 0) return false;
+    const after = databasesOf(await inspect({ ...orders, stores: [], known }, context));
+    return compareDatabases(before, after).changes.length > 0;
+  };
+}
+
 /**
  * Reads the schemas of a copy on which no program has run. Call the returned function after the new version has run. It
  * compares the schemas before and after, and checks the journal modes of the live files and of the copy.
  */
 export async function watchSchemas(
   { root, stores }: StateContract,
-  copy: { readonly path: string; readonly runs: RunsAs | null },
+  copy: InspectedCopy,
   context: CopyContext,
 ): Promise<(isChanged: boolean) => Promise<SharingFindings>> {
   const live = await inspect({ root, stores }, context);
   const known = databasesOf(live).map(({ path }) => path);
-  // Inspect as the program's user, except for a container with a range of ids, whose users cannot read each other's
-  // files.
-  const as = copy.runs === null || copy.runs.range !== undefined ? {} : { as: copy.runs };
-  const orders = { root: copy.path, stores, known, readsSchemas: true, ...as } as const;
+  const orders = { ...ordersFor(copy, stores), known };
   const before = await inspect(orders, context);
   const missing = known.find((path) => !databasesOf(before).some((database) => database.path === path));
 

@@ -33,6 +33,7 @@ import { moved, whyNotMoved, whyNotThere } from '../machine/moving.ts';
 import { foreignRow } from '../migration/cut.ts';
 import { forecast, planMigration, rehearseMigration } from '../migration/preparing.ts';
 import { whyAskUnsaved } from '../migration/questions.ts';
+import { guardOfData, whyNotBackedUp } from '../migration/undeclared.ts';
 import { undoWarnings } from '../migration/undo-outlook.ts';
 import { suggestRestore } from '../migration/ways-back.ts';
 import { passFreeze } from '../operator/freeze.ts';
@@ -377,10 +378,11 @@ function* rehearse(tx: TransactionRecord, e: DeployEvidence, subject: Deployable
 
   const seconds = Math.round(plan.rehearsal.timeoutMs / 1_000);
   const what = `the rehearsal on a copy of the state; the build is refused unless it is healthy within ${seconds} s`;
-  const effect = { kind: 'rehearse', subject, explicit, ...asks } as const;
+  const effect = { kind: 'rehearse', subject, explicit, ...asks, ...guardOfData(tx, e, subject) } as const;
   const outcome = yield* outcomeOf(e, effect, { what, code: 'rehearsal', untilMs, failFast: true });
   if (!outcome.ok) return yield fail(suggestRestore(outcome.refusal, e.target, subject));
   yield* failOn(whyAskUnsaved(tx, e, subject, outcome.value));
+  yield* failOn(whyNotBackedUp(tx, outcome.value.whyNoBackup));
   return outcome.value.tookMs;
 }
 

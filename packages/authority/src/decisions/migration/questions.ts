@@ -62,7 +62,7 @@ const questionOnProvider = (name: string): Question => ({
 export const describeEmptied = (table: string): string => `On a copy, the migration deletes every row of ${table}.`;
 
 /** A look changes nothing, and a preview has only a copy. */
-const putsDataAtStake = (tx: TransactionRecord, e: DeployEvidence, subject: Deployable): boolean =>
+export const putsDataAtStake = (tx: TransactionRecord, e: DeployEvidence, subject: Deployable): boolean =>
   !asksForLook(tx) && planOf(e, subject.plan).previewOf === undefined && bringsOtherCode(tx, e, subject);
 
 /** Refuses a version that keeps a database where no backup would hold it (D2). */

@@ -1,5 +1,5 @@
 import type { BuildChoices, Plan, SealedRelease, StateContract } from '@idunn/config';
-import type { Digest, Evidence, Json, Outcome } from '@idunn/kernel';
+import type { Digest, Evidence, Json, Outcome, Refusal } from '@idunn/kernel';
 import type { Activation, IncarnationKey, ObservedRuntime } from '@idunn/readiness';
 import type { AddedFiles, ContractComparison, Planned, ReleaseCheck } from '@idunn/release';
 import type { SiteEffectShapes } from '../../model/site-effects.ts';
@@ -116,8 +116,9 @@ export interface EffectShapes extends SiteEffectShapes {
   };
   /** `tookMs` is the program's start on the copy, which predicts the pause. */
   rehearse: {
-    asks: { subject: Deployable; replay?: ReplayAsks } & Explicit;
-    answers: { tookMs: number; warnings?: readonly string[] } & UnsavedFindings;
+    /** With `guardsData`, a start that migrates the copy leads to a backup. `whyNoBackup` says why that failed. */
+    asks: { subject: Deployable; replay?: ReplayAsks; guardsData?: true } & Explicit;
+    answers: { tookMs: number; warnings?: readonly string[]; whyNoBackup?: Refusal } & UnsavedFindings;
   };
   replay: { asks: ReplayAsks; answers: ReplaySummary };
   'publish-expected': { asks: { subject: Deployable }; answers: 'acknowledged' };

@@ -331,9 +331,11 @@ async function rehearse(context: Performing, effect: EffectOf<'rehearse'>): Prom
       : pass;
   });
   if (!outcome.ok) return outcome;
-  const { warnings, unsaved, programMs } = outcome.value;
+  const { warnings, unsaved, programMs, migratesAtStart } = outcome.value;
   const tookMs = programMs ?? ports.clock.monotonicMs() - begunMs;
-  return ok({ ...(warnings.length > 0 && { warnings }), ...(unsaved && { unsaved }), tookMs });
+  const backup = migratesAtStart && effect.guardsData && (await machine.backUpLive?.(target, subject.revision, signal));
+  const whyNoBackup = backup?.ok === false && { whyNoBackup: backup.refusal };
+  return ok({ ...(warnings.length > 0 && { warnings }), ...(unsaved && { unsaved }), ...whyNoBackup, tookMs });
 }
 
 async function diagnose(

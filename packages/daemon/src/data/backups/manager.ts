@@ -35,7 +35,7 @@ const RECENT_ENTRIES = 100;
 
 export interface BackupOrder {
   readonly target: string;
-  readonly kind: 'manual' | 'scheduled';
+  readonly kind: 'manual' | 'scheduled' | 'deployment';
   readonly by: Requester;
   /** A new file, or a directory for one. */
   readonly to?: string | undefined;
@@ -352,12 +352,25 @@ export class BackupKeeper {
 
   /** Deletes the oldest backups of deployments. Those before a change of the schema stay for ever. */
   async pruneAfter({ plan: { target }, keepsSchema }: MigrationGrant, taken: MigrationBackup): Promise<void> {
-    if (!keepsSchema) return;
+    if (keepsSchema) await this.#pruneDeployments(target, taken.file);
+  }
+
+  /** Backs up a service that still runs, because the commit will migrate its data at its start. */
+  async takeBefore(target: string, commit: string, signal: AbortSignal): Promise<Outcome<BackupFile>> {
+    const by = { ...IDUNN, reason: `before commit ${commit.slice(0, 12)}` };
+    const occasion = { takenAt: new Date(this.#context.machine.clock.wallMs()).toISOString(), isWithApp: true } as const;
+    const order = { target, kind: 'deployment', by } as const;
+    const taken = await this.#take(order, signal, this.settingsOf(target), occasion).catch(asRefused);
+    if (taken.ok) await this.#pruneDeployments(target, taken.value.file).catch(asRefused);
+    return taken;
+  }
+
+  async #pruneDeployments(target: string, newest: string): Promise<void> {
     // After a failed migration, each retry backs up a half-migrated state. Only the backup in `cut` can undo it.
     // The one in `beforeBreak` is the way back across the last breaking change.
     const record = await readRecord(this.#context.store, 'target', target);
     const kept = [record?.cut, record?.beforeBreak].flatMap((change) => change?.backup ?? []);
-    await this.prune(target, this.settingsOf(target), taken.file, 'deployment', kept);
+    await this.prune(target, this.settingsOf(target), newest, 'deployment', kept);
   }
 
   /** The backups are on the machine that served the target last, or else on that of its binding. */

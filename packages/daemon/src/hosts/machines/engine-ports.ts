@@ -53,6 +53,7 @@ export function machinePorts(
     Object.create(host === hosts.local ? local : host, {
       // The engine wraps a further replica's ports in a Proxy, which may replace only configurable properties.
       removal: { value: local.removal, configurable: true },
+      backUpLive: { value: keeper.takeBefore.bind(keeper), configurable: true },
       ...replayPorts(host),
       ...withBackupSettings(host, context, keeper, drivers.moves),
     });

@@ -64,6 +64,21 @@ test('a timed rehearsal says how long the program took, which is less than the w
   assert.ok(programMs > 0 && programMs < performance.now() - begunMs, JSON.stringify(passed));
 });
 
+test('a start that changes a schema is reported, and one that adds a row is not', async (t) => {
+  const bench = new RehearsalBench(t);
+  const launch = await bench.program('service');
+  async function migratesAfter(statement: string): Promise<true | undefined> {
+    const database = new DatabaseSync(join(bench.state.root, 'app.db'));
+    database.exec(statement);
+    database.close();
+    const passed = await bench.rehearse(launch, attended({ kind: 'tcp' }), { timed: true });
+    assert.ok(passed.ok && passed.value !== 'passed', JSON.stringify(passed));
+    return passed.value.migratesAtStart;
+  }
+  assert.equal(await migratesAfter('CREATE TABLE notes (text TEXT)'), true);
+  assert.equal(await migratesAfter('CREATE TABLE starts (n INTEGER)'), undefined);
+});
+
 test('while a program is not healthy, the operator hears what its health check answers', async (t) => {
   const bench = new RehearsalBench(t);
   const request = bench.request(await bench.program('service'), http('/', 'never said'), {});

@@ -5,7 +5,7 @@ import { longestSettleMs, type ManagerContract } from '@idunn/config';
 import { type Json, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { EXIT_WATCH_MS, noteKill } from '@idunn/kernel/helper';
 import type { ReleaseProgress } from '@idunn/release';
-import { type OverlayUse, onTrialCopy } from '@idunn/stores';
+import { type OverlayUse, onTrialCopy, watchForMigration } from '@idunn/stores';
 import {
   chooseUser,
   createSandboxFinder,
@@ -101,15 +101,25 @@ export class Rehearsals {
         this.#inPlace(request, (place) => this.#onCopy(request, place, overlayUse, signal, work)),
       migrate: noMigration,
       start: async (copy) => {
+        const hasMigrated = await this.#watchForMigration(copy, signal);
         // Whoever brings a migrated copy has counted it before the migration.
         const counted = { copy: copy.copy, isMigrated: false };
         const addCounts = await beginCounts(request.migrated ? undefined : orders, counted, signal);
         const started = withCopyWarnings(await this.#start(copy, signal), copy.warnings);
-        if (!started.ok || orders === undefined) return started;
+        if (!started.ok) return started;
         const pass = started.value === 'passed' ? { warnings: [] } : started.value;
-        return ok(await addCounts({ inspection: { pages: [] }, ...pass }));
+        const found = orders && (await addCounts({ inspection: { pages: [] }, ...pass }));
+        return ok((await hasMigrated?.()) ? { ...(found ?? pass), migratesAtStart: true } : (found ?? started.value));
       },
     });
+  }
+
+  /** Watches only the rehearsal of a deployment without a migration, because that takes no backup by itself. */
+  async #watchForMigration({ request, place, copy }: ReadyCopy, signal: AbortSignal) {
+    const { launch, state, timed, migrated } = request;
+    if (timed !== true || migrated !== undefined) return null;
+    const context = { activation: place.id, timers: this.#context.options.timers, signal };
+    return watchForMigration(state, { path: copy.path, runs: chooseUser(launch, state, []) }, context);
   }
 
   /** Runs the start of `idunn try`. */
