@@ -94,6 +94,10 @@ listen = { port = ${new URL(fleet.url).port} }
   await says(/wrote \/app\/uploads outside[^]*mount = "\/app\/uploads"/, 'status', 'ghostlight');
   await says(/wrote \/app\/uploads outside/, 'doctor');
 
+  await fleet.commit({ 'app/cache/new': '' });
+  const asked = await fleet.up('ghostlight');
+  assert.match(asked.outcome.refusal?.remedy ?? '', /--accept drop:ghostlight:\/app\/uploads/);
+
   await deploy(store('data') + store('uploads'));
   assert.equal(await ask('uploads/next'), 'logo next photo');
   assert.deepEqual(await readdir(join(state, 'uploads')), ['logo', 'next', 'photo']);

@@ -9,7 +9,7 @@ import type { BoundJobsPort, JobPort } from './job-port.ts';
 import type { LeasePort } from './lease-port.ts';
 import type { Helper, LinkPort } from './link-port.ts';
 import type { MachineLink } from './machine-link.ts';
-import type { MigrationPort } from './migration-port.ts';
+import type { DroppedData, MigrationPort } from './migration-port.ts';
 import type { ObserverPort } from './observer-port.ts';
 import type { PolicyPort } from './policy-port.ts';
 import type { RemovalPort } from './removal-port.ts';
@@ -47,6 +47,8 @@ export interface MachinePorts {
   readonly migration?: MigrationPort;
   /** Backs up a service that runs, before this commit is deployed. If omitted, no such backup is taken. */
   readonly backUpLive?: (target: string, commit: string, signal: AbortSignal) => Promise<Outcome<unknown>>;
+  /** The data that a recipe's running containers have outside their stores. */
+  readonly ownData?: (target: string) => Promise<readonly DroppedData[]>;
   /** If omitted, no logged requests are replayed against a new build. */
   readonly replay?: ReplayPort;
   /** If omitted, a replay always starts the program again. */

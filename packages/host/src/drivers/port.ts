@@ -20,6 +20,7 @@ type MachineUpkeep =
   | 'dataBytes'
   | 'serverVersion'
   | 'containerWrites'
+  | 'containerData'
   | 'headroom'
   | 'load'
   | 'disks'

@@ -8,6 +8,7 @@ import { releaseDirectory } from '@idunn/release';
 import type { WhileFrozen } from '@idunn/stores';
 import type { DriverTrial } from '@idunn/system';
 import type { HostOptions } from '../options.ts';
+import type { HostUpkeep } from '../upkeep/port.ts';
 
 /** The container engine of this machine. Its driver is loaded at the first use. */
 export interface Containers {
@@ -20,6 +21,7 @@ export interface Containers {
   /** Removes the images of releases that are gone. */
   collectImages(): Promise<void>;
   writes(target: string): Promise<readonly ContainerWrites[]>;
+  readonly data: NonNullable<HostUpkeep['containerData']>;
   /** Finds a way to freeze the target's containers for a backup. */
   freezer(target: string): Promise<WhileFrozen | null>;
   /** Removes the target's containers that were kept for their files. */
@@ -49,6 +51,8 @@ export function createContainers(options: HostOptions): Containers {
       fleet,
       runtime: directories.runtime,
       timers,
+      findData: async (...container) =>
+        (await import('@idunn/drivers/compose')).dataInLayer({ engine, directories }, ...container),
       warn,
     });
     return { socket, engine, images, manager, trial: () => driver.tryContainers(socket(), directories.runtime) };
@@ -63,6 +67,7 @@ export function createContainers(options: HostOptions): Containers {
     images: async () => (await loaded()).images,
     // Using a writable image creates `directory`. If that is missing, there is no need to load the driver.
     writes: async (target) => (existsSync(directory) ? (await loaded()).manager.writes(target) : []),
+    data: async (...request) => (existsSync(directory) ? (await loaded()).manager.data(...request) : ok([])),
     forget: async (target) => (existsSync(directory) ? (await loaded()).manager.forget(target) : undefined),
     async freezer(target) {
       const { freezerOf } = await import('@idunn/drivers/compose');

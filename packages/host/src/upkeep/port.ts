@@ -124,6 +124,15 @@ export interface HostUpkeep {
   readonly serverVersion?: (target: string, state: StateContract) => Promise<string | null>;
   /** What the target's containers wrote outside their stores. Absent on Windows, and on an older agent. */
   readonly containerWrites?: (target: string) => Promise<readonly ContainerWrites[]>;
+  /**
+   * What looks like a user's data among those writes, in the containers that run or in the kept ones. It leaves out
+   * what the consents in `accept` give up, and deletes a kept container that has only such data.
+   */
+  readonly containerData?: (
+    target: string,
+    which: 'running' | 'kept',
+    accept: readonly string[],
+  ) => Promise<Outcome<readonly ContainerWrites[]>>;
   /** The free memory, and the disks of Idunn's directories. Absent on an older agent. */
   readonly headroom?: () => Promise<Headroom>;
   /** The whole machine's CPU, memory and disk. Absent on an older agent. */

@@ -101,6 +101,7 @@ export function createUpkeep(options: UpkeepOptions, drivers: UpkeepDrivers): Ho
       }),
     }),
     ...(linux && { containerWrites: (target) => linux.containers.writes(target) }),
+    ...(linux && { containerData: linux.containers.data }),
     serverVersion: (_target, state) => serverVersionIn(state).catch(() => null),
     async dataBytes(_target, state, signal) {
       const sizes = await Promise.all(storesFor(servers, state).map((store) => store.bytes(state, signal)));

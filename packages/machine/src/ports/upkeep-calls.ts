@@ -45,6 +45,8 @@ const measuring = {
   optional: true,
 } as const;
 
+const containerWrites = list(object({ container: text, isKept: z.boolean(), places: list(text) }));
+
 export const upkeep: CallRows<UpkeepPort> = {
   logs: { args: z.tuple([name]), answer: logs, about },
   logPage: {
@@ -134,8 +136,15 @@ export const upkeep: CallRows<UpkeepPort> = {
   },
   containerWrites: {
     args: z.tuple([name]),
-    answer: list(object({ container: text, isKept: z.boolean(), places: list(text) })),
+    answer: containerWrites,
     about: (target) => ({ target }),
+    optional: true,
+  },
+  containerData: {
+    args: z.tuple([name, z.enum(['running', 'kept']), list(text)]),
+    answer: outcome(containerWrites),
+    about: (target) => ({ target }),
+    long: 'own',
     optional: true,
   },
   headroom: {

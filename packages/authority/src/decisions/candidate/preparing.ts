@@ -31,6 +31,7 @@ import { currentVersion, needsDeployment } from '../data-version/version.ts';
 import { awaitJobs } from '../jobs/interrupted.ts';
 import { moved, whyNotMoved, whyNotThere } from '../machine/moving.ts';
 import { foreignRow } from '../migration/cut.ts';
+import { whyDrops } from '../migration/dropped.ts';
 import { forecast, planMigration, rehearseMigration } from '../migration/preparing.ts';
 import { whyAskUnsaved } from '../migration/questions.ts';
 import { guardOfData, whyNotBackedUp } from '../migration/undeclared.ts';
@@ -130,7 +131,7 @@ export function* checkedPlan(
   const running = admitted === null ? {} : { running: admitted.document.activation };
   const planning = { what: 'the source and its plan', code: 'plan', untilMs, failFast: true } as const;
   const answer = yield* attempt(e, { kind: 'plan', ...planRequest, ...running }, planning);
-  const { otherSecrets, warningIfLive, possibleCause, ...planned } = answer;
+  const { otherSecrets, warningIfLive, possibleCause, dropped, ...planned } = answer;
   const { plan, warnings } = planned;
   yield* recordPlanWarnings(tx, warnings);
   if (warningIfLive !== undefined) yield* recordPlanWarnings(tx, [IF_LIVE + warningIfLive]);
@@ -160,7 +161,7 @@ export function* checkedPlan(
   const isOtherData = isRestored || foreignRow(e, plan) !== undefined;
   if (isAdmitted && otherSecrets !== true && !asksForNewState(tx) && !isOtherData)
     yield* endIfUnchanged(tx, e, admitted, untilMs);
-  yield* failOn(whyNotBeside(tx, e, plan));
+  yield* failOn(whyNotBeside(tx, e, plan) ?? whyDrops(tx, plan, true, dropped));
 
   const claim = judgeClaim(tx, e, plan);
   if (claim.kind === 'refused') yield fail(claim.why);

@@ -1,5 +1,6 @@
-import { isStaticPlan, type Plan, startKindOf, traitsOf, withRehearsalTime } from '@idunn/config';
-import { type Evidence, type Json, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type DroppedData } from '../../ports/migration-port.ts';
+import { isStaticPlan, type Plan, startKindOf, traitsOf, withRehearsalTime, containerOf, type LaunchContract } from '@idunn/config';
+import { type Evidence, type Json, messageOf, type Outcome, ok, refusal, refused, isWithin } from '@idunn/kernel';
 import { standsAlone } from '../../decisions/checks/strategy.ts';
 import type { Effect, EffectOf, EffectResult } from '../../decisions/steps/effects.ts';
 import { usedState } from '../../model/replica-plan.ts';
@@ -66,7 +67,8 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       const { launch, state } = launched;
       const withLogin = state !== null && traitsOf(state).hasServer ? state : undefined;
       const changed = await machine.workload.secretsChanged?.(effect.running, launch, withLogin);
-      return ok(changed === true ? { ...value, otherSecrets: true } : value);
+      const dropped = await droppedBy(context, launch);
+      return ok({ ...value, ...(changed === true && { otherSecrets: true }), ...(dropped.length > 0 && { dropped }) });
     }
     case 'materialize': {
       const staged = await machine.release.materialize(await anyPlanOf(context, effect), signal, progress);
@@ -311,6 +313,13 @@ async function performWorkload(
       await workload.retire(target, effect.activation);
       return ok('retired');
   }
+}
+
+/** The data of a recipe's running containers that this launch would lack. A new store is filled with its files. */
+async function droppedBy({ machine, target }: Performing, launch: LaunchContract): Promise<readonly DroppedData[]> {
+  const stores = containerOf(launch)?.stores;
+  const found = (stores && (await machine.ownData?.(target))) ?? [];
+  return found.filter(({ path }) => !stores?.some(({ mount }) => isWithin(path, mount)));
 }
 
 /** Runs the program privately on a copy of the state. If the driver does not time it, the whole duration counts. */

@@ -1,3 +1,5 @@
+import { type Outcome } from '@idunn/kernel';
+import { dataOfRecipe } from '../../data/writes.ts';
 import type { FleetPorts, MachinePorts, RehearseWithReplay, ReplayPort } from '@idunn/authority';
 import { explicitWaits } from '@idunn/config';
 import type { Host } from '@idunn/host';
@@ -8,6 +10,9 @@ import { type Drivers, hiddenFromSteps } from '../../core/drivers.ts';
 import { withBackupSettings } from '../../data/backups/engine-ports.ts';
 import { BackupKeeper } from '../../data/backups/manager.ts';
 import type { Replays } from '../../deploy/replay/replays.ts';
+
+/** A container engine that does not answer cannot replace a container either. */
+const foundOrNone = <T>(found: Outcome<readonly T[]>): readonly T[] => (found.ok ? found.value : []);
 
 /** Which ports the engine gets for which machine. */
 export function machinePorts(
@@ -54,6 +59,7 @@ export function machinePorts(
       // The engine wraps a further replica's ports in a Proxy, which may replace only configurable properties.
       removal: { value: local.removal, configurable: true },
       backUpLive: { value: keeper.takeBefore.bind(keeper), configurable: true },
+      ownData: { value: (target: string) => dataOfRecipe(host, target).then(foundOrNone), configurable: true },
       ...replayPorts(host),
       ...withBackupSettings(host, context, keeper, drivers.moves),
     });

@@ -1,5 +1,6 @@
 export { containerDatabase } from './database.ts';
 export { clearProjectExec, startProjectExec } from './exec.ts';
+export { dataInLayer } from './layer-data.ts';
 export { probeContainers } from './probe.ts';
 export { projectStatus, projectUsage, projectWrites } from './status.ts';
 export { containersTail } from './tail.ts';

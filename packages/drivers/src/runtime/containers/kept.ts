@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { lstatSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { type Outcome, ok, Turns } from '@idunn/kernel';
+import { consentToDrop, isWithin, type Outcome, ok, Turns } from '@idunn/kernel';
 import { loadUntar } from '@idunn/release';
 import type { ContainerEngine } from './engine.ts';
 import type { Container } from './model.ts';
@@ -13,8 +13,8 @@ const KEPT_SUFFIX = '-kept';
 /** Marks a rehearsal, a migration or an operator's command, whose files nobody expects to last. */
 export const PASSING = 'idunn.passing';
 /**
- * How many of the newest containers are kept. The number is small, because each keeps its image on disk. The container
- * that ran longest stays too, so that restarts do not push its data out.
+ * How many of the newest containers are kept for files that do not look like data. The number is small, because each
+ * keeps its image on disk. The container that ran longest stays too, so that restarts do not push its files out.
  */
 const NEWEST_KEPT = 2;
 const COPY_MS = 600_000;
@@ -24,6 +24,20 @@ export interface ContainerWrites {
   readonly isKept: boolean;
   readonly places: readonly string[];
 }
+
+/** The places among a container's own files that look like a user's data. */
+export type FindData = (target: string, container: string) => Promise<Outcome<readonly { readonly path: string }[]>>;
+
+const isMain = ({ Config, State }: Container): boolean =>
+  State.Status !== 'created' && !Config.Labels?.['idunn.activation']?.includes('.');
+
+const hasMountAt = ({ Mounts }: Container, path: string): boolean =>
+  (Mounts ?? []).some(({ Destination }) => isWithin(path, Destination));
+
+const isGivenUp = (target: string, paths: readonly string[], accept: readonly string[]): boolean =>
+  paths.length > 0 && paths.every((path) => accept.includes(consentToDrop(target, path)));
+
+const nameOf = ({ Name, Id }: Container): string => Name?.replace('/', '') ?? Id;
 
 const isPassing = ({ Config }: Container): boolean => Config.Labels?.[PASSING] !== undefined;
 
@@ -48,9 +62,12 @@ export function keptContainers(
   engine: ContainerEngine,
   fleetLabels: Readonly<Record<string, string>>,
   daemon: string,
+  findData: FindData,
   warn?: (text: string, target: string) => void,
 ) {
   const turns = new Turns();
+  /** The data of the kept containers, by their ids. Their files no longer change. */
+  const keptData = new Map<string, readonly string[]>();
   const isKept = ({ Name = '' }: Container): boolean => Name.endsWith(KEPT_SUFFIX);
   const mayHoldData = (container: Container): boolean =>
     container.HostConfig['ReadonlyRootfs'] === false && !isPassing(container);
@@ -67,15 +84,40 @@ export function keptContainers(
     return changes.ok ? placesOfData(changes.value ?? [], mounts, Config.WorkingDir ?? '/') : null;
   }
 
+  /** If the search for data fails, every written place counts (I10). */
+  async function dataOf(target: string, container: Container): Promise<readonly string[]> {
+    const known = keptData.get(container.Id);
+    if (known !== undefined) return known;
+    const found = await findData(target, container.Id);
+    if (!found.ok) return (await placesOf(container)) ?? ['/'];
+    const paths = found.value.map(({ path }) => path);
+    if (isKept(container)) keptData.set(container.Id, paths);
+    return paths;
+  }
+
+  /** The data that only this container has, without that whose loss the operator has accepted. */
+  async function wantedIn(target: string, container: Container, all: readonly Container[], accept: readonly string[]) {
+    // A new store is filled from the last main container that lacks it.
+    const successor = isMain(container) ? all.slice(all.indexOf(container) + 1).find(isMain) : undefined;
+    return (await dataOf(target, container)).filter(
+      (path) => !accept.includes(consentToDrop(target, path)) && !(successor && hasMountAt(successor, path)),
+    );
+  }
+
+  async function drop({ Id }: Container): Promise<boolean> {
+    keptData.delete(Id);
+    return (await engine.remove(Id)).ok;
+  }
+
   /**
-   * Deletes the kept containers that have no data or are surplus. It checks all of them, so it also finishes the work
-   * of a daemon that died.
+   * Deletes the kept containers that have written nothing, or are surplus and have no data (D1). It checks all of them,
+   * so it also finishes the work of a daemon that died.
    */
   async function tidy(target: string): Promise<void> {
     const containers = await containersOf(target);
     const kept: Container[] = [];
     for (const container of containers.ok ? containers.value.filter(isKept) : []) {
-      if ((await placesOf(container))?.length === 0) await engine.remove(container.Id);
+      if ((await placesOf(container))?.length === 0) await drop(container);
       else kept.push(container);
     }
 
@@ -83,9 +125,10 @@ export function keptContainers(
     // Spare the newest containers, and among the older ones the container that ran longest.
     const [, ...surplus] = kept.slice(0, -NEWEST_KEPT).toSorted((a, b) => ranMs(b) - ranMs(a) || 0);
     for (const container of surplus) {
-      const [name, lost] = [container.Name?.replace('/', ''), (await placesOf(container))?.join(', ') ?? 'its files'];
-      const text = `The kept container ${name} was deleted, with ${lost}, for a newer one. A store would keep that.`;
-      if ((await engine.remove(container.Id)).ok) warn?.(text, target);
+      if ((await dataOf(target, container)).length > 0) continue;
+      const lost = (await placesOf(container))?.join(', ') ?? 'its files';
+      const text = `The kept container ${nameOf(container)} was deleted, with ${lost}, for a newer one.`;
+      if (await drop(container)) warn?.(`${text} A store would keep that.`, target);
     }
   }
 
@@ -122,7 +165,7 @@ export function keptContainers(
       const containers = await containersOf(target);
       const judged = (containers.ok ? containers.value : []).map(async (container) => {
         return {
-          container: container.Name?.replace('/', '') ?? container.Id,
+          container: nameOf(container),
           isKept: isKept(container),
           places: (await placesOf(container)) ?? [],
         };
@@ -130,9 +173,27 @@ export function keptContainers(
       return (await Promise.all(judged)).filter(({ places }) => places.length > 0);
     },
 
+    /**
+     * The data in the containers that run, or in those that are kept. It deletes a kept container if `accept` allows
+     * the loss of all its data.
+     */
+    async data(target: string, which: 'running' | 'kept', accept: readonly string[]): Promise<Outcome<readonly ContainerWrites[]>> {
+      const all = await serviceContainers(engine, fleetLabels, target);
+      if (!all.ok) return all;
+      const isAsked = (one: Container): boolean => (which === 'kept' ? isKept(one) : one.State.Status === 'running');
+      const found: ContainerWrites[] = [];
+      for (const container of all.value.filter((one) => mayHoldData(one) && isAsked(one))) {
+        const places = await wantedIn(target, container, which === 'kept' ? all.value : [container], accept);
+        if (places.length > 0) found.push({ container: nameOf(container), isKept: isKept(container), places });
+        else if (which === 'kept' && isGivenUp(target, await dataOf(target, container), accept))
+          await turns.take(target, () => drop(container));
+      }
+      return ok(found);
+    },
+
     async forget(target: string): Promise<void> {
       const containers = await turns.take(target, () => containersOf(target));
-      for (const { Id } of containers.ok ? containers.value.filter(isKept) : []) await engine.remove(Id);
+      for (const container of containers.ok ? containers.value.filter(isKept) : []) await drop(container);
     },
 
     /** Copies what the service's last container has at the path, or else what the image has. */
@@ -146,10 +207,7 @@ export function keptContainers(
       const containers = await turns.take(target, () => containersOf(target));
       if (!containers.ok) throw new Error(containers.refusal.reason);
       const last = containers.value.findLast(
-        ({ Config, Mounts, State }) =>
-          State.Status !== 'created' &&
-          !Config.Labels?.['idunn.activation']?.includes('.') &&
-          !Mounts?.some(({ Destination }) => Destination === path),
+        (one) => isMain(one) && !one.Mounts?.some(({ Destination }) => Destination === path),
       );
       const fromLastContainer = last === undefined ? null : await copyOut(last.Id, path, draft, keepsOwners);
       if (fromLastContainer !== null) return fromLastContainer;

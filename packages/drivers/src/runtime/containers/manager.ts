@@ -28,7 +28,7 @@ import type { StartRequest } from '../supervisor/start-request.ts';
 import { whyNoCapabilities } from './confined.ts';
 import type { ContainerEngine } from './engine.ts';
 import type { ReleaseImages } from './images.ts';
-import { keptContainers, PASSING } from './kept.ts';
+import { type FindData, keptContainers, PASSING } from './kept.ts';
 import type { Container } from './model.ts';
 import { ownNode } from './own-node.ts';
 import { changeOf, LOG_INSIDE, STREAMS_INSIDE, specOf, variablesOf } from './spec.ts';
@@ -50,6 +50,7 @@ export interface ContainerManagerOptions {
   readonly fleet: string;
   readonly runtime: string;
   readonly timers: Timers;
+  readonly findData: FindData;
   readonly warn?: (text: string, target: string) => void;
 }
 
@@ -58,7 +59,7 @@ type Start = ManagedStart<ContainerContract>;
 /** Runs each process of an image in a container of its own. */
 export function createContainerManager(
   options: ContainerManagerOptions,
-): ProcessManager<ContainerContract> & Pick<ReturnType<typeof keptContainers>, 'writes' | 'forget'> {
+): ProcessManager<ContainerContract> & Pick<ReturnType<typeof keptContainers>, 'writes' | 'data' | 'forget'> {
   const { engine, images, fleet, runtime, timers } = options;
   const node = ownNode();
   const unitOf = (name: string): string => `idunn-${fleet}-${name}`;
@@ -66,7 +67,7 @@ export function createContainerManager(
   /** Label by runtime directory: two fleets may have the same id, but never the same directory. */
   const fleetLabels = { 'idunn.runtime': runtime };
   const daemon = randomUUID();
-  const kept = keptContainers(engine, fleetLabels, daemon, options.warn);
+  const kept = keptContainers(engine, fleetLabels, daemon, options.findData, options.warn);
   const users = imageUsers(engine, { ...fleetLabels, 'idunn.daemon': daemon });
 
   /**
@@ -229,6 +230,7 @@ export function createContainerManager(
       return ended.ok ? ok(exitOf(ended.value)) : ended;
     },
     writes: (target) => kept.writes(target),
+    data: (...request) => kept.data(...request),
     forget: (target) => kept.forget(target),
     writesToFifo: true,
     isolates: true,
