@@ -52,7 +52,7 @@ export function createContainers(options: HostOptions): Containers {
       runtime: directories.runtime,
       timers,
       findData: async (...container) =>
-        (await import('@idunn/drivers/compose')).dataInLayer({ engine, directories }, ...container),
+        (await import('@idunn/drivers/compose')).dataInLayer({ engine, directories, timers }, ...container),
       warn,
     });
     return { socket, engine, images, manager, trial: () => driver.tryContainers(socket(), directories.runtime) };

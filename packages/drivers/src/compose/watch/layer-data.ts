@@ -61,7 +61,7 @@ export function dataPlaceOf(
 
 /** The places in a live container that hold data. None lies inside another. */
 export async function dataInLayer(
-  context: ComposeContext,
+  context: Pick<ComposeContext, 'engine' | 'directories' | 'timers'>,
   target: string,
   id: string,
 ): Promise<Outcome<readonly LayerData[]>> {
