@@ -69,6 +69,9 @@ export type ConsentKind = keyof typeof CONSENT_KINDS;
 export const consentTo = (kind: ConsentKind, subject?: string): string =>
   subject === undefined ? kind : `${kind}:${subject}`;
 
+/** The consent to lose a container's own files at this path. */
+export const consentToDrop = (service: string, path: string): string => consentTo('drop', `${service}:${path}`);
+
 /** `undefined` if the text is no consent. */
 export function kindOfConsent(consent: string): ConsentKind | undefined {
   const [kind = ''] = consent.split(':', 1);

@@ -26,6 +26,7 @@ export {
   CONSENT_KINDS,
   type ConsentKind,
   consentTo,
+  consentToDrop,
   isLasting,
   kindOfConsent,
   needsOperator,
