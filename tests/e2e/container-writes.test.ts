@@ -14,7 +14,7 @@ bind($server, pack("Sna4x8", 2, 80, "\\0\\0\\0\\0")) or die "$!\\n"; listen($ser
 while (accept(my $client, $server)) {
   my ($path) = <$client> =~ m{ /(\\S*)};
   while (<$client>) { last if /^\\r?$/ }
-  open(my $file, ">", $path) if $path;
+  if ($path) { open(my $file, ">", $path); syswrite($file, "text") }
   opendir(my $uploads, "uploads");
   my $body = join(" ", sort grep { !/^\\./ } readdir $uploads);
   my $head = "HTTP/1.1 200 OK\\r\\nconnection: close\\r\\ncontent-length: " . length($body);
@@ -102,6 +102,12 @@ listen = { port = ${new URL(fleet.url).port} }
   assert.equal(await ask('uploads/next'), 'logo next photo');
   assert.deepEqual(await readdir(join(state, 'uploads')), ['logo', 'next', 'photo']);
   await says(/cp idunn-\S+-kept:\/app\/uploads/, 'status', 'ghostlight');
+
+  await ask('data/mongod.lock');
+  const backup = await said('backup', 'ghostlight', '--json');
+  assert.match(backup, /"digest"/);
+  assert.doesNotMatch(backup, /unverified/, 'a database server’s files are copied while its container is frozen');
+  assert.equal(await ask(), 'logo next photo');
 
   assert.equal((await fleet.idunn('remove', 'ghostlight', '--no-backup', '--confirm', 'ghostlight')).code, 0);
   assert.equal((await podman('ps', '-aq')).trim(), '');
