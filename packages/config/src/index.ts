@@ -353,7 +353,18 @@ export {
   protectionsAt,
   waiverOf,
 } from './project/protections.ts';
-export { ADDRESS_LISTS, CADDY_GUARD, definedMiddlewares, isNamedPrivate, LOGINS, listIn, type Middleware, mayProtect, resolveMiddlewares, withoutProvider } from './project/proxy-protections.ts';
+export {
+  ADDRESS_LISTS,
+  CADDY_GUARD,
+  definedMiddlewares,
+  isNamedPrivate,
+  LOGINS,
+  listIn,
+  type Middleware,
+  mayProtect,
+  resolveMiddlewares,
+  withoutProvider,
+} from './project/proxy-protections.ts';
 export { homePortWarnings, hostResourcesIn } from './project/region.ts';
 export { clientCommand, type ProjectServer, passwordVariableOf, serverContainer } from './project/servers.ts';
 export { isClosedStaging } from './project/staging-network.ts';

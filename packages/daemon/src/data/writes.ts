@@ -1,7 +1,7 @@
 import { type DroppedData } from '@idunn/authority';
 import { howToKeep, refusedWrite } from '@idunn/client/words';
 import type { Host } from '@idunn/host';
-import { type Timers, type Outcome, ok } from '@idunn/kernel';
+import { type Outcome, ok, type Timers } from '@idunn/kernel';
 import type { ApiParts } from '../access/api/deps.ts';
 import type { ReadTarget } from '../access/api/status.ts';
 

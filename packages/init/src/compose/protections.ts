@@ -1,8 +1,17 @@
 // Finds the login or list of addresses with which a proxy guards a compose service. The translation has no such proxy,
 // so the service's route begins closed (D5).
-import { ADDRESS_LISTS, CADDY_GUARD, definedMiddlewares, LOGINS, listIn, mayProtect, resolveMiddlewares } from '@idunn/config';
-import { isWithin } from '@idunn/kernel';
+
 import { posix } from 'node:path';
+import {
+  ADDRESS_LISTS,
+  CADDY_GUARD,
+  definedMiddlewares,
+  LOGINS,
+  listIn,
+  mayProtect,
+  resolveMiddlewares,
+} from '@idunn/config';
+import { isWithin } from '@idunn/kernel';
 import type { Facts } from '../facts.ts';
 import type { Proposal } from '../model.ts';
 import { isProxy } from './roles.ts';

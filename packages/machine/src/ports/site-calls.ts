@@ -1,7 +1,7 @@
 import { digestSchema as digest, type SitePort, type SiteRelease } from '@idunn/authority';
 import { type StaticPlan, sitePaths } from '@idunn/config';
 import { z } from 'zod';
-import { done, evidence, list, name, object, outcome, questions, staticPlan as plan, text } from './common-shapes.ts';
+import { done, evidence, list, name, object, outcome, staticPlan as plan, questions, text } from './common-shapes.ts';
 import { type CallRows, type CallSubject, ofTarget } from './row.ts';
 
 const release = object({ id: name, plan, release: digest });

@@ -41,7 +41,13 @@ test('a plan tells no migration from one that is not permitted', () => {
 test('backup_on_deploy is a migration for every release, unless the recipe has one', () => {
   const standing = { from: ['ghostlight/2'], to: 'ghostlight/2', run: null, reversible: true, timeoutMs: 600_000 };
   const alone = valueOf(compiled('', 'backup_on_deploy = true\n')).transition;
-  assert.deepEqual(alone, { kind: 'none', migrations: [standing], everyRelease: 0, requiresUndo: true, permitsIrreversible: false });
+  assert.deepEqual(alone, {
+    kind: 'none',
+    migrations: [standing],
+    everyRelease: 0,
+    requiresUndo: true,
+    permitsIrreversible: false,
+  });
   const both = valueOf(compiled(`\n[[migration]]\n${PROGRAM}`, `${PERMIT}backup_on_deploy = true\n`)).transition;
   assert.deepEqual([both?.migrations.length, both?.everyRelease], [1, 0]);
 });

@@ -16,8 +16,8 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { LOSSES, OMISSIONS } from '@idunn/kernel/state-files';
 import { asProgram, cipherText, PECULIAR } from '@idunn/kernel/testing';
-import { readManifest } from './read-archive.ts';
 import type { WhileFrozen } from '../store/port.ts';
+import { readManifest } from './read-archive.ts';
 import { backupContext } from './testing/site.ts';
 import { describe } from './testing/trees.ts';
 

@@ -1,5 +1,16 @@
 import { isUtf8 } from 'node:buffer';
-import { constants, existsSync, mkdirSync, readdirSync, readlinkSync, realpathSync, rmSync, type Stats, statSync, symlinkSync } from 'node:fs';
+import {
+  constants,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readlinkSync,
+  realpathSync,
+  rmSync,
+  type Stats,
+  statSync,
+  symlinkSync,
+} from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { isErrno, messageOf, resultCodeOf } from '@idunn/kernel';
 import type { SyncPinned } from '@idunn/kernel/ownership';

@@ -8,7 +8,15 @@ import type { CompanionRun } from '../../ports/companion-port.ts';
 import type { Freeze } from '../../ports/freeze-port.ts';
 import type { WorkloadHandle } from '../../ports/handle.ts';
 import type { LeaseRows, Marking, OwnerClaim, SwapAnswer } from '../../ports/lease-port.ts';
-import { type MigrationBackup, type MigrationEnd, type MigrationGrant, type MigrationRehearsal, type MoveInReport, type MoveInStep, type DroppedData } from '../../ports/migration-port.ts';
+import {
+  type DroppedData,
+  type MigrationBackup,
+  type MigrationEnd,
+  type MigrationGrant,
+  type MigrationRehearsal,
+  type MoveInReport,
+  type MoveInStep,
+} from '../../ports/migration-port.ts';
 import type { Correlation } from '../../ports/observer-port.ts';
 import type { ReplayedBuild, ReplaySummary } from '../../ports/replay-port.ts';
 import type { ReplicaOrder } from '../../ports/replica-port.ts';
@@ -98,7 +106,12 @@ export interface EffectShapes extends SiteEffectShapes {
       running?: string;
       retained?: { plan: Digest; release: Digest };
     };
-    answers: Planned & { otherSecrets?: true; warningIfLive?: string; possibleCause?: string; dropped?: readonly DroppedData[] };
+    answers: Planned & {
+      otherSecrets?: true;
+      warningIfLive?: string;
+      possibleCause?: string;
+      dropped?: readonly DroppedData[];
+    };
   };
   materialize: { asks: { plan: Digest }; answers: { stage: Digest; fetchMs: number } };
   seal: { asks: { plan: Digest }; answers: { release: SealedRelease; stepsMs: number; caveat?: string } };

@@ -1,11 +1,19 @@
-import { type DroppedData } from '../../ports/migration-port.ts';
-import { isStaticPlan, type Plan, startKindOf, traitsOf, withRehearsalTime, containerOf, type LaunchContract } from '@idunn/config';
-import { type Evidence, type Json, messageOf, type Outcome, ok, refusal, refused, isWithin } from '@idunn/kernel';
+import {
+  containerOf,
+  isStaticPlan,
+  type LaunchContract,
+  type Plan,
+  startKindOf,
+  traitsOf,
+  withRehearsalTime,
+} from '@idunn/config';
+import { type Evidence, isWithin, type Json, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { standsAlone } from '../../decisions/checks/strategy.ts';
 import type { Effect, EffectOf, EffectResult } from '../../decisions/steps/effects.ts';
 import { usedState } from '../../model/replica-plan.ts';
 import type { ChannelPort } from '../../ports/channel-port.ts';
 import { rethrowSilence } from '../../ports/machine-link.ts';
+import { type DroppedData } from '../../ports/migration-port.ts';
 import type { RehearsalPass } from '../../ports/workload-port.ts';
 import { Journal } from '../journal.ts';
 import { erase } from '../removal/erase.ts';

@@ -358,7 +358,10 @@ export class BackupKeeper {
   /** Backs up a service that still runs, because the commit will migrate its data at its start. */
   async takeBefore(target: string, commit: string, signal: AbortSignal): Promise<Outcome<BackupFile>> {
     const by = { ...IDUNN, reason: `before commit ${commit.slice(0, 12)}` };
-    const occasion = { takenAt: new Date(this.#context.machine.clock.wallMs()).toISOString(), isWithApp: true } as const;
+    const occasion = {
+      takenAt: new Date(this.#context.machine.clock.wallMs()).toISOString(),
+      isWithApp: true,
+    } as const;
     const order = { target, kind: 'deployment', by } as const;
     const taken = await this.#take(order, signal, this.settingsOf(target), occasion).catch(asRefused);
     if (taken.ok) await this.#pruneDeployments(target, taken.value.file).catch(asRefused);

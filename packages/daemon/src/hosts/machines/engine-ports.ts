@@ -1,14 +1,14 @@
-import { type Outcome } from '@idunn/kernel';
-import { dataOfRecipe } from '../../data/writes.ts';
 import type { FleetPorts, MachinePorts, RehearseWithReplay, ReplayPort } from '@idunn/authority';
 import { explicitWaits } from '@idunn/config';
 import type { Host } from '@idunn/host';
+import { type Outcome } from '@idunn/kernel';
 import { samplesLogins } from '../../apps/routes/logins.ts';
 import { routeParts } from '../../apps/routes/wiring.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import { type Drivers, hiddenFromSteps } from '../../core/drivers.ts';
 import { withBackupSettings } from '../../data/backups/engine-ports.ts';
 import { BackupKeeper } from '../../data/backups/manager.ts';
+import { dataOfRecipe } from '../../data/writes.ts';
 import type { Replays } from '../../deploy/replay/replays.ts';
 
 /** A container engine that does not answer cannot replace a container either. */

@@ -177,7 +177,11 @@ export function keptContainers(
      * The data in the containers that run, or in those that are kept. It deletes a kept container if `accept` allows
      * the loss of all its data.
      */
-    async data(target: string, which: 'running' | 'kept', accept: readonly string[]): Promise<Outcome<readonly ContainerWrites[]>> {
+    async data(
+      target: string,
+      which: 'running' | 'kept',
+      accept: readonly string[],
+    ): Promise<Outcome<readonly ContainerWrites[]>> {
       const all = await serviceContainers(engine, fleetLabels, target);
       if (!all.ok) return all;
       const isAsked = (one: Container): boolean => (which === 'kept' ? isKept(one) : one.State.Status === 'running');

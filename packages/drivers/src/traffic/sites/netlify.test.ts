@@ -27,7 +27,10 @@ test('a protective header is a question until the recipe sets it, and a framewor
   const headers = '/*\n  X-Frame-Options: DENY\n';
   assert.match(await asked('_headers', headers), /lack x-frame-options/);
   assert.equal(await asked('_headers', headers, {}, { 'X-Frame-Options': 'DENY' }), '');
-  assert.equal(await asked('_headers', '/_app/*\n  Cache-Control: no-cache\n  X-Robots-Tag: noindex\n# Basic-Auth: a'), '');
+  assert.equal(
+    await asked('_headers', '/_app/*\n  Cache-Control: no-cache\n  X-Robots-Tag: noindex\n# Basic-Auth: a'),
+    '',
+  );
 });
 
 test('only a redirect that closes a path is a question', async () => {
@@ -40,7 +43,9 @@ test('the files are not served, also not compressed', () => {
   const tree = { find: (path: string) => (path.endsWith('.html') ? null : {}), lists: () => false };
   const release = { tree, beside: tree, dotfiles: [], fallback: null } as unknown as Release;
   assert.deepEqual(
-    ['/_headers', '//%5Fheaders.gz', '/_redirects', '/docs/_headers'].map((url) => choose(release, [], url, {}, 0).kind),
+    ['/_headers', '//%5Fheaders.gz', '/_redirects', '/docs/_headers'].map(
+      (url) => choose(release, [], url, {}, 0).kind,
+    ),
     ['missing', 'missing', 'missing', 'file'],
   );
 });

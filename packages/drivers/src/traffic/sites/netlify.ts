@@ -31,10 +31,10 @@ export async function questionsOnHostSettings(
 const isOpen = ({ route }: SitePlan): boolean => route === null || !isProtected(route);
 
 function lostHeaders(plan: SitePlan, text: string): readonly string[] {
-  const written = new Set(text.matchAll(PROTECTIVE_HEADER).map(([, name = '']) => name.toLowerCase()));
+  const written = new Set([...text.matchAll(PROTECTIVE_HEADER)].map(([, name = '']) => name.toLowerCase()));
   const sent = (plan.site.headers ?? []).flatMap(({ values }) => Object.keys(values).map((name) => name.toLowerCase()));
   // Without a route, the operator's own web server sets the headers.
-  const unsent = plan.route === null ? [] : [...written.difference(new Set([...sent, PASSWORD]))];
+  const unsent = plan.route === null ? [] : [...written].filter((name) => name !== PASSWORD && !sent.includes(name));
   return [
     ...(written.has(PASSWORD) && isOpen(plan) ? [`Visitors would need no password. ${howToProtect(plan)}`] : []),
     ...(unsent.length > 0 ? [`Pages would lack ${unsent.join(', ')}. Set those in static_release.headers.`] : []),

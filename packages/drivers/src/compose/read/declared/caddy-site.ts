@@ -1,5 +1,5 @@
 // Reads the directives of one site of Caddy: where its paths lead, and what protects them. Pure.
-import { mayProtect, CADDY_GUARD } from '@idunn/config';
+import { CADDY_GUARD, mayProtect } from '@idunn/config';
 import type { DeclaredProtection } from '@idunn/release';
 import type { Directive } from './caddyfile.ts';
 import { addressList, domainIn, prefixIn } from './reading.ts';

@@ -4,7 +4,18 @@ import type { DeclaredProtection } from '@idunn/release';
 import { parseDocument } from 'yaml';
 import type { ComposeModel, ModelService } from '../../model.ts';
 import { tableOf, textOf } from '../grants/findings.ts';
-import { domainIn, dropped, joined, labelsOf, matchOf, namedPorts, type ProxyReading, portIn, prefixIn, variableOf } from './reading.ts';
+import {
+  domainIn,
+  dropped,
+  joined,
+  labelsOf,
+  matchOf,
+  namedPorts,
+  type ProxyReading,
+  portIn,
+  prefixIn,
+  variableOf,
+} from './reading.ts';
 
 const BY = 'nginx-proxy';
 /** What nginx-proxy means by `NETWORK_ACCESS=internal`. */

@@ -1,8 +1,27 @@
 // Reads Traefik's labels as its Docker provider does: routers, their services and their middlewares. Pure.
-import { isNamedPrivate, listIn, definedMiddlewares, type Middleware, resolveMiddlewares, withoutProvider } from '@idunn/config';
+import {
+  definedMiddlewares,
+  isNamedPrivate,
+  listIn,
+  type Middleware,
+  resolveMiddlewares,
+  withoutProvider,
+} from '@idunn/config';
 import type { DeclaredProtection, DeclaredRoute, UnreadSetting } from '@idunn/release';
 import type { ComposeModel } from '../../model.ts';
-import { addressList, domainIn, dropped, joined, type Label, labelsOf, matchOf, namedPorts, type ProxyReading, portIn, prefixIn } from './reading.ts';
+import {
+  addressList,
+  domainIn,
+  dropped,
+  joined,
+  type Label,
+  labelsOf,
+  matchOf,
+  namedPorts,
+  type ProxyReading,
+  portIn,
+  prefixIn,
+} from './reading.ts';
 import { isAboutHost, isLost, pathChange, protectionOf, redirectOf, redirectsToHttps } from './traefik-middlewares.ts';
 import { type RankedReading, withoutOutranked } from './traefik-priority.ts';
 import { type Matcher, parseRule } from './traefik-rule.ts';
