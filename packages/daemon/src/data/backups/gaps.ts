@@ -34,7 +34,9 @@ export function gapsOf(
   // A file that keeps changing is usually a log, and one that SQLite cannot read is usually encrypted.
   const lost = losses.flatMap(({ kind, text }) => (kind === 'odd-name' || kind === 'damaged' ? text : []));
   const gaps = [
-    ...[...new Set([...flaws.filter(isGap), ...lost])].map((flaw) => `${target} is backed up, but ${flaw}.${remedyFor(target, flaw)}`),
+    ...[...new Set([...flaws.filter(isGap), ...lost])].map(
+      (flaw) => `${target} is backed up, but ${flaw}.${remedyFor(target, flaw)}`,
+    ),
     ...inexactValuesIn(manifest).map((warning) => `${target} is backed up, but not exactly. ${warning}`),
   ];
   if (!linked?.liveBytes || hasOffsiteBackups) return gaps;
