@@ -94,7 +94,7 @@ listen = { port = ${new URL(fleet.url).port} }
   await says(/wrote \/app\/uploads outside[^]*mount = "\/app\/uploads"/, 'status', 'ghostlight');
   await says(/wrote \/app\/uploads outside/, 'doctor');
 
-  await fleet.commit({ 'app/cache/new': '' });
+  await fleet.commit({ 'app/version': '2' });
   const asked = await fleet.up('ghostlight');
   assert.match(asked.outcome.refusal?.remedy ?? '', /--accept drop:ghostlight:\/app\/uploads/);
 

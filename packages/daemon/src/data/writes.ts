@@ -48,7 +48,7 @@ export async function dataOfRecipe({ upkeep }: Host, target: string): Promise<Ou
   const found = (await upkeep.containerData?.(target, 'running', [])) ?? ok([]);
   if (!found.ok) return found;
   const paths = new Set(found.value.flatMap(({ places }) => places));
-  return ok([...paths].map((path) => ({ service: target, path, advice: howToKeep(path) })));
+  return ok([...paths].map((path) => ({ service: target, path, advice: `${howToKeep(path)}\n` })));
 }
 
 export async function writeChecks(all: readonly ReadTarget[], notesOf: NonNullable<ApiParts['writes']>) {
