@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { enterComposeHost, noImages } from './lib/compose-host.ts';
 import { databaseService, INIT_SQL } from './lib/compose-postgres.ts';
@@ -71,6 +72,15 @@ test('a version that does not find its SQLite database is stopped, and lost rows
   const cascade = await up(project, { 'app/app.mjs': app('DELETE FROM tags') }, 'stops', '--yes', '--deploy-anyway');
   assert.match(cascade, /loses rows of notes in data: tags \(5 → 0 rows\).* --accept loss:tags/);
   await project.must('up', 'notes', '--accept', 'loss:tags');
+  assert.equal(await (await fetch(url)).text(), '5');
+
+  const backup = join(fleet.directory, 'notes.tar.gz');
+  await project.must('backup', 'notes', '--to', backup);
+  await project.must('down', 'notes');
+  await project.must('restore', 'notes', '--from', backup);
+  const onRestored = await up(project, { 'app/app.mjs': app('DELETE FROM notes WHERE rowid = 1') }, 'stops');
+  assert.match(onRestored, /notes \(5 → 4 rows\).* --accept loss:notes/);
+  assert.match(await up(project, { 'app/app.mjs': app('SELECT 1') }, 'passes'), /rows and files are all there/);
   assert.equal(await (await fetch(url)).text(), '5');
 });
 

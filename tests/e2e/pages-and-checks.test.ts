@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { realpathSync } from 'node:fs';
-import { mkdir } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { addAttended } from './lib/attended.ts';
@@ -137,4 +140,22 @@ test('a recipe is stopped by its own check, and by a missing script', { skip: ne
   assertStopped(await deploy(server('script')), /does not serve: \/app\.js answered 404/);
   assert.match(textOf(await deploy(`${server('nothing')}// sound`)), /the check \[check\] passed/);
   assert.equal(await loginsAt(url), '0');
+
+  // With shared writers, the rehearsal, the comparison and the check each have a start. This server fails one of them.
+  let startsLeft = 0;
+  await using gate = createServer((_, response) => void response.writeHead(--startsLeft === 0 ? 503 : 200).end());
+  await once(gate.listen(0, '127.0.0.1'), 'listening');
+  const asksGate = `if (!(await fetch('http://127.0.0.1:${(gate.address() as AddressInfo).port}')).ok) process.exit(1);`;
+  const binding = join(fleet.directory, 'bindings/shop.toml');
+  const settings = (await readFile(binding, 'utf8')).replace('[state]\n', '$&shared_writers = true\n');
+  await writeFile(binding, settings.replace('[rehearsal]\n', '$&network = true\n'));
+  await fleet.commit({ 'shop/server.mjs': asksGate + server('nothing') });
+  function failingStart(ordinal: number, ...flags: string[]): Promise<Ran> {
+    startsLeft = ordinal;
+    return fleet.idunn('up', 'shop', ...flags);
+  }
+  assertStopped(await failingStart(3), /The check \[check\] did not run/);
+  assertStopped(await failingStart(2, '--yes', '--deploy-anyway'), /could not be compared.*--accept unrehearsed/);
+  const accepted = await failingStart(2, '--accept', 'unrehearsed');
+  assert.equal(accepted.code, 0, textOf(accepted));
 });

@@ -52,7 +52,13 @@ export { bounded, emptiedSince } from './copy/findings.ts';
 export { runCopier } from './copy/run-copier.ts';
 export { outermost } from './copy/stores.ts';
 export { type OverlayUse, orWithoutOverlays } from './copy/trial/fallback.ts';
-export { type ConfinedBy, type OverlaidCopy, unmountBelow, withOverlays } from './copy/trial/overlays.ts';
+export {
+  type ConfinedBy,
+  type OverlaidCopy,
+  throughOverlays,
+  unmountBelow,
+  withOverlays,
+} from './copy/trial/overlays.ts';
 export { onTrialCopy, removeTrialCopy, type TrialCopy } from './copy/trial/trial-copy.ts';
 export {
   lowerLayerOf,

@@ -131,6 +131,8 @@ export interface ReplayedBuilds {
     readonly isRollback?: true;
     /** Set if the service is down. `live` is then the version that served last, which has this commit. */
     readonly lastCommit?: string;
+    /** No earlier version is fit to run on this data. `live` then only repeats the candidate. */
+    readonly isAlone?: true;
   };
 }
 
@@ -157,6 +159,8 @@ export interface ReplayedStart {
   readonly programMs?: number;
   readonly inspection?: Inspection;
   readonly inspectionMs?: number;
+  /** The copy lacked some of the data, which the version may change. */
+  readonly isPartial?: true;
 }
 
 /**

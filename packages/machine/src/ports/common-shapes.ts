@@ -63,6 +63,7 @@ export const inspectionAsked = {
 export const inspectionAnswered = {
   inspection: inspectionSchema.exactOptional(),
   inspectionMs: z.number().exactOptional(),
+  isPartial: z.literal(true).exactOptional(),
 };
 export const questions = list(object({ consent: text, danger: text })).exactOptional();
 export const exit = object({ code: z.int().nullable(), signal: text.nullable() }).nullable();

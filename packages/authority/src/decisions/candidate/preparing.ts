@@ -33,7 +33,7 @@ import { moved, whyNotMoved, whyNotThere } from '../machine/moving.ts';
 import { foreignRow } from '../migration/cut.ts';
 import { whyDrops } from '../migration/dropped.ts';
 import { forecast, planMigration, rehearseMigration } from '../migration/preparing.ts';
-import { whyAskUnsaved } from '../migration/questions.ts';
+import { whyAskFirst, whyAskUnsaved } from '../migration/questions.ts';
 import { guardOfData, whyNotBackedUp } from '../migration/undeclared.ts';
 import { undoWarnings } from '../migration/undo-outlook.ts';
 import { suggestRestore } from '../migration/ways-back.ts';
@@ -382,7 +382,7 @@ function* rehearse(tx: TransactionRecord, e: DeployEvidence, subject: Deployable
   const effect = { kind: 'rehearse', subject, explicit, ...asks, ...guardOfData(tx, e, subject) } as const;
   const outcome = yield* outcomeOf(e, effect, { what, code: 'rehearsal', untilMs, failFast: true });
   if (!outcome.ok) return yield fail(suggestRestore(outcome.refusal, e.target, subject));
-  yield* failOn(whyAskUnsaved(tx, e, subject, outcome.value));
+  yield* failOn(whyAskFirst(tx, e, subject, outcome.value) ?? whyAskUnsaved(tx, e, subject, outcome.value));
   yield* failOn(whyNotBackedUp(tx, outcome.value.whyNoBackup));
   return outcome.value.tookMs;
 }

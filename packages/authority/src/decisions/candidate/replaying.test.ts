@@ -100,7 +100,26 @@ test('a new version of a service that is down is compared with the one that serv
   assert.partialDeepStrictEqual(rehearsal, { ...REHEARSE, replay: { ...REPLAY, wasDown: true } });
 });
 
-test('nothing is compared for whoever has stopped a service to go back, or to restore its data', () => {
+test('new code on restored data is judged without the last version, also on a machine where none has served', () => {
+  const alone = { ...REPLAY, live: { plan: NEW.subject.plan, release: NEW.subject.release }, isAlone: true };
+  for (const before of [DOWN, { ...TARGET, admitted: null, admissions: [] }]) {
+    const target = { ...before, restoredAt: NOW };
+    assert.partialDeepStrictEqual(withRehearsal({ target }), { ...REHEARSE, replay: alone });
+    assert.deepEqual(withRehearsal({ target, answers: answered([REHEARSE, { tookMs: 1 }]) }), alone);
+  }
+});
+
+test('a start on a part of the data asks, also without a migration', () => {
+  const capabilities = { ...DEFAULT_CAPABILITIES, replays: true };
+  const plans = {
+    ...evidence().plans,
+    [NEW.subject.plan]: { ...NEW.plan, rehearsal: { timeoutMs: 1, copyLimitBytes: 1 } },
+  };
+  const answers = answered([REHEARSE, { tookMs: 1, isPartial: true }]);
+  assert.match(JSON.stringify(decide(sealed, evidence({ capabilities, plans, answers }))), /"consent":"unrehearsed"/);
+});
+
+test('nothing is compared for whoever has stopped a service to go back', () => {
   function warningsOf(target: TargetRecord): readonly string[] {
     const capabilities = { ...DEFAULT_CAPABILITIES, replays: true };
     const { done, value } = replayRequests(sealed, evidence({ target, capabilities }), NEW.subject).next();
@@ -110,6 +129,6 @@ test('nothing is compared for whoever has stopped a service to go back, or to re
   assert.deepEqual(warningsOf({ ...DOWN, admissions }), []);
   assert.deepEqual(warningsOf({ ...DOWN, down: { ...DOWN.down, last: NEW.subject } }), []);
   assert.deepEqual(warningsOf({ ...DOWN, down: { ...DOWN.down, last: null } }), []);
-  assert.match(warningsOf({ ...DOWN, restoredAt: NOW }).join(), /not compared with the old one/);
+  assert.deepEqual(warningsOf({ ...DOWN, restoredAt: NOW, down: { ...DOWN.down, last: NEW.subject } }), []);
   assert.match(warningsOf({ ...DOWN, admissions: [] }).join(), /not compared with the old one/);
 });

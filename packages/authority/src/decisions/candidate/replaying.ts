@@ -18,7 +18,7 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { isFarRollback } from '../checks/far-rollback.ts';
 import { admissionsOf } from '../checks/retention.ts';
 import { recordedVersion } from '../data-version/version.ts';
-import { whyAskUncompared } from '../migration/questions.ts';
+import { bringsOtherCode, whyAskUncompared } from '../migration/questions.ts';
 import { suggestRestore } from '../migration/ways-back.ts';
 import { goesBack } from '../operator/restore-code.ts';
 import { selfEndingWait } from '../steps/decision.ts';
@@ -45,6 +45,20 @@ const hasServed = (target: TargetRecord, subject: Deployable): boolean =>
   [lastServed(target), ...admissionsOf(target)].some((one) => one && codeVersionOf(one) === codeVersionOf(subject));
 
 /**
+ * Whether new code meets data without a version to compare with, as after a restore. Its own run on a copy still shows
+ * what it deletes. The last version is no control there: it may be what made the restore necessary.
+ */
+function isJudgedAlone(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): boolean {
+  const { down, restoredAt } = e.target;
+  if (tx.request.kind !== 'up' || versionToCompare(tx, e, subject) !== null || down?.left) return false;
+  if (planOf(e, subject.plan).state === null || goesBack(tx, recordedVersion(e))) return false;
+  const isRestored = restoredAt !== undefined && restoredAt.wallMs >= (down?.at.wallMs ?? -Infinity);
+  const wasInUse = lastServed(e.target) !== null && admissionsOf(e.target).length > 0;
+  const meetsData = isRestored || (wasInUse && !hasServed(e.target, subject));
+  return meetsData && bringsOtherCode(tx, e, subject);
+}
+
+/**
  * Returns the replay's effect, `'new-data'` if the build begins with new data and so cannot be replayed, or `null` if
  * no replay applies. A restart and a rollback to the previous release are the way out of trouble, so no replay may
  * block them.
@@ -54,14 +68,16 @@ function replayEffect(
   e: DeployEvidence,
   subject: Deployable,
 ): EffectOf<'replay'> | 'new-data' | null {
-  const [{ request, migration }, old] = [tx, versionToCompare(tx, e, subject)];
+  const { request, migration } = tx;
+  const isAlone = isJudgedAlone(tx, e, subject);
+  const old = isAlone ? subject : versionToCompare(tx, e, subject);
   const up = request.kind === 'up' ? request : null;
   if (up === null && !isFarRollback(tx, e, subject)) return null;
   if (old === null || can(e).replays !== true || e.isResuming) return null;
   const [livePlan, plan] = [planOf(e, old.plan), planOf(e, subject.plan)];
   // A change of settings arrives as an `up` of the live commit and images. It is replayed like a commit, because a
   // wrong password often breaks only the pages that use the database.
-  const changesSettings = up?.ref === pinnedRef(livePlan) && subject.imagesMark === old.imagesMark;
+  const changesSettings = !isAlone && up?.ref === pinnedRef(livePlan) && subject.imagesMark === old.imagesMark;
   // A plan holds no secret's value. If it differs only in the binding's text, a secret may still have changed.
   const changesDomains = digestJson(plan.route) !== digestJson(livePlan.route) && differsOnlyInDomains(livePlan, plan);
   if (changesSettings && changesDomains) return null;
@@ -79,7 +95,7 @@ function replayEffect(
     kind: 'replay',
     ...asks,
     ...(isRestart && { isRestart }),
-    ...(e.target.admitted === null && { wasDown: true }),
+    ...(isAlone ? { isAlone } : e.target.admitted === null && { wasDown: true }),
   };
 }
 
@@ -125,7 +141,7 @@ export function* replayRequests(
     note: MARKS.notReplayed + because,
     warnings: checksNotRun(checks, because),
   });
-  if (tx.request.kind === 'up' && versionToCompare(tx, e, subject) === null) {
+  if (tx.request.kind === 'up' && effect === null && versionToCompare(tx, e, subject) === null) {
     const warnings = warningsWithoutComparison(tx, e, subject);
     return warnings.length === 0 ? null : { note: '', warnings };
   }

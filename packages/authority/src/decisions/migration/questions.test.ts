@@ -33,6 +33,13 @@ test('new code that was not tried needs the consent that names what was not', ()
     assert.equal(asked(withoutWorker, { ...UP, accept: [consent] }), '');
 });
 
+test('new code that ran on only a part of the data needs consent', () => {
+  const found = { isPartial: true } as const;
+  assert.equal(asked(found, { ...UP, deployAnyway: true }), 'unrehearsed');
+  assert.equal(asked(found, { ...UP, accept: ['unrehearsed'] }), '');
+  assert.equal(asked(found, UP, { subject: OLD.subject }), '');
+});
+
 test('a first deployment, the same code and a service without data ask nothing', () => {
   assert.equal(asked(UNTRIED, UP, { target: { ...TARGET, admitted: null } }), '');
   assert.equal(asked(UNTRIED, UP, { subject: OLD.subject }), '');
@@ -81,5 +88,6 @@ test('new code that was rehearsed, and then not compared, needs consent', () => 
   assert.equal(asks(rehearsed, { ...UP, deployAnyway: true }), true);
   assert.equal(asks(rehearsed, { ...UP, accept: ['unrehearsed'] }), false);
   assert.equal(asks(rehearsed, UP, OLD), false);
+  assert.equal(asks(FINDINGS), true, 'also without containers');
   assert.equal(asks({ ...rehearsed, untried: 'memory is short' }), false, 'that question has been dealt with');
 });

@@ -17,8 +17,11 @@ const ONE_WAY =
   'It would run on the real data untried. ' +
   'Idunn would stop every container, take a snapshot, and restore that if the start fails.';
 
+/** What a rehearsal has found, with or without a migration. */
+type RehearsalFindings = Omit<MigrationRehearsal, 'expectedGapMs'>;
+
 /** Whether containers that the copy did not run would start on real data. */
-const isUntried = ({ database, untriedContainers = [], hasNoData }: MigrationRehearsal): boolean =>
+const isUntried = ({ database, untriedContainers = [], hasNoData }: RehearsalFindings): boolean =>
   hasNoData !== true && (database?.untried !== undefined || untriedContainers.length > 0);
 
 /**
@@ -41,7 +44,7 @@ export function bringsOtherCode(tx: TransactionRecord, e: DeployEvidence, subjec
   return e.isResuming !== true && !known.includes(codeVersionOf(subject));
 }
 
-function questionsOnUntried(target: string, { database, untriedContainers = [] }: MigrationRehearsal): Question[] {
+function questionsOnUntried(target: string, { database, untriedContainers = [] }: RehearsalFindings): Question[] {
   if (database?.untried !== undefined) {
     const danger = `This version of ${target} could not be rehearsed: ${database.untried}. ${ONE_WAY}`;
     return [{ consent: consentTo('unrehearsed'), danger }];
@@ -50,6 +53,17 @@ function questionsOnUntried(target: string, { database, untriedContainers = [] }
     consent: consentTo('unrehearsed', name),
     danger: `The container ${name} has changed, and could not run on the copy. ${ONE_WAY}`,
   }));
+}
+
+function askAboutPart(target: string, { database }: RehearsalFindings): Refusal {
+  const lacked = database?.leftOut.length ? ` The copy had no rows of ${database.leftOut.join(', ')}.` : '';
+  const danger =
+    `This version of ${target} ran on only a part of the data, which is too large to copy.${lacked} ` +
+    'Idunn would not notice if it lost the rest.';
+  return asking('rehearsal-failed', [{ consent: consentTo('unrehearsed'), danger }], {
+    otherwise:
+      'To try all of it, raise copy_limit_bytes under [rehearsal] in the binding, and check the free disk space.',
+  });
 }
 
 const questionOnProvider = (name: string): Question => ({
@@ -83,7 +97,7 @@ export function whyAskFirst(
   tx: TransactionRecord,
   e: DeployEvidence,
   subject: Deployable,
-  rehearsal: MigrationRehearsal,
+  rehearsal: RehearsalFindings,
 ): Refusal | null {
   const { request, target } = tx;
   if (request.kind !== 'up' && request.kind !== 'rollback') return null;
@@ -105,15 +119,17 @@ export function whyAskFirst(
 
   // Whoever lets the whole version run untried has said so of each container.
   const isAccepted = request.accept?.includes(consentTo('unrehearsed')) === true;
-  if (isAccepted || !isUntried(rehearsal)) return null;
+  if (isAccepted) return null;
+  if (rehearsal.isPartial) return askAboutPart(target, rehearsal);
+  if (!isUntried(rehearsal)) return null;
   const untried = unanswered(questionsOnUntried(target, rehearsal), request.accept);
   if (untried.length === 0) return null;
   return asking('migration-rehearsal-failed', untried, { ...(advice !== undefined && { otherwise: advice }) });
 }
 
 /**
- * Refuses a version whose containers have passed their rehearsal, but whose data could then not be compared. If
- * the rehearsal did not run either, `whyAskFirst` has dealt with it. `because` is a clause.
+ * Refuses a version that has passed its rehearsal, but whose data could then not be compared. If the rehearsal did not
+ * run either, `whyAskFirst` has dealt with it. `because` is a clause.
  */
 export function whyAskUncompared(
   tx: TransactionRecord,
@@ -123,8 +139,8 @@ export function whyAskUncompared(
 ): Refusal | null {
   const { request, target, migration } = tx;
   if (request.kind !== 'up' && request.kind !== 'rollback') return null;
-  const wasRehearsed = snapshotFindings(migration) !== undefined && migration?.database?.untried === undefined;
-  if (!wasRehearsed || !putsDataAtStake(tx, e, subject)) return null;
+  const hasData = planOf(e, subject.plan).state !== null && admissionsOf(e.target).length > 0;
+  if (!hasData || migration?.database?.untried !== undefined || !putsDataAtStake(tx, e, subject)) return null;
   const danger =
     `This version of ${target} could not be compared with the live one: ${because}. ` +
     'Idunn would not notice if it lost data.';

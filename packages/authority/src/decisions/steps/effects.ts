@@ -87,6 +87,7 @@ export type ReplayAsks = Pick<ReplayedBuild, 'migrations' | 'from'> & {
   live: Pick<Deployable, 'plan' | 'release'>;
   isRestart?: true;
   wasDown?: true;
+  isAlone?: true;
 };
 
 /** With `next`, processes that the next build does not change keep running. */
@@ -124,7 +125,7 @@ export interface EffectShapes extends SiteEffectShapes {
   rehearse: {
     /** With `guardsData`, a start that migrates the copy leads to a backup. `whyNoBackup` says why that failed. */
     asks: { subject: Deployable; replay?: ReplayAsks; guardsData?: true } & Explicit;
-    answers: { tookMs: number; warnings?: readonly string[]; whyNoBackup?: Refusal } & UnsavedFindings;
+    answers: { tookMs: number; warnings?: readonly string[]; isPartial?: true; whyNoBackup?: Refusal } & UnsavedFindings;
   };
   replay: { asks: ReplayAsks; answers: ReplaySummary };
   'publish-expected': { asks: { subject: Deployable }; answers: 'acknowledged' };

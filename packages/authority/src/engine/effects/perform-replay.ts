@@ -18,7 +18,7 @@ function askedBy(request: TransactionRecord['request']): Pick<Deployment, 'reque
 
 export async function buildsOf(
   context: Performing,
-  { subject, live, migrations, from, isRestart, wasDown }: ReplayAsks,
+  { subject, live, migrations, from, isRestart, wasDown, isAlone }: ReplayAsks,
 ): Promise<ReplayedBuilds> {
   const { tx } = context;
   const plan = await launchedPlanOf(context, subject);
@@ -32,6 +32,7 @@ export async function buildsOf(
         ...asked,
         isRestart: isRestart === true,
         ...(wasDown && { lastCommit: livePlan.source.commit }),
+        ...(isAlone && { isAlone }),
       },
     }),
     candidate: { plan, release: subject.release, migrations, from },

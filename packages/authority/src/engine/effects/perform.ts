@@ -348,11 +348,17 @@ async function rehearse(context: Performing, effect: EffectOf<'rehearse'>): Prom
       : pass;
   });
   if (!outcome.ok) return outcome;
-  const { warnings, unsaved, programMs, migratesAtStart } = outcome.value;
+  const { warnings, unsaved, isPartial, programMs, migratesAtStart } = outcome.value;
   const tookMs = programMs ?? ports.clock.monotonicMs() - begunMs;
   const backup = migratesAtStart && effect.guardsData && (await machine.backUpLive?.(target, subject.revision, signal));
   const whyNoBackup = backup?.ok === false && { whyNoBackup: backup.refusal };
-  return ok({ ...(warnings.length > 0 && { warnings }), ...(unsaved && { unsaved }), ...whyNoBackup, tookMs });
+  return ok({
+    ...(warnings.length > 0 && { warnings }),
+    ...(unsaved && { unsaved }),
+    ...(isPartial && { isPartial }),
+    ...whyNoBackup,
+    tookMs,
+  });
 }
 
 async function diagnose(

@@ -6,7 +6,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ReplayDeps } from './deps.ts';
 import { loggedInSampleFor, requestOf, sampleFor, whyNoCopy } from './requests.ts';
 import { data } from './rules/data.ts';
-import { RULES, RULES_FOR_ROLLBACK, RULES_FOR_WATCH } from './rules/index.ts';
+import { RULES, RULES_FOR_ROLLBACK, RULES_FOR_WATCH, RULES_WITHOUT_LIVE } from './rules/index.ts';
 import { loggedIn } from './rules/logged-in.ts';
 import type { InspectionRule, Measures } from './rules/rule.ts';
 import type { SampledRequest } from './sample.ts';
@@ -30,8 +30,7 @@ export async function scopeOf(deps: ReplayDeps, builds: ReplayedBuilds, signal: 
   const { candidate, live, deployment } = builds;
   const { plan } = candidate;
   const runsOnCopy = whyNoCopy(plan, live.plan) === null;
-  const applying = deployment === undefined ? RULES_FOR_WATCH : deployment.isRollback ? RULES_FOR_ROLLBACK : RULES;
-  const rules = applying.flatMap((rule) => {
+  const rules = rulesFor(deployment).flatMap((rule) => {
     const setting = settingOf(rule, builds);
     const mode = setting === null ? 'stop' : modeOf(deps.settings, setting);
     // With `--new-state`, the operator has accepted that data is left behind.
@@ -56,6 +55,12 @@ export async function scopeOf(deps: ReplayDeps, builds: ReplayedBuilds, signal: 
     needsCopy: visits.length > 0 || Object.keys(measures).length > 0,
     ...(visits.length === 0 && { whyNoRequests: typeof sample === 'string' ? sample : '' }),
   };
+}
+
+function rulesFor(deployment: ReplayedBuilds['deployment']): readonly InspectionRule[] {
+  if (deployment === undefined) return RULES_FOR_WATCH;
+  if (deployment.isAlone) return RULES_WITHOUT_LIVE;
+  return deployment.isRollback ? RULES_FOR_ROLLBACK : RULES;
 }
 
 /** `replay` was released without restarts and services that are down, so their errors count under `compare`. */

@@ -1,6 +1,12 @@
 // Inspects a new version on a copy of the data, before visitors reach that version.
 
-import { checksNotRun, type Inspection, type ReplayedBuild, type ReplayPort } from '@idunn/authority';
+import {
+  checksNotRun,
+  type Inspection,
+  type ReplayedBuild,
+  type ReplayedBuilds,
+  type ReplayPort,
+} from '@idunn/authority';
 import { checksOf } from '@idunn/config';
 import { ok } from '@idunn/kernel';
 import type { ReleaseProgress } from '@idunn/release';
@@ -8,7 +14,7 @@ import { checkApart } from './check-apart.ts';
 import type { ReplayDeps } from './deps.ts';
 import { clauseOf } from './mask.ts';
 import { type InspectionScope, inspectOnCopy, ordersOf, scopeOf } from './orders.ts';
-import { whyNoCopy } from './requests.ts';
+import { NO_LIVE, whyNoCopy } from './requests.ts';
 import type { CopyObservations } from './rules/rule.ts';
 import { withSecondStart } from './second-start.ts';
 import { notTried, verdictOn } from './verdict.ts';
@@ -24,9 +30,20 @@ export async function replay(
   deps: ReplayDeps,
   ...[builds, signal, progress, rehearsed]: [...Parameters<ReplayPort>, rehearsed?: RehearsalAnswers | undefined]
 ): ReturnType<ReplayPort> {
+  const scope = rehearsed?.scope ?? (await scopeOf(deps, builds, signal));
+  return judge(deps, builds, scope, signal, progress, rehearsed?.inspection);
+}
+
+async function judge(
+  deps: ReplayDeps,
+  builds: ReplayedBuilds,
+  scope: InspectionScope,
+  signal: AbortSignal,
+  progress: ReleaseProgress,
+  rehearsed?: Inspection,
+): ReturnType<ReplayPort> {
   const { candidate, live, deployment } = builds;
   const { target } = candidate.plan;
-  const scope = rehearsed?.scope ?? (await scopeOf(deps, builds, signal));
   const { visits, whyNoRequests } = scope;
   const checks = deployment === undefined || deployment.isRollback ? [] : checksOf(candidate.plan.launch);
   if (rehearsed === undefined && !scope.needsCopy) {
@@ -37,10 +54,13 @@ export async function replay(
   const text = `${rehearsed ? 'asked' : 'asking'} the new version for ${visits.length} of the pages that visitors got`;
   if (visits.length > 0) progress({ step: 'replay', text });
   const inspected = rehearsed
-    ? ok(rehearsed.inspection)
+    ? ok(rehearsed)
     : await inspectOnCopy(deps, candidate, ordersOf(scope, candidate.plan, 'failing'), signal);
   if (!inspected.ok) {
     const because = clauseOf(inspected.refusal, visits);
+    // Requests need a stricter sandbox than the counts, which may still be had without them.
+    if (visits.length > 0 && scope.measures.countsData && !signal.aborted)
+      return judge(deps, builds, { ...scope, visits: [], whyNoRequests: because }, signal, progress);
     const uncounted = scope.measures.countsData && { whyNotCompared: because };
     return ok({ ...notTried(because), warnings: checksNotRun(checks, because), ...uncounted });
   }
@@ -56,20 +76,22 @@ export async function replay(
   if (outcome.ok && deployment !== undefined) deps.memory?.keep(builds, observed);
   const hasContent = report.pages.length + report.counts.length + report.findings.length > 0;
   if (deployment !== undefined && hasContent) deps.keepReport?.(target, deployment.transaction, report);
-  return outcome;
+  const isUncounted = scope.measures.countsData && measured.data === undefined;
+  return outcome.ok && isUncounted ? ok({ ...outcome.value, whyNotCompared: 'its data was not counted' }) : outcome;
 }
 
 /** Adds what the live version does on a fresh copy, if a rule has a suspicion. One start serves all rules. */
 async function withLiveVersion(
   deps: ReplayDeps,
   live: ReplayedBuild,
-  { rules, visits: sent }: InspectionScope,
+  { rules, visits: sent, deployment }: InspectionScope,
   observed: CopyObservations,
   signal: AbortSignal,
   progress: ReleaseProgress,
 ): Promise<CopyObservations> {
   const suspicions = rules.flatMap(({ rule }) => rule.suspicion?.(observed) ?? []);
   if (suspicions.length === 0) return observed;
+  if (deployment?.isAlone) return { ...observed, whyNoLive: NO_LIVE };
   const suspects = new Set(suspicions.flatMap(({ pages = [] }) => pages));
   const visits = observed.pages.filter((page) => suspects.has(page)).map(({ visit }) => visit);
   const measures = Object.assign({}, ...suspicions.map((suspicion) => suspicion.measures));

@@ -17,15 +17,17 @@ const REQUEST_TIMEOUT = { leastMs: 5_000, timesLive: 3 } as const;
 /** The client address of replayed requests, from the range for documentation (RFC 5737). Some apps trust loopback. */
 const VISITOR = '192.0.2.1';
 
+export const NO_LIVE = 'no version is live on this data';
+
 /** Chooses the requests for these builds. If there are none, returns the reason as a string. */
 export async function sampleFor(
   deps: ReplayDeps,
-  { candidate, live }: ReplayedBuilds,
+  { candidate, live, deployment }: ReplayedBuilds,
   signal: AbortSignal,
 ): Promise<readonly SampledRequest[] | string> {
   const { target } = candidate.plan;
   const { skip_paths: skipped = [] } = deps.settings;
-  const why = whyNoReplay(deps, { candidate, live });
+  const why = deployment?.isAlone ? NO_LIVE : whyNoReplay(deps, { candidate, live });
   if (why !== null) return why;
   const log = await deps.accessLog(
     target,

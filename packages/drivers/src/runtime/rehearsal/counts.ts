@@ -11,6 +11,7 @@ import {
   type RootLook,
   readingsOf,
 } from '@idunn/stores/counts';
+import { beginOverlays } from './overlay-counts.ts';
 
 const ROOT_NAMES = { files: 'the data directory', server: 'the database' } as const;
 
@@ -32,7 +33,11 @@ export async function beginCounts(
   signal: AbortSignal,
 ): Promise<AddCounts> {
   if (orders?.countsData !== true) return async (started) => started;
-  const counters = await Promise.all([beginFiles(counted, signal), beginServer(counted, signal)]);
+  const counters = await Promise.all([
+    beginFiles(counted, signal),
+    beginOverlays(ROOT_NAMES.files, counted.copy, signal),
+    beginServer(counted, signal),
+  ]);
   return async (started) => {
     const data = joinCounts(await Promise.all(counters.flatMap((countAfter) => countAfter?.() ?? [])));
     return { ...started, inspection: { pages: [], ...started.inspection, data } };
@@ -59,7 +64,7 @@ async function beginFiles({ copy, isMigrated }: CountedCopy, signal: AbortSignal
     return {
       places: places.filter((place) => !isPartial(place)),
       folders,
-      uncounted: [...uncounted, ...[...overlaid, ...unsure].map((path) => ({ root: root.name, path }))],
+      uncounted: [...uncounted, ...unsure.map((path) => ({ root: root.name, path }))],
     };
   };
 }

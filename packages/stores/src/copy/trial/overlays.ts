@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { type Outcome, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { libc } from '@idunn/kernel/ownership';
 import { type MachineOverlayRequest, type MachineOverlays, NO_OVERLAYS } from '@idunn/system/sandbox/machine-overlays';
 import { parseMounts } from '../../sqlite-lease/mounts.ts';
@@ -59,17 +59,17 @@ export function mayOverlay(confinement: ConfinedBy): boolean {
 /**
  * Runs a program while the copy's overlays are mounted. A sandbox starts behind the argv prefix `enter`, in a private
  * mount namespace that ends with its processes. For a manager, the mounter unmounts when the daemon ends (I6).
- * If the machine cannot be overlaid, the program runs all the same.
+ * If the machine cannot be overlaid, the program runs all the same. Below `root`, the daemon sees the mounts too.
  */
 export async function withOverlays<T>(
   request: OverlayRequest,
   confinement: ConfinedBy,
-  run: (enter: readonly string[], machine: MachineOverlays) => Promise<Outcome<T>>,
+  run: (enter: readonly string[], machine: MachineOverlays, root: string) => Promise<Outcome<T>>,
 ): Promise<Outcome<T>> {
   const isRequired = request.copy !== undefined && request.copy.overlays.length > 0;
   const without = async (because: string): Promise<Outcome<T>> =>
-    isRequired ? notMounted(request, because) : run([], NO_OVERLAYS);
-  if (!isRequired && request.machine === undefined) return run([], NO_OVERLAYS);
+    isRequired ? notMounted(request, because) : run([], NO_OVERLAYS, '');
+  if (!isRequired && request.machine === undefined) return run([], NO_OVERLAYS, '');
   if (!mayOverlay(confinement)) return without('the program would not be confined');
   const users = isRoot() ? [] : ['--user', '--map-current-user', '--keep-caps'];
   const unshare = confinement === 'sandbox' ? [UNSHARE, ...users, '--mount', '--propagation=slave', '--'] : [];
@@ -96,11 +96,18 @@ export async function withOverlays<T>(
     if ('error' in answer) return notMounted(request, answer.error);
     const user = isRoot() ? [] : ['--user', '--preserve-credentials'];
     const enter = confinement === 'sandbox' ? [NSENTER, `--target=${mounter.pid}`, '--mount', ...user, '--'] : [];
-    return await run(enter, answer.machine);
+    return await run(enter, answer.machine, `/proc/${mounter.pid}/root`);
   } finally {
     mounter.stdin.destroy();
     await ended;
   }
+}
+
+/** Runs `read` with a path at which the copy looks as it does to its programs. */
+export function throughOverlays<T>(copy: OverlaidCopy, read: (path: string) => Promise<T>): Promise<Outcome<T>> {
+  // A failure here is no reason to rehearse again.
+  const request = { copy: { ...copy, onMountFailure: undefined } };
+  return withOverlays(request, 'sandbox', async (_enter, _machine, root) => ok(await read(root + copy.path)));
 }
 
 function notMounted({ copy }: OverlayRequest, because: string): Outcome<never> {

@@ -13,5 +13,8 @@ export const RULES: readonly InspectionRule[] = [data, processes, pages, assets,
 /** An earlier version rightly lacks pages, and its checks may not know today's data. */
 export const RULES_FOR_ROLLBACK: readonly InspectionRule[] = [data, processes, errors, loggedIn];
 
+/** These need no other version. */
+export const RULES_WITHOUT_LIVE: readonly InspectionRule[] = [data, check];
+
 /** The watch only asks whether the old version answers. */
 export const RULES_FOR_WATCH: readonly InspectionRule[] = [errors];

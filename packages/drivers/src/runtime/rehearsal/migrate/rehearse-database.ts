@@ -130,6 +130,8 @@ async function startAndCompare(
   const emptied = changesState ? [...(await database.emptiedTables()), ...migrated.emptied] : [];
   const databaseWarnings = [...(changesState ? database.warnings : []), ...(await database.differences())];
   const warnings = [...files.warnings, ...databaseWarnings, ...started.value.warnings];
+  // A version that leaves the database as it is needs none of the rows that the copy lacks.
+  const isPartial = files.warnings.length > 0 || ((changesDatabase || isChanged) && database.leftOut.length > 0);
   const breaksNew = await breaksSinceFirst(change.release);
   return ok({
     expectedGapMs: Math.ceil((isBackedUp ? backupMs : 0) + migrationMs + started.value.programMs),
@@ -147,6 +149,7 @@ async function startAndCompare(
     },
     ...(emptied.length > 0 && { emptied }),
     ...(started.value.unsaved && { unsaved: started.value.unsaved }),
+    ...(isPartial && { isPartial }),
     ...(warnings.length > 0 && { warnings }),
   });
 }

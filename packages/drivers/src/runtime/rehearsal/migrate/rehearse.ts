@@ -190,6 +190,7 @@ async function startOnFiles(
     expectedGapMs: Math.ceil((taken?.value.tookMs ?? 0) + tookMs + programMs),
     programMs: migrated.programMs + programMs,
     ...(emptied.length > 0 && { emptied }),
+    ...(copy.warnings.length > 0 && { isPartial: true }),
     ...(taken === null ? { changedNothing: true } : { undo: withFiles(deps, state, taken.value.manifest) }),
     ...(warnings.length > 0 && { warnings }),
   });

@@ -22,6 +22,8 @@ interface ReplayRun extends TaskRun, Pick<SequenceAttempt, 'hasLarger'> {
   readonly state: StateContract;
   readonly copy: OverlaidCopy;
   readonly addCounts?: AddCounts;
+  /** Whether the version has written to a database of which a larger copy could be counted. */
+  readonly needsAllRows?: () => Promise<boolean>;
   /** Sentences about the data that the copy lacks. */
   readonly gaps?: readonly string[];
 }
@@ -81,7 +83,9 @@ async function onMigratedCopy<Result>(
     return onCopyOfFiles(deps, { id, change, overlayUse }, signal, async (copy, owned) => {
       const isMigrated = programStepsOf(change).length > 0;
       const addCounts = await beginCounts(change.orders, { copy, database, isMigrated }, signal);
-      return work({ ...run, change: owned, state, copy, addCounts, gaps: gapsOf(copy, database) });
+      const needsAllRows = hasLarger && change.orders?.countsData && (await database?.watch('writes'));
+      const counting = { addCounts, ...(needsAllRows && { needsAllRows }) };
+      return work({ ...run, ...counting, change: owned, state, copy, gaps: gapsOf(copy, database) });
     });
   }
 
@@ -115,7 +119,7 @@ async function makeEmptyRoot(directory: string): Promise<Pick<ReplayRun, 'state'
 async function startAndInspect(
   deps: MigrationDeps,
   { plan, release, rehearsal, orders }: InspectedChange,
-  { id, state, copy, database, hasLarger, addCounts }: ReplayRun,
+  { id, state, copy, database, hasLarger, addCounts, needsAllRows }: ReplayRun,
   signal: AbortSignal,
 ): Promise<Outcome<Inspection | null>> {
   const { target, launch, health } = plan;
@@ -130,5 +134,5 @@ async function startAndInspect(
   const lacksRows =
     inspection.pages.some(({ status, fault }) => status === 404 || fault !== null) ||
     inspection.checks?.some(({ exitCode }) => exitCode !== 0);
-  return hasLarger && lacksRows ? NEEDS_MORE_ROWS : ok(inspection);
+  return hasLarger && (lacksRows || (await needsAllRows?.())) ? NEEDS_MORE_ROWS : ok(inspection);
 }

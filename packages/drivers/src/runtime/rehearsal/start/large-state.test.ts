@@ -46,6 +46,18 @@ test('I7: a program changes and deletes uploads under an overlay, and the live o
   assert.equal(listing(), before);
 });
 
+test('what a program deletes under an overlay is counted', { skip }, async (t) => {
+  const { rehearse } = withUploads(t);
+  async function countsAfter(lines: string): Promise<unknown> {
+    const replay = { requests: [], repeated: 'failing', hidden: [], countsData: true } as const;
+    const passed = await rehearse(`${IS_OVERLAY}; ${lines}`, {}, { replay });
+    const [place] = (passed.ok && passed.value !== 'passed' && passed.value.inspection?.data?.places) || [];
+    return [place?.before, place?.after].map((sizes) => sizes?.find(({ name }) => name === 'old')?.count);
+  }
+  assert.deepEqual(await countsAfter('rm old/1 old/2'), [300, 298]);
+  assert.deepEqual(await countsAfter('rm -r old; mkdir old; touch old/new'), [300, 1]);
+});
+
 test('a database among the uploads is a snapshot, and the live log stays hidden', { skip }, async (t) => {
   const { uploads, rehearse } = withUploads(t);
   using live = new DatabaseSync(join(uploads, 'old/tenant'));
@@ -88,4 +100,5 @@ test('past the limit a program starts on the small tables, and the result says s
   const rehearsal = { timeoutMs: 20_000, copyLimitBytes: 1e6 };
   const passed = await bench.rehearse(await bench.program('service'), http('/', 'starts 3'), { rehearsal });
   assert.match(JSON.stringify(passed), /^{"ok":true.*app\.db had its schema and small tables, but no rows of photos/);
+  assert.partialDeepStrictEqual(passed, { value: { isPartial: true } });
 });

@@ -378,7 +378,7 @@ export class Rehearsals {
 function withCopyWarnings(started: Outcome<RehearsalPass>, warnings: readonly string[]): Outcome<RehearsalPass> {
   if (!started.ok || warnings.length === 0) return started;
   const pass = started.value === 'passed' ? { warnings: [] } : started.value;
-  return ok({ ...pass, warnings: [...warnings, ...pass.warnings] });
+  return ok({ ...pass, isPartial: true, warnings: [...warnings, ...pass.warnings] });
 }
 
 const WITHDRAWN = 'it was withdrawn';
