@@ -1,6 +1,8 @@
 // Decides which containers a new model keeps. Pure.
+import { projectOf } from '@idunn/config';
 import { type Digest, digestJson } from '@idunn/kernel';
 import type { ComposeModel, ModelService } from '../model.ts';
+import type { RunnableProject } from '../ports.ts';
 import { isImplicit } from '../redis/volume.ts';
 import type { ProjectContainer } from './engine-api.ts';
 import { closureOf, countOf, joinedBy, lendersOf, mapValues, RUN_LABEL, without } from './services.ts';
@@ -29,6 +31,10 @@ export function withDigests(model: ComposeModel, inputs: DigestInputs, unscaled 
   });
   return { ...model, services };
 }
+
+/** A digest of the commit's files, and of all that the project's containers are made from. */
+export const versionDigest = ({ launch, model }: Pick<RunnableProject, 'launch' | 'model'>): Digest =>
+  digestOf([projectOf(launch)?.tree, mapValues(model.services, ({ labels }) => labels?.[RUN_LABEL.digest])]);
 
 /** A container that an earlier version of Idunn started has no implicit volume. That alone must not replace it. */
 function withoutImplicit(service: ModelService): ModelService {

@@ -1,6 +1,6 @@
 // Creates and checks a placement's mounted paths first, so that Docker neither creates one nor follows a link.
 
-import { chmod, chown, open, rename, writeFile } from 'node:fs/promises';
+import { chmod, chown, lstat, open, rename, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
 import { PROJECT_ARTIFACTS } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
@@ -17,7 +17,8 @@ import { applyModes } from './owners.ts';
 import { MODES, makeOpenDirectory, walk } from './pinned.ts';
 import { below, type MountedPath, pathsOf, uploadFile, uploadsDirectory } from './storage.ts';
 import { readLedger, updateLedger } from './stored.ts';
-import { syncFiles } from './sync-files.ts';
+import { MOUNT_POINT, syncFiles } from './sync-files.ts';
+import { trackedAt } from './tracked.ts';
 import { providedAt } from './writable-uploads.ts';
 
 type Mounting = Pick<RunnableProject, 'model' | 'placement'>;
@@ -93,6 +94,7 @@ export async function prepareMounts(context: ComposeContext, project: RunnablePr
   const presence = await checkVolumes(placement, mounts);
   if (!presence.ok) return presence;
 
+  await removeOldMountPoints(project, tree, mounts);
   const roots = paths.flatMap((path) => below('files', path) ?? []);
   const conflicts = await syncFiles({ placement, tree, roots, writableUploads, id: context.ids.fresh('sync') });
   if (!placement.isCopy) for (const conflict of conflicts) context.warn(conflict, target);
@@ -135,6 +137,29 @@ async function isDirectoryAt({ data }: ProjectPlacement, path: string): Promise<
   return walked.isWhole && walked.found?.status.isDirectory() === true;
 }
 
+const needsMountPoint = (inTree: string, mounts: readonly MountedPath[]): boolean =>
+  mounts.some(({ path, kind }) => kind === 'bind' && below(path, join('files', inTree)));
+
+/** Deletes the empty files on which uploads were mounted that are gone, and records those that this start needs. */
+async function removeOldMountPoints(
+  { placement, uploads }: RunnableProject,
+  tree: string,
+  mounts: readonly MountedPath[],
+): Promise<void> {
+  const { mountPoints: before = [] } = await readLedger(placement);
+  for (const inTree of before.filter((path) => !uploads.has(path))) {
+    if ((await trackedAt(tree, inTree)).get(inTree) === MOUNT_POINT) continue;
+    await using parent = await walk(placement.data, dirname(join('files', inTree)));
+    if (!parent.isWhole || !parent.found?.status.isDirectory()) continue;
+    const file = `${parent.found.path}/${basename(inTree)}`;
+    const status = await lstat(file).catch(() => null);
+    if (status?.isFile() && status.size === 0) await unlinkIfThere(file);
+  }
+  const needed = [...uploads.keys()].filter((path) => before.includes(path) || needsMountPoint(path, mounts));
+  if (before.length + needed.length > 0)
+    await updateLedger(placement, (ledger) => ({ ...ledger, mountPoints: needed }));
+}
+
 /**
  * Writes the uploaded files. Any user of a container may read an upload, unless it has a mode of its own. On the
  * machine, its directory keeps everybody but root away. Returns the files of other versions.
@@ -161,8 +186,8 @@ export async function placeUploads(
       await chown(file, uid, gid);
       await chmod(file, mode);
     }
+    if (!needsMountPoint(inTree, mounts)) continue;
     const inData = join('files', inTree);
-    if (!mounts.some(({ path, kind }) => kind === 'bind' && below(path, inData))) continue;
     // Create the mount point here, because Docker cannot create it inside a read-only mount.
     await using parent = await walk(placement.data, dirname(inData), makeOpenDirectory);
     if (!parent.isWhole || !parent.found?.status.isDirectory()) continue;

@@ -8,6 +8,7 @@ import type { PlacedAttachment } from '../links/attachments.ts';
 import { recordingFirstStart } from '../move/first-start.ts';
 import type { RunnableProject, StartOrders, StartReport } from '../ports.ts';
 import { startServices } from './create.ts';
+import { versionDigest } from './digests.ts';
 import { lastLines, type ProjectContainer } from './engine-api.ts';
 import type { ContainerFeed } from './feed.ts';
 import { needOf, nextWave, type ServiceProgress } from './judge.ts';
@@ -84,9 +85,11 @@ export class Startup {
       starting: this.#starting,
     };
     this.#waiting = new WaitingStart(context, { project, orders, ledger, ...seen });
+    // A deployment that changes only the route, or a schedule, gives them nothing new to do.
+    const runsOneOffs = orders.runsOneOffs && ledger.oneOffsRanFor !== versionDigest(project);
     const isSkipped = ({ name, isOneOff, isLender, policy, program }: ServiceOutline): boolean => {
       const hasCompleted = policy.when !== 'always' && ledger.oneOffs.some((oneOff) => oneOff.program === program);
-      return !orders.runsOneOffs && !isLender && !kept.has(name) && (isOneOff || hasCompleted);
+      return !runsOneOffs && !isLender && !kept.has(name) && (isOneOff || hasCompleted);
     };
     this.#skipped = new Set(this.#services.filter(isSkipped).map(({ name }) => name));
   }
@@ -342,7 +345,8 @@ export class Startup {
       if (isUp || fault === null) continue;
       warnings.push(redact(`The website ${website.name} is not up yet: its container ${website.service} ${fault}.`));
     }
-    if (orders.isDeployment && this.#skipped.size > 0) warnings.push(skippedWarning([...this.#skipped]));
+    if (orders.isDeployment && !orders.runsOneOffs && this.#skipped.size > 0)
+      warnings.push(skippedWarning([...this.#skipped]));
 
     // The ledger describes the first replica's containers.
     if (!placement.isCopy && project.suffix === undefined) {
@@ -351,7 +355,10 @@ export class Startup {
       const running = this.#services.filter(
         (service) => this.#launched.has(service.name) && !completed.includes(service),
       );
-      await updateLedger(placement, (ledger) => ({
+      const version = versionDigest(project);
+      const haveRun = orders.runsOneOffs && !failing.some(({ isOneOff }) => isOneOff);
+      await updateLedger(placement, ({ oneOffsRanFor, ...ledger }) => ({
+        ...((haveRun || oneOffsRanFor === version) && { oneOffsRanFor: version }),
         ...withOneOffs(
           {
             ...ledger,

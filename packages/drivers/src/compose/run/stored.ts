@@ -52,8 +52,12 @@ export const DEFAULT_HOSTNAME = /^[0-9a-f]{12}$/;
 const ledgerSchema = z.object({
   /** The data paths that containers have mounted. If one disappears, Idunn must not recreate it empty (C4). */
   volumes: z.array(pathInData).default([]),
+  /** The paths in the tree at which Idunn has made an empty file, to mount an uploaded one on it. */
+  mountPoints: z.array(pathInData).optional(),
   /** The services that were seen to complete although nothing waits for that. `program` is what they ran. */
   oneOffs: z.array(z.object({ service: z.string(), program: z.string() })).default([]),
+  /** The `versionDigest` for which the one-off containers have run, as long as no other version has started. */
+  oneOffsRanFor: z.string().optional(),
   /** The services that fail in the live project, so that no later start is blamed. `null` before the first start. */
   failing: z.array(z.string()).nullable().default(null),
   /** The same for the further websites, by name. */

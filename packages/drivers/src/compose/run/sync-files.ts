@@ -17,7 +17,7 @@ import { fileEntry, providedAt } from './writable-uploads.ts';
 
 const FILES_AT_ONCE = 16;
 /** An upload that was read-only has left an empty file as its mount point. */
-const MOUNT_POINT = fileEntry(Buffer.alloc(0));
+export const MOUNT_POINT = fileEntry(Buffer.alloc(0));
 const manifestSchema = z.object({ paths: z.array(z.tuple([pathInData, z.array(z.string().nullable())])).default([]) });
 
 export interface FileSync {
