@@ -67,7 +67,12 @@ test('a plain folder goes live without its data and its .env, changes and goes b
     const answer = await fleet.client.readProject('guestbook');
     return answer.ok ? answer.value : assert.fail(answer.refusal.reason);
   };
-  assert.match(await project.must('up', '--yes', '--allow-root'), /not sent: data\./);
+  const asked = await project.idunn('up', '--yes', '--allow-root');
+  assert.match(
+    asked.err + asked.out,
+    /would mount data with.*create && idunn up .*--take-over guestbook.*--accept ignore:data/s,
+  );
+  assert.match(await project.must('up', '--yes', '--allow-root', '--accept', 'ignore:data'), /not sent: data\./);
   await sign(project, 'first');
   assert.equal(await shown(project), 'one: first');
   assert.equal((await variablesOf(project))['KEY'], 'hidden');

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { readFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { docker, enterComposeHost, rebootHost } from './lib/compose-host.ts';
@@ -245,4 +246,55 @@ test('a take-over keeps nginx-proxy’s password, asks about other tools, and st
   assert.deepEqual(await old.states(), ['web exited no']);
   await old.compose('down');
   await until(incidents, (one) => !one.includes('old-project-restarted'), { limitMs: 60_000, againMs: 500 });
+});
+
+const ARRIVING = `services:
+  seed: { image: busybox, command: sh -c "echo seeded >> /data/all", volumes: ["./data:/data"] }
+  admin: { image: busybox, init: true, command: httpd -f -h /etc, ports: ["127.0.0.1:8088:80"] }
+  web:
+    image: busybox
+    init: true
+    command: httpd -f -h /etc
+    ports: ["127.0.0.1:8087:80"]
+    volumes: ["./data:/data", "./keys:/keys:ro", "../inbox:/inbox:ro"]
+`;
+
+test('a project that is down arrives from its folder with its data, and its keys stay secret', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const project = await addProject(fleet, 'notes', { 'compose.yaml': ARRIVING, '.gitignore': 'data\nkeys\n' });
+  const write = async (path: string, text: string): Promise<void> => {
+    await mkdir(dirname(join(project.repository, path)), { recursive: true });
+    await writeFile(join(project.repository, path), text, { mode: 0o600 });
+  };
+  await write('data/all', 'years\n');
+  await write('../inbox/letter', 'letter');
+  for (const name of ['ann', 'bob']) await write(`keys/${name}`, `private-key-of-${name}\n`);
+  const first = ['up', 'notes', '--yes', '--allow-root', '--website', 'web:80'];
+  assert.match(await refusalOf(project, ...first), /would mount data with.* create && idunn up .*--take-over /s);
+
+  const plain = ['compose', '-p', 'notes', '-f', join(project.repository, 'compose.yaml')];
+  await docker(...plain, 'create');
+  await using _ = { [Symbol.asyncDispose]: async () => void (await docker(...plain, 'down')) };
+  assert.match(await refusalOf(project, ...first, '--take-over', 'notes'), /--accept copy:\.\.\/inbox/);
+  await project.must('up', 'notes', '--accept', 'copy:../inbox');
+  const inWeb = (line: string) => project.must('exec', 'notes', 'web', '--', 'sh', '-c', line);
+  await project.must('domain', 'allow', 'notes', '127.0.0.1');
+  assert.match(
+    await inWeb('cat /data/all /keys/ann; stat -c %a /keys/ann'),
+    /^years\nseeded\nprivate-key-of-ann\n600\b/,
+  );
+  const backup = join(fleet.work, 'notes.tar.gz');
+  await project.must('backup', 'notes', '--to', backup);
+  assert.equal(gunzipSync(await readFile(backup)).includes('private-key-of'), false);
+
+  await write('keys/ann', 'rotated\n');
+  await rm(join(project.repository, 'keys/bob'));
+  await project.must('up', 'notes', '--yes');
+  assert.equal((await inWeb('cat /keys/ann; ls /keys')).trim(), 'rotated\nann');
+
+  await docker('run', '--rm', '--volume', 'restored:/in', 'busybox', 'touch', '/in/years');
+  const named = `${ARRIVING.replace('"./keys', '"more:/more", "./keys')}volumes: { more: { name: restored } }\n`;
+  await project.commit({ 'compose.yaml': named });
+  assert.match(await refusalOf(project, 'up', 'notes', '--yes'), /external: true.*--accept ignore:volume:restored/s);
 });

@@ -32,6 +32,9 @@ export const CONSENT_KINDS = {
   /** The folder for off-site backups lies on the disk of the data. */
   'same-disk': 'once',
 
+  /** A take-over copies this path, so the project no longer shares it with the rest of the server. */
+  copy: 'lasting',
+
   /** A container's own files at this path are dropped whenever the container is replaced. */
   drop: 'lasting',
 

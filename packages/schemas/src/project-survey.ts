@@ -107,6 +107,8 @@ export const projectSurvey = z.object({
       }),
     ),
   ),
+  /** The Compose projects of which Docker has only volumes, as after `docker compose down`. */
+  downProjects: z.exactOptional(z.array(z.string())),
   /** The project that the new one is to take over: its published ports, and its untracked files in base64. */
   oldProject: z.exactOptional(
     z.object({
@@ -116,6 +118,8 @@ export const projectSurvey = z.object({
       files: z.record(z.string(), z.string()),
       /** The compose files that the old project was started with, by their paths on the machine. */
       composeFiles: z.exactOptional(z.array(z.string())),
+      /** The untracked files of its read-only mounts that the binding lacks, each with its owner and mode. */
+      mountedFiles: z.exactOptional(z.array(z.object({ path: z.string(), content: z.string(), mode: z.string() }))),
     }),
   ),
 });

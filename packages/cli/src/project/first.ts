@@ -16,10 +16,12 @@ import type { ProjectClone } from '../edge/project-clone.ts';
 import { offerNetworks, shareAgreed } from '../links/apply.ts';
 import { grantForDeployment } from '../machines/grant.ts';
 import { remember } from '../server/remember.ts';
+import { type FolderProject, folderProject, toTakeOverDown } from './down-project.ts';
 import { chooseFiles, namedFiles, namesOf } from './files.ts';
 import { askGrants } from './grants.ts';
 import type { ProjectOptions } from './options.ts';
 import { compareFolder } from './outside/compare.ts';
+import { storeOldMounts } from './outside/old-mounts.ts';
 import { renderSurvey } from './render.ts';
 import { addDomains, tellDns } from './settings.ts';
 import { openSource } from './source.ts';
@@ -128,10 +130,13 @@ interface Draft {
 async function complete(interview: FirstInterview, draft: Draft, options: ProjectOptions): Promise<Answer<unknown>> {
   const { context, target, clone, dialogue } = interview;
   const [{ client }, { project, commit }] = [context, draft];
-  const survey = await surveyWithTakeOver(interview, draft, options, (old) =>
-    storeAndSurvey(interview, { ...draft, dotEnv: old ?? draft.dotEnv }, options),
+  const here = folderProject(interview, draft, options);
+  const survey = await surveyWithTakeOver(interview, { ...draft, here }, options, (old) =>
+    storeAndSurvey(interview, { ...draft, dotEnv: old ?? draft.dotEnv }, options, here),
   );
   if (!survey.ok) return survey;
+  const mounted = await storeOldMounts(interview, survey.value);
+  if (!mounted.ok) return mounted;
   const [unknown] = survey.value.oldProject === undefined ? [] : (survey.value.template?.generated ?? []);
   if (unknown !== undefined) {
     const reason = `the old project’s data needs its own ${unknown}, and Idunn has not found that value`;
@@ -192,8 +197,13 @@ async function complete(interview: FirstInterview, draft: Draft, options: Projec
  * Stores the variables of `.env`, `--env` and `--secret`, and then asks for the missing values. The options override
  * `.env`, as a shell's variables would.
  */
-async function storeAndSurvey(interview: FirstInterview, { project, commit, dotEnv }: Draft, options: ProjectOptions) {
-  const { context, target, clone } = interview;
+async function storeAndSurvey(
+  interview: FirstInterview,
+  { project, commit, dotEnv }: Draft,
+  options: ProjectOptions,
+  here: FolderProject,
+) {
+  const { context, target, clone, dialogue } = interview;
   const path = besideProject(project, '.env');
   const storable = new Map([...(dotEnv ?? [])].filter(([name, value]) => isStorable(name, value)));
   const settled = new Map<string, boolean>();
@@ -211,7 +221,12 @@ async function storeAndSurvey(interview: FirstInterview, { project, commit, dotE
   // Record the names from --env and --secret, so that no env file replaces their values. `\0` is only a placeholder.
   for (const name of [...typed.keys(), ...(options.secret ?? [])])
     if (!values.has(name)) values.set(name, typed.get(name) ?? '\0');
-  const compared = await compareFolder({ context, target, clone, options, uploadAnswers: settled });
+  // A folder on another machine has data for development, and `--take-over` has settled what the project starts with.
+  const toBringData =
+    here.fileFlags === null || options.takeOver !== undefined
+      ? undefined
+      : `To go on with that data, ${toTakeOverDown(here, dialogue.commandWith('--take-over', here.name))} ;`;
+  const compared = await compareFolder({ context, target, clone, options, uploadAnswers: settled, toBringData });
   if (!compared.ok) return compared;
   // These env files are settled, so the survey must not offer them again.
   return surveyWithValues(

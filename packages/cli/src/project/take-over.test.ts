@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { answered } from '@idunn/client';
 import type { Dialogue } from './questions.ts';
-import { chooseOldProject, oldAddress, oldPortGrants } from './take-over.ts';
+import { candidatesIn, chooseOldProject, oldAddress, oldPortGrants } from './take-over.ts';
 
 const pressesEnter: Dialogue = {
   isScript: false,
@@ -12,13 +12,14 @@ const pressesEnter: Dialogue = {
   ask: () => assert.fail(),
   commandWith: (...words) => words.join(' '),
 };
+const HERE = { name: 'ghost', fileFlags: ['-f', 'compose.yaml'] };
 const found = (match: 'name' | 'services') => [{ name: 'old', directory: null, isRunning: true, match }];
 const port = (host: string, published: number) => ({ service: 'web', port: 80, protocol: 'tcp', host, published });
 
 test('Enter takes over only a project of the same name, and --yes decides nothing', async () => {
-  assert.deepEqual(await chooseOldProject(pressesEnter, found('name'), {}), answered('old'));
-  assert.deepEqual(await chooseOldProject(pressesEnter, found('services'), {}), answered(null));
-  assert.equal((await chooseOldProject({ ...pressesEnter, isScript: true }, found('name'), {})).ok, false);
+  assert.deepEqual(await chooseOldProject(pressesEnter, found('name'), {}, HERE), answered('old'));
+  assert.deepEqual(await chooseOldProject(pressesEnter, found('services'), {}, HERE), answered(null));
+  assert.equal((await chooseOldProject({ ...pressesEnter, isScript: true }, found('name'), {}, HERE)).ok, false);
 });
 
 test('a take-over keeps the old addresses, and opens no other', () => {
@@ -33,9 +34,19 @@ test('a take-over keeps the old addresses, and opens no other', () => {
 
 test('the printed command stops a project only if it has the same name', async () => {
   const adviceFor = async (match: 'name' | 'services') => {
-    const chosen = await chooseOldProject({ ...pressesEnter, isScript: true }, found(match), {});
+    const chosen = await chooseOldProject({ ...pressesEnter, isScript: true }, found(match), {}, HERE);
     return chosen.ok ? '' : chosen.refusal.remedy;
   };
   assert.match(await adviceFor('name'), /run: --take-over old /);
   assert.match(await adviceFor('services'), /run: --take-over none /);
+});
+
+test('a project that is down is found by the name of its folder, and the printed command makes its containers', async () => {
+  assert.deepEqual(candidatesIn({ downProjects: ['other'] }, HERE), []);
+  const candidates = candidatesIn({ downProjects: ['other', 'ghost'] }, HERE);
+  const chosen = await chooseOldProject({ ...pressesEnter, isScript: true }, candidates, {}, HERE);
+  assert.match(
+    chosen.ok ? '' : chosen.refusal.remedy,
+    /run: docker compose -p ghost -f compose\.yaml create && --take-over ghost /,
+  );
 });

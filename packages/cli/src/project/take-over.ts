@@ -2,6 +2,7 @@
 import { join, relative } from 'node:path';
 import { type Answer, answered, type ChangeProjectRequest, declined } from '@idunn/client';
 import { besideProject, type FoundProjectFiles, type ProjectVariables } from '@idunn/init';
+import { type FolderProject, toTakeOverDown } from './down-project.ts';
 import { findOldFiles } from './old-files.ts';
 import type { ProjectOptions } from './options.ts';
 import type { Dialogue } from './questions.ts';
@@ -14,6 +15,15 @@ type PlainProject = NonNullable<SurveyAnswer['plainProjects']>[number];
 const describe = ({ name, directory, isRunning }: PlainProject): string =>
   `${name} (${isRunning ? 'running' : 'stopped'}${directory === null ? '' : `, in ${directory}`})`;
 
+/** The server knows only the service's name, and Compose has named the project's volumes after its folder. */
+export function candidatesIn(
+  { plainProjects = [], downProjects = [] }: Pick<SurveyAnswer, 'plainProjects' | 'downProjects'>,
+  { name }: FolderProject,
+): readonly PlainProject[] {
+  const isMissed = downProjects.includes(name) && plainProjects.every((one) => one.name !== name);
+  return isMissed ? [{ name, directory: null, match: 'name', isRunning: false }, ...plainProjects] : plainProjects;
+}
+
 /**
  * Chooses the project to take over. A script must choose explicitly, because neither stopping the old project nor
  * starting an empty second one is a safe default.
@@ -22,6 +32,7 @@ export async function chooseOldProject(
   dialogue: Dialogue,
   candidates: readonly PlainProject[],
   { takeOver }: Pick<ProjectOptions, 'takeOver'>,
+  here: FolderProject,
 ): Promise<Answer<string | null>> {
   const [first] = candidates;
   if (takeOver !== undefined) return answered(takeOver);
@@ -37,9 +48,12 @@ export async function chooseOldProject(
       return declined('init-exists', reason, remedy);
     }
     const reason = `Docker Compose seems to have this project on the server already: ${projects}`;
-    const remedy =
-      `To stop it and go on with its data, run: ${dialogue.commandWith('--take-over', first.name)} ; ` +
-      'to start empty beside it, add --take-over none';
+    const command = dialogue.commandWith('--take-over', first.name);
+    const steps =
+      first.directory === null && !first.isRunning
+        ? `To go on with its data, ${toTakeOverDown({ ...here, name: first.name }, command)}`
+        : `To stop it and go on with its data, run: ${command}`;
+    const remedy = `${steps} ; to start empty beside it, add --take-over none`;
     return declined('init-exists', reason, remedy);
   }
 
@@ -61,7 +75,11 @@ export async function chooseOldProject(
  */
 export async function surveyWithTakeOver(
   interview: Interview,
-  { project, commit }: { readonly project: FoundProjectFiles; readonly commit: string },
+  {
+    project,
+    commit,
+    here,
+  }: { readonly project: FoundProjectFiles; readonly commit: string; readonly here: FolderProject },
   options: ProjectOptions,
   withValues: (oldDotEnv: ProjectVariables | null) => Promise<Answer<SurveyAnswer>>,
 ): Promise<Answer<SurveyAnswer>> {
@@ -71,7 +89,7 @@ export async function surveyWithTakeOver(
   const survey = earlySurvey.ok ? earlySurvey : await withValues(null);
   if (!survey.ok) return survey;
 
-  const old = await offerTakeOver(interview, survey.value, options);
+  const old = await offerTakeOver(interview, survey.value, options, here);
   if (!old.ok) return old;
   if (!earlySurvey.ok && old.value === undefined) return survey;
 
@@ -91,18 +109,20 @@ export async function surveyWithTakeOver(
  */
 async function offerTakeOver(
   { context: { client }, target, dialogue }: Interview,
-  { plainProjects = [], commit }: SurveyAnswer,
+  found: SurveyAnswer,
   options: ProjectOptions,
+  here: FolderProject,
 ): Promise<Answer<OldProject>> {
-  const chosen = await chooseOldProject(dialogue, plainProjects, options);
+  const chosen = await chooseOldProject(dialogue, candidatesIn(found, here), options, here);
   if (!chosen.ok || chosen.value === null) return chosen.ok ? answered(undefined) : chosen;
   const changed = await client.changeProject(target, { takeOver: chosen.value });
-  const survey = changed.ok ? await client.surveyProject(target, { ref: commit }) : changed;
+  const survey = changed.ok ? await client.surveyProject(target, { ref: found.commit }) : changed;
   if (!survey.ok) return survey;
   if (survey.value.oldProject !== undefined) return answered(survey.value.oldProject);
+  const command = dialogue.commandWith(...(options.takeOver === undefined ? ['--take-over', chosen.value] : []));
   const remedy =
-    'Check the name with docker compose ls --all on the server. After docker compose down, run docker compose ' +
-    'create in its directory, so that Idunn sees what it mounts.';
+    'Check the name with docker compose ls --all on the server. ' +
+    `After docker compose down, ${toTakeOverDown({ ...here, name: chosen.value }, command)}`;
   return declined('init-unrecognised', `Docker has no container of a project ${chosen.value}`, remedy);
 }
 

@@ -20,6 +20,8 @@ interface FolderUp {
   /** The command does not see its deployment succeed. */
   readonly isUnconfirmed?: boolean;
   readonly isLinux?: boolean;
+  /** Set it for a first `up` in a folder on the server itself. */
+  readonly toBringData?: string;
   readonly shell?: Readonly<Record<string, string>>;
   readonly options?: ProjectOptions;
 }
@@ -29,6 +31,7 @@ export class MemoryServer {
   profiles: string[] = [];
   keepsLfsPointers = false;
   isStaging = false;
+  takesOver = false;
   writes = 0;
   /** The commit of a service that was taken down. */
   downAt: string | undefined;
@@ -60,7 +63,7 @@ export class MemoryServer {
           ]),
         ),
         modes: readMountModes(this.stored(MOUNT_MODES_FILE) ?? ''),
-        takesOver: false,
+        takesOver: this.takesOver,
         keepsLfsPointers: this.keepsLfsPointers,
         ...(this.isStaging && { isStaging: true }),
       });
@@ -139,6 +142,7 @@ export class ProjectFolder implements Disposable {
       clone: projectClone(this.top, this.top),
       ref: this.shell('git rev-parse HEAD').trim(),
       options: how.options ?? { yes: true },
+      toBringData: how.toBringData,
       ...(how.isFirst && { uploadAnswers: new Map() }),
     });
     if (compared.ok && !how.isUnconfirmed) await confirmStored(context, 'shop', this.top);

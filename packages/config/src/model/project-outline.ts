@@ -8,6 +8,8 @@ export interface ProjectOutline {
   readonly state: NonNullable<StateContract['project']>;
   /** For each of the state's volumes, the anonymous ones that its containers would have without it. */
   readonly covers: Readonly<Record<string, readonly string[]>>;
+  /** About the machine's storage that Compose would mount, where the project would have storage of its own. */
+  readonly apart?: readonly Question[];
   /** The longest that the containers may take to stop, one after another. */
   readonly graceMs: number;
   /** About the storage that no backup would hold. */

@@ -16,7 +16,7 @@ export { moveIn } from './move/move-in.ts';
 export { withProxyFiles } from './move/proxy-files.ts';
 export { rehearseMoveIn } from './move/rehearse.ts';
 export { stopRestarted } from './move/restarted.ts';
-export { surveyEngine, withTakeOver } from './move/survey.ts';
+export { apartQuestions, surveyEngine, withTakeOver } from './move/survey.ts';
 export { projectDirectory } from './names.ts';
 export { storageQuestions } from './outside/questions.ts';
 export { updatePlaces } from './outside/record.ts';

@@ -20,11 +20,15 @@ export function projectReading(projects: Projects, cache: string): ProjectPort {
         treeOf(stage),
         signal,
         unenforced.ok ? unenforced.value : [],
-        async ({ model, declared }, outlined) => ({
-          ...(declared && driver.declaredInOutline(await driver.withProxyFiles(context, order, declared))),
-          ...(await driver.commonNamesOf(context, order, model, signal)),
-          ...(await driver.storageQuestions(context, order, outlined, model)),
-        }),
+        async (inspection, outlined) => {
+          const { model, declared } = inspection;
+          return {
+            ...(declared && driver.declaredInOutline(await driver.withProxyFiles(context, order, declared))),
+            ...(await driver.commonNamesOf(context, order, model, signal)),
+            ...(await driver.storageQuestions(context, order, outlined, model)),
+            ...(await driver.apartQuestions(context, order, inspection, signal)),
+          };
+        },
       );
       return outline.ok ? ok(await driver.withTakeOver(context, order, outline.value)) : outline;
     },

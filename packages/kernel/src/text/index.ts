@@ -22,7 +22,7 @@ export {
 } from './passing-names.ts';
 export { isPlainHeader } from './plain-header.ts';
 export { PUSHED_TAG, PUSHED_TAGS_LIMIT } from './pushed-tags.ts';
-export { bareLine, SECRET_LIMIT_BYTES, SECRET_NAME, SECRET_NAME_RULE } from './secret.ts';
+export { bareLine, SECRET_LIMIT_BYTES, SECRET_NAME, SECRET_NAME_RULE, STORED_FILES_LIMIT } from './secret.ts';
 export { isSkipped } from './skip-paths.ts';
 export { SNAPSHOT_ROOT } from './snapshot-root.ts';
 export { readTextFile } from './text-file.ts';

@@ -3,6 +3,9 @@ import { isUtf8 } from 'node:buffer';
 /** Largest value of one secret, in bytes. */
 export const SECRET_LIMIT_BYTES = 65_536;
 
+/** The most files of one directory that Idunn stores. Each is a secret, of which a service may have 256. */
+export const STORED_FILES_LIMIT = 32;
+
 /** A secret's name becomes a file name. The suffix `.draft` is reserved for files that are still being written. */
 export const SECRET_NAME = /^(?!.*\.draft$)[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/;
 export const SECRET_NAME_RULE = 'has up to 100 letters, digits, dots, dashes and underscores, a letter or digit first';

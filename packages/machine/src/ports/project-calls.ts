@@ -77,6 +77,7 @@ const outline = typed<ProjectOutline>(
   object({
     contract: compose,
     state: projectState,
+    apart: list(object({ consent: text, danger: text })).exactOptional(),
     covers: byName(list(text)),
     unsaved: questions.exactOptional(),
     outsideTools: questions.exactOptional(),

@@ -89,6 +89,12 @@ export function whyVolumesApart(fleet: Bindings, own: Binding, outline: ProjectO
   return asking('compose-not-granted', open, { otherwise });
 }
 
+/** Each of these questions names its own way out. */
+export function whyStorageApart(own: Binding, { apart = [] }: ProjectOutline): Refusal | null {
+  const open = unanswered(apart, own.accept);
+  return open.length === 0 ? null : asking('compose-not-granted', open);
+}
+
 export function commonNameWarnings(fleet: Bindings, own: Binding, outline: ProjectOutline): readonly string[] {
   return withPeers(fleet, own, outline.commonNames).flatMap(({ kind, name, others }) => {
     if (kind === 'volume') {

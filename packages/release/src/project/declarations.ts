@@ -17,7 +17,7 @@ import {
 import { type Outcome, ok, refused } from '@idunn/kernel';
 import type { DeclaredRoute, ProjectGrant } from '@idunn/schemas';
 import type { ReleaseServicePorts } from '../service/ports.ts';
-import { whyVolumesApart } from './common-names.ts';
+import { whyStorageApart, whyVolumesApart } from './common-names.ts';
 import { whyIgnored } from './ignored.ts';
 import { droppedBy, droppedWarning, refuseDropped, whyDropped } from './protections.ts';
 
@@ -76,7 +76,9 @@ export function createDeclarationCheck(ports: Pick<ReleaseServicePorts, 'served'
       if (stopping.length > 0) return refused(refuseDropped(target, stopping));
       const mayAsk = !restored && !isCopy(binding);
       const ignored = mayAsk
-        ? (whyIgnored(binding, outline) ?? whyVolumesApart(ports.fleet(), binding, outline))
+        ? (whyIgnored(binding, outline) ??
+          whyVolumesApart(ports.fleet(), binding, outline) ??
+          whyStorageApart(binding, outline))
         : null;
       // The files that serve must be able to start again without an answer.
       if (ignored !== null && (await ports.served(target))?.plan.source.tree !== tree) return refused(ignored);

@@ -21,7 +21,7 @@ import { notTried } from './reader.ts';
 
 const TURN_OFF =
   'Turn off the automatic deployments of the old project, and have a backup tool read Idunn’s backups. ' +
-  'Idunn has not touched that project.';
+  'To go on sharing a folder, mount it by its absolute path. Idunn has not touched that project.';
 
 const check: PlanCheck = (inputs, live) => {
   const outline = live && outlineIn(live);

@@ -8,6 +8,7 @@ import type { Context } from '../../context.ts';
 import type { ProjectClone } from '../../edge/project-clone.ts';
 import { someFiles } from '../../render/format.ts';
 import { printable } from '../../render/print.ts';
+import { AS_DATA } from '../outside/files.ts';
 import { type Dialogue, stopped } from '../questions.ts';
 import { collectFolder, type FolderContents, isWithin } from './collect.ts';
 
@@ -43,8 +44,7 @@ export async function sendFolder(
   const storedOnly = before.filter(({ path }) => roots.some((root) => !root.exists && isWithin(path, root.path)));
   const files = [...localFiles, ...storedOnly];
   const changed = changedPaths(before, files);
-  if (data.length > 0)
-    say(`Taken for data, and not sent: ${data.join(', ')}. To send configuration, mount it with :ro.`);
+  if (data.length > 0) say(AS_DATA.replace('{}', () => data.join(', ')));
   if (envFiles.length > 0)
     say(`warning: ${envFiles.join(', ')} is not sent. Pass its values as build args or variables.`);
   if (storedOnly.length > 0)

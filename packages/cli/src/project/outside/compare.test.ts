@@ -329,3 +329,27 @@ test('a change that a failed up has undone is stored again, unlike one that env 
   variables.set('KEY', 'b');
   assert.match(await folder.up(), /^The server keeps its own setting of KEY/);
 });
+
+test('a first up on the server asks before it starts without the data in its folder', async () => {
+  const onServer = { ...FIRST, toBringData: 'Take it over.' };
+  const files = compose('volumes: ["./data:/data", "../media:/media", "./logs:/logs", "./new:/new", ".:/app"]');
+  const harmless = { 'logs/access.log': 'a', 'new/.keep': '', 'dist/app.js': 'a' };
+  using fresh = new ProjectFolder(files, harmless);
+  assert.doesNotMatch(await fresh.up(onServer), /refused/);
+
+  using used = new ProjectFolder(files, { ...harmless, 'data/a': 'a', '../media/a': 'a', 'app.sqlite': 'a' });
+  const output = await used.up(onServer);
+  assert.match(output, /^refused: .*would start without it.*Take it over\./s);
+  assert.deepEqual(output.match(/(?<=--accept ignore:)\S+/g)?.toSorted(), ['../media', 'app.sqlite', 'data']);
+  assert.match(await used.upAnyway(onServer), /\nwarning: .*not sent: data, /);
+  assert.doesNotMatch(await used.up(FIRST), /refused/, 'a laptop has data for development');
+});
+
+test('after a take-over that has copied a read-only file, a change of it is a question', async () => {
+  using folder = new ProjectFolder(compose('volumes: ["./token.txt:/token.txt:ro"]'), { 'token.txt': 'old' });
+  folder.server.takesOver = true;
+  await folder.up(FIRST);
+  assert.doesNotMatch(await folder.up(), /refused/);
+  folder.write({ 'token.txt': 'new' });
+  assert.match(await folder.up(), /^refused: .*old project’s version of token\.txt.*--store token\.txt/);
+});

@@ -12,13 +12,14 @@ import { isWithin } from '../folder/collect.ts';
 import type { ProjectOptions } from '../options.ts';
 import { commandWith, type Dialogue, dialogueOf } from '../questions.ts';
 import { offerUpload } from '../values.ts';
+import { dataPaths } from './data.ts';
 import { fileInput, fileInputs } from './files.ts';
 import { type FolderComparison, WorkFolder } from './folder.ts';
 import { gitInputs, withoutLfs } from './git.ts';
 import { type FolderInput, type InputVerdict, verdictOn } from './input.ts';
 import { openMemory, seenBeforeStoring } from './memory.ts';
 import { modeInputs } from './modes.ts';
-import { questionAboutPointers, questionAboutUnread, questionsAbout } from './questions.ts';
+import { questionAboutData, questionAboutPointers, questionAboutUnread, questionsAbout } from './questions.ts';
 import { renderDifferences, renderStored, renderUnencrypted } from './render.ts';
 import { composeFilesInput, localFiles, profileInputs, profilesIn, serverFiles, shellInputs } from './settings.ts';
 import { storeChanges } from './store.ts';
@@ -33,6 +34,8 @@ interface Request {
   readonly ref?: string | null;
   /** Only at a first `up`: the user's answer for each file that was offered. This comparison adds to it. */
   readonly uploadAnswers?: Map<string, boolean>;
+  /** Only at a first `up` in a folder on the project's own machine: says how to bring that folder's data along. */
+  readonly toBringData?: string | undefined;
 }
 
 type Basis = Omit<FolderComparison, 'project' | 'reading' | 'dotEnv'>;
@@ -65,7 +68,7 @@ export async function compareFolder(request: Request): Promise<Answer<readonly s
   const dialogue = dialogueOf(environment, options);
   const listed = await listInputs(request, basis, chosen, dialogue);
   if (!listed.ok || listed.value === null) return listed.ok ? answered([]) : listed;
-  const { env, refused } = listed.value;
+  const { comparison, env, refused } = listed.value;
 
   // A take-over gets its files and owners from the old project, because those fit its data.
   const isTakeOver = uploadAnswers !== undefined && server.value.takesOver;
@@ -86,6 +89,12 @@ export async function compareFolder(request: Request): Promise<Answer<readonly s
       environment,
       paths.flatMap((path) => ['--store', basis.typed(path)]),
     );
+
+  const { toBringData } = request;
+  const data = toBringData === undefined || isTakeOver ? [] : dataPaths(comparison, having('new'));
+  const withoutData = data.map((path) => questionAboutData(target, path));
+  const startsEmpty = await needConsent(request, basis, withoutData, toBringData);
+  if (!startsEmpty.ok) return startsEmpty;
 
   const fresh = having('new').filter(({ key }) => key !== refused);
   const consent = await needConsent(request, basis, questionsAbout(fresh, [...fresh, ...having('known')], toStore));
@@ -123,16 +132,22 @@ async function needConsent(
   { context, target, options, ref }: Request,
   { server }: Basis,
   questions: readonly Question[],
+  otherwise?: string,
 ): Promise<Answer<'given' | 'postponed'>> {
   const open = unanswered(questions, [...(server.accept ?? []), ...(options.accept ?? [])]);
   if (open.length === 0 || server.isStaging) return answered('given');
   const status = ref ? await context.client.status(target) : null;
   if (status?.ok && status.value.targets[0]?.down?.revision === ref) return answered('postponed');
   // `askConsent` shows the dangers of several questions itself.
-  const dialogue = open.length === 1 ? dialogueOf(context.environment, options) : null;
-  if (dialogue?.isScript === false) dialogue.say(...open.map(({ danger }) => danger));
+  const dangers = open.length === 1 ? open.map(({ danger }) => danger) : [];
+  const dialogue = dialogueOf(context.environment, options);
+  if (dialogue?.isScript === false) dialogue.say(...dangers, ...(otherwise === undefined ? [] : [otherwise]));
   const given = await askConsent(context, open, options);
-  if (given === null) return { ok: false, refusal: asking('compose-invalid', open) as RefusalAnswer };
+  if (given === null)
+    return {
+      ok: false,
+      refusal: asking('compose-invalid', open, otherwise === undefined ? {} : { otherwise }) as RefusalAnswer,
+    };
   options.onConsent?.(given);
   return answered('given');
 }
@@ -182,7 +197,7 @@ async function listInputs(request: Request, basis: Basis, chosen: readonly strin
     const kept = await client.changeProject(target, { keepsLfsPointers: true });
     if (!kept.ok) return kept;
   }
-  return answered({ inputs: [...found.inputs, ...git.inputs], env: found.env, refused });
+  return answered({ ...found, inputs: [...found.inputs, ...git.inputs], refused });
 }
 
 /** `adds` says whether the server is to run these untracked compose files too. Throws for a malformed file. */

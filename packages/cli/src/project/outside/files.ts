@@ -3,13 +3,11 @@ import { posix } from 'node:path';
 import { besideProject, type FolderBuild, type FolderMount } from '@idunn/init';
 import { shellLine } from '@idunn/install/shell';
 import { ignoring } from '@idunn/kernel/dockerfile';
-import { SECRET_LIMIT_BYTES } from '@idunn/kernel/text';
+import { SECRET_LIMIT_BYTES, STORED_FILES_LIMIT } from '@idunn/kernel/text';
 import { DATA_FILE, isWithin } from '../folder/collect.ts';
 import type { FolderComparison } from './folder.ts';
 import type { FolderInput } from './input.ts';
 
-/** The most files of one directory that Idunn stores. Each is a secret, of which a service may have 256. */
-const DIRECTORY_FILES_LIMIT = 32;
 /** What editors and tools leave in a folder, and what a build installs again. */
 const LITTER = new RegExp(
   String.raw`(?:^|/)(?:\.DS_Store|Thumbs\.db|\.git|\.idea|\.vscode|\.idunn-service|node_modules|__pycache__|\.?venv|` +
@@ -72,22 +70,23 @@ function mountedInput(comparison: FolderComparison, path: string, isWritable: bo
   const { takesOver, untracked } = comparison.server;
   const input = { ...fileInput(comparison, path, 'store'), isWritable };
   if (!takesOver || untracked[path] !== undefined) return input;
-  return { ...input, handling: 'name-once', warning: 'The server has the old project’s version of {}, if any.' };
+  const handling = isWritable ? 'name-once' : input.handling;
+  return { ...input, handling, warning: 'The server has the old project’s version of {}, if any.' };
 }
 
 /** Stops at the first file past the limit, because a directory of data may have millions. */
-function filesOf(
+export function filesOf(
   { folder }: FolderComparison,
   path: string,
   skips = (one: string) => LITTER.test(one),
 ): readonly string[] {
   const files: string[] = [];
-  for (const file of folder.filesAt(path, skips)) if (files.push(file) > DIRECTORY_FILES_LIMIT) break;
+  for (const file of folder.filesAt(path, skips)) if (files.push(file) > STORED_FILES_LIMIT) break;
   return files;
 }
 
 const isStorable = ({ folder }: FolderComparison, files: readonly string[]): boolean =>
-  files.length <= DIRECTORY_FILES_LIMIT && files.every((file) => folder.bytes(file, SECRET_LIMIT_BYTES) !== null);
+  files.length <= STORED_FILES_LIMIT && files.every((file) => folder.bytes(file, SECRET_LIMIT_BYTES) !== null);
 
 /** Tells which paths of the folder a build's `COPY` takes. */
 function copiedBy({ folder }: FolderComparison, { context, dockerfile, copies }: FolderBuild) {
@@ -183,8 +182,8 @@ function besideInputs(comparison: FolderComparison): readonly FolderInput[] {
   ];
 }
 
-const sourceKey = (path: string): string => `source ${path}`;
-const AS_DATA = 'Taken for data, and not sent: {}. To send configuration, mount it with :ro.';
+export const sourceKey = (path: string): string => `source ${path}`;
+export const AS_DATA = 'Taken for data, and not sent: {}. Only if that is configuration, mount it with :ro.';
 const IN_SOURCES = 'Git ignores {}, so the project’s sources lack that on the server.';
 
 /** Whether a writable file that is mounted by itself is its container's data. It starts empty on the server. */
@@ -219,7 +218,7 @@ function mountInputs(
   const mayBeStored = isStorable(comparison, files);
   const hasDataSigns = isWritable && (!isConfiguration || !mayBeStored || files.some((file) => DATA_FILE.test(file)));
   if (hasDataSigns || reading.mounts.some(holdsData)) return [named(root, 'name-once', AS_DATA)];
-  if (files.length > DIRECTORY_FILES_LIMIT) return [notStorable(comparison, root)];
+  if (files.length > STORED_FILES_LIMIT) return [notStorable(comparison, root)];
   return files.map((file) =>
     isWritable ? writableInput(comparison, root, file) : mountedInput(comparison, file, false),
   );

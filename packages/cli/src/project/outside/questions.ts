@@ -22,6 +22,11 @@ export function questionsAbout(
   );
 }
 
+export const questionAboutData = (target: string, path: string): Question => ({
+  consent: consentTo('ignore', path),
+  danger: `Compose would mount ${path} with the data that it has here. ${target} would start without it.`,
+});
+
 /** For a folder that Idunn's reader cannot read, so that it cannot tell which untracked paths matter. */
 export const questionAboutUnread = (reason: string, untracked: readonly string[]): Question => ({
   consent: consentTo('ignore', 'untracked-files'),

@@ -50,6 +50,17 @@ async function namedByOthers(
   return named;
 }
 
+export async function namedByLastRelease(
+  context: ComposeContext,
+  target: string,
+  signal: AbortSignal,
+): Promise<readonly NamedResource[]> {
+  const note = (await storedNotes(context.directories.runtime)).find(
+    (one) => ownsContainers(one) && one.target === target,
+  );
+  return namedBy(context, target, note, signal);
+}
+
 /** Reads a running project's model only if an earlier version of Idunn has started it, and so stored no names. */
 async function namedBy(
   context: ComposeContext,

@@ -38,7 +38,7 @@ const namesFile = (context: ComposeContext, target: string): string =>
 export const readNames = (context: ComposeContext, target: string): Promise<StoredNames> =>
   readStored(namesFile(context, target), storedSchema).catch(() => storedSchema.parse({}));
 
-/** The file only feeds advice. So it is not synced to disk, and a failure to write it stops nothing. */
+/** The file only feeds advice and questions. So it is not synced to disk, and a failure to write it stops nothing. */
 export async function rememberNames(context: ComposeContext, target: string, names: StoredNames): Promise<void> {
   await makeDirectory(projectDirectory(context, target))
     .then(() => updateStored(namesFile(context, target), storedSchema, { isCopy: true }, () => names))

@@ -40,3 +40,8 @@ test('a take-over asks about what reads the copied data, and not about a monitor
   };
   assert.deepEqual(await askedBeside(t, others), ['reader', 'restic', 'duplicati']);
 });
+
+test('a take-over asks about what reads a copied folder beside the project', async (t) => {
+  const player = { Mounts: [mount('/srv/shop/files')] };
+  assert.deepEqual(await askedBeside(t, { player }, '/srv/shop/code'), ['player']);
+});

@@ -1,9 +1,8 @@
 // Finds the tools that would go on starting the old project, or backing up its data, after a take-over.
-import { consentTo, isWithin, type Question } from '@idunn/kernel';
+import { consentTo, holdsNoData, isWithin, type Question } from '@idunn/kernel';
 import type { WithEngine } from '../run/engine-api.ts';
 import {
   allContainers,
-  directoryOf,
   type ListedContainer,
   nameOf,
   PLAIN_LABEL,
@@ -69,11 +68,10 @@ async function revivers(context: WithEngine, running: readonly ListedContainer[]
 
 /** The paths on the machine whose data goes on changing elsewhere after the take-over. */
 function copiedPaths({ containers, shared }: TakeOver): readonly string[] {
-  const directory = directoryOf(containers);
   return containers
     .flatMap(({ mounts }) => mounts)
     .filter(({ Name, Source, RW }) => RW && Source !== '' && !shared.includes(Name ?? Source))
-    .filter(({ Type, Source }) => Type === 'volume' || (directory !== null && isWithin(Source, directory)))
+    .filter(({ Type, Source }) => Type === 'volume' || (Type === 'bind' && !holdsNoData(Source)))
     .map(({ Source }) => Source);
 }
 

@@ -8,9 +8,11 @@ import type { ProjectOrder, ProjectSurvey } from '@idunn/release';
 import { namesIn } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { type EngineImage, inspectImage } from '../images/engine.ts';
+import { namedByLastRelease } from '../links/common-names.ts';
 import { LABEL, projectDirectory } from '../names.ts';
 import { dotEnvOf } from '../read/config.ts';
 import type { InspectedProject } from '../read/inspect.ts';
+import { existingVolumeQuestions } from './existing-volumes.ts';
 import { readMoveNote } from './note.ts';
 import { outsideToolQuestions } from './outside-tools.ts';
 import {
@@ -22,6 +24,7 @@ import {
   plainContainers,
   plainProjectOf,
 } from './plain-project.ts';
+import { readOnlyFiles, readOnlyQuestions } from './read-only.ts';
 
 const OLD_FILE_LIMIT_BYTES = 128 * 1_024;
 
@@ -38,10 +41,14 @@ export async function surveyEngine(
   context: ComposeContext,
   order: Order,
   survey: Pick<ProjectSurvey, 'files' | 'missingFiles'>,
-  { names }: InspectedProject,
-): Promise<Pick<ProjectSurvey, 'plainProjects' | 'oldProject'>> {
+  inspection: InspectedProject,
+): Promise<Pick<ProjectSurvey, 'plainProjects' | 'downProjects' | 'oldProject'>> {
+  const { names } = inspection;
   const next = { names: [order.target, names?.project ?? order.target], services: names?.services ?? [] };
-  return { plainProjects: await findPlainProjects(context, next), ...(await surveyOldProject(context, order, survey)) };
+  return {
+    ...(await findPlainProjects(context, next)),
+    ...(await surveyOldProject(context, order, survey, inspection)),
+  };
 }
 
 /**
@@ -57,9 +64,12 @@ export function matchOf(old: ProjectNames, next: ProjectNames): PlainProject['ma
 }
 
 /** Lists the plain Compose projects that may be this project, the likeliest first. Skips those already taken over. */
-async function findPlainProjects(context: ComposeContext, next: ProjectNames): Promise<PlainProject[]> {
+async function findPlainProjects(
+  context: ComposeContext,
+  next: ProjectNames,
+): Promise<Pick<ProjectSurvey, 'plainProjects' | 'downProjects'>> {
   const [containers, volumes] = await Promise.all([allContainers(context), allVolumes(context)]);
-  if (!containers.ok || !volumes.ok) return [];
+  if (!containers.ok || !volumes.ok) return { plainProjects: [] };
   const targets = await namesIn(dirname(projectDirectory(context, 'any')));
   const notes = await Promise.all(targets.map((target) => readMoveNote(context, target).catch(() => null)));
   const projects = Map.groupBy(containers.value, plainProjectOf);
@@ -69,15 +79,20 @@ async function findPlainProjects(context: ComposeContext, next: ProjectNames): P
       projects.set(labels[LABEL.project], []);
   }
 
-  const matches = [...projects].flatMap(([name, group]) => {
-    if (name === undefined || notes.some((note) => note?.movedFrom === name)) return [];
+  const remaining = [...projects].flatMap(([name, group]) =>
+    name === undefined || notes.some((note) => note?.movedFrom === name) ? [] : { name, group },
+  );
+  const matches = remaining.flatMap(({ name, group }) => {
     const directory = group[0]?.Labels?.[PLAIN_LABEL.directory] ?? null;
     const services = group.flatMap(({ Labels }) => Labels?.[LABEL.service] ?? []);
     const match = matchOf({ names: [name, basename(directory ?? name)], services }, next);
     return match === null ? [] : { name, directory, match, isRunning: group.some(({ State }) => State === 'running') };
   });
   const rank = ({ match, isRunning }: PlainProject): number => 2 * Number(match !== 'name') + Number(!isRunning);
-  return matches.toSorted((one, other) => rank(one) - rank(other));
+  return {
+    plainProjects: matches.toSorted((one, other) => rank(one) - rank(other)),
+    downProjects: remaining.flatMap(({ name, group }) => (group.length === 0 ? name : [])),
+  };
 }
 
 /** The containers that are still to be taken over. A read error gives an empty list, and the rehearsal reports it. */
@@ -109,6 +124,22 @@ export async function withTakeOver(
   return { ...outline, freedPorts, ...(outsideTools.length > 0 && { outsideTools }), contract };
 }
 
+/** Asks about the machine's storage that Compose would mount, where the project would have storage of its own. */
+export async function apartQuestions(
+  context: ComposeContext,
+  order: ProjectOrder,
+  inspection: InspectedProject,
+  signal: AbortSignal,
+): Promise<Pick<ProjectOutline, 'apart'>> {
+  const [{ target, isPreview, isStaging }, { model }] = [order, inspection];
+  if (model === null || isPreview || isStaging) return {};
+  const apart = [
+    ...(await existingVolumeQuestions(context, order, model, () => namedByLastRelease(context, target, signal))),
+    ...(await readOnlyQuestions(target, await awaitedContainers(context, order), inspection)),
+  ];
+  return apart.length === 0 ? {} : { apart };
+}
+
 /** The exact image that a service of the old project runs. Its tag `name` may point to a newer image by now. */
 export async function oldImage(
   context: ComposeContext,
@@ -125,6 +156,7 @@ async function surveyOldProject(
   context: ComposeContext,
   order: Order,
   survey: Pick<ProjectSurvey, 'files' | 'missingFiles'>,
+  inspection: InspectedProject,
 ): Promise<Pick<ProjectSurvey, 'oldProject'>> {
   const containers = await awaitedContainers(context, order);
   if (containers.length === 0) return {};
@@ -144,7 +176,7 @@ async function surveyOldProject(
   const { labels } = containers.find(({ isRunning }) => isRunning) ?? containers[0] ?? {};
   const started = labels?.[PLAIN_LABEL.composeFiles]?.split(',') ?? [];
   const composeFiles = directory === null ? [] : started.map((file) => resolve(directory, file));
-  return { oldProject: { ports, files, composeFiles } };
+  return { oldProject: { ports, files, composeFiles, mountedFiles: await readOnlyFiles(containers, inspection) } };
 }
 
 /** Reads a file of the old project. It follows symbolic links, as Compose does. */
