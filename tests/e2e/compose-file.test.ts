@@ -70,7 +70,7 @@ test('a plain folder goes live without its data and its .env, changes and goes b
   const asked = await project.idunn('up', '--yes', '--allow-root');
   assert.match(
     asked.err + asked.out,
-    /would mount data with.*create && idunn up .*--take-over guestbook.*--accept ignore:data/s,
+    /would mount \.\/data with.*create && idunn .*--take-over guestbook.*--accept ignore:data/s,
   );
   assert.match(await project.must('up', '--yes', '--allow-root', '--accept', 'ignore:data'), /not sent: data\./);
   await sign(project, 'first');

@@ -271,7 +271,7 @@ test('a project that is down arrives from its folder with its data, and its keys
   await write('../inbox/letter', 'letter');
   for (const name of ['ann', 'bob']) await write(`keys/${name}`, `private-key-of-${name}\n`);
   const first = ['up', 'notes', '--yes', '--allow-root', '--website', 'web:80'];
-  assert.match(await refusalOf(project, ...first), /would mount data with.* create && idunn up .*--take-over /s);
+  assert.match(await refusalOf(project, ...first), /would mount \.\/data with.* create && idunn .*--take-over /s);
 
   const plain = ['compose', '-p', 'notes', '-f', join(project.repository, 'compose.yaml')];
   await docker(...plain, 'create');

@@ -1,6 +1,7 @@
 // The questions before a deployment that would lack what Compose takes from the folder. Pure.
 import { consentTo, type Question } from '@idunn/kernel';
 import { someFiles } from '../../render/format.ts';
+import { isInFolder } from './files.ts';
 import type { FolderInput } from './input.ts';
 import { describeDifferences, type StoreCommand } from './render.ts';
 
@@ -22,10 +23,13 @@ export function questionsAbout(
   );
 }
 
-export const questionAboutData = (target: string, path: string): Question => ({
-  consent: consentTo('ignore', path),
-  danger: `Compose would mount ${path} with the data that it has here. ${target} would start without it.`,
-});
+export function questionAboutData(target: string, path: string): Question {
+  const written = isInFolder(path) ? `./${path}` : path;
+  return {
+    consent: consentTo('ignore', path),
+    danger: `Compose would mount ${written} with the data that it has here. ${target} would start without it.`,
+  };
+}
 
 /** For a folder that Idunn's reader cannot read, so that it cannot tell which untracked paths matter. */
 export const questionAboutUnread = (reason: string, untracked: readonly string[]): Question => ({
