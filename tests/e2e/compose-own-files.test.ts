@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
+import { readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { enterComposeHost } from './lib/compose-host.ts';
 import { addProject, composeFleet } from './lib/compose-project.ts';
+import { until } from './lib/until.ts';
 
 const skip = await enterComposeHost();
 
@@ -53,6 +56,19 @@ test('a deployment asks before it drops a container’s data, and a new volume k
   await inside('echo rows > /other.db');
   await project.must('rollback', 'shop');
   assert.equal(await inside(kept), '2\nphoto\nrows\nnewest\n1000\n');
+
+  // The incident names only what went into no volume and has no consent, and ends with the saved files.
+  const incident = async (): Promise<string> => {
+    const answer = await fleet.client.incidents();
+    assert.ok(answer.ok);
+    return answer.value.incidents.find(({ code }) => code === 'data-set-aside')?.detail ?? '';
+  };
+  const patience = { againMs: 1_000, limitMs: 90_000 };
+  const detail = await until(incident, (text) => text !== '', patience);
+  const [, savedIn = ''] = /^[^/]* at \/other\.db\. They are in (\S+)\.$/.exec(detail) ?? assert.fail(detail);
+  assert.equal(await readFile(join(savedIn, 'other.db'), 'utf8'), 'rows\n');
+  await rm(savedIn, { recursive: true });
+  await until(incident, (text) => text === '', patience);
 });
 
 const UPLOADS = `mkdir -p /srv/uploads/2030; echo photo > /srv/uploads/2030/one

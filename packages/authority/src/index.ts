@@ -14,6 +14,7 @@ export {
 } from './decisions/data-version/version.ts';
 export { decide } from './decisions/decide.ts';
 export { shellWord } from './decisions/migration/cut.ts';
+export { describeOwnData } from './decisions/migration/dropped.ts';
 export { hasMigrated, migrationFor, stateIn } from './decisions/migration/preparing.ts';
 export { rollingBack, rollingBackWithData } from './decisions/migration/ways-back.ts';
 export { stampOfEpoch } from './decisions/region/home.ts';

@@ -121,6 +121,8 @@ export interface DroppedData {
   readonly path: string;
   /** How to keep it, in whole sentences. */
   readonly advice: string;
+  /** Why the container could not be searched. `path` is then `/`. */
+  readonly unknownBecause?: string;
   /** The site is down, so a question would keep it down. */
   readonly isDown?: true;
 }

@@ -46,6 +46,7 @@ import type { Sampler } from '../monitoring/usage/sampler.ts';
 import { wireSampler, withRemediesOf } from '../monitoring/usage/wiring.ts';
 import { fleetContainers } from '../projects/containers.ts';
 import { followTags } from '../projects/followed-tags/wiring.ts';
+import { watchOwnData } from '../projects/own-data.ts';
 import { projectReader } from '../projects/status.ts';
 import { wireWebsites } from '../projects/websites/wiring.ts';
 import { projectWriteNotes } from '../projects/writes.ts';
@@ -142,6 +143,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
   const listMachines = () => served.machines?.list();
   const sampler: Sampler = wireSampler(context, drivers, engine, sleep, (target) => watching.isActing(target));
   const websites = wireWebsites(context, drivers, engine);
+  const ownData = watchOwnData(context, drivers.hosts, engine);
   const telemetry = wireTelemetry(context, {
     ...drivers,
     sampler,
@@ -304,6 +306,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
       sleep.start();
       sampler.start();
       websites.start();
+      ownData.start();
       const tookMs = context.machine.clock.monotonicMs() - begunMs;
       context.log.info({ part: 'engine', tookMs }, 'took up what runs');
       drivers.hosts.local.beginAttending();
@@ -361,6 +364,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
         telemetry.stop(),
         sampler.stop(),
         websites.stop(),
+        ownData.stop(),
       ]);
       adoptions.stop();
       await Promise.all([bindings.stop(), policies.stop(), polling.stop(), tags.stop(), watching.stop()]);

@@ -56,6 +56,8 @@ export function fleetContainers(
     probe: (target, ...rest) => readOutcome(target, (containers) => containers.probe(target, ...rest)),
     database: (target, ...rest) => readOutcome(target, (containers) => containers.database(target, ...rest)),
     stopRestarted: (target, ...rest) => readOutcome(target, (containers) => containers.stopRestarted(target, ...rest)),
+    ownData: (target) => readOutcome(target, (containers) => containers.ownData(target)),
+    tidyKept: (target, ...rest) => readOutcome(target, (containers) => containers.tidyKept(target, ...rest)),
     usage: (target) => read(target, (containers) => containers.usage(target)).then(orNone),
     writes: (target) => read(target, (containers) => containers.writes(target)).then(orNone),
   };

@@ -10,7 +10,7 @@ import { readSealedImages } from './images/list.ts';
 import { readLedger } from './run/stored.ts';
 import { syncFiles } from './run/sync-files.ts';
 import { steadyInTrial } from './trial/memo.ts';
-import { keptFiles } from './watch/kept.ts';
+import { keptFiles } from './watch/kept-sets.ts';
 import { readLaunch } from './watch/notes.ts';
 
 for (const release of GOLDEN_PROJECT_RELEASES) {

@@ -1,5 +1,5 @@
 // What Docker says about one container of a project. The fields keep the API's own names.
-import { type Outcome, ok } from '@idunn/kernel';
+import type { Outcome } from '@idunn/kernel';
 import { z } from 'zod';
 import { type EngineSocket, findJson } from '../runtime/containers/http.ts';
 
@@ -55,13 +55,3 @@ export type InspectedContainer = z.infer<typeof inspectedSchema>;
 /** The value is `null` if the container does not exist. */
 export const inspect = (engine: EngineSocket, id: string): Promise<Outcome<InspectedContainer | null>> =>
   findJson(engine, { method: 'GET', path: `/containers/${id}/json` }, inspectedSchema);
-
-const volumeSchema = z.object({ Options: texts.nullish() });
-
-/** The directory that a volume is bound to. The value is `null` for any other volume. */
-export async function boundDirectory(engine: EngineSocket, volume: string): Promise<Outcome<string | null>> {
-  const found = await findJson(engine, { method: 'GET', path: `/volumes/${volume}` }, volumeSchema);
-  if (!found.ok) return found;
-  const { device = null, o: flags = '' } = found.value?.Options ?? {};
-  return ok(flags.includes('bind') ? device : null);
-}

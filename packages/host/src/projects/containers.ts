@@ -16,6 +16,8 @@ export interface ProjectContainers {
   readonly status: OfProject<typeof ComposeDriver.projectStatus>;
   readonly usage: OfProject<typeof ComposeDriver.projectUsage>;
   readonly writes: OfProject<typeof ComposeDriver.projectWrites>;
+  readonly ownData: OfProject<typeof ComposeDriver.projectOwnData>;
+  readonly tidyKept: OfProject<typeof ComposeDriver.tidyKept>;
   readonly database: OfProject<typeof ComposeDriver.containerDatabase>;
   readonly probe: OfProject<typeof ComposeDriver.probeContainers>;
   readonly newerImages: OfProject<typeof ComposeDriver.newerImages>;
@@ -49,6 +51,8 @@ export function watchProjects(projects: Projects, { directories }: Pick<HostOpti
       status: (...asked) => using((driver, context) => driver.projectStatus(context, ...asked)),
       usage: (target) => using((driver, context) => driver.projectUsage(context, target)),
       writes: (target) => using((driver, context) => driver.projectWrites(context, target)),
+      ownData: (target) => using((driver, context) => driver.projectOwnData(context, target)),
+      tidyKept: (...request) => using((driver, context) => driver.tidyKept(context, ...request)),
       database: (...request) => using((driver, context) => driver.containerDatabase(context, ...request)),
       probe: (...request) => using((driver, context) => driver.probeContainers(context, ...request)),
       newerImages: (...asked) => using((driver, context) => driver.newerImages(context, ...asked)),

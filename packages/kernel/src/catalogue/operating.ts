@@ -31,6 +31,14 @@ export const operatingErrors = entries({
     reason: 'The service’s health check has failed for a minute, a worker keeps dying, or a container is in trouble.',
     remedy: 'Read why in idunn logs SERVICE. If the app hangs, run idunn restart SERVICE.',
   }),
+  'data-outside-volumes': userFinal({
+    reason: 'A container has data outside its volumes. No backup holds it, and a failover would lose it.',
+    remedy: 'Add the volume that the incident names, and run idunn up. Or accept the loss with the flag that it names.',
+  }),
+  'data-set-aside': userFinal({
+    reason: 'A container was replaced without a question, as in a rollback, and its successor lacks its data.',
+    remedy: 'Copy what you need from the directory that the incident names, and then delete that directory.',
+  }),
   'protection-dropped': userFinal({
     reason: 'A compose file protects a website for another proxy, and Idunn’s router lets everyone in.',
     remedy: 'Run idunn password set SERVICE or idunn domain allow SERVICE, or give the grant that the incident names.',

@@ -94,3 +94,11 @@ export const driverTrial = z.union([
 
 const verdict = z.enum(['good', 'note', 'bad', 'unknown']);
 export const hostCheck = object({ check: text, verdict, detail: text, remedy: text.nullable() });
+
+export const droppedData = object({
+  service: text,
+  path: text,
+  advice: text,
+  unknownBecause: text.exactOptional(),
+  isDown: z.literal(true).exactOptional(),
+});

@@ -13,6 +13,7 @@ import {
   count,
   done,
   driverTrial,
+  droppedData,
   launch,
   list,
   name,
@@ -156,6 +157,13 @@ export const containers: CallRows<NonNullable<Host['containers']>> = {
         .extend({ password: text.nullable() })
         .nullable(),
     ),
+    about: ofTarget,
+    long: 'own',
+  },
+  ownData: { args: z.tuple([name]), answer: outcome(list(droppedData)), about: ofTarget, long: 'own' },
+  tidyKept: {
+    args: z.tuple([name, z.union([list(text), z.literal('all')])]),
+    answer: outcome(list(object({ service: text, paths: list(text), savedIn: text, isPartial: z.boolean() }))),
     about: ofTarget,
     long: 'own',
   },

@@ -21,6 +21,7 @@ import {
   byName,
   count,
   done,
+  droppedData,
   evidence,
   inspectionAnswered,
   inspectionAsked,
@@ -109,17 +110,7 @@ export const migration: CallRows<MigrationPort> = {
     args: z.tuple([object({ ...change, isSkippable: flag, upgradeDatabase: flag, ...inspectionAsked })]),
     answer: outcome(
       object({
-        dropped: z
-          .array(
-            object({
-              service: z.string(),
-              path: z.string(),
-              advice: z.string(),
-              isDown: z.literal(true).exactOptional(),
-            }),
-          )
-          .readonly()
-          .exactOptional(),
+        dropped: z.array(droppedData).readonly().exactOptional(),
         expectedGapMs: z.number(),
         changedNothing: flag,
         emptied: z.array(z.string()).readonly().exactOptional(),

@@ -25,6 +25,7 @@ export const DRIVERS: readonly Exception[] = [
   { path: `${drivers}/compose/move/move-in.ts`, rule: 'write', because: 'puts the copy of a take-over into place' },
   { path: `${drivers}/compose/move/move-out.ts`, rule: 'write', because: 'adds plain Compose’s files to a backup' },
   { path: `${drivers}/compose/run/carried-copies.ts`, rule: 'write', because: 'keeps a copy of carried files' },
+  { path: `${drivers}/compose/download.ts`, rule: 'write', because: 'saves a container’s archive' },
   { path: `${drivers}/compose/run/carry.ts`, rule: 'write', because: 'fills a volume with a container’s own files' },
   { path: `${drivers}/compose/postgres/cluster.ts`, rule: 'write', because: 'writes the dump of an upgrade' },
   { path: `${drivers}/compose/postgres/dump-file.ts`, rule: 'write', because: 'edits that dump' },

@@ -1,14 +1,20 @@
 // Asks before a deployment drops the data that a container has outside its volumes.
 
 import type { Plan } from '@idunn/config';
-import { asking, consentTo, DROPS_DATA, type Question, type Refusal, unanswered } from '@idunn/kernel';
+import { asking, consentToDrop, DROPS_DATA, type Question, type Refusal, unanswered } from '@idunn/kernel';
 import type { DroppedData } from '../../ports/migration-port.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { asksForLook } from '../candidate/look.ts';
 
-const questionOf = ({ service, path }: DroppedData): Question => ({
-  consent: consentTo('drop', `${service}:${path}`),
-  danger: `The container ${service} has data at ${path}, outside its volumes. Its successor would start without that.`,
+/** Says in whole sentences what a container has outside its volumes. */
+export const describeOwnData = ({ service, path, unknownBecause }: DroppedData): string =>
+  unknownBecause === undefined
+    ? `The container ${service} has data at ${path}, outside its volumes.`
+    : `Idunn could not search the container ${service} (${unknownBecause}). It may have data outside its volumes.`;
+
+const questionOf = (data: DroppedData): Question => ({
+  consent: consentToDrop(data.service, data.path),
+  danger: `${describeOwnData(data)} Its successor would start without that.`,
 });
 
 /**

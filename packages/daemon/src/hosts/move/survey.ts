@@ -10,8 +10,9 @@ import {
   pinnedRef,
 } from '@idunn/config';
 import { manifestAt } from '@idunn/host';
-import { asking, messageOf, type Outcome, ok, refusal, refused, unanswered } from '@idunn/kernel';
+import { asking, messageOf, type Outcome, ok, type Refusal, refusal, refused, unanswered } from '@idunn/kernel';
 import { listRecords, readRecord } from '../../core/records.ts';
+import { ownDataDeps, questionsOnOwnData } from '../../projects/own-data.ts';
 import { MACHINE } from '../machine.ts';
 import { scheduleToKeep } from './bindings.ts';
 import { findsItsDatabase } from './database.ts';
@@ -59,9 +60,8 @@ export async function surveyMove(
   const down = backups ? partsLeftDown({ service, members: ordered }, records, drivers.moves.records.get(service)) : [];
   const [from, plans] = [engine.machineOf(service), surveyed.flatMap(({ plan }) => plan ?? [])];
   // After the loss of a machine, no question may keep the service down.
-  const open = backups || from === to ? [] : unanswered(questionsOnOutside({ from, to }, plans), accept);
-  const otherwise = `Copy or mount that on ${shownName(to)} first, or make it a volume of the project.`;
-  if (open.length > 0) return refused(asking('service-not-movable', open, { otherwise }));
+  const refusedFirst = backups || from === to ? null : await whyAskFirst(deps, { from, to }, plans, accept);
+  if (refusedFirst !== null) return refused(refusedFirst);
   const hosts = new Map([from, to].map((machine) => [machine, drivers.hosts.on(machine)]));
   const how = howMembersMove(backups ? [] : plans, hosts, { service, forwards: forward !== 'never' });
   const members = ordered.map(
@@ -99,6 +99,24 @@ export async function surveyMove(
       : [...peerNotes(service, peers), ...how.notes, ...leftBehind(course.from, plans), ...scheduleNotes(members)],
     failures: [],
   });
+}
+
+/** Asks about the data that would stay on the old machine. */
+async function whyAskFirst(
+  { context, drivers, engine }: ServiceMoveDeps,
+  course: Pick<ServiceMoveRecord, 'from' | 'to'>,
+  plans: readonly AnyPlan[],
+  accept: readonly string[] | undefined,
+): Promise<Refusal | null> {
+  const deps = ownDataDeps(context, drivers.hosts, engine);
+  const own = await questionsOnOwnData(
+    deps,
+    plans.map(({ target }) => target),
+  );
+  if (!own.ok) return own.refusal;
+  const open = unanswered([...questionsOnOutside(course, plans), ...own.value], accept);
+  const otherwise = `Copy or mount that on ${shownName(course.to)} first, or make it a volume of the project.`;
+  return open.length === 0 ? null : asking('service-not-movable', open, { otherwise });
 }
 
 async function surveyMember(

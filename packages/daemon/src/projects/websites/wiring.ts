@@ -3,9 +3,9 @@ import { ok } from '@idunn/kernel';
 import { liveBypasses } from '../../apps/routes/firewall.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
+import { watchProjects } from '../checks.ts';
 import { fleetContainers } from '../containers.ts';
 import { projectReader, wrongIndexesOf } from '../status.ts';
-import { watchProjects } from './incidents.ts';
 import { observePorts, portChecks, redirectLoops } from './observe.ts';
 
 const DOCTOR_MS = 10_000;
@@ -28,7 +28,7 @@ export function wireWebsites(context: DaemonContext, { hosts }: Drivers, engine:
     const from = composeOf(target)?.take_over;
     return from === undefined ? ok([]) : deps.containers.stopRestarted(target, from);
   }
-  const common = { engine, serving, timers: context.machine.timers };
+  const common = { engine, projects: serving, timers: context.machine.timers };
   const watches = [
     watchProjects({ ...common, source: 'websites', checks }),
     watchProjects({

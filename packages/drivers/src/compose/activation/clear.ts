@@ -160,14 +160,14 @@ async function prepareNext(context: ComposeContext, next: NextLaunch): Promise<R
   return prepared.ok ? prepared.value : null;
 }
 
-/** Removes a stopped project's containers, as `docker compose down` does. They all stay if one holds data. */
+/** Removes a stopped project's containers, as `docker compose down` does. They all stay if one may hold data. */
 export async function clearStopped(context: ComposeContext, target: string): Promise<Outcome<unknown>> {
   const labels = { [LABEL.project]: projectName(context, target) };
   const listed = await containersWith(context, labels);
   if (!listed.ok) return listed;
   for (const { id, anonymous } of listed.value) {
     const data = await dataInLayer(context, target, id);
-    if (!data.ok || data.value.length > 0 || anonymous.length > 0) return data;
+    if (!data.ok || data.value.length > 0 || anonymous.length > 0) return ok('kept');
   }
   const removed = await removeContainers(context, { target, isCopy: false }, listed.value, 0);
   return removed.ok ? removeResources(context, labels) : removed;

@@ -1,8 +1,7 @@
 // Finds what becomes of the files that an old project's containers have written outside their volumes (D1).
 import { resolve } from 'node:path';
 import type { DroppedData } from '@idunn/authority';
-import { projectOf } from '@idunn/config';
-import { type Outcome, ok } from '@idunn/kernel';
+import { isWithin, type Outcome, ok } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
 import type { RunnableProject } from '../ports.ts';
 import { volumeForFile } from '../run/carried-copies.ts';
@@ -10,8 +9,8 @@ import { type CarriedFiles } from '../run/carry.ts';
 import type { WithEngine } from '../run/engine-api.ts';
 import { implicitVolumes, mountsInData } from '../run/mounts.ts';
 import { below } from '../run/storage.ts';
-import { howToKeep } from '../trial/dropped-files.ts';
-import { dataInLayer, isAtOrBelow, type LayerData } from '../watch/layer-data.ts';
+import type { LayerData } from '../watch/data-rules.ts';
+import { dataEndingWith } from '../watch/own-data.ts';
 import type { MountPair, OldMount } from './pairing.ts';
 import type { PlainContainer } from './plain-project.ts';
 
@@ -26,7 +25,7 @@ interface OldStorage {
  * It needs only names, so the copy after the container's stop finds what the rehearsal has found.
  */
 export function seedOf(target: string, changed: readonly string[]): LayerData | null {
-  if (changed.some((path) => path !== target && isAtOrBelow(target, path))) return { path: target, isFile: false };
+  if (changed.some((path) => path !== target && isWithin(path, target))) return { path: target, isFile: false };
   const file = changed.find((path) => volumeForFile(path) === target);
   return file === undefined ? null : { path: file, isFile: true };
 }
@@ -57,7 +56,7 @@ export async function unmountedData(
         if (!changes.ok) return changes;
         // Docker lists the mount points too.
         const changed = (changes.value ?? []).flatMap(({ Path }) =>
-          mounted.some((point) => isAtOrBelow(Path, point)) ? [] : Path,
+          mounted.some((point) => isWithin(point, Path)) ? [] : Path,
         );
         const from = seedOf(target, changed);
         if (from !== null) carried.push({ container, path, from });
@@ -68,21 +67,17 @@ export async function unmountedData(
 }
 
 /** The data that stays in the old containers. A proxy that is left out has only its certificates there. */
-export async function droppedData(
+export function droppedData(
   context: ComposeContext,
   { containers, unmounted }: { containers: readonly PlainContainer[]; unmounted: readonly CarriedFiles[] },
   { target, model, launch }: Pick<RunnableProject, 'target' | 'model' | 'launch'>,
-): Promise<Outcome<readonly DroppedData[]>> {
-  const dropped = new Map<string, DroppedData>();
-  for (const { id, service, isOneOff } of containers) {
-    if (isOneOff || !Object.hasOwn(model.services, service)) continue;
-    const data = await dataInLayer(context, target, id);
-    if (!data.ok) return data;
-    const saved = unmounted.flatMap(({ container, from }) => (container === id ? from.path : []));
-    for (const place of data.value.filter(({ path }) => !saved.some((one) => isAtOrBelow(one, path)))) {
-      const advice = howToKeep(service, place, projectOf(launch)?.dockerfile !== undefined);
-      dropped.set(`${service}:${place.path}`, { service, path: place.path, advice });
-    }
-  }
-  return ok([...dropped.values()]);
+): Promise<readonly DroppedData[]> {
+  const ending = containers
+    .filter(({ service, isOneOff }) => !isOneOff && Object.hasOwn(model.services, service))
+    .map(({ id, service }) => ({
+      id,
+      service,
+      carried: unmounted.flatMap(({ container, from }) => (container === id ? from.path : [])),
+    }));
+  return dataEndingWith(context, target, ending, launch);
 }

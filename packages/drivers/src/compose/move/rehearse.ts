@@ -70,8 +70,7 @@ async function copyAndTry(
   if (!old.ok) return old;
   const why = change.newState ? null : await whyIncomplete(context, old.value, project.value);
   if (why !== null) return refused(why);
-  const dropped = change.newState ? ok([]) : await droppedData(context, old.value, project.value);
-  if (!dropped.ok) return dropped;
+  const dropped = change.newState ? [] : await droppedData(context, old.value, project.value);
   progress?.({ step: 'trial', text: `copying the data of ${movesFrom}` });
   const copy = (stop: AbortSignal) =>
     copyOldData({ context, old: old.value, project: project.value, root, signal: stop, progress });
@@ -88,7 +87,7 @@ async function copyAndTry(
   const obstacles = [refusal('migration-rehearsal-failed', reason, { remedy: warnings.join(' ') })];
   return ok({
     ...tried.value,
-    ...(dropped.value.length > 0 && { dropped: dropped.value }),
+    ...(dropped.length > 0 && { dropped: dropped }),
     ...(database.untried !== undefined && !servesOnlyByRouter(plan) && { undo: { obstacles, losses: [] } }),
     database: { ...database, containers: { ...database.containers, movesFrom } },
     warnings: [...warnings, ...(await differences(context, old.value, project.value))],

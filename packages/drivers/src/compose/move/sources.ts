@@ -4,14 +4,13 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { projectOf } from '@idunn/config';
 import { isErrno, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { namesIn } from '@idunn/system/files';
-import { escaped } from '../model.ts';
 import { LABEL, placeOfPath, TREE_PATH, volumePath } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
 import type { CarriedFiles } from '../run/carry.ts';
 import type { WithEngine } from '../run/engine-api.ts';
 import { mountsInData } from '../run/mounts.ts';
-import { mapValues } from '../run/services.ts';
 import { below, deviceOf, pathsOf } from '../run/storage.ts';
+import { volumeDirectory } from '../volume.ts';
 import { unmountedData } from './own-files.ts';
 import { type MountPair, type OldMount, pairMounts, type SharedMounts, unpaired } from './pairing.ts';
 import {
@@ -114,10 +113,7 @@ async function oldMounts(
       if (Type === 'bind')
         result.push({ ...common, volume: null, source: await realOrNull(Source), namesake: namesakeOf(Source) });
       if (volume === undefined || volume.Options?.['type'] === 'tmpfs') continue;
-      const options = mapValues(volume.Options ?? {}, escaped);
-      const isPlain = volume.Driver === 'local' && options['device'] === undefined;
-      // For a volume with a device, use the device's path. Docker mounts such a volume only while a container uses it.
-      const path = isPlain ? volume.Mountpoint : deviceOf({ driver: volume.Driver, driver_opts: options });
+      const path = volumeDirectory(volume);
       const key = volume.Labels?.[LABEL.project] === name ? volume.Labels['com.docker.compose.volume'] : undefined;
       const namesake = key === undefined ? null : volumePath(key);
       result.push({ ...common, volume: volume.Name, source: path && (await realOrNull(path)), namesake });

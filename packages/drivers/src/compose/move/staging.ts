@@ -11,6 +11,7 @@ import { makeDirectory } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { FREEZE_BUDGET_MS } from '../data/budget.ts';
 import { ProjectDataCopy, seconds } from '../data/project-copy.ts';
+import { archivesIn } from '../download.ts';
 import { dataDirectory } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
 import { serversOf } from '../postgres/locate.ts';
@@ -53,7 +54,7 @@ export async function copyOldData(staging: StagingCopy): Promise<Outcome<readonl
   }
   for (const carried of old.unmounted) {
     await removeTree(join(data, carried.path));
-    const copied = await copyFromContainer(context, data, carried, signal);
+    const copied = await copyFromContainer(archivesIn(context.engine, carried.container), data, carried, signal);
     if (!copied.ok) return copied;
   }
   // Delete the uploaded files from the copy. The binding provides them from its secrets, and no backup may contain

@@ -1,10 +1,10 @@
 // Finds the storage that a project writes outside its state root, from its plan and from Docker.
 import { z } from 'zod';
-import { findJson, readJson } from '../../runtime/containers/http.ts';
+import { readJson } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
 import { LABEL } from '../names.ts';
 import { lentBy } from '../read/grants/findings.ts';
-import { deviceOf } from '../run/storage.ts';
+import { inspectVolume, volumeDirectory } from '../volume.ts';
 import { isNetworkType } from './judge.ts';
 
 export const ON_NETWORK = 'lies on a network';
@@ -20,11 +20,6 @@ const containersSchema = z.array(
       .nullish(),
   }),
 );
-const volumeSchema = z.object({
-  Driver: z.string(),
-  Mountpoint: z.string(),
-  Options: z.record(z.string(), z.string()).nullish(),
-});
 
 export type MountingContainer = z.infer<typeof containersSchema>[number];
 
@@ -89,12 +84,9 @@ export const NO_VOLUME = 'does not exist, until you create it with docker volume
 
 /** A volume in memory holds no data, so the list is then empty. */
 async function findVolume({ engine }: ComposeContext, name: string): Promise<readonly FoundPlace[]> {
-  const found = await findJson(engine, { method: 'GET', path: `/volumes/${encodeURIComponent(name)}` }, volumeSchema);
+  const found = await inspectVolume(engine, name);
   if (!found.ok || found.value === null) return [{ name, path: null, because: found.ok ? NO_VOLUME : NO_ANSWER }];
-  const { Driver: driver, Mountpoint: point, Options } = found.value;
-  const options = Options ?? {};
-  const isPlain = driver === 'local' && options['device'] === undefined;
-  const path = isPlain ? point : deviceOf({ driver, driver_opts: options });
+  const [path, type] = [volumeDirectory(found.value), found.value.Options?.['type']];
   if (path !== null) return [{ name, path }];
-  return options['type'] === 'tmpfs' ? [] : [{ name, path: null, because: whyMounted(options['type']) }];
+  return type === 'tmpfs' ? [] : [{ name, path: null, because: whyMounted(type) }];
 }

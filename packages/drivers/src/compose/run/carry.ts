@@ -3,32 +3,32 @@ import { existsSync } from 'node:fs';
 import { chmod, chown, lstat, rename } from 'node:fs/promises';
 import { basename, dirname, join, posix } from 'node:path';
 import { PROJECT_ARTIFACTS } from '@idunn/config';
-import { freeBytesAtSync, type Outcome, ok, syncToDisk } from '@idunn/kernel';
+import { isWithin, type Outcome, ok, syncToDisk } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { loadUntar } from '@idunn/release';
 import { isDirectory, makeDirectory, namesIn } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
-import { SPARE_BYTES } from '../data/room.ts';
-import { unescaped } from '../model.ts';
+import { type Archives, archivesIn, roomAt } from '../download.ts';
 import type { RunnableProject } from '../ports.ts';
+import type { LayerData } from '../watch/data-rules.ts';
 import { keepVolume } from '../watch/kept.ts';
-import { dataInLayer, isAtOrBelow, type LayerData } from '../watch/layer-data.ts';
+import { dataInLayer } from '../watch/layer-data.ts';
+import { watcherOf } from '../watch/watcher.ts';
 import {
-  type Archives,
   archivesOf,
   type CarriedCopy,
   carriedCopies,
   forgetCopy,
+  isOutdated,
   saveCopy,
   volumeFor,
   withSideFiles,
 } from './carried-copies.ts';
 import type { ProjectContainer } from './engine-api.ts';
-import { mountsInData } from './mounts.ts';
+import { implicitVolumes, mountsInData } from './mounts.ts';
 import { bySlot, mountsOfSlot, slotOfMount } from './own-volumes.ts';
 import { MODES, makeOpenDirectory, walk } from './pinned.ts';
 import { below, pathsOf } from './storage.ts';
-import { readLedger } from './stored.ts';
 
 export interface CarriedFiles {
   /** The container's id. */
@@ -49,7 +49,7 @@ export async function carriedFrom(
   context: ComposeContext,
   project: RunnableProject,
   { replaced, remaining }: Succession,
-): Promise<Outcome<readonly CarriedForService[]>> {
+): Promise<readonly CarriedForService[]> {
   const { target, model, placement } = project;
   const carried: CarriedForService[] = [];
   for (const [service, definition] of Object.entries(model.services)) {
@@ -66,18 +66,29 @@ export async function carriedFrom(
       if (container.mounts.includes(inside) && !isAnonymous) continue;
       if (carried.some((one) => one.path === path) || !(await isUnfilled(context, project, path))) continue;
 
-      const data = isAnonymous
-        ? ok([{ path: inside, isFile: false }])
-        : await dataInLayer(context, target, container.id);
-      if (!data.ok) return data;
-      const file = data.value.find((place) => place.isFile && volumeFor(place) === inside);
-      const hasData = data.value.some((place) => isAtOrBelow(inside, place.path) || isAtOrBelow(place.path, inside));
+      // If the container cannot be searched, the volume gets whatever lies at its path.
+      const searched = isAnonymous ? null : await dataInLayer(context, target, container.id);
+      const data = searched?.ok ? searched.value : [{ path: inside, isFile: false }];
+      const file = data.find((place) => place.isFile && volumeFor(place) === inside);
+      const hasData = data.some((place) => overlap(inside, place.path));
       const from = file ?? { path: inside, isFile: false };
       if (file || hasData) carried.push({ service, slot: slot ?? 1, container: container.id, from, path });
     }
   }
-  return ok(carried);
+  return carried;
 }
+
+const overlap = (one: string, other: string): boolean => isWithin(one, other) || isWithin(other, one);
+
+/** The paths of a replaced container with whose files a volume starts. */
+export const carriedPathsOf = (
+  project: RunnableProject,
+  carried: readonly CarriedFiles[],
+  { id, service }: Pick<ProjectContainer, 'id' | 'service'>,
+): readonly string[] => [
+  ...carried.flatMap(({ container, from }) => (container === id ? from.path : [])),
+  ...implicitVolumes(project).flatMap((volume) => (volume.service === service ? volume.target : [])),
+];
 
 /** Whether a path of the data is an empty directory or missing, and gets no files from Git. */
 async function isUnfilled(context: ComposeContext, { release, placement }: RunnableProject, path: string) {
@@ -96,18 +107,27 @@ export async function carryIntoVolumes(
   signal: AbortSignal,
 ): Promise<Outcome<unknown>> {
   const carried = await carriedFrom(context, project, succession);
-  if (!carried.ok) return carried;
   const earlier = await carriedCopies(context, project);
-  for (const one of carried.value) {
-    const saved = isDeployment ? await saveCopy(context, project.target, one, signal) : ok('no undo follows');
-    const copied = saved.ok ? await copyFromContainer(context, project.placement.data, one, signal) : saved;
+  for (const one of carried) {
+    // Only a deployment needs a copy, because only it may be undone.
+    const copy = isDeployment ? await saveCopy(context, project.target, one, signal) : null;
+    if (copy?.ok === false) return copy;
+    const archives = copy === null ? archivesIn(context.engine, one.container) : archivesOf(copy.value);
+    const copied = await copyFromContainer(archives, project.placement.data, one, signal);
     if (!copied.ok) return copied;
   }
-  for (const copy of earlier.filter(({ path }) => !carried.value.some((one) => one.path === path))) {
+  for (const copy of earlier.filter(({ path }) => !carried.some((one) => one.path === path))) {
     const finished = await finishEarlier(context, project, copy, signal);
     if (!finished.ok) return finished;
   }
-  return carried;
+
+  const follow = ({ id }: ProjectContainer) => watcherOf(context).follow(project.target, id);
+  // Without a copy, the files would not come back after a failure, so they count as set aside.
+  const withCopy = isDeployment ? carried : [];
+  for (const one of succession.replaced) follow(one).noteCarried(carriedPathsOf(project, withCopy, one));
+  // A website's container outlives a deployment that fails, and its files are then its own again.
+  for (const one of succession.remaining) follow(one).noteCarried([]);
+  return ok('carried');
 }
 
 /** Brings the data in line with a copy that an earlier deployment has left. */
@@ -123,12 +143,10 @@ async function finishEarlier(
   const path = mounted && below(placement.data, mounted.path);
   if (await isOutdated(project, copy)) return ok(path && (await forgetCopy(copy)));
   if (path && (await isUnfilled(context, project, path)))
-    return copyFromContainer({ engine: archivesOf(copy) }, placement.data, { ...copy, path }, signal);
+    return copyFromContainer(archivesOf(copy), placement.data, { ...copy, path }, signal);
 
   // The failed version's volume must go, or the next deployment would prefer it to the container's newer files.
-  const isInUse = mountsInData(project, Object.keys(model.services)).some(
-    (one) => isAtOrBelow(one.path, copy.path) || isAtOrBelow(copy.path, one.path),
-  );
+  const isInUse = mountsInData(project, Object.keys(model.services)).some((one) => overlap(one.path, copy.path));
   if (isInUse) return ok('in use');
   await using volume = await walk(placement.data, copy.path);
   const directory = join(placement.data, copy.path);
@@ -137,31 +155,11 @@ async function finishEarlier(
   return ok('set aside');
 }
 
-/** Whether a version has served with the copy's volume, and no undo has taken that volume away since. */
-const isOutdated = async ({ placement }: RunnableProject, { hasServed, path }: CarriedCopy): Promise<boolean> =>
-  hasServed && (await readLedger(placement)).volumes.includes(path);
-
-/** The copies that these services' new containers get as their own files, because they have no volume for them. */
-export async function copiesToGiveBack(
-  context: ComposeContext,
-  project: RunnableProject,
-  services: readonly string[],
-): Promise<readonly CarriedCopy[]> {
-  const copies: CarriedCopy[] = [];
-  for (const copy of await carriedCopies(context, project)) {
-    const hasVolume = project.model.services[copy.service]?.volumes?.some(({ target }) =>
-      isAtOrBelow(unescaped(target), volumeFor(copy.from)),
-    );
-    if (services.includes(copy.service) && !hasVolume && !(await isOutdated(project, copy))) copies.push(copy);
-  }
-  return copies;
-}
-
 /** Fills a missing or empty directory of `data` with one rename. The container may be stopped. */
 export async function copyFromContainer(
-  { engine }: { readonly engine: Archives },
+  archives: Archives,
   data: string,
-  { container, from, path }: CarriedFiles,
+  { from, path }: CarriedFiles,
   signal: AbortSignal,
 ): Promise<Outcome<unknown>> {
   const [untar, work] = [await loadUntar(), join(dirname(data), '.idunn-carried')];
@@ -171,8 +169,8 @@ export async function copyFromContainer(
   const draft = join(work, 'volume');
   for (const [at, source] of withSideFiles(from).entries()) {
     const [name, top] = [basename(source), join(work, `archive-${at}`)];
-    const copied = await engine.archive(container, source, signal, async (tar) => {
-      for (const [file, { kind }] of await untar(tar, top, freeBytesAtSync(work) - SPARE_BYTES, signal, `/${name}`))
+    const copied = await archives(source, signal, async (tar) => {
+      for (const [file, { kind }] of await untar(tar, top, roomAt(work), signal, `/${name}`))
         if (kind !== 'link') await syncToDisk(join(top, file));
     });
     if (!copied.ok) return copied;

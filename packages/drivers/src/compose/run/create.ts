@@ -5,11 +5,10 @@ import type { PlacedAttachment } from '../links/attachments.ts';
 import { connectContainers } from '../links/networks.ts';
 import type { ModelService } from '../model.ts';
 import type { RunnableProject } from '../ports.ts';
-import { giveBack } from './carried-copies.ts';
-import { copiesToGiveBack } from './carry.ts';
 import { composeUp } from './compose-up.ts';
 import type { ProjectContainer } from './engine-api.ts';
 import type { ContainerFeed } from './feed.ts';
+import { copiesToGiveBack, giveBack } from './give-back.ts';
 import { freeSlots, hasOwnVolumes, mountsOfSlot, slotOfMount } from './own-volumes.ts';
 import { countOf, RUN_LABEL } from './services.ts';
 

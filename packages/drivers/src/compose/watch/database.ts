@@ -4,7 +4,7 @@ import { type DatabaseProduct, type Outcome, ok, SERVERS } from '@idunn/kernel';
 import { diskUsage } from '@idunn/system';
 import { z } from 'zod';
 import { findJson } from '../../runtime/containers/http.ts';
-import { boundDirectory } from '../inspected.ts';
+import { boundDirectory } from '../volume.ts';
 import { type Engine, liveContainers, serviceOf } from './containers.ts';
 import { type DatabaseSettings, databaseSettings } from './database-settings.ts';
 
@@ -51,7 +51,7 @@ async function bytesIn(
 ): Promise<number | null> {
   let total: number | null = null;
   for (const { Name, Source } of mounts) {
-    const bound = Name ? await boundDirectory(context.engine, Name) : ok(null);
+    const bound = await boundDirectory(context.engine, Name);
     // Docker's own directory for a bound volume is empty while no container runs, so measure the bound path.
     const bytes = bound.ok ? await diskUsage(bound.value ?? Source, signal) : null;
     if (bytes === null) return null;

@@ -72,6 +72,10 @@ export class FollowedContainer {
     await within(this.#context.timers, ms, this.read());
   }
 
+  noteCarried(paths: readonly string[]): void {
+    if (paths.length > 0 || this.#note.carried?.length) this.#keep({ ...this.#note, carried: [...paths] });
+  }
+
   /** Completes the log of a stopped container, and waits at most twice `ms`. */
   async finish(ms: number): Promise<void> {
     const { timers } = this.#context;

@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
+import { linkSync, mkdirSync, writeFileSync } from 'node:fs';
 import { mkdir, mkdtemp, rm, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { SQLITE_HEADER } from '@idunn/kernel/ownership';
-import { dataIn } from './layer-data.ts';
+import { fakeContainer } from '../testing/fake-container.ts';
+import { dataIn, dataInLayer } from './layer-data.ts';
 
-const [BUILT, STARTED, LATER] = [1_000, 2_000, 3_000];
+const [BUILT, STARTED, LATER, RESTARTED] = [1_000, 2_000, 3_000, 4_000];
 type Files = Readonly<Record<string, number>>;
 
 /** Both lists give each file's time in seconds. Returns the places, with a slash after each directory. */
@@ -21,8 +23,13 @@ async function found(t: TestContext, written: Files, image: Files = {}): Promise
       await utimes(file, seconds, seconds);
     }
   }
-  const facts = { given: ['/data'], workingDirectory: '/app', lateMs: (STARTED + 60) * 1_000 };
-  const places = await dataIn([join(top, 'upper'), join(top, 'lower')], facts);
+  const facts = {
+    given: ['/data'],
+    workingDirectory: '/app',
+    createdMs: STARTED * 1_000,
+    startedMs: RESTARTED * 1_000,
+  };
+  const places = await dataIn([join(top, 'upper'), join(top, 'lower')], facts, t.signal);
   return places.map(({ path, isFile }) => (isFile ? path : `${path}/`));
 }
 
@@ -73,4 +80,52 @@ test('what ordinary images write is no data', async (t) => {
 test('neither is what the entry script copies, or only gives another owner', async (t) => {
   const image = { '/app/data/countries.json': BUILT };
   assert.deepEqual(await found(t, { ...image, '/var/www/html/logo.png': STARTED }, image), []);
+});
+
+test('settings are data if the app has changed them while it ran', async (t) => {
+  const written = {
+    '/app/config/users.yaml': LATER,
+    '/app/package-lock.json': LATER,
+    '/config/app.json': LATER,
+    '/opt/kafka/config/first.yaml': STARTED + 5,
+    '/root/.config/configstore/update-notifier.json': LATER,
+    '/usr/share/nginx/html/config.json': RESTARTED + 5,
+  };
+  assert.deepEqual(await found(t, written, { '/app/config/default.yaml': BUILT }), [
+    '/app/config/users.yaml',
+    '/config/',
+  ]);
+});
+
+test('uploads are found behind any number of other files', async (t) => {
+  const upper = await mkdtemp(join(tmpdir(), 'layer-'));
+  t.after(() => rm(upper, { recursive: true }));
+  mkdirSync(join(upper, 'app/public/uploads'), { recursive: true });
+  writeFileSync(join(upper, 'app/public/uploads/photo'), 'text');
+  writeFileSync(join(upper, 'empty'), '');
+  for (let number = 0; number <= 20_000; number++) linkSync(join(upper, 'empty'), join(upper, `app/${number}`));
+  const facts = { given: [], workingDirectory: '/app', createdMs: 0, startedMs: 0 };
+  assert.deepEqual(await dataIn([upper], facts, t.signal), [{ path: '/app/public/uploads', isFile: false }]);
+});
+
+test('without an overlay, a file’s archive tells whether it is data', async (t) => {
+  const files = {
+    '/app/notes': SQLITE_HEADER + 'rows'.repeat(100_000),
+    '/app/state': 'text',
+    '/app/node_modules/a/data/words': 'text',
+    '/srv/media/empty': '',
+    '/srv/uploads/1a2b': 'photo',
+  };
+  const { context, downloads } = await fakeContainer(t, { files });
+  const value = [
+    { path: '/app/notes', isFile: true },
+    { path: '/srv/uploads', isFile: false },
+  ];
+  assert.deepEqual(await dataInLayer(context, 'shop', 'c1'), { ok: true, value });
+  assert.equal(downloads.length, 4);
+});
+
+test('a search that Docker fails does not say that there is no data', async (t) => {
+  const { context } = await fakeContainer(t, { files: { '/srv/uploads/1a2b': 'photo' }, failing: /changes$/ });
+  assert.equal((await dataInLayer(context, 'shop', 'c1')).ok, false);
 });

@@ -1,145 +1,158 @@
-// Finds what looks like a user's data among a container's own files. `layer.ts` lists all writes, for the status. These
-// rules are narrower, because a deployment waits for an answer about what they find.
+// Searches a container's own files for data. A search that cannot be completed is refused, and never says "no data".
 
-import { lstatSync } from 'node:fs';
+import { lstatSync, type Stats } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join, posix } from 'node:path';
-import { type Outcome, ok, within } from '@idunn/kernel';
-import { DATABASE_NAME, hasSqliteHeader } from '@idunn/kernel/ownership';
+import { isErrno, isWithin, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { hasSqliteHeader, SQLITE_HEADER } from '@idunn/kernel/ownership';
+import { tarEntries } from '@idunn/release/tar';
 import { isDirectory } from '@idunn/system/files';
-import { isPassing } from '../../runtime/containers/written.ts';
 import type { ComposeContext } from '../context.ts';
+import { type Archives, archivesIn } from '../download.ts';
 import { inspect } from '../inspected.ts';
-import { hasFiles } from './kept.ts';
-import { givenPaths, layersOf } from './layer.ts';
+import {
+  type ContainerFacts,
+  dataPlaceOf,
+  isRemade,
+  type LayerData,
+  outermost,
+  type WrittenFile,
+} from './data-rules.ts';
+import { ADDED, CHANGED, givenPaths, hasFiles, layersOf } from './layer.ts';
 import { readNote } from './notes.ts';
 
-const LIMITS = { entries: 20_000, engineMs: 10_000 } as const;
-/** Within this time of a container's start, its entry script may still be copying or building the app's own media. */
-const SETUP_MS = 60_000;
-
-const DATA_DIRECTORY = /^(?:[\w.]+[_-])?(?:uploads?|attachments)$|^(?:media|storage|files|documents|data|userdata)$/i;
-const DOCUMENT = /\.(?:jpe?g|png|gif|webp|heic|pdf|docx?|xlsx?|od[ts]|mp[34]|mov|eml)$/i;
-/** The files by which a directory of PostgreSQL, MySQL or MongoDB is known. */
-const SERVER_FILE = /\/(?:PG_VERSION|ibdata1|WiredTiger)$/;
-/** What a program makes again, or loses without harm. */
-const REMADE = [
-  /^\/(?:usr\/(?:local\/)?(?:lib|lib64|bin|sbin|include)|var\/lib\/(?:apt|dpkg|rpm|dnf|apk|clamav))(?:\/|$)/,
-  /\/[^/]*cache[^/]*(?:\/|$)/i,
-  /\/(?:vendor|site-packages|dist|build|_build|staticfiles|compiled|generated|sessions|thumbnails)(?:\/|$)/,
-  /\/\.(?:next|nuxt|svelte-kit|git|venv|pki|mozilla|yarn|pnpm-store|bun|gradle|m2|cargo|composer|pm2|mongodb)(?:\/|$)/,
-  /\/(?:storage\/framework|static\/(?:admin|media)|\.config\/(?:chromium|google-chrome)|go\/pkg)(?:\/|$)/,
-  /\/caddy\/(?!certificates(?:\/|$))|\/celerybeat-schedule|\/\.(?:git\w+|keep|htaccess)$/,
-  /\.(?:[cm]?js|css|map|php|py|rb|class|jar|so|mmdb|log\.[\w.-]+)$/,
-];
-const isRemade = (path: string): boolean => isPassing(path) || REMADE.some((pattern) => pattern.test(path));
-
-export interface LayerData {
-  readonly path: string;
-  /** A file that lies among the image's own, where a volume would hide those. Otherwise `path` is a directory. */
-  readonly isFile: boolean;
-}
-
-interface WrittenFile {
-  readonly path: string;
-  readonly isDatabase: boolean;
-  readonly isLate: boolean;
-}
-
-/** Where a written file's data lies, or `null` if the file does not look like data. Pure. */
-export function dataPlaceOf(
-  { path, isDatabase, isLate }: WrittenFile,
-  holdsProgram: (directory: string) => boolean,
-): LayerData | null {
-  if (isRemade(path)) return null;
-  const [directory, names] = [posix.dirname(path), path.split('/').slice(0, -1)];
-  const depth = names.findIndex((name) => DATA_DIRECTORY.test(name));
-  if (depth !== -1) return { path: names.slice(0, depth + 1).join('/'), isFile: false };
-  if (isDatabase) return holdsProgram(directory) ? { path, isFile: true } : { path: directory, isFile: false };
-  return SERVER_FILE.test(path) || (isLate && DOCUMENT.test(path)) ? { path: directory, isFile: false } : null;
-}
+const SEARCH_MS = 60_000;
 
 /** The places in a live container that hold data. None lies inside another. */
 export async function dataInLayer(
-  context: Pick<ComposeContext, 'engine' | 'directories' | 'timers'>,
+  context: Pick<ComposeContext, 'engine' | 'directories'>,
   target: string,
   id: string,
 ): Promise<Outcome<readonly LayerData[]>> {
   const found = await inspect(context.engine, id);
   if (!found.ok || found.value === null) return found.ok ? ok([]) : found;
-  const { Config, Created } = found.value;
+  const { Config, Created, State } = found.value;
   const known = [layersOf(found.value), readNote(context, target, id).layers];
   const layers = known.find(([upper]) => upper !== undefined && isDirectory(upper));
-  const [given, workingDirectory] = [givenPaths(found.value), Config.WorkingDir || '/'];
-  if (layers !== undefined) {
-    return ok(await dataIn(layers, { given, workingDirectory, lateMs: Date.parse(Created) + SETUP_MS }));
+  const facts = {
+    given: givenPaths(found.value),
+    workingDirectory: Config.WorkingDir || '/',
+    createdMs: Date.parse(Created),
+    startedMs: Date.parse(State.StartedAt),
+  };
+  const signal = AbortSignal.timeout(SEARCH_MS);
+  try {
+    return ok(await (layers ? dataIn(layers, facts, signal) : dataByEngine(context, id, facts, signal)));
+  } catch (error) {
+    const reason = signal.aborted ? `it took more than ${SEARCH_MS / 1_000} s` : messageOf(error);
+    return refused(refusal('container-engine-refused', reason));
   }
-
-  // Without an overlay there are only names, so a name without an extension is taken for a directory.
-  const changes = await within(context.timers, LIMITS.engineMs, context.engine.changes(id));
-  const paths = changes !== 'late' && changes.ok ? (changes.value ?? []).filter(({ Kind }) => Kind === 1) : [];
-  const places = paths.flatMap(({ Path: path }) => {
-    if (posix.extname(path) === '' || given.some((mount) => isAtOrBelow(mount, path))) return [];
-    const file = { path, isDatabase: DATABASE_NAME.test(path), isLate: false };
-    return dataPlaceOf(file, (directory) => isAtOrBelow(directory, workingDirectory)) ?? [];
-  });
-  return ok(outermost(places));
 }
 
-export const isAtOrBelow = (directory: string, path: string): boolean =>
-  `${path}/`.startsWith(posix.join(directory, '/'));
+/** The places found so far, by their paths. */
+class Places extends Map<string, LayerData> {
+  add(place: LayerData | null): void {
+    if (place !== null) this.set(place.path, place);
+  }
 
-const outermost = (places: readonly LayerData[]): readonly LayerData[] =>
-  places
-    .toSorted((one, other) => one.path.localeCompare(other.path))
-    .filter(({ path }, at, all) => !all.slice(0, at).some((other) => isAtOrBelow(other.path, path)));
+  covers(path: string): boolean {
+    return path !== '/' && (this.has(path) || this.covers(posix.dirname(path)));
+  }
 
-interface LayerFacts {
-  /** The mounts, configs and secrets. */
-  readonly given: readonly string[];
-  readonly workingDirectory: string;
-  /** A file that has changed after this time is not from the container's set-up. */
-  readonly lateMs: number;
+  outermost(): readonly LayerData[] {
+    return outermost([...this.keys()]).flatMap((path) => this.get(path) ?? []);
+  }
 }
 
 /** Searches an overlay's writable directory, which is the first of `layers`. No link is followed. */
 export async function dataIn(
   [upper = '', ...lower]: readonly string[],
-  { given, workingDirectory, lateMs }: LayerFacts,
+  facts: ContainerFacts,
+  signal: AbortSignal,
 ): Promise<readonly LayerData[]> {
-  const holdsProgram = (directory: string): boolean =>
-    isAtOrBelow(directory, workingDirectory) || lower.some((layer) => hasFiles(join(layer, directory)));
-  const places: LayerData[] = [];
-  const isFound = (path: string): boolean => places.some((place) => isAtOrBelow(place.path, path));
+  const imageHasFilesIn = (directory: string): boolean => lower.some((layer) => hasFiles(join(layer, directory)));
 
   async function placeOf(path: string): Promise<LayerData | null> {
     const status = statusOf(join(upper, path));
+    if (!status?.size) return null;
     const shipped = lower.map((layer) => statusOf(join(layer, path))).find(Boolean);
     // A `chown` copies an image's file into the layer, with its time.
-    if (!status?.size || (shipped?.size === status.size && shipped.mtimeMs === status.mtimeMs)) return null;
-    const isDatabase = DATABASE_NAME.test(path) || (await hasSqliteHeader(join(upper, path)));
-    return dataPlaceOf({ path, isDatabase, isLate: status.mtimeMs > lateMs }, holdsProgram);
+    if (shipped?.size === status.size && shipped.mtimeMs === status.mtimeMs) return null;
+    const isSqlite = await hasSqliteHeader(join(upper, path));
+    return dataPlaceOf({ path, mtimeMs: status.mtimeMs, isSqlite }, facts, imageHasFilesIn);
   }
 
-  const directories = ['/'];
-  let budget: number = LIMITS.entries;
+  const [places, directories] = [new Places(), ['/']];
   for (const directory of directories) {
-    for (const entry of await readdir(join(upper, directory), { withFileTypes: true }).catch(() => [])) {
-      if (isFound(directory) && directory !== '/') break;
+    for (const entry of await readdir(join(upper, directory), { withFileTypes: true }).catch(ifGone([]))) {
+      signal.throwIfAborted();
+      if (places.covers(directory)) break;
       const path = posix.join(directory, entry.name);
-      if (given.includes(path) || isRemade(path) || --budget < 0) continue;
+      if (facts.given.includes(path) || isRemade(path)) continue;
       if (entry.isDirectory()) directories.push(path);
-      const place = entry.isFile() ? await placeOf(path) : null;
-      if (place !== null) places.push(place.path === '/' ? { path, isFile: true } : place);
+      else if (entry.isFile()) places.add(await placeOf(path));
     }
   }
-  return outermost(places);
+  return places.outermost();
 }
 
-function statusOf(path: string): { readonly size: number; readonly mtimeMs: number } | undefined {
+/** A running container may delete a file at any time. Any other error leaves the search incomplete. */
+const ifGone =
+  <T>(value: T) =>
+  (error: unknown): T => {
+    if (isErrno(error, 'ENOENT') || isErrno(error, 'ENOTDIR') || isErrno(error, 'ELOOP')) return value;
+    throw error;
+  };
+
+function statusOf(path: string): Stats | undefined {
   try {
-    return lstatSync(path);
-  } catch {
-    return undefined;
+    return lstatSync(path, { throwIfNoEntry: false });
+  } catch (error) {
+    return ifGone(undefined)(error);
   }
+}
+
+/** Without an overlay, Docker lists only names. Each file that may be data by its name costs a further call. */
+async function dataByEngine(
+  { engine }: Pick<ComposeContext, 'engine'>,
+  id: string,
+  facts: ContainerFacts,
+  signal: AbortSignal,
+): Promise<readonly LayerData[]> {
+  const listed = await engine.changes(id);
+  if (!listed.ok) throw new Error(listed.refusal.reason);
+  const changes = listed.value ?? [];
+  const directories = new Set(changes.map(({ Path }) => posix.dirname(Path)));
+  const places = new Places();
+  for (const { Path: path, Kind } of changes) {
+    if ((Kind !== ADDED && Kind !== CHANGED) || directories.has(path) || places.covers(path)) continue;
+    if (facts.given.some((mount) => isWithin(path, mount))) continue;
+    const isSqlite = Kind === ADDED && posix.extname(path) === '';
+    if (dataPlaceOf({ path, mtimeMs: Number.POSITIVE_INFINITY, isSqlite }, facts) === null) continue;
+    const file = await peek(archivesIn(engine, id), path, signal);
+    // A `chown` changes an image's file, and leaves its time. An archive has whole seconds.
+    const isWritten = file !== null && (Kind === ADDED || file.mtimeMs + 1_000 > facts.createdMs);
+    if (isWritten) places.add(dataPlaceOf({ ...file, mtimeMs: file.mtimeMs + 999 }, facts));
+  }
+  return places.outermost();
+}
+
+/** Reads the beginning of a path's archive. Returns `null` for an empty file, and for anything but a file. */
+async function peek(archives: Archives, path: string, signal: AbortSignal): Promise<WrittenFile | null> {
+  let file: WrittenFile | null = null;
+  const read = await archives(path, signal, async (tar) => {
+    for await (const entry of tarEntries(tar, signal)) {
+      const { type, size, mtime } = entry.header;
+      if (type !== 'file' || !size) return;
+      let head = '';
+      for await (const chunk of entry as AsyncIterable<Buffer>) {
+        head += chunk.toString('latin1', 0, SQLITE_HEADER.length);
+        if (head.length >= SQLITE_HEADER.length) break;
+      }
+      file = { path, mtimeMs: Number(mtime), isSqlite: head.startsWith(SQLITE_HEADER) };
+      return;
+    }
+  });
+  if (!read.ok) throw new Error(read.refusal.reason);
+  return file;
 }

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { removeTree } from '@idunn/kernel/ownership';
 import { placesOfData } from '../../runtime/containers/written.ts';
-import { surplusOf } from './kept.ts';
+import { surplusOf } from './kept-sets.ts';
 import { changesIn, layersIn } from './layer.ts';
 
 test('the writable layer names data, but no caches, mounts, shell histories or targets of links', async (t) => {

@@ -1,10 +1,10 @@
 // Finds what a container wrote outside its volumes. Docker's own diff walks the whole image, so this reads the
 // overlay's writable directory, which contains only the container's writes.
 
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { lstat, readdir } from 'node:fs/promises';
 import { join, posix } from 'node:path';
-import { within } from '@idunn/kernel';
+import { isErrno, within } from '@idunn/kernel';
 import { isDirectory } from '@idunn/system/files';
 import { isPassing, placesOfData } from '../../runtime/containers/written.ts';
 import type { ComposeContext } from '../context.ts';
@@ -12,7 +12,7 @@ import type { InspectedContainer } from '../inspected.ts';
 import { RUN_LABEL } from '../run/services.ts';
 
 const LIMITS = { entries: 5_000, places: 50, engineMs: 2_000 };
-const [CHANGED, ADDED] = [0, 1];
+export const [CHANGED, ADDED] = [0, 1];
 /** What shells and database clients leave in a home directory, as after `idunn exec`. */
 const OF_A_SESSION = /\/\.(?:\w*_?history|lesshst|viminfo|dbshell|mongodb|mongorc\.js)$/;
 
@@ -34,6 +34,15 @@ export function layersIn(mountinfo: string): string[] {
   const root = mountinfo.split('\n').find((line) => line.split(' ')[4] === '/' && line.includes(' - overlay ')) ?? '';
   const [upper, lower = ''] = ['upperdir', 'lowerdir'].map((name) => new RegExp(`\\b${name}=([^,]+)`).exec(root)?.[1]);
   return upper?.startsWith('/') ? [upper, ...lower.split(':').filter((path) => path.startsWith('/'))] : [];
+}
+
+/** Whether a directory has files, apart from placeholders such as `.gitkeep`. */
+export function hasFiles(directory: string): boolean {
+  try {
+    return readdirSync(directory).some((name) => !name.startsWith('.git') && name !== '.keep');
+  } catch (error) {
+    return !isErrno(error, 'ENOENT');
+  }
 }
 
 /** Where a container has a mount, a config or a secret. It has not written what lies there. */

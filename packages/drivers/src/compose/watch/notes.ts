@@ -27,6 +27,8 @@ const containerNote = z.object({
   shortRuns: z.int().exactOptional(),
   /** Idunn has stopped it for a sleep, a restart or the like. Its counts begin anew with its next start. */
   isAtRest: z.literal(true).exactOptional(),
+  /** The paths whose files its successor has got in a volume. */
+  carried: z.array(z.string()).exactOptional(),
   /** Its last crashes, oldest first. */
   crashes: z.array(z.object({ atMs: z.number(), exitCode: z.int(), isOutOfMemory: z.boolean() })),
   /** The overlay's directories, the writable one first. Docker may not report them once the container has stopped. */

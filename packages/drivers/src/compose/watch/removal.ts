@@ -1,12 +1,17 @@
 // Saves a container's log, and the files that it wrote outside its volumes, before the container is removed.
 
-import { messageOf } from '@idunn/kernel';
+import { isWithin, messageOf } from '@idunn/kernel';
 import { isDirectory } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { inspect } from '../inspected.ts';
 import type { BeforeRemoval } from '../ports.ts';
+import { withSideFiles } from '../run/carried-copies.ts';
+import { serviceOf } from './containers.ts';
+import { outermost } from './data-rules.ts';
 import { keepFiles } from './kept.ts';
 import { layersOf, writtenPlaces } from './layer.ts';
+import { dataInLayer } from './layer-data.ts';
+import type { ContainerNote } from './notes.ts';
 import { watcherOf } from './watcher.ts';
 
 /**
@@ -22,20 +27,32 @@ export const afterStop = (context: ComposeContext, target: string, id: string): 
 export const beforeRemoval: BeforeRemoval = async (context, { target, service, id }) => {
   try {
     const followed = watcherOf(context).follow(target, id);
-    await Promise.all([followed.finish(LOG_MS), saveWrites(context, target, id, followed.note.layers)]);
+    await Promise.all([followed.finish(LOG_MS), saveWrites(context, target, id, followed.note)]);
   } catch (error) {
     context.warn(`The files of the container ${service} were not saved: ${messageOf(error)}`, target);
   }
 };
 
-async function saveWrites(context: ComposeContext, target: string, id: string, noted: readonly string[]) {
+export async function saveWrites(context: ComposeContext, target: string, id: string, note: ContainerNote) {
   const found = await inspect(context.engine, id);
   if (!found.ok) throw new Error(found.refusal.reason);
   if (found.value === null || found.value.State.Status === 'created') return;
-  const layers = [layersOf(found.value), noted].find(([upper]) => upper !== undefined && isDirectory(upper)) ?? [];
-  const places = await writtenPlaces(context, found.value, layers);
-  if (places === null) throw new Error('the engine did not tell in time what it wrote.');
+  const layers =
+    [layersOf(found.value), note.layers].find(([upper]) => upper !== undefined && isDirectory(upper)) ?? [];
+  const [written, searched] = await Promise.all([
+    writtenPlaces(context, found.value, layers),
+    dataInLayer(context, target, id),
+  ]);
+  const isCarried = (path: string): boolean => note.carried?.some((one) => isWithin(path, one)) === true;
+  const inNoVolume = searched.ok ? searched.value.filter(({ path }) => !isCarried(path)) : [];
+  const data = searched.ok ? inNoVolume.map(({ path }) => path) : ['/'];
+  // The list of all writes is cut short, so it may lack the data. If neither is known, everything is saved.
+  const unlisted = inNoVolume.filter(({ path }) => !written?.some((place) => isWithin(path, place)));
+  const places =
+    written === null && !searched.ok ? ['/'] : outermost([...(written ?? []), ...unlisted.flatMap(withSideFiles)]);
+  if (written === null && searched.ok)
+    context.warn(`Docker was slow to list what ${serviceOf(found.value)} wrote, so only its data is saved.`, target);
   // The layer of a running container is mounted and must not change, so its files are downloaded instead of moved.
   const unmounted = found.value.State.Pid === 0 ? layers : [];
-  if (places.length > 0) await keepFiles(context, target, found.value, { places, layers: unmounted });
+  if (places.length > 0) await keepFiles(context, target, found.value, { places, data, layers: unmounted });
 }

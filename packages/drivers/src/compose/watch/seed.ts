@@ -10,7 +10,7 @@ import type { RunnableProject } from '../ports.ts';
 import { implicitVolumes } from '../run/mounts.ts';
 import { MODES } from '../run/pinned.ts';
 import { below, pathsOf } from '../run/storage.ts';
-import { keptFiles } from './kept.ts';
+import { keptFiles } from './kept-sets.ts';
 
 /**
  * Fills each new volume with what the service's last container wrote at the volume's path. A path at which the image

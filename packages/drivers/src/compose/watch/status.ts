@@ -16,7 +16,7 @@ import { unsavedPlaces } from '../outside/record.ts';
 import { type DataLedger, readLedger } from '../run/stored.ts';
 import { serviceOf } from './containers.ts';
 import { type ContainerCircumstances, describeContainers, nameAmong } from './describe.ts';
-import { keptFiles } from './kept.ts';
+import { keptFiles } from './kept-sets.ts';
 import { writtenPlaces } from './layer.ts';
 import { readLaunch } from './notes.ts';
 import { usageOfProcesses } from './process-usage.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import type { EngineEvent } from '@idunn/authority';
 import { ok } from '@idunn/kernel';
-import { watchProjects } from './incidents.ts';
+import { watchProjects } from './checks.ts';
 
 test('each project is checked after the start and after each deployment, and silence closes nothing', async () => {
   const reports: string[] = [];
@@ -11,7 +11,6 @@ test('each project is checked after the start and after each deployment, and sil
   let listener: (event: EngineEvent) => void = () => {};
   let loops: readonly string[] | 'silent' = ['It loops.'];
   const watch = watchProjects({
-    source: 'websites',
     engine: {
       reportCauses: (target, _, causes, unsure = new Set()) =>
         void reports.push(`${target}: ${[...causes.keys()].join()} / ${[...unsure].join()}`),
@@ -20,7 +19,8 @@ test('each project is checked after the start and after each deployment, and sil
         return () => {};
       },
     },
-    serving: () => ['shop'],
+    source: 'websites',
+    projects: () => ['shop'],
     checks: new Map([
       ['protection-dropped', async () => ok(['It is open.'])],
       ['redirect-loop', async () => (loops === 'silent' ? Promise.reject(new Error('silent')) : ok(loops))],
@@ -46,5 +46,38 @@ test('each project is checked after the start and after each deployment, and sil
   assert.equal(await nextRound(), 'shop: protection-dropped / redirect-loop');
   loops = [];
   assert.equal(await nextRound(), 'shop: protection-dropped / ');
+  await watch.stop();
+});
+
+test('a costly check runs at its interval, and after a deployment only while its incident is open', async () => {
+  const timers = new Map<() => void, number>();
+  let listener: (event: EngineEvent) => void = () => {};
+  let [found, looks] = [[] as string[], 0];
+  const watch = watchProjects({
+    engine: { reportCauses: () => {}, subscribe: (given) => ((listener = given), () => {}) },
+    source: 'own-data',
+    projects: () => ['shop'],
+    checks: new Map([['data-outside-volumes', async () => (looks++, ok(found))]]),
+    everyMs: 3_600_000,
+    isCostly: true,
+    timers: { after: (ms, run) => (timers.set(run, ms), () => void timers.delete(run)) },
+  });
+  async function looksAfter(...delaysMs: readonly number[]): Promise<number> {
+    for (const delayMs of delaysMs) {
+      [...timers].find(([, ms]) => ms === delayMs)?.[0]();
+      await setImmediate();
+    }
+    return looks;
+  }
+  const deploy = (): void => listener({ event: 'outcome', target: 'shop' } as EngineEvent);
+
+  watch.start();
+  assert.equal(await looksAfter(10_000), 1);
+  deploy();
+  assert.equal(await looksAfter(0), 1);
+  found = ['It has uploads.'];
+  assert.equal(await looksAfter(3_600_000, 0), 2);
+  deploy();
+  assert.equal(await looksAfter(0), 3);
   await watch.stop();
 });

@@ -1,0 +1,103 @@
+// The sets of files that were saved from a project's removed containers, in `kept/` of the project's directory.
+
+import { dirname, join } from 'node:path';
+import { consentToDrop, type Outcome, ok, parseJsonOrNull } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
+import { isDirectory, makeDirectory, namesIn, placePrivate, readOwnIfThere } from '@idunn/system/files';
+import { z } from 'zod';
+import type { ComposeContext } from '../context.ts';
+import { projectDirectory } from '../names.ts';
+
+/**
+ * For each service, the files of this many newest containers are kept. So are those of one older container, the one
+ * that ran longest, so that a few quick restarts do not push its data out.
+ */
+const NEWEST_KEPT = 2;
+const NOTE = 'kept.json';
+
+const keptNote = z.object({
+  service: z.string(),
+  places: z.array(z.string()),
+  /** The paths at which the image has no files of its own. */
+  whole: z.array(z.string()),
+  atMs: z.number(),
+  ranMs: z.number(),
+  /** The paths with data that went into no volume. `/` if the container could not be searched. */
+  data: z.array(z.string()).exactOptional(),
+  /** Some of that data could not be saved, or is still being saved. */
+  isPartial: z.boolean().exactOptional(),
+});
+export type KeptNote = z.infer<typeof keptNote>;
+/** `files` is the directory with the saved files. Inside it, they have the same paths as in the container. */
+export type KeptFiles = KeptNote & { readonly files: string };
+
+type Machine = Pick<ComposeContext, 'directories'>;
+const keptDirectory = (machine: Machine, target: string): string => join(projectDirectory(machine, target), 'kept');
+
+/** Lists the files that were saved from a target's containers, oldest first. */
+export async function keptFiles(machine: Machine, target: string): Promise<KeptFiles[]> {
+  const all = (await namesIn(keptDirectory(machine, target))).flatMap((name) => {
+    const directory = join(keptDirectory(machine, target), name);
+    const files = join(directory, 'files');
+    const note = isDirectory(directory) && isDirectory(files) ? readOwnIfThere(join(directory, NOTE)) : null;
+    const { data } = keptNote.safeParse(parseJsonOrNull(note ?? ''));
+    return data === undefined ? [] : [{ ...data, files }];
+  });
+  return all.toSorted((a, b) => a.atMs - b.atMs);
+}
+
+/** Returns the directory for a set's files. Call it before they are saved, so that they are found after a crash. */
+export async function noteSet(machine: Machine, target: string, id: string, note: KeptNote): Promise<string> {
+  const time = new Date(note.atMs).toISOString().replaceAll(/[-:]|\..*/g, '');
+  const name = `${note.service.replaceAll(/[^\w-]/g, '_')}-${time}-${id.slice(0, 6)}`;
+  const files = join(keptDirectory(machine, target), name, 'files');
+  await makeDirectory(files);
+  await placePrivate(join(dirname(files), NOTE), JSON.stringify(note));
+  return files;
+}
+
+/**
+ * Picks which of a service's saved containers to delete. `kept` is sorted oldest first. The last `NEWEST_KEPT` stay,
+ * and so does the longest-running one of the rest.
+ */
+export const surplusOf = (kept: readonly KeptFiles[]): KeptFiles[] =>
+  kept
+    .slice(0, -NEWEST_KEPT)
+    .toSorted((a, b) => b.ranMs - a.ranMs)
+    .slice(1);
+
+/** Data that was saved from a container, and whose loss nobody has accepted. */
+export interface SetAsideData {
+  readonly service: string;
+  readonly paths: readonly string[];
+  readonly savedIn: string;
+  readonly isPartial: boolean;
+}
+
+/**
+ * Deletes the surplus sets. One with data is never surplus, unless `accepted` has the consents to drop that data.
+ * Returns those sets, which only a person deletes.
+ */
+export async function tidyKept(
+  context: Pick<ComposeContext, 'directories' | 'warn'>,
+  target: string,
+  accepted: readonly string[] | 'all',
+): Promise<Outcome<readonly SetAsideData[]>> {
+  const wantedIn = ({ service, data = [] }: KeptFiles): readonly string[] =>
+    accepted === 'all' ? [] : data.filter((path) => !accepted.includes(consentToDrop(service, path)));
+  const { wanted = [], spare = [] } = Object.groupBy(await keptFiles(context, target), (set) =>
+    wantedIn(set).length > 0 ? 'wanted' : 'spare',
+  );
+  for (const { files, places } of [...Map.groupBy(spare, ({ service }) => service).values()].flatMap(surplusOf)) {
+    await removeTree(dirname(files));
+    context.warn(`${files} was deleted, with ${places.join(', ')}, for newer files. A volume would keep that.`, target);
+  }
+  return ok(
+    wanted.map((set) => ({
+      service: set.service,
+      paths: wantedIn(set),
+      savedIn: set.files,
+      isPartial: set.isPartial === true,
+    })),
+  );
+}

@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { fakeContainer } from '../testing/fake-container.ts';
+import { keptFiles, noteSet, tidyKept } from './kept-sets.ts';
+import { FIRST_NOTE } from './notes.ts';
+import { saveWrites } from './removal.ts';
+
+const files = { '/srv/uploads/one': 'photo', '/opt/state/counter': '1' };
+
+async function removed(t: TestContext, container: Parameters<typeof fakeContainer>[1], note = FIRST_NOTE) {
+  const fake = await fakeContainer(t, container);
+  await saveWrites(fake.context, 'shop', 'c1', note);
+  const sets = await tidyKept(fake.context, 'shop', []);
+  assert.ok(sets.ok);
+  return { ...fake, sets: sets.value };
+}
+
+test('a container whose volume is gone is saved without mounting its volumes', async (t) => {
+  const { sets, downloads } = await removed(t, { files, lacksVolume: true });
+  const [{ savedIn, ...set } = assert.fail('nothing was saved')] = sets;
+  assert.deepEqual(set, { service: 'web', paths: ['/srv/uploads'], isPartial: false });
+  assert.equal(readFileSync(join(savedIn, 'srv/uploads/one'), 'utf8'), 'photo');
+  assert.deepEqual(downloads, []);
+});
+
+test('a container that cannot be searched is saved whole, and a failure to save is recorded', async (t) => {
+  const [whole] = (await removed(t, { files, failing: /changes$/ })).sets;
+  assert.match(readFileSync(join(whole?.savedIn ?? '', 'container.tar'), 'latin1'), /photo/);
+  assert.equal((await removed(t, { files, failing: /archive$/ })).sets[0]?.isPartial, true);
+});
+
+test('data that went into a volume is not reported', async (t) => {
+  assert.deepEqual((await removed(t, { files }, { ...FIRST_NOTE, carried: ['/srv/uploads'] })).sets, []);
+});
+
+test('newer files push out saved data only after its loss is accepted', async (t) => {
+  const { context, sets } = await removed(t, { files });
+  const savedIn = sets[0]?.savedIn ?? '';
+  for (const later of [1, 2, 3, 4]) {
+    const note = { service: 'web', places: ['/opt'], whole: [], atMs: Date.now() + later * 1_000, ranMs: 1e15 };
+    await noteSet(context, 'shop', 'c2', note);
+  }
+  await tidyKept(context, 'shop', ['drop:web:/srv/media']);
+  assert.deepEqual([existsSync(savedIn), (await keptFiles(context, 'shop')).length], [true, 4]);
+  await tidyKept(context, 'shop', ['drop:web:/srv/uploads']);
+  assert.equal(existsSync(savedIn), false);
+});
