@@ -133,8 +133,9 @@ test('an app goes live from the list, and its template’s changes are offered',
   await publish({ notes: notes('${EDITION:?}', 'Theirs', `      - ${pages}:/host\n`) });
   const update = ['catalogue', 'update', 'memo', '--yes'];
   assert.match(await failure(app, ...update), /Run: .* --yes --env EDITION=VALUE/);
-  assert.match(await failure(app, ...update, '--env=EDITION=four'), /run: .* --grant host-path:/);
-  await app.must(...update, `--grant=host-path:${pages}`);
+  assert.match(await failure(app, ...update, '--env=EDITION=four'), /run: .*EDITION=.* --grant host-path:/);
+  assert.doesNotMatch(await app.must('env', 'list', 'memo'), /EDITION/);
+  await app.must(...update, '--env=EDITION=four', `--grant=host-path:${pages}`);
   assert.equal(await served(app), 'Mine four');
 });
 

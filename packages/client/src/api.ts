@@ -4,6 +4,9 @@ export const API_VERSION = 1;
 /** The header that every response carries. */
 export const API_HEADER = 'idunn-api';
 
+/** The header in which a command names its checkpoint, so that the daemon knows which changes are its own. */
+export const CHECKPOINT_HEADER = 'idunn-checkpoint';
+
 /** The header in which the `--host` bridge names the restricted ssh key that made the request. */
 export const KEY_HEADER = 'idunn-key';
 

@@ -51,12 +51,18 @@ interface RelayedRequest {
 export interface Client extends ReturnType<typeof methodsOver> {
   /** Returns a client that sends JSON calls, uploads and log reads to this member, instead of the service's home. */
   on(member: string): Client;
+  /** Returns a client whose changes of settings belong to this checkpoint, and so are undone with it. */
+  under(checkpoint: string): Client;
 }
 
 /** A client of the daemon that listens on `socket`. Opens no connection until the first call. */
 export const createClient = (socket: DaemonAddress, clientOptions: ClientOptions = {}): Client => ({
   ...methodsOver(socket, clientOptions),
-  on: (member) => createClient(socket, { member, onProgressStyle: clientOptions.onProgressStyle }),
+  on(member) {
+    const { checkpoint, onProgressStyle } = clientOptions;
+    return createClient(socket, { member, checkpoint, onProgressStyle });
+  },
+  under: (checkpoint) => createClient(socket, { ...clientOptions, checkpoint }),
 });
 
 function methodsOver(socket: DaemonAddress, clientOptions: ClientOptions) {

@@ -33,6 +33,7 @@ const TITLES: Readonly<Record<string, string>> = {
   'route-certificate-expiring': 'A certificate is running out',
   'route-certificate-unusable': 'A certificate is unusable',
   'schedule-missed': 'A scheduled deployment was missed',
+  'settings-not-undone': 'A failed change is still saved',
   'site-flip-unfinished': 'The site’s switch did not finish',
   'site-route-disagrees': 'The site serves another version',
   'state-gone': 'The data is missing',

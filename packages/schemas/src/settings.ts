@@ -154,7 +154,7 @@ export const deleteAppRequest = z.strictObject({ ...reasonShape, deleteState: z.
 
 export const openCheckpointRequest = z.strictObject(reasonShape);
 
-/** `checkpoint` is `null` for a service that is not live. Its settings stay saved if a deployment fails. */
+/** `checkpoint` is `null` for a service that has never served. Its settings stay saved if a deployment fails. */
 export const openedCheckpoint = z.object({
   schema: z.literal('idunn.checkpoint/v1'),
   checkpoint: z.string().nullable(),

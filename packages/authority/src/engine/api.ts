@@ -182,7 +182,16 @@ export interface EngineApi {
   /** Replaces all that one part of the daemon has reported about a target, or about `_fleet`. */
   reportCauses(
     target: string,
-    source: 'deployments' | 'firewall' | 'health' | 'own-data' | 'resources' | 'set-aside' | 'take-over' | 'websites',
+    source:
+      | 'deployments'
+      | 'firewall'
+      | 'health'
+      | 'own-data'
+      | 'resources'
+      | 'set-aside'
+      | 'settings'
+      | 'take-over'
+      | 'websites',
     causes: ReadonlyMap<IncidentCode, string>,
     unsure?: ReadonlySet<IncidentCode>,
   ): void;

@@ -63,6 +63,7 @@ export const FIRST_INCIDENT_CODES = [
   'site-link-unexpected',
   'site-route-disagrees',
   'schedule-missed',
+  'settings-not-undone',
   'state-gone',
   'stop-unreadable',
   'store-fault',

@@ -8,6 +8,7 @@ import { type CommonOptions, type Context, openContext, refuse, show } from '../
 import { deploy } from '../deploy/up.ts';
 import type { UpOptions } from '../deploy/up-options.ts';
 import type { Environment } from '../edge/environment.ts';
+import { openCheckpoint, underCheckpoint } from '../follow/checkpoint.ts';
 import { grantForDeployment } from '../machines/grant.ts';
 import { dialogueOf, stopped } from '../project/questions.ts';
 import { applySettings } from '../project/settings.ts';
@@ -103,6 +104,8 @@ export async function showDifference(
 
 type UpdateOptions = UpOptions & { readonly resolved?: string };
 
+const hasSettings = ({ env, grant }: UpdateOptions): boolean => (env ?? grant) !== undefined;
+
 /** `idunn catalogue update SERVICE`. */
 export async function updateFromTemplate(environment: Environment, target: string, options: UpdateOptions) {
   const opened = await openContext(environment, options);
@@ -111,18 +114,24 @@ export async function updateFromTemplate(environment: Environment, target: strin
   const described = await describe(context, target);
   if (!described.ok) return refuse(environment, context.json, described.refusal);
   const { update, undeployed } = described.value.template;
-  const hasSettings = (options.env ?? options.grant) !== undefined;
   const hasNewFile = update !== null || options.resolved !== undefined;
   // An update that lacked a value or a grant is stored already, and its refusal advises to repeat it with that.
-  if (!hasNewFile && !hasSettings) return show(context, Promise.resolve(described), renderChange);
+  if (!hasNewFile && !hasSettings(options)) return show(context, Promise.resolve(described), renderChange);
 
   const ref = hasNewFile ? await storeUpdate(context, described.value, options) : answered(undeployed);
   if (!ref.ok) return refuse(environment, context.json, ref.refusal);
-  const applied = hasSettings ? await applySettings(context, target, options, NOT_FROM_HERE) : null;
+  return underCheckpoint(context, target, await openCheckpoint(context, target), (own, request) =>
+    changeAndDeploy(own, { target, ref: ref.value }, { ...options, ...request }),
+  );
+}
+
+async function changeAndDeploy(context: Context, deployment: Parameters<typeof deploy>[1], options: UpdateOptions) {
+  const [{ environment }, { target }] = [context, deployment];
+  const applied = hasSettings(options) ? await applySettings(context, target, options, NOT_FROM_HERE) : null;
   if (applied?.ok === false) return refuse(environment, context.json, applied.refusal);
   const granted = await grantForDeployment(context, [target], options);
   if (!granted.ok) return refuse(environment, context.json, granted.refusal);
-  return (await deploy(context, { target, ref: ref.value }, NOT_FROM_HERE, options)).exit;
+  return (await deploy(context, deployment, NOT_FROM_HERE, options)).exit;
 }
 
 /** Shows the change, asks, and stores the new compose file. Returns the ref that deploys it. */

@@ -13,7 +13,7 @@ import { type Context, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { offerDaemon } from '../fleet/offer-daemon.ts';
-import { closeCheckpoint, openCheckpoint } from '../follow/checkpoint.ts';
+import { openCheckpoint, underCheckpoint } from '../follow/checkpoint.ts';
 import type { FollowOptions } from '../follow/follow.ts';
 import { reject, rejectTried, run } from '../follow/submit.ts';
 import { grantForDeployment } from '../machines/grant.ts';
@@ -85,9 +85,9 @@ export async function up(environment: Environment, target: string, options: UpOp
   const noDaemon = await offerDaemon(context, options);
   if (noDaemon !== null) return reject(context, target, noDaemon);
   const checkpoint = ofImage ?? (await openCheckpoint(context, target));
-  const exit = await changeAndDeploy(context, target, { ...options, ...(checkpoint && { checkpoint }) }, image);
-  await closeCheckpoint(context, target, checkpoint, exit);
-  return exit;
+  return underCheckpoint(context, target, checkpoint, (own, request) =>
+    changeAndDeploy(own, target, { ...options, ...request }, image),
+  );
 }
 
 type Image = typeof imageModule & { readonly options: UpOptions & { readonly image: string } };

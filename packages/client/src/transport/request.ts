@@ -2,7 +2,7 @@ import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import { subcode } from '@idunn/kernel/messages';
 import type { RefusalAnswer } from '@idunn/schemas';
 import { type Answer, answered, declined, PROGRESS_HEADER } from '@idunn/schemas/answer';
-import { API_HEADER, API_VERSION, MEMBER_HEADER } from '../api.ts';
+import { API_HEADER, API_VERSION, CHECKPOINT_HEADER, MEMBER_HEADER } from '../api.ts';
 import { type DaemonAddress, nameOfAddress, whyTunnelIsDown } from './tunnel.ts';
 import { whileAlive } from './while-alive.ts';
 
@@ -15,6 +15,7 @@ const ANSWER_LIMIT_BYTES = 64 * 1024 * 1024;
 export interface ClientOptions {
   /** The member of the region that is to answer, instead of the service's home. */
   readonly member?: string;
+  readonly checkpoint?: string | undefined;
   /** Called when another member than the one that was asked has answered. */
   readonly onForwarded?: (member: string) => void;
   /** Called when a response says how the fleet prints deployments without a terminal: `stages` or `phases`. */
@@ -57,6 +58,7 @@ function send(ask: ApiRequest, way: RequestOptions): Promise<Answer<IncomingMess
             : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body) }),
           ...(ask.bytes === undefined ? {} : { 'content-type': 'application/octet-stream' }),
           ...(ask.member === undefined ? {} : { [MEMBER_HEADER]: ask.member }),
+          ...(ask.checkpoint === undefined ? {} : { [CHECKPOINT_HEADER]: ask.checkpoint }),
           ...ask.headers,
         },
         ...(ask.signal === undefined ? {} : { signal: ask.signal }),

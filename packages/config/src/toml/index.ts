@@ -2,6 +2,7 @@
 export { inline, keyOf, multiLine, quoted, settingLines, tableText, tomlOf } from './format.ts';
 export { withoutTable, withSetting, withTopLevel } from './keys.ts';
 export { withLineReplaced, withLiteral, withoutCommentLines, withoutTopLevel } from './lines.ts';
+export { withoutChange } from './revert.ts';
 export {
   entryFor,
   isTable,

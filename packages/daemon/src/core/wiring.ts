@@ -194,10 +194,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
     tags.hear(event);
     if (event.event === 'outcome') void tryToFollowImage(context, event.target);
     if (event.event === 'outcome') polling.look(event.target);
-    if (event.event === 'outcome')
-      checkpoints
-        .settle(event.target)
-        .catch((err: unknown) => context.log.warn({ err }, 'a failed change stays saved'));
+    if (event.event === 'outcome') void checkpoints.settle(event.target);
     if (event.event === 'outcome') void release(event.target);
     if (event.event === 'outcome') backups.discard(event.target, event.transaction);
     // A preview's route needs its settings before its first answer.
@@ -365,6 +362,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
         sampler.stop(),
         websites.stop(),
         ownData.stop(),
+        checkpoints.stop(),
       ]);
       adoptions.stop();
       await Promise.all([bindings.stop(), policies.stop(), polling.stop(), tags.stop(), watching.stop()]);

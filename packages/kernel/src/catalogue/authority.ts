@@ -223,6 +223,10 @@ export const authorityErrors = entries({
     reason: 'The service was deployed, and its binding file is gone.',
     remedy: 'Put the binding back, or run idunn remove SERVICE. Until then idunn down SERVICE stops it.',
   }),
+  'settings-not-undone': systemRetryable({
+    reason: 'A command has failed, and Idunn could not put back the settings that it had changed.',
+    remedy: 'Remove the cause that this message names, or undo the change with idunn edit. Idunn keeps trying.',
+  }),
   'removal-frozen': userFinal({
     reason: 'The service is frozen, or its freeze cannot be read.',
     remedy: 'Clear the freeze that idunn status shows, and run the command again.',

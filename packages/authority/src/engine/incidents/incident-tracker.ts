@@ -42,6 +42,7 @@ export type IncidentSource =
   | 'set-aside'
   | 'firewall'
   | 'take-over'
+  | 'settings'
   | 'websites'
   | 'jobs'
   | 'work'

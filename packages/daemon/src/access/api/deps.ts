@@ -263,7 +263,7 @@ export interface ApiParts {
   readonly execs: ExecService;
   readonly secrets: SecretParts;
   readonly variables: VariableParts;
-  readonly checkpoints?: Pick<Checkpoints, 'open' | 'tie' | 'close'>;
+  readonly checkpoints?: Pick<Checkpoints, 'open' | 'during' | 'tie' | 'close'>;
   readonly domains: { readonly context: DaemonContext; readonly hosts: Hosts };
   readonly routes: RouteParts;
   readonly pushes: PushParts;

@@ -1,7 +1,7 @@
 // Registers the API's routes from their declarations in `CALLS`, and validates each request before its handler runs.
 
 import type { Requester } from '@idunn/authority';
-import type { DeepReadonly } from '@idunn/client';
+import { CHECKPOINT_HEADER, type DeepReadonly } from '@idunn/client';
 import { type Outcome, ok } from '@idunn/kernel';
 import {
   type BodyOf,
@@ -16,6 +16,7 @@ import {
 import * as shapes from '@idunn/schemas/shapes';
 import type { FastifyInstance, FastifyReply, FastifyRequest, RouteShorthandOptions } from 'fastify';
 import type { z } from 'zod';
+import type { Checkpoints } from '../../apps/settings/checkpoints.ts';
 import { readBody, readQuery, send } from './answer.ts';
 import { whoAsks } from './requester.ts';
 
@@ -48,6 +49,7 @@ export const shapeOf = (name: ShapeName): z.ZodType => (shapes as Record<string,
 export type Serve = <Name extends CallName>(name: Name, options: Options, handler: NoInfer<Handler<Name>>) => void;
 
 type ServingParts = Parameters<typeof whoAsks>[0] & {
+  readonly checkpoints?: Pick<Checkpoints, 'during'>;
   readonly region?: {
     readonly forwarder?:
       | { noteCommand(name: CallName, request: FastifyRequest): Promise<Outcome<unknown>> }
@@ -81,7 +83,10 @@ export function serving(server: FastifyInstance, parts: ServingParts): Serve {
       return (handler as (asked: object) => Promise<Outcome<unknown> | null>)({ ...parsed, request, reply });
     }
     server[method === 'GET' ? 'get' : 'post'](path, options, async (request, reply) => {
-      const outcome = await answer(request, reply);
+      const checkpoint = request.headers[CHECKPOINT_HEADER];
+      const outcome = await (typeof checkpoint === 'string' && parts.checkpoints !== undefined
+        ? parts.checkpoints.during(checkpoint, method === 'GET', () => answer(request, reply))
+        : answer(request, reply));
       return outcome === null ? reply : send(reply, outcome);
     });
   };
