@@ -80,6 +80,12 @@ test(`services of ${RELEASE} keep running, and get the defaults of new ones`, { 
     assert.deepEqual(await pids(), before);
   });
 
+  await t.test('the same commit starts again without a build, also with another variable', async () => {
+    for (const words of ['down site', 'up site', 'env set site A=1', 'down site', 'up site'])
+      await ends(0, ...words.split(' '));
+    assert.equal((await visit()).built, 'on the machine');
+  });
+
   await t.test('the next build is in the sandbox, and the old release is still a way back', async () => {
     await writeFile(join(source, 'NEWS'), 'more');
     commitAll(source, 'More');

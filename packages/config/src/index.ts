@@ -274,7 +274,7 @@ export { checkBindingForAgent, checkPlanForAgent, featuresOfBinding } from './pl
 export { isPublicRegistry } from './plan/preview-build.ts';
 export { whyNotReplicated } from './plan/replicas.ts';
 export { compileRoute } from './plan/route.ts';
-export { asksForRebuild, differsOnlyInVariables, onlyEntersRegion } from './plan/same-build.ts';
+export { asksForRebuild, differsOnlyInVariables, onlyEntersRegion, onlyEntersSandbox } from './plan/same-build.ts';
 export {
   boundSecrets,
   compileSecrets,

@@ -5,6 +5,7 @@ import { binding, change, docsExample, factsFor, fleetOf, hostFacts, recipe, val
 import { isAutoSandbox, withMirrorsOf } from './auto-runner.ts';
 import { compilePlan } from './compile.ts';
 import type { HostFacts } from './host-facts.ts';
+import { onlyEntersSandbox } from './same-build.ts';
 import { whyUnsandboxed } from './unsandboxed.ts';
 
 const BY_INIT = '\n# The only programs that steps may start. Steps run on this machine, never as root.\n';
@@ -16,7 +17,7 @@ function planned(kind: string, facts: Partial<HostFacts>, more = '', top = '') {
   const onMachine = { ...inputs, hostFacts: hostFacts(facts) };
   const plan = valueOf(compilePlan(onMachine));
   const questions = questionsOf(whyUnsandboxed(plan, onMachine, null)).map(({ consent }) => consent);
-  return { grant: plan.runners['build'] ?? assert.fail(), questions, again: whyUnsandboxed(plan, onMachine, plan) };
+  return { plan, grant: plan.runners['build'] ?? assert.fail(), questions, again: whyUnsandboxed(plan, onMachine, plan) };
 }
 
 test('auto is the sandbox where the machine has one, and reaches the binding’s hosts and the machine’s mirrors', () => {
@@ -48,4 +49,13 @@ test('host-native stays if the operator wrote it or consents, and not if an earl
   );
   assert.deepEqual(planned('host-native', {}).questions, []);
   assert.deepEqual(planned('host-native', {}, BY_INIT).questions, ['host-build']);
+});
+
+test('files that were built on the machine stay in use in the sandbox, until a build input changes', () => {
+  const [old, next] = [planned('host-native', {}, BY_INIT), planned('host-native', { sandboxesSteps: true }, BY_INIT)];
+  assert.equal(onlyEntersSandbox(next.plan, old.plan), true);
+  const source = { ...next.plan.source, commit: 'f'.repeat(40) };
+  assert.equal(onlyEntersSandbox({ ...next.plan, source }, old.plan), false);
+  assert.equal(onlyEntersSandbox({ ...next.plan, cacheClearedBy: 'tx-1' }, old.plan), false);
+  assert.equal(onlyEntersSandbox(next.plan, next.plan), false);
 });

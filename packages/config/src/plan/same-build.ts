@@ -1,9 +1,25 @@
 import { digestJson } from '@idunn/kernel';
 import type { AnyPlan } from '../model/site.ts';
+import { isAutoSandbox } from './auto-runner.ts';
 
 /** Whether a service enters a region while its build inputs stay the same. It can then reuse its live files. */
 export const onlyEntersRegion = (plan: AnyPlan, earlier: AnyPlan): boolean =>
   plan.region !== undefined && earlier.region === undefined && buildInputsDigest(plan) === buildInputsDigest(earlier);
+
+/**
+ * Whether the build inputs stay the same, except that steps which ran on the machine now get the default sandbox. They
+ * may fail there, so a release that has served keeps its files.
+ */
+export function onlyEntersSandbox(plan: AnyPlan, earlier: AnyPlan): boolean {
+  const runners = Object.entries(plan.runners).map(([name, grant]) => {
+    const old = earlier.runners[name];
+    if (grant.kind !== 'bubblewrap' || !isAutoSandbox(grant) || old?.kind !== 'host-native') return [name, grant];
+    const { mounts: _mounts, limits: _limits, network: _network, ...onMachine } = grant;
+    return [name, { ...onMachine, kind: old.kind }];
+  });
+  const outside = buildInputsDigest({ ...plan, runners: Object.fromEntries(runners) });
+  return outside !== buildInputsDigest(plan) && outside === buildInputsDigest(earlier);
+}
 
 const buildInputsDigest = ({
   source,

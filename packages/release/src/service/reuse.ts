@@ -7,6 +7,7 @@ import {
   importsImages,
   launchHas,
   onlyEntersRegion,
+  onlyEntersSandbox,
 } from '@idunn/config';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
@@ -28,6 +29,14 @@ export interface Reuse {
 
 /** The note that a build was reused. It names the step `cache`, because `up` leaves that step's notes on the screen. */
 export const reusedNote = (why: string) => ({ step: 'cache', text: `${MARKS.reusedBuild}: ${why}` });
+
+/** Why the files of the plan that served last also do for this one, or `null`. */
+function whyServedFits(plan: AnyPlan, served: AnyPlan): string | null {
+  if (differsOnlyInDomains(plan, served)) return 'only domains or the password have changed';
+  if (differsOnlyInVariables(plan, served)) return 'only variables have changed';
+  if (onlyEntersRegion(plan, served)) return 'the service only enters the region';
+  return onlyEntersSandbox(plan, served) ? 'only a new commit is built in the sandbox' : null;
+}
 
 /**
  * Puts the files of an earlier build into the stage, so that no step runs. A promoted or authorized build comes first.
@@ -72,14 +81,11 @@ export async function reuseBuild(
   if (launchHas(plan.launch, 'keeps-images')) return ok({ carried: null });
 
   const served = await ports.served(plan.target);
-  const onlyDomainsDiffer = differsOnlyInDomains(plan, served?.plan);
-  if (served !== null && (onlyDomainsDiffer || differsOnlyInVariables(plan, served.plan))) {
+  const why = served && whyServedFits(plan, served.plan);
+  if (served !== null && why !== null) {
     const verified = await ports.releases.verify(served.release);
-    const note = reusedNote(`only ${onlyDomainsDiffer ? 'domains or the password' : 'variables'} have changed`);
-    if (verified.ok) return placeBuild(verified.value.build, note);
+    if (verified.ok) return placeBuild(verified.value.build, reusedNote(why));
   }
-  const live = served !== null && onlyEntersRegion(plan, served.plan) && (await ports.releases.verify(served.release));
-  if (live && live.ok) return placeBuild(live.value.build, reusedNote('the service only enters the region'));
 
   // Skip the last build if only part of the tree is staged. Every step is then cached, and the step cache is faster
   // than a copy.
