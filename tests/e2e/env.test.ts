@@ -198,10 +198,25 @@ test('env changes a variable of the commit that serves, without a commit or a bu
     await idunn(0, 'env', 'unset', 'shop', 'OTHER', 'OTHER_TOKEN', '--no-restart');
   });
 
-  await t.test('a rollback brings back the old value, and leaves the binding', async () => {
-    await idunn(0, 'env', 'set', 'shop', 'EMPTY=full');
+  await t.test('a rollback undoes a change for later deployments too, and a second one undoes the first', async () => {
+    const seen = () => served().then((now) => [now['EMPTY'], now['ADDED'], now['ADDED_TOKEN']]);
+    await idunn(0, 'env', 'set', 'shop', 'EMPTY=full', 'ADDED=1', 'ADDED_TOKEN=abcdefgh');
+    assert.match(await idunn(0, 'rollback', 'shop'), /undoes the change of ADDED, ADDED_TOKEN, EMPTY/);
     await idunn(0, 'rollback', 'shop');
-    assert.deepEqual([(await served())['EMPTY'], (await states())['EMPTY']], ['', 'pending']);
+    await idunn(0, 'restart', 'shop');
+    assert.deepEqual(await seen(), ['full', '1', 'abcdefgh']);
+
+    await idunn(0, 'env', 'set', 'shop', 'SAVED=1', '--no-restart');
+    await idunn(0, 'rollback', 'shop');
+    await idunn(0, 'restart', 'shop');
+    assert.deepEqual([...(await seen()), (await served())['SAVED']], ['', undefined, undefined, '1']);
+  });
+
+  await t.test('a value that is saved again after its rollback stays', async () => {
+    await idunn(0, 'env', 'set', 'shop', 'EMPTY=again');
+    await idunn(0, 'rollback', 'shop');
+    await idunn(0, 'env', 'set', 'shop', 'EMPTY=again');
+    assert.equal((await served())['EMPTY'], 'again');
   });
 
   await t.test('the deployment of a change cannot undo a newer commit that came in between', async () => {

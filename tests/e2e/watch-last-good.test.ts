@@ -63,22 +63,19 @@ test('an automatic rollback goes past more bad versions than are retained', asyn
   assert.equal((await visitUntil('rolled-back')).admitted?.revision, first);
 });
 
-test('a variable that was rolled back is announced, and each advice works as it is printed', async (t) => {
+test('a variable that was rolled back stays undone, and each advice works as it is printed', async (t) => {
   const it = await deployed(t, '[watch]\nroll_back = true', "MODE === 'bad'");
   const { notes, idunn, follow, visitUntil } = it;
   await idunn('env set notes MODE=bad');
   await idunn('env set notes OTHER=1 --secret');
-  const { incidents } = await visitUntil('rolled-back');
+  await visitUntil('rolled-back');
   assert.equal(await notes.served(), 'none');
-  assert.match(incidents[0]?.remedy ?? '', /change of MODE, OTHER is still saved/);
-  const restarted = await idunn('restart notes');
-  assert.equal(await notes.served(), 'bad');
-  await follow(restarted);
+  await idunn('up notes');
   assert.equal(await notes.served(), 'none');
 
   await idunn('env set notes MODE=one');
   await idunn('env set notes MODE=two');
-  await follow(await idunn('rollback notes'));
+  await idunn('rollback notes');
   assert.doesNotMatch(await idunn('restart notes'), /MODE/);
   assert.equal(await notes.served(), 'one');
 

@@ -86,8 +86,6 @@ export const variableList = z.object({
       locked: z.string().optional(),
     }),
   ),
-  /** The variables that a rollback to `release` has undone. The next restart or deployment brings them back. */
-  rolledBack: z.object({ release: z.string(), names: z.array(z.string()) }).optional(),
   /** For a session of the page: the stored secrets, and those that lack a value. */
   secrets: z
     .array(

@@ -1,8 +1,7 @@
 import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import type { FollowOptions } from '../follow/follow.ts';
-import { reject, run } from '../follow/submit.ts';
-import { offerToKeepBack } from '../variables/keep-back.ts';
+import { run } from '../follow/submit.ts';
 
 export interface OperationOptions extends CommonOptions, FollowOptions {
   readonly operationId?: string;
@@ -12,8 +11,6 @@ export interface OperationOptions extends CommonOptions, FollowOptions {
 export async function restart(environment: Environment, target: string, options: OperationOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
-  const stopped = await offerToKeepBack(opened.value, target, options);
-  if (stopped !== null) return reject(opened.value, target, stopped);
   const operationId = options.operationId ?? environment.freshId('op');
   return run(opened.value, { kind: 'restart', operationId, target }, options);
 }

@@ -21,7 +21,6 @@ import { type EnteredProject, enterProject, LACKS_ANSWERS } from '../project/ent
 import { movedImages } from '../project/moved-images.ts';
 import type { NameMeaning } from '../project/name-meaning.ts';
 import { dialogueOf } from '../project/questions.ts';
-import { offerToKeepBack } from '../variables/keep-back.ts';
 import type * as imageModule from './image.ts';
 import { refToDeploy } from './ref.ts';
 import { suggestSharing } from './suggest-sharing.ts';
@@ -100,8 +99,6 @@ async function changeAndDeploy(
   image: Image | null,
 ): Promise<number> {
   const { environment } = context;
-  const stopped = await offerToKeepBack(context, target, options);
-  if (stopped !== null) return reject(context, target, stopped);
   const given = await image?.giveValues(context, target, image.options);
   if (given?.ok === false) return reject(context, target, given.refusal);
 

@@ -16,7 +16,6 @@ import { reject, run } from '../follow/submit.ts';
 import { plain } from '../keys/authorize.ts';
 import { printLines } from '../render/print.ts';
 import { inFleet, valueOf } from '../secrets/secret.ts';
-import { offerToKeepBack } from './keep-back.ts';
 import { renderNotDeployed, renderVariableChanges, renderVariables } from './render.ts';
 
 /** A deployment may need several attempts, because any concurrent command in the fleet breaks its preconditions. */
@@ -57,8 +56,6 @@ export async function saveAndDeploy(
 ): Promise<number> {
   const deploys = options.restart !== false;
   const names = assignments.map(({ name }) => name);
-  const stopReason = deploys ? await offerToKeepBack(context, target, options, names) : null;
-  if (stopReason !== null) return reject(context, target, stopReason);
 
   const { from, previous, fromShared } = options;
   const shared = fromShared && {

@@ -15,13 +15,12 @@ const PLACEHOLDER = /\{(?:state|endpoint|dependency)-[\w:./-]+\}/;
 const SERVER_SLOT = /\{state-(?:url|host):/;
 const NOTES = { deployed: '', pending: 'not deployed yet', 'not-asked': 'not given: the recipe does not ask for it' };
 
-export function renderVariables({ target, variables, rolledBack }: VariableList, style: Style): string[] {
+export function renderVariables({ target, variables }: VariableList, style: Style): string[] {
   if (variables.length === 0) return [`No variables. idunn env set ${target} NAME=VALUE sets one.`];
   return table(
     variables.map(({ name, setting, state, shared }) => {
-      const undone = rolledBack?.names.includes(name) && 'rolled back; the next restart or deployment brings it back';
       const source = shared ? `from the shared ${shared}` : setting?.kind === 'slots' ? 'filled in by Idunn' : '';
-      const note = undone || NOTES[state] || source;
+      const note = NOTES[state] || source;
       return [name, note === '' ? settingText(setting) : `${settingText(setting)}  ${style.dim(`# ${note}`)}`];
     }),
   );

@@ -31,6 +31,7 @@ import { FOLLOWED_KIND, PREVIEW_KIND } from '../apps/previews/record.ts';
 import { REAL_IP_KIND } from '../apps/routes/real-ip.ts';
 import { secretsWithWayBack, secretUsers } from '../apps/secret-users.ts';
 import { CHECKPOINT_KIND } from '../apps/settings/checkpoint-record.ts';
+import { SAVED_ROLLBACK_KIND } from '../apps/variables/rollback-record.ts';
 import { PROMOTED_IMAGE_KIND } from '../apps/staging/image-record.ts';
 import { TRIAL_KIND } from '../data/backups/trial-record.ts';
 import { BUILD_SECRETS_KIND } from '../deploy/build-secrets.ts';
@@ -65,6 +66,7 @@ export const DAEMON_KINDS = [
   POLL_KIND,
   CHECKPOINT_KIND,
   PROMOTED_IMAGE_KIND,
+  SAVED_ROLLBACK_KIND,
   REAL_IP_KIND,
   TAGS_KIND,
   PREVIEW_KIND,

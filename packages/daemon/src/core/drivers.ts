@@ -49,6 +49,7 @@ import { isRemoved } from '../apps/removal/records.ts';
 import { closedUdpOf, firewallNotesOf } from '../apps/routes/firewall.ts';
 import { RouteSettingsKeeper } from '../apps/routes/settings.ts';
 import { readWithSharedCredentials } from '../apps/shared/git.ts';
+import { fleetForRollback, followRollback } from '../apps/variables/rolled-back.ts';
 import { followImage } from '../apps/staging/image-name.ts';
 import { keepingPromotion } from '../apps/staging/keep-promotion.ts';
 import { withBuildSecrets } from '../deploy/build-secrets.ts';
@@ -266,10 +267,15 @@ export async function createDrivers(
     // After a crash, or behind a refused promotion in the queue, the binding may still name that promotion's image.
     const followed = request.retained === undefined ? await followImage(context, request.target) : ok(null);
     if (!followed.ok) return followed;
+    // The same holds for the variables that a rollback has undone. A further rollback brings its own.
+    const saved = await followRollback(context, request.target);
+    if (!saved.ok && request.retained === undefined) return saved;
+    const retained = request.retained?.plan;
+    const judging = retained?.launch === undefined ? undefined : await fleetForRollback(context, retained);
     const planned = await planWithTemplate(
       context,
       request.target,
-      () => checkedPlan(moves.pinned(request), signal),
+      () => checkedPlan({ ...moves.pinned(request), ...(judging && { fleet: judging }) }, signal),
       (binding) => serverAddressOf(hosts, binding),
     );
     if (!planned.ok || request.retained !== undefined) return planned;

@@ -16,7 +16,7 @@ import { chooseObserver } from '@idunn/drivers';
 import { createTrustJudge, uidOf } from '@idunn/release';
 import type { Rehearsed } from '../apps/adopt/rehearsed.ts';
 import { boundJobsPort, homelessJobsWarning } from '../apps/jobs/bound-jobs.ts';
-import { rolledBackWarning } from '../apps/variables/rolled-back.ts';
+import { rollbackWarning } from '../apps/variables/rolled-back.ts';
 import { probeExternal } from '../deploy/graph/probe.ts';
 import { revocationFiles } from '../deploy/revocations.ts';
 import { machinePorts } from '../hosts/machines/engine-ports.ts';
@@ -104,10 +104,10 @@ export async function wireEngine(
       isResuming: (target) => drivers.moves.isResuming(target),
       boundJobs: boundJobsPort(fleet),
       consents: (target) => fleet.last.fleet.bindings.get(target)?.binding.accept ?? [],
-      async planWarning(plan, retained, ...rest) {
+      async planWarning(plan, retained, hasPreviousSecrets) {
         const binding = fleet.last.fleet.bindings.get(plan.target)?.binding;
         const warnings = [
-          await rolledBackWarning(context, plan, retained, ...rest),
+          retained !== undefined && (await rollbackWarning(context, plan, hasPreviousSecrets)),
           homelessJobsWarning(binding, plan),
         ];
         return warnings.filter(Boolean).join('\n') || null;

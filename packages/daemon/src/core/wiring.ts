@@ -19,6 +19,7 @@ import { createRemoval } from '../apps/removal/port.ts';
 import { releaseIfDown } from '../apps/removal/release-state.ts';
 import { endingParts } from '../apps/removal/wiring.ts';
 import { firewallChecks, liveFirewallNotes } from '../apps/routes/firewall.ts';
+import { followRollback } from '../apps/variables/rolled-back.ts';
 import { Checkpoints } from '../apps/settings/checkpoints.ts';
 import { wireSleep } from '../apps/sleep/wiring.ts';
 import { tryToFollowImage } from '../apps/staging/image-name.ts';
@@ -186,13 +187,19 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
   const previews = previewSlot({ context, drivers }, () => served);
   const looks = new Looks({ context, hosts: drivers.hosts, api: () => served });
   const people = { ...notify, subjectOf: (target: string, commit: string) => drivers.subjects.of(target, commit) };
-  for (const target of context.fleet.last.targets) await tryToFollowImage(context, target);
+  /** If this fails, the target's next planning tries again, and is refused for the same cause. */
+  async function followServed(target: string): Promise<void> {
+    const saved = await followRollback(context, target).catch((err: unknown) => ({ ok: false, err }));
+    if (!saved.ok) context.log.warn({ target, ...saved }, 'the binding still has variables that were rolled back');
+    await tryToFollowImage(context, target);
+  }
+  for (const target of context.fleet.last.targets) await followServed(target);
   engine.subscribe((event) => {
     watching.hear(event);
     looks.hear(event);
     announceWaiting(context, people, event).catch((err: unknown) => context.log.warn({ err }, 'nothing was announced'));
     tags.hear(event);
-    if (event.event === 'outcome') void tryToFollowImage(context, event.target);
+    if (event.event === 'outcome') void followServed(event.target);
     if (event.event === 'outcome') polling.look(event.target);
     if (event.event === 'outcome') void checkpoints.settle(event.target);
     if (event.event === 'outcome') void release(event.target);

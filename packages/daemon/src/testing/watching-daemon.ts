@@ -1,12 +1,13 @@
 // The daemon's real watch, replay, restart and advice on variables, around an engine that has simulated ports.
 import type { Command, EngineApi, EnginePorts } from '@idunn/authority';
 import { type BindingDocument, explicitWaits } from '@idunn/config';
+import { ok } from '@idunn/kernel';
 import { createSecretStore } from '@idunn/system';
 import type { ApiParts } from '../access/api/deps.ts';
 import { submitRestart } from '../access/api/restart.ts';
 import { readTargets } from '../access/api/status.ts';
 import { variablesOfRelease } from '../apps/variables/from-release.ts';
-import { rolledBackWarning } from '../apps/variables/rolled-back.ts';
+import { followRollback, rollbackWarning } from '../apps/variables/rolled-back.ts';
 import type { DaemonContext } from '../core/context.ts';
 import type { Drivers } from '../core/drivers.ts';
 import { releaseParts } from '../deploy/releases.ts';
@@ -25,6 +26,7 @@ export interface SimulatedService {
   readonly target: string;
   readonly ports: EnginePorts;
   readonly binding: () => BindingDocument;
+  readonly rewriteBinding: (text: string) => void;
   readonly accessLog: ApiParts['routes']['accessLog'];
   readonly onFault: (fault: unknown) => void;
 }
@@ -58,6 +60,11 @@ export function watchingDaemon(around: SimulatedService): WatchingDaemon {
       api.engine.reportCauses(target, 'deployments', new Map(cause ? [cause] : []));
     },
   });
+  const follow = (): Promise<unknown> =>
+    followRollback(context, target, async (_bound, text) => {
+      around.rewriteBinding(text);
+      return ok('written');
+    }).catch(onFault);
   const statusOf = async () => (await readTargets(api, [target]))[0];
   const history = new ProcessHistory({ store, clock, statusOf, onFault });
   const settings = { settings: binding().binding.rehearsal, explicit: explicitWaits(binding()) };
@@ -65,7 +72,7 @@ export function watchingDaemon(around: SimulatedService): WatchingDaemon {
     ports: {
       ...ports,
       replay: (...request) => replay({ accessLog, host: ports, clock, ...settings }, ...request),
-      planWarning: (plan, retained) => rolledBackWarning(context, plan, retained),
+      planWarning: async (plan, retained) => (retained === undefined ? null : rollbackWarning(context, plan)),
       watch: {
         lastGoodRelease: () => watches.lastGoodRelease(target),
         remedyOf(_target, code) {
@@ -78,6 +85,8 @@ export function watchingDaemon(around: SimulatedService): WatchingDaemon {
       Object.assign(api, { engine });
       engine.subscribe(({ event }) => void (event === 'outcome' && watches.look(target)));
       engine.subscribe((event) => history.hear(event));
+      engine.subscribe(({ event }) => void (event === 'outcome' && follow()));
+      await follow();
       await watches.load();
       await engine.start();
       await watches.start();
@@ -93,7 +102,8 @@ export function watchingDaemon(around: SimulatedService): WatchingDaemon {
 
 /** Each part has only what the code above uses. A use of anything else throws, and so fails the run. */
 function partsOf({ target, ports, binding, accessLog }: SimulatedService) {
-  const fleet = { last: { fleet: { bindings: { get: binding } } } };
+  const last = { fleet: { bindings: { get: binding } } };
+  const fleet = { last, read: async () => last };
   // The simulated service stores no secret, so the key's file is never read.
   const secrets = createSecretStore({ records: ports.store, keyFile: '/nonexistent', clock: ports.clock });
   const context = { store: ports.store, machine: ports, fleet, secrets } as unknown as DaemonContext;

@@ -29,10 +29,9 @@ export async function checkRetained(
   { plan, release }: NonNullable<PlanOrder['retained']>,
   signal: AbortSignal,
   resolve: (request: SourceRequest) => Promise<Outcome<unknown>>,
-  listener: Pick<PlanOrder, 'progress' | 'onInstall'> = {},
+  { fleet = ports.fleet(), ...listener }: Pick<PlanOrder, 'fleet' | 'progress' | 'onInstall'> = {},
 ): Promise<Outcome<Planned<AnyPlan>>> {
   const { target, source } = plan;
-  const fleet = ports.fleet();
   const bound = fleet.bindings.get(target);
   if (bound === undefined) {
     const isOwn = ports.installed?.some(({ binding }) => binding.binding.target === target) === true;

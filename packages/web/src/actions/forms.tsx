@@ -9,7 +9,6 @@ import type { ActionOf } from './action.ts';
 import { Consent } from './consent.tsx';
 import { RERUNS_MIGRATION } from './consequences.ts';
 import { Dialog, type FormProps } from './dialog.tsx';
-import { KeepBack } from './keep-back.tsx';
 import { Life } from './life.tsx';
 import { Drain, Move } from './moves.tsx';
 import { maintenanceOrder, plainOrder, scaleOrder, stopOrder } from './orders.ts';
@@ -60,7 +59,6 @@ export default function ActionDialog({ action, onClose }: FormProps) {
   return (
     <Dialog action={action} order={order} onClose={onClose}>
       <p>{EFFECTS[kind]}</p>
-      {kind === 'restart' && <KeepBack target={action.target} />}
       {kind === 'down' && <Dependents target={action.target} />}
       {(kind === 'down' || kind === 'restart') && (
         <Ahead target={action.target} isFrozen={false} isDown={kind === 'down'} />

@@ -14,7 +14,6 @@ import { withoutColours } from '../views/timeline/bits.tsx';
 import { useRecentCode } from '../views/timeline/deployments.ts';
 import type { ActionOf } from './action.ts';
 import { Dialog, type FormProps } from './dialog.tsx';
-import { KeepBack } from './keep-back.tsx';
 import { forcedUpOrder, lookOrder, rollbackOrder, upOrder } from './orders.ts';
 import { Plan } from './plan.tsx';
 
@@ -103,7 +102,6 @@ export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
           This commit failed {dateTimeText(earlier.at)}: {withoutColours(earlier.detail ?? earlier.title)}
         </p>
       )}
-      <KeepBack target={target} onKept={() => setAsked({ ref, turn: turn + 1 })} />
       <form
         hidden={action.isStart ?? action.isForced}
         className="row ref"

@@ -138,6 +138,7 @@ class SimulatedServer implements Server {
       target: SERVICE,
       ports: withApp(this.#machine, instance, ports),
       binding: () => this.#machine.sources.binding,
+      rewriteBinding: (text) => this.#machine.sources.takeVariableOf(text),
       accessLog: async (_target, { since = 0, follow }, signal) =>
         ok(this.#visitors.accessLog(since, follow ? ports.timers : null, signal)),
       onFault: (fault) => void this.simulation.faults.push(fault),

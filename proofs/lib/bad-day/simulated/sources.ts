@@ -62,6 +62,11 @@ export class Sources {
     this.binding = bindingWith(value);
   }
 
+  /** The variable is all that a daemon changes in the binding. */
+  takeVariableOf(text: string): void {
+    this.setVariable(new RegExp(`^${VARIABLE} = .*?"(.*?)"`, 'm').exec(text)?.[1] ?? null);
+  }
+
   codeOf({ source }: Plan): Code {
     return this.#commits.get(source.commit) ?? assert.fail(`no commit is ${source.commit}`);
   }

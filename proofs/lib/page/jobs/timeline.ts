@@ -162,8 +162,6 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
   await page.getByRole('button', { name: 'Deploy', exact: true }).click();
   const warning = await dialog.getByText(/^This commit failed/).innerText();
   await look('failed-before', tab);
-  await dialog.getByRole('button', { name: 'Keep it back' }).click();
-  await dialog.getByText('The change of CURRENCY is undone for good.').waitFor();
   await dialog.getByRole('button', { name: 'Close' }).click();
   await start.click();
   await dialog.getByRole('button', { name: 'Start', exact: true }).click();

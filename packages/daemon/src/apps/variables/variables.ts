@@ -28,7 +28,7 @@ import { variablesFromShared, whyCopyNotSet, withSharing } from './from-shared.t
 import { lockedRefusal, whySecretLocked, whySettingLocked, whyVariableLocked } from './locks.ts';
 import { withOwnDatabase } from './own-database.ts';
 import { previousMarker, previousVariables } from './previous.ts';
-import { rolledBackVariables } from './rolled-back.ts';
+import { followRollback } from './rolled-back.ts';
 import { boundTo, isPublic, listVariables, settingOf, writtenFor } from './settings.ts';
 
 const SURVEY_MS = 60_000;
@@ -46,6 +46,8 @@ export function variableParts(
   const inTurn = createLanes();
 
   async function serviceBinding(target: string): Promise<Outcome<BindingDocument>> {
+    // A rollback that has just ended must not undo what this request saves.
+    await followRollback(context, target);
     const reading = await fleet.readFor(target);
     if (!reading.ok) return reading;
     const bound = reading.value.fleet.bindings.get(target);
@@ -231,8 +233,7 @@ export function variableParts(
         ...one,
         ...markOf(one.setting),
       }));
-      const rolledBack = await rolledBackVariables(context, target);
-      const list = { schema: 'idunn.variables/v1', target, variables, ...(rolledBack && { rolledBack }) } as const;
+      const list = { schema: 'idunn.variables/v1', target, variables } as const;
       if (!isSession) return ok(list);
       const stored = (await secrets.list(target)).secrets.filter((one) => one.source === 'stored');
       const stateOf = ({ name, version, bound: isBound }: (typeof stored)[number]) => {

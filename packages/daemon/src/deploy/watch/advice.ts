@@ -4,7 +4,6 @@ import { rollingBack, rollingBackWithData } from '@idunn/authority';
 import { codeVersionOf } from '@idunn/config';
 import { type Outcome, ok, refused } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
-import { takingVariables } from '../../apps/variables/rolled-back.ts';
 import { backupBefore, breakOf, mayBeMigrated, type OldVersionTrial, type WayBack } from './obstacles.ts';
 import type { Advice, NamedVersion, ServedVersion, Watch } from './record.ts';
 
@@ -65,7 +64,8 @@ function commandToStart(watch: Watch, good: ServedVersion, way: WayBack): Outcom
   const rollback = (way.secrets ? `${way.secrets.saving} && ` : '') + rollingBack(watch.target, good);
   if (refusal === null || refusal.code === 'state-moved-on') return ok(rollback);
   if (refusal.code === 'grant-withdrawn' && unset.length > 0) {
-    return ok(`${takingVariables(watch.target, unset, good.release)} --no-restart && ${rollback}`);
+    const setting = `idunn env set ${watch.target} ${unset.join(' ')} --from ${good.release.slice(7, 19)}`;
+    return ok(`${setting} --no-restart && ${rollback}`);
   }
   const helpsToBuild = NEEDS_BUILD.has(refusal.code) && good.revision !== watch.shown.revision;
   return helpsToBuild ? ok(deploying(watch, way)) : refused(refusal);

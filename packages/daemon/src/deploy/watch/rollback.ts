@@ -40,11 +40,9 @@ export async function rollBack(world: Watched, watch: Watch, signal: AbortSignal
     if (view.result.outcome !== 'admitted')
       return failed(watch, view.result.refusal ?? { reason: view.result.outcome });
 
-    const variables = await world.variableAdvice();
-    const logsHint = `The errors are in idunn logs ${target} --previous.`;
     return {
       ...inState(watch, 'rolled-back', `${shown.because}. Idunn rolled back to ${versionText(watch, previous)}`),
-      advice: variables && { ...variables, text: `${logsHint} ${variables.text}` },
+      advice: null,
       rolledBackMs: world.clock.wallMs(),
     };
   }

@@ -4,7 +4,7 @@ import type { Clock, Outcome, Timers } from '@idunn/kernel';
 import type { Circumstances, OldVersionTrial, WayBack } from './obstacles.ts';
 import type { LoggedRequest } from './pages.ts';
 import type { ProcessFacts } from './process-facts.ts';
-import type { Advice, ProcessesSeen, ServedVersion, Watch } from './record.ts';
+import type { ProcessesSeen, ServedVersion, Watch } from './record.ts';
 
 export const LOOK_MS = 1_000;
 /** A rise counts only if later requests show it again, and no sooner than this. That leaves out a short burst. */
@@ -52,8 +52,6 @@ export interface Watched {
     requests: readonly LoggedRequest[],
     signal: AbortSignal,
   ): Promise<readonly LoggedRequest[]>;
-  /** Advice on how to keep the old values of the variables that a rollback has undone. `null` if there are none. */
-  variableAdvice(): Promise<Advice | null>;
   /**
    * Submits the command only while this deployment serves and no other command waits; otherwise `later`. The command
    * gets the values of the secrets that the version `to` ran with.

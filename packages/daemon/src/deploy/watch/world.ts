@@ -4,7 +4,6 @@ import { messageOf, ok, risingId, within } from '@idunn/kernel';
 import type { ApiParts } from '../../access/api/deps.ts';
 import { checkCommand } from '../../access/api/ending-routes.ts';
 import { readTargets } from '../../access/api/status.ts';
-import { keepBackAdvice, rolledBackVariables } from '../../apps/variables/rolled-back.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import { readRecord } from '../../core/records.ts';
@@ -132,10 +131,6 @@ export function worldOf(
     // If the machine does not answer, no page counts as failing in the old version, so none is excused.
     askOldVersion: async (good, requests, signal) =>
       failingInOldVersion(await oldVersion(good), requests, signal).catch(() => []),
-    async variableAdvice() {
-      const undone = await rolledBackVariables(context, target);
-      return undone && keepBackAdvice(target, undone);
-    },
     async submit(command, to) {
       const stored = await store.get(keyOf('target', target));
       const record = stored?.value as unknown as TargetRecord | undefined;

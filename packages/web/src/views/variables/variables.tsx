@@ -1,6 +1,5 @@
 import type { Answer, VariableList } from '@idunn/client';
 import { useEffect, useState } from 'react';
-import { KeepBack } from '../../actions/keep-back.tsx';
 import { TaskNotice, useTask } from '../../actions/task.tsx';
 import { post, useAnswer } from '../../api.ts';
 import { useHistoryHead } from '../../asking.ts';
@@ -66,7 +65,6 @@ function VariableTable({ status, version }: TabProps) {
         }
       >
         {!isOutdated && <TaskNotice task={task} />}
-        {listed.value.rolledBack && <KeepBack key={listed.value.rolledBack.names.join()} target={target} />}
         {rows.length === 0 && <Empty title="No variables yet">Add one, or paste the app’s .env file.</Empty>}
       </Section>
       {rows.length > 0 && (

@@ -147,7 +147,6 @@ export function bench(
     lastLines: async () => ['no such module'],
     wayBack: async () => ({ ...OPEN_WAY, ...changes.wayBack }),
     askOldVersion: async (_good, requests) => requests.filter(({ path }) => changes.oldFails?.includes(path)),
-    variableAdvice: async () => null,
     tryOldVersion: async () => changes.trial ?? { kind: 'not-tried', because: 'no sandbox' },
     async submit(command) {
       step();
