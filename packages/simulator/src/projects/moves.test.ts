@@ -26,6 +26,8 @@ interface Script extends Partial<Omit<HomeScenario, 'target'>> {
   readonly running: string;
   /** What starts after the first deployment. No arrival runs the one-off containers (R10). */
   readonly starts?: readonly string[];
+  /** The containers that stay in Docker. */
+  readonly stopped?: readonly string[];
 }
 
 const SCRIPTS: Readonly<Record<string, Script>> = {
@@ -69,10 +71,12 @@ for (const [name, script] of Object.entries(SCRIPTS)) {
   test(`R1 and C1 hold for a project in ${name}, wherever the engine dies`, async () => {
     const faultless = await play(script);
     assert.deepEqual([faultless.violations, faultless.running()], [[], script.running]);
+    assert.deepEqual(faultless.inDocker().stopped, script.stopped ?? []);
     if (script.starts !== undefined) assert.deepEqual(faultless.starts, script.starts);
     for (const crashAt of pointsTried(faultless.from + 1, faultless.to, EVERY_POINT ? 1 : 23)) {
       const crashed = await play(script, { crashAt });
       assert.deepEqual([crashed.violations, crashed.running(), crashAt], [[], script.running, crashAt]);
+      assert.deepEqual([crashed.inDocker(), crashAt], [faultless.inDocker(), crashAt]);
     }
   });
 }
@@ -120,5 +124,6 @@ test('a leave that kept the database running would be caught', async () => {
       return stops ? { ...next, effect: { ...effect, ...kept } } : next;
     },
   };
-  assert.match((await play({ moves: [LEAVES], running: '' }, {}, sparing)).running(), /database/);
+  const { violations } = await play({ moves: [LEAVES], running: '' }, {}, sparing);
+  assert.match(violations.join(), /database.* was removed without a stop/);
 });

@@ -33,6 +33,10 @@ interface Script {
   /** What the last action starts, unless that depends on the timing. */
   readonly starts?: readonly string[];
   readonly restores?: number;
+  /** The containers that stay in Docker, for the start that is still due. */
+  readonly stopped?: readonly string[];
+  /** Only a start after a final stop has a new container for the database (D1). */
+  readonly replacedDatabases?: number;
   /** A website runs at every instant. */
   readonly hasNoGap?: true;
 }
@@ -67,13 +71,13 @@ const SCRIPTS: Readonly<Record<string, Script>> = {
   'a take-over after one that failed': {
     project: MOVING,
     actions: [up('says-failed/1'), up('good/2')],
-    running: NEW,
+    running: NEW, replacedDatabases: 1,
     starts: ['copy', 'migrate good/2', 'database', 'worker'],
   },
   'the correction of a take-over that failed after clients may have written': {
     project: { ...MOVING, bypassesRoute: true },
     actions: [up('says-failed/1'), up('good/2')],
-    running: NEW,
+    running: NEW, replacedDatabases: 1,
   },
   'a deployment': { actions: [FIRST, up('good/2')], running: NEW, starts: ['migrate good/2', 'worker'] },
   'a deployment that breaks the old version': {
@@ -104,7 +108,7 @@ const SCRIPTS: Readonly<Record<string, Script>> = {
   'new indexes after a down': {
     project: REINDEXING,
     actions: [FIRST, { kind: 'down' }, up('good/2')],
-    running: NEW,
+    running: NEW, replacedDatabases: 1,
     starts: ['upgrade', 'migrate good/2', 'database', 'worker'],
   },
   'a failure after new indexes': {
@@ -139,7 +143,7 @@ const SCRIPTS: Readonly<Record<string, Script>> = {
     running: OLD,
     starts: ['worker'],
   },
-  'a start that was not tried': { project: UNTRIED, actions: [FIRST, { kind: 'down' }, up('good/1')], running: OLD },
+  'a start that was not tried': { project: UNTRIED, actions: [FIRST, { kind: 'down' }, up('good/1')], running: OLD, replacedDatabases: 1 },
   'a failure that is undone with its data': {
     project: BREAKING,
     actions: [FIRST, up('exits-after-grant/2')],
@@ -150,7 +154,7 @@ const SCRIPTS: Readonly<Record<string, Script>> = {
   'a failure after which clients may have written': {
     project: { ...BREAKING, bypassesRoute: true },
     actions: [FIRST, up('exits-after-grant/2')],
-    running: '',
+    running: '', stopped: ['database', 'worker'],
     starts: ['migrate exits-after-grant/2', 'database', 'worker'],
   },
   'a rollback': { actions: [FIRST, up('good/2'), { kind: 'rollback', to: null }], running: OLD, starts: ['worker'] },
@@ -215,7 +219,7 @@ const SCRIPTS: Readonly<Record<string, Script>> = {
   'a start without room for a snapshot': {
     project: FULL,
     actions: [FIRST, { kind: 'down' }, up('good/1')],
-    running: OLD,
+    running: OLD, replacedDatabases: 1,
   },
   'a restart': { actions: [FIRST, { kind: 'restart' }], running: OLD, starts: ['database', 'worker'] },
   'a death of the website': { actions: [FIRST, killWebsite], running: OLD, starts: [] },
@@ -255,18 +259,20 @@ async function play(
 }
 
 for (const [name, script] of Object.entries(SCRIPTS)) {
-  test(`C1 and P6 hold for a project in ${name}, wherever the engine dies`, async () => {
-    const { running, starts, restores = 0 } = script;
+  test(`C1, D1 and P6 hold for a project in ${name}, wherever the engine dies`, async () => {
+    const { running, starts, restores = 0, stopped = [], replacedDatabases = 0 } = script;
     const faultless = await play(script, {});
     assert.deepEqual(
       [faultless.violations(), faultless.running(), faultless.starts, faultless.containers.restores],
       [[], running, starts ?? faultless.starts, restores],
     );
+    assert.deepEqual(faultless.inDocker(), { stopped, replacedDatabases });
     if (script.hasNoGap) assert.equal(faultless.gaps(), 0);
     assert.ok(faultless.to > faultless.from + 4);
     for (const crashAt of pointsTried(faultless.from + 1, faultless.to, EVERY_POINT ? 1 : 13)) {
       const crashed = await play(script, { crashAt });
       assert.deepEqual([crashed.violations(), crashed.running(), crashAt], [[], running, crashAt]);
+      assert.deepEqual([crashed.inDocker(), crashAt], [{ stopped, replacedDatabases }, crashAt]);
       if (script.hasNoGap) assert.deepEqual([crashed.gaps(), crashAt], [0, crashAt]);
     }
   });
@@ -284,7 +290,7 @@ for (const [name, strike] of Object.entries(STRIKES)) {
       for (const afterMs of pointsTried(0, 300, EVERY_POINT ? 3 : 47)) {
         const script = { project, actions: [FIRST, up('good/2')], running: NEW, starts: [] };
         const struck = await play(script, {}, {}, (at) => at.world.time.after(afterMs, () => strike(at)));
-        assert.deepEqual([struck.violations(), afterMs], [[], afterMs]);
+        assert.deepEqual([struck.violations(), struck.inDocker().replacedDatabases, afterMs], [[], 0, afterMs]);
         assert.ok([OLD, NEW].includes(struck.running()), `${struck.running()} after ${afterMs} ms`);
       }
     }
@@ -326,4 +332,13 @@ test('the checkers catch a restore over what a kept container wrote, and a conta
   const overlapping = await play(SCRIPTS['a deployment'] ?? assert.fail(), {}, { decide: sparesOld });
   assert.match(overlapping.violations().join(), /C1/);
   assert.equal(overlapping.gaps(), 1);
+});
+
+test('a down leaves no container, whichever of its steps is the engine’s last', async () => {
+  const down = SCRIPTS['a down'] ?? assert.fail();
+  const { from, to } = await play(down, {});
+  for (const crashAt of pointsTried(from + 1, to, 1)) {
+    const crashed = await play(down, { crashAt });
+    assert.deepEqual([crashed.violations(), crashed.running(), crashed.inDocker().stopped, crashAt], [[], '', [], crashAt]);
+  }
 });

@@ -15,7 +15,8 @@ const configurationOf = (service: Service, release: Digest): string => (service 
 interface Container {
   readonly service: Service;
   readonly configuration: string;
-  readonly bootId: string;
+  /** The boot in which it was started. `null` once it is stopped: Docker still has it, with its own files. */
+  readonly bootId: string | null;
 }
 
 /**
@@ -36,6 +37,8 @@ export class SimulatedContainers {
   readonly violations: string[] = [];
   /** Each start of a container, and each run of the one-off container as `migrate REF`. */
   readonly starts: string[] = [];
+  /** Each container that was made anew, and so lacks the files of an earlier one. */
+  readonly created: Service[] = [];
   restores = 0;
 
   constructor(world: World, { isShareable, trial }: SimulatedProject) {
@@ -46,6 +49,10 @@ export class SimulatedContainers {
 
   get running(): readonly Service[] {
     return this.#living().map(({ service }) => service);
+  }
+
+  get stopped(): readonly Service[] {
+    return this.#containers.filter((one) => !this.#living().includes(one)).map(({ service }) => service);
   }
 
   /** The further replicas that run. Each has a container of the website, and no lease. */
@@ -86,6 +93,7 @@ export class SimulatedContainers {
     this.#startMissing(process);
   }
 
+  /** A stopped container starts again if it is unchanged, and is removed if it differs. */
   #startMissing({ id }: Process): void {
     const launch = this.launches.get(id);
     if (launch === undefined) return;
@@ -94,7 +102,9 @@ export class SimulatedContainers {
       const others = this.#living().filter((one) => one.service === service);
       if (others.some((one) => one.configuration === configuration)) continue;
       if (others.length > 0) this.violations.push(`C1: two generations of ${service} ran at once`);
-      this.#containers = [...this.#living(), { service, configuration, bootId: this.#world.bootOf('local') }];
+      if (!this.#containers.some((one) => one.configuration === configuration)) this.created.push(service);
+      const staying = this.#containers.filter((one) => one.service !== service || others.includes(one));
+      this.#containers = [...staying, { service, configuration, bootId: this.#world.bootOf('local') }];
       this.starts.push(service);
     }
   }
@@ -103,10 +113,16 @@ export class SimulatedContainers {
   stop(next?: Digest): void {
     if (next === undefined && this.running.length > 0 && this.further.length > 0)
       this.violations.push('the database was stopped under a further replica');
-    this.#containers = this.#living().filter(
-      ({ service, configuration }) => next !== undefined && configurationOf(service, next) === configuration,
+    this.#containers = this.#containers.map((one) =>
+      next !== undefined && configurationOf(one.service, next) === one.configuration ? one : { ...one, bootId: null },
     );
     if (!this.running.includes('database')) this.jobs.containerStopped();
+  }
+
+  /** The real driver would kill a container that still runs. */
+  removeStopped(): void {
+    if (this.running.length > 0) this.violations.push(`${this.running.join()} was removed without a stop`);
+    this.#containers = [];
   }
 
   /** The engine restarts, which ends every container. */

@@ -72,6 +72,11 @@ export function withContainers(at: ProjectWorld, instance: EngineInstance, given
           if (!containers.isOwned) containers.stop(next?.release);
           return GONE;
         }),
+      removeStopped: () =>
+        instance.effect('remove-stopped', () => {
+          if (!containers.isOwned) containers.removeStopped();
+          return GONE;
+        }),
     },
     channel: {
       ...channel,

@@ -50,6 +50,11 @@ export function projectRun(
         ...(old?.isRunning ? ['old'] : []),
       ].join(' ');
     },
+    /** The containers that Docker still has stopped, and how often the database lost its own files. */
+    inDocker: () => ({
+      stopped: containers.stopped.toSorted(),
+      replacedDatabases: containers.created.filter((service) => service === 'database').slice(1).length,
+    }),
     /** How often the last website that ran has ended. */
     gaps(): number {
       const websites = new Set<string>();
