@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { ALL_ON_AGENT, addAgent } from './lib/compose-agent.ts';
 import { enterComposeHost, hostFile } from './lib/compose-host.ts';
@@ -60,7 +62,7 @@ test('an app brings its database along to another server', { skip: skip || NO_MI
   assert.equal(await rowsSeenBy(restored), 'start start');
 });
 
-test('a move takes in the projects that share a network', { skip }, async (t) => {
+test('a move takes in the projects that share a network, and asks about a folder that stays behind', { skip }, async (t) => {
   const fleet = await composeFleet(t);
   await addAgent(t, fleet, { keepsEngine: true });
   await fleet.daemon();
@@ -68,11 +70,17 @@ test('a move takes in the projects that share a network', { skip }, async (t) =>
     await addProject(fleet, 'store', store('one')),
     await addProject(fleet, 'shop', shop(write('start'))),
   ];
-  await db.must('up', 'store', ...WITHOUT_WEBSITE);
+  const media = join(fleet.work, 'media');
+  await mkdir(media);
+  await db.commit({ 'compose.override.yaml': `services: { database: { volumes: ["${media}:/media"] } }` });
+  await db.must('up', 'store', ...WITHOUT_WEBSITE, '--grant', `host-path:${media}`);
   await app.must('up', 'shop', ...SHARING);
 
+  const asked = await app.idunn('move', 'shop', 'raven', '--yes');
+  assert.ok(asked.code !== 0 && asked.err.includes(`--accept leave:${media}`), asked.err + asked.out);
+
   // The agent's owner has allowed nothing, so the command only shows what would move.
-  const { out, err } = await app.idunn('move', 'shop', 'raven', '--yes');
+  const { out, err } = await app.idunn('move', 'shop', 'raven', '--yes', '--accept', `leave:${media}`);
   assert.match(err + out, /store moves too, because it shares a network with shop/);
   assert.match(err + out, /--allow targets=store,shop/);
 });

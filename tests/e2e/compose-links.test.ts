@@ -69,6 +69,19 @@ test('an app uses the database of a second project, over a network that both nam
     assert.equal((await docker('ps', '--format={{.Networks}}')).match(/idunnshared_/g)?.length, 3);
   });
 
+  await t.test('a version that breaks the live one in the other project’s data needs consent', async () => {
+    const isNotMigrated = '! busybox wget -qO- http://database/cgi-bin/add | busybox grep migrated || exit 7';
+    await app.must('scale', 'shop', 'web=1');
+    await app.commit(shop(isNotMigrated));
+    await app.must('up', 'shop');
+    await app.commit(shop(write('migrated')));
+    const asked = await app.idunn('up', 'shop', '--yes');
+    assert.match(asked.err + asked.out, /--accept\s+no-undo:store/);
+    assert.doesNotMatch(await rowsSeenBy(app), /migrated/);
+    await app.must('up', 'shop', '--accept', 'no-undo:store');
+    assert.match(await rowsSeenBy(app), /^first second.* migrated$/);
+  });
+
   await t.test('a needed project is not removed, and the network goes with the last one', async () => {
     const refused = await db.idunn('remove', 'store', '--confirm', 'store');
     assert.match(refused.err + refused.out, /store is needed by shop/);
