@@ -62,7 +62,9 @@ test('an app brings its database along to another server', { skip: skip || NO_MI
   assert.equal(await rowsSeenBy(restored), 'start start');
 });
 
-test('a move takes in the projects that share a network, and asks about a folder that stays behind', { skip }, async (t) => {
+test('a move takes in the projects that share a network, and asks about a folder that stays behind', {
+  skip,
+}, async (t) => {
   const fleet = await composeFleet(t);
   await addAgent(t, fleet, { keepsEngine: true });
   await fleet.daemon();

@@ -175,28 +175,31 @@ test('env changes a variable of the commit that serves, without a commit or a bu
     await idunn(0, 'up', 'shop');
   });
 
-  await t.test('only a command’s own changes are undone, and a failed undo is an incident until it is done', async () => {
-    const opened = await fleet.client.openCheckpoint('shop', {});
-    const checkpoint = (opened.ok && opened.value.checkpoint) || assert.fail();
-    const own = fleet.client.under(checkpoint);
-    await own.changeVariables('shop', { variables: [{ name: 'OWN', value: '1' }] });
-    await idunn(0, 'env', 'set', 'shop', 'OTHER=1', 'OTHER_TOKEN=abcdefgh', '--no-restart');
-    await own.changeVariables('shop', { variables: [{ name: 'OWN_TOKEN', value: 'abcdefgh' }] });
+  await t.test(
+    'only a command’s own changes are undone, and a failed undo is an incident until it is done',
+    async () => {
+      const opened = await fleet.client.openCheckpoint('shop', {});
+      const checkpoint = (opened.ok && opened.value.checkpoint) || assert.fail();
+      const own = fleet.client.under(checkpoint);
+      await own.changeVariables('shop', { variables: [{ name: 'OWN', value: '1' }] });
+      await idunn(0, 'env', 'set', 'shop', 'OTHER=1', 'OTHER_TOKEN=abcdefgh', '--no-restart');
+      await own.changeVariables('shop', { variables: [{ name: 'OWN_TOKEN', value: 'abcdefgh' }] });
 
-    const saved = await readFile(binding, 'utf8');
-    await writeFile(binding, `${saved}[half of an edit`);
-    const closed = await fleet.client.closeCheckpoint('shop', { checkpoint, hasFailed: true });
-    assert.equal(closed.ok && closed.value.isUndone, false);
-    const hasIncident = async () => JSON.stringify(await fleet.client.status()).includes('settings-not-undone');
-    await until(hasIncident, Boolean);
-    await writeFile(binding, saved);
-    await until(hasIncident, (has) => !has, { limitMs: 30_000 });
+      const saved = await readFile(binding, 'utf8');
+      await writeFile(binding, `${saved}[half of an edit`);
+      const closed = await fleet.client.closeCheckpoint('shop', { checkpoint, hasFailed: true });
+      assert.equal(closed.ok && closed.value.isUndone, false);
+      const hasIncident = async () => JSON.stringify(await fleet.client.status()).includes('settings-not-undone');
+      await until(hasIncident, Boolean);
+      await writeFile(binding, saved);
+      await until(hasIncident, (has) => !has, { limitMs: 30_000 });
 
-    const listed = (await idunn(0, 'env', 'list', 'shop')) + (await idunn(0, 'secret', 'list', 'shop'));
-    assert.match(listed, /OTHER +1[^]*OTHER_TOKEN[^]*OTHER_TOKEN/);
-    assert.doesNotMatch(listed, /OWN/);
-    await idunn(0, 'env', 'unset', 'shop', 'OTHER', 'OTHER_TOKEN', '--no-restart');
-  });
+      const listed = (await idunn(0, 'env', 'list', 'shop')) + (await idunn(0, 'secret', 'list', 'shop'));
+      assert.match(listed, /OTHER +1[^]*OTHER_TOKEN[^]*OTHER_TOKEN/);
+      assert.doesNotMatch(listed, /OWN/);
+      await idunn(0, 'env', 'unset', 'shop', 'OTHER', 'OTHER_TOKEN', '--no-restart');
+    },
+  );
 
   await t.test('a rollback undoes a change for later deployments too, and a second one undoes the first', async () => {
     const seen = () => served().then((now) => [now['EMPTY'], now['ADDED'], now['ADDED_TOKEN']]);

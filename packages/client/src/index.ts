@@ -3,8 +3,8 @@ export { type Answer, answered, type DeepReadonly, declined } from '@idunn/schem
 export {
   API_HEADER,
   API_VERSION,
-  FLEET_ENDED_STATUS,
   CHECKPOINT_HEADER,
+  FLEET_ENDED_STATUS,
   KEY_HEADER,
   MEMBER_HEADER,
   OPERATOR_SOCKET,

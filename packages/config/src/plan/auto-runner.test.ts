@@ -17,7 +17,12 @@ function planned(kind: string, facts: Partial<HostFacts>, more = '', top = '') {
   const onMachine = { ...inputs, hostFacts: hostFacts(facts) };
   const plan = valueOf(compilePlan(onMachine));
   const questions = questionsOf(whyUnsandboxed(plan, onMachine, null)).map(({ consent }) => consent);
-  return { plan, grant: plan.runners['build'] ?? assert.fail(), questions, again: whyUnsandboxed(plan, onMachine, plan) };
+  return {
+    plan,
+    grant: plan.runners['build'] ?? assert.fail(),
+    questions,
+    again: whyUnsandboxed(plan, onMachine, plan),
+  };
 }
 
 test('auto is the sandbox where the machine has one, and reaches the binding’s hosts and the machine’s mirrors', () => {

@@ -71,13 +71,15 @@ const SCRIPTS: Readonly<Record<string, Script>> = {
   'a take-over after one that failed': {
     project: MOVING,
     actions: [up('says-failed/1'), up('good/2')],
-    running: NEW, replacedDatabases: 1,
+    running: NEW,
+    replacedDatabases: 1,
     starts: ['copy', 'migrate good/2', 'database', 'worker'],
   },
   'the correction of a take-over that failed after clients may have written': {
     project: { ...MOVING, bypassesRoute: true },
     actions: [up('says-failed/1'), up('good/2')],
-    running: NEW, replacedDatabases: 1,
+    running: NEW,
+    replacedDatabases: 1,
   },
   'a deployment': { actions: [FIRST, up('good/2')], running: NEW, starts: ['migrate good/2', 'worker'] },
   'a deployment that breaks the old version': {
@@ -108,7 +110,8 @@ const SCRIPTS: Readonly<Record<string, Script>> = {
   'new indexes after a down': {
     project: REINDEXING,
     actions: [FIRST, { kind: 'down' }, up('good/2')],
-    running: NEW, replacedDatabases: 1,
+    running: NEW,
+    replacedDatabases: 1,
     starts: ['upgrade', 'migrate good/2', 'database', 'worker'],
   },
   'a failure after new indexes': {
@@ -143,7 +146,12 @@ const SCRIPTS: Readonly<Record<string, Script>> = {
     running: OLD,
     starts: ['worker'],
   },
-  'a start that was not tried': { project: UNTRIED, actions: [FIRST, { kind: 'down' }, up('good/1')], running: OLD, replacedDatabases: 1 },
+  'a start that was not tried': {
+    project: UNTRIED,
+    actions: [FIRST, { kind: 'down' }, up('good/1')],
+    running: OLD,
+    replacedDatabases: 1,
+  },
   'a failure that is undone with its data': {
     project: BREAKING,
     actions: [FIRST, up('exits-after-grant/2')],
@@ -154,7 +162,8 @@ const SCRIPTS: Readonly<Record<string, Script>> = {
   'a failure after which clients may have written': {
     project: { ...BREAKING, bypassesRoute: true },
     actions: [FIRST, up('exits-after-grant/2')],
-    running: '', stopped: ['database', 'worker'],
+    running: '',
+    stopped: ['database', 'worker'],
     starts: ['migrate exits-after-grant/2', 'database', 'worker'],
   },
   'a rollback': { actions: [FIRST, up('good/2'), { kind: 'rollback', to: null }], running: OLD, starts: ['worker'] },
@@ -219,7 +228,8 @@ const SCRIPTS: Readonly<Record<string, Script>> = {
   'a start without room for a snapshot': {
     project: FULL,
     actions: [FIRST, { kind: 'down' }, up('good/1')],
-    running: OLD, replacedDatabases: 1,
+    running: OLD,
+    replacedDatabases: 1,
   },
   'a restart': { actions: [FIRST, { kind: 'restart' }], running: OLD, starts: ['database', 'worker'] },
   'a death of the website': { actions: [FIRST, killWebsite], running: OLD, starts: [] },
@@ -339,6 +349,9 @@ test('a down leaves no container, whichever of its steps is the engine’s last'
   const { from, to } = await play(down, {});
   for (const crashAt of pointsTried(from + 1, to, 1)) {
     const crashed = await play(down, { crashAt });
-    assert.deepEqual([crashed.violations(), crashed.running(), crashed.inDocker().stopped, crashAt], [[], '', [], crashAt]);
+    assert.deepEqual(
+      [crashed.violations(), crashed.running(), crashed.inDocker().stopped, crashAt],
+      [[], '', [], crashAt],
+    );
   }
 });

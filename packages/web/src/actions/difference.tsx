@@ -28,8 +28,8 @@ export function Difference(props: { readonly difference: PlanDifference; readonl
       {props.isRollback && variables.length + lostSecrets.length > 0 && (
         <p className="notice warn">
           The variables go back too, to what that version had.
-          {lostSecrets.length > 0 && ` The app no longer gets ${lostSecrets.join(', ')}.`} Later deployments keep
-          them that way.
+          {lostSecrets.length > 0 && ` The app no longer gets ${lostSecrets.join(', ')}.`} Later deployments keep them
+          that way.
         </p>
       )}
       {variables.length > 0 && <Changes head={['Variable', now, 'Afterwards']} changes={variables} />}

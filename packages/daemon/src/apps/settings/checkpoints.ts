@@ -142,7 +142,11 @@ export class Checkpoints {
     const obstacle = await this.#finish(change, hasFailed).catch(messageOf);
     if (obstacle !== null) this.#retries.runIn(RETRY_MS);
     const detail = `A failed command has changed the settings of ${target}, and they are still saved: ${obstacle}`;
-    this.#engine().reportCauses(target, 'settings', new Map(obstacle === null ? [] : [['settings-not-undone', detail]]));
+    this.#engine().reportCauses(
+      target,
+      'settings',
+      new Map(obstacle === null ? [] : [['settings-not-undone', detail]]),
+    );
   }
 
   /** Returns what keeps a due undo from being done, or `null`. */

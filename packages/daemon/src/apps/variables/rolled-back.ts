@@ -1,6 +1,6 @@
 // A rollback starts a release with its old variables. The binding follows, so that no later push, update or restart
 // brings back a change that the rollback has undone.
-import { type Admission, admissionsOf, askedEntry, requesterIn } from '@idunn/authority';
+import { type Admission, admissionsOf, askedEntry } from '@idunn/authority';
 import { looksSecret } from '@idunn/client/words';
 import {
   type Binding,
@@ -30,16 +30,18 @@ const turns = new WeakMap<Context['store'], Turns>();
 
 /** Saves the variables of the live release, once after each rollback. This is safe to repeat. */
 export function followRollback(context: Context, target: string, write = rewriteBinding): Promise<Outcome<unknown>> {
-  return turns.getOrInsertComputed(context.store, () => new Turns()).take(target, () => follow(context, target, write));
+  const own = turns.get(context.store) ?? new Turns();
+  turns.set(context.store, own);
+  return own.take(target, () => follow(context, target, write));
 }
 
 async function follow(context: Context, target: string, write: typeof rewriteBinding): Promise<Outcome<unknown>> {
   const { store, fleet, machine } = context;
   const [[latest, left], saved] = [await releasesOf(context, target), await readSaved(context, target)];
   if (latest === undefined || left === undefined || saved?.transaction === latest.transaction) return ok(null);
-  const request = (await readRecord(store, 'transaction', latest.transaction))?.request;
-  const plan = request?.kind === 'rollback' ? await readServicePlan(store, latest.plan) : null;
-  if (request === undefined || plan === null) return ok(null);
+  const tx = await readRecord(store, 'transaction', latest.transaction);
+  const plan = tx?.request.kind === 'rollback' ? await readServicePlan(store, latest.plan) : null;
+  if (tx === null || plan === null) return ok(null);
   const bound = (await fleet.read(target)).fleet.bindings.get(target);
   if (bound === undefined) return ok(null);
 
@@ -52,15 +54,19 @@ async function follow(context: Context, target: string, write: typeof rewriteBin
 
   const removed = [...new Set([...removedBefore, ...undone.keys()])].filter((name) => !variables.get(name));
   const next = { schema: 'idunn.saved-rollback/v1', target, transaction: latest.transaction, removed };
+  const by = { actor: tx.actor, tenant: tx.tenant };
   const history = [...variables].map(([name, setting]) =>
-    askedEntry(requesterIn(request), {
+    askedEntry(by, {
       kind: setting === null ? 'variable.removed' : 'variable.changed',
       subject: target,
       atMs: machine.clock.wallMs(),
       body: { name },
     }),
   );
-  const { kind } = await store.commit({ mutations: [{ key: keyOfSavedRollback(target), expect: 'any', next }], history });
+  const { kind } = await store.commit({
+    mutations: [{ key: keyOfSavedRollback(target), expect: 'any', next }],
+    history,
+  });
   if (kind === 'committed') return ok(null);
   return refused(refusal('store-write-failed', `The variables of ${target}’s rollback could not be recorded.`));
 }
