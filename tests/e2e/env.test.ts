@@ -167,7 +167,7 @@ test('env changes a variable of the commit that serves, without a commit or a bu
     const opened = await fleet.client.openCheckpoint('shop', {});
     const checkpoint = (opened.ok && opened.value.checkpoint) || assert.fail();
     await fleet.client.under(checkpoint).changeVariables('shop', { variables: [{ name: 'BREAK', value: 'yes' }] });
-    await fleet.client.command({ kind: 'up', operationId: 'while-down', target: 'shop', checkpoint });
+    await fleet.client.command({ kind: 'up', operationId: 'while-down', target: 'shop', ref: null, checkpoint });
     await until(
       () => readFile(binding, 'utf8'),
       (text) => text === before,

@@ -104,7 +104,7 @@ test('a wrong secret never keeps a service down', async (t) => {
 
   await t.test('the watch rolls back to the previous value, and a rollback by hand does not', async () => {
     await untilRolledBack('PASSWORD=expired');
-    assert.deepEqual([await afterCrash(), await state()], ['right', 'pending']);
+    assert.deepEqual([await afterCrash(), await state()], ['right', 'deployed']);
     await idunn(0, 'env', 'set', 'shop', 'PASSWORD=newer', 'MODE=other');
     await idunn(0, 'rollback', 'shop');
     assert.equal((await served()).password, 'newer');

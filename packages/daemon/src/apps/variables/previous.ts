@@ -1,6 +1,6 @@
 // The way back from a secret's new value: finds the previous value, and words the advice that names it.
 
-import { onDuty } from '@idunn/authority';
+import { onDuty, type Requester } from '@idunn/authority';
 import type { Binding, Plan } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { DaemonContext } from '../../core/context.ts';
@@ -39,6 +39,19 @@ export async function previousVariables(
     variables.push({ name, value: value.value.toString() });
   }
   return ok({ variables });
+}
+
+/** Saves the values that the service runs with in place of newer ones. A value from after `untilMs` stays. */
+export async function saveValuesInUse(
+  { secrets }: Context,
+  target: string,
+  untilMs: number,
+  by: Requester,
+): Promise<Outcome<unknown>> {
+  const tried = (await secrets.list(target)).filter(({ changedAtMs }) => changedAtMs <= untilMs);
+  const previous = await secrets.previous.values(target);
+  const values = previous.filter(({ name, isInUse }) => isInUse && tried.some((one) => one.name === name));
+  return values.length === 0 ? ok(null) : secrets.set(target, values, by);
 }
 
 /** Returns a function that gives the field `hasPrevious` for a setting of the target. */

@@ -1,5 +1,6 @@
 // Carries out an automatic rollback, and then checks whether it has ended the errors.
 
+import { codeVersionOf } from '@idunn/config';
 import { pause } from '@idunn/kernel';
 import { adviceWithData, readAndFix, versionText } from './advice.ts';
 import { afterSameErrors } from './blame.ts';
@@ -40,9 +41,12 @@ export async function rollBack(world: Watched, watch: Watch, signal: AbortSignal
     if (view.result.outcome !== 'admitted')
       return failed(watch, view.result.refusal ?? { reason: view.result.outcome });
 
+    // With other code too, nothing shows that a secret's new value is wrong, and it may replace one that has leaked.
+    const [bad] = watch.versions;
+    const kept = bad && to && codeVersionOf(bad) === codeVersionOf(to) ? await world.keepSecretsBack(by) : null;
     return {
       ...inState(watch, 'rolled-back', `${shown.because}. Idunn rolled back to ${versionText(watch, previous)}`),
-      advice: null,
+      advice: kept?.ok === false ? { text: `A secret’s new value is still saved. ${kept.refusal.reason}` } : null,
       rolledBackMs: world.clock.wallMs(),
     };
   }

@@ -1,4 +1,4 @@
-import type { Command, EngineApi } from '@idunn/authority';
+import type { Command, EngineApi, Requester } from '@idunn/authority';
 import type { AccessBatches } from '@idunn/drivers';
 import type { Clock, Outcome, Timers } from '@idunn/kernel';
 import type { Circumstances, OldVersionTrial, WayBack } from './obstacles.ts';
@@ -52,6 +52,8 @@ export interface Watched {
     requests: readonly LoggedRequest[],
     signal: AbortSignal,
   ): Promise<readonly LoggedRequest[]>;
+  /** After the rollback, drops the secrets' values that came with this deployment. */
+  keepSecretsBack(by: Requester): Promise<Outcome<unknown>>;
   /**
    * Submits the command only while this deployment serves and no other command waits; otherwise `later`. The command
    * gets the values of the secrets that the version `to` ran with.

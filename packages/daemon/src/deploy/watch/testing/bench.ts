@@ -146,6 +146,7 @@ export function bench(
     processHistory: async () => (changes.ranBefore ? [{ admittedMs: 0, processes: changes.ranBefore }] : []),
     lastLines: async () => ['no such module'],
     wayBack: async () => ({ ...OPEN_WAY, ...changes.wayBack }),
+    keepSecretsBack: async () => ok(null),
     askOldVersion: async (_good, requests) => requests.filter(({ path }) => changes.oldFails?.includes(path)),
     tryOldVersion: async () => changes.trial ?? { kind: 'not-tried', because: 'no sandbox' },
     async submit(command) {
