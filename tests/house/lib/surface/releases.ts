@@ -4,9 +4,20 @@ import { ROOT } from '../repository.ts';
 import { breaksOf } from './compare.ts';
 import { isInside, oneOf, type Surface, type Tree } from './tree.ts';
 
+const NO_ROLLED_BACK = Object.fromEntries(
+  [
+    'client.VariableList',
+    'api.VariableList',
+    'client.variableList schema',
+    'GET /v1/targets/:target/variables application/json',
+  ].map((place) => [`${place} rolledBack is gone`, 'A rollback saves its variables now, so it would always be absent.']),
+);
+
 /** What was released wrong and had to change: by release, a break as the test tells it, with the reason. */
 export const CORRECTED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  '6cc5d56c': NO_ROLLED_BACK,
   a39c0851: {
+    ...NO_ROLLED_BACK,
     'binding guard_production is no longer true': 'It also takes false now, because the guard is the default.',
   },
   a3f8b42: {
