@@ -10,7 +10,10 @@ const NO_ROLLED_BACK = Object.fromEntries(
     'api.VariableList',
     'client.variableList schema',
     'GET /v1/targets/:target/variables application/json',
-  ].map((place) => [`${place} rolledBack is gone`, 'A rollback saves its variables now, so it would always be absent.']),
+  ].map((place) => [
+    `${place} rolledBack is gone`,
+    'A rollback saves its variables now, so it would always be absent.',
+  ]),
 );
 
 /** What was released wrong and had to change: by release, a break as the test tells it, with the reason. */
