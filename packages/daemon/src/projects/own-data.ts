@@ -1,8 +1,10 @@
 // Tells the operator of data that lies outside a project's volumes: in a container, or saved from a removed one.
+// The same incidents serve the containers of a service with a recipe.
 import { describeOwnData, type EngineApi } from '@idunn/authority';
 import type { LocalHost } from '@idunn/host';
 import { acceptFlags, consentTo, consentToDrop, type Outcome, ok, type Question } from '@idunn/kernel';
 import type { DaemonContext } from '../core/context.ts';
+import { describeRecipeData } from '../data/recipe-incidents.ts';
 import type { Hosts } from '../hosts/machines/hosts.ts';
 import { watchProjects } from './checks.ts';
 import { fleetContainers } from './containers.ts';
@@ -85,19 +87,28 @@ export function watchOwnData(context: DaemonContext, hosts: Hosts, engine: Engin
     [...context.fleet.last.fleet.bindings].flatMap(([target, { binding }]) =>
       binding.compose !== undefined && (deps.containers.has(target) || isSilent(target)) ? target : [],
     );
-  const common = { engine, projects, timers: context.machine.timers };
+  const recipes = (): readonly string[] =>
+    [...context.fleet.last.fleet.bindings].flatMap(([target, { binding }]) =>
+      binding.workload.driver === 'container' && binding.preview_of === undefined ? target : [],
+    );
+  function check(which: 'running' | 'kept', target: string): Promise<Outcome<readonly string[]>> {
+    if (!recipes().includes(target)) return (which === 'running' ? dataOutsideVolumes : dataSetAside)(deps, target);
+    const accept = context.fleet.last.fleet.bindings.get(target)?.binding.accept ?? [];
+    return describeRecipeData(hosts.on(engine.machineOf(target)).upkeep, target, which, accept);
+  }
+  const common = { engine, projects: () => [...projects(), ...recipes()], timers: context.machine.timers };
   const watches = [
     watchProjects({
       ...common,
       source: 'own-data',
-      checks: new Map([['data-outside-volumes', (target) => dataOutsideVolumes(deps, target)]]),
+      checks: new Map([['data-outside-volumes', (target) => check('running', target)]]),
       everyMs: EVERY_MS.search,
       isCostly: true,
     }),
     watchProjects({
       ...common,
       source: 'set-aside',
-      checks: new Map([['data-set-aside', (target) => dataSetAside(deps, target)]]),
+      checks: new Map([['data-set-aside', (target) => check('kept', target)]]),
       everyMs: EVERY_MS.saved,
     }),
   ];

@@ -45,14 +45,14 @@ export function createContainers(options: HostOptions): Containers {
       login: (...asked) => pullLogin(options, ...asked),
       releaseDirectory: (release) => releaseDirectory(directories.releases, release),
     });
-    const machine = { engine, directories, timers };
     const manager = driver.createContainerManager({
       engine,
       images,
       fleet,
       runtime: directories.runtime,
       timers,
-      findData: async (...container) => (await import('@idunn/drivers/compose')).dataInLayer(machine, ...container),
+      findData: async (...container) =>
+        (await import('@idunn/drivers/compose')).dataInLayer({ engine, directories }, ...container),
       warn,
     });
     return { socket, engine, images, manager, trial: () => driver.tryContainers(socket(), directories.runtime) };

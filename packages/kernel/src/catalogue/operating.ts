@@ -37,7 +37,7 @@ export const operatingErrors = entries({
   }),
   'data-set-aside': userFinal({
     reason: 'A container was replaced without a question, as in a rollback, and its successor lacks its data.',
-    remedy: 'Copy what you need from the directory that the incident names, and then delete that directory.',
+    remedy: 'Copy what you need from the directory or container that the incident names, and then delete that.',
   }),
   'protection-dropped': userFinal({
     reason: 'A compose file protects a website for another proxy, and Idunn’s router lets everyone in.',
