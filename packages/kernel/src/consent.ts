@@ -47,7 +47,10 @@ export const CONSENT_KINDS = {
   /** Every program on the machine may name the client whose address a website's list judges. */
   'local-proxy': 'lasting',
 
-  /** Docker publishes these UDP ports although the machine's firewall closes them. */
+  /** A website stays public at this port, although its compose file no longer publishes it. */
+  'stay-open': 'lasting',
+
+  /** These ports serve past rules of the machine's firewall that would keep visitors out. */
   'bypass-firewall': 'lasting',
 
   /** The service behind a public TCP route takes every client for a local one. */

@@ -93,7 +93,7 @@ export { readReleaseRecord, sealedReleaseSchema } from './seal/record.ts';
 export { buildDigest, isIntactRecord, releaseDigest, sealedProgram, sealRelease } from './seal/seal.ts';
 export { buildDirectories } from './service/build-directories.ts';
 export { checkDraft, type DraftAnswer, type DraftFile } from './service/draft.ts';
-export { bypassQuestions, publicUdpRanges, routeQuestions } from './service/exposure.ts';
+export { bypassQuestions, publicUdpRanges, routedPublications, routeQuestions } from './service/exposure.ts';
 export type { InstalledTarget } from './service/installed-target.ts';
 export { hostInterpreters } from './service/interpreters.ts';
 export {

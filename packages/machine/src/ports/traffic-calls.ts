@@ -58,6 +58,7 @@ const portAccess = object({
   listen: address,
   state: z.enum(['open', 'closed', 'limited', 'unknown']),
   obstacles: list(object({ firewall: text, command: text, isSaved: z.boolean() })),
+  isGuardedForDocker: z.literal(true).exactOptional(),
   unread: text.exactOptional(),
 });
 

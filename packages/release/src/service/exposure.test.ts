@@ -4,17 +4,17 @@ import type { AnyPlan, Binding } from '@idunn/config';
 import { questionsOf } from '@idunn/kernel';
 import { publicUdpRanges, whyExposed } from './exposure.ts';
 
-const planOf = (route: object | null, tree = 'new', grants: readonly string[] = []): AnyPlan =>
+const planOf = (route: object | null, tree = 'new', grants: readonly string[] = [], more: object = {}): AnyPlan =>
   ({
     target: 'shop',
     source: { tree },
-    route: route && { protocol: 'http', listen: { host: '127.0.0.1', port: 8_000 }, ...route },
-    launch: { manager: { driver: 'compose', grants } },
+    route: route && { protocol: 'http', names: [], listen: { host: '127.0.0.1', port: 8_000 }, ...route },
+    launch: { manager: { driver: 'compose', grants, ports: [], ...more } },
   }) as unknown as AnyPlan;
 
 function asked(plan: AnyPlan, served: AnyPlan | null = null, more: object = {}): readonly string[] {
   const binding = { target: 'shop', source: {}, workload: {}, ...more } as Binding;
-  return questionsOf(whyExposed(binding, { plan, served }, ['53/udp'])).map(({ consent }) => consent);
+  return questionsOf(whyExposed(binding, { plan, served }, ['53/udp', '8122/tcp'])).map(({ consent }) => consent);
 }
 
 const LISTED = { allow: ['192.0.2.0/24'] };
@@ -22,7 +22,7 @@ const STREAM = { protocol: 'tcp', listen: { host: '0.0.0.0', port: 25 } };
 
 test('a list of addresses asks whether the programs of the machine may name the client', () => {
   assert.deepEqual(asked(planOf(LISTED)), ['local-proxy']);
-  assert.deepEqual(asked(planOf({ websites: [{ name: 'admin', ...LISTED }] })), ['local-proxy']);
+  assert.deepEqual(asked(planOf({ websites: [{ name: 'admin', names: ['admin.example.org'], ...LISTED }] })), ['local-proxy']);
   for (const route of [{}, { allow: ['127.0.0.1'] }, { ...LISTED, trustedProxies: ['127.0.0.1'] }])
     assert.deepEqual(asked(planOf(route)), []);
 });
@@ -47,4 +47,22 @@ test('what served starts again unasked, but not more open than it was', () => {
   assert.deepEqual(asked(planOf(STREAM), planOf(STREAM)), []);
   assert.deepEqual(asked(planOf(STREAM), planOf(STREAM, 'old')), ['hidden-clients']);
   assert.deepEqual(asked(planOf(STREAM), planOf({ protocol: 'tcp' })), ['hidden-clients']);
+});
+
+const PUBLIC = { listen: { host: '0.0.0.0', port: 8_122 } };
+
+test('a public port that only the rules for Docker guard is a question', () => {
+  assert.deepEqual(asked(planOf(PUBLIC)), ['bypass-firewall:8122/tcp']);
+  assert.deepEqual(asked(planOf(null, 'new', [], { ports: [PUBLIC] })), ['bypass-firewall:8122/tcp']);
+  assert.deepEqual(asked(planOf({ ...PUBLIC, names: ['shop.example.org'] })), []);
+});
+
+test('a commit that closes the port of a public website is a question, unless its route is closed too', () => {
+  const route = { listen: { host: '0.0.0.0', port: 8_080 } };
+  const served = planOf(route, 'old', [], { publicWebsites: [''] });
+  assert.deepEqual(asked(planOf(route), served), ['stay-open:8080']);
+  assert.deepEqual(asked(planOf(route, 'new', [], { publicWebsites: [''] }), served), []);
+  assert.deepEqual(asked(planOf({}), served), []);
+  assert.deepEqual(asked(planOf({ ...route, names: ['shop.example.org'] }), served), []);
+  assert.deepEqual(asked(planOf(route), planOf(route, 'old')), []);
 });

@@ -33,10 +33,42 @@ export function publicUdpRanges({ launch }: Pick<AnyPlan, 'launch'>): readonly U
   });
 }
 
-/** `closedUdp` names the ranges that the firewall closes. */
-export const bypassQuestions = (plan: AnyPlan, closedUdp: readonly string[]): readonly Question[] =>
+/** The public TCP addresses that the router serves where Docker would. Those of a domain are nobody's but the router's. */
+export function routedPublications({ route, launch }: AnyPlan): readonly ListenAddress[] {
+  const project = projectOf(launch);
+  if (project === null) return [];
+  const withoutDomain = websitesOf(route).filter(({ names }) => names.length === 0);
+  return [...withoutDomain, ...project.ports].flatMap(({ listen }) => (isLoopback(listen.host) ? [] : listen));
+}
+
+const dockerUserQuestions = (plan: AnyPlan, guarded: readonly string[]): readonly Question[] =>
+  [...new Set(routedPublications(plan).map(({ port }) => `${port}/tcp`))]
+    .filter((name) => guarded.includes(name))
+    .map((name) => ({
+      consent: consentTo('bypass-firewall', name),
+      danger:
+        `Rules in the chain DOCKER-USER may keep visitors from port ${name}. They do not apply to ${plan.target}, ` +
+        'because Idunn’s router takes its connections. To keep it closed, add the same rules to the chain INPUT.',
+    }));
+
+/** The binding has the address of a website, so a commit that closes its port would leave it open. */
+function stayOpenQuestions(plan: AnyPlan, served: AnyPlan | null): readonly Question[] {
+  const [before = [], now = []] = [served, plan].map((one) => projectOf(one?.launch)?.publicWebsites);
+  return websitesOf(plan.route)
+    .filter(({ website = '' }) => before.includes(website) && !now.includes(website))
+    .filter(({ names, listen }) => names.length === 0 && !isLoopback(listen.host))
+    .map(({ listen: { port } }) => ({
+      consent: consentTo('stay-open', String(port)),
+      danger:
+        `The compose file no longer publishes the website at port ${port}, but ${plan.target} would still serve it ` +
+        'to everybody. To close it, set the host of its listen to "127.0.0.1" in the binding, or use the dashboard.',
+    }));
+}
+
+/** `guarded` names the ranges that the firewall closes. */
+export const bypassQuestions = (plan: AnyPlan, guarded: readonly string[]): readonly Question[] =>
   publicUdpRanges(plan)
-    .filter(({ name }) => closedUdp.includes(name))
+    .filter(({ name }) => guarded.includes(name))
     .map(({ name }) => ({
       consent: consentTo('bypass-firewall', name),
       danger:
@@ -76,11 +108,12 @@ export function routeQuestions(binding: Binding, route: RouteContract | null): r
 export function whyExposed(
   binding: Binding,
   { plan, served }: { readonly plan: AnyPlan; readonly served: AnyPlan | null },
-  closedUdp: readonly string[],
+  guarded: readonly string[],
 ): Refusal | null {
-  const questionsFor = (one: AnyPlan) => [...routeQuestions(binding, one.route), ...bypassQuestions(one, closedUdp)];
+  const questionsFor = (one: AnyPlan) => [...routeQuestions(binding, one.route), ...bypassQuestions(one, guarded), ...dockerUserQuestions(one, guarded)];
   const asBefore = served?.source.tree === plan.source.tree ? questionsFor(served).map(({ consent }) => consent) : [];
-  const open = unanswered(questionsFor(plan), [...(binding.accept ?? []), ...asBefore]);
+  const questions = [...questionsFor(plan), ...stayOpenQuestions(plan, served)];
+  const open = unanswered(questions, [...(binding.accept ?? []), ...asBefore]);
   // `idunn domain allow` meets a question too, and takes no consent.
   return open.length === 0 ? null : asking('not-admitted', open, { through: binding.target });
 }

@@ -18,6 +18,8 @@ export interface PortAccess {
     /** Whether the command's rule survives a reboot. */
     readonly isSaved: boolean;
   }[];
+  /** The chain `DOCKER-USER` may drop visitors of this port, if Docker publishes it. */
+  readonly isGuardedForDocker?: true;
   /** Why the rules could not be read. */
   readonly unread?: string;
 }

@@ -52,8 +52,8 @@ export interface ReleaseServicePorts {
   readonly host: HostPort;
   /** What the firewall of a plan's machine does to its public ports. */
   readonly firewall?: ((plan: AnyPlan) => Promise<readonly FirewallNote[]>) | undefined;
-  /** The names of the plan's UDP ranges that this firewall closes. `null` if the machine does not tell. */
-  readonly closedUdp?: ((plan: AnyPlan) => Promise<readonly string[] | null>) | undefined;
+  /** The plan's ports, such as `53/udp`, whose visitors would get past rules of this firewall. */
+  readonly guardedPorts?: ((plan: AnyPlan) => Promise<readonly string[]>) | undefined;
   /** Returns `null` if no machine with an agent has that name. */
   readonly otherMachine?: ((name: string) => Outcome<OtherMachine> | null) | undefined;
   readonly stages: StagePort;

@@ -153,7 +153,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     if (unsaved !== null) return refused(unsaved);
     // A restore only brings back what has served.
     if (!order.trial && !choices.restored) {
-      const exposed = whyExposed(bound.binding, { plan: draft, served }, (await ports.closedUdp?.(draft)) ?? []);
+      const exposed = whyExposed(bound.binding, { plan: draft, served }, (await ports.guardedPorts?.(draft)) ?? []);
       if (exposed !== null) return refused(exposed);
     }
     const original = draft.previewOf ?? bound.binding.staging_of;

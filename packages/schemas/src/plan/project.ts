@@ -102,6 +102,8 @@ export const compose = z.object({
   noWayOut: z.exactOptional(z.literal(true)),
   /** The published TCP ports, without the website's. */
   ports: z.array(publishedPort),
+  /** The websites whose ports the file publishes to other machines, by name. The first one's name is empty. */
+  publicWebsites: z.exactOptional(z.array(z.string())),
   /** One sentence for each way in which Idunn departs from the compose file. */
   changes: z.array(z.string()),
   /** The projects that this one needs, and reaches over a shared network. A copy gets copies of them (C2). */

@@ -10,6 +10,7 @@ import {
   type PortAccess,
   publicAddresses,
   publicUdpRanges,
+  routedPublications,
 } from '@idunn/release';
 import type { DaemonContext } from '../../core/context.ts';
 import { readRecord } from '../../core/records.ts';
@@ -40,7 +41,7 @@ export async function firewallNotesOf(
 }
 
 /** The names of the plan's UDP ranges of which the firewall closes a port. `null` if the machine does not tell. */
-export async function closedUdpOf(
+async function closedUdpOf(
   { machine }: Context,
   hosts: Hosts,
   plan: AnyPlan,
@@ -55,6 +56,18 @@ export async function closedUdpOf(
     .filter(({ state }) => state === 'closed' || state === 'limited')
     .map(({ listen }) => listen.port);
   return ranges.filter(({ samples }) => samples.some(({ port }) => closed.includes(port))).map(({ name }) => name);
+}
+
+/** The plan's ports whose visitors would get past rules that are meant to keep them out. */
+export async function guardedPortsOf(context: Context, hosts: Hosts, plan: AnyPlan): Promise<readonly string[]> {
+  const addresses = routedPublications(plan);
+  const reading = addresses.length > 0 && hosts.on(plan.machine).traffic?.portAccess?.(addresses, false);
+  const [udp, tcp] = await Promise.all([
+    closedUdpOf(context, hosts, plan),
+    reading && within(context.machine.timers, READ_MS, reading.catch(unlessSilent)),
+  ]);
+  const guarded = Array.isArray(tcp) ? tcp.filter((one) => one.state === 'open' && one.isGuardedForDocker) : [];
+  return [...(udp ?? []), ...guarded.map(({ listen }) => `${listen.port}/tcp`)];
 }
 
 async function livePlan({ store }: Context, target: string): Promise<AnyPlan | null> {

@@ -71,6 +71,23 @@ const withAdmin = (host: string, port: number, grants: readonly string[] = []): 
   grants: ['root', ...grants],
 });
 
+test('a container that is only in internal networks publishes nothing, as under Docker', () => {
+  const inner = { image: 'inner', networks: { back: null }, ports: [published(8123, 80)] };
+  const portsWith = (back: object) =>
+    outline({ services: { inner }, networks: { back } }, { grants: ['root', 'port:0.0.0.0:8123'] }).contract.ports;
+  assert.deepEqual([portsWith({}).length, portsWith({ internal: true }).length], [1, 0]);
+});
+
+test('the plan says which websites the file publishes to other machines', () => {
+  const publicWith = (ports: readonly object[]) => {
+    const services = { ...WITH_VPN.services, web: { image: 'web', ports } };
+    return outline({ services }, withAdmin('0.0.0.0', 8080)).contract.publicWebsites;
+  };
+  assert.deepEqual(publicWith([published(3000, 80)]), ['', 'admin']);
+  assert.deepEqual(publicWith([{ ...published(3000, 80), host_ip: '127.0.0.1' }]), ['admin']);
+  assert.deepEqual(publicWith([]), ['admin']);
+});
+
 test('a published port that is a website is no TCP port, and needs no grant', () => {
   for (const host of ['127.0.0.1', '0.0.0.0'])
     for (const grants of [[], ['port:127.0.0.1:8080'], ['port:0.0.0.0:8080']]) {

@@ -19,7 +19,7 @@ import type { InspectedProject } from './inspect.ts';
 import { dataPaths, mountedPaths, stateVolumes, untrackedSecretFiles, writableUploadPaths } from './paths.ts';
 import { countsOf } from './replicas.ts';
 import { warningsOf } from './warnings.ts';
-import { bypassWarnings, isReplacedFor } from './website-ports.ts';
+import { bypassWarnings, isReplacedFor, publicWebsitesOf } from './website-ports.ts';
 
 /** The most TCP ports that a project may publish. Each takes a listener in the router. */
 const TCP_PORT_LIMIT = 256;
@@ -82,6 +82,7 @@ export function outlineOf(
   const mounted = mountedPaths(model, trackedAt);
   const covers = stateVolumes(model, dataPaths(mounted, uploaded));
   const replaced = publicationsOf(written).filter(isReplacedFor(order, written, website.value));
+  const publicWebsites = publicWebsitesOf(order, written, website.value);
   const writable = writableUploadPaths(model, reading.project, trackedAt);
   const facts = { written, judged, replaced, mounted, writable, inspection };
   const closed = closedPorts(order, written, website.value, trackedAt);
@@ -96,6 +97,7 @@ export function outlineOf(
       services,
       ...numbers,
       ports: ports.value,
+      ...(publicWebsites.length > 0 && { publicWebsites }),
       changes: [
         ...changesOf(facts),
         ...about(checks, (names) => `From the second deployment on, ${names} must pass on a copy of the data.`),

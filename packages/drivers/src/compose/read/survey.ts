@@ -11,7 +11,7 @@ import { unroutedWarnings } from './coolify/variables.ts';
 import { declarationWarnings } from './declared/warnings.ts';
 import { type TrackedAt, tableOf, textOf } from './grants/findings.ts';
 import { whyRefused } from './grants/judge.ts';
-import { publicationOf } from './grants/ports.ts';
+import { isOnlyInternal, publicationOf } from './grants/ports.ts';
 import { type InspectedProject, inspectProject } from './inspect.ts';
 import { closedPorts, judgeFor, servicesOf, websiteOf } from './outline.ts';
 import { keptVolumes, type MountedDataPath, mountedPaths, untrackedSecretFiles, writableUploadPaths } from './paths.ts';
@@ -135,8 +135,8 @@ function hasVolume({ services }: ComposeModel, name: string, mounted: readonly M
   );
 }
 
-function portsOf({ services }: ComposeModel, name: string): Survey['services'][number]['ports'] {
-  const { ports = [], expose = [] } = services[name] ?? {};
+function portsOf(model: ComposeModel, name: string): Survey['services'][number]['ports'] {
+  const { ports = [], expose = [] } = model.services[name] ?? {};
   const exposed = expose.map((text) => ({ target: Number.parseInt(text, 10), protocol: text.split('/')[1] }));
   const onlyExposed = exposed.filter(({ target }) => target > 0 && ports.every((port) => port.target !== target));
   return [...ports, ...onlyExposed]
@@ -145,6 +145,6 @@ function portsOf({ services }: ComposeModel, name: string): Survey['services'][n
       port,
       protocol: protocol === 'tcp' ? 'tcp' : 'udp',
       host,
-      published,
+      published: isOnlyInternal(model, name) ? null : published,
     }));
 }

@@ -1,10 +1,10 @@
 // Decides what becomes of the published ports that lead to a project's websites. Pure.
-import type { ProjectContract } from '@idunn/config';
+import { isLoopback, type ProjectContract } from '@idunn/config';
 import { hostsOverlap, type ProjectOrder } from '@idunn/release';
 import type { ComposeModel } from '../model.ts';
 import { networkOwnerOf } from '../run/services.ts';
 import type { GrantJudgement } from './grants/judge.ts';
-import { openedBy, type Publication } from './grants/ports.ts';
+import { openedBy, type Publication, publicationsOf } from './grants/ports.ts';
 
 type Website = ProjectContract['website'];
 
@@ -29,6 +29,15 @@ export function isReplacedFor(order: ProjectOrder, model: ComposeModel, first: W
     const isFurther = Object.values(websites).some((website) => leadsTo(model, publication, website));
     return isFurther && openedBy(publication, grants) === null;
   };
+}
+
+/** The names of the websites whose ports the file publishes to other machines. The first one's name is empty. */
+export function publicWebsitesOf(order: ProjectOrder, model: ComposeModel, first: Website): string[] {
+  const open = publicationsOf(model).filter(({ host }) => !isLoopback(host));
+  // The first website's port may be known only once its container runs.
+  const isOpen = (website: Website): boolean =>
+    open.some((one) => website !== null && leadsTo(model, one, { ...website, port: website.port ?? one.port }));
+  return Object.entries({ '': first, ...order.websites }).flatMap(([name, website]) => (isOpen(website) ? name : []));
 }
 
 /** Names each way on which clients reach a protected further website's container past its protection. */

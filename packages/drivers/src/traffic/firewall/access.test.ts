@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { findProgram } from '@idunn/kernel';
 import { entrancesOf } from './entrances.ts';
-import { iptablesInputChains } from './iptables-rules.ts';
+import { dockerUserChain, iptablesInputChains } from './iptables-rules.ts';
 import { SEARCH_PATH } from './nft.ts';
 import { nftInputChains } from './nft-rules.ts';
 import { obstaclesTo } from './obstacles.ts';
@@ -154,4 +154,15 @@ test('the same holds for ufw', { skip: skip || (findProgram('ufw', SEARCH_PATH) 
     [ufw('deny 443'), 'closed', overrides],
     [ufw('deny 443/tcp'), 'closed', overrides],
   ]);
+});
+
+test('a rule of DOCKER-USER guards a port unless it is for another port, or only bans some senders', () => {
+  const guards = (rule: string): boolean => {
+    const saved = `*filter\n:INPUT DROP [0:0]\n-A DOCKER-USER ${rule}\n-A DOCKER-USER -j RETURN\nCOMMIT\n`;
+    return dockerUserChain('iptables', saved, PACKET).some((chain) => passageThrough(chain).state !== 'open');
+  };
+  const toPort = (port: number): string => `-i eth0 -p tcp -m conntrack --ctorigdstport ${port} -j DROP`;
+  for (const rule of [toPort(443), '! -s 192.0.2.0/24 -i eth0 -j DROP', '-p tcp -m tcp --dport 80 -j REJECT'])
+    assert.equal(guards(rule), true, rule);
+  for (const rule of [toPort(25), '-s 198.51.100.7/32 -j DROP', '-j RETURN']) assert.equal(guards(rule), false, rule);
 });

@@ -25,8 +25,12 @@ function accessTo(
   devices: readonly DeviceAddress[],
 ): PortAccess {
   const { host, port } = listen;
-  const passages = entrancesOf(host, devices).flatMap((entrance) =>
-    rules.inputChains({ ...entrance, port, isMarked, protocol }).map((chain) => ({ chain, ...passageThrough(chain) })),
+  const packets = entrancesOf(host, devices).map((entrance) => ({ ...entrance, port, isMarked, protocol }));
+  const passages = packets.flatMap((packet) =>
+    rules.inputChains(packet).map((chain) => ({ chain, ...passageThrough(chain) })),
+  );
+  const isGuardedForDocker = packets.some((packet) =>
+    rules.dockerUserChains(packet).some((chain) => passageThrough(chain).state !== 'open'),
   );
   const blocking = passages.filter(({ state }) => state !== 'open');
   const obstacles = new Map(
@@ -35,7 +39,7 @@ function accessTo(
   const worst = (['closed', 'limited', 'unknown'] as const).find((one) => blocking.some(({ state }) => state === one));
   const [unread] = rules.unread;
   if (worst === undefined && unread !== undefined) return { listen, state: 'unknown', obstacles: [], unread };
-  return { listen, state: worst ?? 'open', obstacles: [...obstacles.values()] };
+  return { listen, state: worst ?? 'open', obstacles: [...obstacles.values()], ...(isGuardedForDocker && { isGuardedForDocker }) };
 }
 
 /** Uses the tool that wrote the rules, because its next reload would delete a rule that another tool had added. */

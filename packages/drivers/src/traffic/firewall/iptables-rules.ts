@@ -25,6 +25,7 @@ const VERDICTS: Readonly<Record<string, RuleVerdict>> = {
 /** These options name an extension or tune a limit. They are no conditions. */
 const NO_CONDITION =
   /^(?:-m|--(?:comment|limit-burst|seconds|hitcount|name|mask|rsource|rttl|reap|(?:hash|conn)limit-(?!above|upto).+))$/;
+const OF_DESTINATION = new Set(['-d', '--dport', '--dports', '--dst-type']);
 
 interface Option {
   readonly name: string;
@@ -47,6 +48,15 @@ export function iptablesInputChains(program: string, saved: string, packet: Pack
       rulesOf: (name) => (chains.get(name) ?? []).map((line) => ruleOf(optionsOf(line).slice(1), packet)),
     };
   });
+}
+
+/**
+ * The chain in which operators restrict Docker's published ports. It sees the container's address and port, which are
+ * not known here.
+ */
+export function dockerUserChain(program: string, saved: string, packet: Packet): readonly InputChain[] {
+  const filter = iptablesInputChains(program, saved, { ...packet, isForwarded: true });
+  return filter.flatMap((one) => (one.table === 'filter' ? { ...one, name: 'DOCKER-USER', policy: 'accept' } : []));
 }
 
 function optionsOf(line: string): readonly Option[] {
@@ -74,6 +84,7 @@ function ruleOf(options: readonly Option[], packet: Packet): FirewallRule {
 
 function matchOf({ name, values: [value = '', second = ''] }: Option, packet: Packet): Match {
   const items = value.split(',');
+  if (packet.isForwarded && OF_DESTINATION.has(name)) return 'unknown';
   switch (name) {
     case '-p':
       return [packet.protocol, PROTOCOL_NUMBERS[packet.protocol], 'all'].includes(value);
@@ -86,6 +97,7 @@ function matchOf({ name, values: [value = '', second = ''] }: Option, packet: Pa
       return second === 'src' ? matchSender(packet, null) : 'unknown';
     case '-d':
       return matchAddress(packet, items);
+    case '--ctorigdstport':
     case '--dport':
     case '--dports':
       return items.some((range) => {

@@ -11,6 +11,8 @@ export interface Packet {
   readonly port: number;
   /** Whether Idunn's own table marks it, for `route.firewall`. */
   readonly isMarked: boolean;
+  /** Docker has already put a container's address and port in the place of these. */
+  readonly isForwarded?: true;
   /** Its sender is anybody on the internet, whom no rule names. Otherwise a rule may name the sender. */
   readonly isFromStranger: boolean;
 }

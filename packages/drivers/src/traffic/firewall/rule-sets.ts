@@ -2,7 +2,7 @@
 import { realpathSync } from 'node:fs';
 import { findProgram } from '@idunn/kernel';
 import { sharedRead } from '@idunn/kernel/ownership';
-import { iptablesInputChains } from './iptables-rules.ts';
+import { dockerUserChain, iptablesInputChains } from './iptables-rules.ts';
 import { runFirewallProgram, runNft, SEARCH_PATH } from './nft.ts';
 import { nftInputChains, objectsIn } from './nft-rules.ts';
 import type { InputChain, Packet } from './packet.ts';
@@ -12,6 +12,7 @@ const SET_LIMIT = 16;
 
 export interface RuleSets {
   inputChains(packet: Packet): readonly InputChain[];
+  dockerUserChains(packet: Packet): readonly InputChain[];
   /** Why some rules could not be read. */
   readonly unread: readonly string[];
 }
@@ -23,6 +24,8 @@ async function readAll(): Promise<RuleSets> {
   const [nft, ip, ip6] = await Promise.all([readNftables(), readIptables('iptables'), readIptables('ip6tables')]);
   return {
     unread: [nft, ...ip, ...ip6].flatMap((one) => one.unread ?? []),
+    dockerUserChains: (packet) =>
+      (packet.family === 'ip' ? ip : ip6).flatMap(({ program, text }) => dockerUserChain(program, text, packet)),
     inputChains(packet) {
       const saved = (packet.family === 'ip' ? ip : ip6).map(({ program, text, isInNftables }) => ({
         isInNftables,

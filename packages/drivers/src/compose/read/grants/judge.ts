@@ -5,7 +5,7 @@ import type { ProjectGrant } from '@idunn/release';
 import { type ComposeModel, unescaped } from '../../model.ts';
 import { buildSecretFaults } from './build.ts';
 import type { GrantNeed, TrackedAt } from './findings.ts';
-import { openedBy, type Publication, portNeeds, publicationOf, publicationsOf } from './ports.ts';
+import { isOnlyInternal, openedBy, type Publication, portNeeds, publicationOf, publicationsOf } from './ports.ts';
 import { project } from './resources.ts';
 
 const SERVICE_LIMIT = 128;
@@ -83,6 +83,8 @@ function asGranted(written: ComposeModel, grants: readonly string[]): ComposeMod
       // Lower-case the protocol. Any port that is not exactly `tcp` is left to Docker, which would publish `TCP` too.
       const protocol = port.protocol !== undefined && { protocol: publication.protocol };
       if (publication.protocol === 'tcp') return publication.published === null ? [] : [{ ...port, ...protocol }];
+      // A shared network that Idunn attaches would make Docker publish the port.
+      if (isOnlyInternal(model, name)) return [];
       const open = publication.published === null ? null : openedBy(publication, grants);
       const address = open?.host !== publication.host && { host_ip: open?.host };
       return open === null ? [] : [{ ...port, ...protocol, published: String(publication.published), ...address }];

@@ -31,10 +31,16 @@ export function publicationOf(
   };
 }
 
-/** Lists the published ports. Docker ignores the ports of a container that is in the machine's network. */
-export const publicationsOf = ({ services }: ComposeModel): readonly Publication[] =>
-  Object.entries(services).flatMap(([name, { ports = [], network_mode: mode }]) =>
-    mode === 'host' ? [] : ports.map((port) => publicationOf(name, port)),
+/** Docker publishes no port of such a container, whatever its `ports` say (D5). */
+export function isOnlyInternal({ services, networks = {} }: ComposeModel, service: string): boolean {
+  const names = Object.keys(services[service]?.networks ?? {});
+  return names.length > 0 && names.every((name) => networks[name]?.['internal'] === true);
+}
+
+/** Lists the published ports. Docker also ignores those of a container that is in the machine's network. */
+export const publicationsOf = (model: ComposeModel): readonly Publication[] =>
+  Object.entries(model.services).flatMap(([name, { ports = [], network_mode: mode }]) =>
+    mode === 'host' || isOnlyInternal(model, name) ? [] : ports.map((port) => publicationOf(name, port)),
   );
 
 function formatGrant(host: string, from: number, to: number, protocol: string): string {
