@@ -17,7 +17,7 @@ import { applyModes } from './owners.ts';
 import { MODES, makeOpenDirectory, walk } from './pinned.ts';
 import { below, type MountedPath, pathsOf, uploadFile, uploadsDirectory } from './storage.ts';
 import { readLedger, updateLedger } from './stored.ts';
-import { MOUNT_POINT, syncFiles } from './sync-files.ts';
+import { type FileSync, MOUNT_POINT, syncFiles } from './sync-files.ts';
 import { trackedAt } from './tracked.ts';
 import { providedAt } from './writable-uploads.ts';
 
@@ -80,12 +80,23 @@ export async function checkVolumes(
   return lost === undefined ? ok(presence) : refuseGone(placement, lost.path);
 }
 
-/** Creates and updates the mounted paths. The caller must first remove the containers that mount a changed file. */
-export async function prepareMounts(context: ComposeContext, project: RunnableProject): Promise<Outcome<'prepared'>> {
+/** What a release provides in the mounted paths of its placement. */
+export function fileSyncOf(context: ComposeContext, project: RunnableProject): Omit<FileSync, 'id'> {
+  const { placement, release, model, writableUploads } = project;
+  const paths = new Set(mountsInData(project, Object.keys(model.services)).map(({ path }) => path));
+  const roots = [...paths].flatMap((path) => below('files', path) ?? []);
+  return { placement, tree: context.artifactPath(release, PROJECT_ARTIFACTS.tree), roots, writableUploads };
+}
+
+/**
+ * Creates and updates the mounted paths, and returns one sentence for each file that a container had changed too. The
+ * caller must first remove the containers that mount a changed file.
+ */
+export async function prepareMounts(context: ComposeContext, project: RunnableProject): Promise<Outcome<readonly string[]>> {
   const { placement, target, writableUploads } = project;
-  const tree = context.artifactPath(project.release, PROJECT_ARTIFACTS.tree);
+  const sync = fileSyncOf(context, project);
+  const { tree, roots } = sync;
   const mounts = mountsInData(project, Object.keys(project.model.services));
-  const paths = [...new Set(mounts.map(({ path }) => path))];
   await makeDirectory(placement.data);
   // Delete the folder for plain Compose. A restore brings it along, and it would be outdated in the next snapshot.
   await removeTree(join(placement.data, PLAIN_PATH));
@@ -95,8 +106,7 @@ export async function prepareMounts(context: ComposeContext, project: RunnablePr
   if (!presence.ok) return presence;
 
   await removeOldMountPoints(project, tree, mounts);
-  const roots = paths.flatMap((path) => below('files', path) ?? []);
-  const conflicts = await syncFiles({ placement, tree, roots, writableUploads, id: context.ids.fresh('sync') });
+  const conflicts = await syncFiles({ ...sync, id: context.ids.fresh('sync') });
   if (!placement.isCopy) for (const conflict of conflicts) context.warn(conflict, target);
 
   await applyModes(project, tree, roots);
@@ -113,7 +123,7 @@ export async function prepareMounts(context: ComposeContext, project: RunnablePr
 
   const stillPresent = [...presence.value].flatMap(([path, isPresent]) => (isPresent ? [path] : []));
   await updateLedger(placement, (ledger) => ({ ...ledger, volumes: [...new Set([...stillPresent, ...holdingData])] }));
-  return ok('prepared');
+  return ok(conflicts);
 }
 
 /** Whether a path lies in another writable mount. A container may delete it there, and Docker would create it again. */

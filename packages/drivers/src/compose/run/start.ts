@@ -110,9 +110,11 @@ async function start(context: ComposeContext, request: StartRequest): Promise<Ou
     ledger,
     attachments: attached.value,
   }).run();
+  if (!started.ok) return started;
   // A full disk must not fail a start that has succeeded. The next start tries again.
-  if (started.ok) await settleCopies(context, project, started.value.containers).catch(() => null);
-  return started;
+  await settleCopies(context, project, started.value.containers).catch(() => null);
+  const conflicts = placement.isCopy ? [] : mounted.value;
+  return ok({ ...started.value, warnings: [...conflicts, ...started.value.warnings] });
 }
 
 /**

@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test';
 import { SQLITE_HEADER } from '@idunn/kernel/ownership';
 import { changesOf } from './merge.ts';
 import { checkMounts } from './mounts.ts';
-import { syncFiles } from './sync-files.ts';
+import { displacedBy, syncFiles } from './sync-files.ts';
 import { resolveInTree } from './tracked.ts';
 
 function put(root: string, files: Record<string, string>): string {
@@ -52,6 +52,15 @@ test('a conflict loses nothing, and never replaces a database', async (t) => {
     `${SQLITE_HEADER}live`,
     'edited',
   ]);
+});
+
+test('only a file that a container has changed, and that the release would replace, is asked about', async (t) => {
+  const { root, placement, files, sync, read } = bench(t);
+  await sync({ 'data/db.json': '[]', same: '1', untouched: '1', dropped: '1', db: `${SQLITE_HEADER}seed` });
+  put(files, { 'data/db.json': '["order"]', same: 'edited', dropped: 'edited', db: `${SQLITE_HEADER}live` });
+  const next = { 'data/db.json': '[ ]', same: '1', untouched: '2', db: `${SQLITE_HEADER}newer`, 'new/file': '1' };
+  assert.deepEqual(await displacedBy({ placement, tree: put(join(root, 'next'), next), roots: [''] }), ['data/db.json']);
+  assert.deepEqual(['data/db.json', 'untouched', 'new'].map(read), ['["order"]', '1', null]);
 });
 
 test('a link that a container planted is neither written through nor mounted', async (t) => {

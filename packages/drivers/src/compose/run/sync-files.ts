@@ -1,7 +1,7 @@
 // Brings a release's tracked files and the writable uploads to the mounted paths in `data/files`. What containers wrote
 // there stays.
 import { constants, type Stats } from 'node:fs';
-import { chown, copyFile, lstat, open, readlink, rename, rmdir, symlink, unlink, writeFile } from 'node:fs/promises';
+import { chown, copyFile, lstat, open, readdir, readlink, rename, rmdir, symlink, unlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { isErrno, sideBySide, syncToDisk } from '@idunn/kernel';
 import { pin, SQLITE_HEADER } from '@idunn/kernel/ownership';
@@ -9,7 +9,7 @@ import { makeDirectory, unlinkIfThere } from '@idunn/system/files';
 import { z } from 'zod';
 import type { ProjectPlacement } from '../names.ts';
 import type { WritableUploads } from '../ports.ts';
-import { actionFor, type Change, changesOf, type OnDisk } from './merge.ts';
+import { actionFor, type Change, changesOf, type OnDisk, type SyncAction } from './merge.ts';
 import { MODES, makeOpenDirectory, walk } from './pinned.ts';
 import { pathInData, readStored, writeStored } from './stored.ts';
 import { DIRECTORY, fileDigest, linkEntry, type TrackedEntry } from './tracked.ts';
@@ -37,12 +37,9 @@ export async function providedPaths(placement: Pick<ProjectPlacement, 'data'>): 
   return new Set((await readStored(manifestFile(placement), manifestSchema)).paths.map(([path]) => path));
 }
 
-/** Returns one sentence for each conflict. */
-export async function syncFiles(sync: FileSync): Promise<readonly string[]> {
-  const { placement, tree, roots, writableUploads } = sync;
+async function pendingChanges({ placement, tree, roots, writableUploads }: Omit<FileSync, 'id'>) {
   const listAt = (root: string) => providedAt(tree, root, writableUploads);
-  const file = manifestFile(placement);
-  const manifest = new Map((await readStored(file, manifestSchema)).paths);
+  const manifest = new Map((await readStored(manifestFile(placement), manifestSchema)).paths);
   const tracked = new Map((await Promise.all(roots.map(listAt))).flatMap((one) => [...one]));
   // A file that a container deleted stays deleted. But if a mount's root is gone, all its files are written again.
   for (const root of roots.filter((one) => tracked.has(one) && manifest.has(one))) {
@@ -50,7 +47,33 @@ export async function syncFiles(sync: FileSync): Promise<readonly string[]> {
     if (there.found !== null) continue;
     for (const path of (await listAt(root)).keys()) manifest.delete(path);
   }
-  const changes = changesOf(manifest, tracked, roots);
+  return { manifest, changes: changesOf(manifest, tracked, roots) };
+}
+
+/** `name` leads to the changed path. */
+async function actionAt(sync: Pick<FileSync, 'writableUploads'>, change: Change, name: string): Promise<SyncAction> {
+  const earlier = sync.writableUploads?.has(change.path) ? [...change.earlier, MOUNT_POINT] : change.earlier;
+  return actionFor({ ...change, earlier }, await readDisk(name));
+}
+
+/** The files that a container has changed, and that this sync would replace. It changes nothing. */
+export async function displacedBy(sync: Omit<FileSync, 'id'>): Promise<readonly string[]> {
+  const displaced: string[] = [];
+  for (const change of (await pendingChanges(sync)).changes) {
+    await using parent = await walk(sync.placement.data, dirname(join('files', change.path)));
+    if (!parent.isWhole || !parent.found?.status.isDirectory()) continue;
+    const name = `${parent.found.path}/${basename(join('files', change.path))}`;
+    const isEmptyDirectory = (await readdir(name).catch(() => null))?.length === 0;
+    if (!isEmptyDirectory && (await actionAt(sync, change, name)) === 'displace') displaced.push(change.path);
+  }
+  return displaced;
+}
+
+/** Returns one sentence for each conflict. */
+export async function syncFiles(sync: FileSync): Promise<readonly string[]> {
+  const { placement } = sync;
+  const file = manifestFile(placement);
+  const { manifest, changes } = await pendingChanges(sync);
   if (changes.length === 0) return [];
   for (const { path, earlier, wanted } of changes) manifest.set(path, [...new Set([...earlier, wanted])]);
   await writeStored(file, { paths: [...manifest] }, placement);
@@ -97,8 +120,7 @@ class Merge {
       throw new Error(`a container changed ${parent.at} while Idunn updated it`);
     }
     const name = `${parent.found.path}/${basename(inData)}`;
-    const earlier = this.#sync.writableUploads?.has(path) ? [...change.earlier, MOUNT_POINT] : change.earlier;
-    const action = actionFor({ ...change, earlier }, await readDisk(name));
+    const action = await actionAt(this.#sync, change, name);
     if (action === 'leave') return;
     this.#changedDirectories.add(dirname(inData));
     if (action === 'keep-data') {
