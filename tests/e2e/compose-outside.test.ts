@@ -105,3 +105,25 @@ volumes: { data: {} }
   await shop.must('restore', 'shop', '--from', backup);
   assert.equal(await inWeb('cat /app/.env'), 'TITLE=Shop\nAPP_KEY=first\n');
 });
+
+test('a commit replaces a tracked file that the app has changed only by consent', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const shop = await addProject(fleet, 'shop', {
+    'compose.yaml': `services:
+  web: { image: busybox, init: true, command: httpd -f -h /data, ports: ["8080:80"], volumes: ["./data:/data"] }
+`,
+    'data/index.html': 'seed',
+  });
+  await shop.firstUp();
+  const page = async () => (await fetch(await shop.url())).text();
+  await shop.must('exec', 'shop', 'web', '--', 'sh', '-c', 'printf orders > /data/index.html');
+  await shop.commit({ 'data/index.html': 'new seed' });
+
+  const asked = await shop.idunn('up', 'shop', '--yes');
+  assert.match(asked.err, /--accept overwrite:\.\/data\/index\.html/);
+  assert.equal(await page(), 'orders');
+  const output = await shop.must('up', 'shop', '--yes', '--accept', 'overwrite:./data/index.html');
+  assert.match(output, /conflicts\/.*index\.html/);
+  assert.equal(await page(), 'new seed');
+});

@@ -17,7 +17,10 @@ export const CONSENT_KINDS = {
   /** No copy of this folder fits, so its snapshots are hard links to the live files. */
   'hard-links': 'lasting',
 
-  /** A restore or an undo may overwrite and delete in this folder, which Idunn does not own. */
+  /**
+   * A restore or an undo may overwrite and delete in this folder, which Idunn does not own. Or a release may replace
+   * this file, which the app has changed.
+   */
   overwrite: 'once',
 
   /** A restore leaves this folder or this generated secret as it is, although the backup has another. */

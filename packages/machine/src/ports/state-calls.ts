@@ -113,6 +113,7 @@ export const migration: CallRows<MigrationPort> = {
         dropped: z.array(droppedData).readonly().exactOptional(),
         expectedGapMs: z.number(),
         changedNothing: flag,
+        displaced: z.array(z.string()).readonly().exactOptional(),
         emptied: z.array(z.string()).readonly().exactOptional(),
         untriedContainers: z.array(z.string()).readonly().exactOptional(),
         unsavedProviders: z.array(z.string()).readonly().exactOptional(),

@@ -40,6 +40,13 @@ test('new code that ran on only a part of the data needs consent', () => {
   assert.equal(asked(found, UP, { subject: OLD.subject }), '');
 });
 
+test('a file that the app has changed is replaced only by consent, or by a rollback', () => {
+  const found = { displaced: ['data/db.json'] };
+  for (const { subject } of [NEW, OLD]) assert.equal(asked(found, UP, { subject }), 'overwrite:./data/db.json');
+  assert.equal(asked(found, { ...UP, accept: ['overwrite:./data/db.json'] }), '');
+  assert.equal(asked(found, { kind: 'rollback', to: null }), '');
+});
+
 test('a first deployment, the same code and a service without data ask nothing', () => {
   assert.equal(asked(UNTRIED, UP, { target: { ...TARGET, admitted: null } }), '');
   assert.equal(asked(UNTRIED, UP, { subject: OLD.subject }), '');

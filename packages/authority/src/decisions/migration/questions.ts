@@ -66,6 +66,22 @@ function askAboutPart(target: string, { database }: RehearsalFindings): Refusal 
   });
 }
 
+const questionOnDisplaced = (path: string): Question => ({
+  consent: consentTo('overwrite', `./${path}`),
+  danger: `The app has changed ./${path}, and this version would replace that file with its own.`,
+});
+
+const KEEP_DISPLACED = 'To keep what the app wrote, undo your change of that file, or delete the file from Git.';
+
+/** The replaced file is set aside, so a rollback and a stopped service need not wait for an answer. */
+function whyDisplaces(tx: TransactionRecord, e: DeployEvidence, subject: Deployable, paths: readonly string[] = []): Refusal | null {
+  const { request } = tx;
+  const isCopy = asksForLook(tx) || planOf(e, subject.plan).previewOf !== undefined;
+  if (request.kind !== 'up' || isCopy || e.isResuming === true) return null;
+  const open = unanswered(paths.map(questionOnDisplaced), request.accept);
+  return open.length === 0 ? null : asking('migration-rehearsal-failed', open, { otherwise: KEEP_DISPLACED });
+}
+
 const questionOnProvider = (name: string): Question => ({
   consent: consentTo('no-undo', name),
   danger:
@@ -101,7 +117,8 @@ export function whyAskFirst(
 ): Refusal | null {
   const { request, target } = tx;
   if (request.kind !== 'up' && request.kind !== 'rollback') return null;
-  if (!putsDataAtStake(tx, e, subject)) return null;
+  const displacing = whyDisplaces(tx, e, subject, rehearsal.displaced);
+  if (displacing !== null || !putsDataAtStake(tx, e, subject)) return displacing;
   const { emptied = [], unsavedProviders = [], advice } = rehearsal;
   const losses = unanswered(
     emptied.map((table) => ({ consent: consentTo('loss', table), danger: describeEmptied(table) })),

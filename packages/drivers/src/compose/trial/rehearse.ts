@@ -14,9 +14,10 @@ import { withPauseCause } from '../overlap/judge.ts';
 import type { RunnableProject } from '../ports.ts';
 import { type UpgradeTrial, upgradeTrialFor } from '../postgres/trial.ts';
 import { abandonedAnonymous } from '../read/abandoned.ts';
-import { checkVolumes, mountsInData } from '../run/mounts.ts';
+import { checkVolumes, fileSyncOf, mountsInData } from '../run/mounts.ts';
 import { withSlotsOf } from '../run/own-volumes.ts';
 import { prepareProject } from '../run/prepare.ts';
+import { displacedBy } from '../run/sync-files.ts';
 import { projectWrites } from '../watch/status.ts';
 import { afterStart, type FollowUp } from './after-start.ts';
 import { attempt } from './attempt.ts';
@@ -92,8 +93,10 @@ export async function rehearseProject(
     if (!project.ok) return project;
     // Refuse now if a volume is gone. Once the live version was stopped, neither version could start without it.
     const mounts = mountsInData(project.value, Object.keys(project.value.model.services));
-    const volumesChecked = await checkVolumes(livePlacement(context, target, state), mounts);
+    const inUse = livePlacement(context, target, state);
+    const volumesChecked = await checkVolumes(inUse, mounts);
     if (!volumesChecked.ok) return volumesChecked;
+    const displaced = await displacedBy({ ...fileSyncOf(context, project.value), placement: inUse });
 
     const before = incumbent && { target, release: incumbent.release, launch: incumbent.plan.launch };
     const live = before && (await prepareProject(context, before, placement, signal));
@@ -116,7 +119,7 @@ export async function rehearseProject(
     if (!rehearsed.ok) return rehearsed;
     const judged = await withPauseCause(context, { change, rehearsed: rehearsed.value, onCopy: model }, signal);
     const hasData = await reachesData(project.value, state);
-    const found = hasData ? judged : { ...judged, hasNoData: true as const };
+    const found = { ...judged, ...(!hasData && { hasNoData: true as const }), ...(displaced.length > 0 && { displaced }) };
     return ok(withDropped(withWritesLeftBehind(found, target, writes, carried)));
   });
 }
