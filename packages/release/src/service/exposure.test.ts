@@ -22,7 +22,9 @@ const STREAM = { protocol: 'tcp', listen: { host: '0.0.0.0', port: 25 } };
 
 test('a list of addresses asks whether the programs of the machine may name the client', () => {
   assert.deepEqual(asked(planOf(LISTED)), ['local-proxy']);
-  assert.deepEqual(asked(planOf({ websites: [{ name: 'admin', names: ['admin.example.org'], ...LISTED }] })), ['local-proxy']);
+  assert.deepEqual(asked(planOf({ websites: [{ name: 'admin', names: ['admin.example.org'], ...LISTED }] })), [
+    'local-proxy',
+  ]);
   for (const route of [{}, { allow: ['127.0.0.1'] }, { ...LISTED, trustedProxies: ['127.0.0.1'] }])
     assert.deepEqual(asked(planOf(route)), []);
 });

@@ -110,7 +110,11 @@ export function whyExposed(
   { plan, served }: { readonly plan: AnyPlan; readonly served: AnyPlan | null },
   guarded: readonly string[],
 ): Refusal | null {
-  const questionsFor = (one: AnyPlan) => [...routeQuestions(binding, one.route), ...bypassQuestions(one, guarded), ...dockerUserQuestions(one, guarded)];
+  const questionsFor = (one: AnyPlan) => [
+    ...routeQuestions(binding, one.route),
+    ...bypassQuestions(one, guarded),
+    ...dockerUserQuestions(one, guarded),
+  ];
   const asBefore = served?.source.tree === plan.source.tree ? questionsFor(served).map(({ consent }) => consent) : [];
   const questions = [...questionsFor(plan), ...stayOpenQuestions(plan, served)];
   const open = unanswered(questions, [...(binding.accept ?? []), ...asBefore]);

@@ -74,7 +74,12 @@ const questionOnDisplaced = (path: string): Question => ({
 const KEEP_DISPLACED = 'To keep what the app wrote, undo your change of that file, or delete the file from Git.';
 
 /** The replaced file is set aside, so a rollback and a stopped service need not wait for an answer. */
-function whyDisplaces(tx: TransactionRecord, e: DeployEvidence, subject: Deployable, paths: readonly string[] = []): Refusal | null {
+function whyDisplaces(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  subject: Deployable,
+  paths: readonly string[] = [],
+): Refusal | null {
   const { request } = tx;
   const isCopy = asksForLook(tx) || planOf(e, subject.plan).previewOf !== undefined;
   if (request.kind !== 'up' || isCopy || e.isResuming === true) return null;

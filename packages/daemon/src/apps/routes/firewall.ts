@@ -41,11 +41,7 @@ export async function firewallNotesOf(
 }
 
 /** The names of the plan's UDP ranges of which the firewall closes a port. `null` if the machine does not tell. */
-async function closedUdpOf(
-  { machine }: Context,
-  hosts: Hosts,
-  plan: AnyPlan,
-): Promise<readonly string[] | null> {
+async function closedUdpOf({ machine }: Context, hosts: Hosts, plan: AnyPlan): Promise<readonly string[] | null> {
   const ranges = publicUdpRanges(plan);
   if (ranges.length === 0) return [];
   const addresses = ranges.flatMap(({ samples }) => samples);

@@ -92,7 +92,10 @@ export function fileSyncOf(context: ComposeContext, project: RunnableProject): O
  * Creates and updates the mounted paths, and returns one sentence for each file that a container had changed too. The
  * caller must first remove the containers that mount a changed file.
  */
-export async function prepareMounts(context: ComposeContext, project: RunnableProject): Promise<Outcome<readonly string[]>> {
+export async function prepareMounts(
+  context: ComposeContext,
+  project: RunnableProject,
+): Promise<Outcome<readonly string[]>> {
   const { placement, target, writableUploads } = project;
   const sync = fileSyncOf(context, project);
   const { tree, roots } = sync;

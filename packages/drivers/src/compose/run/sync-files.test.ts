@@ -59,7 +59,9 @@ test('only a file that a container has changed, and that the release would repla
   await sync({ 'data/db.json': '[]', same: '1', untouched: '1', dropped: '1', db: `${SQLITE_HEADER}seed` });
   put(files, { 'data/db.json': '["order"]', same: 'edited', dropped: 'edited', db: `${SQLITE_HEADER}live` });
   const next = { 'data/db.json': '[ ]', same: '1', untouched: '2', db: `${SQLITE_HEADER}newer`, 'new/file': '1' };
-  assert.deepEqual(await displacedBy({ placement, tree: put(join(root, 'next'), next), roots: [''] }), ['data/db.json']);
+  assert.deepEqual(await displacedBy({ placement, tree: put(join(root, 'next'), next), roots: [''] }), [
+    'data/db.json',
+  ]);
   assert.deepEqual(['data/db.json', 'untouched', 'new'].map(read), ['["order"]', '1', null]);
 });
 

@@ -1,7 +1,19 @@
 // Brings a release's tracked files and the writable uploads to the mounted paths in `data/files`. What containers wrote
 // there stays.
 import { constants, type Stats } from 'node:fs';
-import { chown, copyFile, lstat, open, readdir, readlink, rename, rmdir, symlink, unlink, writeFile } from 'node:fs/promises';
+import {
+  chown,
+  copyFile,
+  lstat,
+  open,
+  readdir,
+  readlink,
+  rename,
+  rmdir,
+  symlink,
+  unlink,
+  writeFile,
+} from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { isErrno, sideBySide, syncToDisk } from '@idunn/kernel';
 import { pin, SQLITE_HEADER } from '@idunn/kernel/ownership';

@@ -119,7 +119,11 @@ export async function rehearseProject(
     if (!rehearsed.ok) return rehearsed;
     const judged = await withPauseCause(context, { change, rehearsed: rehearsed.value, onCopy: model }, signal);
     const hasData = await reachesData(project.value, state);
-    const found = { ...judged, ...(!hasData && { hasNoData: true as const }), ...(displaced.length > 0 && { displaced }) };
+    const found = {
+      ...judged,
+      ...(!hasData && { hasNoData: true as const }),
+      ...(displaced.length > 0 && { displaced }),
+    };
     return ok(withDropped(withWritesLeftBehind(found, target, writes, carried)));
   });
 }

@@ -39,7 +39,12 @@ function accessTo(
   const worst = (['closed', 'limited', 'unknown'] as const).find((one) => blocking.some(({ state }) => state === one));
   const [unread] = rules.unread;
   if (worst === undefined && unread !== undefined) return { listen, state: 'unknown', obstacles: [], unread };
-  return { listen, state: worst ?? 'open', obstacles: [...obstacles.values()], ...(isGuardedForDocker && { isGuardedForDocker }) };
+  return {
+    listen,
+    state: worst ?? 'open',
+    obstacles: [...obstacles.values()],
+    ...(isGuardedForDocker && { isGuardedForDocker }),
+  };
 }
 
 /** Uses the tool that wrote the rules, because its next reload would delete a rule that another tool had added. */
