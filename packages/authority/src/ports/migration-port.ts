@@ -109,8 +109,6 @@ export interface MigrationEnd {
   readonly tookMs: number;
   /** The part of `tookMs` in which the migration's programs ran. An older agent omits this field. */
   readonly programMs?: number;
-  /** The release's files that the service has changed too, and that the deployment would replace. */
-  readonly displaced?: readonly string[];
   /** How the migration ended, with the last lines of its output. */
   readonly detail: string;
   /** Warnings about the databases after a successful run. */
@@ -166,6 +164,8 @@ export interface MigrationRehearsal extends ReplayedStart, UnsavedFindings {
   readonly unsavedServers?: readonly UnsavedServer[];
   /** What the replaced containers would take along. */
   readonly dropped?: readonly DroppedData[];
+  /** The release's files that the service has changed too, and that the deployment would replace. */
+  readonly displaced?: readonly string[];
 }
 
 /**

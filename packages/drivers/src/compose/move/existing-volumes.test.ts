@@ -41,6 +41,6 @@ test('a named volume that Docker has with data is a question, unless the project
   assert.deepEqual(await asked({ name: 'full' }, named('full', true)), ['ignore:volume:full']);
   assert.deepEqual(await asked({ name: 'full' }, named('full')), []);
   assert.deepEqual(await asked({ name: 'full' }, [], 'old'), []);
-  for (const volume of [{ name: 'empty' }, { name: 'unknown' }, { name: 'full', external: true }])
+  for (const volume of [{ name: 'empty' }, { name: 'unknown' }, { name: 'full', external: true as const }])
     assert.deepEqual(await asked(volume), []);
 });
