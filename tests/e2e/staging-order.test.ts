@@ -109,9 +109,14 @@ test('a build climbs from qa through staging to a guarded production, and data c
   await t.test('the stagings get the password that production gets later', async () => {
     const saved = await fleet.client.setPassword('mail', { login: { user: 'guest', password: 'quince jam' } });
     assert.ok(saved.ok, JSON.stringify(saved));
-    for (const one of [staging, qa]) {
-      const status = async (): Promise<number> => (await fetch(await one.url())).status;
-      await until(status, (code) => code === 401, { againMs: 250 });
-    }
+    const statusOf = async (one: typeof qa): Promise<number> => (await fetch(await one.url())).status;
+    await until(
+      () => statusOf(staging),
+      (code) => code === 401,
+      { againMs: 250 },
+    );
+    assert.equal(await statusOf(qa), 503, 'a stopped staging stays stopped');
+    await mail.must('up', qa.name);
+    assert.equal(await statusOf(qa), 401);
   });
 });
