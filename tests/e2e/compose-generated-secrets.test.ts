@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import type { Backups } from '@idunn/client';
+import type { BackupAnswer, Backups } from '@idunn/client';
 import { enterComposeHost } from './lib/compose-host.ts';
 import { addProject, composeFleet } from './lib/compose-project.ts';
 import { until } from './lib/until.ts';
@@ -37,8 +36,8 @@ test('a backup holds the generated key of its data, and a restore brings it back
   const read = async (): Promise<string> => (await fetch('http://127.0.0.1:8080')).text();
   const page = (): Promise<string> => until(() => read().catch(() => ''), Boolean);
   await project.firstUp();
-  const [first, file] = [await page(), join(fleet.directory, 'first.tar.gz')];
-  await project.must('backup', 'safe', '--to', file);
+  const first = await page();
+  const { file } = JSON.parse(await project.must('backup', 'safe', '--json')) as BackupAnswer;
   assert.ok(!gunzipSync(await readFile(file)).includes(first));
 
   await project.must('remove', 'safe', '--delete-state', '--confirm', 'safe', '--no-backup');
@@ -50,5 +49,12 @@ test('a backup holds the generated key of its data, and a restore brings it back
 
   const { backups } = JSON.parse(await project.must('backup', 'safe', '--list', '--json')) as Backups;
   await project.must('restore', 'safe', '--from', backups.find(({ kind }) => kind === 'replaced')?.file ?? '');
+  assert.equal(await page(), second);
+
+  // Another key cannot decrypt the backup's value, so the data would not open.
+  await project.must('secret', 'rotate', '--key');
+  const { code, out, err } = await project.idunn('restore', 'safe', '--from', file);
+  assert.notEqual(code, 0);
+  assert.match(out + err, /--accept no-restore:SERVICE_PASSWORD_DATA/);
   assert.equal(await page(), second);
 });
