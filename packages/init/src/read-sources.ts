@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { decodeText } from '@idunn/kernel';
 import { type ComposeRequest, readComposeTexts } from './compose/files.ts';
-import { DEPLOYMENT_FILES, IMAGE_SETTINGS, SUPERVISOR_FILES } from './declared/files.ts';
+import { DEPLOYMENT_FILES, IMAGE_SETTINGS, PROXY_SETTINGS, SUPERVISOR_FILES } from './declared/files.ts';
 import { CODE, type Facts, type SourceText, type Workspace } from './facts.ts';
 import { FRAMEWORKS } from './frameworks/index.ts';
 import { STACKS } from './stacks/index.ts';
@@ -17,7 +17,6 @@ const REQUIREMENTS = { path: /requirements[\w/-]*\.txt$|pnpm-lock\.yaml$/, fileB
 const NAMES_DOCKERFILE = /\bdockerfile(?:Path)?[ \t]*[:=][ \t]*["']?([\w./-]+)/g;
 const MANIFESTS: ReadonlySet<string> = new Set(['Procfile', '.env', ...STACKS.flatMap(({ manifests }) => manifests)]);
 const SITE_SETTINGS = /^(?:config\/_default\/)?(?:hugo|config)\.(?:toml|ya?ml|json)$/;
-const PROXY_SETTINGS = /(?:^|\/)(?:Caddyfile[\w.-]*|(?:traefik|dynamic)[\w./-]*\.(?:ya?ml|toml))$/;
 const DECLARATION_FILES = [
   SITE_SETTINGS,
   PROXY_SETTINGS,

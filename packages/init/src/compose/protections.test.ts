@@ -33,6 +33,18 @@ test('a Caddyfile closes the app if it has a login, or cannot be read', async ()
   assert.deepEqual(await allowed(files), LOCAL);
 });
 
+test('a folder with Caddy’s settings closes the app if it has a login, or cannot be read', async () => {
+  const files = compose(app(), 'proxy: { image: caddy, volumes: ["./conf:/etc/caddy"] }');
+  assert.equal(await allowed({ ...files, 'conf/Caddyfile': 'a.org {\nreverse_proxy app:80\n}' }), undefined);
+  assert.deepEqual(await allowed({ ...files, 'conf/Caddyfile': 'a.org {\nbasic_auth {\nada x\n}\n}' }), LOCAL);
+  assert.deepEqual(await allowed(files), LOCAL);
+});
+
+test('the scripts that a proxy serves close nothing', async () => {
+  const files = compose(app(), 'proxy: { image: caddy, volumes: ["./public:/srv"] }');
+  assert.equal(await allowed({ ...files, 'public/menu.js': 'use(plugin);' }), undefined);
+});
+
 test('the dashboard’s proposal of the app alone is closed too', async () => {
   const files = compose(`web: { build: ., labels: ["${uses('sso@file')}"] }`, 'other: { image: a/c, expose: [81] }');
   const answer = proposeAlone(await factsOf({ ...BUILT, ...files }), WISHES);

@@ -12,6 +12,7 @@ import {
   resolveMiddlewares,
 } from '@idunn/config';
 import { isWithin } from '@idunn/kernel';
+import { PROXY_SETTINGS } from '../declared/files.ts';
 import type { Facts } from '../facts.ts';
 import type { Proposal } from '../model.ts';
 import { isProxy } from './roles.ts';
@@ -53,9 +54,11 @@ function byProxyFiles(service: ComposeService, all: readonly ComposeService[], {
     .filter(isProxy)
     .flatMap(({ mounts }) => mounts)
     .some(({ source, target }) => {
-      const files = texts.filter(({ path }) => isWithin(path, posix.join(source.text, '.')));
+      const top = posix.join(source.text, '.');
+      // A proxy also mounts the pages that it serves, and their code may have any word.
+      const files = texts.filter(({ path }) => path === top || (isWithin(path, top) && PROXY_SETTINGS.test(path)));
       // A Caddyfile that Git does not track is unread, and often holds a password.
-      if (files.length === 0) return /htpasswd|Caddyfile/.test(target);
+      if (files.length === 0) return /htpasswd|Caddyfile|^\/etc\/caddy\/?$/.test(target);
       return files.some(({ text }) => wordsIn(text).some(isGuard));
     });
 }

@@ -5,6 +5,7 @@ export const COMPOSE_FILES = /(?:^|\/)(?:[\w.]+-)?compose(?:[./-][\w.-]+)?\.ya?m
 export const ENV_EXAMPLES = /(?:^|\/)(?:[\w-]*\.?env[.-](?:example|sample|template|dist)|\.?(?:example|sample)\.env)$/;
 const PLATFORM_FILES = /^(?:app\.json|fly\.toml|render\.ya?ml|config\/deploy\.yml)$/;
 export const SUPERVISOR_FILES = /(?:uwsgi|supervisor)[\w./-]*\.(?:ini|conf)$/;
+export const PROXY_SETTINGS = /(?:^|\/)(?:Caddyfile[\w.-]*|(?:traefik|dynamic)[\w./-]*\.(?:ya?ml|toml))$/;
 /** The app's own settings, as its image has them. */
 export const IMAGE_SETTINGS = /^\.?docker\/.*(?:settings|config)[\w.-]*\.(?:json|ya?ml|toml)$/;
 export const SETTINGS_FILE = /\.(?:ya?ml|json|toml|ini|conf)$/;
