@@ -1,4 +1,5 @@
 import { type Answer, answered } from '@idunn/client';
+import { isLasting } from '@idunn/kernel';
 import { needsKeys, PRODUCTION } from '@idunn/ladder/stagings';
 import type { CommonOptions, Context } from '../../context.ts';
 import { deploy } from '../../deploy/up.ts';
@@ -36,8 +37,10 @@ export const addStaging = (
     const target = `${service}-${name}`;
     const added = await prepare(context, service, name, options);
     if (!added.ok) return reject(context, target, added.refusal);
-    // The bindings have the consents by now. With them, the deployment would leave out the staging's parts.
-    const { domain, accept: _stored, ...rest } = options;
+    // The bindings have the lasting consents by now. With any consent, the deployment leaves out the staging's parts.
+    const { domain, accept = [], ...others } = options;
+    const once = accept.filter((consent) => !isLasting(consent));
+    const rest = { ...others, ...(once.length > 0 && { accept: once }) };
     const deploys = await needsDeployment(context, target, options);
     if (!deploys.ok) return reject(context, target, deploys.refusal);
     if (!deploys.value) return EXIT.done;
