@@ -81,6 +81,7 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'schedule-conflict': 'the answer to a batch; batches.test.ts reaches it',
   'schedule-missed': 'these scenarios have no batch; batches.test.ts reaches it',
   'binding-missing': 'the daemon reports it; the simulated world has no binding files',
+  'settings-not-undone': 'the daemon reports it; tests/e2e/env.test.ts reaches it',
   'engine-fault': 'a defect of Idunn’s own; the checker of faults allows none',
   'exchange-faults-repeated': 'the simulated proxy has no faults of its own',
   'gate-opened-otherwise': 'no simulated gated incumbent outlives a handover; granted.test.ts reaches it',
