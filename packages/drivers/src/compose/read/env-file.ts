@@ -29,6 +29,13 @@ const ASSIGNMENT = /^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*[=:][ \t]*(?:"(?:\\[^
 export const assignmentsIn = (text: string): ReadonlyMap<string, string> =>
   new Map(Array.from(text.matchAll(ASSIGNMENT), ([line, name = '']) => [name, line]));
 
+/** The value of an assignment, without the quotes around it. Escapes and references stay as they are written. */
+export const writtenValueOf = (line: string): string =>
+  line
+    .replace(/^[^=:]*[=:]/, '')
+    .trim()
+    .replace(/^(["'])(.*)\1$/s, '$2');
+
 export const assignedIn = (text: string): readonly string[] => [...assignmentsIn(text).keys()];
 
 /** Replaces the lines of these variables, and appends those that the file lacks. `null` deletes a line. */

@@ -16,6 +16,7 @@ async function project(t: TestContext, inTree: string) {
   const placement = { target: 'shop', name: 'shop', data, privateDirectory, isCopy: false };
   return {
     edits: join(data, 'edits.json'),
+    origins: join(privateDirectory, 'origins'),
     /** Returns the file that a container would mount. */
     async start(stored: string | Buffer) {
       const content = Buffer.from(stored);
@@ -40,6 +41,26 @@ test('what a container writes to an env file is there after a stop, and the data
 
   assert.equal(await readFile(await shop.start(STORED), 'utf8'), written);
   assert.doesNotMatch(await readFile(shop.edits, 'utf8'), /quince/);
+});
+
+test('a stored secret stays out of the data when a container only quotes it anew', async (t) => {
+  const shop = await project(t, '.env');
+  const stored = "APP_KEY=\nDB_PASSWORD=quince\nMAIL_PASSWORD='sour plum'\n";
+  await writeFile(await shop.start(stored), 'APP_KEY="abc"\nDB_PASSWORD="quince"\nMAIL_PASSWORD = "sour plum"\n');
+  await shop.stop();
+
+  assert.doesNotMatch(await readFile(shop.edits, 'utf8'), /quince|plum/);
+  assert.equal(await readFile(await shop.start(stored), 'utf8'), stored.replace('APP_KEY=', 'APP_KEY="abc"'));
+});
+
+test('the edits of a file that an earlier Idunn has placed are kept from the next deployment on', async (t) => {
+  const shop = await project(t, '.env');
+  await writeFile(await shop.start('APP_KEY=\n'), 'APP_KEY=abc\n');
+  await rm(shop.origins, { recursive: true });
+  await shop.start('APP_KEY=\n');
+  await shop.stop();
+
+  assert.equal(await readFile(await shop.start('APP_KEY=\n'), 'utf8'), 'APP_KEY=abc\n');
 });
 
 test('a variable that the operator changes gets that value, and the other edits stay', async (t) => {

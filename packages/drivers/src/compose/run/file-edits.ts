@@ -1,13 +1,13 @@
 // Keeps what containers write to the uploads that lie only in memory, such as a key that an installer adds to `.env`
 // (D1). The data gets only the changed variables, so no backup holds a secret that the operator has stored.
-import { watch } from 'node:fs';
+import { existsSync, watch } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { digestBytes, isErrno, parseJsonOrNull, replaceFile, Turns } from '@idunn/kernel';
 import { makeDirectory, namesIn } from '@idunn/system/files';
 import { z } from 'zod';
 import type { ProjectPlacement } from '../names.ts';
-import { assignmentsIn, withAssignments } from '../read/env-file.ts';
+import { assignmentsIn, withAssignments, writtenValueOf } from '../read/env-file.ts';
 import { isEnvFile } from '../read/paths.ts';
 import { uploadsDirectory } from './storage.ts';
 import { readStored, updateStored } from './stored.ts';
@@ -37,7 +37,11 @@ const partsOf = (inTree: string, text: string): ReadonlyMap<string, string> =>
 
 function editsBetween(inTree: string, given: string, written: string): Edits {
   const [before, after] = [partsOf(inTree, given), partsOf(inTree, written)];
-  const changed = [...new Set([...before.keys(), ...after.keys()])].filter((one) => before.get(one) !== after.get(one));
+  // A program may quote every line anew when it saves. That is no edit, or the data would get the operator's secrets.
+  const meaningOf = (text: string | undefined) => (text && isEnvFile(inTree) ? writtenValueOf(text) : text);
+  const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
+    (part) => meaningOf(before.get(part)) !== meaningOf(after.get(part)),
+  );
   return Object.fromEntries(
     changed.map((part) => [part, { replaces: digestOf(before.get(part)), text: after.get(part) ?? null }]),
   );
@@ -53,6 +57,9 @@ export async function withEdits(placement: ProjectPlacement, inTree: string, con
   );
   return Buffer.from(isEnvFile(inTree) ? withAssignments(given, texts) : (texts.get(WHOLE_FILE) ?? given), BYTES);
 }
+
+export const hasOrigin = (place: InMemory, file: string): boolean =>
+  existsSync(join(originsDirectory(place), basename(file)));
 
 /** Notes where a mounted file comes from, so that `saveEdits` can tell what a container has changed. */
 export async function noteOrigin(

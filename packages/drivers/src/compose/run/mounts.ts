@@ -12,7 +12,7 @@ import type { ComposeContext } from '../context.ts';
 import { PLAIN_PATH, type ProjectPlacement } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
 import { isImplicit } from '../redis/volume.ts';
-import { noteOrigin, saveEdits, withEdits } from './file-edits.ts';
+import { hasOrigin, noteOrigin, saveEdits, withEdits } from './file-edits.ts';
 import { applyModes } from './owners.ts';
 import { MODES, makeOpenDirectory, walk } from './pinned.ts';
 import { below, type MountedPath, pathsOf, uploadFile, uploadsDirectory } from './storage.ts';
@@ -193,6 +193,9 @@ export async function placeUploads(
       const placed = await withEdits(placement, inTree, content);
       await noteOrigin(placement, file, { inTree, given: content, placed });
       await placeReadable(file, placed);
+    } else if (!hasOrigin(placement, file)) {
+      // An earlier Idunn has placed this file, and it may stay mounted through many deployments.
+      await noteOrigin(placement, file, { inTree, given: content, placed: content });
     }
     if (modes[inTree] !== undefined) {
       const { uid, gid, mode } = mountModeOf(modes[inTree]);
