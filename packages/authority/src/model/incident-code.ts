@@ -63,7 +63,6 @@ export const FIRST_INCIDENT_CODES = [
   'site-link-unexpected',
   'site-route-disagrees',
   'schedule-missed',
-  'settings-not-undone',
   'state-gone',
   'stop-unreadable',
   'store-fault',
@@ -99,6 +98,7 @@ const FURTHER_INCIDENT_CODES = [
   'old-project-restarted',
   'protection-dropped',
   'redirect-loop',
+  'settings-not-undone',
   'writes-refused',
 ] as const satisfies readonly Code[];
 
