@@ -26,6 +26,14 @@ test('a redirect, or the login of Traefik’s own dashboard, closes nothing', as
   assert.equal(await allowed(files), undefined);
 });
 
+test('the login of an entry point in Traefik’s own file closes an app that has a router', async () => {
+  const proxy = 'proxy: { image: traefik, volumes: ["./traefik.yml:/etc/traefik/traefik.yml"] }';
+  const files = compose(app(uses('redirect-to-https@file')), proxy);
+  const using = (name: string) => `entryPoints:\n  web:\n    http:\n      middlewares: [${name}]\n`;
+  assert.deepEqual(await allowed({ ...files, 'traefik.yml': using('authelia@docker') }), LOCAL);
+  assert.equal(await allowed({ ...files, 'traefik.yml': using('redirect-to-https@file') }), undefined);
+});
+
 test('a Caddyfile closes the app if it has a login, or cannot be read', async () => {
   const files = compose(app(), 'proxy: { image: caddy, volumes: ["./Caddyfile:/etc/caddy/Caddyfile"] }');
   assert.equal(await allowed({ ...files, Caddyfile: 'a.org {\n# basic_auth\nreverse_proxy app:80\n}' }), undefined);

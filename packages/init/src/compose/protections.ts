@@ -47,9 +47,15 @@ const byOtherLabels = (service: ComposeService): boolean =>
     return /\.\d*_?import/.test(key) ? mayProtect(value) : wordsIn(`${key} ${value}`).some(isGuard);
   });
 
-/** A guard anywhere in a proxy's own files counts, unless the service's labels give it a router of its own. */
+/** Traefik's static settings name the middlewares of an entry point as `NAME@PROVIDER`. */
+const guardsEntryPoint = (text: string): boolean =>
+  ['entrypoints', 'middlewares'].every((word) => wordsIn(text).includes(word)) &&
+  !wordsIn(text).includes('routers') &&
+  (text.match(/[\w-]+@(?:file|docker)\b/g) ?? []).some(mayProtect);
+
+/** A guard anywhere in a proxy's own files counts. For a service with a router of its own, only an entry point's does. */
 function byProxyFiles(service: ComposeService, all: readonly ComposeService[], { texts }: Facts): boolean {
-  if (labelsOf(service).some(([key]) => key.startsWith('traefik.http.routers.'))) return false;
+  const hasRouter = labelsOf(service).some(([key]) => key.startsWith('traefik.http.routers.'));
   return all
     .filter(isProxy)
     .flatMap(({ mounts }) => mounts)
@@ -57,6 +63,8 @@ function byProxyFiles(service: ComposeService, all: readonly ComposeService[], {
       const top = posix.join(source.text, '.');
       // A proxy also mounts the pages that it serves, and their code may have any word.
       const files = texts.filter(({ path }) => path === top || (isWithin(path, top) && PROXY_SETTINGS.test(path)));
+      if (files.some(({ text }) => guardsEntryPoint(text))) return true;
+      if (hasRouter) return false;
       // A Caddyfile that Git does not track is unread, and often holds a password.
       if (files.length === 0) return /htpasswd|Caddyfile|^\/etc\/caddy\/?$/.test(target);
       return files.some(({ text }) => wordsIn(text).some(isGuard));

@@ -1,6 +1,6 @@
 // Finds damage in the copy of a file by its digest, and repairs it from the live file if that is still the same.
 import { createHash } from 'node:crypto';
-import { closeSync, fsyncSync, openSync } from 'node:fs';
+import { chmodSync, closeSync, fsyncSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { PROJECT_STORE } from '@idunn/config';
 import { asking, consentTo, isErrno, type Refusal, refusal, unanswered } from '@idunn/kernel';
@@ -54,6 +54,8 @@ export function checkCopy(
   if (live?.status.isFile() !== true || live.status.size !== size || !hasDigest(live.path, digest)) return 'damaged';
 
   const metadata = metadataOf(file, copy.status);
+  // Git's objects, for one, are read-only.
+  chmodSync(copy.path, 0o600);
   using files = new DisposableStack();
   const target = files.adopt(openSync(copy.path, 'w+'), closeSync);
   copyBlocks(files.adopt(openSync(live.path, 'r'), closeSync), target, { onChunk() {} });
