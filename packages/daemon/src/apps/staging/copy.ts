@@ -27,8 +27,9 @@ export async function copyDown(work: StagingWork): Promise<Outcome<StagingChange
   // The deployment that follows the restore applies this, before the staging serves the copy.
   const staging = context.fleet.last.fleet.bindings.get(target);
   const deps = { ...parts.domains, parts, signal };
+  const edit = { deploys: false, by };
   const protectedNotes = staging
-    ? await protectStaging(deps, staging, withProtectionOf(staging, boundWebsites(upper)), { deploys: false, by })
+    ? await protectStaging(deps, staging, upper, withProtectionOf(staging, boundWebsites(upper)), edit)
     : ok([]);
   if (!protectedNotes.ok) return protectedNotes;
   const replaced = await replaceData(work, {

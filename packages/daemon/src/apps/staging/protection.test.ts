@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { BindingDocument } from '@idunn/config';
-import { withProtectionOf } from './protection.ts';
+import type { Binding, BindingDocument } from '@idunn/config';
+import { withProtectionOf, withProxiesOf } from './protection.ts';
 
 const TEXT = '[route]\n';
 const password = (hash: string) => ({ key: null, password: { user: 'guest', hash } });
@@ -21,4 +21,15 @@ test('a staging gets a login, and a list of addresses unless it is on loopback',
   const listed = [{ key: null, allow: ['192.0.2.7'] }];
   assert.match(withProtectionOf(stagingWith({}), listed), /allow = \["192.0.2.7"\]/);
   assert.equal(withProtectionOf(stagingWith({}, '127.0.0.1'), listed), TEXT);
+});
+
+test('a staging gets production’s answer on proxies, unless it has its own', () => {
+  const answered = (staging: object, production: object) =>
+    withProxiesOf(TEXT, staging as Binding, production as Binding);
+  const [trusting, distrusting] = [{ accept: ['network', 'local-proxy'] }, { route: { trusted_proxies: [] } }];
+  assert.match(answered({ accept: ['unrehearsed'] }, trusting), /^accept = \["unrehearsed", "local-proxy"\]$/m);
+  assert.match(answered({}, distrusting), /^trusted_proxies = \[\]$/m);
+  assert.equal(answered(distrusting, trusting), TEXT);
+  assert.equal(answered(trusting, distrusting), TEXT);
+  assert.equal(answered({}, {}), TEXT);
 });

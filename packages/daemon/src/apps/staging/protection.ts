@@ -1,7 +1,15 @@
 // A staging may hold a copy of production's data, so it gets the protection that production gains later (D5).
 import { isDeepStrictEqual } from 'node:util';
-import { type BindingDocument, type BindingWebsite, boundWebsites, isLoopback, withWebsite } from '@idunn/config';
-import { type Outcome, ok } from '@idunn/kernel';
+import {
+  type Binding,
+  type BindingDocument,
+  type BindingWebsite,
+  boundWebsites,
+  isLoopback,
+  withWebsite,
+} from '@idunn/config';
+import { inline, withTableValues, withTopLevel } from '@idunn/config/toml';
+import { consentTo, type Outcome, ok } from '@idunn/kernel';
 import { applyEdit, othersThan, type RouteEdit } from '../domains/apply.ts';
 import type { DomainDeps } from '../domains/list.ts';
 
@@ -33,15 +41,29 @@ export function withProtectionOf(
   }, document.text);
 }
 
+/**
+ * Adds production's answer on who may name a client. With a list of addresses and no answer, the staging's deployment
+ * would stop and ask, so the staging would stay open, or stay down after a copy. Pure.
+ */
+export function withProxiesOf(text: string, { route, accept = [] }: Binding, production: Binding): string {
+  const consent = consentTo('local-proxy');
+  if (route?.trusted_proxies !== undefined || accept.includes(consent)) return text;
+  const proxies = production.route?.trusted_proxies;
+  if (proxies !== undefined) return withTableValues(text, 'route', { trusted_proxies: [...proxies] });
+  return production.accept?.includes(consent) ? withTopLevel(text, 'accept', inline([...accept, consent])) : text;
+}
+
 /** Saves what `withProtectionOf` has returned. Returns a note if that changes anything. */
 export async function protectStaging(
   deps: DomainDeps,
   staging: BindingDocument,
+  production: Binding,
   text: string,
   edit: Pick<RouteEdit, 'deploys' | 'by'>,
 ): Promise<Outcome<readonly string[]>> {
   if (text === staging.document.text) return ok([]);
-  const applied = await applyEdit(deps, staging, { ...edit, text, history: [] });
+  const answered = withProxiesOf(text, staging.binding, production);
+  const applied = await applyEdit(deps, staging, { ...edit, text: answered, history: [] });
   return applied.ok ? ok([`${staging.binding.target} gets the same protection.`]) : applied;
 }
 
@@ -57,9 +79,9 @@ export async function protectStagings(
     const { target } = staging.binding;
     const text = withProtectionOf(staging, websites, boundWebsites(binding));
     if (text === staging.document.text) continue;
-    const deployed = deploys ? await protectStaging(deps, staging, text, { deploys, by }) : null;
+    const deployed = deploys ? await protectStaging(deps, staging, binding, text, { deploys, by }) : null;
     // A staging that cannot deploy now still gets the protection with its next deployment.
-    const saved = deployed?.ok ? deployed : await protectStaging(deps, staging, text, { deploys: false, by });
+    const saved = deployed?.ok ? deployed : await protectStaging(deps, staging, binding, text, { deploys: false, by });
     if (!saved.ok) notes.push(`${target} stays as open as it was. ${saved.refusal.reason}`);
     else notes.push(...saved.value, ...(deployed?.ok ? [] : [`To apply it there, run idunn up ${target}.`]));
   }
