@@ -73,7 +73,7 @@ const questionOnDisplaced = (path: string): Question => ({
 
 const KEEP_DISPLACED = 'To keep what the app wrote, undo your change of that file, or delete the file from Git.';
 
-/** The replaced file is set aside, so a rollback and a stopped service need not wait for an answer. */
+/** The replaced file is set aside, so a rollback and the end of a move need not wait for an answer. */
 function whyDisplaces(
   tx: TransactionRecord,
   e: DeployEvidence,
