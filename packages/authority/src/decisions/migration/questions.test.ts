@@ -35,7 +35,9 @@ test('new code that was not tried needs the consent that names what was not', ()
 
 test('new code that ran on only a part of the data needs consent', () => {
   const found = { isPartial: true } as const;
-  assert.equal(asked(found, { ...UP, deployAnyway: true }), 'unrehearsed');
+  assert.equal(asked(found, { ...UP, deployAnyway: true }), 'unrehearsed:data/');
+  assert.equal(asked(found, { ...UP, accept: ['unrehearsed:data/'] }), '');
+  assert.equal(asked(UNTRIED, { ...UP, accept: ['unrehearsed:data/'] }), 'unrehearsed');
   assert.equal(asked(found, { ...UP, accept: ['unrehearsed'] }), '');
   assert.equal(asked(found, UP, { subject: OLD.subject }), '');
 });

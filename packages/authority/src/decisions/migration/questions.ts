@@ -55,12 +55,15 @@ function questionsOnUntried(target: string, { database, untriedContainers = [] }
   }));
 }
 
+/** No container's name has a slash. */
+const CONSENT_TO_PART = consentTo('unrehearsed', 'data/');
+
 function askAboutPart(target: string, { database }: RehearsalFindings): Refusal {
   const lacked = database?.leftOut.length ? ` The copy had no rows of ${database.leftOut.join(', ')}.` : '';
   const danger =
     `This version of ${target} ran on only a part of the data, which is too large to copy.${lacked} ` +
     'Idunn would not notice if it lost the rest.';
-  return asking('rehearsal-failed', [{ consent: consentTo('unrehearsed'), danger }], {
+  return asking('rehearsal-failed', [{ consent: CONSENT_TO_PART, danger }], {
     otherwise:
       'To try all of it, raise copy_limit_bytes under [rehearsal] in the binding, and check the free disk space.',
   });
@@ -142,7 +145,7 @@ export function whyAskFirst(
   // Whoever lets the whole version run untried has said so of each container.
   const isAccepted = request.accept?.includes(consentTo('unrehearsed')) === true;
   if (isAccepted) return null;
-  if (rehearsal.isPartial) return askAboutPart(target, rehearsal);
+  if (rehearsal.isPartial && !request.accept?.includes(CONSENT_TO_PART)) return askAboutPart(target, rehearsal);
   if (!isUntried(rehearsal)) return null;
   const untried = unanswered(questionsOnUntried(target, rehearsal), request.accept);
   if (untried.length === 0) return null;

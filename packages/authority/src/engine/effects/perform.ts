@@ -75,7 +75,7 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       const { launch, state } = launched;
       const withLogin = state !== null && traitsOf(state).hasServer ? state : undefined;
       const changed = await machine.workload.secretsChanged?.(effect.running, launch, withLogin);
-      const dropped = await droppedBy(context, launch);
+      const dropped = retained === undefined ? await droppedBy(context, launch) : [];
       return ok({ ...value, ...(changed === true && { otherSecrets: true }), ...(dropped.length > 0 && { dropped }) });
     }
     case 'materialize': {

@@ -355,7 +355,7 @@ export class BackupKeeper {
     if (keepsSchema) await this.#pruneDeployments(target, taken.file);
   }
 
-  /** Backs up a service that still runs, because the commit will migrate its data at its start. */
+  /** Backs up a service that still runs, because the commit will change its schema at its start. */
   async takeBefore(target: string, commit: string, signal: AbortSignal): Promise<Outcome<BackupFile>> {
     const by = { ...IDUNN, reason: `before commit ${commit.slice(0, 12)}` };
     const occasion = {
@@ -363,9 +363,8 @@ export class BackupKeeper {
       isWithApp: true,
     } as const;
     const order = { target, kind: 'deployment', by } as const;
-    const taken = await this.#take(order, signal, this.settingsOf(target), occasion).catch(asRefused);
-    if (taken.ok) await this.#pruneDeployments(target, taken.value.file).catch(asRefused);
-    return taken;
+    // It prunes nothing. Attempts that are refused later would evict the backup from before an earlier change.
+    return this.#take(order, signal, this.settingsOf(target), occasion).catch(asRefused);
   }
 
   async #pruneDeployments(target: string, newest: string): Promise<void> {
