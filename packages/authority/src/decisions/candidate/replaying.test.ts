@@ -116,7 +116,10 @@ test('a start on a part of the data asks, also without a migration', () => {
     [NEW.subject.plan]: { ...NEW.plan, rehearsal: { timeoutMs: 1, copyLimitBytes: 1 } },
   };
   const answers = answered([REHEARSE, { tookMs: 1, isPartial: true }]);
-  assert.match(JSON.stringify(decide(sealed, evidence({ capabilities, plans, answers }))), /"consent":"unrehearsed"/);
+  assert.match(
+    JSON.stringify(decide(sealed, evidence({ capabilities, plans, answers }))),
+    /"consent":"unrehearsed:data\/"/,
+  );
 });
 
 test('nothing is compared for whoever has stopped a service to go back', () => {

@@ -125,7 +125,12 @@ export interface EffectShapes extends SiteEffectShapes {
   rehearse: {
     /** With `guardsData`, a start that migrates the copy leads to a backup. `whyNoBackup` says why that failed. */
     asks: { subject: Deployable; replay?: ReplayAsks; guardsData?: true } & Explicit;
-    answers: { tookMs: number; warnings?: readonly string[]; isPartial?: true; whyNoBackup?: Refusal } & UnsavedFindings;
+    answers: {
+      tookMs: number;
+      warnings?: readonly string[];
+      isPartial?: true;
+      whyNoBackup?: Refusal;
+    } & UnsavedFindings;
   };
   replay: { asks: ReplayAsks; answers: ReplaySummary };
   'publish-expected': { asks: { subject: Deployable }; answers: 'acknowledged' };
