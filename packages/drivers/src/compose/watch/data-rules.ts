@@ -9,7 +9,8 @@ import { isPassing } from '../../runtime/containers/written.ts';
 /** Within this time of a container's start, its entry script may still be writing the app's own media and settings. */
 const SETUP_MS = 60_000;
 
-const DATA_DIRECTORY = /^(?:[\w.]+[_-])?(?:uploads?|attachments)$|^(?:media|storage|files|documents|data|userdata)$/i;
+const UPLOAD_DIRECTORY = /^(?:[\w.]+[_-])?(?:uploads?|attachments)$/i;
+const DATA_DIRECTORY = /^(?:media|storage|files|documents|data|userdata)$/i;
 const DOCUMENT = /\.(?:jpe?g|png|gif|webp|heic|pdf|docx?|xlsx?|od[ts]|mp[34]|mov|eml)$/i;
 const SETTINGS = /\/(?:conf|config|configuration|settings)(?:\/.+)?\.(?:json|ya?ml|toml|ini|conf|cfg|xml)$/i;
 /** The files by which a directory of PostgreSQL, MySQL or MongoDB is known. */
@@ -57,7 +58,7 @@ export function dataPlaceOf(
   const { path, mtimeMs } = file;
   if (isRemade(path)) return null;
   const [directory, names] = [posix.dirname(path), path.split('/').slice(0, -1)];
-  const depth = names.findIndex((name) => DATA_DIRECTORY.test(name));
+  const depth = names.findIndex((name) => UPLOAD_DIRECTORY.test(name) || DATA_DIRECTORY.test(name));
   if (depth !== -1) return { path: names.slice(0, depth + 1).join('/'), isFile: false };
 
   const isLate = mtimeMs > createdMs + SETUP_MS;
@@ -69,6 +70,13 @@ export function dataPlaceOf(
     directory === '/' || (isSingle && (isWithin(workingDirectory, directory) || imageHasFilesIn(directory)));
   return { path: isFile ? path : directory, isFile };
 }
+
+/** The folder `static` that has this script or style. A container that writes one there collects its assets itself. */
+export const assetFolderOf = (path: string): string | undefined => /^(.*?\/static)\/.*\.(?:js|css)$/.exec(path)?.[1];
+
+/** An entry script may collect its pictures late, as after a long migration, or again at each restart. */
+export const isCollected = ({ path }: LayerData, assetFolders: ReadonlySet<string>): boolean =>
+  [...assetFolders].some((folder) => isWithin(path, folder)) && !UPLOAD_DIRECTORY.test(posix.basename(path));
 
 /** Drops each place that lies inside another. */
 export const outermost = (paths: readonly string[]): readonly string[] =>

@@ -54,6 +54,13 @@ test('uploads and databases are data', async (t) => {
   ]);
 });
 
+test('assets that an entry script collects late are no data, but uploads beside them are', async (t) => {
+  const pictures = { '/app/static/core/img/logo.png': LATER, '/app/static/tree/arrow.png': LATER };
+  assert.deepEqual(await found(t, pictures), ['/app/static/core/img/', '/app/static/tree/']);
+  const collected = { ...pictures, '/app/static/tree/tree.css': LATER, '/app/static/uploads/a.png': LATER };
+  assert.deepEqual(await found(t, collected), ['/app/static/uploads/']);
+});
+
 test('what ordinary images write is no data', async (t) => {
   const paths = [
     '/app/.next/cache/images/a.webp',

@@ -11,8 +11,10 @@ import type { ComposeContext } from '../context.ts';
 import { type Archives, archivesIn } from '../download.ts';
 import { inspect } from '../inspected.ts';
 import {
+  assetFolderOf,
   type ContainerFacts,
   dataPlaceOf,
+  isCollected,
   isRemade,
   type LayerData,
   outermost,
@@ -51,6 +53,14 @@ export async function dataInLayer(
 
 /** The places found so far, by their paths. */
 class Places extends Map<string, LayerData> {
+  readonly #assetFolders = new Set<string>();
+
+  /** Call this for each written path, also one that is no data. */
+  notice(path: string): void {
+    const folder = assetFolderOf(path);
+    if (folder !== undefined) this.#assetFolders.add(folder);
+  }
+
   add(place: LayerData | null): void {
     if (place !== null) this.set(place.path, place);
   }
@@ -60,7 +70,8 @@ class Places extends Map<string, LayerData> {
   }
 
   outermost(): readonly LayerData[] {
-    return outermost([...this.keys()]).flatMap((path) => this.get(path) ?? []);
+    const own = [...this.values()].filter((place) => !isCollected(place, this.#assetFolders));
+    return outermost(own.map(({ path }) => path)).flatMap((path) => this.get(path) ?? []);
   }
 }
 
@@ -86,8 +97,10 @@ export async function dataIn(
   for (const directory of directories) {
     for (const entry of await readdir(join(upper, directory), { withFileTypes: true }).catch(ifGone([]))) {
       signal.throwIfAborted();
-      if (places.covers(directory)) break;
+      // Whether `static` has only collected assets shows only once all of it was seen.
+      if (places.covers(directory) && !directory.includes('/static')) break;
       const path = posix.join(directory, entry.name);
+      places.notice(path);
       if (facts.given.includes(path) || isRemade(path)) continue;
       if (entry.isDirectory()) directories.push(path);
       else if (entry.isFile()) places.add(await placeOf(path));
@@ -125,6 +138,7 @@ async function dataByEngine(
   const directories = new Set(changes.map(({ Path }) => posix.dirname(Path)));
   const places = new Places();
   for (const { Path: path, Kind } of changes) {
+    if (Kind === ADDED) places.notice(path);
     if ((Kind !== ADDED && Kind !== CHANGED) || directories.has(path) || places.covers(path)) continue;
     if (facts.given.some((mount) => isWithin(path, mount))) continue;
     const isSqlite = Kind === ADDED && posix.extname(path) === '';
