@@ -4,7 +4,12 @@ import { systemTimers } from '@idunn/kernel';
 import { OwnTroubles } from './troubles.ts';
 
 test('a server that misses two saves in a row is reported, until it saves again', () => {
-  const own = new OwnTroubles({ bucket: {}, traffic: {}, timers: systemTimers } as never);
+  const own = new OwnTroubles({
+    bucket: {},
+    traffic: {},
+    offsite: { troubles: () => [] },
+    timers: systemTimers,
+  } as never);
   const notes = ['it may lack the latest writes to redis: no password fits'];
   const codesAfter = (unsaved: readonly string[]) => {
     own.noteUnsaved('shop', unsaved);

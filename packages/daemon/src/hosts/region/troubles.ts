@@ -3,6 +3,7 @@ import type { RegionTraffic } from '@idunn/host';
 import { type Refusal, RoundLoop, type Timers } from '@idunn/kernel';
 import type { BlobBucket, Trouble } from '@idunn/region';
 import { RACE_AT_START, type S3Bucket } from '@idunn/replication/s3';
+import type { OffsiteMarks } from './offsite-marks.ts';
 
 const LOOK_EVERY_MS = 5_000;
 /** Number of polls between repeats of the race test, for a bucket that has not passed it. */
@@ -11,6 +12,7 @@ const RACE_EVERY_LOOKS = 12;
 export interface TroubleDeps {
   readonly bucket: S3Bucket;
   readonly traffic: Pick<RegionTraffic, 'problems'>;
+  readonly offsite: Pick<OffsiteMarks, 'look' | 'troubles'>;
   readonly timers: Timers;
 }
 
@@ -57,7 +59,7 @@ export class OwnTroubles {
     const unsaved = [...this.#unsaved].flatMap(([subject, { notes, times }]): Trouble[] =>
       times > 1 ? [{ subject, code: 'copy-unsaved', detail: `${subject} is copied, but ${notes.join('; ')}.` }] : [],
     );
-    return [...unfit, ...this.#routing, ...this.#alarms.values(), ...unsaved];
+    return [...unfit, ...this.#routing, ...this.#alarms.values(), ...unsaved, ...this.#deps.offsite.troubles()];
   }
 
   /** Raises an alarm that stays until an operator dismisses it. */
@@ -94,6 +96,7 @@ export class OwnTroubles {
     if (problems.kind === 'seen') {
       this.#routing = problems.value.map(({ service, refusal }) => troubleOf(service ?? WHOLE_FLEET, refusal));
     }
+    await this.#deps.offsite.look();
     return LOOK_EVERY_MS;
   }
 }

@@ -25,6 +25,7 @@ import { thisMachine } from './machine.ts';
 import { memberRecords } from './member-records.ts';
 import type { RegionDeps, RegionMembership } from './membership.ts';
 import { newsOf, tell } from './news.ts';
+import { coverageIn, OffsiteMarks } from './offsite-marks.ts';
 import { optionsOf } from './options.ts';
 import { Peers } from './peers.ts';
 import { otherRelations } from './relations.ts';
@@ -85,7 +86,9 @@ export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Pr
     routeOf: (service, release) => packages.routeOf(service, release),
   });
   packages.onRekey((next) => void traffic.rekey(routerKey(next)));
-  const own = new OwnTroubles({ bucket, traffic, timers });
+  const coverageOf = (service: string) => coverageIn(context.fleet.last.fleet, service);
+  const offsite = new OffsiteMarks({ bucket, me: settings.machine, claims, coverageOf });
+  const own = new OwnTroubles({ bucket, traffic, offsite, timers });
   const directory = join(state, 'region-copies');
   const regionKeys = () => readRegionKeys(state);
   const ofStores = snapshotsOf(host.region, packages);
