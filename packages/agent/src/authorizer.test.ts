@@ -321,7 +321,7 @@ const PROJECT_CALLS_BY_POWER = {
 };
 const WATCH_OR_END = `route.read,open,openOlderThan,switchReport,tally,release,shun,drain,remove
   certificates.names,read,remove site.link,served,isRouted,withdraw,prune keys.retire backups.discard migration.revoke
-  traffic.checks,portAccess containers.status,usage,writes forwarding.end changes.end`;
+  traffic.checks,portAccess,hidingPorts containers.status,usage,writes forwarding.end changes.end`;
 /** Every deployment needs these ports. The grant of the target covers them, and the plan decides the powers. */
 const BASIC = /^(?:release|host|workload|channel|lease|jobs|upkeep|setup|agent)\./;
 

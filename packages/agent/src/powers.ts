@@ -85,7 +85,7 @@ const BY_CALL: Readonly<Record<string, AgentPower>> = {
  */
 const FREE: Readonly<Record<string, readonly string[]>> = {
   route: ['read', 'open', 'openOlderThan', 'switchReport', 'tally', 'release', 'shun', 'drain', 'remove'],
-  traffic: ['checks', 'portAccess'],
+  traffic: ['checks', 'portAccess', 'hidingPorts'],
   forwarding: ['end'],
   certificates: ['names', 'read', 'remove'],
   site: ['link', 'served', 'isRouted', 'withdraw', 'prune'],

@@ -56,7 +56,7 @@ export const CONSENT_KINDS = {
   /** These ports serve past rules of the machine's firewall that would keep visitors out. */
   'bypass-firewall': 'lasting',
 
-  /** The service behind a public TCP route takes every client for a local one. */
+  /** The service behind a public TCP route, or a project's public port, takes every client for a local one. */
   'hidden-clients': 'lasting',
 
   /** A copy of production's data is used although this statement of its scrub changed no row. */

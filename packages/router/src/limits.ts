@@ -68,6 +68,8 @@ export const LIMITS = {
    */
   backendIdleMs: 1_000,
   backendIdleConnections: 256,
+  /** The most clients for which a member that sees their addresses keeps connections open. */
+  clientPools: 1_024,
   /** The most connections that are opened to a staged member before its switch. */
   connectionsAhead: 64,
   /** A former member's idle connections close this long after a switch, so that the held requests go out first. */

@@ -90,6 +90,7 @@ export const LATER_INCIDENT_CODES = [
 
 /** The codes of the record kind `further-incident`. A release skips those that it lacks, so new codes go here. */
 const FURTHER_INCIDENT_CODES = [
+  'clients-hidden',
   'data-outside-volumes',
   'data-set-aside',
   'firewall-bypassed',

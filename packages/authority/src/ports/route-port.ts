@@ -11,6 +11,8 @@ export interface RouteMember {
   readonly websites?: Readonly<Record<string, { readonly host: string; readonly port: number }>>;
   /** The member serves only `websites`, and gets no request for the route's first website. */
   readonly skipsFirstWebsite?: true;
+  /** The websites whose backends the router connects to from each client's own address. */
+  readonly transparentWebsites?: readonly string[];
   /** Set on read: the Unix socket that the proxy uses instead of `backend`. */
   readonly socket?: string;
   /** Set on read: why the proxy sends this member no traffic. */

@@ -11,6 +11,7 @@ import { createPortRoutes, isPortMember } from './port-routes.ts';
 import type { Projects } from './projects.ts';
 import { backendsOf, type ContainerMembers, withContainers } from './route.ts';
 import type { ProjectRuntime } from './runtime.ts';
+import { setUpStandIns } from './stand-ins.ts';
 
 export interface ProjectDispatch {
   /** Whether a route's member with this activation is a container, which has no process that the router could check. */
@@ -40,7 +41,8 @@ export async function dispatchProjects(
   options: WorkloadDriverOptions,
   router: () => HostRouter,
 ): Promise<ProjectDispatch> {
-  const ports = createPortRoutes(router, (text) => host.warn('compose', text));
+  const warn = (text: string): void => host.warn('compose', text);
+  const ports = createPortRoutes(router, warn);
   const listeners: ProjectDispatch['listeners'] = { workload: [], channel: [] };
   let runtime: ProjectRuntime | undefined;
   let opening: Promise<ProjectRuntime> | undefined;
@@ -84,7 +86,13 @@ export async function dispatchProjects(
       ofRecord: (recorded) => (isRecordedProject(recorded) ? ofProjects : programs),
     }),
     route: (routes) =>
-      withContainers(routes, { backendOf, serveCanary, closePorts, openWaitingPorts: () => ports.openWaiting() }),
+      withContainers(routes, {
+        backendOf,
+        serveCanary,
+        closePorts,
+        openWaitingPorts: () => ports.openWaiting(),
+        setUpStandIns: () => setUpStandIns(warn),
+      }),
     opened: () => runtime,
     open: openOnce,
     listeners,

@@ -6,6 +6,7 @@ import { TRANSPARENT_MEMBER } from '@idunn/config/model/stand-ins';
 import type { PortRoutes, ServedPort } from '@idunn/drivers/compose';
 import { digestJson, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { HostRouter } from '../routes/router.ts';
+import { setUpStandIns } from './stand-ins.ts';
 
 /**
  * Stands in for the activation in the member of each port route. It is constant, because a container and the
@@ -42,6 +43,16 @@ const memberOf = (target: string, { host, port }: ServedPort, isTransparent: boo
 export const isOwnAddress = (target: string, { code, detail }: Refusal): boolean =>
   code === 'route-listener-unavailable' && isDeepStrictEqual(detail, { holder: target });
 
+/** The names of all routes of a target. The router is the only record of them. */
+export async function routesOn(router: HostRouter, target: string): Promise<Outcome<readonly string[]>> {
+  if (!router.isUsed()) return ok([]);
+  const started = await router.start();
+  if (!started.ok) return started;
+  const metrics = await router.driver.metrics();
+  if (metrics.kind !== 'seen') return refused(refusal('router-unreachable', 'The router does not list its routes.'));
+  return ok(metrics.value.routes.filter((one) => one.target === target).map(({ route }) => route));
+}
+
 export interface HostPortRoutes extends PortRoutes {
   /** Opens the ports that have waited for a website to leave their address. Call it after each publication. */
   openWaiting(): Promise<void>;
@@ -54,24 +65,7 @@ export function createPortRoutes(routerOf: () => HostRouter, warn: (text: string
   /** Each start of a project checks again, because a reload of the machine's firewall may have dropped the rules. */
   let hasStandIns: Promise<boolean> | undefined;
 
-  async function setUpStandIns(): Promise<boolean> {
-    const { claimStandIns, translateStandIns } = await import('@idunn/drivers/firewall');
-    const claimed = await claimStandIns();
-    const done = claimed.ok ? await translateStandIns() : claimed;
-    if (!done.ok) warn(`Containers do not see the addresses of their TCP clients. ${done.refusal.reason}`);
-    return claimed.ok;
-  }
-
-  /** The names of all routes of a target. The router is the only record of them. */
-  async function routesOf(target: string): Promise<Outcome<readonly string[]>> {
-    const router = routerOf();
-    if (!router.isUsed()) return ok([]);
-    const started = await router.start();
-    if (!started.ok) return started;
-    const metrics = await router.driver.metrics();
-    if (metrics.kind !== 'seen') return refused(refusal('router-unreachable', 'The router does not list its routes.'));
-    return ok(metrics.value.routes.filter((one) => one.target === target).map(({ route }) => route));
-  }
+  const routesOf = (target: string): Promise<Outcome<readonly string[]>> => routesOn(routerOf(), target);
 
   async function removeExcept(target: string, kept: readonly string[]): Promise<Outcome<readonly string[]>> {
     for (const [name, one] of waiting) if (one.target === target) waiting.delete(name);
@@ -86,7 +80,7 @@ export function createPortRoutes(routerOf: () => HostRouter, warn: (text: string
 
   async function open(target: string, port: ServedPort): Promise<Outcome<unknown>> {
     const hasOutsideClients = !isLoopback(port.listen.host) && port.routesElsewhere !== true;
-    const isTransparent = hasOutsideClients && (await (hasStandIns ??= setUpStandIns()));
+    const isTransparent = hasOutsideClients && (await (hasStandIns ??= setUpStandIns(warn)));
     const [routes, name, member] = [routerOf().port, nameOf(target, port), memberOf(target, port, isTransparent)];
     const served = await routes.read(name);
     if (served.kind === 'seen' && served.value.members[0]?.incarnation === member.incarnation)

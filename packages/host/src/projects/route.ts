@@ -1,24 +1,40 @@
 // Routes requests to a Compose project's websites. Idunn's engine addresses a route member by its activation's
 // endpoint, and this wrapper replaces that endpoint with the containers' addresses.
 import type { RouteMember, RoutePort } from '@idunn/authority';
+import type { RouteContract } from '@idunn/config';
+import { carrierFor } from '@idunn/drivers';
 import type { NotedAddress } from '@idunn/drivers/compose';
 import { digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { isOwnAddress } from './port-routes.ts';
+import { directWebsites } from './stand-ins.ts';
 
-type Backends = Pick<RouteMember, 'backend' | 'websites' | 'skipsFirstWebsite'>;
+type Backends = Pick<RouteMember, 'backend' | 'websites' | 'skipsFirstWebsite' | 'transparentWebsites'>;
 
-/** The part of a member that leads to these containers, or `null` if they serve no website. */
+/**
+ * The part of a member that leads to these containers, or `null` if they serve no website. It calls every website
+ * transparent that can be, and `withContainers` narrows that.
+ */
 export function backendsOf({
   website,
   websites,
+  reachingClients,
 }: {
   readonly website: NotedAddress | null;
   readonly websites?: Readonly<Record<string, NotedAddress>>;
+  readonly reachingClients?: readonly string[];
 }): Backends | null {
-  if (website !== null) return { backend: website, ...(websites && { websites }) };
+  const transparent = reachingClients && { transparentWebsites: reachingClients };
+  if (website !== null) return { backend: website, ...(websites && { websites }), ...transparent };
   // Every member has a backend, even if the router sends nothing there.
   const [backend] = Object.values(websites ?? {});
-  return backend === undefined || websites === undefined ? null : { backend, websites, skipsFirstWebsite: true };
+  return backend === undefined || websites === undefined
+    ? null
+    : { backend, websites, skipsFirstWebsite: true, ...transparent };
+}
+
+function narrowed({ transparentWebsites: possible = [], ...addresses }: Backends, to: readonly string[]): Backends {
+  const transparentWebsites = possible.filter((name) => to.includes(name));
+  return { ...addresses, ...(transparentWebsites.length > 0 && { transparentWebsites }) };
 }
 
 export interface ContainerMembers {
@@ -33,11 +49,13 @@ export interface ContainerMembers {
   readonly closePorts: (target: string) => Promise<Outcome<unknown>>;
   /** Opens the ports whose address a website has just left. */
   readonly openWaitingPorts: () => Promise<void>;
+  /** Returns whether the router can connect from its clients' addresses. */
+  readonly setUpStandIns: () => Promise<boolean>;
 }
 
 export function withContainers<Port extends RoutePort>(
   routes: Port,
-  { backendOf, serveCanary, closePorts, openWaitingPorts }: ContainerMembers,
+  { backendOf, serveCanary, closePorts, openWaitingPorts, setUpStandIns }: ContainerMembers,
 ): Port {
   /**
    * The stages that lack a container's address, by route name. A restart stages its route before its containers exist,
@@ -49,10 +67,15 @@ export function withContainers<Port extends RoutePort>(
   >();
   const lacksAddress = (members: readonly RouteMember[]): boolean =>
     members.some(({ activation }) => backendOf(activation) === 'unknown');
-  const withContainerAddress = (member: RouteMember): RouteMember => {
+
+  async function withContainerAddress(member: RouteMember, contract: RouteContract): Promise<RouteMember> {
     const backends = backendOf(member.activation);
-    return backends === null || backends === 'unknown' ? member : { ...member, ...backends };
-  };
+    if (backends === null || backends === 'unknown') return member;
+    // Only the built-in router connects from stand-ins.
+    const wanted = narrowed(backends, carrierFor(contract) === 'router' ? directWebsites(contract) : []);
+    const isPossible = wanted.transparentWebsites === undefined || (await setUpStandIns());
+    return { ...member, ...(isPossible ? wanted : narrowed(backends, [])) };
+  }
 
   const stage: RoutePort['stage'] = async (...request) => {
     const [target, contract, members] = request;
@@ -60,7 +83,8 @@ export function withContainers<Port extends RoutePort>(
     const closed = members.length === 0 ? await closePorts(target) : null;
     if (closed?.ok === false) return closed;
     const isIncomplete = lacksAddress(members);
-    let staged = await routes.stage(target, contract, members.map(withContainerAddress));
+    const complete = await Promise.all(members.map((member) => withContainerAddress(member, contract)));
+    let staged = await routes.stage(target, contract, complete);
     // A published port becomes a website. It keeps its address until the end of the start, which removes its route.
     if (!staged.ok && isIncomplete && isOwnAddress(target, staged.refusal))
       staged = ok({
@@ -90,8 +114,14 @@ export function withContainers<Port extends RoutePort>(
   const share: NonNullable<RoutePort['share']> = async (route, order) => {
     const canary = order && (await serveCanary(order.candidate.activation));
     if (typeof canary === 'string') return refused(refusal('evidence-unknown', canary));
-    const withCanary = order && canary ? { ...order, candidate: { ...order.candidate, ...backendsOf(canary) } } : order;
-    return (await routes.share?.(route, withCanary)) ?? ok('shared');
+    if (order === null || canary === null) return (await routes.share?.(route, order)) ?? ok('shared');
+    const served = await routes.read(route);
+    if (served.kind === 'unknown') return refused(refusal('evidence-unknown', served.because));
+    // A share is renewed often, so this relies on the stand-ins that the incumbent has.
+    const direct = served.kind === 'seen' ? served.value.members.flatMap((one) => one.transparentWebsites ?? []) : [];
+    const backends = backendsOf(canary);
+    const candidate = { ...order.candidate, ...(backends && narrowed(backends, direct)) };
+    return (await routes.share?.(route, { ...order, candidate })) ?? ok('shared');
   };
 
   return { ...routes, stage, publish, ...(routes.share && { share }) };

@@ -13,6 +13,7 @@ import {
 import { absent, type Outcome, ok } from '@idunn/kernel';
 import type { DigestMemo } from '@idunn/release';
 import type { HostOptions } from '../options.ts';
+import { hidingPorts } from '../projects/hidden-clients.ts';
 import type { Runtime } from '../runtime/port.ts';
 import { barFor } from './bar.ts';
 import { certificatePort } from './certificates.ts';
@@ -85,6 +86,7 @@ export async function openRoutes(
     tryProxy: (route) => tryProxy(host, route),
     tryFirewall: async () => (await import('@idunn/drivers/firewall')).tryFirewall(name),
     portAccess: async (...asked) => (await import('@idunn/drivers/firewall')).readPortAccess(...asked),
+    hidingPorts: (target) => hidingPorts(router, target),
   };
   return {
     port,

@@ -21,6 +21,8 @@ export interface TrafficPort {
   tryFirewall(): Promise<DriverTrial>;
   /** Reads the firewall's rules for these addresses. `isMarked` is `route.firewall`. Absent on an older agent. */
   portAccess?(addresses: readonly ListenAddress[], isMarked: boolean, protocol?: 'udp'): Promise<readonly PortAccess[]>;
+  /** The public ports at which a target's containers do not see their clients' addresses. Absent on an older agent. */
+  hidingPorts?(target: string): Promise<Outcome<readonly number[]>>;
 }
 
 /** The certificates that a machine obtains by ACME. The daemon decides when to order. */

@@ -51,6 +51,12 @@ export const operatingErrors = entries({
     reason: 'The firewall closes a UDP port of a project, and Docker lets everybody reach it all the same.',
     remedy: 'Publish the port on 127.0.0.1, open it in the firewall, or give the consent that the incident names.',
   }),
+  'clients-hidden': userFinal({
+    reason: 'A container sees its gateway for every client of a public port, so it may trust strangers as local.',
+    remedy:
+      'Install iproute2 and nftables, run Idunn as root, and give the container a network that is not internal. ' +
+      'Then run idunn restart SERVICE.',
+  }),
   'redirect-loop': userFinal({
     reason: 'A website answers each HTTPS request with a redirect to the same URL, so no visitor gets a page.',
     remedy:

@@ -10,6 +10,7 @@ import {
   list,
   name,
   object,
+  outcome,
   routeContract,
   text,
 } from './common-shapes.ts';
@@ -87,6 +88,7 @@ export const trafficRows: CallRows<CarriedTraffic> = {
     about: () => ({}),
     optional: true,
   },
+  hidingPorts: { args: z.tuple([name]), answer: outcome(list(count)), about: (target) => ({ target }), optional: true },
 };
 
 /** The agent's side of `accessLog`, which writes the entries to a stream as lines of JSON. */

@@ -1,5 +1,6 @@
 import type { RouteMember } from '@idunn/authority';
 import type { RouteContract } from '@idunn/config';
+import { FIRST_WEBSITE } from '@idunn/config/model/websites';
 import { z } from 'zod';
 import { LIMITS } from '../limits.ts';
 import { PREFIX } from './prefix.ts';
@@ -97,6 +98,11 @@ const member = z.strictObject({
   backend: address,
   websites: z.record(websiteName, address).exactOptional(),
   skipsFirstWebsite: z.literal(true).exactOptional(),
+  transparentWebsites: z
+    .array(z.literal(FIRST_WEBSITE).or(websiteName))
+    .max(LIMITS.websitesPerRoute + 1)
+    .readonly()
+    .exactOptional(),
   process: processSchema.exactOptional(),
 });
 

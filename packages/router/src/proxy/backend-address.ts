@@ -1,5 +1,4 @@
 import type { LookupFunction, Socket } from 'node:net';
-import { TRANSPARENT_MEMBER } from '@idunn/config/model/stand-ins';
 import type { Timers } from '@idunn/kernel';
 import { connectPinned, failConnect, isStillHeld, type Listener, listenerOf, lives } from '@idunn/kernel/ownership';
 import { type MemberProcess, memberOf, type StagedMember } from '../model/snapshot.ts';
@@ -74,16 +73,15 @@ export class BackendAddress {
 
   /**
    * Starts a connection. If it fails because the member is not listening, `absent` is called first. `client` is the
-   * address that a stream comes from.
+   * address that a container is to see.
    */
   connect(absent: (absence: Absence) => void, client?: string): Socket {
-    const { activation, backend, process } = this.#member;
+    const { backend, process } = this.#member;
     const socket = new BackendSocket(this.#timers);
     if (process === undefined) {
       // A connection to an exited container gets no reply. By the time it fails, the daemon may have reported the exit.
       socket.once('error', () => this.ended && absent(this.ended));
-      const isTransparent = activation === TRANSPARENT_MEMBER && client !== undefined;
-      return isTransparent ? connectAsClient(socket, backend, client) : socket.connect(backend);
+      return client === undefined ? socket.connect(backend) : connectAsClient(socket, backend, client);
     }
     const fail = (absence: Absence): Error => {
       absent(absence);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { keepsAddress } from './client-source.ts';
+import { keepsAddress, sourceOf } from './client-source.ts';
 
 const subnet = (cidr: string) => [{ family: 'IPv4', cidr }] as const;
 const DEVICES = {
@@ -14,4 +14,9 @@ test('a container sees strangers and the LAN as themselves, and other containers
   const kept = (client: string): boolean => keepsAddress(client, '172.22.1.9', DEVICES);
   assert.deepEqual(['203.0.113.7', '192.168.1.77', '10.1.2.3'].map(kept), [true, true, true]);
   assert.deepEqual(['127.0.0.1', '2001:db8::1', '172.17.0.4', '172.27.1.2', '172.22.1.3'].filter(kept), []);
+});
+
+test('a client whose address is lost does not pass as the gateway', () => {
+  const peers = ['::ffff:203.0.113.7', '127.0.0.1', '2001:db8::1', 'unknown'];
+  assert.deepEqual(peers.map(sourceOf), ['203.0.113.7', null, null, '192.0.0.8']);
 });

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import type { RouteMember } from '@idunn/authority';
+import { TRANSPARENT_MEMBER } from '@idunn/config/model/stand-ins';
 import { FIRST_WEBSITE } from '@idunn/config/model/websites';
 import type { Clock, Timers } from '@idunn/kernel';
 import type { RequestHead } from '../http/request-head.ts';
@@ -9,6 +10,9 @@ import { LIMITS } from '../limits.ts';
 import { memberOf, type StagedMember } from '../model/snapshot.ts';
 import { backendsOf } from '../model/websites.ts';
 import { type Absence, BackendAddress } from './backend-address.ts';
+import { clientAddress } from './client-key.ts';
+import { ClientPools } from './client-pools.ts';
+import { sourceOf } from './client-source.ts';
 import { faultBarrier } from './fault-barrier.ts';
 import type { Backend, BackendEvents, Pool } from './sides.ts';
 import { ignore } from './socket.ts';
@@ -28,6 +32,9 @@ export interface MemberRoute {
   faulted(error: unknown): void;
 }
 
+/** A container sees the router's own peer, as under Docker, and never an address that a header claims. */
+const TRUSTS_NOBODY = (): boolean => false;
+
 /** A route member's backend for one website, with its own connection pool and its open requests. */
 export class Member implements Upstream {
   readonly identity: RouteMember;
@@ -38,6 +45,8 @@ export class Member implements Upstream {
   readonly #route: MemberRoute;
   readonly #http1: Http1Pool;
   readonly #http2: Pool;
+  /** `null` unless the member sees its clients' addresses. */
+  readonly #byClient: { readonly http1: ClientPools; readonly http2: ClientPools } | null;
   /**
    * This is an array because a `Set`'s discarded hash tables keep finished exchanges alive until a full garbage
    * collection.
@@ -51,8 +60,14 @@ export class Member implements Upstream {
     this.address = address;
     this.#route = route;
     const faulted = (error: unknown): void => route.faulted(error);
-    this.#http1 = new Http1Pool(() => this.connect(), route.timers, faulted);
-    this.#http2 = new Http2Pool(this.identity.backend, () => this.connect(), faultBarrier(faulted));
+    const http1 = (dial: () => Socket): Http1Pool => new Http1Pool(dial, route.timers, faulted);
+    const http2 = (dial: () => Socket): Pool => new Http2Pool(this.identity.backend, dial, faultBarrier(faulted));
+    const connect = (client?: string): Socket => this.connect(client);
+    this.#http1 = http1(connect);
+    this.#http2 = http2(connect);
+    this.#byClient = seesClients(this.identity, website)
+      ? { http1: new ClientPools(http1, connect), http2: new ClientPools(http2, connect) }
+      : null;
   }
 
   get open(): number {
@@ -63,9 +78,9 @@ export class Member implements Upstream {
     return this.#open;
   }
 
-  /** Starts a connection. */
-  connect(): Socket {
-    return this.address.connect((absence) => this.markAbsent(absence));
+  /** Starts a connection, from the address of `client` if the member sees its clients. */
+  connect(client?: string): Socket {
+    return this.address.connect((absence) => this.markAbsent(absence), this.#byClient === null ? undefined : client);
   }
 
   get keptConnections(): number {
@@ -82,7 +97,7 @@ export class Member implements Upstream {
   }
 
   stream({ client }: StreamEnds, reached: () => void): Socket {
-    return this.address.connect((absence) => this.markAbsent(absence), client.address).once('connect', reached);
+    return this.connect(client.address).once('connect', reached);
   }
 
   markAbsent(absence: Absence): void {
@@ -109,8 +124,11 @@ export class Member implements Upstream {
    * upgrades (RFC 9113, 8.6). Any other upgrade offer can be ignored.
    */
   send(head: RequestHead, events: BackendEvents, fresh: boolean): Backend {
-    const pool = this.#route.speaksHttp2 && head.upgrade?.toLowerCase() !== 'websocket' ? this.#http2 : this.#http1;
-    return pool.send(head, events, fresh);
+    const isHttp2 = this.#route.speaksHttp2 && head.upgrade?.toLowerCase() !== 'websocket';
+    const pools = isHttp2 ? this.#byClient?.http2 : this.#byClient?.http1;
+    const client = pools === undefined ? null : sourceOf(clientAddress(head.lines, TRUSTS_NOBODY));
+    if (pools !== undefined && client !== null) return pools.of(client).send(head, events, fresh);
+    return (isHttp2 ? this.#http2 : this.#http1).send(head, events, fresh);
   }
 
   begin(open: Open): void {
@@ -129,8 +147,12 @@ export class Member implements Upstream {
   /** Leaves the route. Idle connections close soon, and busy ones when their requests finish. */
   leave(): void {
     this.#member = false;
-    this.#route.timers.after(LIMITS.leaveMs, () => this.#http1.retire());
+    this.#route.timers.after(LIMITS.leaveMs, () => {
+      this.#http1.retire();
+      this.#byClient?.http1.retire();
+    });
     this.#http2.retire();
+    this.#byClient?.http2.retire();
     if (this.#open.length === 0) this.#route.drained(this);
   }
 
@@ -152,7 +174,7 @@ export class Member implements Upstream {
 export function membersOf(staged: StagedMember, known: readonly Member[], route: MemberRoute): readonly Member[] {
   return backendsOf(staged).map(([website, backend]) => {
     const wanted = website === FIRST_WEBSITE ? staged : withoutSocket({ ...staged, backend });
-    const same = known.find((member) => member.website === website && sameMember(member.identity, wanted));
+    const same = known.find((member) => member.website === website && sameMember(member.identity, wanted, website));
     if (same !== undefined) return same;
     const address = new BackendAddress(wanted, route.clock.bootId, route.timers);
     address.prepare();
@@ -167,8 +189,12 @@ function withoutSocket(member: StagedMember): StagedMember {
   return { ...member, process };
 }
 
+const seesClients = ({ activation, transparentWebsites }: RouteMember, website: string): boolean =>
+  activation === TRANSPARENT_MEMBER || transparentWebsites?.includes(website) === true;
+
 /** Whether both are the same address of the same launch, so that the connections can be reused. */
-const sameMember = (one: RouteMember, other: RouteMember): boolean =>
+const sameMember = (one: RouteMember, other: RouteMember, website: string): boolean =>
+  seesClients(one, website) === seesClients(other, website) &&
   one.incarnation === other.incarnation &&
   one.activation === other.activation &&
   one.backend.host === other.backend.host &&

@@ -37,6 +37,7 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'many-errors': 'the daemon’s watch reports it, and the simulated world has none',
   'data-outside-volumes': 'the daemon reports it; projects/own-data.test.ts reaches it',
   'data-set-aside': 'the daemon reports it; projects/own-data.test.ts reaches it',
+  'clients-hidden': 'the daemon reports it; projects/websites/hidden-clients.test.ts reaches it',
   'firewall-bypassed': 'the daemon reports it; tests/e2e/compose-exposure.test.ts reaches it',
   'old-project-restarted': 'the daemon reports it; tests/e2e/compose-move.test.ts reaches it',
   'protection-dropped': 'the daemon reports it; projects/checks.test.ts reaches it',

@@ -66,7 +66,7 @@ export async function guardedPortsOf(context: Context, hosts: Hosts, plan: AnyPl
   return [...(udp ?? []), ...guarded.map(({ listen }) => `${listen.port}/tcp`)];
 }
 
-async function livePlan({ store }: Context, target: string): Promise<AnyPlan | null> {
+export async function livePlan({ store }: Context, target: string): Promise<AnyPlan | null> {
   const record = await readRecord(store, 'target', target);
   const serving = record && (releaseUp(record) ?? servedSite(record));
   return (serving && (await readRecord(store, 'plan', serving.plan)))?.plan ?? null;

@@ -1,11 +1,12 @@
 import type { EngineApi } from '@idunn/authority';
 import { ok } from '@idunn/kernel';
-import { liveBypasses } from '../../apps/routes/firewall.ts';
+import { liveBypasses, livePlan } from '../../apps/routes/firewall.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import { watchProjects } from '../checks.ts';
 import { fleetContainers } from '../containers.ts';
 import { projectReader, wrongIndexesOf } from '../status.ts';
+import { hiddenClients } from './hidden-clients.ts';
 import { observePorts, portChecks, redirectLoops } from './observe.ts';
 
 const DOCTOR_MS = 10_000;
@@ -28,6 +29,10 @@ export function wireWebsites(context: DaemonContext, { hosts }: Drivers, engine:
     const from = composeOf(target)?.take_over;
     return from === undefined ? ok([]) : deps.containers.stopRestarted(target, from);
   }
+  async function hiddenClientsOf(target: string) {
+    const [binding, plan] = [context.fleet.last.fleet.bindings.get(target)?.binding, await livePlan(context, target)];
+    return binding === undefined || plan === null ? ok([]) : hiddenClients(binding, hosts.on(plan.machine).traffic);
+  }
   const common = { engine, projects: serving, timers: context.machine.timers };
   const watches = [
     watchProjects({ ...common, source: 'websites', checks }),
@@ -40,7 +45,10 @@ export function wireWebsites(context: DaemonContext, { hosts }: Drivers, engine:
     watchProjects({
       ...common,
       source: 'firewall',
-      checks: new Map([['firewall-bypassed', (target) => liveBypasses(context, hosts, target)]]),
+      checks: new Map([
+        ['firewall-bypassed', (target) => liveBypasses(context, hosts, target)],
+        ['clients-hidden', hiddenClientsOf],
+      ]),
       everyMs: FIREWALL_MS,
     }),
   ];

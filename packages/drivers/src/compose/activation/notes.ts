@@ -1,7 +1,7 @@
 // What Idunn knows about the activations of projects beyond what the container engine shows.
 import { join } from 'node:path';
 import type { LaunchRequest } from '@idunn/authority';
-import type { HealthContract } from '@idunn/config';
+import { FIRST_WEBSITE, type HealthContract } from '@idunn/config';
 import { type Digest, parseJsonOrNull, Turns } from '@idunn/kernel';
 import { placePrivate, readOwnIfThere, unlinkIfThere } from '@idunn/system/files';
 import { activationFiles, filesNamed, keptNames } from '../../runtime/activations/activation-directory.ts';
@@ -29,6 +29,8 @@ export interface RunningProject {
   readonly websites?: Readonly<Record<string, NotedAddress>>;
   /** The further websites that had not passed their probe when the start ended. */
   readonly unproven?: readonly string[];
+  /** The websites whose containers can answer a client's own address. */
+  readonly reachingClients?: readonly string[];
   /** The address of each service that publishes a port. */
   readonly hosts: Readonly<Record<string, string>>;
   /** Failures that did not stop the start. */
@@ -37,23 +39,27 @@ export interface RunningProject {
 
 interface FoundWebsite {
   readonly website: { readonly name?: string };
-  readonly address: NotedAddress | null;
+  readonly address: (NotedAddress & { readonly reachesClients?: boolean }) | null;
   readonly isUp: boolean;
 }
 
 /** The addresses that a start has found. */
 export function notedAddresses(
   websites: readonly FoundWebsite[],
-): Pick<RunningProject, 'website' | 'websites' | 'unproven'> {
+): Pick<RunningProject, 'website' | 'websites' | 'unproven' | 'reachingClients'> {
   const found = websites.flatMap(({ website: { name }, address }) =>
     address === null ? [] : [[name, { host: address.host, port: address.port }] as const],
   );
   const further = found.filter(([name]) => name !== undefined);
   const unproven = websites.flatMap(({ website: { name }, isUp }) => (isUp ? [] : (name ?? [])));
+  const reachingClients = websites.flatMap(({ website: { name = FIRST_WEBSITE }, address }) =>
+    address?.reachesClients ? [name] : [],
+  );
   return {
     website: found.find(([name]) => name === undefined)?.[1] ?? null,
     ...(further.length > 0 && { websites: Object.fromEntries(further) }),
     ...(unproven.length > 0 && { unproven }),
+    ...(reachingClients.length > 0 && { reachingClients }),
   };
 }
 

@@ -3,6 +3,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
 import type { RunnableProject } from '../ports.ts';
 import { containersOf, type ProjectContainer } from './engine-api.ts';
+import { routesElsewhere } from './gateway.ts';
 import { type ListeningPort, listenersOf } from './listeners.ts';
 import { networkOwnerOf } from './services.ts';
 
@@ -17,6 +18,8 @@ export interface ContainerAddress {
   readonly port: number;
   /** A process in the container's network. */
   readonly pid: number;
+  /** Its default route leads to the machine, so it can answer a client's own address. */
+  readonly reachesClients?: boolean;
 }
 
 export interface AddressFinding {
@@ -108,7 +111,10 @@ export async function findAddress(
   const listeners = await listenersOf(pid);
   const exposed = project.images[service]?.ports ?? [];
   const port = choosePort({ named: namedPort, exposed, listeners, ageMs: clock.wallMs() - startedAtMs });
-  return findingOf(port === null ? null : { host, port, pid }, listeners);
+  return findingOf(
+    port === null ? null : { host, port, pid, reachesClients: !(await routesElsewhere(pid)) },
+    listeners,
+  );
 }
 
 export async function addressOf(
