@@ -242,10 +242,10 @@ test('a take-over keeps nginx-proxy’s password, asks about other tools, and st
 
   const incidents = async () => JSON.stringify(await fleet.client.incidents());
   await old.compose('up', '--detach', '--force-recreate');
-  await until(incidents, (one) => one.includes('old-project-restarted'), { limitMs: 60_000, againMs: 500 });
+  await until(incidents, (one) => one.includes('old-containers-restarted'), { limitMs: 60_000, againMs: 500 });
   assert.deepEqual(await old.states(), ['web exited no']);
   await old.compose('down');
-  await until(incidents, (one) => !one.includes('old-project-restarted'), { limitMs: 60_000, againMs: 500 });
+  await until(incidents, (one) => !one.includes('old-containers-restarted'), { limitMs: 60_000, againMs: 500 });
 });
 
 const ARRIVING = `services:

@@ -145,7 +145,8 @@ test('a recipe is stopped by its own check, and by a missing script', { skip: ne
   let startsLeft = 0;
   await using gate = createServer((_, response) => void response.writeHead(--startsLeft === 0 ? 503 : 200).end());
   await once(gate.listen(0, '127.0.0.1'), 'listening');
-  const asksGate = `if (!(await fetch('http://127.0.0.1:${(gate.address() as AddressInfo).port}')).ok) process.exit(1);`;
+  const gateUrl = `http://127.0.0.1:${(gate.address() as AddressInfo).port}`;
+  const asksGate = `if (!(await fetch('${gateUrl}')).ok) process.exit(1);`;
   const binding = join(fleet.directory, 'bindings/shop.toml');
   const settings = (await readFile(binding, 'utf8')).replace('[state]\n', '$&shared_writers = true\n');
   await writeFile(binding, settings.replace('[rehearsal]\n', '$&network = true\n'));

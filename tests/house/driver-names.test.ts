@@ -74,7 +74,6 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
     'drivers/compose/links/relays.ts': 1,
     'drivers/compose/read/grants/resources.ts': 1,
     'drivers/compose/read/paths.ts': 1,
-    'drivers/compose/outside/find.ts': 1,
     'drivers/compose/run/storage.ts': 2,
     'drivers/compose/run/subnets.ts': 1,
   },

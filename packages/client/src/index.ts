@@ -3,7 +3,6 @@ export { type Answer, answered, type DeepReadonly, declined } from '@idunn/schem
 export {
   API_HEADER,
   API_VERSION,
-  CHECKPOINT_HEADER,
   FLEET_ENDED_STATUS,
   KEY_HEADER,
   MEMBER_HEADER,

@@ -314,61 +314,7 @@ export {
 } from './policy/policy.ts';
 export { checkStages, type ShareKind, shareOf, WITHOUT_SPLIT } from './policy/share.ts';
 export { type Publisher, rawPublicKey, type TrustPolicy } from './policy/trust.ts';
-export { CHECK_PROFILE, checksMs, checksOf, RECIPE_CHECK } from './project/checks.ts';
-export {
-  addressValue,
-  addressVariableOf,
-  type GeneratedForm,
-  generatedFormOf,
-  type TemplateRequest,
-  templateRequestIn,
-} from './project/coolify-variables.ts';
-export { differsOnlyInCounts, withCurrentCounts } from './project/current-counts.ts';
-export { unservedWebsiteWarnings } from './project/current-websites.ts';
-export { hasWebsite } from './project/health.ts';
-export {
-  type BoundJob,
-  boundJobsOf,
-  servicesForJobs,
-  type WrittenJobs,
-  withWrittenJobs,
-  writtenJobsOf,
-} from './project/jobs.ts';
-export { unrelayedWarnings, withCurrentNetworks } from './project/links.ts';
-export { boundGrants, copiedFolders, excludedStorage, idleLimitWarnings, outlineIn } from './project/outline.ts';
-export {
-  codeVersionOfPlan,
-  importsImages,
-  registryPinsOf,
-  tagUpdatedSince,
-  withPinsOf,
-} from './project/pinned-images.ts';
-export { checkProjectBinding, compileProjectPlan } from './project/plan.ts';
-export { healthOfWebsite, type ProjectWebsite, projectWebsites } from './project/probed-websites.ts';
-export {
-  type DroppedProtection,
-  droppedProtections,
-  isWithin,
-  protectedWebsites,
-  protectionsAt,
-  waiverOf,
-} from './project/protections.ts';
-export {
-  ADDRESS_LISTS,
-  CADDY_GUARD,
-  definedMiddlewares,
-  isNamedPrivate,
-  LOGINS,
-  listIn,
-  type Middleware,
-  mayProtect,
-  resolveMiddlewares,
-  withoutProvider,
-} from './project/proxy-protections.ts';
-export { homePortWarnings, hostResourcesIn } from './project/region.ts';
-export { clientCommand, type ProjectServer, passwordVariableOf, serverContainer } from './project/servers.ts';
-export { isClosedStaging } from './project/staging-network.ts';
-export { takeOverWords } from './project/take-over-words.ts';
+export * from './project/index.ts';
 export { canServeInternal } from './proxies/check.ts';
 export { parseRecipe, type RecipeDocument } from './recipe/parse.ts';
 export { IMAGE_LAYERS, programsAsked, type Recipe } from './recipe/schema.ts';

@@ -82,6 +82,7 @@ export { loadUntar } from './prebuilt/files.ts';
 export { forgetUploads, keepUpload, storeUpload, type UploadedArtifact, uploadedFile } from './prebuilt/uploads.ts';
 export { projectOrder } from './project/order.ts';
 export { hostsOverlap, usedAddresses } from './project/ports.ts';
+export { bypassQuestions, publicUdpRanges, routedPublications } from './project/published-ports.ts';
 export {
   type BuildObservations,
   builderIdOf,
@@ -93,7 +94,7 @@ export { readReleaseRecord, sealedReleaseSchema } from './seal/record.ts';
 export { buildDigest, isIntactRecord, releaseDigest, sealedProgram, sealRelease } from './seal/seal.ts';
 export { buildDirectories } from './service/build-directories.ts';
 export { checkDraft, type DraftAnswer, type DraftFile } from './service/draft.ts';
-export { bypassQuestions, publicUdpRanges, routedPublications, routeQuestions } from './service/exposure.ts';
+export { routeQuestions } from './service/exposure.ts';
 export type { InstalledTarget } from './service/installed-target.ts';
 export { hostInterpreters } from './service/interpreters.ts';
 export {

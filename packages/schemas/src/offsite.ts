@@ -157,8 +157,14 @@ export interface TargetRecovery {
   readonly databaseIn?: string;
   /** The other services whose database this target may write to. It starts only once their data is restored. */
   readonly needsDataOf?: readonly string[];
-  /** `staysOnDisk`: the root holds a state that Idunn has owned, and that may be newer than the backup. */
-  readonly state: { readonly root: string; readonly staysOnDisk: boolean; readonly backup: StoredBackup | null } | null;
+  readonly state: {
+    readonly root: string;
+    /** The root holds a state that Idunn has owned. */
+    readonly isClaimed: boolean;
+    /** That state has not changed since the backup, which may therefore be newer. */
+    readonly isOutdated?: true;
+    readonly backup: StoredBackup | null;
+  } | null;
   /** The target's origin, if that is a local repository, and the Git bundle with its commits. */
   readonly repository: { readonly path: string; readonly ref: string; readonly bundle: string } | null;
 }

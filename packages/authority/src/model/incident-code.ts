@@ -96,7 +96,7 @@ const FURTHER_INCIDENT_CODES = [
   'firewall-bypassed',
   'indexes-wrong',
   'offsite-damaged',
-  'old-project-restarted',
+  'old-containers-restarted',
   'protection-dropped',
   'redirect-loop',
   'settings-not-undone',

@@ -30,19 +30,19 @@ test('a target whose binding has a fault has failed', async () => {
 
 test('a disk that is kept names the backup that is not restored, its age, and how to take it', async () => {
   const backup = { name: 'shop_3.tar.gz', takenAt: '2027-01-01T03:00:00.000Z' } as StoredBackup;
-  const { note } = await resultOf({ ...SHOP, state: { root: '/srv/shop', staysOnDisk: true, backup } });
+  const { note } = await resultOf({ ...SHOP, state: { root: '/srv/shop', isClaimed: true, backup } });
   assert.match(note ?? '', /03:00:00 UTC \(2 ?h.* ago\) was not restored.*idunn offsite fetch shop_3.tar.gz/);
 });
 
 test('no backup is loaded while the server of its database does not run', async () => {
-  const state = { root: '/srv/shop', staysOnDisk: false, backup: {} as StoredBackup };
+  const state = { root: '/srv/shop', isClaimed: true, isOutdated: true as const, backup: {} as StoredBackup };
   const { outcome, note } = await resultOf({ ...SHOP, state, hasDatabase: true, databaseIn: 'shop-postgres' });
   assert.equal(outcome, 'failed');
   assert.match(note ?? '', /shop-postgres does not run/);
 });
 
 test('a sibling does not start on the empty server of an app whose data is not back', async () => {
-  const lost = { ...SHOP, wasUp: true, state: { root: '/srv/shop', staysOnDisk: false, backup: null } };
+  const lost = { ...SHOP, wasUp: true, state: { root: '/srv/shop', isClaimed: false, backup: null } };
   const sibling = { ...SHOP, target: 'shop-api', wasUp: true, needsDataOf: ['shop'] };
   const started = async (app: TargetRecovery) => {
     const targets: string[] = [];
@@ -61,7 +61,7 @@ test('a sibling does not start on the empty server of an app whose data is not b
     assert.deepEqual([targets, result?.outcome], [[], 'failed']);
     assert.match(result?.note ?? '', /waits for the data of shop\./);
   }
-  assert.deepEqual((await started({ ...SHOP, state: { ...lost.state, staysOnDisk: true } })).targets, ['shop-api']);
+  assert.deepEqual((await started({ ...SHOP, state: { ...lost.state, isClaimed: true } })).targets, ['shop-api']);
 });
 
 test('a repeat says that a service with an open incident serves', async () => {

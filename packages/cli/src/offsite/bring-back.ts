@@ -140,7 +140,7 @@ async function prepare(
   if (server?.ok === false) return failed(server);
   // A disk that survived the machine has writes that no backup has. A copy of an old disk can have new times too, so
   // the note names the skipped backup.
-  if (state.staysOnDisk) {
+  if (state.isClaimed && !state.isOutdated) {
     const skipped = state.backup === null ? [] : skippedNote(state.backup, environment.nowMs());
     const notes = [`It keeps the data that was in ${state.root}.`, skipped, ready.note ?? []];
     return { ...ready, note: notes.flat().join(' ') };
@@ -165,7 +165,7 @@ async function prepare(
 }
 
 const startsEmpty = ({ server, state }: TargetRecovery): boolean =>
-  server !== undefined && state?.staysOnDisk === false && state.backup === null;
+  server !== undefined && state?.isClaimed === false && state.backup === null;
 
 const skippedNote = ({ name, takenAt, uploadedAt: at = takenAt }: StoredBackup, nowMs: number): string =>
   `The backup of ${dateTimeOf(at)} (${ago(at, nowMs)}) was not restored. If that disk is older, as a snapshot ` +

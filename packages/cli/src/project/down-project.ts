@@ -1,5 +1,5 @@
-// After `docker compose down`, a project has its data but no containers. A take-over needs those, because only they tell
-// what Compose mounts.
+// After `docker compose down`, a project has its data but no containers. A take-over needs those, because only they
+// tell what Compose mounts.
 import { basename, dirname, join, relative } from 'node:path';
 import type { FoundProjectFiles, ProjectVariables } from '@idunn/init';
 import { shellLine } from '@idunn/install/shell';

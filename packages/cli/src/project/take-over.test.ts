@@ -41,7 +41,7 @@ test('the printed command stops a project only if it has the same name', async (
   assert.match(await adviceFor('services'), /run: --take-over none /);
 });
 
-test('a project that is down is found by the name of its folder, and the printed command makes its containers', async () => {
+test('a project that is down is found by its folder’s name, and the printed command makes its containers', async () => {
   assert.deepEqual(candidatesIn({ downProjects: ['other'] }, HERE), []);
   const candidates = candidatesIn({ downProjects: ['other', 'ghost'] }, HERE);
   const chosen = await chooseOldProject({ ...pressesEnter, isScript: true }, candidates, {}, HERE);

@@ -6,6 +6,8 @@ export type RuntimeCapability =
   /** The runtime gives a program a mount namespace, so writable paths need no bubblewrap. */
   | 'mounts'
   | 'runs-images'
+  /** The runtime finds the data that a container has written outside its stores. */
+  | 'finds-own-data'
   /** The runtime starts the processes in place of Idunn, and creates their control groups. */
   | 'manages-processes'
   /** No program sees the files of its release, so not even root can change them. */
@@ -27,12 +29,13 @@ export type RuntimeCapability =
 /** What each value of `workload.driver` can do beyond running a program. */
 const CAPABILITIES: Readonly<Record<string, readonly RuntimeCapability[]>> = {
   systemd: ['allocates-users', 'confines-tasks', 'mounts', 'manages-processes'],
-  container: ['confines-tasks', 'mounts', 'runs-images', 'manages-processes'],
+  container: ['confines-tasks', 'mounts', 'runs-images', 'finds-own-data', 'manages-processes'],
   nomad: ['manages-processes'],
   compose: [
     'confines-tasks',
     'mounts',
     'runs-images',
+    'finds-own-data',
     'manages-processes',
     'hides-release',
     'keeps-images',

@@ -1,6 +1,7 @@
 // Tells the operator of data that lies outside a project's volumes: in a container, or saved from a removed one.
 // The same incidents serve the containers of a service with a recipe.
 import { describeOwnData, type EngineApi } from '@idunn/authority';
+import { runtimeHas } from '@idunn/config';
 import type { LocalHost } from '@idunn/host';
 import { acceptFlags, consentTo, consentToDrop, type Outcome, ok, type Question } from '@idunn/kernel';
 import type { DaemonContext } from '../core/context.ts';
@@ -89,7 +90,11 @@ export function watchOwnData(context: DaemonContext, hosts: Hosts, engine: Engin
     );
   const recipes = (): readonly string[] =>
     [...context.fleet.last.fleet.bindings].flatMap(([target, { binding }]) =>
-      binding.workload.driver === 'container' && binding.preview_of === undefined ? target : [],
+      runtimeHas(binding.workload, 'finds-own-data') &&
+      binding.compose === undefined &&
+      binding.preview_of === undefined
+        ? target
+        : [],
     );
   function check(which: 'running' | 'kept', target: string): Promise<Outcome<readonly string[]>> {
     if (!recipes().includes(target)) return (which === 'running' ? dataOutsideVolumes : dataSetAside)(deps, target);

@@ -8,7 +8,6 @@ import { releaseDirectory } from '@idunn/release';
 import type { WhileFrozen } from '@idunn/stores';
 import type { DriverTrial } from '@idunn/system';
 import type { HostOptions } from '../options.ts';
-import type { HostUpkeep } from '../upkeep/port.ts';
 
 /** The container engine of this machine. Its driver is loaded at the first use. */
 export interface Containers {
@@ -21,7 +20,12 @@ export interface Containers {
   /** Removes the images of releases that are gone. */
   collectImages(): Promise<void>;
   writes(target: string): Promise<readonly ContainerWrites[]>;
-  readonly data: NonNullable<HostUpkeep['containerData']>;
+  /** What looks like a user's data among those writes, without what the consents in `accept` give up. */
+  readonly data: (
+    target: string,
+    which: 'running' | 'kept',
+    accept: readonly string[],
+  ) => Promise<Outcome<readonly ContainerWrites[]>>;
   /** Finds a way to freeze the target's containers for a backup. */
   freezer(target: string): Promise<WhileFrozen | null>;
   /** Removes the target's containers that were kept for their files. */

@@ -43,7 +43,7 @@ export const operatingErrors = entries({
     reason: 'A compose file protects a website for another proxy, and Idunn’s router lets everyone in.',
     remedy: 'Run idunn password set SERVICE or idunn domain allow SERVICE, or give the grant that the incident names.',
   }),
-  'old-project-restarted': userFinal({
+  'old-containers-restarted': userFinal({
     reason: 'Something has started a project again that Idunn took over, so it may have written to the old data.',
     remedy: 'Turn off what starts it, and run docker compose down for it. To let both run, use --take-over none.',
   }),

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { AnyPlan, Binding } from '@idunn/config';
 import { questionsOf } from '@idunn/kernel';
-import { publicUdpRanges, whyExposed } from './exposure.ts';
+import { publicUdpRanges } from '../project/published-ports.ts';
+import { whyExposed } from './exposure.ts';
 
 const planOf = (route: object | null, tree = 'new', grants: readonly string[] = [], more: object = {}): AnyPlan =>
   ({

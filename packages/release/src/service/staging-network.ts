@@ -10,6 +10,7 @@ export function whyStagingAsks(binding: Binding, { launch }: AnyPlan): Refusal |
   const danger =
     `${target} would run the code of ${production} with a network. ` +
     'It could reach real customers through any address in the code, the variables or a copy of the data.';
-  const otherwise = `Check idunn env list ${target}. With workers = false under [workload], it runs no workers or jobs.`;
+  const withoutWorkers = 'With workers = false under [workload], it runs no workers or jobs.';
+  const otherwise = `Check idunn env list ${target}. ${withoutWorkers}`;
   return asking('not-admitted', [{ consent: consentTo('network'), danger }], { otherwise });
 }

@@ -39,7 +39,7 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'data-set-aside': 'the daemon reports it; projects/own-data.test.ts reaches it',
   'clients-hidden': 'the daemon reports it; projects/websites/hidden-clients.test.ts reaches it',
   'firewall-bypassed': 'the daemon reports it; tests/e2e/compose-exposure.test.ts reaches it',
-  'old-project-restarted': 'the daemon reports it; tests/e2e/compose-move.test.ts reaches it',
+  'old-containers-restarted': 'the daemon reports it; tests/e2e/compose-move.test.ts reaches it',
   'protection-dropped': 'the daemon reports it; projects/checks.test.ts reaches it',
   'indexes-wrong': 'the daemon reports it; tests/e2e/compose-stock-servers.test.ts reaches it',
   'redirect-loop': 'the daemon reports it; projects/checks.test.ts reaches it',

@@ -8,7 +8,7 @@ export const ROW_LIMIT = 10_000;
 /** The time for each table's first rows. */
 export const FIRST_ROWS_MS = 1_000;
 
-/** `limits` keep a statement from waiting or running long in a server that is in use. `tables` lists what is counted. */
+/** `limits` keep a statement from waiting or running long in a server in use. `tables` lists what is counted. */
 export const COUNTING = {
   postgres: {
     limits: (ms: number) => ['SET lock_timeout = 100', `SET statement_timeout = ${ms}`] as const,

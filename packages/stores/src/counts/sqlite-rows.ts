@@ -15,8 +15,8 @@ const OWN_TABLE = /^(?:sqlite_|idunn_(?:lease|nonce)$)/;
 const SHADOW = /_(?:data|idx|docsize|config|segments|segdir|stat|node|rowid|parent)$/;
 
 /**
- * The size of each table, or `null` if the database cannot be read. `name` lies in a pinned directory. Until `inFull` is
- * aborted, it reads beyond the limits on pages.
+ * The size of each table, or `null` if the database cannot be read. `name` lies in a pinned directory. Until `inFull`
+ * is aborted, it reads beyond the limits on pages.
  */
 export async function countSqlite(
   name: string,

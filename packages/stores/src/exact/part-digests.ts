@@ -1,7 +1,7 @@
 // The digests by which a part's index knows a project's files. They also cover the owner and the extended attributes,
 // which a fingerprint lacks.
 import { createHash, type Hash } from 'node:crypto';
-import { closeSync, openSync, readSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, writeFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { ByteReader } from '../backups/parts/deltas/byte-reader.ts';
 import { blockDigests, DIGESTS_ENDING } from '../backups/parts/deltas/digests.ts';
@@ -30,14 +30,6 @@ export function digestOfContent(metadata: Metadata, chunks: Iterable<Uint8Array>
 /** The digest of a file that has them. The prefix keeps it from equalling any of the other kind. */
 export const digestOfBlocks = (metadata: Metadata, digests: Buffer): string =>
   `blocks:${hashOf(metadata).update(digests).digest('base64url')}`;
-
-/** Reads a file in chunks that begin at a block's start. Each chunk is valid only until the next is read. */
-export function* chunksOf(file: Buffer): Generator<Buffer> {
-  using files = new DisposableStack();
-  const source = files.adopt(openSync(file, 'r'), closeSync);
-  for (let length = readSync(source, chunkBuffer); length > 0; length = readSync(source, chunkBuffer))
-    yield chunkBuffer.subarray(0, length);
-}
 
 /** A file as a part holds it. */
 export interface PackedFile {

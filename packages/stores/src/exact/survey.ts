@@ -14,9 +14,10 @@ import type { PlannedDelta } from '../backups/parts/deltas/write.ts';
 import { isSame, looksAlike } from '../backups/parts/scan.ts';
 import type { IndexEntry, SharedPart, Stamp } from '../backups/parts/shared.ts';
 import { holesIn, isSparse } from '../copy/sparse.ts';
+import { chunksOf } from './chunks.ts';
 import { entryAt } from './listing.ts';
 import { type Metadata, metadataOf } from './metadata.ts';
-import { chunksOf, DELTA_FROM_BYTES, digestOfBlocks, digestOfContent } from './part-digests.ts';
+import { DELTA_FROM_BYTES, digestOfBlocks, digestOfContent } from './part-digests.ts';
 
 /** A file that a backup takes from a part. With a delta, the part holds an earlier version. */
 export interface UsedFile extends ScannedEntry {

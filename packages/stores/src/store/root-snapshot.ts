@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { lstat, readdir, readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { StateContract } from '@idunn/config';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { monotonicClock, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { CopyFindings, OMISSIONS, OWN_FILES, SIDE_FILE } from '@idunn/kernel/state-files';
@@ -28,9 +28,9 @@ const SEARCH_LIMIT = 1_000;
  * it finds a running database server, it copies again while the service is frozen, which gives the files of a crash.
  */
 export async function snapshotRoot(order: SnapshotOrder, context: CopyContext): Promise<Outcome<StoreSnapshot>> {
-  const beganMs = performance.now();
+  const beganMs = monotonicClock.monotonicMs();
   const live = await copyRoot(order, context);
-  const fitsFreeze = performance.now() - beganMs < FREEZE_LIMIT_MS / 2;
+  const fitsFreeze = monotonicClock.monotonicMs() - beganMs < FREEZE_LIMIT_MS / 2;
   const whileFrozen = live.ok && live.value.unverified && fitsFreeze ? await order.freezer?.() : null;
   if (!whileFrozen) return live;
 

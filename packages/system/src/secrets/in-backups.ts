@@ -12,7 +12,7 @@ import type { Vault } from './vault.ts';
  */
 export type EncryptedSecrets = Readonly<Record<string, string>>;
 
-export interface BackupSecrets {
+export interface SecretsInBackups {
   encrypt(target: string, values: readonly SecretValue[]): Promise<EncryptedSecrets>;
   /** Leaves out each value that was not encrypted with this machine's key, for this target and this name. */
   decrypt(target: string, encrypted: EncryptedSecrets): Promise<readonly SecretValue[]>;
@@ -43,7 +43,7 @@ const placeOf = (target: string, name: string): RecordKey => ({
   id: `${target}/${name}`,
 });
 
-export const backupSecrets = (vault: Vault): BackupSecrets => ({
+export const backupSecrets = (vault: Vault): SecretsInBackups => ({
   async encrypt(target, values) {
     const keys = await vault.inTurn(() => vault.keys());
     let leftBytes = VALUES_LIMIT_BYTES;

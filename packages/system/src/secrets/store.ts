@@ -11,7 +11,7 @@ import {
   type StoredRecord,
 } from '@idunn/kernel';
 import { deletionOf, type GivenSecrets, givenSecrets } from './given.ts';
-import { type BackupSecrets, backupSecrets } from './in-backups.ts';
+import { backupSecrets, type SecretsInBackups } from './in-backups.ts';
 import { type KeptSecrets, keptSecrets } from './kept.ts';
 import { decrypt, encrypt } from './machine-key.ts';
 import { keeping, type PreviousSecrets, previousSecrets, previousValues, type SecretUsers } from './previous.ts';
@@ -61,7 +61,7 @@ export interface SecretStore {
   /** Replaces the machine's key, and returns how many secrets were re-encrypted. */
   rotateKey(by: Requester): Promise<Outcome<number>>;
   readonly given: GivenSecrets;
-  readonly inBackups: BackupSecrets;
+  readonly inBackups: SecretsInBackups;
   readonly kept: KeptSecrets;
   readonly previous: PreviousSecrets;
 }

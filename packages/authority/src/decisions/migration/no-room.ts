@@ -12,8 +12,8 @@ import type { DeployEvidence } from '../steps/evidence.ts';
 const OFFSITE = 'Enlarge the disk for a real copy, and set up off-site backups with idunn offsite init.';
 
 /**
- * An incomplete backup must not keep a service down, or on a bad release. So only new code needs consent, and a change to the
- * containers of a service that runs.
+ * An incomplete backup must not keep a service down, or on a bad release. So only new code needs consent, and a
+ * change to the containers of a service that runs.
  */
 function needsConsent(
   { request }: TransactionRecord,

@@ -13,7 +13,8 @@ export const guardOfData = (tx: TransactionRecord, e: DeployEvidence, subject: D
 
 export function whyNotBackedUp({ request, target }: TransactionRecord, failure: Refusal | undefined): Refusal | null {
   if (failure === undefined || (request.kind === 'up' && request.withoutUndo)) return null;
-  const danger = `This version changes the tables of ${target} at its start, and no backup was taken. ${failure.reason}`;
+  const { reason } = failure;
+  const danger = `This version changes the tables of ${target} at its start, and no backup was taken. ${reason}`;
   const open = unanswered([{ consent: consentTo('no-undo'), danger }], 'accept' in request ? request.accept : []);
   return open.length === 0 ? null : asking(failure.code, open, { otherwise: failure.remedy });
 }

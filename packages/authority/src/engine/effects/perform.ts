@@ -1,12 +1,4 @@
-import {
-  containerOf,
-  isStaticPlan,
-  type LaunchContract,
-  type Plan,
-  startKindOf,
-  traitsOf,
-  withRehearsalTime,
-} from '@idunn/config';
+import { containerOf, isStaticPlan, type LaunchContract, type Plan, startKindOf, traitsOf } from '@idunn/config';
 import { type Evidence, isWithin, type Json, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { standsAlone } from '../../decisions/checks/strategy.ts';
 import type { Effect, EffectOf, EffectResult } from '../../decisions/steps/effects.ts';
@@ -14,7 +6,6 @@ import { usedState } from '../../model/replica-plan.ts';
 import type { ChannelPort } from '../../ports/channel-port.ts';
 import { rethrowSilence } from '../../ports/machine-link.ts';
 import { type DroppedData } from '../../ports/migration-port.ts';
-import type { RehearsalPass } from '../../ports/workload-port.ts';
 import { Journal } from '../journal.ts';
 import { erase } from '../removal/erase.ts';
 import { readShare, share } from '../rollout/rollout-ports.ts';
@@ -26,7 +17,8 @@ import { compareContracts } from './perform-contracts.ts';
 import { awaitRequests, countInFlight, holdRoute } from './perform-hold.ts';
 import { confirm, lease, openRole, performChannel } from './perform-lease.ts';
 import { checkSharing, migration, readState } from './perform-migration.ts';
-import { buildsOf, withReplay } from './perform-replay.ts';
+import { rehearse } from './perform-rehearsal.ts';
+import { buildsOf } from './perform-replay.ts';
 import { replaceKnownState, restore } from './perform-restore.ts';
 import { endProcess, stopKept } from './perform-stop.ts';
 import { anyPlanOf, type Performing, planOf, unfit } from './performing.ts';
@@ -328,37 +320,6 @@ async function droppedBy({ machine, target }: Performing, launch: LaunchContract
   const stores = containerOf(launch)?.stores;
   const found = (stores && (await machine.ownData?.(target))) ?? [];
   return found.filter(({ path }) => !stores?.some(({ mount }) => isWithin(path, mount)));
-}
-
-/** Runs the program privately on a copy of the state. If the driver does not time it, the whole duration counts. */
-async function rehearse(context: Performing, effect: EffectOf<'rehearse'>): Promise<Outcome<EffectResult<'rehearse'>>> {
-  const { ports, machine, target, signal } = context;
-  const { subject } = effect;
-  const plan = await launchedPlanOf(context, subject);
-  const { launch, state, health, rehearsal } = withRehearsalTime(plan, effect.explicit);
-  if (state === null || rehearsal === null) return unfit(effect);
-  const begunMs = ports.clock.monotonicMs();
-  const { release } = subject;
-  const request = { requestId: `rehearsal of ${release}`, target, release, launch, state, health, rehearsal };
-  const outcome = await withReplay(context, effect.replay, async (replay) => {
-    const timed = { ...request, timed: true, ...(replay && { replay }) } as const;
-    const pass = await machine.workload.rehearse(timed, signal, context.progress);
-    return pass.ok
-      ? ok<Exclude<RehearsalPass, 'passed'>>(pass.value === 'passed' ? { warnings: [] } : pass.value)
-      : pass;
-  });
-  if (!outcome.ok) return outcome;
-  const { warnings, unsaved, isPartial, programMs, migratesAtStart } = outcome.value;
-  const tookMs = programMs ?? ports.clock.monotonicMs() - begunMs;
-  const backup = migratesAtStart && effect.guardsData && (await machine.backUpLive?.(target, subject.revision, signal));
-  const whyNoBackup = backup?.ok === false && { whyNoBackup: backup.refusal };
-  return ok({
-    ...(warnings.length > 0 && { warnings }),
-    ...(unsaved && { unsaved }),
-    ...(isPartial && { isPartial }),
-    ...whyNoBackup,
-    tookMs,
-  });
 }
 
 async function diagnose(

@@ -1,7 +1,8 @@
 // Registers the API's routes from their declarations in `CALLS`, and validates each request before its handler runs.
 
 import type { Requester } from '@idunn/authority';
-import { CHECKPOINT_HEADER, type DeepReadonly } from '@idunn/client';
+import { type DeepReadonly } from '@idunn/client';
+import { CHECKPOINT_HEADER } from '@idunn/client/api';
 import { type Outcome, ok } from '@idunn/kernel';
 import {
   type BodyOf,

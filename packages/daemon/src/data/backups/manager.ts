@@ -22,6 +22,7 @@ import { asRefused, notAttached, whyMachineRefuses } from '../../hosts/machines/
 import { isOffsite } from '../offsite/settings.ts';
 import { gapsOf, unacceptedFlaws } from './gaps.ts';
 import { generatedSecretsOf } from './generated-secrets.ts';
+import type { BackupOrder, Occasion, TakenBackup } from './order.ts';
 import { liveBuild, projectBuild } from './project-build.ts';
 import { outdatedBackups } from './retention.ts';
 import { type BackupSettings, backupSettings, sharingFor } from './settings.ts';
@@ -32,24 +33,6 @@ export const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
 
 /** How many history entries `recordOnce` searches. The target is locked during a deployment, so few are added. */
 const RECENT_ENTRIES = 100;
-
-export interface BackupOrder {
-  readonly target: string;
-  readonly kind: 'manual' | 'scheduled' | 'deployment';
-  readonly by: Requester;
-  /** A new file, or a directory for one. */
-  readonly to?: string | undefined;
-}
-
-/** `missed`: what the backup leaves unprotected, such as a server that belongs with it and has no snapshot. */
-export type TakenBackup = BackupFile & { readonly missed?: readonly string[] };
-
-/** What the backups of an app and of its servers share. */
-interface Occasion {
-  readonly takenAt: string;
-  readonly snapshots?: readonly string[];
-  readonly isWithApp?: true;
-}
 
 type StatefulPlan = Plan & { readonly state: StateContract };
 

@@ -4,6 +4,7 @@ import { join, normalize } from 'node:path';
 import type { OffsiteInitRequest } from '@idunn/client';
 import { type OffsiteSettings, placeKindOf } from '@idunn/config';
 import { withTableValues } from '@idunn/config/toml';
+import { isOnDiskOf } from '@idunn/host';
 import {
   asking,
   consentTo,
@@ -24,7 +25,6 @@ import { encrypterFor } from './age.ts';
 import { OffsiteBucket } from './bucket.ts';
 import { ownFolders } from './folders.ts';
 import { inventoryFile, openRepository, passwordFile, readPassword, resticHome } from './restic/open.ts';
-import { isOnDiskOf } from './same-disk.ts';
 import { placeSettings, sharesDisk } from './settings.ts';
 
 type Credentials = NonNullable<OffsiteInitRequest['credentials']> | null;

@@ -2,13 +2,13 @@
 
 import { join, resolve } from 'node:path';
 import { type Binding, type Fleet, machineOfFiles, type OffsiteSettings } from '@idunn/config';
+import { isOnDiskOf } from '@idunn/host';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { backupOfServer, snapshotTaker, storesIn } from '../../core/fleet/apps.ts';
 import { MACHINE } from '../../hosts/machine.ts';
 import { metadataOf } from '../../hosts/region/settings.ts';
 import { pathsIn } from '../records-tool/content.ts';
 import type { PlaceSettings } from './places/port.ts';
-import { isOnDiskOf } from './same-disk.ts';
 
 export const NOT_CONFIGURED: Outcome<never> = refused(
   refusal('offsite-not-configured', 'fleet.toml has no [offsite], so backups stay on this machine.'),

@@ -4,7 +4,7 @@ import { mkdir, readFile, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { FleetRecovery, MaintenanceOrders, NamedBucket, StoredBackup, TargetRecovery } from '@idunn/client';
 import { type Binding, isFromGit, PROJECT_STORE, parseImageName, serverStoreOf } from '@idunn/config';
-import { discardFetched } from '@idunn/host';
+import { discardFetched, isUnchangedSince } from '@idunn/host';
 import { type Outcome, ok, type RecordStore, type Refusal, refusal, refused, replaceFile } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { CLAIM_FILE } from '@idunn/stores';
@@ -24,7 +24,6 @@ import { fetchStored } from '../offsite/restic/fetch.ts';
 import { resticHome } from '../offsite/restic/open.ts';
 import { bundleOf, localOrigin } from '../offsite/settings.ts';
 import type { MaintenanceContext } from './context.ts';
-import { isUnchangedSince } from './disk-age.ts';
 
 /** A recovery's working directory. It has the plan and the current backup, and stays until every target is back. */
 export const workOf = ({ directory }: MaintenanceContext, service?: string): string =>
@@ -156,8 +155,11 @@ function mayChoose(source: Binding['source'], servedRef: string): boolean {
   return imageName?.digest === null && imageName.repository === parseImageName(servedRef)?.repository;
 }
 
-const staysOnDisk = (root: string, backup: StoredBackup | null): boolean =>
-  existsSync(join(root, CLAIM_FILE)) && (backup === null || !isUnchangedSince(root, backup));
+function stateAt(root: string, backup: StoredBackup | null): TargetRecovery['state'] {
+  const isClaimed = existsSync(join(root, CLAIM_FILE));
+  const isOutdated = isClaimed && backup !== null && isUnchangedSince(root, backup);
+  return { root, isClaimed, ...(isOutdated && { isOutdated }), backup };
+}
 
 export function recoveryOf(
   target: string,
@@ -188,7 +190,7 @@ export function recoveryOf(
     ...(server && { server }),
     ...(databaseIn && { databaseIn }),
     ...(binding && kind === null && { needsDataOf: storesInReach(fleet, binding) }),
-    state: root === undefined ? null : { root, staysOnDisk: staysOnDisk(root, backup), backup },
+    state: root === undefined ? null : stateAt(root, backup),
     repository: origin !== null && existsSync(bundle) ? { ...origin, bundle } : null,
   };
 }

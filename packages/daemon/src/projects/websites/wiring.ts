@@ -39,7 +39,7 @@ export function wireWebsites(context: DaemonContext, { hosts }: Drivers, engine:
     watchProjects({
       ...common,
       source: 'take-over',
-      checks: new Map([['old-project-restarted', stopRestarted]]),
+      checks: new Map([['old-containers-restarted', stopRestarted]]),
       everyMs: OLD_PROJECT_MS,
     }),
     watchProjects({

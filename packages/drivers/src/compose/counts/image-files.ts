@@ -1,5 +1,5 @@
-// Takes the files that an image brings out of a root's counts. Many apps copy their code, plugins or static files into a
-// volume, and an upgrade rightly deletes the old ones.
+// Takes the files that an image brings out of a root's counts. Many apps copy their code, plugins or static files into
+// a volume, and an upgrade rightly deletes the old ones.
 import { lstat, readdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { CountedPlace, CountedSize, DataCounts } from '@idunn/authority';

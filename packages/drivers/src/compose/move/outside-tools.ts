@@ -51,7 +51,7 @@ export async function outsideToolQuestions(context: WithEngine, takeOver: TakeOv
       .filter((other) => reads(other, copied))
       .map((other) => ({
         consent: consentTo('outside-tool', nameOf(other)),
-        danger: `The container ${nameOf(other)} would go on reading the old data of ${from}, and not that of ${target}.`,
+        danger: `The container ${nameOf(other)} would go on reading the old data of ${from}, not that of ${target}.`,
       })),
   ];
 }

@@ -8,7 +8,7 @@ import { readOnlyFiles, readOnlyQuestions } from './read-only.ts';
 
 const READ_ONLY = ['certs', 'token', 'live', '../inbox', 'data/public'];
 
-test('a take-over stores the untracked files that a project only reads, and asks about those that it cannot', async () => {
+test('a take-over stores the untracked files that a project only reads, and asks about those it cannot', async () => {
   using root = mkdtempDisposableSync(join(tmpdir(), 'idunn-read-only-'));
   const [old, tree] = [join(root.path, 'old'), join(root.path, 'tree')];
   for (const path of [

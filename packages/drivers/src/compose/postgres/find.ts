@@ -72,7 +72,7 @@ async function findUpgrade(
   return judged.ok && judged.value === null ? findReindex(context, search, { service, to }, signal) : judged;
 }
 
-/** Finds out whether files of the right version were last used with other libraries. `lastImage` overrides the records. */
+/** Whether files of the right version were last used with other libraries. `lastImage` overrides the records. */
 export async function findReindex(
   context: ComposeContext,
   { data, old, next, lastImage }: Omit<UpgradeSearch, 'leavesData'> & { readonly lastImage?: string },

@@ -82,7 +82,8 @@ export const isEnvFile = (path: string): boolean => /^\.env(?:\.[\w.-]+)?$|\.env
 
 /**
  * The uploaded files in a writable mount, whose changes by a container are kept as data. Env files, compose files and
- * the files of `secrets` are left out, because backups hold the data and must not hold those. Only their edits are kept.
+ * the files of `secrets` are left out, because backups hold the data and must not hold those. Only their edits are
+ * kept.
  */
 export function writableUploadPaths(
   model: ComposeModel,

@@ -1,10 +1,10 @@
 // Keeps what containers write to the uploads that lie only in memory, such as a key that an installer adds to `.env`
 // (D1). The data gets only the changed variables, so no backup holds a secret that the operator has stored.
 import { existsSync, watch } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { digestBytes, isErrno, parseJsonOrNull, replaceFile, Turns } from '@idunn/kernel';
-import { makeDirectory, namesIn } from '@idunn/system/files';
+import { makeDirectory, namesIn, placePrivate } from '@idunn/system/files';
 import { z } from 'zod';
 import type { ProjectPlacement } from '../names.ts';
 import { assignmentsIn, withAssignments, writtenValueOf } from '../read/env-file.ts';
@@ -21,7 +21,7 @@ const WHOLE_FILE = '';
 const editSchema = z.object({ replaces: z.string().nullable(), text: z.string().nullable() });
 /** By the path in the tree, and then by the part. */
 const editsSchema = z.record(z.string(), z.record(z.string(), editSchema));
-/** A mounted file: its project's data directory, its path, the operator's text, and the text whose edits were saved last. */
+/** A mounted file: its data directory, its path, the operator's text, and the text whose edits were saved last. */
 const originSchema = z.object({ data: z.string(), inTree: z.string(), given: z.string(), saved: z.string() });
 
 type Edits = Readonly<Record<string, z.infer<typeof editSchema>>>;
@@ -70,7 +70,7 @@ export async function noteOrigin(
   if (placement.isCopy) return;
   await makeDirectory(originsDirectory(placement));
   const origin = { data: placement.data, inTree, given: given.toString(BYTES), saved: placed.toString(BYTES) };
-  await writeFile(join(originsDirectory(placement), basename(file)), JSON.stringify(origin), { mode: 0o600 });
+  await placePrivate(join(originsDirectory(placement), basename(file)), JSON.stringify(origin));
 }
 
 /** Saves the edits in the data. Call it before a mounted file is deleted. */

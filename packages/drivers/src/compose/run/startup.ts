@@ -2,18 +2,18 @@
 
 import { type ProjectWebsite, projectWebsites } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { noteKill } from '@idunn/kernel/helper';
 import type { ComposeContext } from '../context.ts';
 import type { PlacedAttachment } from '../links/attachments.ts';
 import { recordingFirstStart } from '../move/first-start.ts';
 import type { RunnableProject, StartOrders, StartReport } from '../ports.ts';
 import { startServices } from './create.ts';
 import { versionDigest } from './digests.ts';
-import { lastLines, type ProjectContainer } from './engine-api.ts';
+import type { ProjectContainer } from './engine-api.ts';
 import type { ContainerFeed } from './feed.ts';
 import { needOf, nextWave, type ServiceProgress } from './judge.ts';
 import { outlineOf, type ServiceOutline } from './outline.ts';
 import { DEFAULT_GRACE_MS } from './services.ts';
+import { startFailure } from './start-failure.ts';
 import { type ServiceFinding, StartingContainer } from './starting.ts';
 import { namingWebsites, StartingWebsite } from './starting-website.ts';
 import { removeContainers, stopContainer } from './stop.ts';
@@ -26,8 +26,6 @@ const POLL_MS = { shortest: 15, longest: 250 } as const;
 const READ_AGAIN_MS = 1_000;
 /** No start takes longer, whatever the caller's deadline. */
 const START_LIMIT_MS = 6 * 3_600_000;
-/** How much of a failed container's log is kept and quoted. A presence report carries at most 1,000 characters. */
-const LINES = { kept: 40, quoted: 8, quotedCharacters: 700 } as const;
 /** The states of a service during a start, from the worst to the best. */
 const PROGRESS_ORDER: readonly ServiceProgress[] = ['failed', 'unstarted', 'started', 'healthy', 'completed'];
 
@@ -376,27 +374,9 @@ export class Startup {
     return { services: this.#services, containers, websites: this.#websites, warnings, steady };
   }
 
-  async #failure({ name, isWebsite }: ServiceOutline, preface = ''): Promise<Outcome<never>> {
-    const { redact } = this.#given.project;
-    const { container, text } = this.#findings.get(name) ?? {};
-    const lines = container === undefined ? [] : await lastLines(this.#context, container, LINES.kept, redact);
-    const quoted =
-      lines.length === 0
-        ? ''
-        : ` Its last lines:\n${lines.slice(-LINES.quoted).join('\n').slice(-LINES.quotedCharacters).toWellFormed()}`;
-    // The finding of a running container already names the website that fails.
-    const websites = container?.isRunning ? [] : this.#requiredWebsites(name).map(({ website }) => website);
-    const fault = namingWebsites(text ?? 'is not up', websites);
-    const reason = `${preface}${preface ? 'the' : 'The'} container ${name} ${redact(fault)}.${quoted}`;
-    // The reason names a lack of memory only for a container that is still down.
-    if (container?.wasOutOfMemory && !container.isRunning) noteKill('explained');
-    const detail = {
-      service: name,
-      isWebsite,
-      lastLines: lines,
-      exitCode: container?.isRunning === false ? container.exitCode : null,
-      wasOutOfMemory: container?.wasOutOfMemory === true,
-    };
-    return refused(refusal('compose-container-failed', reason, { detail }));
+  #failure(service: ServiceOutline, preface = ''): Promise<Outcome<never>> {
+    const finding = this.#findings.get(service.name);
+    const required = this.#requiredWebsites(service.name).map(({ website }) => website);
+    return startFailure(this.#context, this.#given.project, { service, finding, required }, preface);
   }
 }

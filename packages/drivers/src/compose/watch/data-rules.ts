@@ -34,7 +34,7 @@ export interface LayerData {
 }
 
 /** A file that a container has written, and that is not empty. */
-export interface WrittenFile {
+export interface PeekedFile {
   readonly path: string;
   readonly mtimeMs: number;
   readonly isSqlite: boolean;
@@ -51,7 +51,7 @@ export interface ContainerFacts {
 
 /** Where a written file's data lies, or `null` if the file does not look like data. */
 export function dataPlaceOf(
-  file: WrittenFile,
+  file: PeekedFile,
   { workingDirectory, createdMs, startedMs }: ContainerFacts,
   imageHasFilesIn: (directory: string) => boolean = () => false,
 ): LayerData | null {

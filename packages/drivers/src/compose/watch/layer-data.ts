@@ -18,7 +18,7 @@ import {
   isRemade,
   type LayerData,
   outermost,
-  type WrittenFile,
+  type PeekedFile,
 } from './data-rules.ts';
 import { ADDED, CHANGED, givenPaths, hasFiles, layersOf } from './layer.ts';
 import { readNote } from './notes.ts';
@@ -152,8 +152,8 @@ async function dataByEngine(
 }
 
 /** Reads the beginning of a path's archive. Returns `null` for an empty file, and for anything but a file. */
-async function peek(archives: Archives, path: string, signal: AbortSignal): Promise<WrittenFile | null> {
-  let file: WrittenFile | null = null;
+async function peek(archives: Archives, path: string, signal: AbortSignal): Promise<PeekedFile | null> {
+  let file: PeekedFile | null = null;
   const read = await archives(path, signal, async (tar) => {
     for await (const entry of tarEntries(tar, signal)) {
       const { type, size, mtime } = entry.header;

@@ -16,8 +16,9 @@ import type { AfterRename } from '../../sqlite-lease/exchange.ts';
 import { readMarker, writeMarker } from '../../sqlite-lease/marker-file.ts';
 import { isInside } from '../manifest.ts';
 import { isAt } from './ancestors.ts';
+import { LEDGER_FILE } from './contents.ts';
 import { outsideOf, pinOwn, rawPathIn } from './live.ts';
-import { recordRestoredImages, serverImagesSchema } from './servers.ts';
+import { ledgerWith, type ServerImages, serverImagesSchema } from './servers.ts';
 
 /*
  * How a path is replaced, while the service is stopped.
@@ -167,6 +168,15 @@ export function finishSwap(state: StateContract, { id, paths, images = {} }: Swa
   renameSync(`${work.path}/restored`, join(root, RESTORED));
   after?.();
   endSwap(state, id);
+}
+
+/** Writes these images into the live ledger, by way of the new file `draft`. No container may run meanwhile. */
+function recordRestoredImages(state: StateContract, images: ServerImages, draft: string): void {
+  if (Object.keys(images).length === 0) return;
+  const file = join(state.root, LEDGER_FILE);
+  writeDraft(draft, ledgerWith(state, images));
+  renameSync(draft, file);
+  syncDirectory(dirname(file));
 }
 
 /** Finishes a swap that has begun, whichever restore began it. */

@@ -1,11 +1,9 @@
 // Compares the PostgreSQL servers in a selection with the live ones, whose programs will start on the restored files.
-import { renameSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { PROJECT_STORE, type StateContract } from '@idunn/config';
 import { parseJsonOrNull, readPlainFileSync } from '@idunn/kernel';
 import { z } from 'zod';
 import { nameIn, pinBelow } from '../../exact/walk.ts';
-import { syncDirectory, writeDraft } from '../../sqlite-lease/claim-file.ts';
 import { isAt } from './ancestors.ts';
 import { type ArchiveContents, type ContentsEntry, LEDGER_FILE, TEXT_LIMIT_BYTES, VERSION_FILE } from './contents.ts';
 import { liveStatus, rawPathIn } from './live.ts';
@@ -65,12 +63,9 @@ export function imagesOfRestored({ entries }: ArchiveContents, state: StateContr
   return Object.fromEntries(directories.map((directory) => [directory, imageOf(directory) ?? UNKNOWN_IMAGE]));
 }
 
-/** Writes these images into the live ledger, by way of the new file `draft`. No container may run meanwhile. */
-export function recordRestoredImages(state: StateContract, images: ServerImages, draft: string): void {
-  if (Object.keys(images).length === 0) return;
-  const [file, text] = [join(state.root, LEDGER_FILE), liveText(state, LEDGER_FILE)];
+/** The text of the live ledger with these images. */
+export function ledgerWith(state: StateContract, images: ServerImages): string {
+  const text = liveText(state, LEDGER_FILE);
   const postgresImages = { ...ledgerIn(text).postgresImages, ...images };
-  writeDraft(draft, `${JSON.stringify({ ...Object(parseJsonOrNull(text ?? '')), postgresImages })}\n`);
-  renameSync(draft, file);
-  syncDirectory(dirname(file));
+  return `${JSON.stringify({ ...Object(parseJsonOrNull(text ?? '')), postgresImages })}\n`;
 }

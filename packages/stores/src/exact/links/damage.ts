@@ -1,18 +1,16 @@
 // Finds damage in the copy of a file by its digest, and repairs it from the live file if that is still the same.
 import { createHash } from 'node:crypto';
-import { chmodSync, closeSync, fsyncSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { PROJECT_STORE } from '@idunn/config';
 import { asking, consentTo, isErrno, type Refusal, refusal, unanswered } from '@idunn/kernel';
 import { pinSync } from '@idunn/kernel/trees';
 import { PROJECT_NAMES } from '../../backups/paths/names.ts';
-import { copyBlocks } from '../blocks.ts';
-import { applyMetadata, metadataOf, shuffleMicroseconds } from '../metadata.ts';
+import { chunksOf } from '../chunks.ts';
 import type { RawPath } from '../names.ts';
-import { chunksOf } from '../part-digests.ts';
 import { pinBelow } from '../walk.ts';
 import { nameFiles } from './edited.ts';
 import type { LinkedFile } from './linked-file.ts';
+import { repairCopy } from './own-file.ts';
 
 /** Enough to find damage. A list has one digest for each file, so they should be short. */
 const DIGEST_CHARACTERS = 22;
@@ -53,16 +51,7 @@ export function checkCopy(
   using live = pinBelow(stateRoot, join(PROJECT_STORE.path, path));
   if (live?.status.isFile() !== true || live.status.size !== size || !hasDigest(live.path, digest)) return 'damaged';
 
-  const metadata = metadataOf(file, copy.status);
-  // Git's objects, for one, are read-only.
-  chmodSync(copy.path, 0o600);
-  using files = new DisposableStack();
-  const target = files.adopt(openSync(copy.path, 'w+'), closeSync);
-  copyBlocks(files.adopt(openSync(live.path, 'r'), closeSync), target, { onChunk() {} });
-  applyMetadata(file, metadata);
-  // restic may have read the damaged bytes, and knows a changed file only by its time.
-  shuffleMicroseconds(file, { mtimeMs });
-  fsyncSync(target);
+  repairCopy(file, copy, live.path, mtimeMs);
   // The app may have written to the live file meanwhile.
   return hasDigest(copy.path, digest) ? 'repaired' : 'damaged';
 }

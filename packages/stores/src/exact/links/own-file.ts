@@ -1,9 +1,10 @@
-// Makes and recognises copies of single files. A copy is never written again, so any number of backups may share it.
-import { closeSync, constants, openSync, rmSync, type Stats } from 'node:fs';
+// Makes and recognises copies of single files. Only a repair writes a copy again, so backups may share it.
+import { chmodSync, closeSync, constants, fsyncSync, openSync, rmSync, type Stats } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
+import type { SyncPinned } from '@idunn/kernel/ownership';
 import { pinSync } from '@idunn/kernel/trees';
 import { type BlockWatch, copyBlocks, hasSameBytes } from '../blocks.ts';
-import { applyMetadata, metadataOf, moveMicroseconds } from '../metadata.ts';
+import { applyMetadata, metadataOf, moveMicroseconds, shuffleMicroseconds } from '../metadata.ts';
 
 export const looksAlike = (one: Stats, other: Stats): boolean =>
   (['size', 'mode', 'uid', 'gid', 'mtimeMs'] as const).every((key) => Math.floor(one[key]) === Math.floor(other[key]));
@@ -55,4 +56,18 @@ export function copyFile(from: Buffer, to: Buffer, { watch, replaced }: CopyOpti
     rmSync(to, { force: true });
     throw error;
   }
+}
+
+/** Writes the bytes of `intact` into the damaged copy `file`, so that each of its names gets them. */
+export function repairCopy(file: Buffer, copy: SyncPinned, intact: string, mtimeMs: number): void {
+  const metadata = metadataOf(file, copy.status);
+  // Git's objects, for one, are read-only.
+  chmodSync(copy.path, 0o600);
+  using files = new DisposableStack();
+  const target = files.adopt(openSync(copy.path, 'w+'), closeSync);
+  copyBlocks(files.adopt(openSync(intact, 'r'), closeSync), target, { onChunk() {} });
+  applyMetadata(file, metadata);
+  // restic may have read the damaged bytes, and knows a changed file only by its time.
+  shuffleMicroseconds(file, { mtimeMs });
+  fsyncSync(target);
 }

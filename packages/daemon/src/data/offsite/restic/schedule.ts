@@ -18,8 +18,8 @@ interface Times {
 }
 
 /**
- * Whether a service lacks a sound snapshot since the last scheduled time, or since uploads began to fail. `stored` are this
- * machine's backups, newest first.
+ * Whether a service lacks a sound snapshot since the last scheduled time, or since uploads began to fail. `stored` are
+ * this machine's backups, newest first.
  */
 export function isDue(target: string, stored: readonly StoredBackup[], times: Times): boolean {
   const { schedule, nowMs, failedSinceMs = Number.NEGATIVE_INFINITY } = times;

@@ -12,7 +12,8 @@ const MONGO_LOGIN = `var setting = function (name) {
 try { if (setting('IDUNN_USER')) db.getSiblingDB('admin').auth(setting('IDUNN_USER'), setting('IDUNN_PASSWORD')); }
 catch (error) {}
 var all = { _id: { $exists: true } };`;
-const MONGO_COUNTS = `var listed = db.adminCommand({ listDatabases: 1, nameOnly: true }).databases, left = ${TABLE_LIMIT + 1};
+const MONGO_COUNTS = `var listed = db.adminCommand({ listDatabases: 1, nameOnly: true }).databases;
+var left = ${TABLE_LIMIT + 1};
 for (var database of listed) {
   if (['admin', 'config', 'local'].indexOf(database.name) >= 0) continue;
   var one = db.getSiblingDB(database.name);

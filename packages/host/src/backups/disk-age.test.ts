@@ -3,10 +3,9 @@ import { mkdir, mkdtemp, rm, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { StoredBackup } from '@idunn/client';
 import { isUnchangedSince } from './disk-age.ts';
 
-const BACKUP = { takenAt: '2027-01-05T03:00:00.000Z' } as StoredBackup;
+const BACKUP = { takenAt: '2027-01-05T03:00:00.000Z' };
 
 test('a disk is older than a backup only if no file in it, however deep, was written later', async (t) => {
   const root = await mkdtemp(join(tmpdir(), 'idunn-disk-é'));
