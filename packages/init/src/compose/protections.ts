@@ -53,7 +53,7 @@ const guardsEntryPoint = (text: string): boolean =>
   !wordsIn(text).includes('routers') &&
   (text.match(/[\w-]+@(?:file|docker)\b/g) ?? []).some(mayProtect);
 
-/** A guard anywhere in a proxy's own files counts. For a service with a router of its own, only an entry point's does. */
+/** A guard anywhere in a proxy's own files counts. For a service with its own router, only an entry point's does. */
 function byProxyFiles(service: ComposeService, all: readonly ComposeService[], { texts }: Facts): boolean {
   const hasRouter = labelsOf(service).some(([key]) => key.startsWith('traefik.http.routers.'));
   return all

@@ -4,7 +4,7 @@ import { classifyPage, publicPages } from './rules/errors.ts';
 import { patternOf } from './rules/losses.ts';
 import type { CopyObservations, PageComparison } from './rules/rule.ts';
 
-export interface Coverage {
+export interface ReplayCoverage {
   /** The first clause of the summary. Empty for a service without a website. */
   readonly text: string;
   readonly tried: number;
@@ -14,7 +14,7 @@ export interface Coverage {
 }
 
 /** Counts the public pages. `whyNoRequests` is empty if the service has no website. */
-export function coverageOf(observed: CopyObservations, whyNoRequests?: string): Coverage {
+export function coverageOf(observed: CopyObservations, whyNoRequests?: string): ReplayCoverage {
   const loggedIn = observed.pages.filter(({ visit, candidate }) => visit.login && candidate.withoutLogin);
   // The access log has the requests of logged-in users too. Those count where their pattern was tried with a login.
   const isTriedWithLogin = (page: PageComparison): boolean =>

@@ -4,7 +4,7 @@ import type { ReplayedBuilds, ReplaySummary } from '@idunn/authority';
 import { asking, type Outcome, ok, type Refusal, refusal, refused, unanswered } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import type { RehearsalReport, RehearsedPage } from '@idunn/schemas';
-import { type Coverage, coverageOf } from './coverage.ts';
+import { coverageOf, type ReplayCoverage } from './coverage.ts';
 import { maskPath } from './mask.ts';
 import { overrideOf } from './override.ts';
 import { classifyPage } from './rules/errors.ts';
@@ -96,7 +96,7 @@ function askAbout(stops: Stops, target: string, deployment: Stakes['deployment']
 function refusalOf(
   target: string,
   stops: Stops,
-  { tried, failed }: Coverage,
+  { tried, failed }: ReplayCoverage,
   deployment: Stakes['deployment'],
 ): Refusal {
   const [first] = stops;
