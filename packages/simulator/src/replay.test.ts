@@ -17,15 +17,20 @@ test('I7: a page that the replay finds broken aborts the deployment, wherever th
   }
 });
 
-test('a replay that cannot run stops nothing, and a rollback has none', async () => {
+test('a rollback has no replay', async () => {
   let replays = 0;
   const counting = replaying(async () => ok({ note: `replay ${++replays}`, warnings: [] }));
   const back = { target: 'app', atMs: 3_000, behaviour: 'good', revision: 1, rollback: true } as const;
   const { results } = await run({ ...SCENARIO, deploys: [...SCENARIO.deploys, back] }, counting);
   assert.deepEqual([results.length, results.at(-1)?.refusal, replays], [3, null, 1]);
-  const faulty = await run(
-    SCENARIO,
-    replaying(() => Promise.reject(new Error('No.'))),
-  );
-  assert.equal(faulty.results.at(-1)?.outcome, 'admitted');
+});
+
+test('a replay that cannot run asks first if the service has data, and else stops nothing', async () => {
+  const faulty = replaying(() => Promise.reject(new Error('No.')));
+  const withData = (await run(SCENARIO, faulty)).results.at(-1);
+  assert.equal(withData?.outcome, 'aborted');
+  assert.match(JSON.stringify(withData?.refusal), /"consent":"unrehearsed"/);
+
+  const withoutData = await run(twoDeploys('good', { stores: 0, routed: true, attended: true }), faulty);
+  assert.equal(withoutData.results.at(-1)?.outcome, 'admitted');
 });
