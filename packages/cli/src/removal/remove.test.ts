@@ -109,6 +109,7 @@ test('a database whose backup lacks values is deleted only by consent', async (t
   ]) {
     const { environment, asked, err } = await stage(t, {
       'GET /v1/targets/shop/removal?deleteState=true': removal,
+      'GET /v1/targets/shop/removal?deleteState=false': { ...removal, deleteState: false },
       'GET /v1/targets/shop/backups': { schema: 'idunn.backups/v1', backups: [] },
       'POST /v1/backups': { schema: 'idunn.backup/v1', ...about, bytes: 1, contentBytes: 1, flaws: [], warnings },
       'POST /v1/commands': RECEIPT,
