@@ -1,7 +1,11 @@
 // A project is no more open than under Docker and the proxy that its file was written for (D5).
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { readFile, writeFile } from 'node:fs/promises';
+import { get } from 'node:http';
 import { connect } from 'node:net';
+import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { enterComposeHost } from './lib/compose-host.ts';
@@ -41,6 +45,27 @@ test('a published port shows its client, and the firewall still closes it', { sk
   assert.match(await ask('127.0.0.1', '127.0.0.1'), /from .*\.1\]?$/m);
   execFileSync('iptables', ['-I', 'INPUT', '-p', 'tcp', '--dport', String(PORT), '-j', 'DROP']);
   assert.equal(await ask(SERVER, CLIENT), 'ABORT_ERR');
+});
+
+test('a website on a public port shows its client', { skip }, async (t) => {
+  const [STRANGER, NEIGHBOUR, SERVER] = ['203.0.113.10', '192.168.7.7', '198.51.100.2'];
+  for (const address of [STRANGER, NEIGHBOUR, SERVER]) execFileSync('ip', ['address', 'add', address, 'dev', 'lo']);
+  const rules = ['A:172.16.0.0/12', 'A:10.0.0.0/8', 'A:192.168.0.0/16', 'D:*'];
+  const web = serving(`echo private > index.html; printf '%s\\n' '${rules.join("' '")}' > /etc/httpd.conf`);
+  const fleet = await composeFleet(t);
+  const project = await addProject(fleet, 'lan', composeFile({ web }));
+  await fleet.daemon();
+  await project.must('up', 'lan', '--yes', '--allow-root', '--website', 'web:80');
+  const binding = join(fleet.directory, 'bindings/lan.toml');
+  await writeFile(binding, (await readFile(binding, 'utf8')).replace('host = "127.0.0.1"', 'host = "0.0.0.0"'));
+  await project.must('up', 'lan');
+
+  const { port } = new URL(await project.url());
+  async function statusFor(localAddress: string): Promise<number> {
+    const [response] = await once(get({ host: SERVER, port, localAddress, agent: false }), 'response');
+    return response.resume().statusCode;
+  }
+  assert.deepEqual(await Promise.all([NEIGHBOUR, STRANGER].map(statusFor)), [200, 403]);
 });
 
 test('Traefik’s prefixes hold as text, and a rule that the router lacks needs consent', { skip }, async (t) => {

@@ -109,7 +109,7 @@ args = ["{state-root}"]
       other.exec('CREATE TABLE IF NOT EXISTS jobs (x)');
     }`;
       await fleet.commit({ 'shop/release.mjs': command(), 'shop/server.mjs': server(more) });
-      const out = await said(3, 'up', 'shop');
+      const out = await said(5, 'up', 'shop');
       assert.match(out, /outside the stores: \S+\/shop\/queue\.db.*path = "queue\.db"/s);
       assert.match(out, /mount = "tmp\/cache\.db"/);
       await said(0, 'up', 'shop', '--accept', 'no-backup:queue.db', '--accept', 'no-backup:tmp');
