@@ -121,7 +121,7 @@ test('a commit replaces a tracked file that the app has changed only by consent'
   await shop.commit({ 'data/index.html': 'new seed' });
 
   const asked = await shop.idunn('up', 'shop', '--yes');
-  assert.match(asked.err, /--accept overwrite:\.\/data\/index\.html/);
+  assert.match(asked.out, /--accept overwrite:\.\/data\/index\.html/);
   assert.equal(await page(), 'orders');
   const output = await shop.must('up', 'shop', '--yes', '--accept', 'overwrite:./data/index.html');
   assert.match(output, /conflicts\/.*index\.html/);

@@ -67,7 +67,9 @@ export function withApp(machine: Machine, instance: EngineInstance, ports: Engin
   };
 }
 
-function trials(machine: Machine, instance: EngineInstance): Pick<MigrationPort, 'rehearse' | 'replay'> {
+const NO_LOSS = { places: [], folders: [], uncounted: [] };
+
+function trials(machine: Machine, instance: EngineInstance): Pick<MigrationPort, 'rehearse' | 'inspect'> {
   const { disk, sources } = machine;
   const copyFor = ({ plan, migrations }: Pick<StateChange, 'plan' | 'migrations'>) =>
     migrations.length === 0 ? { data: disk.data, succeeded: true } : migrate(sources.codeOf(plan), disk.data, 'copy');
@@ -82,14 +84,17 @@ function trials(machine: Machine, instance: EngineInstance): Pick<MigrationPort,
           : change.isSkippable && data === disk.data && ({ changedNothing: true } as const);
         return ok({ expectedGapMs: MIGRATION_MS, ...found });
       }),
-    replay: (change) =>
+    inspect: (change) =>
       instance.effect('replay', () => {
         const works = showsPage(sources.codeOf(change.plan), copyFor(change).data);
         const tries = works === (change.orders.repeated === 'working') ? 3 : 1;
         const answer = works ? { status: 200, fault: null } : ({ status: 500, fault: 'error' } as const);
-        return ok(
-          change.orders.requests.map(() => ({ ...answer, tries, location: null, neededNetwork: false, output: [] })),
-        );
+        const page = { ...answer, tries, location: null, neededNetwork: false, output: [] };
+        // No simulated version deletes rows at its start.
+        return ok({
+          pages: change.orders.requests.map(() => page),
+          ...(change.orders.countsData && { data: NO_LOSS }),
+        });
       }),
   };
 }
