@@ -98,7 +98,7 @@ test('real requests on a copy stop a migration that breaks a page', { skip: need
   const binding = join(fleet.directory, 'bindings/shop.toml');
   const skipping = 'replay = "stop"\nskip_paths = ["/reset/*", "/mail"]';
   await writeFile(binding, (await readFile(binding, 'utf8')).replace('replay = "stop"', skipping));
-  assert.match(await output('up', 'shop'), /tried 2 real requests on the copy \(not tried: 1 needed a login/);
+  assert.match(await output('up', 'shop'), /tried 2 real requests on the copy; tried 1 page behind a login/);
   assert.doesNotMatch(await output('rollback', 'shop'), /real requests/);
 
   const writesOutside = `writeFileSync('/run/shop.pid', '');\n`;

@@ -34,7 +34,8 @@ test('an app gets a staging, promotes its build, and copies scrubbed data down',
     await t.test(where.length === 0 ? 'on the same machine' : 'on an agent', async () => {
       const staging = projectAt(fleet, `mail-${name}`, mail.repository);
       const asked = await refusal(['ladder', 'add', name, ...where].join(' '));
-      assert.match(asked, /random values.*API_KEY[^]*--accept network/);
+      assert.match(asked, /random values.*API_KEY/);
+      assert.match(asked, /--accept network/);
       await mail.must('ladder', 'add', name, ...where, '--accept', 'network');
       assert.deepEqual((await visit(staging, 'POST', 'tester'))['users'], ['tester']);
 
