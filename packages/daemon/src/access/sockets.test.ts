@@ -12,13 +12,18 @@ import { EventLog } from './api/event-log.ts';
 import { apiServer } from './api/server.ts';
 import { listenForRole } from './sockets.ts';
 
+/** In the other order, the server would make its socket again while the directory is being deleted. */
+async function closeAndRemove(server: { close(): PromiseLike<unknown> }, directory: string): Promise<void> {
+  await server.close();
+  await rm(directory, { recursive: true });
+}
+
 test('a role’s socket that was taken away, its directory too, is made again for its owner alone', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'idunn-role-'));
-  t.after(() => rm(directory, { recursive: true }));
   const runtime = join(directory, 'run');
   const path = join(runtime, 'operator.sock');
   const server = apiServer(fakeParts(new FakeEngine()), new EventLog('life'), pino({ level: 'silent' }));
-  t.after(() => server.close());
+  t.after(() => closeAndRemove(server, directory));
   assert.equal((await listenForRole(server, path, systemTimers)).ok, true);
   await rm(runtime, { recursive: true });
   // The socket answers its owner a moment before it gets its final mode, so wait for both.
@@ -30,9 +35,8 @@ test('a role’s socket that was taken away, its directory too, is made again fo
 
 test('what is made while a role’s socket is made keeps the mode that it was given', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'idunn-role-'));
-  t.after(() => rm(directory, { recursive: true }));
   const server = apiServer(fakeParts(new FakeEngine()), new EventLog('life'), pino({ level: 'silent' }));
-  t.after(() => server.close());
+  t.after(() => closeAndRemove(server, directory));
   const paths = Array.from({ length: 2_000 }, (_, index) => join(directory, `made-${index}`));
   const making = paths.map((path) => mkdir(path, { mode: 0o700 }));
   assert.equal((await listenForRole(server, join(directory, 'operator.sock'), systemTimers)).ok, true);
