@@ -38,6 +38,8 @@ test('I14: a rollout judges its candidate against all replicas, and then they fo
     interpreter: { name: 'node', path: process.execPath },
     port,
     endpoint: `from_port = ${port + 1}\nto_port = ${port + 5}`,
+    // The replay would stop the bad build before its rollout.
+    binding: '[rehearsal]\nreplay = "off"\n',
   });
   await mkdir(join(fleet.directory, 'policies'));
   await writeFile(join(fleet.directory, 'policies/web.toml'), POLICY);
