@@ -46,7 +46,7 @@ import { serverAddressOf } from '../apps/domains/dns.ts';
 import { generateSecrets } from '../apps/generated-secrets.ts';
 import { planWithTemplate } from '../apps/project-binding/template.ts';
 import { isRemoved } from '../apps/removal/records.ts';
-import { firewallNotesOf, guardedPortsOf } from '../apps/routes/firewall.ts';
+import { firewallOf } from '../apps/routes/firewall.ts';
 import { RouteSettingsKeeper } from '../apps/routes/settings.ts';
 import { readWithSharedCredentials } from '../apps/shared/git.ts';
 import { followImage } from '../apps/staging/image-name.ts';
@@ -173,8 +173,7 @@ export async function createDrivers(
     },
     isRemoved: (target) => isRemoved(context.store, target),
     isRevoked: async (build) => existsSync(revocationFile(directories.releases, build)),
-    firewall: (plan) => firewallNotesOf(context, hosts, plan),
-    guardedPorts: (plan) => guardedPortsOf(context, hosts, plan),
+    firewall: (plan) => firewallOf(context, hosts, plan),
     bindProvider: async (target, need) => bindProvider(target, need, (await running(context, home, [target])).nodes),
     otherMachine: (name) => machineForPlanning(context, agents, source, name),
     machineFacts: {

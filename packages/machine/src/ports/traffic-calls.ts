@@ -61,6 +61,7 @@ const portAccess = object({
   obstacles: list(object({ firewall: text, command: text, isSaved: z.boolean() })),
   isGuardedForDocker: z.literal(true).exactOptional(),
   unread: text.exactOptional(),
+  mayHaveOtherRules: z.literal(true).exactOptional(),
 });
 
 export const trafficRows: CallRows<CarriedTraffic> = {

@@ -4,6 +4,7 @@ import type { AnyPlan, Binding } from '@idunn/config';
 import { questionsOf } from '@idunn/kernel';
 import { publicUdpRanges } from '../project/published-ports.ts';
 import { whyExposed } from './exposure.ts';
+import type { PlanAccess, PortAccess } from './firewall.ts';
 
 const planOf = (route: object | null, tree = 'new', grants: readonly string[] = [], more: object = {}): AnyPlan =>
   ({
@@ -13,9 +14,14 @@ const planOf = (route: object | null, tree = 'new', grants: readonly string[] = 
     launch: { manager: { driver: 'compose', grants, ports: [], ...more } },
   }) as unknown as AnyPlan;
 
-function asked(plan: AnyPlan, served: AnyPlan | null = null, more: object = {}): readonly string[] {
+const at = (port: number, facts: Partial<PortAccess>): PortAccess[] => [
+  { listen: { host: '0.0.0.0', port }, state: 'open', obstacles: [], ...facts },
+];
+const GUARDED: PlanAccess = { tcp: at(8_122, { isGuardedForDocker: true }), udp: at(53, { state: 'closed' }) };
+
+function asked(plan: AnyPlan, served: AnyPlan | null = null, more: object = {}, rules = GUARDED): readonly string[] {
   const binding = { target: 'shop', source: {}, workload: {}, ...more } as Binding;
-  return questionsOf(whyExposed(binding, { plan, served }, ['53/udp', '8122/tcp'])).map(({ consent }) => consent);
+  return questionsOf(whyExposed(binding, { plan, served }, rules)).map(({ consent }) => consent);
 }
 
 const LISTED = { allow: ['192.0.2.0/24'] };
@@ -68,4 +74,19 @@ test('a commit that closes the port of a public website is a question, unless it
   assert.deepEqual(asked(planOf({}), served), []);
   assert.deepEqual(asked(planOf({ ...route, names: ['shop.example.org'] }), served), []);
   assert.deepEqual(asked(planOf(route), planOf(route, 'old')), []);
+});
+
+test('a new port asks if rules that were not read may close it, and not on a machine without a firewall', () => {
+  const publishing = (tree: string) => planOf(PUBLIC, tree, ['port:0.0.0.0:53/udp']);
+  const askedWith = (facts: Partial<PortAccess>, served: AnyPlan | null = null) => {
+    const unknown = { state: 'unknown', unread: 'nft failed.', ...facts } as const;
+    return asked(publishing('new'), served, {}, { tcp: at(8_122, unknown), udp: at(53, unknown) });
+  };
+  const [udp, tcp] = ['bypass-firewall:53/udp', 'bypass-firewall:8122/tcp'];
+  assert.deepEqual(askedWith({}), []);
+  assert.deepEqual(askedWith({ mayHaveOtherRules: true }), [udp, tcp]);
+  assert.deepEqual(askedWith({ mayHaveOtherRules: true }, publishing('old')), []);
+  assert.deepEqual(askedWith({ mayHaveOtherRules: true, isGuardedForDocker: true }), [tcp, udp]);
+  assert.deepEqual(askedWith({ isGuardedForDocker: true }), [tcp]);
+  assert.deepEqual(askedWith({ obstacles: [{ firewall: 'ufw', command: '', isSaved: true }] }), [udp]);
 });

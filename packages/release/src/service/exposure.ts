@@ -8,7 +8,8 @@ import {
   websitesOf,
 } from '@idunn/config';
 import { admitsLoopback, asking, consentTo, type Question, type Refusal, unanswered } from '@idunn/kernel';
-import { bypassQuestions, dockerUserQuestions, stayOpenQuestions } from '../project/published-ports.ts';
+import { bypassQuestions, dockerUserQuestions, stayOpenQuestions, unknownRuleQuestions } from '../project/published-ports.ts';
+import type { PlanAccess } from './firewall.ts';
 
 /** The router cannot tell a proxy, which writes `X-Forwarded-For`, from a tunnel, which passes on a visitor's own. */
 function localProxyQuestions(target: string, route: RouteContract): readonly Question[] {
@@ -42,15 +43,17 @@ export function routeQuestions(binding: Binding, route: RouteContract | null): r
 export function whyExposed(
   binding: Binding,
   { plan, served }: { readonly plan: AnyPlan; readonly served: AnyPlan | null },
-  guarded: readonly string[],
+  rules: PlanAccess,
 ): Refusal | null {
   const questionsFor = (one: AnyPlan) => [
     ...routeQuestions(binding, one.route),
-    ...bypassQuestions(one, guarded),
-    ...dockerUserQuestions(one, guarded),
+    ...bypassQuestions(one, rules),
+    ...dockerUserQuestions(one, rules),
   ];
   const asBefore = served?.source.tree === plan.source.tree ? questionsFor(served).map(({ consent }) => consent) : [];
-  const questions = [...questionsFor(plan), ...stayOpenQuestions(plan, served)];
+  const known = questionsFor(plan);
+  const doubts = unanswered(unknownRuleQuestions(plan, served, rules), known.map(({ consent }) => consent));
+  const questions = [...known, ...doubts, ...stayOpenQuestions(plan, served)];
   const open = unanswered(questions, [...(binding.accept ?? []), ...asBefore]);
   // `idunn domain allow` meets a question too, and takes no consent.
   return open.length === 0 ? null : asking('not-admitted', open, { through: binding.target });

@@ -22,7 +22,12 @@ export interface PortAccess {
   readonly isGuardedForDocker?: true;
   /** Why the rules could not be read. */
   readonly unread?: string;
+  /** The unread rules may matter. Not set for a machine that shows no sign of a firewall. */
+  readonly mayHaveOtherRules?: true;
 }
+
+/** What a machine has said about a plan's public TCP addresses, and about the samples of its public UDP ranges. */
+export type PlanAccess = Readonly<Record<'tcp' | 'udp', readonly PortAccess[]>>;
 
 export interface FirewallNote {
   readonly state: Exclude<PortAccess['state'], 'open'>;

@@ -48,7 +48,6 @@ export interface LocalReleaseOptions {
   readonly isRemoved?: ReleaseServicePorts['isRemoved'];
   readonly isRevoked?: ReleaseServicePorts['isRevoked'];
   readonly firewall?: ReleaseServicePorts['firewall'];
-  readonly guardedPorts?: ReleaseServicePorts['guardedPorts'];
   readonly bindProvider?: ReleaseServicePorts['bindProvider'];
   readonly otherMachine?: ReleaseServicePorts['otherMachine'];
   /** If omitted, no registry can be contacted. */
@@ -163,7 +162,6 @@ export function createLocalReleaseService(options: LocalReleaseOptions): Release
     served: options.served ?? (() => Promise.resolve(null)),
     host: createHost({ digests, uid, signer: options.signer, ...options.machineFacts }),
     firewall: options.firewall,
-    guardedPorts: options.guardedPorts,
     bindProvider: options.bindProvider,
     otherMachine: options.otherMachine,
     stages: createStages(stages, keptStages.filesOf),

@@ -16,7 +16,7 @@ import type { SourcePort } from '../ports/source-port.ts';
 import type { BlobDigests, KeptStages, ReleaseStorePort, StagePort } from '../ports/stage-port.ts';
 import type { StepCachePort } from '../ports/step-cache-port.ts';
 import type { ToolPort } from '../ports/tool-port.ts';
-import type { FirewallNote } from './firewall.ts';
+import type { FirewallNote, PlanAccess } from './firewall.ts';
 
 export interface ReleaseServicePorts {
   /** Returns the current fleet. Called for each plan. */
@@ -51,9 +51,7 @@ export interface ReleaseServicePorts {
   readonly bindProvider?: ((target: string, need: OpenDependency) => Promise<Outcome<string | null>>) | undefined;
   readonly host: HostPort;
   /** What the firewall of a plan's machine does to its public ports. */
-  readonly firewall?: ((plan: AnyPlan) => Promise<readonly FirewallNote[]>) | undefined;
-  /** The plan's ports, such as `53/udp`, whose visitors would get past rules of this firewall. */
-  readonly guardedPorts?: ((plan: AnyPlan) => Promise<readonly string[]>) | undefined;
+  readonly firewall?: ((plan: AnyPlan) => Promise<PlanAccess & { readonly notes: readonly FirewallNote[] }>) | undefined;
   /** Returns `null` if no machine with an agent has that name. */
   readonly otherMachine?: ((name: string) => Outcome<OtherMachine> | null) | undefined;
   readonly stages: StagePort;

@@ -151,9 +151,10 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     // A trial runs on throwaway data.
     const unsaved = order.trial ? null : whyUnsaved(bound.binding, { plan: draft, served }, compiled.value.unsaved);
     if (unsaved !== null) return refused(unsaved);
+    const rules = (await ports.firewall?.(draft)) ?? { tcp: [], udp: [], notes: [] };
     // A restore only brings back what has served.
     if (!order.trial && !choices.restored) {
-      const exposed = whyExposed(bound.binding, { plan: draft, served }, (await ports.guardedPorts?.(draft)) ?? []);
+      const exposed = whyExposed(bound.binding, { plan: draft, served }, rules);
       if (exposed !== null) return refused(exposed);
     }
     const original = draft.previewOf ?? bound.binding.staging_of;
@@ -164,8 +165,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     const needsTrustCheck = policy.value !== null && chosen.value.package === undefined;
     const trusted = needsTrustCheck ? judgeOwnBuild(policy.value.policy, chosen.value) : ok({});
 
-    const notes = (await ports.firewall?.(chosen.value)) ?? [];
-    const firewall = judgeFirewall({ target, stops: undefined, grants: [], ...takesOver }, notes);
+    const firewall = judgeFirewall({ target, stops: undefined, grants: [], ...takesOver }, rules.notes);
     if (firewall.refusal !== null) return refused(firewall.refusal);
 
     const explicit = explicitWaits(bound);

@@ -1,8 +1,8 @@
 // Asks a service's machine whether its firewall closes the service's public ports.
 import { releaseUp, servedSite } from '@idunn/authority';
 import type { DoctorCheck } from '@idunn/client';
-import type { AnyPlan } from '@idunn/config';
-import { acceptFlags, type Outcome, ok, refused, unanswered, within } from '@idunn/kernel';
+import type { AnyPlan, ListenAddress } from '@idunn/config';
+import { acceptFlags, type Outcome, ok, refusal, refused, unanswered, within } from '@idunn/kernel';
 import {
   bypassQuestions,
   type FirewallNote,
@@ -15,55 +15,44 @@ import {
 import type { DaemonContext } from '../../core/context.ts';
 import { readRecord } from '../../core/records.ts';
 import type { Hosts } from '../../hosts/machines/hosts.ts';
-import { notAttached } from '../../hosts/machines/refusals.ts';
 import { unlessSilent } from './checks.ts';
 
 /** The longest that a command waits for a machine's rules. */
 const READ_MS = 3_000;
+/** The same for a deployment that has to ask without them. A busy machine must not cause that question. */
+const DECIDING_READ_MS = 15_000;
 
 type Context = Pick<DaemonContext, 'fleet' | 'machine' | 'store'>;
 
-/** Empty if the ports are open, or if the plan has no public port on a machine. */
-export async function firewallNotesOf(
+/** If the machine does not answer in time, it may have any rules. */
+async function readAccess(
   { fleet, machine }: Context,
   hosts: Hosts,
   plan: AnyPlan,
-): Promise<readonly FirewallNote[]> {
-  const addresses = fleet.last.fleet.clusters?.has(plan.machine) ? [] : publicAddresses(plan);
-  if (addresses.length === 0) return [];
-  const asking = hosts.on(plan.machine).traffic?.portAccess?.(addresses, plan.route?.firewall === true);
-  const answer = asking && (await within(machine.timers, READ_MS, asking.catch(unlessSilent)));
+  protocol: 'tcp' | 'udp',
+  limitMs = READ_MS,
+): Promise<readonly PortAccess[]> {
+  const addresses: readonly ListenAddress[] =
+    protocol === 'tcp' ? publicAddresses(plan) : publicUdpRanges(plan).flatMap(({ samples }) => samples);
+  if (addresses.length === 0 || fleet.last.fleet.clusters?.has(plan.machine)) return [];
+  const how: [isMarked: boolean, protocol?: 'udp'] = protocol === 'tcp' ? [plan.route?.firewall === true] : [false, 'udp'];
+  const reading = hosts.on(plan.machine).traffic?.portAccess?.(addresses, ...how);
+  const answer = reading && (await within(machine.timers, limitMs, reading.catch(unlessSilent)));
+  if (Array.isArray(answer)) return answer;
   const unread = 'the machine did not answer, or its agent is too old';
-  const access = Array.isArray(answer)
-    ? answer
-    : addresses.map((listen): PortAccess => ({ listen, state: 'unknown', obstacles: [], unread }));
-  return firewallNotes(plan.target, plan.machine === machine.name ? 'the server' : plan.machine, access);
+  return addresses.map((listen) => ({ listen, state: 'unknown', obstacles: [], unread, mayHaveOtherRules: true }));
 }
 
-/** The names of the plan's UDP ranges of which the firewall closes a port. `null` if the machine does not tell. */
-async function closedUdpOf({ machine }: Context, hosts: Hosts, plan: AnyPlan): Promise<readonly string[] | null> {
-  const ranges = publicUdpRanges(plan);
-  if (ranges.length === 0) return [];
-  const addresses = ranges.flatMap(({ samples }) => samples);
-  const reading = hosts.on(plan.machine).traffic?.portAccess?.(addresses, false, 'udp');
-  const answer = reading && (await within(machine.timers, READ_MS, reading.catch(unlessSilent)));
-  if (!Array.isArray(answer)) return null;
-  const closed = answer
-    .filter(({ state }) => state === 'closed' || state === 'limited')
-    .map(({ listen }) => listen.port);
-  return ranges.filter(({ samples }) => samples.some(({ port }) => closed.includes(port))).map(({ name }) => name);
-}
+const notesOn = ({ machine }: Context, plan: AnyPlan, tcp: readonly PortAccess[]): readonly FirewallNote[] =>
+  firewallNotes(plan.target, plan.machine === machine.name ? 'the server' : plan.machine, tcp);
 
-/** The plan's ports whose visitors would get past rules that are meant to keep them out. */
-export async function guardedPortsOf(context: Context, hosts: Hosts, plan: AnyPlan): Promise<readonly string[]> {
-  const addresses = routedPublications(plan);
-  const reading = addresses.length > 0 && hosts.on(plan.machine).traffic?.portAccess?.(addresses, false);
-  const [udp, tcp] = await Promise.all([
-    closedUdpOf(context, hosts, plan),
-    reading && within(context.machine.timers, READ_MS, reading.catch(unlessSilent)),
+/** All that one planning needs to know of the firewall. */
+export async function firewallOf(context: Context, hosts: Hosts, plan: AnyPlan) {
+  const [tcp, udp] = await Promise.all([
+    readAccess(context, hosts, plan, 'tcp', routedPublications(plan).length > 0 ? DECIDING_READ_MS : READ_MS),
+    readAccess(context, hosts, plan, 'udp', DECIDING_READ_MS),
   ]);
-  const guarded = Array.isArray(tcp) ? tcp.filter((one) => one.state === 'open' && one.isGuardedForDocker) : [];
-  return [...(udp ?? []), ...guarded.map(({ listen }) => `${listen.port}/tcp`)];
+  return { tcp, udp, notes: notesOn(context, plan, tcp) };
 }
 
 export async function livePlan({ store }: Context, target: string): Promise<AnyPlan | null> {
@@ -80,9 +69,12 @@ export async function liveBypasses(
 ): Promise<Outcome<readonly string[]>> {
   const plan = await livePlan(context, target);
   if (plan === null) return ok([]);
-  const closed = await closedUdpOf(context, hosts, plan);
-  if (closed === null) return refused(notAttached(plan.machine));
-  const open = unanswered(bypassQuestions(plan, closed), context.fleet.last.fleet.bindings.get(target)?.binding.accept);
+  const udp = await readAccess(context, hosts, plan, 'udp');
+  const accepted = context.fleet.last.fleet.bindings.get(target)?.binding.accept;
+  const open = unanswered(bypassQuestions(plan, { tcp: [], udp }), accepted);
+  // Rules that could not be read close no incident.
+  if (open.length === 0 && udp.some((one) => one.mayHaveOtherRules))
+    return refused(refusal('firewall-not-applied', `The rules of ${plan.machine} could not be read.`));
   return ok(open.map(({ consent, danger }) => `${danger} To accept it: idunn up ${target} ${acceptFlags([consent])}`));
 }
 
@@ -93,7 +85,7 @@ export async function liveFirewallNotes(
   target: string,
 ): Promise<readonly FirewallNote[]> {
   const plan = await livePlan(context, target);
-  return plan === null ? [] : firewallNotesOf(context, hosts, plan);
+  return plan === null ? [] : notesOn(context, plan, await readAccess(context, hosts, plan, 'tcp'));
 }
 
 /** A closed port is only a note, because the operator may have closed it on purpose. */

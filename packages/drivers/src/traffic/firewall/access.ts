@@ -30,7 +30,7 @@ function accessTo(
     rules.inputChains(packet).map((chain) => ({ chain, ...passageThrough(chain) })),
   );
   const isGuardedForDocker = packets.some((packet) =>
-    rules.dockerUserChains(packet).some((chain) => passageThrough(chain).state !== 'open'),
+    rules.dockerUserChains({ ...packet, isMarked: false }).some((chain) => passageThrough(chain).state !== 'open'),
   );
   const blocking = passages.filter(({ state }) => state !== 'open');
   const obstacles = new Map(
@@ -38,12 +38,13 @@ function accessTo(
   );
   const worst = (['closed', 'limited', 'unknown'] as const).find((one) => blocking.some(({ state }) => state === one));
   const [unread] = rules.unread;
-  if (worst === undefined && unread !== undefined) return { listen, state: 'unknown', obstacles: [], unread };
   return {
     listen,
-    state: worst ?? 'open',
+    state: worst ?? (unread === undefined ? 'open' : 'unknown'),
     obstacles: [...obstacles.values()],
     ...(isGuardedForDocker && { isGuardedForDocker }),
+    ...(unread !== undefined && { unread }),
+    ...(rules.mayHaveOthers && { mayHaveOtherRules: true }),
   };
 }
 

@@ -6,6 +6,7 @@ import { dockerUserChain, iptablesInputChains } from './iptables-rules.ts';
 import { runFirewallProgram, runNft, SEARCH_PATH } from './nft.ts';
 import { nftInputChains, objectsIn } from './nft-rules.ts';
 import type { InputChain, Packet } from './packet.ts';
+import { isFirewallSetUp } from './set-up.ts';
 
 /** How many named sets of ports or interfaces are read. A rule with a further one is not understood. */
 const SET_LIMIT = 16;
@@ -15,6 +16,8 @@ export interface RuleSets {
   dockerUserChains(packet: Packet): readonly InputChain[];
   /** Why some rules could not be read. */
   readonly unread: readonly string[];
+  /** Whether the machine may have rules beyond those that were read. */
+  readonly mayHaveOthers: boolean;
 }
 
 /** Callers that ask at the same time share one reading, as the services of a status do. */
@@ -22,8 +25,12 @@ export const readRuleSets = sharedRead(readAll);
 
 async function readAll(): Promise<RuleSets> {
   const [nft, ip, ip6] = await Promise.all([readNftables(), readIptables('iptables'), readIptables('ip6tables')]);
+  // Without its program, nothing has written rules for nftables. Only root can read any rules.
+  const installed = [...(findProgram('nft', SEARCH_PATH) === null ? [] : [nft]), ...ip, ...ip6];
+  const hasFailed = installed.some(({ unread }) => unread !== undefined);
   return {
-    unread: [nft, ...ip, ...ip6].flatMap((one) => one.unread ?? []),
+    unread: [...installed, nft].flatMap((one) => one.unread ?? []),
+    mayHaveOthers: hasFailed && (process.geteuid?.() === 0 || (await isFirewallSetUp())),
     dockerUserChains: (packet) =>
       (packet.family === 'ip' ? ip : ip6).flatMap(({ program, text }) => dockerUserChain(program, text, packet)),
     inputChains(packet) {
