@@ -10,6 +10,9 @@ export const CHECKPOINT_HEADER = 'idunn-checkpoint';
 /** The header in which the `--host` bridge names the restricted ssh key that made the request. */
 export const KEY_HEADER = 'idunn-key';
 
+/** The header in which the bridge says when that key was added, in milliseconds since 1970. */
+export const KEY_ADDED_HEADER = 'idunn-key-added';
+
 /**
  * In an operator's request, the member of the region that is to answer it instead of the service's home. In a response,
  * the other member that did answer.

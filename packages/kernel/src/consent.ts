@@ -62,6 +62,9 @@ export const CONSENT_KINDS = {
   /** A copy of production's data is used although this statement of its scrub changed no row. */
   unscrubbed: 'lasting',
 
+  /** This tenant gets the data that a removed service of the same name has left. */
+  'hand-over': 'lasting',
+
   /** A staging reaches the network, and so whatever production's code and variables name. */
   network: 'lasting',
 

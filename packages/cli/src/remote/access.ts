@@ -46,7 +46,7 @@ export async function addAccess(
     : readUpTo(createReadStream(resolve(environment.directory, keyFile)), KEY_LIMIT_BYTES));
   const key = publicKeyOf(bytes?.toString('utf8') ?? '');
   if (!key.ok) return refuse(environment, json, key.refusal);
-  const line = restrictedLine(await ownProgram(), { fleet, name, target }, key.value);
+  const line = restrictedLine(await ownProgram(), { fleet, name, target, addedMs: environment.nowMs() }, key.value);
   if (!line.ok) return refuse(environment, json, line.refusal);
   if (options.print === true) {
     if (json) printJson(environment, { schema: 'idunn.access-line/v1', line: line.value });

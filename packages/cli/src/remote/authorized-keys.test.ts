@@ -45,3 +45,10 @@ test('a key that has a line with other rights, and a name that is taken, are ref
   assert.equal(code(withLine(`${PUBLIC}\n${LINE}\n`, LINE, 'ci', KEY)), 'access-key-exists');
   assert.equal(code(withLine(LINE.replace(KEY.base64, 'AAAA'), LINE, 'ci', KEY)), 'access-key-exists');
 });
+
+test('a key that is added again gets the new time', () => {
+  const renewed = value(restrictedLine(['/my tools/idunn'], { ...CI, addedMs: 1_500 }, KEY));
+  assert.match(renewed, /--target notes --added 1500" /);
+  assert.equal(value(withLine(`${LINE}\n`, renewed, 'ci', KEY)), `${renewed}\n`);
+  assert.deepEqual(restrictedKeysIn(renewed), restrictedKeysIn(LINE));
+});

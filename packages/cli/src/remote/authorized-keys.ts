@@ -16,7 +16,7 @@ export interface RestrictedKey extends Restriction {
 }
 
 const KEY = /^((?:sk-)?(?:ssh|ecdsa)-[\w@.-]+)[ \t]+([A-Za-z0-9+/]+={0,2})(?:[ \t].*)?$/;
-const RESTRICTED = /^restrict,command=".*? --fleet (.+) bridge --key (\S+) --target (\S+)" \S+ (\S+)/;
+const RESTRICTED = /^restrict,command=".*? --fleet (.+) bridge --key (\S+) --target (\S+)(?: --added \d+)?" \S+ (\S+)/;
 
 /** Parses the key from the text of a `.pub` file. The text is never shown, because it may be a private key. */
 export function publicKeyOf(text: string): Outcome<SshPublicKey> {
@@ -44,10 +44,11 @@ function splitKeyFields(blob: Buffer): Buffer[] | null {
 /** `restrict` turns off terminals and all forwarding. The forced command replaces whatever the client requests. */
 export function restrictedLine(
   program: readonly string[],
-  { fleet, name, target }: Omit<RestrictedKey, 'fingerprint'>,
+  { fleet, name, target, addedMs }: Omit<RestrictedKey, 'fingerprint'>,
   { type, base64 }: SshPublicKey,
 ): Outcome<string> {
-  const command = shellLine([...program, '--fleet', fleet, 'bridge', '--key', name, '--target', target]);
+  const added = addedMs === undefined ? [] : ['--added', String(addedMs)];
+  const command = shellLine([...program, '--fleet', fleet, 'bridge', '--key', name, '--target', target, ...added]);
   if (/\p{Cc}/u.test(command)) {
     return refused(refusal('files-unusable', 'The path of Idunn or of the fleet has a control character.'));
   }
@@ -68,13 +69,16 @@ function parseRestrictedLine(line: string): RestrictedKey | null {
 export const restrictedKeysIn = (file: string): RestrictedKey[] =>
   file.split('\n').flatMap((line) => parseRestrictedLine(line) ?? []);
 
-/** Adds a line to the file. sshd uses the first line for a key, so a key that is already present is not added again. */
+const withoutTime = (line: string): string => line.replace(/ --added \d+"/, '"');
+
+/** Adds a line to the file. sshd uses the first line for a key, so the line of a key that is added again is replaced. */
 export function withLine(file: string, line: string, name: string, { base64 }: SshPublicKey): Outcome<string> {
   const lines = file.split('\n').map((existing) => existing.trim());
   const sameKeyIndex = lines.findIndex(
     (existing) => !existing.startsWith('#') && existing.split(/\s+/).includes(base64),
   );
-  if (lines[sameKeyIndex] === line) return ok(file);
+  if (withoutTime(lines[sameKeyIndex] ?? '') === withoutTime(line))
+    return ok(file.split('\n').with(sameKeyIndex, line).join('\n'));
   if (sameKeyIndex !== -1)
     return refused(refusal('access-key-exists', `Line ${sameKeyIndex + 1} has this key, with other rights.`));
   if (restrictedKeysIn(file).some((key) => key.name === name)) {

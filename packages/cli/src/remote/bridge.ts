@@ -22,9 +22,10 @@ import type { Restriction } from './permit.ts';
 import { relay } from './relay.ts';
 
 export interface BridgeOptions extends CommonOptions {
-  /** `key` and `target` come from the forced command in `authorized_keys`. */
+  /** `key`, `target` and `added` come from the forced command in `authorized_keys`. */
   readonly key?: string;
   readonly target?: string;
+  readonly added?: number;
 }
 
 const CONNECTIONS_LIMIT = 32;
@@ -34,7 +35,7 @@ const CONNECTIONS_LIMIT = 32;
 const RESTRICTED_LIFETIME_MS = 3_600_000;
 
 /** `idunn bridge`: serves the daemon's API over standard input and output. ssh starts it on the server. */
-export async function bridge(environment: Environment, { fleet, key, target }: BridgeOptions): Promise<number> {
+export async function bridge(environment: Environment, { fleet, key, target, added }: BridgeOptions): Promise<number> {
   const isRestricted = key !== undefined || target !== undefined;
   if (isRestricted && (key === undefined || target === undefined || fleet === undefined)) {
     return refuse(
@@ -44,7 +45,7 @@ export async function bridge(environment: Environment, { fleet, key, target }: B
     );
   }
 
-  const restriction = key === undefined || target === undefined ? null : { name: key, target };
+  const restriction = key === undefined || target === undefined ? null : { name: key, target, addedMs: added };
   // Accepting the sudo form is safe: the key's forced command replaces either form, so sudo never starts.
   const originalCommand = environment.variable('SSH_ORIGINAL_COMMAND');
   if (restriction !== null && originalCommand !== BRIDGE_COMMAND && originalCommand !== SUDO_BRIDGE_COMMAND) {

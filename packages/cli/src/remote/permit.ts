@@ -6,6 +6,8 @@ import { jsonOf } from './greeting.ts';
 export interface Restriction {
   readonly name: string;
   readonly target: string;
+  /** When the key was added. The line of an older Idunn does not say. */
+  readonly addedMs?: number | undefined;
 }
 
 export interface Asking {

@@ -149,6 +149,7 @@ export function accessCommands(idunn: Command, environment: Environment, finish:
     .description('carry the daemon’s API over the standard streams; ssh starts it for --host')
     .option('--key <name>', 'the name of the restricted key that logged in', accessName)
     .option('--target <service>', 'the service that the key may deploy', targetName)
+    .option('--added <ms>', 'when the key was added', Number)
     .action(async (_options, command: Command) => {
       const { bridge } = await import('./bridge.ts');
       finish(await bridge(environment, command.optsWithGlobals()));

@@ -5,6 +5,7 @@ import {
   API_VERSION,
   createClient,
   daemonUnreachable,
+  KEY_ADDED_HEADER,
   KEY_HEADER,
   type Problem,
   type RefusalAnswer,
@@ -88,7 +89,8 @@ async function judged(
   if ('denied' in permitted) return away[0] ?? remoteRefusal('access-denied', permitted.denied);
   const { path, body } = permitted;
   const passed = Object.entries(asked.headers).filter(([name]) => name === API_HEADER || name === 'last-event-id');
-  const headers = { ...Object.fromEntries(passed), host: 'idunn', [KEY_HEADER]: restriction.name };
+  const key = { [KEY_HEADER]: restriction.name, [KEY_ADDED_HEADER]: restriction.addedMs ?? 0 };
+  const headers = { ...Object.fromEntries(passed), host: 'idunn', ...key };
   if (body === 'none') return { path, headers, body: { text: '' } };
   if (body === 'bytes')
     return { path, headers: { ...headers, 'content-type': 'application/octet-stream' }, body: 'piped' };

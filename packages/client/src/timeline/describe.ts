@@ -85,6 +85,7 @@ const TITLES: Readonly<Record<string, string>> = {
   'link.added': 'Linked to {name}',
   'link.removed': 'Removed the link {name}',
   'network.shared': 'Shared the network {name}',
+  'tenant.left': 'Took the service from the tenant {name}',
   'consent.given': 'Accepted {consent}',
   'domain.added': 'Added the domain {name}',
   'domain.removed': 'Removed the domain {name}',

@@ -46,6 +46,7 @@ import { serverAddressOf } from '../apps/domains/dns.ts';
 import { generateSecrets } from '../apps/generated-secrets.ts';
 import { planWithTemplate } from '../apps/project-binding/template.ts';
 import { isRemoved } from '../apps/removal/records.ts';
+import { whyNotHandedOver } from '../access/tenants/hand-over.ts';
 import { firewallOf } from '../apps/routes/firewall.ts';
 import { RouteSettingsKeeper } from '../apps/routes/settings.ts';
 import { readWithSharedCredentials } from '../apps/shared/git.ts';
@@ -172,6 +173,7 @@ export async function createDrivers(
       return moved && (await admittedOf(context.store, target)) === null ? moved : moves.builtLast(target);
     },
     isRemoved: (target) => isRemoved(context.store, target),
+    whyNotHandedOver: (binding) => whyNotHandedOver(context.store, binding),
     isRevoked: async (build) => existsSync(revocationFile(directories.releases, build)),
     firewall: (plan) => firewallOf(context, hosts, plan),
     bindProvider: async (target, need) => bindProvider(target, need, (await running(context, home, [target])).nodes),

@@ -45,6 +45,7 @@ export interface LocalReleaseOptions {
   readonly builds?: CarriedBuilds;
   /** If omitted, no target counts as having served. */
   readonly served?: ReleaseServicePorts['served'];
+  readonly whyNotHandedOver?: ReleaseServicePorts['whyNotHandedOver'];
   readonly isRemoved?: ReleaseServicePorts['isRemoved'];
   readonly isRevoked?: ReleaseServicePorts['isRevoked'];
   readonly firewall?: ReleaseServicePorts['firewall'];
@@ -168,6 +169,7 @@ export function createLocalReleaseService(options: LocalReleaseOptions): Release
     keptStages,
     roots: createRoots(directories),
     lastBuilds: createLastBuilds({ ...directories, stages }, digests),
+    whyNotHandedOver: options.whyNotHandedOver,
     isRemoved: options.isRemoved,
     isRevoked: options.isRevoked,
     toolCaches: createToolCaches(directories.cache, stages),

@@ -1,5 +1,5 @@
-import type { AnyPlan, BindingDocument, Fleet, OpenDependency, PolicyDocument } from '@idunn/config';
-import type { Clock, Digest, Ids, Outcome, SigningKey } from '@idunn/kernel';
+import type { AnyPlan, Binding, BindingDocument, Fleet, OpenDependency, PolicyDocument } from '@idunn/config';
+import type { Clock, Digest, Ids, Outcome, Refusal, SigningKey } from '@idunn/kernel';
 import type { Roots } from '../adapters/roots.ts';
 import type { AuthorizationStore } from '../authorization/store.ts';
 import type { LastBuilds } from '../cache/last-build.ts';
@@ -45,6 +45,8 @@ export interface ReleaseServicePorts {
   readonly served: (target: string) => Promise<{ readonly plan: AnyPlan; readonly release: Digest } | null>;
   /** Whether the target was removed, and only its binding is left. */
   readonly isRemoved?: ((target: string) => Promise<boolean>) | undefined;
+  /** Asks before the first release of a tenant's service gets the data of a removed one. */
+  readonly whyNotHandedOver?: ((binding: Binding) => Promise<Refusal | null>) | undefined;
   /**
    * Chooses a provider among the candidates, based on what is admitted. `null` means none, for an optional dependency.
    */

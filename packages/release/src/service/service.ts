@@ -156,6 +156,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     if (!order.trial && !choices.restored) {
       const exposed = whyExposed(bound.binding, { plan: draft, served }, rules);
       if (exposed !== null) return refused(exposed);
+      const inherited = served === null ? await ports.whyNotHandedOver?.(bound.binding) : null;
+      if (inherited) return refused(inherited);
     }
     const original = draft.previewOf ?? bound.binding.staging_of;
     const production = original === undefined ? null : await ports.served(original);

@@ -25,11 +25,14 @@ export function historyParts(
 }
 
 /**
- * The time up to which a service's backups and incidents are hidden from the caller. For a person who may see only some
- * services, that is the service's last removal. 0 hides nothing.
+ * The time up to which a service's backups and incidents are hidden from the caller. For a tenant, and for a person who
+ * may see only some services, that is the service's last removal. 0 hides nothing.
  */
-export const hiddenUntilMs = async (parts: ApiParts, { raw }: FastifyRequest, target: string): Promise<number> =>
-  (visitors.get(raw)?.services?.includes(target) && (await parts.lastRemoval?.(target))?.atMs) || 0;
+export async function hiddenUntilMs(parts: ApiParts, { raw }: FastifyRequest, target: string): Promise<number> {
+  const visitor = visitors.get(raw);
+  const isLimited = visitor?.rights === 'tenant' || visitor?.services?.includes(target);
+  return (isLimited && (await parts.lastRemoval?.(target))?.atMs) || 0;
+}
 
 /** Reads the history of the fleet, a subject or a transaction, newest first. `only` names the visible services. */
 export async function readHistory(

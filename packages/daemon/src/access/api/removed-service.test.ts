@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Backups } from '@idunn/client';
+import { type Backups, KEY_ADDED_HEADER, KEY_HEADER } from '@idunn/client';
 import { type HistoryEntry, ok, type RecordStore } from '@idunn/kernel';
 import { pino } from 'pino';
 import { FakeEngine, fakeParts } from '../../testing/fake-deps.ts';
 import { sessionVisitor } from '../page/visitor.ts';
 import { backupRoutes } from './backup-routes.ts';
+import { refuseEndedKeys } from './deploy-keys.ts';
 import { historyParts } from './history.ts';
 import { visitors } from './requester.ts';
 import { bareServer } from './server.ts';
@@ -45,5 +46,17 @@ test('a person gets neither the history nor the backups of a removed service of 
       (await server.inject({ method: 'POST', url: '/v1/backups/try', headers, body })).body,
       /has no backup/,
     );
+  }
+});
+
+test('a deploy key from before a removal reaches no later service of that name', async () => {
+  const server = bareServer(pino({ level: 'silent' }));
+  refuseEndedKeys(server, historyParts({ history }, new FakeEngine()));
+  for (const route of ['/v1/commands', '/v1/targets/:target/pushes']) server.post(route, async () => 'done');
+  const addedAt = (ms: number) => ({ [KEY_HEADER]: 'ci', [KEY_ADDED_HEADER]: String(ms) });
+  for (const request of [{ url: '/v1/commands', body: { target: 'shop' } }, { url: '/v1/targets/shop/pushes' }]) {
+    const answer = async (headers = {}) => (await server.inject({ method: 'POST', ...request, headers })).body;
+    assert.match(await answer(addedAt(500)), /access-denied/);
+    assert.deepEqual([await answer(addedAt(1_500)), await answer()], ['done', 'done']);
   }
 });

@@ -40,6 +40,7 @@ import type { ApiParts } from './deps.ts';
 import { checkCommand, endingRoutes } from './ending-routes.ts';
 import type { EventLog } from './event-log.ts';
 import { eventsRoute } from './events-route.ts';
+import { refuseEndedKeys } from './deploy-keys.ts';
 import { hiddenUntilMs } from './history.ts';
 import { inspect } from './inspect.ts';
 import { jobsRoutes } from './jobs-route.ts';
@@ -110,6 +111,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     if (repeated !== undefined) await invalid(reply, `${repeated[0]} is given more than once`);
   });
   forwardRequests(server, parts);
+  refuseEndedKeys(server, parts);
   server.addHook('preSerialization', (request, reply, payload: Partial<Problem>, done) => {
     // Every `idunn up` asks whether there is a region. The answer "no" is not a refusal to alert on.
     const isCounted = reply.statusCode >= 400 && patternOf(request) !== 'GET /v1/region';

@@ -1,10 +1,11 @@
-import { deleteRecords, type RemovalPort, recordsOf, stopFile } from '@idunn/authority';
+import { askedEntry, deleteRecords, type RemovalPort, type Requester, recordsOf, stopFile } from '@idunn/authority';
 import { hasDynamicUser, podContractOf } from '@idunn/config';
 import type { TargetFiles } from '@idunn/host';
-import { type Outcome, ok } from '@idunn/kernel';
+import { type Outcome, ok, StoreFault } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { SECRET_KINDS } from '@idunn/system';
 import type { PeopleStore } from '../../access/page/people.ts';
+import { TENANT_LEFT } from '../../access/tenants/hand-over.ts';
 import { DAEMON_KINDS, type DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import { listRecords } from '../../core/records.ts';
@@ -54,6 +55,7 @@ export function createRemoval(context: DaemonContext, drivers: RemovalDrivers): 
       const recorded = await recordedState(store, target);
       if (recorded !== null)
         await hostUnlessRemoved(drivers, recorded.machine)?.upkeep.closeState(target, recorded.state);
+      await recordTenant(context, target, by);
       await removeOnHosts(context, drivers, target);
       for (const kind of ['freeze', 'hold'] as const) await removeTree(stopFile(directories.state, kind, target));
       drivers.subjects?.forget(target);
@@ -70,6 +72,15 @@ export function createRemoval(context: DaemonContext, drivers: RemovalDrivers): 
       return ok('erased');
     },
   };
+}
+
+/** The plans go with the removal, and only they tell whose data it leaves. */
+async function recordTenant({ store, machine }: DaemonContext, target: string, by: Requester): Promise<void> {
+  const name = (await recordedPlan(store, target))?.tenant;
+  if (name === undefined) return;
+  const entry = askedEntry(by, { kind: TENANT_LEFT, subject: target, atMs: machine.clock.wallMs(), body: { name } });
+  const { kind } = await store.commit({ mutations: [], history: [entry] });
+  if (kind !== 'committed') throw new StoreFault('store-write-failed', kind);
 }
 
 /**

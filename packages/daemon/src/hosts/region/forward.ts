@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { pipeline } from 'node:stream';
-import { KEY_HEADER, MEMBER_HEADER, type Status, THIS_MEMBER } from '@idunn/client';
+import { KEY_ADDED_HEADER, KEY_HEADER, MEMBER_HEADER, type Status, THIS_MEMBER } from '@idunn/client';
 import { CHECKPOINT_HEADER } from '@idunn/client/api';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { isEdited } from '@idunn/replication/packages';
@@ -207,7 +207,7 @@ export class Forwarder {
 const isOperator = ({ raw, headers }: FastifyRequest): boolean => !visitors.has(raw) && !(KEY_HEADER in headers);
 
 /** The only headers that are forwarded. A session's cookie therefore stays on its machine. */
-const PASSED_HEADERS: ReadonlySet<string> = new Set(['last-event-id', CHECKPOINT_HEADER, KEY_HEADER]);
+const PASSED_HEADERS: ReadonlySet<string> = new Set(['last-event-id', CHECKPOINT_HEADER, KEY_HEADER, KEY_ADDED_HEADER]);
 
 function toPeerRequest(
   name: CallName,
