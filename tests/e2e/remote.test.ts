@@ -145,6 +145,14 @@ test('a fleet over ssh', { skip: NO_SSHD }, async (t) => {
     assert.deepEqual(readdirSync(sshd.laptop), files);
   });
 
+  await t.test('a key ends with its service, until it is added again', async () => {
+    ends(await fleet.idunn('remove', 'notes', '--confirm', 'notes', '--no-backup'), 0, /removal left/);
+    ends(await idunn(pipeline, 'up', 'notes'), 3, /The key github ended/);
+    ends(await access('add', 'notes', 'github', join(sshd.laptop, 'github.pub')), 0, /may run idunn up notes/);
+    const again = await idunn(pipeline, 'up', 'notes');
+    assert.doesNotMatch(again.out + again.err, /access-denied/);
+  });
+
   await t.test('a key that is removed logs in no more, and the other lines stay', async () => {
     ends(await access('remove', 'github'), 0, /is removed/);
     assert.equal(readFileSync(sshd.authorizedKeys, 'utf8'), readFileSync(join(sshd.laptop, 'ada.pub'), 'utf8'));

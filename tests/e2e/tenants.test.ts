@@ -112,6 +112,15 @@ test('a tenant’s socket reaches its own targets and nothing else', async (t) =
   assert.equal((await fleet.idunn('remove', 'ghostlight', '--confirm', 'ghostlight', '--no-backup')).code, 0);
   assert.doesNotMatch(await ask(socket, 'GET', '/v1/history'), /socket:ci|"remove"|idunn\.refusal/);
 
+  assert.equal((await fleet.idunn('plan', 'ghostlight')).code, 0, 'the same tenant may have its data again');
+  await appendFile(file, `\n[[socket]]\npath = "${socket}2"\ngroup = "${GROUP}"\nactor = "ci"\ntenant = "beta"\n`);
+  const bindingFile = join(fleet.directory, 'bindings/ghostlight.toml');
+  await writeFile(bindingFile, (await readFile(bindingFile, 'utf8')).replace('"acme"', '"beta"'));
+  const asked = await fleet.idunn('up', 'ghostlight');
+  assert.match(asked.out + asked.err, /--accept hand-over:beta/);
+  const handed = await fleet.idunn('up', 'ghostlight', '--accept', 'hand-over:beta');
+  assert.equal(handed.code, 0, handed.out + handed.err);
+
   await writeFile(file, without);
   assert.equal(await codeOf('GET', '/v1/status'), 'operator-only');
 });

@@ -8,7 +8,12 @@ import {
   websitesOf,
 } from '@idunn/config';
 import { admitsLoopback, asking, consentTo, type Question, type Refusal, unanswered } from '@idunn/kernel';
-import { bypassQuestions, dockerUserQuestions, stayOpenQuestions, unknownRuleQuestions } from '../project/published-ports.ts';
+import {
+  bypassQuestions,
+  dockerUserQuestions,
+  stayOpenQuestions,
+  unknownRuleQuestions,
+} from '../project/published-ports.ts';
 import type { PlanAccess } from './firewall.ts';
 
 /** The router cannot tell a proxy, which writes `X-Forwarded-For`, from a tunnel, which passes on a visitor's own. */
@@ -52,7 +57,10 @@ export function whyExposed(
   ];
   const asBefore = served?.source.tree === plan.source.tree ? questionsFor(served).map(({ consent }) => consent) : [];
   const known = questionsFor(plan);
-  const doubts = unanswered(unknownRuleQuestions(plan, served, rules), known.map(({ consent }) => consent));
+  const doubts = unanswered(
+    unknownRuleQuestions(plan, served, rules),
+    known.map(({ consent }) => consent),
+  );
   const questions = [...known, ...doubts, ...stayOpenQuestions(plan, served)];
   const open = unanswered(questions, [...(binding.accept ?? []), ...asBefore]);
   // `idunn domain allow` meets a question too, and takes no consent.

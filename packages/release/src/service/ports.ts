@@ -53,7 +53,9 @@ export interface ReleaseServicePorts {
   readonly bindProvider?: ((target: string, need: OpenDependency) => Promise<Outcome<string | null>>) | undefined;
   readonly host: HostPort;
   /** What the firewall of a plan's machine does to its public ports. */
-  readonly firewall?: ((plan: AnyPlan) => Promise<PlanAccess & { readonly notes: readonly FirewallNote[] }>) | undefined;
+  readonly firewall?:
+    | ((plan: AnyPlan) => Promise<PlanAccess & { readonly notes: readonly FirewallNote[] }>)
+    | undefined;
   /** Returns `null` if no machine with an agent has that name. */
   readonly otherMachine?: ((name: string) => Outcome<OtherMachine> | null) | undefined;
   readonly stages: StagePort;

@@ -10,9 +10,9 @@ import { fieldsOf } from './requester.ts';
 export function refuseEndedKeys(server: FastifyInstance, parts: Pick<ApiParts, 'lastRemoval'>): void {
   server.addHook('preHandler', async ({ headers, params, body }, reply) => {
     const key = headers[KEY_HEADER];
-    if (key === undefined) return undefined;
     const target = fieldsOf(params)['target'] ?? fieldsOf(body)['target'];
-    const removal = typeof target === 'string' ? await parts.lastRemoval?.(target) : null;
+    if (typeof key !== 'string' || typeof target !== 'string') return undefined;
+    const removal = await parts.lastRemoval?.(target);
     if (!removal || Number(headers[KEY_ADDED_HEADER]) > removal.atMs) return undefined;
     const reason = `The key ${key} ended when a service called ${target} was removed.`;
     const remedy = `To let it deploy this one, add it again on the server: idunn access add ${target} ${key}`;

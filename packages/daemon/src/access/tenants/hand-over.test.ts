@@ -14,7 +14,9 @@ const removal = (transaction: string, name: string | null, request: object = {})
 async function asked(entries: readonly object[], more: object = {}): Promise<string> {
   const binding = { target: 'shop', tenant: 'beta', state: {}, ...more } as Binding;
   const why = await whyNotHandedOver({ history: async () => entries as HistoryEntry[] }, binding);
-  return questionsOf(why).map(({ consent }) => consent).join();
+  return questionsOf(why)
+    .map(({ consent }) => consent)
+    .join();
 }
 
 test('a tenant gets what somebody else’s removed service has left only by consent', async () => {

@@ -29,7 +29,10 @@ async function ownerOfLeftData(store: History, target: string): Promise<string |
 }
 
 /** For a service that has not served yet. The tenant may read the refusal, so that does not name the other one. */
-export async function whyNotHandedOver(store: History, { target, tenant, state, accept }: Binding): Promise<Refusal | null> {
+export async function whyNotHandedOver(
+  store: History,
+  { target, tenant, state, accept }: Binding,
+): Promise<Refusal | null> {
   if (tenant === undefined || state === undefined) return null;
   const owner = await ownerOfLeftData(store, target);
   if (owner === null || owner === tenant) return null;

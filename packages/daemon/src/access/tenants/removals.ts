@@ -3,8 +3,12 @@ import type { HistoryEntry, RecordStore } from '@idunn/kernel';
 const PAGE_ENTRIES = 500;
 
 /** A subject's history after a sequence number, the oldest first. */
-export async function* entriesAfter(store: Pick<RecordStore, 'history'>, subject: string, sequence: number): AsyncGenerator<HistoryEntry> {
-  for (let after = sequence; ; ) {
+export async function* entriesAfter(
+  store: Pick<RecordStore, 'history'>,
+  subject: string,
+  sequence: number,
+): AsyncGenerator<HistoryEntry> {
+  for (let after = sequence; ;) {
     const page = await store.history({ subject, after, limit: PAGE_ENTRIES });
     yield* page;
     if (page.length < PAGE_ENTRIES) return;
