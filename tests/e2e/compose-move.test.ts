@@ -186,6 +186,8 @@ test('a stopped project moves in and out with its image, its files and its secre
     'deploy/compose.yaml',
     '--take-over',
     'deploy',
+    '--accept',
+    'copy:../counter',
   ]);
   assert.equal(code, 0, output);
   assert.match(output, /The server had changed data\.txt\./);

@@ -69,13 +69,10 @@ async function readOnlyMounts(containers: OldContainers, { model, reading }: Ins
   const mounted = mountedPaths(model, tracked);
   const found: ReadOnlyMount[] = [];
   for (const mount of mounted) {
-    const { service, target, inData, inTree } = mount;
+    const { inData, inTree } = mount;
     const isData = mounted.some((other) => other.isWritable && below(other.inData, inData) !== null);
     if (isData || found.some((one) => one.mount.inData === inData)) continue;
-    const old = containers
-      .flatMap((container) => (container.service === service ? container.mounts : []))
-      .find(({ Type, Destination }) => Type === 'bind' && resolve('/', Destination) === resolve('/', target));
-    const source = old && (await realpath(old.Source).catch(() => null));
+    const source = await oldSourceOf(containers, mount);
     if (!source) continue;
 
     // A mount of its own decides about each path in it.
@@ -91,6 +88,17 @@ async function readOnlyMounts(containers: OldContainers, { model, reading }: Ins
     found.push({ mount, source, lacking });
   }
   return found;
+}
+
+/** The path on the machine that the old project has bound at the same place. */
+export async function oldSourceOf(
+  containers: OldContainers,
+  { service, target }: MountedDataPath,
+): Promise<string | null> {
+  const old = containers
+    .flatMap((container) => (container.service === service ? container.mounts : []))
+    .find(({ Type, Destination }) => Type === 'bind' && resolve('/', Destination) === resolve('/', target));
+  return old === undefined ? null : realpath(old.Source).catch(() => null);
 }
 
 /** Follows no link, so a link counts as a file. */

@@ -12,6 +12,7 @@ import { namedByLastRelease } from '../links/common-names.ts';
 import { LABEL, projectDirectory } from '../names.ts';
 import { dotEnvOf } from '../read/config.ts';
 import type { InspectedProject } from '../read/inspect.ts';
+import { besideQuestions } from './beside.ts';
 import { existingVolumeQuestions } from './existing-volumes.ts';
 import { readMoveNote } from './note.ts';
 import { outsideToolQuestions } from './outside-tools.ts';
@@ -133,9 +134,11 @@ export async function apartQuestions(
 ): Promise<Pick<ProjectOutline, 'apart'>> {
   const [{ target, isPreview, isStaging }, { model }] = [order, inspection];
   if (model === null || isPreview || isStaging) return {};
+  const containers = await awaitedContainers(context, order);
   const apart = [
     ...(await existingVolumeQuestions(context, order, model, () => namedByLastRelease(context, target, signal))),
-    ...(await readOnlyQuestions(target, await awaitedContainers(context, order), inspection)),
+    ...(await readOnlyQuestions(target, containers, inspection)),
+    ...(await besideQuestions(target, containers, model)),
   ];
   return apart.length === 0 ? {} : { apart };
 }
