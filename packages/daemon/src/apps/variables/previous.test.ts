@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SAMPLE_BUILD } from '@idunn/authority/testing';
-import { keptSecretsWarning, untriedSecretsWarning } from './previous.ts';
+import { ok } from '@idunn/kernel';
+import { keptSecretsWarning, saveValuesInUse, untriedSecretsWarning } from './previous.ts';
 
 const [LIVE, DOWN] = [{}, null].map((admitted) => ({ admitted, stranded: null }));
 
@@ -55,4 +56,18 @@ test('a rollback by hand says which new secret it keeps', async () => {
 
 test('no secret is blamed if none changed, or the service runs with the new value', async () => {
   assert.deepEqual([await warningFor(DOWN, {}), await warningFor(LIVE, { key: false })], [null, null]);
+});
+
+test('a rollback puts back the secrets that the version got, and neither a later value nor a Git token', async () => {
+  const stored = Object.entries({ key: 1, token: 1, later: 3 }).map(([name, changedAtMs]) => ({ name, changedAtMs }));
+  const saved: string[] = [];
+  const secrets = {
+    list: async () => stored,
+    previous: { values: async () => stored.map(({ name }) => ({ name, isInUse: true })) },
+    set: async (_target: string, values: typeof stored) => ok(saved.push(...values.map(({ name }) => name))),
+  };
+  const plan = { target: 'shop', launch: { secrets: [{ name: 'key', variables: ['KEY'] }, { name: 'later' }] } };
+  const by = { actor: 'watch', tenant: 'local' };
+  assert.deepEqual(await saveValuesInUse({ secrets } as never, plan as never, 2, by), ok(['KEY']));
+  assert.deepEqual(saved, ['key']);
 });

@@ -1,7 +1,7 @@
 // The way back from a secret's new value: finds the previous value, and words the advice that names it.
 
 import { onDuty, type Requester } from '@idunn/authority';
-import type { Binding, Plan } from '@idunn/config';
+import { type Binding, type Plan, serverStoreOf, withCommandSecrets } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { DaemonContext } from '../../core/context.ts';
 import { readRecord } from '../../core/records.ts';
@@ -41,17 +41,26 @@ export async function previousVariables(
   return ok({ variables });
 }
 
-/** Saves the values that the service runs with in place of newer ones. A value from after `untilMs` stays. */
+/**
+ * Saves the values that the service runs with in place of newer ones, and returns the secrets' names. A value from
+ * after `untilMs` stays. So does one that the service does not get, such as a token for its repository.
+ */
 export async function saveValuesInUse(
   { secrets }: Context,
-  target: string,
+  { target, launch, state }: Pick<Plan, 'target' | 'launch' | 'state'>,
   untilMs: number,
   by: Requester,
-): Promise<Outcome<unknown>> {
-  const tried = (await secrets.list(target)).filter(({ changedAtMs }) => changedAtMs <= untilMs);
+): Promise<Outcome<readonly string[]>> {
+  const server = serverStoreOf(state);
+  const given = withCommandSecrets([...launch.secrets, ...(server ? [server.secret] : [])]);
+  const tried = (await secrets.list(target)).filter(
+    ({ name, changedAtMs }) => changedAtMs <= untilMs && given.some((one) => one.name === name),
+  );
   const previous = await secrets.previous.values(target);
   const values = previous.filter(({ name, isInUse }) => isInUse && tried.some((one) => one.name === name));
-  return values.length === 0 ? ok(null) : secrets.set(target, values, by);
+  const saved = values.length === 0 ? ok(null) : await secrets.set(target, values, by);
+  const shown = (name: string): string => launch.secrets.find((one) => one.name === name)?.variables?.[0] ?? name;
+  return saved.ok ? ok(values.map(({ name }) => shown(name))) : saved;
 }
 
 /** Returns a function that gives the field `hasPrevious` for a setting of the target. */

@@ -1,6 +1,5 @@
 // Carries out an automatic rollback, and then checks whether it has ended the errors.
 
-import { codeVersionOf } from '@idunn/config';
 import { pause } from '@idunn/kernel';
 import { adviceWithData, readAndFix, versionText } from './advice.ts';
 import { afterSameErrors } from './blame.ts';
@@ -41,12 +40,16 @@ export async function rollBack(world: Watched, watch: Watch, signal: AbortSignal
     if (view.result.outcome !== 'admitted')
       return failed(watch, view.result.refusal ?? { reason: view.result.outcome });
 
-    // With other code too, nothing shows that a secret's new value is wrong, and it may replace one that has leaked.
-    const [bad] = watch.versions;
-    const kept = bad && to && codeVersionOf(bad) === codeVersionOf(to) ? await world.keepSecretsBack(by) : null;
+    // The variables go back too. A new password must not stay behind, to meet the old host at the next push.
+    const kept = await world.keepSecretsBack(by);
+    const undone = kept.ok && kept.value.length > 0 ? `, and put back the old value of ${kept.value.join(', ')}` : '';
     return {
-      ...inState(watch, 'rolled-back', `${shown.because}. Idunn rolled back to ${versionText(watch, previous)}`),
-      advice: kept?.ok === false ? { text: `A secret’s new value is still saved. ${kept.refusal.reason}` } : null,
+      ...inState(
+        watch,
+        'rolled-back',
+        `${shown.because}. Idunn rolled back to ${versionText(watch, previous)}${undone}`,
+      ),
+      advice: kept.ok ? null : { text: `A secret’s new value is still saved. ${kept.refusal.reason}` },
       rolledBackMs: world.clock.wallMs(),
     };
   }

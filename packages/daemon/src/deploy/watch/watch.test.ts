@@ -78,6 +78,12 @@ test('an unchanged schema, or a trial of the old version, allows the rollback', 
   }
 });
 
+test('a rollback of new code also puts back the secrets that came with it, and says so', async () => {
+  const { pass, because } = bench({ newSecrets: ['KEY'] });
+  assert.equal(await pass(10, 5, 500), 'rolled-back');
+  assert.match(because(), /put back the old value of KEY/);
+});
+
 test('a rollback that fails is not tried again', async () => {
   for (const outcome of ['aborted', 'refused']) {
     const { seen, pass, because } = bench({ outcome });

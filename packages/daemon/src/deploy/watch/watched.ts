@@ -52,8 +52,8 @@ export interface Watched {
     requests: readonly LoggedRequest[],
     signal: AbortSignal,
   ): Promise<readonly LoggedRequest[]>;
-  /** After the rollback, drops the secrets' values that came with this deployment. */
-  keepSecretsBack(by: Requester): Promise<Outcome<unknown>>;
+  /** After the rollback, drops the secrets' values that came with this deployment, and names those secrets. */
+  keepSecretsBack(by: Requester): Promise<Outcome<readonly string[]>>;
   /**
    * Submits the command only while this deployment serves and no other command waits; otherwise `later`. The command
    * gets the values of the secrets that the version `to` ran with.

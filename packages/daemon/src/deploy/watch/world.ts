@@ -4,6 +4,7 @@ import { messageOf, ok, risingId, within } from '@idunn/kernel';
 import type { ApiParts } from '../../access/api/deps.ts';
 import { checkCommand } from '../../access/api/ending-routes.ts';
 import { readTargets } from '../../access/api/status.ts';
+import { recordedPlan } from '../../apps/removal/records.ts';
 import { saveValuesInUse } from '../../apps/variables/previous.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
@@ -132,7 +133,10 @@ export function worldOf(
     // If the machine does not answer, no page counts as failing in the old version, so none is excused.
     askOldVersion: async (good, requests, signal) =>
       failingInOldVersion(await oldVersion(good), requests, signal).catch(() => []),
-    keepSecretsBack: (by) => saveValuesInUse(context, target, watch.versions[0]?.sinceMs ?? 0, by),
+    async keepSecretsBack(by) {
+      const plan = await recordedPlan(store, target);
+      return plan === null ? ok([]) : saveValuesInUse(context, plan, watch.versions[0]?.sinceMs ?? 0, by);
+    },
     async submit(command, to) {
       const stored = await store.get(keyOf('target', target));
       const record = stored?.value as unknown as TargetRecord | undefined;

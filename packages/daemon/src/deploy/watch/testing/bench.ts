@@ -68,6 +68,7 @@ export function bench(
     /** For each version between the two: the status of each path that had visitors. */
     between?: readonly Readonly<Record<string, number>>[];
     /** The paths that `old` fails too. */
+    newSecrets?: readonly string[];
     oldFails?: readonly string[];
     record?: Partial<Watch>;
     outcome?: string;
@@ -146,7 +147,7 @@ export function bench(
     processHistory: async () => (changes.ranBefore ? [{ admittedMs: 0, processes: changes.ranBefore }] : []),
     lastLines: async () => ['no such module'],
     wayBack: async () => ({ ...OPEN_WAY, ...changes.wayBack }),
-    keepSecretsBack: async () => ok(null),
+    keepSecretsBack: async () => ok(changes.newSecrets ?? []),
     askOldVersion: async (_good, requests) => requests.filter(({ path }) => changes.oldFails?.includes(path)),
     tryOldVersion: async () => changes.trial ?? { kind: 'not-tried', because: 'no sandbox' },
     async submit(command) {
