@@ -62,7 +62,7 @@ test('a bundle of PostgreSQL and files moves with the programs that Idunn instal
   const bundle = join(work, 'live.bundle');
   assert.match(await idunn(['bundle', 'seal', 'live', bundle]), /complete\.$/m);
   assert.match(
-    await idunn(['bundle', 'load', bundle, 'qa']),
+    await idunn(['bundle', 'load', bundle, 'qa', '--accept', 'unscrubbed:admins']),
     /addresses: 2 rows[^]*warning: .*"admins" changed no row/,
   );
   assert.deepEqual(
@@ -72,7 +72,10 @@ test('a bundle of PostgreSQL and files moves with the programs that Idunn instal
 
   await sql('live', "INSERT INTO users VALUES ('cy')");
   assert.match(await idunn(['ladder', 'compare', 'live', 'qa']), /store main .* 3 users .* 2 users\nstore uploads /);
-  assert.match(await idunn(['ladder', 'copy', 'live', 'qa', '--confirm', 'qa']), /addresses: 3 rows/);
+  assert.match(
+    await idunn(['ladder', 'copy', 'live', 'qa', '--confirm', 'qa', '--accept', 'unscrubbed:admins']),
+    /addresses: 3 rows/,
+  );
 });
 
 for (const version of TESTED_MYSQL) {

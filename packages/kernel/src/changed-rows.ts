@@ -40,10 +40,13 @@ export function changeSqliteRows(database: DatabaseSync, statement: string): num
   return rows === 0 && columns() !== columnsBefore ? null : rows;
 }
 
-/** Asks before a copy is used that one of the statements has left as it was. `owner`'s binding keeps the consents. */
+/**
+ * Asks before a copy is used that one of the statements has left as it was. The binding of `owner.target` keeps the
+ * consents. Without one, the command itself carries them.
+ */
 export function whyUnscrubbed(
   statements: readonly ChangedRows[],
-  owner: { readonly target: string; readonly accept?: readonly string[] | undefined },
+  owner: { readonly target?: string; readonly accept?: readonly string[] | undefined },
 ): Refusal | null {
   const questions = statements
     .filter(({ rows }) => rows === 0)
@@ -53,7 +56,9 @@ export function whyUnscrubbed(
     }));
   const open = unanswered(questions, owner.accept);
   const otherwise = 'The copy was not used. Check the statement.';
-  return open.length === 0 ? null : asking('scrub-failed', open, { otherwise, through: owner.target });
+  return open.length === 0
+    ? null
+    : asking('scrub-failed', open, { otherwise, ...(owner.target && { through: owner.target }) });
 }
 
 export const noRowWarning = (what: string): string =>

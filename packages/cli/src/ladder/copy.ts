@@ -14,6 +14,7 @@ import { inScratch } from './scratch.ts';
 export interface CopyOptions extends LadderOptions {
   readonly allowSkip?: boolean;
   readonly confirm?: string;
+  readonly accept?: readonly string[];
   readonly scratch?: string;
 }
 
@@ -51,7 +52,7 @@ export const copy = (environment: Environment, from: string, to: string, options
       const leftOut = await open.leftOut(above.value);
       const dump = { from, staging: scratch, watermark: report.value.watermark, leftOut };
       const into = { slot: below.value, data: target.value, clearance: clearance.value };
-      return loadDump(context, { ...dump, ...into, confirm: options.confirm, uninterrupted });
+      return loadDump(context, { ...dump, ...into, confirm: options.confirm, accept: options.accept, uninterrupted });
     });
   });
 

@@ -32,6 +32,7 @@ interface DumpLoad {
   /** The parts of the source's data that the dump lacks. */
   readonly leftOut: readonly Part[];
   readonly confirm: string | undefined;
+  readonly accept: readonly string[] | undefined;
   readonly uninterrupted: Uninterrupted;
 }
 
@@ -47,7 +48,9 @@ export async function loadDump(context: LadderContext, load: DumpLoad): Promise<
 
   context.say(`loading it into ${to}`);
   const agreed = async () => stillAgreed(slot, discard, await lost());
-  const loading = { data, clearance, slot, staging, auditing: context.auditing, agreed };
+  // Data that returns to its own slot reaches nobody new.
+  const accept = from === to ? 'all' : load.accept;
+  const loading = { data, clearance, slot, staging, auditing: context.auditing, agreed, accept } as const;
   const loaded = await load.uninterrupted(`${to} is started again first`, () => loadInto(loading));
   if (!loaded.ok) return loaded;
 
@@ -81,6 +84,7 @@ export const loadPlan = (first: string, to: string): string =>
 
 interface BundleLoadOptions extends LadderOptions {
   readonly allowSkip?: boolean;
+  readonly accept?: readonly string[];
   readonly acceptIncomplete?: boolean;
   readonly confirm?: string;
   readonly scratch?: string;
@@ -113,7 +117,7 @@ export const loadBundle = (environment: Environment, file: string, to: string, o
       bytes.end();
       if (!unsealed.ok) return unsealed;
       const leftOut = parts.filter(({ state, optional }) => state !== 'complete' && !optional);
-      const dump = { from, staging, watermark, leftOut };
+      const dump = { from, staging, watermark, leftOut, accept: options.accept };
       return loadDump(context, { ...dump, slot, data: data.value, clearance: clearance.value, confirm, uninterrupted });
     });
   });

@@ -154,6 +154,7 @@ function movingCommands(ladder: Command, environment: Environment, finish: Finis
     .argument('<to>', 'the environment whose data is replaced', slotName)
     .addOption(allowSkip())
     .option('--confirm <slot>', 'confirm that this environment’s newer data may be lost', slotName)
+    .addOption(accept)
     .addOption(scratch())
     .action(async (from: string, to: string, _options, command: Command) => {
       if (!usesLadderFile(environment, givenOptions(command)))
@@ -221,6 +222,7 @@ function bundleCommands(idunn: Command, environment: Environment, finish: Finish
     .argument('<slot>', 'the bundle’s own environment, or one below it', slotName)
     .addOption(allowSkip())
     .option('--confirm <slot>', 'confirm that this environment’s newer data may be lost', slotName)
+    .addOption(accept)
     .option('--accept-incomplete', 'load even if the capture was incomplete')
     .addOption(scratch())
     .action(async (file: string, slot: string, _options, command: Command) => {

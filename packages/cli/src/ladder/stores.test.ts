@@ -141,8 +141,11 @@ test('a bundle is loaded down the ladder, or back into its own slot, and never u
   assert.deepEqual([held('qa'), existsSync(join(fleet, 'qa-files.incoming'))], [COPIED, false]);
 });
 
-test('a copy warns of a statement that changed no row', async (t) => {
+test('a copy replaces no store unasked if a statement changed no row', async (t) => {
   const none = OUTBOX.replace('FROM outbox', 'FROM outbox WHERE 0');
-  const { idunn } = await twoStores(t, data('prod') + data('qa', none));
-  assert.match((await idunn('ladder copy prod qa --confirm qa')).out, /warning: the statement "outbox" changed no row/);
+  const { idunn, held } = await twoStores(t, data('prod') + data('qa', none));
+  assert.match((await idunn('ladder copy prod qa --confirm qa')).err, /--accept unscrubbed:outbox/);
+  assert.deepEqual(held('qa'), OWN);
+  const { out } = await idunn('ladder copy prod qa --confirm qa --accept unscrubbed:outbox');
+  assert.match(out, /warning: the statement "outbox" changed no row/);
 });

@@ -57,7 +57,7 @@ export function directoryData(options: DirectoryOptions): AppData {
           await removeTree(incoming);
           return copyDiscarded(slot, done.refusal);
         }
-        const ready = await beforeExchange();
+        const ready = await beforeExchange([]);
         if (!ready.ok) {
           await removeTree(incoming);
           return ready;

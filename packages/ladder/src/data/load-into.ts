@@ -1,4 +1,4 @@
-import { type ChangedRows, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type ChangedRows, type Outcome, ok, refusal, refused, whyUnscrubbed } from '@idunn/kernel';
 import type { Auditing } from '../audit/record.ts';
 import { type Clearance, requireSlot } from '../guard/clearance.ts';
 import type { Slot } from '../ladder/model.ts';
@@ -19,6 +19,8 @@ export interface LoadRequest {
    * agreed.
    */
   readonly agreed?: () => Promise<Outcome<void>>;
+  /** The consents `unscrubbed:WHAT` for the statements that may change no row. `all` suits the slot's own bundle. */
+  readonly accept?: readonly string[] | 'all' | undefined;
 }
 
 export interface Loaded {
@@ -53,14 +55,17 @@ export async function loadInto(request: LoadRequest): Promise<Outcome<Loaded>> {
 type Step = <T>(what: string, change: () => Promise<Outcome<T>>) => Promise<Outcome<T>>;
 
 async function loadAndNeutralise(
-  { data, clearance, slot, staging, agreed }: LoadRequest,
+  { data, clearance, slot, staging, agreed, accept }: LoadRequest,
   token: Quiesced,
   step: Step,
 ): Promise<Outcome<Loaded>> {
   const agreement = await agreed?.();
   if (agreement?.ok === false) return agreement;
 
-  const loadNeutralised = neutralisingLoadOf(data);
+  const loadNeutralised = neutralisingLoadOf(data, async (changed) => {
+    const unscrubbed = accept === 'all' ? null : whyUnscrubbed(changed, { accept });
+    return unscrubbed === null ? ok(null) : refused(unscrubbed);
+  });
   if (loadNeutralised !== undefined) {
     const loadedAndNeutralised = await step('load', () =>
       step('neutralise', () => loadNeutralised(clearance, slot, staging, token)),

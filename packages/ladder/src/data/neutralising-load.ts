@@ -7,7 +7,7 @@ import type { LoadReport } from './report.ts';
 export interface LoadSteps {
   readonly neutralises: boolean;
   /** Runs when the copy lies ready beside the data. If it refuses, the load deletes the copy and replaces nothing. */
-  readonly beforeExchange: () => Promise<Outcome<unknown>>;
+  readonly beforeExchange: (changed: readonly ChangedRows[]) => Promise<Outcome<unknown>>;
 }
 
 export interface LoadResult extends LoadReport {
@@ -22,12 +22,12 @@ type SteppedLoad = (steps: LoadSteps, ...request: LoadArguments) => Promise<Outc
 /** Maps each plain `load` function to the one with steps. `after` is the same kind's `neutraliseAfterLoad`. */
 const loads = new WeakMap<object, { readonly after: object; readonly load: SteppedLoad }>();
 
-const alone = (neutralises: boolean): LoadSteps => ({ neutralises, beforeExchange: async () => ok(null) });
+const accepting: LoadSteps['beforeExchange'] = async () => ok(null);
 
 /** Builds an `AppData` from a kind whose `load` can also neutralise. `neutralisingLoadOf` finds that variant later. */
 export function withNeutralisingLoad(kind: Omit<AppData, 'load'> & { readonly load: SteppedLoad }): AppData {
   const load: AppData['load'] = async (...request) => {
-    const loaded = await kind.load(alone(false), ...request);
+    const loaded = await kind.load({ neutralises: false, beforeExchange: accepting }, ...request);
     return loaded.ok ? ok({ parts: loaded.value.parts }) : loaded;
   };
   loads.set(load, { after: kind.neutraliseAfterLoad, load: kind.load });
@@ -38,10 +38,13 @@ export function withNeutralisingLoad(kind: Omit<AppData, 'load'> & { readonly lo
  * Returns the load that also neutralises. Returns `undefined` if the program supplies its own `load` or
  * `neutraliseAfterLoad`, because those must then be called.
  */
-export function neutralisingLoadOf(data: Record<'load' | 'neutraliseAfterLoad', object>): Load | undefined {
+export function neutralisingLoadOf(
+  data: Record<'load' | 'neutraliseAfterLoad', object>,
+  beforeExchange = accepting,
+): Load | undefined {
   const registered = loads.get(data.load);
   if (registered?.after !== data.neutraliseAfterLoad) return undefined;
-  return (...request) => registered.load(alone(true), ...request);
+  return (...request) => registered.load({ neutralises: true, beforeExchange }, ...request);
 }
 
 export function steppedLoadOf(data: Record<'load', object>): SteppedLoad {

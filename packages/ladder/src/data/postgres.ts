@@ -114,7 +114,7 @@ export function postgresData(options: PostgresOptions): AppData {
             await maintenance.ask(`DROP DATABASE ${quoted(names.incoming)}`);
             return copyDiscarded(slot, done.refusal);
           }
-          const ready = await beforeExchange();
+          const ready = await beforeExchange(done.value);
           if (!ready.ok) {
             await maintenance.ask(`DROP DATABASE ${quoted(names.incoming)}`);
             return ready;

@@ -79,7 +79,7 @@ export function serverData(options: ServerDataOptions): AppData {
       const changed = neutralises && neutralise.length > 0 ? await use((one) => one.neutralise(neutralise)) : ok([]);
       if (!changed.ok) return discarding(copyDiscarded(slot, changed.refusal));
       const free = await use((server) => server.checkSessions());
-      const ready = free.ok ? await beforeExchange() : free;
+      const ready = free.ok ? await beforeExchange(changed.value) : free;
       if (!ready.ok) return discarding(ready);
 
       const exchanged = await use((server) => server.exchange());

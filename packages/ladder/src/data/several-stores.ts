@@ -1,6 +1,6 @@
 // The data of an application in several stores, such as a database and its uploads, as one `AppData`.
 import { join } from 'node:path';
-import { absent, type JsonObject, type Outcome, ok, refusal, refused, seen } from '@idunn/kernel';
+import { absent, type ChangedRows, type JsonObject, type Outcome, ok, refusal, refused, seen } from '@idunn/kernel';
 import { type AppControl, standing } from './app-control.ts';
 import type { AppData } from './app-data.ts';
 import { type LoadResult, type LoadSteps, steppedLoadOf, withNeutralisingLoad } from './neutralising-load.ts';
@@ -82,17 +82,20 @@ async function loadAll(
   request: Parameters<AppData['load']>,
 ): Promise<Outcome<LoadResult>> {
   const [[clearance, slot, staging, token], replaced] = [request, new Map<string, LoadResult>()];
-  async function loadUpTo(index: number): Promise<Outcome<unknown>> {
+  async function loadUpTo(index: number, changed: readonly ChangedRows[]): Promise<Outcome<unknown>> {
     const store = stores[index];
-    if (store === undefined) return steps.beforeExchange();
-    const ownSteps = { ...steps, beforeExchange: () => loadUpTo(index - 1) };
+    if (store === undefined) return steps.beforeExchange(changed);
+    const ownSteps = {
+      ...steps,
+      beforeExchange: (own: readonly ChangedRows[]) => loadUpTo(index - 1, [...own, ...changed]),
+    };
     const directory = storeDirectory(staging, store.name);
     const loaded = await steppedLoadOf(store.data)(ownSteps, clearance, slot, directory, token);
     if (loaded.ok) replaced.set(store.name, loaded.value);
     return loaded;
   }
 
-  const loaded = await loadUpTo(stores.length - 1);
+  const loaded = await loadUpTo(stores.length - 1, []);
   if (!loaded.ok && replaced.size === 0) return loaded;
   if (!loaded.ok) {
     const names = [...replaced.keys()].join(', ');

@@ -94,7 +94,7 @@ export function sqliteData(options: SqliteOptions): AppData {
           await copyDatabase(staged, incoming);
           const done = neutralises ? await neutralise(incoming, options) : ok([]);
           if (!done.ok) return copyDiscarded(slot, done.refusal);
-          const ready = await beforeExchange();
+          const ready = await beforeExchange(done.value);
           if (!ready.ok) return ready;
           keepLease(incoming, file);
           await replaceDatabase(incoming, file);
