@@ -119,4 +119,23 @@ test('a build climbs from qa through staging to a guarded production, and data c
     await mail.must('up', qa.name);
     assert.equal(await statusOf(qa), 401);
   });
+
+  await t.test('a staging gets a password that is written into production’s binding', async () => {
+    const textOf = (name: string): Promise<string> => readFile(fileOf(name), 'utf8');
+    const rename = async (from: string, to: string) => (await textOf('mail')).replace(`"${from}"`, `"${to}"`);
+    const base = await fleet.client.binding('mail');
+    assert.ok(base.ok);
+    const edit = { digest: base.value.digest, text: await rename('guest', 'edited'), deploys: false };
+    assert.ok((await fleet.client.replaceBinding('mail', edit)).ok);
+    assert.match(await textOf(staging.name), /"edited"/);
+    await mail.must('restart', 'mail');
+
+    await writeFile(fileOf('mail'), await rename('edited', 'by-hand'));
+    await mail.must('restart', 'mail');
+    await until(
+      () => textOf(staging.name),
+      (text) => text.includes('"by-hand"'),
+      { againMs: 250 },
+    );
+  });
 });

@@ -42,11 +42,11 @@ import {
 } from '@idunn/release';
 import { alsoRefused, checkReadable, readSecret, whyUnset } from '@idunn/system';
 import { whyDashboardName } from '../access/page/domain-record.ts';
+import { whyNotHandedOver } from '../access/tenants/hand-over.ts';
 import { serverAddressOf } from '../apps/domains/dns.ts';
 import { generateSecrets } from '../apps/generated-secrets.ts';
 import { planWithTemplate } from '../apps/project-binding/template.ts';
 import { isRemoved } from '../apps/removal/records.ts';
-import { whyNotHandedOver } from '../access/tenants/hand-over.ts';
 import { firewallOf } from '../apps/routes/firewall.ts';
 import { RouteSettingsKeeper } from '../apps/routes/settings.ts';
 import { readWithSharedCredentials } from '../apps/shared/git.ts';

@@ -35,7 +35,8 @@ async function readAccess(
   const addresses: readonly ListenAddress[] =
     protocol === 'tcp' ? publicAddresses(plan) : publicUdpRanges(plan).flatMap(({ samples }) => samples);
   if (addresses.length === 0 || fleet.last.fleet.clusters?.has(plan.machine)) return [];
-  const how: [isMarked: boolean, protocol?: 'udp'] = protocol === 'tcp' ? [plan.route?.firewall === true] : [false, 'udp'];
+  const how: [isMarked: boolean, protocol?: 'udp'] =
+    protocol === 'tcp' ? [plan.route?.firewall === true] : [false, 'udp'];
   const reading = hosts.on(plan.machine).traffic?.portAccess?.(addresses, ...how);
   const answer = reading && (await within(machine.timers, limitMs, reading.catch(unlessSilent)));
   if (Array.isArray(answer)) return answer;

@@ -1,12 +1,13 @@
 // What a form of the page and `idunn edit` share: the check for a stale edit, the plan, and the saving.
 import type { SettingsChange } from '@idunn/client';
-import { type BindingDocument, type Fleet, pinnedRef, withServerLogins } from '@idunn/config';
+import { type BindingDocument, boundWebsites, type Fleet, pinnedRef, withServerLogins } from '@idunn/config';
 import { tomlOf } from '@idunn/config/toml';
 import { digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ApiReply } from '../../access/api/serve.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import { applyEdit, type RouteEdit, type SavedBinding } from '../domains/apply.ts';
 import { type DomainDeps, readLive } from '../domains/list.ts';
+import { isProtectionChanged, protectStagings } from '../staging/protection.ts';
 
 export type SettingsDeps = DomainDeps & { readonly drivers: Drivers };
 export type ReviewedEdit = ApiReply<'changeSettings'>;
@@ -89,9 +90,15 @@ export async function saveEdit(
   // The history gets only the names of the changed sections, because a variable's value may be a password.
   const name = namesOfSettings(review.changes.map(({ setting }) => setting));
   const history = text === saved.document.text ? [] : [{ kind: 'settings.changed', body: { name: name || 'text' } }];
+  const bound = () => deps.context.fleet.last.fleet.bindings.get(review.target);
+  const before = boundWebsites(bound()?.binding ?? {});
   const applied = await applyEdit(deps, saved, { ...edit, text, history });
   if (!applied.ok) return applied;
   deps.parts.polling?.look(review.target);
   await deps.drivers.routeSettings.follow(review.target);
-  return ok({ ...review, deployment: applied.value });
+  const edited = bound();
+  const websites = boundWebsites(edited?.binding ?? {});
+  const stagingNotes =
+    edited && isProtectionChanged(websites, before) ? await protectStagings(deps, edited, websites, edit, before) : [];
+  return ok({ ...review, notes: [...review.notes, ...stagingNotes], deployment: applied.value });
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Binding, BindingDocument } from '@idunn/config';
-import { withProtectionOf, withProxiesOf } from './protection.ts';
+import { isProtectionChanged, withProtectionOf, withProxiesOf } from './protection.ts';
 
 const TEXT = '[route]\n';
 const password = (hash: string) => ({ key: null, password: { user: 'guest', hash } });
@@ -32,4 +32,10 @@ test('a staging gets production’s answer on proxies, unless it has its own', (
   assert.equal(answered(distrusting, trusting), TEXT);
   assert.equal(answered(trusting, distrusting), TEXT);
   assert.equal(answered({}, {}), TEXT);
+});
+
+test('only a new or changed protection is passed on', () => {
+  const [open, old] = [[{ key: null }], [password('old')]];
+  assert.deepEqual([isProtectionChanged(old, open), isProtectionChanged([password('next')], old)], [true, true]);
+  assert.deepEqual([isProtectionChanged([password('old')], old), isProtectionChanged(open, old)], [false, false]);
 });

@@ -1,15 +1,18 @@
 // A staging may hold a copy of production's data, so it gets the protection that production gains later (D5).
 import { isDeepStrictEqual } from 'node:util';
+import { admissionsOf } from '@idunn/authority';
 import {
   type Binding,
   type BindingDocument,
   type BindingWebsite,
   boundWebsites,
   isLoopback,
+  websitesOf,
   withWebsite,
 } from '@idunn/config';
 import { inline, withTableValues, withTopLevel } from '@idunn/config/toml';
 import { consentTo, type Outcome, ok } from '@idunn/kernel';
+import { readRecord, readServicePlan } from '../../core/records.ts';
 import { applyEdit, othersThan, type RouteEdit } from '../domains/apply.ts';
 import type { DomainDeps } from '../domains/list.ts';
 
@@ -73,11 +76,12 @@ export async function protectStagings(
   { binding }: BindingDocument,
   websites: readonly Guards[],
   { deploys, by }: Pick<RouteEdit, 'deploys' | 'by'>,
+  before: readonly Guards[] = boundWebsites(binding),
 ): Promise<readonly string[]> {
   const notes: string[] = [];
   for (const staging of othersThan(deps, binding.target).filter((one) => one.binding.staging_of === binding.target)) {
     const { target } = staging.binding;
-    const text = withProtectionOf(staging, websites, boundWebsites(binding));
+    const text = withProtectionOf(staging, websites, before);
     if (text === staging.document.text) continue;
     const deployed = deploys ? await protectStaging(deps, staging, binding, text, { deploys, by }) : null;
     // A staging that cannot deploy now still gets the protection with its next deployment.
@@ -86,4 +90,42 @@ export async function protectStagings(
     else notes.push(...saved.value, ...(deployed?.ok ? [] : [`To apply it there, run idunn up ${target}.`]));
   }
   return notes;
+}
+
+/** Whether a website has another protection than before. Any other change must leave a staging as it is. Pure. */
+export function isProtectionChanged(now: readonly Guards[], before: readonly Guards[]): boolean {
+  return now.some(({ key, password, login, allow }) => {
+    const old = before.find((one) => one.key === key);
+    const pairs = [
+      [password, old?.password],
+      [login, old?.login],
+      [allow, old?.allow],
+    ];
+    return pairs.some(([one, other]) => one !== undefined && !isDeepStrictEqual(one, other));
+  });
+}
+
+/** Passes on a protection that this deployment has brought, because somebody wrote it into the binding's file. */
+export async function followProtection(
+  deps: DomainDeps,
+  target: string,
+  transaction: string,
+): Promise<readonly string[]> {
+  const { store, fleet } = deps.context;
+  const bound = fleet.last.fleet.bindings.get(target);
+  if (bound === undefined || othersThan(deps, target).every(({ binding }) => binding.staging_of !== target)) return [];
+  const [record, by] = [await readRecord(store, 'target', target), await readRecord(store, 'transaction', transaction)];
+  const [latest, left] = record === null ? [] : admissionsOf(record);
+  if (by === null || left === undefined || latest?.transaction !== transaction) return [];
+  const guardsOf = async ({ plan }: typeof left): Promise<readonly Guards[]> =>
+    websitesOf((await readServicePlan(store, plan))?.route).map(({ website, password, login, allow }) => ({
+      key: website ?? null,
+      password,
+      login: login && { ...login, open: [...login.open] },
+      allow: allow && [...allow],
+    }));
+  const [now, before] = [await guardsOf(latest), await guardsOf(left)];
+  if (!isProtectionChanged(now, before)) return [];
+  const edit = { deploys: true, by: { actor: by.actor, tenant: by.tenant } };
+  return protectStagings(deps, bound, boundWebsites(bound.binding), edit, before);
 }
