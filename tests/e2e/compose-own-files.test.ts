@@ -127,3 +127,13 @@ test('after down, other code asks about a container’s data, and the same code 
   await project.must('up', 'shop');
   assert.equal(await inside('cat /other.db'), 'rows\n');
 });
+
+test('a removal asks before it deletes a container’s data', { skip }, async (t) => {
+  const { project, inside } = await withUploads(t, compose(1));
+  const remove = ['remove', 'shop', '--confirm', 'shop'];
+  const { code, out, err } = await project.idunn(...remove);
+  assert.notEqual(code, 0, err + out);
+  assert.match(err + out, /drop:web:\/srv\/uploads/);
+  assert.equal(await inside('cat /srv/uploads/two'), 'photo\n');
+  await project.must(...remove, '--accept', 'drop:web:/srv/uploads', '--accept', 'drop:web:/app.db');
+});

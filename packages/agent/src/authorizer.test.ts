@@ -309,7 +309,7 @@ const CALLS_BY_POWER = {
   keys: 'keys.create,newest,rotate',
   exec: 'exec.start looks.start,connect transfers.scrubbed',
   compose: `projects.tryEngine,proposeRoot,createRoot,forgetDraft,outline,survey,abandoned
-    containers.newerImages,stopRestarted,probe,database,ownData,tidyKept`,
+    containers.newerImages,stopRestarted,probe,database,ownData,tidyKept,saveEdits`,
   uploads: 'transfers.prepare,upload',
   export: 'transfers.download,image',
 };

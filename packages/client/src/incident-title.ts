@@ -11,6 +11,7 @@ const TITLES: Readonly<Record<string, string>> = {
   'claim-unreadable': 'The data’s owner cannot be read',
   'continuity-held': 'Stopped, with restarts on hold',
   'disk-low': 'A disk is nearly full',
+  'edits-not-saved': 'A changed file is not saved',
   'engine-fault': 'Internal error',
   'exchange-faults-repeated': 'Errors in the router',
   'fence-not-proven': 'The old version may still run',

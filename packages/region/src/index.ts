@@ -14,6 +14,7 @@ export {
   NO_MEMORY,
   type ServiceMemory,
 } from './decisions/service/memory.ts';
+export { setOf } from './decisions/sets.ts';
 export { noRolloutsYet } from './engine/claims/announce.ts';
 export { createClaims } from './engine/claims/create-claims.ts';
 export { createRegion } from './engine/create-region.ts';

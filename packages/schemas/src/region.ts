@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { acceptShape, questions } from './change-fields.ts';
 import { operationId } from './command.ts';
 import { instant } from './common.ts';
 import { relations } from './graph.ts';
@@ -129,11 +130,11 @@ export const regionRequest = z.discriminatedUnion('action', [
   }),
   z.strictObject({ action: z.literal('code') }),
   z.strictObject({ action: z.literal('policy') }),
-  z.strictObject({ action: z.literal('drain'), machine: name, ...why }),
+  z.strictObject({ action: z.literal('drain'), machine: name, ...why, ...acceptShape }),
   z.strictObject({ action: z.literal('end-drain'), machine: name, ...why }),
-  z.strictObject({ action: z.literal('move'), service: name, to: name.nullable(), ...why }),
+  z.strictObject({ action: z.literal('move'), service: name, to: name.nullable(), ...why, ...acceptShape }),
   z.strictObject({ action: z.literal('add-service'), service: name }),
-  z.strictObject({ action: z.literal('rebalance'), dryRun: z.boolean(), ...why }),
+  z.strictObject({ action: z.literal('rebalance'), dryRun: z.boolean(), ...why, ...acceptShape }),
   z.strictObject({ action: z.literal('end-facts'), machine: name }),
   z.strictObject({ action: z.literal('ended'), machine: name, runs: z.array(name), beat: name.nullable(), ...why }),
   z.strictObject({ action: z.literal('leave'), machine: name.nullable(), ...why }),
@@ -151,6 +152,8 @@ export const regionRequest = z.discriminatedUnion('action', [
   z.strictObject({ action: z.literal('find-operation'), operationId }),
   /** The services of the region that this machine runs. `service` narrows them to one. */
   z.strictObject({ action: z.literal('read-relations'), service: name.nullable() }),
+  /** Searches the containers of these services of this machine for data that a move would leave behind. */
+  z.strictObject({ action: z.literal('read-own-data'), services: z.array(name).max(1_000) }),
   z.strictObject({ action: z.literal('dismiss'), service: name, ...why }),
   z.strictObject({ action: z.literal('begin-update') }),
   z.strictObject({ action: z.literal('raise-floor'), ...why }),
@@ -229,6 +232,8 @@ export const regionRelations = z.object({
   services: z.record(z.string(), relations),
 });
 
+export const regionOwnData = z.object({ schema: z.literal('idunn.region-own-data/v1'), questions });
+
 /** `members` can read the new key. Their routers use it from `routersFrom`. */
 export const regionRekeyed = z.object({
   schema: z.literal('idunn.region-rekeyed/v1'),
@@ -269,6 +274,7 @@ export type RegionMoves = z.infer<typeof regionMoves>;
 export type RegionEndFacts = z.infer<typeof regionEndFacts>;
 export type RegionConfirmed = z.infer<typeof regionConfirmed>;
 export type RegionRelations = z.infer<typeof regionRelations>;
+export type RegionOwnData = z.infer<typeof regionOwnData>;
 export type RegionRekeyed = z.infer<typeof regionRekeyed>;
 export type RegionBackup = z.infer<typeof regionBackup>;
 export type RegionDone = z.infer<typeof regionDone>;
@@ -292,6 +298,7 @@ export interface RegionResults {
   readonly 'confirm-site': RegionConfirmed;
   readonly 'find-operation': RegionDone;
   readonly 'read-relations': RegionRelations;
+  readonly 'read-own-data': RegionOwnData;
   readonly dismiss: RegionDone;
   readonly 'begin-update': RegionDone;
   readonly 'raise-floor': RegionDone;

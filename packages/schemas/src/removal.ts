@@ -1,5 +1,6 @@
 import { SERVER_STORE_KINDS } from '@idunn/kernel/server-kinds';
 import { z } from 'zod';
+import { questions } from './change-fields.ts';
 import { reasonShape } from './command.ts';
 
 /** What `idunn remove` leaves on the machine. Only paths that exist are listed. */
@@ -15,6 +16,8 @@ export const removal = z.object({
   server: z.exactOptional(z.enum(SERVER_STORE_KINDS)),
   /** The stored secrets that are kept, because the remaining data may need them. */
   keptSecrets: z.exactOptional(z.array(z.string())),
+  /** About data outside the volumes, which every removal deletes. Only `deleteState` needs no consent to that. */
+  questions: z.exactOptional(questions),
   leaves: z.array(
     z.object({
       /** `state-root`: the root without its stores. */

@@ -93,6 +93,7 @@ const FURTHER_INCIDENT_CODES = [
   'clients-hidden',
   'data-outside-volumes',
   'data-set-aside',
+  'edits-not-saved',
   'firewall-bypassed',
   'indexes-wrong',
   'offsite-damaged',

@@ -1,6 +1,7 @@
 import { type FleetEnding, fleetIdIn, OBSERVER, type Status, type TargetStatus } from '@idunn/client';
 import { applyChanges, removeUnit, unitState } from '@idunn/install/setup';
 import { installedUnit, isRunning, removeFleetFiles } from '@idunn/install/system';
+import { asking, DROPS_DATA } from '@idunn/kernel';
 import { runBatch } from '../batches/batch.ts';
 import { type CommonOptions, type Context, onThisMachine, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
@@ -104,6 +105,8 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
   const preview = async ({ target }: TargetStatus) => {
     const removal = await client.removal(target, { deleteState: false });
     if (!removal.ok) return removal.refusal;
+    const { questions = [] } = removal.value;
+    if (questions.length > 0) return asking(DROPS_DATA, questions, { through: target });
     databases.push(...keptOnServer(removal.value));
     leftovers.push(...removal.value.leaves.filter(({ what }) => OUTLASTING.has(what)));
     return null;

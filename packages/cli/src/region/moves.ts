@@ -1,8 +1,9 @@
 import type { RegionAnswer, RegionMoves, RegionRequest } from '@idunn/client';
-import { pause } from '@idunn/kernel';
+import { pause, questionsOf } from '@idunn/kernel';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import { askConsent } from '../follow/consent.ts';
 import type { FollowOptions } from '../follow/follow.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { askForMove } from './add-service.ts';
@@ -49,16 +50,22 @@ export const rebalance = (environment: Environment, options: RegionMoveOptions):
 
 async function requestMoves(
   environment: Environment,
-  request: Extract<RegionRequest, { action: 'drain' | 'move' | 'rebalance' }>,
+  moving: Extract<RegionRequest, { action: 'drain' | 'move' | 'rebalance' }>,
   options: RegionMoveOptions,
 ): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
+  const request = { ...moving, ...(options.accept?.length && { accept: [...options.accept] }) };
   const requested = await (request.action === 'move'
     ? askForMove(context, request, options)
     : context.client.askRegion(request));
-  if (!requested.ok) return refuse(environment, context.json, requested.refusal);
+  if (!requested.ok) {
+    const [exit, questions] = [refuse(environment, context.json, requested.refusal), questionsOf(requested.refusal)];
+    const given = questions.length === 0 ? null : await askConsent(context, questions, options);
+    if (given === null) return exit;
+    return requestMoves(environment, moving, { ...options, accept: [...(options.accept ?? []), ...given] });
+  }
 
   const drainedMachine = request.action === 'drain' ? request.machine : null;
   const planned = requested.value.moves.filter(({ from, to }) => from !== to);

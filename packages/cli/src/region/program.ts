@@ -193,7 +193,8 @@ function moveCommands(idunn: Command, environment: Environment, finish: Finish):
       .command('drain')
       .description('move every service of the region off a machine, and give it no new one')
       .argument('<machine>', 'a machine of the region', machineName)
-      .option('--end', 'let the machine take services again'),
+      .option('--end', 'let the machine take services again')
+      .addOption(accept),
   ).action(async (machine: string, _options, command: Command) => {
     const { drain } = await import('./moves.ts');
     finish(await drain(environment, machine, command.optsWithGlobals()));
@@ -220,7 +221,8 @@ function moveCommands(idunn: Command, environment: Environment, finish: Finish):
     idunn
       .command('rebalance')
       .description('move services until the machines of the region are evenly loaded')
-      .option('--dry-run', 'print the moves; change nothing'),
+      .option('--dry-run', 'print the moves; change nothing')
+      .addOption(accept),
   ).action(async (_options, command: Command) => {
     const { rebalance } = await import('./moves.ts');
     finish(await rebalance(environment, command.optsWithGlobals()));

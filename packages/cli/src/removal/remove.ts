@@ -1,5 +1,5 @@
 import { type Answer, answered, type BackupAnswer, type Removal } from '@idunn/client';
-import { asking, consentTo, parseServer, refusal, SERVERS, unanswered } from '@idunn/kernel';
+import { asking, consentTo, DROPS_DATA, parseServer, refusal, SERVERS, unanswered } from '@idunn/kernel';
 import { inexactValuesIn } from '@idunn/kernel/messages';
 import { type AppPart, readParts } from '../apps/members.ts';
 import { backUp, showBackup } from '../backups/backup.ts';
@@ -138,6 +138,10 @@ async function removeOne(
   if (backup === null) return refuseUndecidedBackup(context, target);
   if (backup && options.ifState !== undefined) return refuseBackupWithPreconditions(context, target);
 
+  // A backup seems to hold everything, so with one even `--delete-state` asks.
+  const accept = deleteState && !backup ? [] : await consentsTo(context, preview.value, options);
+  if (accept === null) return EXIT.failed;
+
   const prepared = (await afterConfirmation?.()) ?? EXIT.done;
   if (prepared !== EXIT.done) return prepared;
   const backedUp = backup ? await stopAndBackUp(context, preview.value, options) : EXIT.done;
@@ -147,7 +151,11 @@ async function removeOne(
   if (json) printJson(environment, removal.value);
 
   const keepSecrets = deleteState && removal.value.keptSecrets !== undefined;
-  const code = await run(context, { ...request, ...(keepSecrets && { keepSecrets }) }, options);
+  const code = await run(
+    context,
+    { ...request, ...(keepSecrets && { keepSecrets }), ...(accept.length > 0 && { accept: [...accept] }) },
+    options,
+  );
   const head = code === EXIT.done ? 'The removal left:' : 'The removal will leave:';
   const wasAccepted = code === EXIT.done || code === EXIT.going;
   if (!json && wasAccepted)
@@ -157,6 +165,19 @@ async function removeOne(
       ...previews,
     ]);
   return code;
+}
+
+/** Asks about the data outside the volumes. Returns the consents given here, or `null` if one is missing. */
+async function consentsTo(
+  context: Context,
+  removal: Removal,
+  options: RemoveOptions,
+): Promise<readonly string[] | null> {
+  const questions = unanswered(removal.questions ?? [], options.accept);
+  if (questions.length === 0) return [];
+  const otherwise = 'Copy that first, or give it a volume and deploy.';
+  refuse(context.environment, context.json, asking(DROPS_DATA, questions, { otherwise }));
+  return askConsent(context, questions, options);
 }
 
 /** The backup may not open without the secrets of its data, so those stay as if the data did. */

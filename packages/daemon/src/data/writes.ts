@@ -44,7 +44,10 @@ async function look({ workload, upkeep }: Host, target: string, activation?: str
 }
 
 /** What looks like a user's data in the running containers of a service with a recipe, outside its stores. */
-export async function dataOfRecipe({ upkeep }: Host, target: string): Promise<Outcome<readonly DroppedData[]>> {
+export async function dataOfRecipe(
+  { upkeep }: Pick<Host, 'upkeep'>,
+  target: string,
+): Promise<Outcome<readonly DroppedData[]>> {
   const found = (await upkeep.containerData?.(target, 'running', [])) ?? ok([]);
   if (!found.ok) return found;
   const paths = new Set(found.value.flatMap(({ places }) => places));

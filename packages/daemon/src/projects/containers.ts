@@ -58,6 +58,7 @@ export function fleetContainers(
     stopRestarted: (target, ...rest) => readOutcome(target, (containers) => containers.stopRestarted(target, ...rest)),
     ownData: (target) => readOutcome(target, (containers) => containers.ownData(target)),
     tidyKept: (target, ...rest) => readOutcome(target, (containers) => containers.tidyKept(target, ...rest)),
+    saveEdits: (target) => readOutcome(target, (containers) => containers.saveEdits(target)),
     usage: (target) => read(target, (containers) => containers.usage(target)).then(orNone),
     writes: (target) => read(target, (containers) => containers.writes(target)).then(orNone),
   };

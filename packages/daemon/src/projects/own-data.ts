@@ -1,12 +1,14 @@
 // Tells the operator of data that lies outside a project's volumes: in a container, or saved from a removed one.
 // The same incidents serve the containers of a service with a recipe.
-import { describeOwnData, type EngineApi } from '@idunn/authority';
+import { type DroppedData, describeOwnData, type EngineApi } from '@idunn/authority';
 import { runtimeHas } from '@idunn/config';
-import type { LocalHost } from '@idunn/host';
-import { acceptFlags, consentTo, consentToDrop, type Outcome, ok, type Question } from '@idunn/kernel';
+import type { Host, LocalHost } from '@idunn/host';
+import { acceptFlags, consentTo, consentToDrop, type Outcome, ok, type Question, unanswered } from '@idunn/kernel';
 import type { DaemonContext } from '../core/context.ts';
 import { describeRecipeData } from '../data/recipe-incidents.ts';
+import { dataOfRecipe } from '../data/writes.ts';
 import type { Hosts } from '../hosts/machines/hosts.ts';
+import { asRefused } from '../hosts/machines/refusals.ts';
 import { watchProjects } from './checks.ts';
 import { fleetContainers } from './containers.ts';
 
@@ -14,7 +16,9 @@ import { fleetContainers } from './containers.ts';
 const EVERY_MS = { search: 3_600_000, saved: 60_000 };
 
 export interface OwnDataDeps {
-  readonly containers: Pick<LocalHost['containers'], 'has' | 'ownData' | 'tidyKept'>;
+  readonly containers: Pick<LocalHost['containers'], 'has' | 'ownData' | 'tidyKept' | 'saveEdits'>;
+  /** The machine of a service whose recipe runs in a container. `null` for any other service. */
+  readonly recipeHost: (target: string) => Pick<Host, 'upkeep'> | null;
   /** The binding's lasting consents. A preview has only a copy of the data, and may lose all of it. */
   readonly acceptedBy: (target: string) => readonly string[] | 'all';
 }
@@ -22,6 +26,11 @@ export interface OwnDataDeps {
 export function ownDataDeps(context: DaemonContext, hosts: Hosts, engine: EngineApi): OwnDataDeps {
   return {
     containers: fleetContainers(context, hosts, engine),
+    recipeHost(target) {
+      const binding = context.fleet.last.fleet.bindings.get(target)?.binding;
+      const isInContainer = binding !== undefined && runtimeHas(binding.workload, 'finds-own-data');
+      return isInContainer && binding.compose === undefined ? hosts.on(engine.machineOf(target)) : null;
+    },
     acceptedBy(target) {
       const binding = context.fleet.last.fleet.bindings.get(target)?.binding;
       return binding?.preview_of === undefined ? (binding?.accept ?? []) : 'all';
@@ -30,10 +39,11 @@ export function ownDataDeps(context: DaemonContext, hosts: Hosts, engine: Engine
 }
 
 /** The containers' own data, without that whose loss the operator has accepted. */
-async function wantedData({ containers, acceptedBy }: OwnDataDeps, target: string) {
+async function wantedData({ containers, recipeHost, acceptedBy }: OwnDataDeps, target: string) {
   const accepted = acceptedBy(target);
   if (accepted === 'all') return ok([]);
-  const found = await containers.ownData(target);
+  const host = recipeHost(target);
+  const found = await (host === null ? containers.ownData(target) : dataOfRecipe(host, target));
   if (!found.ok) return found;
   return ok(found.value.filter(({ service, path }) => !accepted.includes(consentToDrop(service, path))));
 }
@@ -55,20 +65,28 @@ export async function dataSetAside(deps: OwnDataDeps, target: string): Promise<O
   if (!sets.ok) return sets;
   return ok(
     sets.value.map(
-      ({ service, paths, savedIn, isPartial }) =>
+      ({ service, paths, savedIn, isPartial, image }) =>
         `The container ${service} was replaced, and lacks its earlier files at ${paths.join(', ')}. ` +
-        (isPartial ? `Not all could be saved. The rest is in ${savedIn}.` : `They are in ${savedIn}.`),
+        whereSaved(savedIn, isPartial, image),
     ),
   );
 }
 
-/** What a move of these projects asks about their containers' own data. */
+function whereSaved(savedIn: string, isPartial: boolean, image: string | undefined): string {
+  if (image !== undefined) return `What did not fit in ${savedIn} is in Docker’s image ${image}.`;
+  return isPartial ? `Not all could be saved. The rest is in ${savedIn}.` : `They are in ${savedIn}.`;
+}
+
+const hasContainers = (deps: OwnDataDeps, target: string): boolean =>
+  deps.recipeHost(target) !== null || deps.containers.has(target);
+
+/** What a move of these services asks about their containers' own data. */
 export async function questionsOnOwnData(
   deps: OwnDataDeps,
   targets: readonly string[],
 ): Promise<Outcome<readonly Question[]>> {
   const questions: Question[] = [];
-  for (const target of targets.filter((one) => deps.containers.has(one))) {
+  for (const target of targets.filter((one) => hasContainers(deps, one))) {
     const found = await wantedData(deps, target);
     if (!found.ok) return found;
     for (const data of found.value) {
@@ -77,6 +95,43 @@ export async function questionsOnOwnData(
     }
   }
   return ok(questions);
+}
+
+/** What a removal asks about the data outside the volumes, which it deletes although the state stays. */
+export async function questionsOnRemoval(deps: OwnDataDeps, target: string): Promise<readonly Question[]> {
+  const accepted = deps.acceptedBy(target);
+  if (accepted === 'all' || !hasContainers(deps, target)) return [];
+  const ask = ({ service, path }: Pick<DroppedData, 'service' | 'path'>, what: string): Question => ({
+    consent: consentToDrop(service, path),
+    danger: `${what} The removal deletes that, and no backup holds it.`,
+  });
+
+  const own = await wantedData(deps, target).catch(asRefused);
+  const earlier = await earlierData(deps, target, accepted).catch(asRefused);
+  const edits = deps.recipeHost(target) === null ? await deps.containers.saveEdits(target) : ok([]);
+  const doubts = [
+    ...[own, earlier].flatMap((one) =>
+      one.ok ? [] : `The containers of ${target} may have data: ${one.refusal.reason}`,
+    ),
+    ...(edits.ok ? edits.value : []),
+  ];
+  const questions = [
+    ...(own.ok ? own.value : []).map((data) => ask(data, describeOwnData(data))),
+    ...(earlier.ok ? earlier.value : []).flatMap(({ service, paths, savedIn }) =>
+      paths.map((path) => ask({ service, path }, `${savedIn} has the earlier files of ${service} at ${path}.`)),
+    ),
+    ...doubts.slice(0, 1).map((doubt) => ask({ service: target, path: '/' }, doubt)),
+  ];
+  return unanswered(questions, accepted);
+}
+
+/** The data of containers that were replaced. `savedIn` is a directory, or a recipe's kept container. */
+async function earlierData(deps: OwnDataDeps, target: string, accepted: readonly string[]) {
+  const host = deps.recipeHost(target);
+  if (host === null) return deps.containers.tidyKept(target, accepted);
+  const kept = (await host.upkeep.containerData?.(target, 'kept', accepted)) ?? ok([]);
+  if (!kept.ok) return kept;
+  return ok(kept.value.map(({ container, places }) => ({ service: target, paths: places, savedIn: container })));
 }
 
 export function watchOwnData(context: DaemonContext, hosts: Hosts, engine: EngineApi) {
@@ -90,11 +145,7 @@ export function watchOwnData(context: DaemonContext, hosts: Hosts, engine: Engin
     );
   const recipes = (): readonly string[] =>
     [...context.fleet.last.fleet.bindings].flatMap(([target, { binding }]) =>
-      runtimeHas(binding.workload, 'finds-own-data') &&
-      binding.compose === undefined &&
-      binding.preview_of === undefined
-        ? target
-        : [],
+      deps.recipeHost(target) !== null && binding.preview_of === undefined ? target : [],
     );
   function check(which: 'running' | 'kept', target: string): Promise<Outcome<readonly string[]>> {
     if (!recipes().includes(target)) return (which === 'running' ? dataOutsideVolumes : dataSetAside)(deps, target);
@@ -113,7 +164,13 @@ export function watchOwnData(context: DaemonContext, hosts: Hosts, engine: Engin
     watchProjects({
       ...common,
       source: 'set-aside',
-      checks: new Map([['data-set-aside', (target) => check('kept', target)]]),
+      checks: new Map([
+        ['data-set-aside', (target) => check('kept', target)],
+        [
+          'edits-not-saved',
+          async (target) => (recipes().includes(target) ? ok([]) : deps.containers.saveEdits(target)),
+        ],
+      ]),
       everyMs: EVERY_MS.saved,
     }),
   ];

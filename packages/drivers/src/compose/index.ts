@@ -31,6 +31,7 @@ export { surveyProject } from './read/survey.ts';
 export { readProjectTexts } from './read/texts.ts';
 export { lackedNeeds, projectNeeds } from './region/needs.ts';
 export { unenforcedLimits } from './run/enforcement.ts';
+export { saveProjectEdits } from './run/file-edits.ts';
 export { projectScrubber } from './scrub/scrub-project.ts';
 export { copiesRemoved, removeKeptCopies, removeLeftoverCopies } from './trial/copy.ts';
 export { lookAtProject } from './trial/look.ts';

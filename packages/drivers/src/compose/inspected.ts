@@ -41,7 +41,9 @@ const inspectedSchema = z.object({
     Shell: words,
   }),
   HostConfig: z.object({ NetworkMode: z.string(), Tmpfs: texts.nullish() }),
-  Mounts: z.array(z.object({ Destination: z.string(), Name: z.string().optional() })).nullish(),
+  Mounts: z
+    .array(z.object({ Destination: z.string(), Name: z.string().optional(), Source: z.string().optional() }))
+    .nullish(),
   GraphDriver: z.object({ Data: texts.nullish() }).nullish(),
   NetworkSettings: z
     .object({

@@ -163,9 +163,9 @@ export type StartProjectOnCopy = (
 
 /**
  * `watch/removal.ts`: called for a live container that has stopped, before it is removed. It saves the container's
- * log, and what it wrote outside its volumes. Visitors wait meanwhile.
+ * log, and what it wrote outside its volumes. Visitors wait meanwhile. After a refusal, the container must stay.
  */
 export type BeforeRemoval = (
   context: ComposeContext,
-  container: { readonly target: string; readonly service: string; readonly id: string },
-) => Promise<void>;
+  container: { readonly target: string; readonly id: string },
+) => Promise<Outcome<unknown>>;

@@ -18,6 +18,7 @@ export interface ProjectContainers {
   readonly writes: OfProject<typeof ComposeDriver.projectWrites>;
   readonly ownData: OfProject<typeof ComposeDriver.projectOwnData>;
   readonly tidyKept: OfProject<typeof ComposeDriver.tidyKept>;
+  readonly saveEdits: OfProject<typeof ComposeDriver.saveProjectEdits>;
   readonly database: OfProject<typeof ComposeDriver.containerDatabase>;
   readonly probe: OfProject<typeof ComposeDriver.probeContainers>;
   readonly newerImages: OfProject<typeof ComposeDriver.newerImages>;
@@ -53,6 +54,7 @@ export function watchProjects(projects: Projects, { directories }: Pick<HostOpti
       writes: (target) => using((driver, context) => driver.projectWrites(context, target)),
       ownData: (target) => using((driver, context) => driver.projectOwnData(context, target)),
       tidyKept: (...request) => using((driver, context) => driver.tidyKept(context, ...request)),
+      saveEdits: (target) => using((driver, context) => driver.saveProjectEdits(context, target)),
       database: (...request) => using((driver, context) => driver.containerDatabase(context, ...request)),
       probe: (...request) => using((driver, context) => driver.probeContainers(context, ...request)),
       newerImages: (...asked) => using((driver, context) => driver.newerImages(context, ...asked)),

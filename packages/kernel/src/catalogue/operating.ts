@@ -37,7 +37,11 @@ export const operatingErrors = entries({
   }),
   'data-set-aside': userFinal({
     reason: 'A container was replaced without a question, as in a rollback, and its successor lacks its data.',
-    remedy: 'Copy what you need from the directory or container that the incident names, and then delete that.',
+    remedy: 'Copy what you need from the directory, image or container that the incident names, and then delete that.',
+  }),
+  'edits-not-saved': systemRetryable({
+    reason: 'What a container wrote to a stored file, such as .env, is in no backup, and a reboot would lose it.',
+    remedy: 'Remove the cause that the incident names, such as a full disk. Idunn tries again each minute.',
   }),
   'protection-dropped': userFinal({
     reason: 'A compose file protects a website for another proxy, and Idunn’s router lets everyone in.',

@@ -163,10 +163,21 @@ export const containers: CallRows<NonNullable<Host['containers']>> = {
   ownData: { args: z.tuple([name]), answer: outcome(list(droppedData)), about: ofTarget, long: 'own' },
   tidyKept: {
     args: z.tuple([name, z.union([list(text), z.literal('all')])]),
-    answer: outcome(list(object({ service: text, paths: list(text), savedIn: text, isPartial: z.boolean() }))),
+    answer: outcome(
+      list(
+        object({
+          service: text,
+          paths: list(text),
+          savedIn: text,
+          isPartial: z.boolean(),
+          image: z.exactOptional(text),
+        }),
+      ),
+    ),
     about: ofTarget,
     long: 'own',
   },
+  saveEdits: { args: z.tuple([name]), answer: outcome(list(text)), about: ofTarget, long: 'own' },
   writes: {
     args: z.tuple([name]),
     answer: z.array(object({ service: text, places: list(text), savedIn: text.nullable() })),

@@ -107,7 +107,10 @@ export const offerSchema = z.strictObject({
   memoryBytes: z.int().nonnegative(),
   /** The memory reserved by the machine's services outside the region. */
   reservedBytes: z.int().nonnegative(),
-  /** How many services the machine has outside the region. Scaling removes only a machine that reports 0. */
+  /**
+   * How many services the machine has outside the region, or with data that no move takes along. Scaling removes only a
+   * machine that reports 0.
+   */
   ownServices: z.int().nonnegative().exactOptional(),
   /** Only in a region of format 2. */
   measured: measuredSchema.exactOptional(),

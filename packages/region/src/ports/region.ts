@@ -23,6 +23,8 @@ export interface ThisMachine {
   offer(asked: Pick<Needs, 'interpreters' | 'users'>): Promise<Omit<Offer, 'updating'>>;
   /** Whether the fleet's freeze is engaged, or cannot be read (I8). */
   isFrozen(): Promise<boolean>;
+  /** Whether a service is known to have data here that no move takes along. */
+  hasOwnData(service: string): boolean;
 }
 
 export interface RegionPorts {

@@ -21,6 +21,7 @@ export const regionResult = z.union([
   s.regionEndFacts,
   s.regionConfirmed,
   s.regionRelations,
+  s.regionOwnData,
   s.regionRekeyed,
   s.regionPolicy,
   s.regionBackup,

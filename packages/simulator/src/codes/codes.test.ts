@@ -36,6 +36,7 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'errors-after-deployment': 'the daemon’s watch reports it, and the simulated world has none',
   'many-errors': 'the daemon’s watch reports it, and the simulated world has none',
   'data-outside-volumes': 'the daemon reports it; projects/own-data.test.ts reaches it',
+  'edits-not-saved': 'the daemon reports it; run/file-edits.test.ts reaches its cause',
   'data-set-aside': 'the daemon reports it; projects/own-data.test.ts reaches it',
   'clients-hidden': 'the daemon reports it; projects/websites/hidden-clients.test.ts reaches it',
   'firewall-bypassed': 'the daemon reports it; tests/e2e/compose-exposure.test.ts reaches it',

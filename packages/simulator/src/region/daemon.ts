@@ -77,6 +77,7 @@ export async function startDaemon(
     machine: {
       offer: () => Promise.resolve({ memoryBytes: 8 * GIGABYTE, reservedBytes: 0, ownServices: 0, lacks: [] }),
       isFrozen: () => Promise.resolve(false),
+      hasOwnData: () => false,
     },
   };
   const provider = group?.driverOf(instance);

@@ -1,7 +1,8 @@
 // The routes that preview a removal and end the fleet, and the checks that a command passes before the engine gets it.
 
 import type { Command, Withdrawal } from '@idunn/authority';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { Removal } from '@idunn/client';
+import { asking, DROPS_DATA, type Outcome, ok, refusal, refused, unanswered } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import { OBSERVER_TARGET } from '../../core/context.ts';
 import { notAttached } from '../../hosts/machines/refusals.ts';
@@ -21,6 +22,14 @@ async function checkRemoval(
 ): ReturnType<ApiParts['ending']['removal']> {
   const machine = machines?.of(query.target);
   return machine?.state === 'silent' ? refused(notAttached(machine.name, 'cluster' in machine)) : ending.removal(query);
+}
+
+/** Refuses a removal that keeps the state, but would delete other data without a consent. */
+export function checkConsents(preview: Outcome<Removal>, accept?: readonly string[]): Outcome<Removal> {
+  if (!preview.ok || preview.value.deleteState) return preview;
+  const { target, questions = [] } = preview.value;
+  const open = unanswered(questions, accept);
+  return open.length === 0 ? preview : refused(asking(DROPS_DATA, open, { through: target }));
 }
 
 /** Whether a command may go to the engine. `known` says whether the fleet has its target. */
@@ -44,7 +53,7 @@ export async function checkCommand(
 
   // I9: a removal deletes the target's secrets, and even an optional dependent cannot restart without its credential.
   const dependents = (await secrets.dependents?.(command.target)) ?? [];
-  if (dependents.length === 0) return checkRemoval({ ending, machines }, command);
+  if (dependents.length === 0) return checkConsents(await checkRemoval({ ending, machines }, command), command.accept);
   const reason = `${command.target} is needed by ${dependents.join(', ')} for a credential.`;
   const remedy = 'Take those down first, or deploy them without the dependency.';
   return refused(refusal('provider-in-use', reason, { remedy }));

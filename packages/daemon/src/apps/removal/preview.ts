@@ -8,6 +8,7 @@ import { stateEntries } from '@idunn/stores';
 import { type DaemonContext, RECORDS } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import { backupSettings } from '../../data/backups/settings.ts';
+import { ownDataDeps, questionsOnRemoval } from '../../projects/own-data.ts';
 import { deletablePart, recordedPlan, recordedState } from './records.ts';
 import { secretsOfData } from './secrets.ts';
 import { whyServerStays } from './servers.ts';
@@ -84,6 +85,7 @@ export async function previewRemoval(
 
   const server = serverStoreOf(state);
   const keptSecrets = deleteState ? [] : [...(await secretsOfData(context, target))];
+  const questions = host === null ? [] : await questionsOnRemoval(ownDataDeps(context, drivers.hosts, engine), target);
   return ok({
     schema: 'idunn.removal/v1',
     target,
@@ -91,6 +93,7 @@ export async function previewRemoval(
     stores: (isUnknown ? stores : await existing(stores)).map(shown),
     ...(state && server && { database: state.stateId, server: server.kind }),
     ...(keptSecrets.length > 0 && { keptSecrets }),
+    ...(questions.length > 0 && { questions: [...questions] }),
     leaves: [
       ...roots.map(
         (root) => ({ what: deleteState && root === state?.root ? 'state-root' : 'state', path: shown(root) }) as const,

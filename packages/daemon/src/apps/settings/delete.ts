@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import type { Requester } from '@idunn/authority';
 import type { Binding, BindingDocument } from '@idunn/config';
 import { type Outcome, ok, refusal, refused, replaceFile, risingId } from '@idunn/kernel';
-import { checkCommand } from '../../access/api/ending-routes.ts';
+import { checkCommand, checkConsents } from '../../access/api/ending-routes.ts';
 import type { ApiReply } from '../../access/api/serve.ts';
 import { readRecord } from '../../core/records.ts';
 import { othersThan } from '../domains/apply.ts';
@@ -68,7 +68,7 @@ async function refusedIfNotRemovable(
   const running = atWork === undefined ? null : await readRecord(deps.context.store, 'transaction', atWork);
   // After a crash, the engine finishes the removal that it had begun.
   if (atWork !== undefined && running?.request.kind === 'remove') await resultOf(deps.parts.engine, atWork);
-  const removable = await deps.parts.ending.removal({ target, deleteState });
+  const removable = checkConsents(await deps.parts.ending.removal({ target, deleteState }));
   if (removable.ok) return null;
   // Ignore that a server is in use, because its app is removed before it.
   return source.server !== undefined && removable.refusal.code === 'provider-in-use' ? null : removable;

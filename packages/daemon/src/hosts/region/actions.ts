@@ -13,6 +13,7 @@ import { changeFleetFile } from './fleet-file.ts';
 import { serviceOfOperation } from './homes.ts';
 import type { MemberRequest, MembershipSlot, RegionDeps, RegionMembership } from './membership.ts';
 import { type RegionNews, tell } from './news.ts';
+import { checkOwnData, localQuestions } from './own-data.ts';
 import { ownRelations } from './relations.ts';
 import { confirmFreeze } from './restrictions/confirm.ts';
 import { LAST_COPY_MS } from './settings.ts';
@@ -60,6 +61,11 @@ export async function act(
   }
   if (!open.ok) return request.action === 'begin-update' ? done(null, ok(null)) : open;
   const { region, settings } = open.value;
+  if (request.action === 'drain' || request.action === 'move' || request.action === 'rebalance') {
+    const checked = await checkOwnData(deps, open.value, request);
+    if (!checked.ok) return checked;
+  }
+  const consents = 'accept' in request ? { accept: request.accept } : {};
   switch (request.action) {
     case 'code': {
       const code = await invite(deps.context, deps.context.fleet.last.fleet.region ?? settings);
@@ -71,18 +77,23 @@ export async function act(
       return ok({ schema: 'idunn.region-policy/v1' as const, policy: recordsPolicy(open.value.bucket.location) });
     case 'drain':
       return planned(
-        await told('drain-asked', WHOLE_FLEET, { machine: request.machine }, await region.drain(request.machine)),
+        await told(
+          'drain-asked',
+          WHOLE_FLEET,
+          { machine: request.machine, ...consents },
+          await region.drain(request.machine),
+        ),
       );
     case 'end-drain':
       return doneTo(request.machine, 'drain-ended', await region.endDrain(request.machine));
     case 'move': {
       const { service, to } = request;
-      const move = await told('move-asked', service, { machine: to }, await region.move(service, to));
+      const move = await told('move-asked', service, { machine: to, ...consents }, await region.move(service, to));
       return move.ok ? planned(ok([move.value])) : move;
     }
     case 'rebalance': {
       const moves = await region.rebalance({ dryRun: request.dryRun });
-      return planned(request.dryRun ? moves : await told('rebalance-asked', WHOLE_FLEET, {}, moves));
+      return planned(request.dryRun ? moves : await told('rebalance-asked', WHOLE_FLEET, consents, moves));
     }
     case 'end-facts': {
       const facts = await region.endFacts(request.machine);
@@ -111,6 +122,10 @@ export async function act(
         schema: 'idunn.region-relations/v1' as const,
         services: await ownRelations(deps, open.value, request.service),
       });
+    case 'read-own-data': {
+      const found = await localQuestions(deps, request.services);
+      return found.ok ? ok({ schema: 'idunn.region-own-data/v1' as const, questions: [...found.value] }) : found;
+    }
     case 'find-operation':
       return done(await serviceOfOperation(deps, request.operationId), ok(null));
     case 'dismiss': {

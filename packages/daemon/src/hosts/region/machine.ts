@@ -13,6 +13,8 @@ import { servicesMemory } from './services-memory.ts';
 
 /** How often the container engine is asked, and how long a beat waits for its answer. */
 const ENGINE = { everyMs: 15_000, waitMs: 1_000 };
+/** The incidents about data that exists only on this machine. */
+const OF_OWN_DATA: readonly string[] = ['data-outside-volumes', 'data-set-aside', 'edits-not-saved'];
 
 /** The needs that the container engine lacks. A slow engine delays no beat: its last answer counts meanwhile. */
 function engineLacks({ context, drivers }: RegionDeps): (needs: readonly string[]) => Promise<readonly string[]> {
@@ -36,12 +38,18 @@ export function thisMachine(deps: RegionDeps, claims: () => readonly Claim[], fl
   const lackedByEngine = engineLacks(deps);
   const stops = createStops({ state: directories.state, uid: machine.user.uid, uidOf });
   const measure = roomMeter(context);
+  const hasOwnData = (service: string): boolean =>
+    engine.incidents().some(({ subject, code }) => subject === service && OF_OWN_DATA.includes(code));
   return {
+    hasOwnData,
     async offer(needs) {
       let [reservedBytes, ownServices] = [0, 0];
       for (const target of fleet.last.targets) {
         const isRegional = fleet.last.fleet.bindings.get(target)?.binding.region !== undefined;
-        if (isRegional && claims().some(({ service, wanted }) => service === target && wanted !== 'removed')) continue;
+        if (isRegional && claims().some(({ service, wanted }) => service === target && wanted !== 'removed')) {
+          if (hasOwnData(target)) ownServices += 1;
+          continue;
+        }
         const admitted = await admittedDossier(store, target);
         // A target that is down still has its data here.
         if (!isRegional || admitted !== null) ownServices += 1;

@@ -14,6 +14,7 @@ import { prepareProject } from '../run/prepare.ts';
 import { removeResources } from '../run/resources.ts';
 import { RUN_LABEL } from '../run/services.ts';
 import { mayStartAgain, removeContainers, stopContainers, stopProject } from '../run/stop.ts';
+import { dropSet, keptFiles } from '../watch/kept-sets.ts';
 import { dataInLayer } from '../watch/layer-data.ts';
 import type { ActivationContext } from './context.ts';
 import { type ActivationNote, isAlive, ownsContainers, websiteContainersOf } from './notes.ts';
@@ -181,6 +182,7 @@ export async function removeFromEngine(context: ComposeContext, target: string):
   if (!removed.ok) return removed;
   const left = await disconnectProject(context, target);
   if (!left.ok) return left;
+  for (const set of await keptFiles(context, target)) await dropSet(context, set);
   await removeTree(privateDirectory(context, projectName(context, target)));
   return removeResources(context, labels);
 }

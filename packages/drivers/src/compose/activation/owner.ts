@@ -9,7 +9,7 @@ import type { StartOrders } from '../ports.ts';
 import { reindexAtStart } from '../postgres/at-start.ts';
 import { containersOf, type ProjectContainer } from '../run/engine-api.ts';
 import { ContainerFeed } from '../run/feed.ts';
-import { followEdits } from '../run/file-edits.ts';
+import { adoptUploads, followEdits, lacksOrigins } from '../run/file-edits.ts';
 import { routesElsewhere } from '../run/gateway.ts';
 import { listenersOf } from '../run/listeners.ts';
 import { prepareProject } from '../run/prepare.ts';
@@ -33,6 +33,8 @@ const UNREACHABLE_MS = 1_000;
 const LEAVING_LOOK_MS = 30_000;
 /** How long the connections to a published port wait for its container to listen. */
 const PORT_WAIT = { limitMs: 45_000, lookMs: 50 } as const;
+/** The time limit for reading the model of a project that runs. */
+const PREPARE_MS = 60_000;
 const endSchema = z.object({ exitCode: z.int().nullable(), wasOutOfMemory: z.boolean() });
 
 export class ActivationOwner {
@@ -88,10 +90,21 @@ export class ActivationOwner {
     await notes.change(this.#note.activation, ['starting'], { phase: 'running', running: started.value });
     const opening = Promise.all(this.#portsOf(started.value).map((port) => this.#open(port)));
     const warn = (fault: unknown): void => compose.warn(messageOf(fault), this.#note.target);
-    await followEdits(this.#placement, signal, warn).catch(warn);
+    const saving = this.#keepEdits(warn).catch(warn);
     const attending = this.#attendWebsites(started.value);
     await this.#follow(restarts, (containers) => restarts.tend(containers));
-    await Promise.all([opening, attending]);
+    await Promise.all([opening, saving, attending]);
+  }
+
+  async #keepEdits(onFault: (fault: unknown) => void): Promise<void> {
+    if (await lacksOrigins(this.#placement)) {
+      // A stop does not abort this, because it deletes the files next.
+      const limit = AbortSignal.timeout(PREPARE_MS);
+      const project = await prepareProject(this.#context.compose, this.#note, this.#placement, limit);
+      if (project.ok) await adoptUploads(this.#placement, project.value.uploads);
+      else onFault(project.refusal.reason);
+    }
+    await followEdits(this.#placement, this.#ended.signal, onFault);
   }
 
   async #attendWebsites(running: RunningProject): Promise<void> {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { RunnableProject } from '../ports.ts';
-import { saveEdits } from './file-edits.ts';
+import { adoptUploads, lacksOrigins, saveEdits } from './file-edits.ts';
 import { placeUploads } from './mounts.ts';
 import { uploadFile } from './storage.ts';
 
@@ -15,6 +15,7 @@ async function project(t: TestContext, inTree: string) {
   await mkdir(data);
   const placement = { target: 'shop', name: 'shop', data, privateDirectory, isCopy: false };
   return {
+    placement,
     edits: join(data, 'edits.json'),
     origins: join(privateDirectory, 'origins'),
     /** Returns the file that a container would mount. */
@@ -25,7 +26,7 @@ async function project(t: TestContext, inTree: string) {
       return uploadFile(placement, inTree, content);
     },
     async stop() {
-      await saveEdits(placement);
+      assert.equal(await saveEdits(placement), null);
       await rm(privateDirectory, { recursive: true });
     },
   };
@@ -61,6 +62,29 @@ test('the edits of a file that an earlier Idunn has placed are kept from the nex
   await shop.stop();
 
   assert.equal(await readFile(await shop.start('APP_KEY=\n'), 'utf8'), 'APP_KEY=abc\n');
+});
+
+test('so are they from a new daemon’s start on, without a deployment', async (t) => {
+  const shop = await project(t, '.env');
+  await writeFile(await shop.start('APP_KEY=\n'), 'APP_KEY=abc\n');
+  await rm(shop.origins, { recursive: true });
+  assert.equal(await lacksOrigins(shop.placement), true);
+  await adoptUploads(shop.placement, new Map([['.env', Buffer.from('APP_KEY=\n')]]));
+  await shop.stop();
+
+  assert.equal(await readFile(await shop.start('APP_KEY=\n'), 'utf8'), 'APP_KEY=abc\n');
+});
+
+test('edits that the disk does not take stop no start, and are saved later', async (t) => {
+  const shop = await project(t, '.env');
+  await writeFile(await shop.start('APP_KEY=\n'), 'APP_KEY=abc\n');
+  await mkdir(`${shop.edits}.next`);
+  assert.match((await saveEdits(shop.placement)) ?? '', /EISDIR/);
+  assert.equal(await readFile(await shop.start('APP_KEY=\nPORT=1\n'), 'utf8'), 'APP_KEY=abc\nPORT=1\n');
+
+  await rm(`${shop.edits}.next`, { recursive: true });
+  await shop.stop();
+  assert.equal(await readFile(await shop.start('APP_KEY=\nPORT=1\n'), 'utf8'), 'APP_KEY=abc\nPORT=1\n');
 });
 
 test('a variable that the operator changes gets that value, and the other edits stay', async (t) => {

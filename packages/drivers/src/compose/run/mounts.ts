@@ -12,7 +12,7 @@ import type { ComposeContext } from '../context.ts';
 import { PLAIN_PATH, type ProjectPlacement } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
 import { isImplicit } from '../redis/volume.ts';
-import { hasOrigin, noteOrigin, saveEdits, withEdits } from './file-edits.ts';
+import { adoptUploads, noteOrigin, saveEdits, withEdits } from './file-edits.ts';
 import { applyModes } from './owners.ts';
 import { MODES, makeOpenDirectory, walk } from './pinned.ts';
 import { below, type MountedPath, pathsOf, uploadFile, uploadsDirectory } from './storage.ts';
@@ -81,9 +81,13 @@ export async function checkVolumes(
 }
 
 /** What a release provides in the mounted paths of its placement. */
-export function fileSyncOf(context: ComposeContext, project: RunnableProject): Omit<FileSync, 'id'> {
-  const { placement, release, model, writableUploads } = project;
-  const paths = new Set(mountsInData(project, Object.keys(model.services)).map(({ path }) => path));
+export function fileSyncOf(
+  context: ComposeContext,
+  project: RunnableProject,
+  mounts: readonly MountedPath[],
+): Omit<FileSync, 'id'> {
+  const { placement, release, writableUploads } = project;
+  const paths = new Set(mounts.map(({ path }) => path));
   const roots = [...paths].flatMap((path) => below('files', path) ?? []);
   return { placement, tree: context.artifactPath(release, PROJECT_ARTIFACTS.tree), roots, writableUploads };
 }
@@ -97,9 +101,9 @@ export async function prepareMounts(
   project: RunnableProject,
 ): Promise<Outcome<readonly string[]>> {
   const { placement, target, writableUploads } = project;
-  const sync = fileSyncOf(context, project);
-  const { tree, roots } = sync;
   const mounts = mountsInData(project, Object.keys(project.model.services));
+  const sync = fileSyncOf(context, project, mounts);
+  const { tree, roots } = sync;
   await makeDirectory(placement.data);
   // Delete the folder for plain Compose. A restore brings it along, and it would be outdated in the next snapshot.
   await removeTree(join(placement.data, PLAIN_PATH));
@@ -175,7 +179,7 @@ async function removeOldMountPoints(
 
 /**
  * Writes the uploaded files. Any user of a container may read an upload, unless it has a mode of its own. On the
- * machine, its directory keeps everybody but root away. Returns the files of other versions.
+ * machine, its directory keeps everybody but root away. Returns the files of other versions that may be deleted.
  */
 export async function placeUploads(
   project: RunnableProject,
@@ -184,7 +188,9 @@ export async function placeUploads(
   const { placement, uploads, modes = {} } = project;
   const directory = uploadsDirectory(placement);
   await makeDirectory(directory);
-  await saveEdits(placement);
+  await adoptUploads(placement, uploads);
+  // A full disk must not keep the site down. A new file then gets the edits from memory.
+  const isSaved = (await saveEdits(placement)) === null;
   const existing = new Set((await namesIn(directory)).map((name) => join(directory, name)));
   for (const [inTree, content] of uploads) {
     const file = uploadFile(placement, inTree, content);
@@ -193,9 +199,6 @@ export async function placeUploads(
       const placed = await withEdits(placement, inTree, content);
       await noteOrigin(placement, file, { inTree, given: content, placed });
       await placeReadable(file, placed);
-    } else if (!hasOrigin(placement, file)) {
-      // An earlier Idunn has placed this file, and it may stay mounted through many deployments.
-      await noteOrigin(placement, file, { inTree, given: content, placed: content });
     }
     if (modes[inTree] !== undefined) {
       const { uid, gid, mode } = mountModeOf(modes[inTree]);
@@ -209,7 +212,7 @@ export async function placeUploads(
     if (!parent.isWhole || !parent.found?.status.isDirectory()) continue;
     await using _ = await open(`${parent.found.path}/${basename(inData)}`, 'wx').catch(() => null);
   }
-  return existing;
+  return isSaved ? existing : new Set();
 }
 
 async function placeReadable(file: string, content: Buffer): Promise<void> {

@@ -1,6 +1,6 @@
 // Stops and removes a project's containers, each after those that depend on it.
 
-import { messageOf, type Outcome, ok, within } from '@idunn/kernel';
+import { type Outcome, ok, within } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { send } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
@@ -37,11 +37,8 @@ export const stopProject: StopProject = async (context, placement, { graceMs }) 
   const cleared = lasting.length > 0 ? left : await removeResources(context, { [LABEL.project]: placement.name });
   if (!cleared.ok) return cleared;
   const inMemory = privateDirectory(context, placement.name);
-  // A full disk must not keep the stop from ending. The files then stay in memory, and the next start saves them.
-  await saveEdits({ privateDirectory: inMemory }).then(
-    () => removeTree(inMemory),
-    (fault: unknown) => context.warn(messageOf(fault), placement.target),
-  );
+  // A full disk must not keep the stop from ending. The files then stay in memory, and an incident opens.
+  if ((await saveEdits({ privateDirectory: inMemory })) === null) await removeTree(inMemory);
   return removed;
 };
 
@@ -101,8 +98,9 @@ export async function removeContainers(
     : await stopContainers(context, { target }, containers, graceMs);
   if (!ended.ok) return ended;
 
-  return forAll(containers, async ({ id, service }) => {
-    if (!isCopy) await beforeRemoval(context, { target, service, id });
+  return forAll(containers, async ({ id }) => {
+    const saved = isCopy ? null : await beforeRemoval(context, { target, id });
+    if (saved?.ok === false) return saved;
     const path = `/containers/${id}`;
     const removed = await send(context.engine, {
       method: 'DELETE',

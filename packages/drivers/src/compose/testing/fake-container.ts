@@ -64,6 +64,7 @@ export async function fakeContainer(t: TestContext, { files, lacksVolume, failin
     if (failing?.test(path)) return [500, { message: 'broken' }];
     if (path.endsWith('/json')) return [200, container];
     if (path.endsWith('/changes')) return [200, paths.map((Path) => ({ Path, Kind: 1 }))];
+    if (path === '/commit') return [201, { Id: 'sha256:1' }];
     if (path.endsWith('/export')) return [200, exported];
     if (path === '/volumes/state')
       return [200, { Driver: 'local', Mountpoint: '', Options: { o: 'bind', device: join(directory, 'gone') } }];

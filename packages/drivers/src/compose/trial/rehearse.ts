@@ -96,7 +96,7 @@ export async function rehearseProject(
     const inUse = livePlacement(context, target, state);
     const volumesChecked = await checkVolumes(inUse, mounts);
     if (!volumesChecked.ok) return volumesChecked;
-    const displaced = await displacedBy({ ...fileSyncOf(context, project.value), placement: inUse });
+    const displaced = await displacedBy({ ...fileSyncOf(context, project.value, mounts), placement: inUse });
 
     const before = incumbent && { target, release: incumbent.release, launch: incumbent.plan.launch };
     const live = before && (await prepareProject(context, before, placement, signal));

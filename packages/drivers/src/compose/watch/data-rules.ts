@@ -44,6 +44,8 @@ export interface ContainerFacts {
   /** The mounts, configs and secrets. */
   readonly given: readonly string[];
   readonly workingDirectory: string;
+  /** The folders of the machine that it mounts in its working directory, as a project mounts its code. */
+  readonly codeFolders?: readonly string[];
   readonly createdMs: number;
   /** When its last run began. */
   readonly startedMs: number;
@@ -71,12 +73,17 @@ export function dataPlaceOf(
   return { path: isFile ? path : directory, isFile };
 }
 
-/** The folder `static` that has this script or style. A container that writes one there collects its assets itself. */
-export const assetFolderOf = (path: string): string | undefined => /^(.*?\/static)\/.*\.(?:js|css)$/.exec(path)?.[1];
+/** The folder `static` in which a path lies. An entry script may collect the image's assets there. */
+export const assetFolderOf = (path: string): string | undefined => /^(.*?\/static)\//.exec(path)?.[1];
 
-/** An entry script may collect its pictures late, as after a long migration, or again at each restart. */
-export const isCollected = ({ path }: LayerData, assetFolders: ReadonlySet<string>): boolean =>
-  [...assetFolders].some((folder) => isWithin(path, folder)) && !UPLOAD_DIRECTORY.test(posix.basename(path));
+/**
+ * Whether a file is a picture that was written together with its folder's scripts. This stands in for the comparison
+ * with the image where Idunn cannot read the image's files.
+ */
+export const seemsCollected = ({ path, mtimeMs }: PeekedFile, scriptMs: number): boolean =>
+  DOCUMENT.test(path) &&
+  Math.abs(mtimeMs - scriptMs) <= SETUP_MS &&
+  !path.split('/').some((name) => UPLOAD_DIRECTORY.test(name));
 
 /** Drops each place that lies inside another. */
 export const outermost = (paths: readonly string[]): readonly string[] =>

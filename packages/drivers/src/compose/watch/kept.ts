@@ -10,11 +10,12 @@ import { copyTree } from '@idunn/kernel/programs';
 import { loadUntar } from '@idunn/release';
 import { diskUsage } from '@idunn/system';
 import { makeDirectory, namesIn } from '@idunn/system/files';
+import { send } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
 import { archivesIn, exportContainer, roomAt, saveArchive } from '../download.ts';
 import type { InspectedContainer } from '../inspected.ts';
 import { serviceOf } from './containers.ts';
-import { noteSet } from './kept-sets.ts';
+import { noteSet, noteSetOrRemember } from './kept-sets.ts';
 import { hasFiles } from './layer.ts';
 
 /**
@@ -35,7 +36,7 @@ interface Writes {
   readonly layers: readonly string[];
 }
 
-/** Saves the files of a container that is about to be removed. */
+/** Saves the files of a container that is about to be removed. Data that `kept/` does not take stays in an image. */
 export async function keepFiles(
   context: ComposeContext,
   target: string,
@@ -47,7 +48,7 @@ export async function keepFiles(
   const [service, atMs] = [serviceOf(container), context.clock.wallMs()];
   const ranMs = atMs - (Date.parse(container.Created) || atMs);
   const note = { service, places: [...places], whole, atMs, ranMs, data: [...data] };
-  const files = await noteSet(context, target, container.Id, { ...note, isPartial: data.length > 0 });
+  const files = await noteSetOrRemember(context, target, container.Id, { ...note, isPartial: data.length > 0 });
 
   async function save(place: string, signal: AbortSignal, limitBytes = Number.POSITIVE_INFINITY): Promise<boolean> {
     try {
@@ -65,11 +66,25 @@ export async function keepFiles(
   const withData = places.filter((place) => data.some((path) => path === '/' || isWithin(path, place)));
   const [saved, forData] = [[] as boolean[], AbortSignal.timeout(COPY_MS.data)];
   for (const place of withData) saved.push(await save(place, forData));
-  if (data.length > 0 && saved.every(Boolean)) await noteSet(context, target, container.Id, note);
+  const rest = saved.every(Boolean) ? {} : { isPartial: true, ...(await keepAsImage(context, target, container)) };
+  if (data.length > 0) await noteSetOrRemember(context, target, container.Id, { ...note, ...rest });
   const forOthers = AbortSignal.timeout(COPY_MS.other);
   for (const place of places.filter((one) => !withData.includes(one)))
     await save(place, forOthers, OTHER_DOWNLOAD_BYTES);
   context.warn(`The container ${service} wrote ${places.join(', ')} outside its volumes. See ${files}.`, target);
+}
+
+/** The image takes the room in Docker that the container's removal then frees. Empty if Docker cannot make it. */
+async function keepAsImage(
+  { engine, warn }: ComposeContext,
+  target: string,
+  container: InspectedContainer,
+): Promise<{ readonly image?: string }> {
+  const query = { container: container.Id, repo: 'idunn-kept', tag: container.Id.slice(0, 12) };
+  const signal = AbortSignal.timeout(COPY_MS.data);
+  const made = await send(engine, { method: 'POST', path: '/commit', query, signal });
+  if (!made.ok) warn(`Docker made no image of the container ${serviceOf(container)}: ${made.refusal.reason}`, target);
+  return made.ok ? { image: `${query.repo}:${query.tag}` } : {};
 }
 
 /** Moves the volume of a failed version out of the data. If that fails, the volume stays. */

@@ -54,11 +54,49 @@ test('uploads and databases are data', async (t) => {
   ]);
 });
 
-test('assets that an entry script collects late are no data, but uploads beside them are', async (t) => {
-  const pictures = { '/app/static/core/img/logo.png': LATER, '/app/static/tree/arrow.png': LATER };
-  assert.deepEqual(await found(t, pictures), ['/app/static/core/img/', '/app/static/tree/']);
-  const collected = { ...pictures, '/app/static/tree/tree.css': LATER, '/app/static/uploads/a.png': LATER };
-  assert.deepEqual(await found(t, collected), ['/app/static/uploads/']);
+test('assets that an entry script collects late are no data, but whatever else lies beside them is', async (t) => {
+  const image = { '/usr/lib/core/static/logo.png': BUILT, '/usr/lib/core/static/data/words.json': BUILT };
+  const collected = {
+    '/app/static/core/img/logo.png': LATER,
+    '/app/static/core/img/logo.1a2b3c.png': LATER,
+    '/app/static/core/data/words.json': LATER,
+    '/app/static/core/data/words.json.gz': LATER,
+    '/app/static/core/core.css': LATER,
+  };
+  assert.deepEqual(await found(t, collected, image), []);
+  const own = { '/app/static/avatars/ada.png': LATER, '/app/static/db/app.db': LATER, '/app/static/uploads/a': LATER };
+  assert.deepEqual(await found(t, { ...collected, ...own }, image), [
+    '/app/static/avatars/',
+    '/app/static/db/',
+    '/app/static/uploads/',
+  ]);
+});
+
+test('without an overlay, only pictures that came with the scripts count as collected', async (t) => {
+  const files = { '/app/static/a.css': 'text', '/app/static/files/logo.png': 'text', '/app/static/db/a.db': 'rows' };
+  const { context } = await fakeContainer(t, { files });
+  assert.deepEqual(await dataInLayer(context, 'shop', 'c1'), {
+    ok: true,
+    value: [{ path: '/app/static/db', isFile: false }],
+  });
+});
+
+test('a later search opens only the files that have changed, or that hold data', async (t) => {
+  const upper = await mkdtemp(join(tmpdir(), 'layer-'));
+  t.after(() => rm(upper, { recursive: true }));
+  for (const name of ['first', 'other']) writeFileSync(join(upper, name), name === 'first' ? SQLITE_HEADER : 'text');
+  const facts = { given: [], workingDirectory: '/app', createdMs: 0, startedMs: 0 };
+  const search = async () => (await dataIn([upper], facts, t.signal)).map(({ path }) => path);
+  assert.deepEqual(await search(), ['/first']);
+  writeFileSync(join(upper, 'other'), SQLITE_HEADER);
+  assert.deepEqual(await search(), ['/first', '/other']);
+
+  // After a search that seems to come later than every write, a file is found only if it was opened again.
+  t.mock.timers.enable({ apis: ['Date'], now: Date.now() + 3_600_000 });
+  writeFileSync(join(upper, 'other'), 'text');
+  await search();
+  writeFileSync(join(upper, 'other'), SQLITE_HEADER);
+  assert.deepEqual(await search(), ['/first']);
 });
 
 test('what ordinary images write is no data', async (t) => {

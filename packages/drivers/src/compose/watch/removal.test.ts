@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { fakeContainer } from '../testing/fake-container.ts';
@@ -29,6 +29,27 @@ test('a container that cannot be searched is saved whole, and a failure to save 
   const [whole] = (await removed(t, { files, failing: /changes$/ })).sets;
   assert.match(readFileSync(join(whole?.savedIn ?? '', 'container.tar'), 'latin1'), /photo/);
   assert.equal((await removed(t, { files, failing: /archive$/ })).sets[0]?.isPartial, true);
+});
+
+test('data that cannot be copied stays in an image', async (t) => {
+  assert.equal((await removed(t, { files, failing: /archive$/ })).sets[0]?.image, 'idunn-kept:c1');
+});
+
+test('if the disk takes not even a note, the data stays in an image, and is reported', async (t) => {
+  const { context, directory } = await fakeContainer(t, { files });
+  symlinkSync('nowhere', join(directory, 'projects'));
+  assert.ok((await saveWrites(context, 'shop', 'c1', FIRST_NOTE)).ok);
+  const reported = await tidyKept(context, 'shop', []);
+  assert.partialDeepStrictEqual(reported, { value: [{ paths: ['/srv/uploads'], image: 'idunn-kept:c1' }] });
+
+  rmSync(join(directory, 'projects'));
+  assert.deepEqual(await tidyKept(context, 'shop', []), reported);
+  assert.ok(reported.ok && existsSync(join(reported.value[0]?.savedIn ?? '', '../kept.json')));
+});
+
+test('a container that Docker does not describe must stay', async (t) => {
+  const { context } = await fakeContainer(t, { files, failing: /json$/ });
+  assert.equal((await saveWrites(context, 'shop', 'c1', FIRST_NOTE)).ok, false);
 });
 
 test('data that went into a volume is not reported', async (t) => {

@@ -1,7 +1,6 @@
 // Saves a container's log, and the files that it wrote outside its volumes, before the container is removed.
 
-import { isWithin, messageOf } from '@idunn/kernel';
-import { isDirectory } from '@idunn/system/files';
+import { isWithin, type Outcome, ok } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
 import { inspect } from '../inspected.ts';
 import type { BeforeRemoval } from '../ports.ts';
@@ -9,8 +8,8 @@ import { withSideFiles } from '../run/carried-copies.ts';
 import { serviceOf } from './containers.ts';
 import { outermost } from './data-rules.ts';
 import { keepFiles } from './kept.ts';
-import { layersOf, writtenPlaces } from './layer.ts';
-import { dataInLayer } from './layer-data.ts';
+import { writtenPlaces } from './layer.ts';
+import { dataInContainer, overlayOf } from './layer-data.ts';
 import type { ContainerNote } from './notes.ts';
 import { watcherOf } from './watcher.ts';
 
@@ -24,24 +23,25 @@ const LOG_MS = 3_000;
 export const afterStop = (context: ComposeContext, target: string, id: string): Promise<void> =>
   watcherOf(context).follow(target, id).rest(LOG_MS);
 
-export const beforeRemoval: BeforeRemoval = async (context, { target, service, id }) => {
-  try {
-    const followed = watcherOf(context).follow(target, id);
-    await Promise.all([followed.finish(LOG_MS), saveWrites(context, target, id, followed.note)]);
-  } catch (error) {
-    context.warn(`The files of the container ${service} were not saved: ${messageOf(error)}`, target);
-  }
+export const beforeRemoval: BeforeRemoval = async (context, { target, id }) => {
+  const followed = watcherOf(context).follow(target, id);
+  const [, saved] = await Promise.all([followed.finish(LOG_MS), saveWrites(context, target, id, followed.note)]);
+  return saved;
 };
 
-export async function saveWrites(context: ComposeContext, target: string, id: string, note: ContainerNote) {
+/** Refused only if Docker does not describe the container. */
+export async function saveWrites(
+  context: ComposeContext,
+  target: string,
+  id: string,
+  note: ContainerNote,
+): Promise<Outcome<unknown>> {
   const found = await inspect(context.engine, id);
-  if (!found.ok) throw new Error(found.refusal.reason);
-  if (found.value === null || found.value.State.Status === 'created') return;
-  const layers =
-    [layersOf(found.value), note.layers].find(([upper]) => upper !== undefined && isDirectory(upper)) ?? [];
+  if (!found.ok || found.value === null || found.value.State.Status === 'created') return found;
+  const layers = overlayOf(found.value, note);
   const [written, searched] = await Promise.all([
     writtenPlaces(context, found.value, layers),
-    dataInLayer(context, target, id),
+    dataInContainer(context, found.value, layers),
   ]);
   const isCarried = (path: string): boolean => note.carried?.some((one) => isWithin(path, one)) === true;
   const inNoVolume = searched.ok ? searched.value.filter(({ path }) => !isCarried(path)) : [];
@@ -55,4 +55,5 @@ export async function saveWrites(context: ComposeContext, target: string, id: st
   // The layer of a running container is mounted and must not change, so its files are downloaded instead of moved.
   const unmounted = found.value.State.Pid === 0 ? layers : [];
   if (places.length > 0) await keepFiles(context, target, found.value, { places, data, layers: unmounted });
+  return ok('saved');
 }

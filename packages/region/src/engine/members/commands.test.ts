@@ -121,6 +121,13 @@ test('an automatic rebalance waits for 10 calm minutes, and for the end of a fre
   assert.deepEqual(home()?.moves, [{ service: 'shop', stamp: 1, to: 'web1' }]);
 });
 
+test('an automatic rebalance leaves a service that has data in its containers', async () => {
+  const { bench, web2, home } = await region({ rebalance: 'auto' });
+  web2.hasOwnData = true;
+  await bench.pass(660_000);
+  assert.deepEqual(home()?.moves, []);
+});
+
 test("a person's word counts only for the facts that were shown", async () => {
   const { bench, web2, one, two } = await region();
   const shown = async () => {

@@ -10,7 +10,7 @@ import {
   requestForLeader,
 } from '../../decisions/planned-moves.ts';
 import { outsidersToDrain, type ScaleStep, scaleStep, takesPart } from '../../decisions/scale.ts';
-import { leaderOf, whyKept } from '../../decisions/sets.ts';
+import { leaderOf, setOf, whyKept } from '../../decisions/sets.ts';
 import { KEYS } from '../../model/keys.ts';
 import type { RegionMember } from '../../model/member.ts';
 import { standbysSchema } from '../../model/standbys.ts';
@@ -120,8 +120,11 @@ export class Upkeep {
     const stamps = claims.reduce((sum, { stamp }) => sum + stamp, 0);
     if (this.#heldMs(`calm ${stamps}`) < REBALANCE_EVERY_MS) return;
     const [move] = planRebalance(peers, claims, AUTO_REBALANCE_GAP);
-    if (move?.from === members.self && !(await ports.machine.isFrozen()))
-      await requestMoves(this.#parts, move.from, [move]);
+    const leader = claims.find(({ service }) => service === move?.service);
+    if (move?.from !== members.self || leader === undefined) return;
+    // Only an operator may leave data behind.
+    if (setOf(leader, claims).some(({ service }) => ports.machine.hasOwnData(service))) return;
+    if (!(await ports.machine.isFrozen())) await requestMoves(this.#parts, move.from, [move]);
   }
 
   /** Changes what is wanted of a member, unless its record has changed since the decision. True if this call did it. */

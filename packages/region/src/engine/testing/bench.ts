@@ -84,6 +84,7 @@ export interface BenchMachine {
   isCutOff: boolean;
   isRouterUp: boolean;
   isFrozen: boolean;
+  hasOwnData?: true;
   readonly records: Map<string, StoredRecord>;
 }
 
@@ -153,6 +154,7 @@ export class MembersBench {
       machine: {
         offer: async () => ({ memoryBytes: 1_000, reservedBytes: 0, ownServices: 0, lacks: [] }),
         isFrozen: async () => machine.isFrozen,
+        hasOwnData: () => machine.hasOwnData === true,
       },
     };
   }
