@@ -9,6 +9,8 @@ const countedSize = z.object({
   count: z.number(),
   /** Set if the counting ended early. `count` is then only a lower bound. */
   estimate: z.number().exactOptional(),
+  /** Set beside an estimate that a finding may rest on: the true size lies between these. */
+  bounds: z.object({ least: z.number(), most: z.number() }).exactOptional(),
 });
 export type CountedSize = z.infer<typeof countedSize>;
 

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { CountedFolder, CountedPlace, CountedSize, DataCounts, DataLocation } from '@idunn/authority';
+import { withEstimate } from './estimates.ts';
 import type { RootLook } from './root.ts';
 import type { PlaceReading } from './tally.ts';
 
@@ -12,7 +13,8 @@ const LEAST_NAMES = 2;
 
 export const NO_COUNTS: DataCounts = { places: [], folders: [], uncounted: [] };
 
-const keyOf = ({ kind, root, path }: PlaceReading): string => JSON.stringify([kind, root, path]);
+const keyOf = ({ kind, root, path }: Pick<PlaceReading, 'kind' | 'root' | 'path'>): string =>
+  JSON.stringify([kind, root, path]);
 
 export function compareReadings(before: readonly PlaceReading[], after: readonly PlaceReading[]): DataCounts {
   const [earlier, later] = [before, after].map((all) => new Map(all.map((one) => [keyOf(one), one])));
@@ -47,10 +49,36 @@ export function compareLooks(before: RootLook | null, after: RootLook): DataCoun
     if (names.length < LEAST_NAMES || !(isNew || old?.stamp === stamp)) return [];
     return [{ root, path, isNew, files, names: names.map(digestOf) }];
   });
-  return { ...compareReadings(before?.readings ?? [], after.readings), folders };
+  const estimated = (size: CountedSize): CountedSize =>
+    after.drained?.has(size.name) ? withEstimate(size, before?.samples?.get(size.name)) : size;
+  const earlier = (before?.readings ?? []).map((one) =>
+    one.kind === 'files' && one.sizes ? { ...one, sizes: one.sizes.map(estimated) } : one,
+  );
+  return { ...compareReadings(earlier, after.readings), folders };
 }
 
 const digestOf = (name: string): string => createHash('sha256').update(name).digest('base64').slice(0, 8);
+
+function isSmaller({ kind, before, after }: CountedPlace): boolean {
+  const left = new Map(after?.map(({ name, count }) => [name, count]));
+  return kind === 'files' && (before ?? []).some(({ name, count }) => count > (left.get(name) ?? 0));
+}
+
+export const hasFewerFiles = ({ places }: DataCounts): boolean => places.some(isSmaller);
+
+/** Lowers each count before the start to what a second reading of the same data has found. */
+export function withLowerBefore(counts: DataCounts, again: readonly PlaceReading[]): DataCounts {
+  const places = counts.places.map((place) => {
+    const sizes = again.find((one) => keyOf(one) === keyOf(place))?.sizes;
+    if (!sizes || place.before === null) return place;
+    const before = place.before.map((size) => {
+      const { count = 0, estimate } = sizes.find(({ name }) => name === size.name) ?? {};
+      return estimate === undefined && count < size.count ? { name: size.name, count } : size;
+    });
+    return { ...place, before };
+  });
+  return { ...counts, places };
+}
 
 /** Joins the counts of several roots and servers, and cuts them to their limits. */
 export function joinCounts(parts: readonly DataCounts[]): DataCounts {

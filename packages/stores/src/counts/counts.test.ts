@@ -8,6 +8,7 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   symlinkSync,
   writeFileSync,
@@ -17,9 +18,10 @@ import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
 import * as fc from 'fast-check';
-import { compareLooks } from './compare.ts';
+import { compareLooks, withLowerBefore } from './compare.ts';
 import { lookAtRoot, type RootLook } from './root.ts';
 import { countSqlite } from './sqlite-rows.ts';
+import { endFullCountsAtOnce, isSurelySmaller } from './testing/large.ts';
 
 const NEVER = new AbortController().signal;
 
@@ -177,4 +179,52 @@ test('for a comparison, large tables and folders are counted to their end', asyn
       { name: 'many', count: 1_100 },
     ],
   );
+});
+
+const lookInFull = (base: string, earlier?: RootLook): Promise<RootLook> =>
+  lookAtRoot({ name: 'data', base, path: '.', countsAll: true }, NEVER, earlier);
+
+test('a sample shows that a SQLite table too large to count has lost most rows, and not that it was rebuilt', async (t) => {
+  endFullCountsAtOnce(t);
+  const base = directory(t);
+  using own = database(join(base, 'app.db'), 0, 'PRAGMA page_size = 512');
+  // The first rows are the smallest, so they say little about the others.
+  own.exec(`CREATE TABLE sales (id, body); ${insert('sales', 20_000, 1)} ${insert('sales', 80_000, 100)}`);
+  const before = await lookInFull(base);
+  async function hasShrunkBy(statement: string): Promise<boolean> {
+    own.exec(statement);
+    const [place] = compareLooks(before, await lookInFull(base, before)).places;
+    return isSurelySmaller(place, 'sales');
+  }
+  assert.equal(await hasShrunkBy('UPDATE sales SET body = zeroblob(60); VACUUM'), false);
+  assert.equal(await hasShrunkBy('DELETE FROM sales WHERE rowid > 30000'), true);
+});
+
+test('a sample shows that a folder too large to count has lost most files, and not that they have moved', async (t) => {
+  endFullCountsAtOnce(t);
+  const paths = Array.from({ length: 1_800 }, (_, at) => `${at % 30}/${at}/file`);
+  const base = directory(
+    t,
+    paths.map((path) => `uploads/${path}`),
+  );
+  const before = await lookInFull(base);
+  const compared = async () => compareLooks(before, await lookInFull(base, before)).places[0];
+  assert.equal((await compared())?.after?.[0]?.bounds, undefined);
+
+  for (let at = 0; at < 30; at++) renameSync(join(base, `uploads/${at}`), join(base, `uploads/v${at}`));
+  assert.equal(isSurelySmaller(await compared(), 'uploads'), false);
+  // The files that a count reaches first are all still there.
+  for (const path of paths) if (!/^1[0-7]\//.test(path)) rmSync(join(base, `uploads/v${path}`));
+  assert.equal(isSurelySmaller(await compared(), 'uploads'), true);
+});
+
+test('a second reading of the live files takes those that have gone since out of the count before', async (t) => {
+  const [live, copy] = [directory(t, ['up/a', 'up/b', 'up/c', 'old/d']), directory(t, ['up/a'])];
+  const before = await look(live);
+  for (const path of ['up/c', 'old/d']) rmSync(join(live, path));
+  const { places } = withLowerBefore(compareLooks(before, await look(copy)), (await look(live)).readings);
+  assert.deepEqual(places[0]?.before, [
+    { name: 'old', count: 0 },
+    { name: 'up', count: 2 },
+  ]);
 });

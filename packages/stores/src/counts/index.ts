@@ -1,4 +1,5 @@
-export { compareLooks, compareReadings, joinCounts, NO_COUNTS } from './compare.ts';
+export { compareLooks, compareReadings, hasFewerFiles, joinCounts, NO_COUNTS, withLowerBefore } from './compare.ts';
+export { type Estimate, fromStatistics } from './estimates.ts';
 export { type DatabaseEngine } from './names.ts';
 export { type DataRoot, filesOf, lookAtRoot, type RootLook } from './root.ts';
 export {
@@ -7,6 +8,7 @@ export {
   firstRowsOf,
   ROW_LIMIT,
   readingsOf,
+  SAMPLING,
   type ServerTable,
   withLargeCounted,
 } from './server-rows.ts';

@@ -1,19 +1,24 @@
 // One scan of a volume or a data directory: its files, and the rows of its SQLite databases.
 import { lstat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import type { CountedSize } from '@idunn/authority';
 import { pin } from '@idunn/kernel/ownership';
 import { pinDirectory } from '@idunn/kernel/state-files';
+import { withEstimate } from './estimates.ts';
 import { isSqlite } from './sqlite-pages.ts';
 import { countSqlite } from './sqlite-rows.ts';
-import { FULL_COUNT_MS, type PlaceReading } from './tally.ts';
-import { type CountedTree, readTree, type TreeOrders } from './tree.ts';
+import { FULL_COUNT_MS, type PlaceReading, SAMPLE_MS } from './tally.ts';
+import { type CountedTree, type NamedFolder, readTree, type TreeOrders } from './tree.ts';
+import { drainedAmong, type FolderSample, sampleFolders } from './tree-samples.ts';
 
 const DATABASE_LIMIT = 20;
 const PATH_LIMIT = 200_000;
 const TIME_LIMIT_MS = 10_000;
+/** After a walk of this length, the next one may not reach the end, although it has fewer files to count. */
+const SLOW_WALK_MS = 3_000;
 
 export interface DataRoot extends Omit<TreeOrders, 'signal' | 'inFull'> {
-  /** Large folders and tables are counted to their end, as far as time allows. Otherwise they are estimated. */
+  /** Large folders and tables are counted to their end, as far as time allows, and then sampled. */
   readonly countsAll?: true;
   /** A directory that no app can replace, and the root's path below it. The root may be a single file. */
   readonly base: string;
@@ -23,11 +28,21 @@ export interface DataRoot extends Omit<TreeOrders, 'signal' | 'inFull'> {
 export interface RootLook extends Pick<CountedTree, 'layouts' | 'engines'> {
   readonly root: DataRoot;
   readonly readings: readonly PlaceReading[];
+  /** Of a first look, if the files took long to count. By the name of the folder's size. */
+  readonly samples?: ReadonlyMap<string, FolderSample>;
+  /** Of a later look: the folders in which many of those sampled files have vanished. */
+  readonly drained?: ReadonlySet<string>;
 }
 
 /** Never throws: what cannot be read has no sizes. The databases of an `earlier` look are sought where they were. */
 export async function lookAtRoot(root: DataRoot, outer: AbortSignal, earlier?: RootLook): Promise<RootLook> {
+  const slow = AbortSignal.timeout(SLOW_WALK_MS);
   const tree = await treeOf(root, limitsFor(root, outer)).catch(() => null);
+  const files =
+    tree &&
+    (await (earlier
+      ? laterSizes(root, tree.named, earlier, outer)
+      : firstSizes(root, tree.named, slow.aborted, outer)));
   const limits = limitsFor(root, outer);
   const known = new Map(earlier?.readings.flatMap((one) => (one.kind === 'sqlite' ? [[one.path, one]] : [])));
   const paths = [...new Set([...known.keys(), ...(tree?.databases ?? [])])];
@@ -39,17 +54,57 @@ export async function lookAtRoot(root: DataRoot, outer: AbortSignal, earlier?: R
     const reading = await readDatabase(root, unread, known.get(path), limits).catch(() => unread);
     if (reading !== null) readings.push(reading);
   }
-  const { layouts = new Map(), engines = [], sizes = null } = tree ?? {};
+  const { layouts = new Map(), engines = [] } = tree ?? {};
+  const { sizes, ...sampled } = files ?? { sizes: null };
   const rest = { stamp: layouts.get('')?.stamp ?? '', skipped: paths.slice(limit) };
   readings.push({ kind: 'files', root: root.name, path: '', sizes, ...rest });
-  return { root, readings, layouts, engines };
+  return { root, readings, layouts, engines, ...sampled };
 }
 
-type TimeLimits = Pick<TreeOrders, 'signal' | 'inFull'>;
+type FolderSizes = Pick<RootLook, 'samples' | 'drained'> & { readonly sizes: readonly CountedSize[] };
+
+const sampling = (root: DataRoot, outer: AbortSignal): Parameters<typeof sampleFolders>[0] => ({
+  ...root,
+  inFull: AbortSignal.any([outer, AbortSignal.timeout(SAMPLE_MS)]),
+});
+
+const isCutShort = ({ size }: NamedFolder): boolean => size.estimate !== undefined;
+
+/** Samples the folders of a slow walk, the largest first. */
+async function firstSizes(
+  root: DataRoot,
+  named: readonly NamedFolder[],
+  isSlow: boolean,
+  outer: AbortSignal,
+): Promise<FolderSizes> {
+  const sizes = named.map(({ size }) => size);
+  if (!root.countsAll || !(isSlow || named.some(isCutShort))) return { sizes };
+  const guessOf = ({ size }: NamedFolder): number => size.estimate ?? size.count;
+  const largestFirst = named.toSorted((one, other) => guessOf(other) - guessOf(one));
+  return { sizes, samples: await sampleFolders(sampling(root, outer), largestFirst) };
+}
+
+/** If folders are drained, estimates what is left in them, and what lies in the new folders. */
+async function laterSizes(
+  root: DataRoot,
+  named: readonly NamedFolder[],
+  { samples = new Map(), readings }: RootLook,
+  outer: AbortSignal,
+): Promise<FolderSizes> {
+  const drained = await drainedAmong(root, samples);
+  const known = new Set(readings.find(({ kind }) => kind === 'files')?.sizes?.map(({ name }) => name));
+  const matters = ({ size: { name } }: NamedFolder): boolean =>
+    drained.has(name) || (drained.size > 0 && !known.has(name));
+  const estimates = await sampleFolders(sampling(root, outer), named.filter(isCutShort).filter(matters));
+  return { sizes: named.map(({ size }) => withEstimate(size, estimates.get(size.name))), drained };
+}
+
+type TimeLimits = Pick<TreeOrders, 'signal' | 'inFull'> & { readonly inSamples: AbortSignal };
 
 const limitsFor = ({ countsAll }: DataRoot, outer: AbortSignal): TimeLimits => ({
   inFull: countsAll ? AbortSignal.timeout(FULL_COUNT_MS) : AbortSignal.abort(),
-  signal: AbortSignal.any([outer, AbortSignal.timeout(TIME_LIMIT_MS + (countsAll ? FULL_COUNT_MS : 0))]),
+  inSamples: countsAll ? AbortSignal.timeout(FULL_COUNT_MS + SAMPLE_MS) : AbortSignal.abort(),
+  signal: AbortSignal.any([outer, AbortSignal.timeout(TIME_LIMIT_MS + (countsAll ? FULL_COUNT_MS + SAMPLE_MS : 0))]),
 });
 
 /** The paths of the files that a look counts, as far as it names them. Throws if the root cannot be read. */
@@ -68,7 +123,7 @@ async function treeOf({ base, path, ...orders }: DataRoot, limits: TimeLimits): 
   await using top = parent && (await pin(name));
   if (top?.status.isDirectory()) return await readTree(top.path, { ...orders, ...limits });
   if (top?.status.isFile() === false) throw new Error('it is neither a directory nor a file');
-  return { sizes: [], databases: top && (await isSqlite(name)) ? [''] : [], layouts: new Map(), engines: [] };
+  return { named: [], databases: top && (await isSqlite(name)) ? [''] : [], layouts: new Map(), engines: [] };
 }
 
 /** `null` if the database is gone. */
@@ -76,7 +131,7 @@ async function readDatabase(
   root: DataRoot,
   unread: PlaceReading,
   earlier: PlaceReading | undefined,
-  { signal, inFull }: TimeLimits,
+  { signal, ...extent }: TimeLimits,
 ): Promise<PlaceReading | null> {
   const path = join(root.path, unread.path);
   using directory = pinDirectory(root.base, dirname(path));
@@ -88,5 +143,5 @@ async function readDatabase(
   const stamp = files.map((status) => status && `${status.ino} ${status.size} ${status.mtimeMs}`).join();
   if (stamp === earlier?.stamp) return earlier;
   const isEmpty = files[0].isFile() && files[0].size === 0;
-  return { ...unread, stamp, sizes: isEmpty ? [] : await countSqlite(name, signal, inFull) };
+  return { ...unread, stamp, sizes: isEmpty ? [] : await countSqlite(name, signal, extent) };
 }

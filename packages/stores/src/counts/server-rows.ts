@@ -1,6 +1,7 @@
 // Counts the rows in a database server. Each table has a short statement of its own, so no lock is held for long.
 import type { Session } from '../server/session.ts';
-import { FULL_COUNT_MS, type PlaceReading, sizeOf, TABLE_LIMIT } from './tally.ts';
+import { type Estimate, fromSample, fromStatistics, withEstimate } from './estimates.ts';
+import { FULL_COUNT_MS, type PlaceReading, SAMPLE_MS, sizeOf, TABLE_LIMIT } from './tally.ts';
 
 /** The first count reads no more rows of a table. For a larger one, the server's statistics give an estimate. */
 export const ROW_LIMIT = 10_000;
@@ -22,10 +23,10 @@ export const COUNTING = {
       LIMIT ${TABLE_LIMIT + 1}`,
   },
   mysql: {
-    // MariaDB and MySQL each know only one of the last two.
+    // MySQL 8 would give statistics that are a day old. MariaDB and MySQL each know only one of the last two.
     limits: (ms: number) =>
       [
-        'SET lock_wait_timeout = 1',
+        'SET lock_wait_timeout = 1 /*!80003 , information_schema_stats_expiry = 0 */',
         `SET max_statement_time = ${ms / 1_000}`,
         `SET max_execution_time = ${ms}`,
       ] as const,
@@ -36,6 +37,30 @@ export const COUNTING = {
         AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')
         AND TABLE_SCHEMA NOT IN ('information_schema', 'mysql', 'performance_schema', 'sys')
       LIMIT ${TABLE_LIMIT + 1}`,
+  },
+} as const;
+
+const SAMPLED_BYTES = 16 * 1_024 ** 2;
+/** A page of 8 KiB holds no more rows. */
+const PAGE_ROWS = 291;
+
+/**
+ * Estimates a table of PostgreSQL from some of its pages. Its statistics do not follow a `DELETE`, and its first rows
+ * may lie behind millions of deleted ones. With `REPEATABLE`, every partition would give the same pages.
+ */
+export const SAMPLING = {
+  statement: (quoted: string): string => `WITH RECURSIVE parts(part) AS (
+      SELECT E'${quoted.replaceAll(/['\\]/g, '\\$&')}'::regclass::oid
+      UNION SELECT inhrelid FROM pg_catalog.pg_inherits JOIN parts ON inhparent = part
+    ), scale AS (
+      SELECT greatest(1, sum(pg_catalog.pg_relation_size(part)) / ${SAMPLED_BYTES})::float8 AS weight FROM parts
+    ) SELECT count(*) || ' ' || (SELECT weight FROM scale) AS drawn
+      FROM ${quoted} TABLESAMPLE SYSTEM ((SELECT 100 / weight FROM scale))`,
+  /** Throws if `drawn` is no answer to that statement. */
+  estimateOf(drawn = ''): Estimate {
+    const [count = Number.NaN, weight = Number.NaN] = drawn.split(' ').map(Number);
+    if (Number.isNaN(count * weight)) throw new Error('the server gave no sample');
+    return fromSample([{ count, weight }], PAGE_ROWS);
   },
 } as const;
 
@@ -51,24 +76,32 @@ export interface ServerTable {
   readonly estimate: number;
   /** Set if the count has gone beyond the first rows, to the table's end. */
   readonly isWhole?: true;
+  /** Set for a table that could not be counted to its end, if a finding may rest on its estimate. */
+  readonly bounded?: Estimate;
 }
 
 /**
- * Counts the large tables to their end, the smallest first, and begins none once the time is up. A table for which
- * `countAll` fails keeps its estimate. It must end within `FULL_COUNT_MS`.
+ * Counts the large tables to their end, the smallest first, and begins none once the time is up. It also tries those
+ * whose first rows took too long. It then estimates the rest, the largest first. Both calls may fail, and must end
+ * within `FULL_COUNT_MS`.
  */
 export async function withLargeCounted<Table extends ServerTable>(
   tables: readonly Table[],
   countAll: (table: Table) => Promise<number>,
+  estimate: (table: Table) => Promise<Estimate>,
 ): Promise<readonly ServerTable[]> {
-  const timeUp = AbortSignal.timeout(FULL_COUNT_MS);
-  const large = tables
-    .filter(({ count }) => count === ROW_LIMIT)
-    .toSorted((one, other) => one.estimate - other.estimate);
+  const smallestFirst = tables.toSorted((one, other) => one.estimate - other.estimate);
+  const open = [ROW_LIMIT, null].flatMap((first) => smallestFirst.filter(({ count }) => count === first));
   const counted = new Map<Table, ServerTable>();
-  for (const table of large) {
-    const count = timeUp.aborted ? Number.NaN : await countAll(table).catch(() => Number.NaN);
+  const countingEnds = AbortSignal.timeout(FULL_COUNT_MS);
+  for (const table of open) {
+    const count = countingEnds.aborted ? Number.NaN : await countAll(table).catch(() => Number.NaN);
     if (Number.isInteger(count)) counted.set(table, { ...table, count, isWhole: true });
+  }
+  const samplingEnds = AbortSignal.timeout(SAMPLE_MS);
+  for (const table of smallestFirst.filter((one) => open.includes(one) && !counted.has(one)).toReversed()) {
+    const bounded = samplingEnds.aborted ? null : await estimate(table).catch(() => null);
+    if (bounded !== null) counted.set(table, { ...table, count: table.count ?? 0, bounded });
   }
   return tables.map((table) => counted.get(table) ?? table);
 }
@@ -80,9 +113,11 @@ export function readingsOf(root: string, tables: readonly ServerTable[]): readon
     kind: 'server',
     root,
     path,
-    sizes: own.flatMap(({ name, count, estimate, isWhole }) =>
-      count === null ? [] : sizeOf(name, { count, estimate, isExact: isWhole ?? count < ROW_LIMIT }),
-    ),
+    sizes: own.flatMap(({ name, count, estimate, isWhole, bounded }) => {
+      if (count === null) return [];
+      const isExact = isWhole ?? (count < ROW_LIMIT && bounded === undefined);
+      return withEstimate(sizeOf(name, { count, estimate, isExact }), bounded);
+    }),
     skipped: own.flatMap(({ name, count }) => (count === null ? name : [])),
   }));
 }
@@ -93,7 +128,9 @@ export async function countInSession(
   kind: keyof typeof COUNTING,
   signal: AbortSignal,
 ): Promise<readonly ServerTable[]> {
-  const listed = await session.query<Omit<ServerTable, 'count'> & { quoted: string }>(COUNTING[kind].tables);
+  if (kind === 'mysql') await session.query(COUNTING.mysql.limits(FULL_COUNT_MS)[0]);
+  type Listed = Pick<ServerTable, 'place' | 'name'> & { quoted: string; estimate: unknown };
+  const listed = await session.query<Listed>(COUNTING[kind].tables);
   async function countOf(rows: string): Promise<number> {
     const [row] = await session.query<{ n: unknown }>(`SELECT count(*) AS n FROM ${rows}`);
     return Number(row?.n);
@@ -101,8 +138,14 @@ export async function countInSession(
   const tables: (ServerTable & { quoted: string })[] = [];
   for (const table of listed.filter(({ name }) => !name.startsWith('idunn_'))) {
     signal.throwIfAborted();
-    tables.push({ ...table, count: await countOf(firstRowsOf(table.quoted)).catch(() => null) });
+    const count = await countOf(firstRowsOf(table.quoted)).catch(() => null);
+    tables.push({ ...table, count, estimate: Number(table.estimate) });
+  }
+  async function estimateOf({ quoted, estimate }: (typeof tables)[number]): Promise<Estimate> {
+    if (kind === 'mysql') return fromStatistics(estimate);
+    const [row] = await session.query<{ drawn: string }>(SAMPLING.statement(quoted));
+    return SAMPLING.estimateOf(row?.drawn);
   }
   // The size of the copy bounds these statements.
-  return withLargeCounted(tables, ({ quoted }) => countOf(quoted));
+  return withLargeCounted(tables, ({ quoted }) => countOf(quoted), estimateOf);
 }

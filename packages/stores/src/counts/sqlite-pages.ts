@@ -7,7 +7,8 @@ import { JOURNAL_MAGIC } from '@idunn/kernel/state-files';
 const HEADER_BYTES = { database: 100, log: 32, frame: 24 } as const;
 /** The last bit of a log's magic number gives the byte order of its checksums. */
 const LOG_MAGIC = 0x377f_0682;
-const LOG_LIMIT_BYTES = 256 * 1_024 ** 2;
+/** A migration that deletes most of a large table leaves a log of that table's size. */
+const LOG_LIMIT_BYTES = 8 * 1_024 ** 3;
 const CHUNK_BYTES = 512 * 1_024;
 /** The size of the largest page. */
 const READ_AHEAD_BYTES = 65_536;

@@ -1,10 +1,13 @@
 // Counts the rows of a SQLite database by the cells of its B-trees. It reads no row but those of the schema.
 import type { CountedSize } from '@idunn/authority';
+import { type Draw, fromSample, spreadOver, withEstimate } from './estimates.ts';
 import { type SqlitePages, withPages } from './sqlite-pages.ts';
 import { type SizeTally, sizeOf, TABLE_LIMIT } from './tally.ts';
 
 /** How many pages an estimate reads. Once the database's share is spent, each further table gets the least. */
 const PAGE_LIMITS = { table: 256, database: 4_096, least: 8, schema: 1_024 } as const;
+/** A sample of a table reads up to so many of its leaves. */
+const SAMPLED_LEAVES = 512;
 /** SQLite allows no deeper tree. */
 const DEPTH_LIMIT = 20;
 const TRIES = 5;
@@ -14,25 +17,27 @@ const OWN_TABLE = /^(?:sqlite_|idunn_(?:lease|nonce)$)/;
 /** The tables in which a full-text or spatial index keeps what it derives from the rows. */
 const SHADOW = /_(?:data|idx|docsize|config|segments|segdir|stat|node|rowid|parent)$/;
 
-/**
- * The size of each table, or `null` if the database cannot be read. `name` lies in a pinned directory. Until `inFull`
- * is aborted, it reads beyond the limits on pages.
- */
+/** A count reads beyond the limits on pages until `inFull` is aborted. It then takes samples until `inSamples` is. */
+type Extent = Readonly<{ inFull: AbortSignal; inSamples: AbortSignal }>;
+const FIRST_PAGES: Extent = { inFull: AbortSignal.abort(), inSamples: AbortSignal.abort() };
+
+/** The size of each table, or `null` if the database cannot be read. `name` lies in a pinned directory. */
 export async function countSqlite(
   name: string,
   signal: AbortSignal,
-  inFull: AbortSignal = AbortSignal.abort(),
+  extent: Extent = FIRST_PAGES,
 ): Promise<readonly CountedSize[] | null> {
   for (let tried = 1; tried <= TRIES; tried++) {
-    // A program that keeps writing may leave time only for an estimate.
-    const until = tried <= FULL_TRIES ? inFull : AbortSignal.abort();
-    const sizes = await withPages(name, signal, (pages) => countTables(pages, until)).catch(() => null);
+    // A program that keeps writing may leave time only for a sample, or not even for that.
+    const inFull = tried <= FULL_TRIES ? extent.inFull : AbortSignal.abort();
+    const limited = tried < TRIES ? { ...extent, inFull } : FIRST_PAGES;
+    const sizes = await withPages(name, signal, (pages) => countTables(pages, limited)).catch(() => null);
     if (sizes !== null) return sizes;
   }
   return null;
 }
 
-async function countTables(pages: SqlitePages, inFull: AbortSignal): Promise<readonly CountedSize[]> {
+async function countTables(pages: SqlitePages, { inFull, inSamples }: Extent): Promise<readonly CountedSize[]> {
   const tables = await readSchema(pages);
   // A virtual table has no root page.
   const isShadow = (name: string): boolean => SHADOW.test(name) && tables.get(name.replace(SHADOW, '')) === 0;
@@ -42,7 +47,9 @@ async function countTables(pages: SqlitePages, inFull: AbortSignal): Promise<rea
     if (root === 0 || OWN_TABLE.test(name) || isShadow(name)) continue;
     const share = Math.max(PAGE_LIMITS.least, Math.min(PAGE_LIMITS.table, pagesLeft));
     const budget = { pages: share, inFull };
-    sizes.push(sizeOf(name, await countCells(pages, root, budget, 0)));
+    const size = sizeOf(name, await countCells(pages, root, budget, 0));
+    const isSampled = size.estimate !== undefined && !inSamples.aborted;
+    sizes.push(isSampled ? withEstimate(size, fromSample(await drawCells(pages, root, SAMPLED_LEAVES, 0))) : size);
     pagesLeft -= share - budget.pages;
   }
   return sizes;
@@ -57,9 +64,8 @@ async function countCells(
 ): Promise<SizeTally> {
   if (depth > DEPTH_LIMIT) throw new Error('its pages form a circle');
   budget.pages--;
-  const { type, cells, children } = await readNode(pages, page);
-  // A table WITHOUT ROWID is stored like an index, which has rows in its interior pages too.
-  const own = type === PAGE_TYPES.tableInterior ? 0 : cells.length;
+  const node = await readNode(pages, page);
+  const [own, { children }] = [rowsIn(node), node];
   const below = { count: 0, estimate: 0, isExact: true };
   let read = 0;
   for (const child of children) {
@@ -73,6 +79,21 @@ async function countCells(
   const estimate = own + (read === 0 ? 0 : (below.estimate * children.length) / read);
   return { count: own + below.count, estimate, isExact: below.isExact && read === children.length };
 }
+
+/** Reads leaves from all over the tree below a page. */
+async function drawCells(pages: SqlitePages, page: number, leaves: number, depth: number): Promise<readonly Draw[]> {
+  if (depth > DEPTH_LIMIT) throw new Error('its pages form a circle');
+  const node = await readNode(pages, page);
+  const picked = spreadOver(node.children, leaves, page);
+  const draws: Draw[] = [{ count: rowsIn(node), weight: 1 }];
+  for (const child of picked)
+    for (const { count, weight } of await drawCells(pages, child, leaves / picked.length, depth + 1))
+      draws.push({ count, weight: (weight * node.children.length) / picked.length });
+  return draws;
+}
+
+/** A table WITHOUT ROWID is stored like an index, which has rows in its interior pages too. */
+const rowsIn = ({ type, cells }: TreeNode): number => (type === PAGE_TYPES.tableInterior ? 0 : cells.length);
 
 interface TreeNode {
   readonly type: number;

@@ -4,6 +4,8 @@ import type { CountedSize } from '@idunn/authority';
 export const TABLE_LIMIT = 2_000;
 /** How long a comparison goes on counting a root's files, its SQLite databases, or a server's large tables. */
 export const FULL_COUNT_MS = 15_000;
+/** How long it then samples those that were too large. */
+export const SAMPLE_MS = 10_000;
 const NAME_CHARACTERS = 200;
 
 /** What was seen of a table or a folder, and how much it may hold in all. */

@@ -1,6 +1,6 @@
 // Reads what a database's client prints while it counts.
 import type { Readable } from 'node:stream';
-import type { ServerTable } from '@idunn/stores/counts';
+import type { Estimate, ServerTable } from '@idunn/stores/counts';
 import { z } from 'zod';
 import type { RunInContainer } from '../postgres/containers.ts';
 
@@ -18,6 +18,8 @@ export interface ServerCounter {
   readonly list: (run: RunInContainer) => Promise<readonly ListedTable[]>;
   /** The server ends the statement after `FULL_COUNT_MS`. */
   readonly countAll: (run: RunInContainer, address: readonly string[]) => Promise<number>;
+  /** For a table that could not be counted to its end. Throws if no finding may rest on an estimate. */
+  readonly estimate: (run: RunInContainer, table: ListedTable) => Promise<Estimate>;
 }
 
 /** Each line gives a table. One without a count is followed by one with it, unless the table cannot be read. */

@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { compareLooks, type DataRoot, lookAtRoot } from '@idunn/stores/counts';
-import { hasFewerFiles, withoutImageFiles } from './image-files.ts';
+import { compareLooks, type DataRoot, hasFewerFiles, lookAtRoot } from '@idunn/stores/counts';
+import { withoutImageFiles } from './image-files.ts';
 
 test('files that an image has are neither lost nor gained, and all others are', async (t) => {
   using top = mkdtempDisposableSync(join(tmpdir(), 'idunn-image-files-'));

@@ -2,7 +2,7 @@
 // a volume, and an upgrade rightly deletes the old ones.
 import { lstat, readdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import type { CountedPlace, CountedSize, DataCounts } from '@idunn/authority';
+import type { CountedSize, DataCounts } from '@idunn/authority';
 import { type DataRoot, FULL_COUNT_MS, filesOf } from '@idunn/stores/counts';
 import { kernelFile } from '@idunn/system';
 import type { Freezable } from '../data/freezer.ts';
@@ -18,14 +18,6 @@ export interface RootSides {
 
 export const imageLayersOf = ({ pid }: Freezable): readonly string[] =>
   layersIn(kernelFile(`/proc/${pid}/mountinfo`)).slice(1);
-
-function isSmaller({ kind, before, after }: CountedPlace): boolean {
-  const left = new Map(after?.map(({ name, count }) => [name, count]));
-  return kind === 'files' && (before ?? []).some(({ name, count }) => count > (left.get(name) ?? 0));
-}
-
-/** Only then is it worth reading the images. */
-export const hasFewerFiles = ({ places }: DataCounts): boolean => places.some(isSmaller);
 
 /** A file is the image's if one there has its name and its size. So one that a user has edited is not. */
 export async function withoutImageFiles(

@@ -7,6 +7,7 @@ import {
   compareLooks,
   compareReadings,
   type DataRoot,
+  hasFewerFiles,
   joinCounts,
   lookAtRoot,
   NO_COUNTS,
@@ -19,12 +20,13 @@ import { livePathOf, unsavedPlaces } from '../outside/record.ts';
 import type { RunnableProject } from '../ports.ts';
 import { containersOf } from '../run/engine-api.ts';
 import { mountsInData } from '../run/mounts.ts';
+import type { ServiceOutline } from '../run/outline.ts';
 import { below } from '../run/storage.ts';
 import { containersAt, reaches, reachesOnMachine } from './containers.ts';
-import { hasFewerFiles, imageLayersOf, withoutImageFiles } from './image-files.ts';
+import { imageLayersOf, withoutImageFiles } from './image-files.ts';
 import { rootsOf, withoutProvided } from './roots.ts';
 import { compareServer, countLiveServers, countServer, type LiveServer, serversAmong } from './servers.ts';
-import { countStoppedServers, type StartServices } from './stopped-servers.ts';
+import { countServersAlone, type StartServices } from './servers-alone.ts';
 import { addsServices, countLayer, type ProjectSide, useOf } from './use.ts';
 
 export interface CountOrders {
@@ -32,6 +34,8 @@ export interface CountOrders {
   /** The whole version, also with the services that the copy leaves out. */
   readonly project: RunnableProject;
   readonly state: StateContract;
+  /** The services that run on the copy, and are known to be the same as in the live version. */
+  readonly unchanged: readonly string[];
   readonly signal: AbortSignal;
 }
 
@@ -40,7 +44,7 @@ export type CountAfter = (started: RunnableProject, requests: Promise<unknown>) 
 
 interface Before {
   readonly live: ProjectSide;
-  readonly servers: Promise<readonly LiveServer[]>;
+  readonly servers: readonly LiveServer[];
   readonly roots: readonly (DataRoot & { readonly look: RootLook })[];
 }
 
@@ -66,14 +70,36 @@ export async function beginCounts(orders: CountOrders): Promise<(start: StartSer
     const counted = rootsOf(await onItsCopy(project)).map((root): DataRoot => ({ ...root, countsAll: true }));
     const roots = await withoutProvided(project, counted);
     const looked = await Promise.all(roots.map(async (root) => ({ ...root, look: await lookAtRoot(root, signal) })));
-    if (live.containers.length > 0) return { live, servers, roots: looked };
-    return { live, servers: Promise.resolve(await countStoppedServers(orders, looked, start)), roots: looked };
+    const found = await (live.containers.length > 0
+      ? recountOnCopy(orders, await servers, looked, start)
+      : countServersAlone(orders, looked, start));
+    return { live, servers: found, roots: looked };
   }
 
   return async (start) => {
     const before = await countBefore(start).catch(giveUp);
     return async (started, requests) => before && countAfter(orders, before, started, requests).catch(giveUp);
   };
+}
+
+/**
+ * The live app adds and deletes rows until the copy is made, so the copy's own count is the better one. But a server
+ * that has changed, or that waits for another container, may have lost data by the time it answers.
+ */
+async function recountOnCopy(
+  orders: CountOrders,
+  servers: readonly LiveServer[],
+  roots: Before['roots'],
+  start: StartServices,
+): Promise<readonly LiveServer[]> {
+  const countable = servers.flatMap(({ container, readings }) => (readings?.length ? container.service : []));
+  const mayStart = ({ name, conditions }: ServiceOutline): boolean =>
+    countable.includes(name) && orders.unchanged.includes(name) && Object.keys(conditions).length === 0;
+  const onCopy = await countServersAlone(orders, roots, start, mayStart);
+  return servers.map((live) => {
+    const { readings } = onCopy.find(({ container }) => container.service === live.container.service) ?? live;
+    return { ...live, readings };
+  });
 }
 
 const onItsCopy = async (project: RunnableProject): Promise<RunnableProject> => ({
@@ -102,7 +128,7 @@ async function countAfter(
 
   // Some data is unchanged, which is usual. It matters only if the version has begun the same elsewhere.
   const copy = { containers: await containersAt(context, project.placement), data: project.placement.data };
-  const earlier = [...before.live.containers, ...(await before.servers).map(({ container }) => container)];
+  const earlier = [...before.live.containers, ...before.servers.map(({ container }) => container)];
   const liveServices = new Set(earlier.map(({ service }) => service));
   const servers = serversAmong(copy.containers);
   const programs = copy.containers.filter((one) => !servers.some(({ container }) => container === one));
@@ -146,10 +172,10 @@ async function compareRoots(orders: CountOrders, before: Before): Promise<readon
 /** Compares the servers whose files the copy has. The files of any other engine are named as not counted. */
 async function compareServers(
   { context, project, state, signal }: CountOrders,
-  { roots, ...before }: Before,
+  { roots, servers }: Before,
   started: RunnableProject,
 ): Promise<readonly DataCounts[]> {
-  const [servers, onCopy] = await Promise.all([before.servers, onItsCopy(project)]);
+  const onCopy = await onItsCopy(project);
   const stores = roots.flatMap((root) =>
     root.look.engines.map(({ path, engine }) => {
       const files = join(root.path, path);

@@ -49,13 +49,17 @@ export async function countServer(
   extent: CountExtent,
   outer: AbortSignal,
 ): Promise<readonly PlaceReading[] | null> {
-  const { list, countAll } = COUNTERS[engine];
+  const { list, countAll, estimate } = COUNTERS[engine];
   const run: RunInContainer = (argv, options = {}) =>
     runIn(context, container.id, argv, options, AbortSignal.any([outer, AbortSignal.timeout(CLIENT_LIMIT_MS)]));
   try {
     const listed = await list(run);
-    const tables =
-      extent === 'all-rows' ? await withLargeCounted(listed, ({ address }) => countAll(run, address)) : listed;
+    if (extent === 'first-rows') return readingsOf(container.service, listed);
+    const tables = await withLargeCounted(
+      listed,
+      ({ address }) => countAll(run, address),
+      (table) => estimate(run, table),
+    );
     return readingsOf(container.service, tables);
   } catch {
     return null;
@@ -64,7 +68,7 @@ export async function countServer(
 
 /**
  * The copy's files cannot be read without a server, and the new version's server may already differ. The live one gives
- * the same rows without a start.
+ * nearly the same rows without a start.
  */
 export async function countLiveServers(
   context: ComposeContext,

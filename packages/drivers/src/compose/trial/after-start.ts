@@ -44,12 +44,13 @@ export async function afterStart(
   { start, old, orders }: FollowUp,
   signal: AbortSignal,
 ): Promise<PassedTrial> {
-  const { project, data, copyMs, tookMs: startMs } = started;
+  const { project, data, copyMs, tookMs, ahead } = started;
+  const startMs = ahead.tookMs + tookMs;
   const names = Object.keys(project.model.services).filter((name) => !checksOf(project.launch).includes(name));
   const starts = names.filter((name) =>
     isDeclaredOneOff(project.model, name) ? start.runsOneOffs : start.changed.includes(name),
   );
-  const changedMs = starts.length === 0 ? 0 : startMs - (await headStartMs(copy, starts));
+  const changedMs = starts.length === 0 ? 0 : tookMs - (await headStartMs(copy, starts, ahead.services));
 
   if (orders?.requests.length) start.progress?.({ step: 'trial', text: 'sending real requests' });
   const inspected = orders ? await inspectCopy(copy, started, orders, signal) : null;
@@ -86,11 +87,17 @@ export async function afterStart(
 
 /**
  * How long after the copy's first container the first of `starts` began. A real deployment saves that time, because its
- * unchanged containers keep running.
+ * unchanged containers keep running. The services that were `ahead` had a start of their own.
  */
-async function headStartMs({ context, placement }: IsolatedCopy, starts: readonly string[]): Promise<number> {
+async function headStartMs(
+  { context, placement }: IsolatedCopy,
+  starts: readonly string[],
+  ahead: readonly string[],
+): Promise<number> {
   const seen = await containersOf(context, placement.name);
-  const all = seen.ok ? seen.value.filter(({ startedAtMs }) => startedAtMs > 0) : [];
+  const all = seen.ok
+    ? seen.value.filter(({ service, startedAtMs }) => startedAtMs > 0 && !ahead.includes(service))
+    : [];
   const firstOf = (some: typeof all): number => Math.min(...some.map(({ startedAtMs }) => startedAtMs));
   const ms = firstOf(all.filter(({ service }) => starts.includes(service))) - firstOf(all);
   return Number.isFinite(ms) ? ms : 0;

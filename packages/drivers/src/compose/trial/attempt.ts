@@ -1,15 +1,15 @@
 // Starts a build on a fresh copy of the live data, as one piece of background work.
 
-import type { StateContract } from '@idunn/config';
+import { projectOf, type StateContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { beginCounts, type CountAfter } from '../counts/project-counts.ts';
-import type { StartServices } from '../counts/stopped-servers.ts';
+import type { StartServices } from '../counts/servers-alone.ts';
 import { startProviders } from '../links/provider-copies.ts';
 import type { DataCopy, RunnableProject } from '../ports.ts';
 import { clearCopy, type IsolatedCopy } from './copy.ts';
 import { changedInnoDbServers, stopAfterRecovery } from './innodb.ts';
 import { copyLiveData, noteEditedFiles } from './layers.ts';
-import { withDependencies, withoutServices } from './services.ts';
+import { changedServices, withDependencies, withoutServices } from './services.ts';
 import {
   type CopyStart,
   createNetworks,
@@ -28,6 +28,8 @@ export interface FreshStart extends StartedCopy {
   readonly fingerprints: DataFingerprints;
   /** Set if the data was counted before the start. */
   readonly countAfter: CountAfter | undefined;
+  /** The servers that had started for that count, and how long they took. `tookMs` does not include that. */
+  readonly ahead: { readonly services: readonly string[]; readonly tookMs: number };
 }
 
 export type CopyAttempt<T> = { readonly ok: true; readonly value: T } | NotStarted;
@@ -94,6 +96,13 @@ async function recoverWithOldServers(
   await clearCopy(copy);
 }
 
+/** The services that may start ahead of the others. With providers none may, because those bring the shared networks. */
+function unchangedIn({ project, leftOut }: CopyStart, old: RunnableProject | undefined): readonly string[] {
+  if (old === undefined || projectOf(project.launch)?.providers?.length) return [];
+  const changed = changedServices(old.model, project.model);
+  return Object.keys(project.model.services).filter((name) => !changed.includes(name) && !leftOut.has(name));
+}
+
 /**
  * Copies the data, starts the project, and calls `then` while the containers run. The outer outcome is a refusal if the
  * machine or the live data is at fault. The inner `CopyAttempt` says whether the build started.
@@ -117,7 +126,13 @@ export function attempt<T>(
     const cleared = await clearCopy(copy);
     if (!cleared.ok) return cleared;
     const countBefore = start.countsData
-      ? await beginCounts({ context, project: start.project, state, signal })
+      ? await beginCounts({
+          context,
+          project: start.project,
+          state,
+          unchanged: unchangedIn(start, start.writtenBy),
+          signal,
+        })
       : undefined;
     const beganMs = context.clock.monotonicMs();
     const copying = copyLiveData(copy, start, signal);
@@ -131,15 +146,22 @@ export function attempt<T>(
     const copyMs = context.clock.monotonicMs() - beganMs;
     if (start.writtenBy) await recoverWithOldServers(copy, start, start.writtenBy, signal);
     const measuring = isolated(copy, start).then(fingerprintsOf);
-    // A new server cannot start on files that still await their upgrade.
-    const startServers: StartServices = async (services) =>
-      !start.upgrade && measuring.then(() => startAlone(copy, start, services, signal));
+    let ahead: FreshStart['ahead'] = { services: [], tookMs: 0 };
+    const startServers: StartServices = async (services) => {
+      // A new server cannot start on files that still await their upgrade.
+      if (start.upgrade) return false;
+      await measuring;
+      const sinceMs = context.clock.monotonicMs();
+      const areUp = await startAlone(copy, start, services, signal);
+      if (areUp) ahead = { services, tookMs: context.clock.monotonicMs() - sinceMs };
+      return areUp;
+    };
     const [fingerprints, countAfter] = await Promise.all([measuring, countBefore?.(startServers)]);
     const upgraded = await start.upgrade?.run(signal);
     if (upgraded?.ok === false) return upgraded;
     const started = (await startProviders(copy, start, signal)) ?? (await startIsolated(copy, start, signal));
     if (!started.ok) return ok(started);
-    const fresh = { ...started, data: data.value, copyMs, fingerprints, countAfter };
+    const fresh = { ...started, data: data.value, copyMs, fingerprints, countAfter, ahead };
     return ok({ ok: true, value: await then(fresh, signal) });
   });
 }

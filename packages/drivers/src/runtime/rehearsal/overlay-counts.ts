@@ -4,7 +4,15 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { DataCounts } from '@idunn/authority';
 import { type OverlaidCopy, throughOverlays } from '@idunn/stores';
-import { compareReadings, joinCounts, lookAtRoot, NO_COUNTS, type PlaceReading } from '@idunn/stores/counts';
+import {
+  compareLooks,
+  hasFewerFiles,
+  joinCounts,
+  lookAtRoot,
+  NO_COUNTS,
+  type RootLook,
+  withLowerBefore,
+} from '@idunn/stores/counts';
 
 /** Call this before anything has run on the copy. A store whose names have not changed costs no count. */
 export async function beginOverlays(
@@ -16,15 +24,19 @@ export async function beginOverlays(
   const upperLayers = () => Promise.all(stores.map((store) => entriesOf(join(copy.path, store))));
   const before = await upperLayers();
 
-  async function filesIn(base: string, store: string): Promise<readonly PlaceReading[]> {
-    const { readings } = await lookAtRoot({ name: store, base, path: store, countsAll: true }, signal);
-    return readings.flatMap((one) => (one.kind === 'files' ? { ...one, root, path: store } : []));
+  async function filesIn(base: string, store: string, earlier?: RootLook): Promise<RootLook> {
+    const look = await lookAtRoot({ name: store, base, path: store, countsAll: true }, signal, earlier);
+    const readings = look.readings.flatMap((one) => (one.kind === 'files' ? { ...one, root, path: store } : []));
+    return { ...look, readings, layouts: new Map() };
   }
   async function compare(store: string): Promise<DataCounts> {
     // The live store comes first, so that an upload in between is no loss.
     const live = await filesIn(copy.live, store);
-    const left = await throughOverlays(copy, (path) => filesIn(path, store));
-    return left.ok ? compareReadings(live, left.value) : { ...NO_COUNTS, uncounted: [{ root, path: store }] };
+    const left = await throughOverlays(copy, (path) => filesIn(path, store, live));
+    if (!left.ok) return { ...NO_COUNTS, uncounted: [{ root, path: store }] };
+    const counts = compareLooks(live, left.value);
+    // A file that the live app has deleted in between is gone from the overlay too.
+    return hasFewerFiles(counts) ? withLowerBefore(counts, (await filesIn(copy.live, store, live)).readings) : counts;
   }
 
   return async () => {

@@ -121,6 +121,63 @@ test('the live version’s run excuses what shrinks by itself, and no more', () 
   assert.match(said(run(1_000, 980), run(1_020, 1_020)), /^asks/);
 });
 
+test('two copies may differ in what has expired, but that excuses no emptied table', () => {
+  const run = (before: number, after: number): DataCounts => countsOf([rows({ invite: before }, { invite: after })]);
+  assert.equal(said(run(100, 95), run(100, 98)), '');
+  assert.match(said(run(100, 95), run(100, 100)), /^asks/);
+  assert.match(said(run(100, 80), run(100, 98)), /^asks/);
+  assert.match(said(run(4, 0), run(4, 3)), /^asks/);
+});
+
+/** A number in a list is an estimate from a sample. */
+type LargeSizes = Readonly<Record<string, number | readonly [number]>>;
+
+function large(...sides: readonly [LargeSizes, LargeSizes]): CountedPlace {
+  const [before = null, after = null] = sides.map((sizes) =>
+    Object.entries(sizes).map(([name, size]) => {
+      if (typeof size === 'number') return { name, count: size };
+      const [estimate] = size;
+      return { name, count: 10_000, estimate, bounds: { least: estimate / 1.4, most: estimate * 1.4 } };
+    }),
+  );
+  return rows({}, {}, { kind: 'server', before, after });
+}
+
+test('it asks if a table that is too large to count has lost most of its rows', () => {
+  assert.match(saidOf(large({ sale: [98_765_432] }, { sale: 2e6 })), /sale \(about 99,000,000 → 2,000,000 rows\)/);
+  for (const [before, after] of [
+    [{ sale: [1e8] }, { sale: [4e7] }],
+    [{ sale: 3e7 }, { sale: [1e7] }],
+    [{ sale: [1e8] }, { postcode: 50_000 }],
+    [{ sale: [9e7], post: [1e8] }, { article: [1e8] }],
+  ] as const)
+    assert.deepEqual(consentsFor(large(before, after)), ['loss:sale']);
+});
+
+test('an estimate that is off, or a large table that moves, raises no suspicion', () => {
+  for (const [before, after] of [
+    [{ sale: [1.2e8] }, { sale: [8e7] }],
+    [{ sale: 3e7 }, { sale: [2.5e7] }],
+    [{ sale: [1.2e8] }, { purchase: 1e8 }],
+    [{ sale: 1e8 }, { purchase: [8e7] }],
+    [{ sale: 1e8 }, { sale: 0, purchase: [8e7] }],
+    [{ sale: [1e8] }, { sale: [2e7], archived: [8e7] }],
+    [
+      { sale: [1e8], archived: [2e7] },
+      { sale: 9, archived: [1.1e8] },
+    ],
+  ] as const) {
+    const candidate = { data: countsOf([large(before, after)]) };
+    assert.equal(data.suspicion?.({ target: 'blog', pages: [], candidate }), null, JSON.stringify(after));
+  }
+});
+
+test('the live version’s run excuses as much of a large table as it loses itself', () => {
+  const run = (after: number): DataCounts => countsOf([large({ sale: [1e8] }, { sale: [after] })]);
+  assert.equal(said(run(3e7), run(3.3e7)), '');
+  assert.match(said(run(1e6), run(3.3e7)), /^asks/);
+});
+
 test('sessions and log entries that a start adds explain no loss', () => {
   const after = { ...SITE, tag: 0, django_session: 99, audit_log: 9 };
   assert.deepEqual(consentsFor(rows({ ...SITE, audit_log: 1 }, after)), ['loss:tag']);

@@ -5,6 +5,7 @@ import { freshStartsIn, isSameLocation, type NewBeginning } from './data/fresh-s
 import { type Namer, namerOf } from './data/names.ts';
 import { coveredBy, reportedCounts } from './data/report.ts';
 import { type Shrinking, shrinkingIn, unitOf } from './data/shrinking.ts';
+import { leastOf, mostOf } from './data/sizes.ts';
 import { type InspectionRule, listOf, type RuleFinding } from './rule.ts';
 
 const ELSEWHERE =
@@ -14,6 +15,8 @@ const DELETED = 'Your data is untouched. Check the new version’s migrations, a
 const SINGLE_QUESTIONS = 5;
 /** The live users' writes excuse at most this share of a table. */
 const DRIFT_SHARE = 0.01;
+/** Where the live version prunes at its start, one copy may have so many more expired rows or files than the other. */
+const EXPIRED = { most: 5, share: 0.1 } as const;
 
 export const data: InspectionRule = {
   name: 'data',
@@ -87,12 +90,20 @@ function asLiveLeavesIt(place: CountedPlace, live: DataCounts): CountedPlace {
   );
   const before = place.before.map((size) => {
     const [start, end] = [found?.get(size.name), left?.get(size.name)];
+    if ((size.bounds ?? end?.bounds) !== undefined) {
+      const kept = end ?? { name: size.name, count: 0 };
+      if (mostOf(kept) >= leastOf(size)) return size;
+      const now = after?.get(size.name);
+      return now !== undefined && mostOf(now) >= leastOf(kept) ? now : kept;
+    }
     if (end?.estimate !== undefined) return size;
     const [started, ended] = [start?.count ?? 0, end?.count ?? 0];
-    // A live server is counted just before its copy is made, so a table in use may differ a little from the copy's.
-    const isInUse = place.kind === 'server' && (size.estimate ?? start?.estimate) === undefined;
+    const pruned = Math.max(started - ended, 0);
+    // A live server may be counted just before its copy is made, and the live app may prune between the two copies.
+    const isInUse = (place.kind === 'server' || pruned > 0) && (size.estimate ?? start?.estimate) === undefined;
     const drift = isInUse ? Math.min(Math.abs(started - size.count), Math.floor(DRIFT_SHARE * size.count)) : 0;
-    const expected = Math.min(ended, size.count - Math.max(started - ended, 0) - drift);
+    const expired = pruned > 0 ? Math.min(EXPIRED.most, Math.floor(EXPIRED.share * size.count)) : 0;
+    const expected = Math.min(ended, size.count - pruned - Math.max(drift, expired));
     // Not below what the new version has left, because the difference would count as a gain.
     return { ...size, count: Math.min(size.count, Math.max(expected, after?.get(size.name)?.count ?? 0)) };
   });
@@ -117,8 +128,10 @@ function describeShrinking({ place, extent, losses }: Shrinking, namer: Namer): 
   const unit = unitOf(place);
   const parts = losses
     .toSorted((one, other) => other.before - one.before)
-    .map(({ name, before, after }) => {
-      const from = atLeast(place.before?.filter((size) => size.name === name));
+    .map(({ name, surely, ...sizes }) => {
+      const shown = (count: number): number => (surely === undefined ? count : Number(count.toPrecision(2)));
+      const [before, after] = [shown(sizes.before), sizes.after && shown(sizes.after)];
+      const from = surely === undefined ? atLeast(place.before?.filter((size) => size.name === name)) : 'about ';
       const change =
         after === null ? `${amount(before, unit)}, now gone` : `${number(before)} → ${amount(after, unit)}`;
       return `${namer.part(place, name)} (${from}${change})`;

@@ -1,4 +1,4 @@
-import { FIRST_ROWS_MS, FULL_COUNT_MS, ROW_LIMIT, TABLE_LIMIT } from '@idunn/stores/counts';
+import { FIRST_ROWS_MS, FULL_COUNT_MS, fromStatistics, ROW_LIMIT, TABLE_LIMIT } from '@idunn/stores/counts';
 import type { RunInContainer } from '../../postgres/containers.ts';
 import { END, linesOf, numberIn, type ServerCounter, tablesIn } from '../client-output.ts';
 
@@ -46,5 +46,9 @@ export const mongoCounter: ServerCounter = {
     const script = `var counted = db.getSiblingDB(${database}).runCommand(${command});
       print(String(Number(counted.n)));`;
     return numberIn(await evaluate(run, script));
+  },
+  async estimate(_, { count, estimate }) {
+    if (count === null || !Number.isFinite(estimate) || estimate < count) throw new Error('it has no statistics');
+    return fromStatistics(estimate);
   },
 };

@@ -1,5 +1,5 @@
 import { clientCommand } from '@idunn/config';
-import { COUNTING, FIRST_ROWS_MS, FULL_COUNT_MS, firstRowsOf } from '@idunn/stores/counts';
+import { COUNTING, FIRST_ROWS_MS, FULL_COUNT_MS, firstRowsOf, fromStatistics } from '@idunn/stores/counts';
 import type { RunInContainer } from '../../postgres/containers.ts';
 import { END, type ListedTable, linesOf, numberIn, type ServerCounter } from '../client-output.ts';
 
@@ -9,6 +9,8 @@ export const mysqlCounter: ServerCounter = {
     const statements = [...COUNTING.mysql.limits(FULL_COUNT_MS), `SELECT count(*) FROM ${quoted}`];
     return numberIn((await query(run, statements, ['--force'])).flat());
   },
+  // MySQL can take no sample, but its statistics follow each deleted row.
+  estimate: async (_, { estimate }) => fromStatistics(estimate),
 };
 
 async function query(

@@ -1,5 +1,6 @@
 import { clientCommand } from '@idunn/config';
-import { COUNTING, FIRST_ROWS_MS, FULL_COUNT_MS, firstRowsOf } from '@idunn/stores/counts';
+import { COUNTING, FIRST_ROWS_MS, FULL_COUNT_MS, firstRowsOf, SAMPLING } from '@idunn/stores/counts';
+import type { RunInContainer } from '../../postgres/containers.ts';
 import { END, linesOf, numberIn, type ServerCounter, tablesIn } from '../client-output.ts';
 
 const DATABASE_LIMIT = 12;
@@ -7,7 +8,8 @@ const POSTGRES_DATABASES = `SELECT datname FROM pg_catalog.pg_database
   WHERE datallowconn AND NOT datistemplate AND has_database_privilege(oid, 'CONNECT') LIMIT ${DATABASE_LIMIT + 1}`;
 const POSTGRES_PLACE = `current_database() || CASE place WHEN 'public' THEN '' ELSE '.' || place END`;
 const POSTGRES_COUNTS = `${COUNTING.postgres.limits(FIRST_ROWS_MS).join(';\n')};
-SELECT json_build_array(${POSTGRES_PLACE}, name, NULL, 0) FROM (${COUNTING.postgres.tables}) tables;
+SELECT json_build_array(${POSTGRES_PLACE}, name, NULL, estimate, current_database(), quoted)
+  FROM (${COUNTING.postgres.tables}) tables;
 \\set ON_ERROR_STOP off
 SELECT format('SELECT json_build_array(%L::text, %L::text, count(*), %s, %L::text, %L::text) FROM ${firstRowsOf('%s')}',
   ${POSTGRES_PLACE}, name, estimate, current_database(), quoted, quoted)
@@ -26,13 +28,14 @@ export const postgresCounter: ServerCounter = {
     const variables = { IDUNN_LIST: POSTGRES_DATABASES, IDUNN_COUNTS: POSTGRES_COUNTS };
     return tablesIn(await linesOf(run, ['sh', '-ec', EACH_DATABASE, 'sh', ...CLIENT], { variables }));
   },
-  async countAll(run, [database = '', quoted]) {
-    const statements = [
-      ...COUNTING.postgres.limits(FULL_COUNT_MS),
-      `SELECT count(*) FROM ${quoted}`,
-      `SELECT '${END}'`,
-    ];
-    const argv = [...CLIENT, ...statements.flatMap((statement) => ['-c', statement])];
-    return numberIn(await linesOf(run, argv, { variables: { POSTGRES_DB: database } }));
-  },
+  countAll: async (run, [database = '', quoted]) =>
+    numberIn(await query(run, database, `SELECT count(*) FROM ${quoted}`)),
+  estimate: async (run, { address: [database = '', quoted = ''] }) =>
+    SAMPLING.estimateOf((await query(run, database, SAMPLING.statement(quoted))).at(-1)),
 };
+
+function query(run: RunInContainer, database: string, statement: string): Promise<readonly string[]> {
+  const statements = [...COUNTING.postgres.limits(FULL_COUNT_MS), statement, `SELECT '${END}'`];
+  const argv = [...CLIENT, ...statements.flatMap((one) => ['-c', one])];
+  return linesOf(run, argv, { variables: { POSTGRES_DB: database } });
+}

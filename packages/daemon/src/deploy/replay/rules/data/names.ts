@@ -11,6 +11,7 @@ import {
 } from '@idunn/kernel/text';
 import { maskPath } from '../../mask.ts';
 import { ROUTE_WORDS, SECTIONS } from '../../route-words.ts';
+import { leastOf } from './sizes.ts';
 
 const setOf = (words: string): ReadonlySet<string> => new Set(words.split(/\s+/).flatMap((one) => [one, `${one}s`]));
 
@@ -49,7 +50,7 @@ export function lastingIn({ kind, root, path, before }: CountedPlace): readonly 
   const tables = (before ?? []).map(({ name }) => name);
   const isLasting = (name: string): boolean =>
     kind === 'files' || !(isPassingTable(name, tables) || isBookkeeping(name));
-  return (before ?? []).filter(({ name, count }) => count > 0 && isLasting(name));
+  return (before ?? []).filter((size) => leastOf(size) > 0 && isLasting(size.name));
 }
 
 /** Whether any start or request may add rows to this table. Such rows have not moved there from another table. */

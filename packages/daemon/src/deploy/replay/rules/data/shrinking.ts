@@ -2,6 +2,7 @@
 import type { CountedPlace, CountedSize } from '@idunn/authority';
 import { type DataLoss, explainedLosses, lostBy } from './moves.ts';
 import { holdsAccounts, holdsSettings, isSetAside, lastingIn } from './names.ts';
+import { leastOf, likelyOf, mostOf } from './sizes.ts';
 
 const NEARLY_ALL = 0.9;
 /** Versions often drop settings that they no longer have. So many of them are a loss. */
@@ -24,14 +25,16 @@ const lostIn = (losses: readonly DataLoss[]): number => losses.reduce((sum, loss
 export const totalOf = (places: readonly CountedPlace[], unit: 'rows' | 'files'): number =>
   sumOf(places.filter((place) => unitOf(place) === unit).flatMap(lastingIn));
 
-/** Those of the tables or folders that are smaller than before. One that is still too large to count shows no loss. */
+/** Those of the tables or folders that are surely smaller than before. */
 export function lossesIn(place: CountedPlace, sizes: readonly CountedSize[] = lastingIn(place)): readonly DataLoss[] {
   const after = new Map(place.after?.map((size) => [size.name, size]));
-  return sizes.flatMap(({ name, count: before }) => {
-    const now = after.get(name);
+  return sizes.flatMap((old) => {
     // The machine lists no empty folder.
-    const count = now?.count ?? (place.kind === 'files' ? 0 : null);
-    return now?.estimate === undefined && (count ?? 0) < before ? { name, before, after: count } : [];
+    const now = after.get(old.name) ?? (place.kind === 'files' ? { name: old.name, count: 0 } : null);
+    const surely = leastOf(old) - (now === null ? 0 : mostOf(now));
+    if (surely <= 0) return [];
+    const isEstimated = (old.bounds ?? now?.bounds) !== undefined;
+    return { name: old.name, before: likelyOf(old), after: now && likelyOf(now), ...(isEstimated && { surely }) };
   });
 }
 
@@ -40,7 +43,7 @@ export function lossesIn(place: CountedPlace, sizes: readonly CountedSize[] = la
  * database of a small site has as many rows of its framework as the old one.
  */
 function isNearlyAll(lasting: readonly CountedSize[], losses: readonly DataLoss[]): boolean {
-  const share = lostIn(losses) / sumOf(lasting);
+  const share = lostIn(losses) / lasting.reduce((sum, size) => sum + likelyOf(size), 0);
   const emptied = losses.filter(({ after }) => !after);
   const drained = losses.filter((loss) => lostBy(loss) >= NEARLY_ALL * loss.before);
   if (share >= NEARLY_ALL && (2 * emptied.length >= lasting.length || 2 * drained.length > lasting.length)) return true;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { serversOn } from './stopped-servers.ts';
+import { serversOn } from './servers-alone.ts';
 
 const FILES = [{ path: 'files/data/postgres', engine: 'postgres' }] as const;
 const DB = { name: 'db', isServer: true, isWebsite: false, mounts: ['files/data/postgres'], ports: [5_432] };

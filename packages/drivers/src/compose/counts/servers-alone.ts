@@ -1,4 +1,4 @@
-// Counts the servers of a project that is down or asleep. No live server can be asked, so they start on the copy first.
+// Starts a project's servers alone on the copy, and counts them before the new version's programs run.
 import { join } from 'node:path';
 import type { DataRoot, RootLook } from '@idunn/stores/counts';
 import type { ComposeContext } from '../context.ts';
@@ -36,15 +36,19 @@ export function serversOn(files: readonly ServerFiles[], services: readonly Serv
     .map(({ name }) => name);
 }
 
-export async function countStoppedServers(
+/** `mayStart` chooses among the services that run a server. */
+export async function countServersAlone(
   { context, project, signal }: Readonly<{ context: ComposeContext; project: RunnableProject; signal: AbortSignal }>,
   roots: readonly (DataRoot & { readonly look: RootLook })[],
   start: StartServices,
+  mayStart: (service: ServiceOutline) => boolean = () => true,
 ): Promise<readonly LiveServer[]> {
   const files = roots.flatMap(({ path: root, look }) =>
     look.engines.flatMap(({ path, engine }) => (engine === 'other' ? [] : { path: join(root, path), engine })),
   );
-  const facts = outlineOf(project).map((one) => ({ ...one, ports: project.images[one.name]?.ports ?? [] }));
+  const facts = outlineOf(project)
+    .filter(mayStart)
+    .map((one) => ({ ...one, ports: project.images[one.name]?.ports ?? [] }));
   const services = serversOn(files, facts);
   if (services.length === 0 || !(await start(services))) return [];
   const servers = await Promise.all(
