@@ -93,6 +93,8 @@ test('a target on an agent has staged rollouts and replicas', async (t) => {
     interpreter: { name: 'node', path: NODE },
     port,
     endpoint: `from_port = ${port + 1}\nto_port = ${port + 6}`,
+    // A bad version must get past the replay, to be judged by its share.
+    binding: '[rehearsal]\nreplay = "warn"\n',
   });
   await raven.place('web');
   await raven.add();

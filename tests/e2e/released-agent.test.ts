@@ -63,7 +63,9 @@ test(`the agent of ${RELEASE} under this daemon`, { skip: lacksRelease(RELEASE) 
     assert.match((await fleet.idunn('doctor', '--disk')).out, /^raven(?::| could not be measured.* upgrade)/m);
     assert.match((await fleet.idunn('prune', '--machine', 'raven')).err, /too old to prune/);
     await succeeds('job', 'run', 'spare', 'nightly');
-    for (const command of ['up', 'down']) await succeeds(command, 'spare');
+    assert.match(await fails('up', 'spare'), /--accept\s+unrehearsed/, 'this agent cannot count the data of a copy');
+    await succeeds('up', 'spare', '--accept', 'unrehearsed');
+    await succeeds('down', 'spare');
     await succeeds('remove', 'spare', '--confirm', 'spare');
   });
 
