@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { enterComposeHost, noImages } from './lib/compose-host.ts';
+import { docker, enterComposeHost, noImages } from './lib/compose-host.ts';
 import { databaseService, INIT_SQL, sql } from './lib/compose-postgres.ts';
 import { addProject, composeFleet, type Files, type Project } from './lib/compose-project.ts';
 
@@ -123,16 +123,12 @@ test('rows that the live app deletes while the copy is made raise no suspicion',
   await fleet.daemon();
   const project = await addProject(fleet, 'shop', { 'compose.yaml': shop('SELECT 1'), 'init.sql': INIT_SQL });
   await project.firstUp();
-  // The server goes on with this after its client has left. On a copy, nothing runs it.
+  // Only the live server runs this.
   const pruning = `DO $$ BEGIN LOOP
     DELETE FROM goods WHERE id = (SELECT min(id) FROM goods); COMMIT; PERFORM pg_sleep(0.02);
   END LOOP; END $$`;
-  await sql(
-    project,
-    'CREATE EXTENSION dblink',
-    "SELECT dblink_connect('pruner', 'dbname=shop user=shop')",
-    `SELECT dblink_send_query('pruner', $pruning$ ${pruning} $pruning$)`,
-  );
+  const { db = assert.fail('db has no container') } = await project.containers();
+  await docker('exec', '--detach', db.id, 'psql', '-U', 'shop', '-c', pruning);
   const sound = await up(project, { 'compose.yaml': shop('SELECT 2') }, 'passes');
   assert.match(sound, /rows are all there/);
   assert.ok(Number(await sql(project, 'SELECT min(id) FROM goods')) > 10, 'the live server has pruned');
