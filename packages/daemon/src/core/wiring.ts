@@ -202,7 +202,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
     const notes = await followProtection(deps, target, transaction).catch((err: unknown) => [messageOf(err)]);
     if (notes.length > 0) context.log.info({ target, notes }, 'its protection has changed');
   }
-  for (const target of context.fleet.last.targets) await followServed(target);
+  await inSlices(context.fleet.last.targets, followServed);
   engine.subscribe((event) => {
     watching.hear(event);
     looks.hear(event);

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { test } from 'node:test';
-import type { MachinePorts, MigrationGrant, MigrationPort } from '@idunn/authority';
+import type { MachinePorts, MigrationGrant, MigrationPort, TransactionView } from '@idunn/authority';
 import type { Plan } from '@idunn/config';
 import { type HistoryDraft, ok } from '@idunn/kernel';
 import { type BackupFile, type BackupManifest, fileNameOf } from '@idunn/stores';
@@ -114,4 +114,25 @@ test('I6: the backup of a deployment is recorded once, before the engine hears o
     recorded.push(history.map(({ body }) => Object(body).file).join());
   }
   assert.deepEqual(recorded, ['first', 'first', 'first,second']);
+});
+
+test('the backup from before a version that never reached the data is deleted, and no other', async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'idunn-k-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const at = (day: number): string => `2026-01-0${day}T00:00:00.000Z`;
+  const backups = [7, 4, 1].map((day) => {
+    writeFileSync(join(directory, `${day}`), '');
+    return { file: join(directory, `${day}`), bytes: 0, manifest: { takenAt: at(day) } } as BackupFile;
+  });
+  const store = { get: async () => null, commit: async () => {} };
+  const context = { fleet, store, machines, machine: { clock: { wallMs: () => 0 } } };
+  const keeper = new BackupKeeper(context as unknown as DaemonContext, drivers);
+  t.mock.method(keeper, 'scheduled', async () => backups);
+  async function leftAfter(...names: string[]): Promise<string[]> {
+    const phases = names.map((phase) => ({ phase, at: at(3) }));
+    await keeper.deleteUnused('app', { phases } as unknown as TransactionView, at(5));
+    return readdirSync(directory).toSorted();
+  }
+  assert.deepEqual(await leftAfter('sealed', 'expected-published'), ['1', '4', '7']);
+  assert.deepEqual(await leftAfter('planned', 'sealed'), ['1', '7']);
 });

@@ -184,9 +184,14 @@ export function wireBackups(
     if ((await keeper.servedPlan(target)) !== null) return;
     await Promise.all([trials.forget(target), removeTree(fileKeyPath(context.directories.state, target))]);
   }
+  async function deleteUnused(target: string, transaction: string): Promise<void> {
+    const endedAt = new Date(machine.clock.wallMs()).toISOString();
+    const ended = await engine.transaction(transaction);
+    if (ended !== null) await keeper.deleteUnused(target, ended, endedAt);
+  }
   const discard = (target: string, transaction: string): void => {
     const { backups } = drivers.hosts.on(engine.machineOf(target));
-    void Promise.allSettled([backups?.discard(transaction), forgetIfGone(target)]);
+    void Promise.allSettled([backups?.discard(transaction), forgetIfGone(target), deleteUnused(target, transaction)]);
   };
   return { parts, scheduler, trials, offsite, uploader, discard };
 }
