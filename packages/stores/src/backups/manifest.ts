@@ -179,12 +179,14 @@ export interface EntryDetails {
   readonly header?: Header;
   /**
    * Set for a file that the backup holds unpacked. Unless it `isCopy`, it may be the live file. `isEdited` says that it
-   * was changed in place since. `check` reads all of a copy, and repairs it if it can.
+   * was changed in place since. `check` reads all of a copy, and repairs it if it can. `isSuspect` says that
+   * the file was missing or had another size, so that `check` has run already.
    */
   readonly linked?: Readonly<{
     file: Buffer;
     isCopy: boolean;
     isEdited: boolean;
+    isSuspect: boolean;
     check(): 'intact' | 'repaired' | 'damaged';
   }>;
 }

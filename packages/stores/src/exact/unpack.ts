@@ -21,6 +21,7 @@ import { metadataIn } from './headers.ts';
 import { damageWarnings, whyDamaged } from './links/damage.ts';
 import { editedWarnings } from './links/edited.ts';
 import { canClone } from './links/linked-file.ts';
+import { copyFile } from './links/own-file.ts';
 import { hasOwner } from './links/owners.ts';
 import { mayBeHardLink, mayLinkBack } from './links/place.ts';
 import { applyMetadata, type Metadata, makeFifo } from './metadata.ts';
@@ -87,11 +88,15 @@ export async function unpackExact(
         if (details.linked !== undefined && links.areLeftOut) {
           const isMissed = linked === 'link-back' && !isStillLive(state, entry, details);
           if (isMissed && links.mustCopy(entry.path, details.linked.isCopy)) links.copiedBytes += entry.size;
-          const copy = isMissed || linked === 'check' ? details.linked.check() : 'intact';
+          const copy = isMissed || linked === 'check' || details.linked.isSuspect ? details.linked.check() : 'intact';
           if (copy !== 'intact') damage[copy].push(entry.path);
           return;
         }
         const place = placeOf(entry.path);
+        if (linked === 'link-back' && details.linked?.check() === 'damaged') {
+          damage.damaged.push(entry.path);
+          return copyFile(details.linked.file, place) ? finish(entry.path, metadataIn(details)) : undefined;
+        }
         if (entry.type === 'file') await writeContent(place, details.isSparse, chunks);
         else for await (const chunk of chunks) void chunk;
         if (entry.type === 'link') return linkSync(firstNameOf(entry), place);

@@ -7,6 +7,7 @@ import { repack } from '../../backups/repack.ts';
 import { INDEX_FILE } from '../mirror-index.ts';
 import { content, inBackup, onlyHardLinks, overwrite, Project, SNAPSHOT } from '../testing/linked-project.ts';
 import { type LinkedUse, unpackExact } from '../unpack.ts';
+import { whyDamaged } from './damage.ts';
 
 /** A project with two backups, whose one copy of the photo was damaged between them. */
 async function withDamagedCopy(t: TestContext) {
@@ -32,7 +33,7 @@ test('a backup that lacks a linked file, or reaches one by a symbolic link, is d
   };
   const folder = project.at('a', join(file, 'linked/data'));
   fs.rmSync(join(folder, 'photo.jpg'));
-  assert.match(await whyRefused('one'), /uploads\/a\/photo\.jpg is missing/);
+  assert.match(await whyRefused('one'), /missing files: uploads\/a\/photo\.jpg/);
   fs.rmdirSync(folder);
   fs.symlinkSync(project.at('a'), folder);
   assert.match(await whyRefused('two'), /uploads\/a is no directory of the backup/);
@@ -82,4 +83,33 @@ test('a damaged copy whose live file has changed fails its test, and its restore
   assert.match(JSON.stringify(repacked), /photo\.jpg is damaged/);
   await project.pass();
   assert.equal(photoIn((await project.restore(await project.backUp())).data), 'another');
+});
+
+test('a missing or truncated copy is repaired, or else a restore asks about it and brings back the rest', async (t) => {
+  for (const harm of [fs.truncateSync, fs.unlinkSync])
+    for (const isCopied of [false, true]) {
+      const project = Object.assign(new Project(t), { fits: true });
+      project.write('a/other.jpg', 'another photo');
+      await project.pass();
+      const [file, before] = [await project.backUp(), content(project.live)];
+      const state = isCopied ? { ...project.state, root: join(project.root, 'x') } : project.state;
+      const copy = project.at('a/photo.jpg', inBackup(file));
+      harm(copy);
+      assert.deepEqual(content((await project.restore(file, 'link-back', state)).data), before);
+
+      harm(copy);
+      for (const name of ['a/photo.jpg', 'a/other.jpg']) fs.rmSync(project.at(name));
+      const asked = await unpackExact(file, join(project.root, 'asked'), state, undefined, { linked: 'link-back' });
+      const accept = asked.ok ? [] : questionsOf(asked.refusal).map(({ consent }) => consent);
+      assert.deepEqual(accept, ['loss:uploads/a/photo.jpg']);
+      const { data } = await project.restore(file, 'link-back', state, accept);
+      assert.equal(fs.readFileSync(project.at('a/other.jpg', data), 'utf8'), 'another photo');
+      assert.equal(fs.existsSync(project.at('a/photo.jpg', data)), harm === fs.truncateSync);
+    }
+});
+
+test('one question covers very many damaged files', () => {
+  const paths = Array.from({ length: 60 }, (_, index) => `data/volumes/uploads/${index}.jpg`);
+  assert.partialDeepStrictEqual(questionsOf(whyDamaged('/backup', paths, [])), [{ consent: 'loss:60-files' }]);
+  assert.equal(whyDamaged('/backup', paths, ['loss:60-files']), null);
 });

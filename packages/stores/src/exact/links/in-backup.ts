@@ -1,5 +1,5 @@
 // A backup in parts has its linked files as a tree of hard links, with a list of what each file was at the time.
-import { linkSync, lstatSync, mkdirSync, readFileSync, realpathSync, type Stats, writeFileSync } from 'node:fs';
+import { linkSync, mkdirSync, readFileSync, realpathSync, type Stats, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { PROJECT_STORE } from '@idunn/config';
@@ -11,6 +11,7 @@ import { type ArchiveEntry, type EntryDetails, STATE } from '../../backups/manif
 import { LINKED_LIST, LINKED_TREE, PART_LIST, type PartList, partListSchema } from '../../backups/parts/layout.ts';
 import type { ArchiveSink } from '../../backups/read-tar.ts';
 import { isSparse } from '../../copy/sparse.ts';
+import { statusOf } from '../entries.ts';
 import { paxOf } from '../headers.ts';
 import { metadataOf } from '../metadata.ts';
 import { syncCopy } from '../mirror-index.ts';
@@ -124,36 +125,43 @@ export async function readLinked(
   for (const { path: directory, files, areCopies } of linkedInBackup(backup, digest))
     for (const [name, recorded] of files) {
       const [file, path] = [bytesOf(`${top}${directory}/${name}`), encodePath(`${DATA}${directory}/${name}`)];
-      const status = lstatSync(file, { throwIfNoEntry: false });
       const shown = (): string => `${readable(directory.slice(1))}/${readable(name)}`;
-      if (status?.isFile() !== true) throw new Error(`${shown()} is missing`);
-      const check = (): CopyState => checkCopy(file, recorded, stateRoot, `${directory}/${name}`);
-      const size = areCopies ? recorded.size : status.size;
-      if (status.size !== size && check() !== 'repaired')
-        throw new Error(`${shown()} has another size than its list says`);
+      let state: CopyState | undefined;
+      const check = (): CopyState => (state ??= checkCopy(file, recorded, stateRoot, `${directory}/${name}`));
+      const found = statusOf(file);
+      if (found?.isFile() === false) throw new Error(`${shown()} is no file`);
+      const isSuspect = found === undefined || (areCopies && found.size !== recorded.size);
+      // A file that no repair brings back must not keep the others from being read.
+      const isLost = isSuspect && check() !== 'repaired';
+      if (isLost) state = 'damaged';
+      const status = isSuspect ? statusOf(file) : found;
+      const size = areCopies || isLost ? recorded.size : (status?.size ?? 0);
       const linkname = firstNames.get(recorded.inode) ?? null;
-      if (recorded.inode !== 0 && linkname === null) firstNames.set(recorded.inode, `${STATE}/${path}`);
+      if (recorded.inode !== 0 && linkname === null && !isLost) firstNames.set(recorded.inode, `${STATE}/${path}`);
       const content = linkname === null ? { type: 'file', size } : { type: 'link', size: 0 };
       const entry = { path, mode: recorded.mode & 0o777, linkname, ...content } as ArchiveEntry;
       async function* checkedContent(): AsyncGenerator<Uint8Array> {
-        if (entry.size > 0 && check() === 'damaged') throw new Error(`${shown()} is damaged`);
+        if (entry.size > 0 && check() === 'damaged') throw new Error(`${shown()} is ${status ? 'damaged' : 'missing'}`);
         yield* contentOf(file, entry.size);
       }
-      await take(entry, detailsOf(file, status, recorded, { isCopy: areCopies, check }), checkedContent());
+      const copy = { isCopy: areCopies, isSuspect, check };
+      await take(entry, detailsOf(file, status, recorded, copy), checkedContent());
     }
 }
 
+/** `status` is `undefined` for a file that is missing. */
 function detailsOf(
   file: Buffer,
-  status: Stats,
+  status: Stats | undefined,
   recorded: LinkedFile,
-  copy: Pick<NonNullable<EntryDetails['linked']>, 'isCopy' | 'check'>,
+  copy: Omit<NonNullable<EntryDetails['linked']>, 'file' | 'isEdited'>,
 ): EntryDetails {
-  const [{ mode, uid, gid }, wasEdited] = [recorded, isEdited(recorded, status)];
-  const mtime = new Date(wasEdited ? Math.floor(status.mtimeMs) : recorded.mtimeMs);
-  const pax = paxOf({ ...metadataOf(file, status), uid, gid });
+  const [{ mode, uid, gid }, wasEdited] = [recorded, status !== undefined && isEdited(recorded, status)];
+  const mtime = new Date(status && wasEdited ? Math.floor(status.mtimeMs) : recorded.mtimeMs);
+  const pax = status && paxOf({ ...metadataOf(file, status), uid, gid });
   const header = { name: '', mode, uid, gid, pax } as NonNullable<EntryDetails['header']>;
-  return { mtime, mode, isSparse: isSparse(status), uid, gid, header, linked: { file, isEdited: wasEdited, ...copy } };
+  const linked = { file, isEdited: wasEdited, ...copy };
+  return { mtime, mode, isSparse: status !== undefined && isSparse(status), uid, gid, header, linked };
 }
 
 async function* contentOf(file: Buffer, size: number): AsyncGenerator<Uint8Array> {

@@ -77,8 +77,8 @@ test('a restore that cannot link every file changes no live owner', asRoot, asyn
   const file = await project.backUp();
   fs.chownSync(project.at('a/photo.jpg'), 7, 7);
   const to = join(project.root, 'incoming');
-  for (const name of ['a', 'b']) fs.mkdirSync(project.at(name, to), { recursive: true });
-  fs.rmSync(project.at('b/photo.jpg', join(file, 'linked/data')));
+  // The second directory is missing.
+  fs.mkdirSync(project.at('a', to), { recursive: true });
   await assert.rejects(placeLinked({ from: { backup: file }, to, stateRoot: project.root }), /ENOENT/);
   assert.equal(fs.statSync(project.at('a/photo.jpg')).uid, 7);
 });

@@ -10,7 +10,7 @@ import { removeEntry, statusOf } from '../entries.ts';
 import { applyMetadata, metadataOf } from '../metadata.ts';
 import { indexIn, syncCopy } from '../mirror-index.ts';
 import { bytesOf, decodePath, encodePath, type RawPath, rawPath } from '../names.ts';
-import { checkCopy, damageWarnings } from './damage.ts';
+import { type CopyState, checkCopy, damageWarnings } from './damage.ts';
 import { editedWarnings } from './edited.ts';
 import { linkedDirectoriesOf } from './in-backup.ts';
 import { canClone, isEdited, type LinkedDirectory, type LinkedFile, linkedIn, linkFile } from './linked-file.ts';
@@ -72,7 +72,7 @@ export function linkerBack(
 ): (path: string, details: EntryDetails, place: Buffer) => boolean {
   const [isClone, manifest] = [canClone(backup, to), manifestIn(backup)];
   return (path, { linked, uid, gid, mode }, place) => {
-    if (linked === undefined || !hasOwner(lstatSync(linked.file), { mode, uid, gid })) return false;
+    if (linked === undefined || linked.isSuspect || !hasOwner(lstatSync(linked.file), { mode, uid, gid })) return false;
     if (!isClone && (linked.isCopy || !mayBeHardLink(manifest, path))) return false;
     return linked.check() !== 'damaged' && linkFile(linked.file, place, isClone);
   };
@@ -94,13 +94,19 @@ export async function placeLinked({ from, to, stateRoot, setAside }: PlaceOrders
     using live = areCopies && !isClone ? unchanged.in(path) : null;
     for (const [name, recorded] of files) {
       const [source, place] = [data, to].map((top) => bytesOf(`${rawPath(top)}${path}/${name}`)) as [Buffer, Buffer];
-      const [present, inArchive] = [lstatSync(source), encodePath(`${DATA}${path}/${name}`)];
+      const inArchive = encodePath(`${DATA}${path}/${name}`);
+      const check = (): CopyState => checkCopy(source, recorded, stateRoot, `${path}/${name}`);
+      // A restore has asked about a missing file, and an undo never asks.
+      if (statusOf(source) === undefined && check() === 'damaged') {
+        damage.damaged.push(inArchive);
+        continue;
+      }
+      const present = lstatSync(source);
       if (isEdited(recorded, present)) edited.push(inArchive);
       const first = firstNames.get(recorded.inode);
       const equal = first ?? (hasOwner(present, recorded) ? live?.take(name, source) : undefined);
       // A copy may differ from the live file only because it is damaged.
-      const found =
-        equal === undefined && !isClone ? checkCopy(source, recorded, stateRoot, `${path}/${name}`) : 'intact';
+      const found = equal === undefined && !isClone ? check() : 'intact';
       if (found !== 'intact') damage[found].push(inArchive);
       await placeFile({ source, place, equal }, present, isClone ? 'clone' : areCopies ? 'copy' : 'hard-link');
       if (!isSameFile(lstatSync(place), present))
