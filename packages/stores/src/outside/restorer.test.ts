@@ -25,6 +25,7 @@ import { Scratch } from '../backups/scratch.ts';
 import { entryOfPlace } from './names.ts';
 import { OUTSIDE_AREA, placesFile } from './places.ts';
 import { OutsideRestorer } from './restorer.ts';
+import { writePlace } from './trees.ts';
 
 type Files = Readonly<Record<string, string>>;
 
@@ -135,3 +136,21 @@ for (const [options, obstacle] of [
       assert.match(must(await restore({ replaced: { afterFailure: true } })).warnings?.join() ?? '', obstacle);
       assert.deepEqual(readdirSync(join(live, inside)), []);
     });
+
+test('a place on the data’s disk is written although another writer has filled that disk', asRoot, async (t) => {
+  const disk = mkdtempSync(join(tmpdir(), 'idunn-outside-'));
+  t.after(() => rmSync(disk, { recursive: true }));
+  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=512k', 'tmpfs', disk]);
+  using _ = { [Symbol.dispose]: () => void execFileSync('umount', [disk]) };
+  const [copy, live] = [join(disk, 'copy'), join(disk, 'live')];
+  const saved = { grown: 'g'.repeat(100_000), 'new/file': 'n'.repeat(100_000), same: 'same' };
+  plant(copy, saved);
+  plant(live, { grown: 'g', same: 'same', added: 'since' });
+  assert.throws(() => writeFileSync(join(disk, 'log'), 'x'.repeat(600_000)), { code: 'ENOSPC' });
+
+  // The second call is that of a daemon which has died before it removed the copy.
+  for (let call = 0; call < 2; call++) await writePlace({ live, copy, parts: [''], mayDelete: true });
+  rmSync(copy, { recursive: true });
+  assert.deepEqual(readdirSync(live).toSorted(), ['grown', 'new', 'same']);
+  for (const [path, text] of Object.entries(saved)) assert.ok(readFileSync(join(live, path), 'utf8') === text, path);
+});

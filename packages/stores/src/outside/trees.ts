@@ -1,14 +1,14 @@
 // Compares and writes an outside place for a restore. Runs in the archiver.
-import { closeSync, mkdirSync, openSync, readlinkSync, type Stats } from 'node:fs';
+import { closeSync, linkSync, mkdirSync, openSync, readlinkSync, type Stats, unlinkSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import { freeBytesAtSync, pinSync } from '@idunn/kernel/trees';
+import { freeBytesAtSync, isErrno, pinSync } from '@idunn/kernel/trees';
 import { RESERVE_BYTES } from '../copy/stores.ts';
 import { hasSameBytes } from '../exact/blocks.ts';
 import { statusOf } from '../exact/entries.ts';
 import { mirror, type PassOrders } from '../exact/mirror.ts';
 import { syncCopy } from '../exact/mirror-index.ts';
 import { bytesOf, decodeName, type RawPath, rawPath, readable } from '../exact/names.ts';
-import { sortedNames, walkTree } from '../exact/walk.ts';
+import { nameIn, pinDirectoryBelow, sortedNames, walkTree } from '../exact/walk.ts';
 
 /** How many entries a question names. */
 const NAMED = 3;
@@ -105,5 +105,34 @@ export async function writePlace(orders: OutsideOrders & { readonly mayDelete: b
   // Docker creates missing parents with this mode too.
   process.umask(0o022);
   mkdirSync(dirname(live), { recursive: true });
-  await copyPlace({ from: copy, to: live, onChunk: () => {} }, stays);
+  const write = (): Promise<void> => copyPlace({ from: copy, to: live, onChunk: () => {} }, stays);
+  await write().catch((error: unknown) => {
+    if (!isErrno(error, 'ENOSPC', 'EDQUOT')) throw error;
+    linkFiles(orders);
+    return write();
+  });
+}
+
+/**
+ * Gives the place the copy's own files, which takes no room. Another writer may fill the disk after the check, and the
+ * site is down until the place is written. The copy is deleted afterwards, so the place then has those files alone.
+ */
+function linkFiles(orders: OutsideOrders): void {
+  const [top, isConcerned] = [basename(orders.copy), concerns(orders)];
+  const below = (path: RawPath): RawPath => path.slice(rawPath(top).length);
+  const namesIn = (directory: RawPath, names: readonly RawPath[]): readonly RawPath[] =>
+    names.filter((name) => isConcerned(below(`${directory}/${name}`)));
+  for (const { path, file, status } of walkTree(dirname(orders.copy), top, namesIn)) {
+    const inPlace = `/${rawPath(basename(orders.live))}${below(path)}`;
+    using directory = pinDirectoryBelow(dirname(orders.live), dirname(inPlace));
+    if (directory?.status.dev !== status.dev) continue;
+    const place = nameIn(directory, basename(inPlace));
+    const present = statusOf(place);
+    if (status.isDirectory() && present === undefined) mkdirSync(place, { mode: 0o700 });
+    // A place that is one file is always written in place, so it must not become the copy itself.
+    if (!status.isFile() || below(path) === '') continue;
+    if (present !== undefined && (!present.isFile() || isSame(place, file))) continue;
+    if (present !== undefined) unlinkSync(place);
+    linkSync(file, place);
+  }
 }
