@@ -78,3 +78,17 @@ export function signedToken(role: string, key: Buffer, nowMs: number): string {
   const signed = parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
   return `${signed}.${createHmac('sha256', key).update(signed).digest('base64url')}`;
 }
+
+/** Whether a value has the form in which Idunn generates this secret. One that an operator has chosen rarely does. */
+export const looksGenerated = (name: string, value: string): boolean =>
+  [generatedFormOf(name) ?? [], USUAL_FORM].flat().some((form) => hasForm(value, form));
+
+function hasForm(value: string, form: GeneratedForm): boolean {
+  if (form.kind === 'token') return /^eyJ[\w-]+\.[\w-]+\.[\w-]{43}$/.test(value);
+  if (form.kind === 'characters') {
+    const alphabet = form.alphabets.join('');
+    return value.length === form.length && Array.from(value).every((character) => alphabet.includes(character));
+  }
+  const bytes = Buffer.from(value, form.encoding);
+  return bytes.length === form.count && bytes.toString(form.encoding) === value;
+}

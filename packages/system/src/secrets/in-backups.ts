@@ -8,12 +8,13 @@ import type { Vault } from './vault.ts';
 
 /**
  * `CIPHERTEXT:SALT:HASH` by name, each part in base64. The hash lets a machine without the key see that it has the same
- * value. The ciphertext is empty for a value that the backup lacks.
+ * value. The ciphertext is empty for a value that the backup lacks, and a value that is not random has only that.
  */
 export type EncryptedSecrets = Readonly<Record<string, string>>;
 
 export interface SecretsInBackups {
-  encrypt(target: string, values: readonly SecretValue[]): Promise<EncryptedSecrets>;
+  /** Only a value that `isRandom` gets a hash, because a hash would confirm the guess of a weak one. */
+  encrypt(target: string, values: readonly (SecretValue & { readonly isRandom: boolean })[]): Promise<EncryptedSecrets>;
   /** Leaves out each value that was not encrypted with this machine's key, for this target and this name. */
   decrypt(target: string, encrypted: EncryptedSecrets): Promise<readonly SecretValue[]>;
   /** Whether the backup has this value under its name. That needs no key. */
@@ -26,7 +27,6 @@ export interface SecretsInBackups {
  */
 const VALUES_LIMIT_BYTES = 70_000;
 const SALT_BYTES = 9;
-/** An operator may have set a weak value. The hash is slow and short, so that it is of little use for guessing. */
 const HASH = { bytes: 4, cost: 2_048 } as const;
 
 const hashOf = (bytes: Buffer, salt: string): Promise<string> =>
@@ -49,10 +49,11 @@ export const backupSecrets = (vault: Vault): SecretsInBackups => ({
     let leftBytes = VALUES_LIMIT_BYTES;
     const entries = values
       .toSorted((a, b) => a.bytes.length - b.bytes.length)
-      .map(async ({ name, bytes }) => {
+      .map(async ({ name, bytes, isRandom }) => {
         leftBytes -= bytes.length;
         const isHeld = leftBytes >= 0 && keys.ok && keys.value.length > 0;
         const ciphertext = isHeld ? encrypt(keys.value, placeOf(target, name), bytes) : '';
+        if (!isRandom) return [name, ciphertext];
         const salt = randomBytes(SALT_BYTES).toString('base64');
         return [name, `${ciphertext}:${salt}:${await hashOf(bytes, salt)}`];
       });

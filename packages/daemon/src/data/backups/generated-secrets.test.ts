@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -16,6 +17,7 @@ import { withGeneratedSecrets } from './restore-secrets.ts';
 const binding = { source: {}, secret: { KEY: { generate: true }, PEM: { generate: true }, OWN: {} } };
 const fleet = { last: { fleet: { bindings: new Map(['shop', 'blog'].map((name) => [name, { binding }])) } } };
 
+const RANDOM = randomBytes(32).toString('hex');
 const clock = systemClock();
 const port = { verify: async () => ok({}), replace: async () => ok({ keptIn: [] }) } as unknown as RestorePort;
 const backupsWith = (backup: SecretsField) => ({ secretsIn: async () => ok(backup) }) as unknown as HostBackups;
@@ -77,7 +79,7 @@ test('a backup holds the largest possible secret, and a restore asks about one t
 
 test('a restore asks about a secret of another key or service, unless today’s value is the same', async (t) => {
   const [here, there] = [await machine(t), await machine(t)];
-  await here.set('KEY', 'first');
+  await here.set('KEY', RANDOM);
   const backup = await here.backUp();
   assert.deepEqual(consentsOf(await here.verify(backup, { plan: { target: 'blog' } })), ['no-restore:KEY']);
   assert.deepEqual(await here.secrets.list('blog'), []);
@@ -87,11 +89,19 @@ test('a restore asks about a secret of another key or service, unless today’s 
     assert.deepEqual(consentsOf(await there.verify(backup)), ['no-restore:KEY']);
   }
   must(await there.verify(backup, { accept: ['no-restore:KEY'] }));
-  await there.set('KEY', 'first', 'ada');
+  await there.set('KEY', RANDOM, 'ada');
   assert.deepEqual(await there.verify(backup), ok({}));
 
   must(await here.secrets.rotateKey({ actor: 'ada', tenant: 'local' }));
   assert.deepEqual(await here.verify(backup), ok({}));
+});
+
+test('a backup has no hash of a value that could be guessed', async (t) => {
+  const [here, there] = [await machine(t), await machine(t)];
+  for (const one of [here, there]) await one.set('KEY', 'hunter2', 'ada');
+  const backup = await here.backUp();
+  assert.deepEqual(await here.verify(backup), ok({}));
+  assert.deepEqual(consentsOf(await there.verify(backup)), ['no-restore:KEY']);
 });
 
 test('no question keeps down a service that has never served', async (t) => {

@@ -6,11 +6,14 @@ import type { HostBackups } from '@idunn/host';
 import { consentTo, type Outcome, ok, type Question } from '@idunn/kernel';
 import type { BackupManifest } from '@idunn/stores';
 import type { SecretValue } from '@idunn/system';
+import { looksGenerated } from '../../apps/generated-secrets.ts';
 import type { DaemonContext } from '../../core/context.ts';
 
 type Context = Pick<DaemonContext, 'fleet' | 'secrets'>;
 export type SecretsField = Pick<BackupManifest, 'generatedSecrets'>;
 
+/** A value of this size is a key file or the like, which nobody guesses. */
+const KEY_FILE_BYTES = 1_024;
 const BY_RESTORE: Requester = { actor: 'idunn', tenant: 'local', reason: 'the restored data needs it' };
 
 /** An added server's password opens no data, and its clients run with today's. A preview's data is only a copy. */
@@ -27,6 +30,9 @@ async function valuesOf({ secrets }: Context, target: string, name: string): Pro
   return [...inUse, ...(current.ok ? [{ name, bytes: current.value }] : [])];
 }
 
+const isRandom = ({ name, bytes }: SecretValue): boolean =>
+  bytes.length >= KEY_FILE_BYTES || looksGenerated(name, String(bytes));
+
 /**
  * The manifest's field for a backup on a machine. A secret that cannot be read stops no backup. It gets an empty entry,
  * so that a restore asks about it.
@@ -41,7 +47,8 @@ export async function generatedSecretsOf(
   const names = (await secrets.list(target)).flatMap(({ name }) => (generated.includes(name) ? name : []));
   if (names.length === 0) return {};
   const values = await Promise.all(names.map(async (name) => (await valuesOf(context, target, name)).slice(0, 1)));
-  const encrypted = await secrets.inBackups.encrypt(target, values.flat());
+  const judged = values.flat().map((value) => ({ ...value, isRandom: isRandom(value) }));
+  const encrypted = await secrets.inBackups.encrypt(target, judged);
   return { generatedSecrets: Object.fromEntries(names.map((name) => [name, encrypted[name] ?? ''])) };
 }
 
@@ -70,7 +77,7 @@ export async function questionsOnSecrets(
     const values = await valuesOf(context, target, name);
     if ((await Promise.all(values.map((value) => inBackups.matches(generatedSecrets, value)))).includes(true)) continue;
     const danger =
-      `The backup’s data was written with another ${name}, and ${target} may be unable to read it with today’s. ` +
+      `The backup’s data may have been written with another ${name}, which ${target} needs to read it. ` +
       'Idunn cannot decrypt the earlier value: the backup lacks it, or is of another secrets.key or service.';
     questions.push({ consent: consentTo('no-restore', name), danger });
   }
