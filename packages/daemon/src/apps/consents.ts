@@ -8,6 +8,18 @@ import type { ApiParts } from '../access/api/deps.ts';
 import { parseEdited } from './domains/apply.ts';
 import { recordGrant } from './new-service/add.ts';
 
+/**
+ * Whether a consent excludes from a project's backups what none of its grants lets it write. Operators give that
+ * consent unasked, so no repeated question would show a typing error. A recipe has no `grants`.
+ */
+export function namesNoStorage(consent: string, grants: readonly string[] | undefined): boolean {
+  if (grants === undefined || kindOfConsent(consent) !== 'no-backup') return false;
+  const name = consent.slice('no-backup:'.length);
+  const fitting = [`host-path:${name}`, `external-volume:${name}`, `volume-mount:${name}`, `volume-${name}`];
+  // Only Docker knows the volumes that another container lends.
+  return !grants.some((grant) => fitting.includes(grant) || grant.startsWith('container:'));
+}
+
 export async function storeConsents(
   { drafting }: Pick<ApiParts, 'drafting'>,
   { target, accept = [], ...by }: Requester & { readonly target: string; readonly accept?: readonly string[] },
@@ -27,6 +39,13 @@ export async function storeConsents(
   const stored = bound?.binding.accept ?? [];
   const added = [...lasting].filter((consent) => !stored.includes(consent));
   if (bound === undefined || added.length === 0) return ok(null);
+
+  const unmatched = added.find((consent) => namesNoStorage(consent, bound.binding.compose?.grants));
+  if (unmatched !== undefined) {
+    const reason = `${unmatched} names no storage that ${target} may write outside its data.`;
+    const remedy = 'Name a host path or a volume exactly as its grant does, and give that grant first.';
+    return refused(refusal('request-invalid', reason, { remedy }));
+  }
 
   const text = withTopLevel(bound.document.text, 'accept', inline([...stored, ...added]));
   const edited = parseEdited(drafting, bound, text);
