@@ -138,6 +138,10 @@ export const MARKS = {
   snapshot: ' backed up with it',
   torn: 'it may not be of one instant',
   unsaved: 'it may lack the latest writes to ',
+  // The load of a PostgreSQL dump.
+  objectsNotLoaded: 'Idunn could not create these, so they were left out',
+  rowsNotLoaded: 'Only a superuser can load the rows that were added to these tables of extensions',
+  widerRights: 'Rights are wider than they were until a superuser repeats these',
   // An agent's answers and progress.
   keptDatabase: 'the database ',
   loginOpen: 'none of its processes runs, but its login may be open: ',

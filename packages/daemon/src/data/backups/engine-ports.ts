@@ -1,11 +1,12 @@
 import type { MigrationPort, RestorePort } from '@idunn/authority';
 import type { Host } from '@idunn/host';
-import { isDigest, ok, restoreSourceOf } from '@idunn/kernel';
+import { isDigest, ok, refused, restoreSourceOf } from '@idunn/kernel';
 import { withCopyProgress } from '@idunn/kernel/helper';
 import type { DaemonContext } from '../../core/context.ts';
 import type { MoveStore } from '../../hosts/move/move-store.ts';
 import { generatedSecretsOf } from './generated-secrets.ts';
 import type { BackupKeeper } from './manager.ts';
+import { whyPartlyLoaded } from './partial-load.ts';
 import { withGeneratedSecrets } from './restore-secrets.ts';
 
 /**
@@ -27,6 +28,9 @@ export function withBackupSettings(
   const restore = (port: RestorePort): RestorePort => ({
     async verify(request, signal, progress) {
       const verified = await withCopyProgress(progress, () => port.verify(request, signal));
+      const binding = context.fleet.last.fleet.bindings.get(request.plan.target)?.binding;
+      const partial = verified.ok ? whyPartlyLoaded(request, binding, verified.value.warnings) : null;
+      if (partial !== null) return refused(partial);
       if (restoreSourceOf(request.file).path !== undefined) return verified;
       if (!verified.ok || verified.value.revision !== undefined) return verified;
       if (!isDigest(verified.value.digest))

@@ -1,4 +1,5 @@
 import { messageOf, type Outcome, ok, refused } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import { hasSqlState, identifier, inSession, NO_PRIVILEGE, type SqlError } from '../connection.ts';
 import { OPTIONAL, withoutExtension } from '../extensions.ts';
 import { type ByteSession, openByteSession } from './byte-session.ts';
@@ -220,7 +221,7 @@ class Load {
 
   #leaveOut(statement: Statement): void {
     this.#hasLeftOut = true;
-    this.#losses.add('Idunn could not create these, so they were left out', describeStatement(statement));
+    this.#losses.add(MARKS.objectsNotLoaded, describeStatement(statement));
   }
 
   /**
@@ -240,7 +241,7 @@ class Load {
         for await (const piece of rows) added.push(piece);
         if (added.length === 0) return;
         this.#deniedRows.push({ text, rows: added });
-        this.#losses.add('Only a superuser can load the rows that were added to these tables of extensions', table);
+        this.#losses.add(MARKS.rowsNotLoaded, table);
       }),
     );
   }

@@ -1,3 +1,4 @@
+import { MARKS } from '@idunn/kernel/messages';
 import { hasSqlState, identifier, NO_PRIVILEGE, type SqlError } from '../connection.ts';
 import { type ByteSession, NOT_REVOKED } from './byte-session.ts';
 import type { Grantees } from './grantees.ts';
@@ -113,7 +114,7 @@ export class Rights {
     if (object !== undefined) this.#losses.add(`These now belong to ${this.#to.owner}`, `${object} (of ${role})`);
     else if (!/^REVOKE/i.test(text)) this.#losses.add('Idunn could not repeat these statements', text);
     else if (!hasSqlState(error, NO_PRIVILEGE, NOT_REVOKED, ...UNDEFINED)) throw error;
-    else this.#losses.add('Rights are wider than they were until a superuser repeats these', text);
+    else this.#losses.add(MARKS.widerRights, text);
   }
 }
 
