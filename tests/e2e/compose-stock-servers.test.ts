@@ -120,7 +120,7 @@ test('PostgreSQL finds its rows after each change of its C library', { skip: noP
   assert.equal(await sortOrderAndRows(), 't\n2000');
 });
 
-test('a failed rebuild after the restore of a path is an incident until a start repeats it', {
+test('a failed rebuild after the restore of a path is an incident until a restart repeats it', {
   skip: noPostgres,
 }, async (t) => {
   const fleet = await composeFleet(t);
@@ -142,10 +142,11 @@ test('a failed rebuild after the restore of a path is an incident until a start 
 
   await project.must('restore', 'shop', '--from', ofAlpine.file, '--path', 'db');
   await awaitIncident(true);
+  // A rebuild would succeed now, so the warning shows that this start has not waited for one.
+  await sql(project, 'DROP INDEX in_the_way');
   await project.must('down', 'shop');
   assert.match(await project.must('up', 'shop'), /could not rebuild the indexes of db/);
 
-  await sql(project, 'DROP INDEX in_the_way');
   await project.must('restart', 'shop');
   await awaitIncident(false);
   assert.equal(await sql(project, "SELECT 'a' < 'B'", ...FOUND_BY_INDEX), 't\n2000');

@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { addAttended } from './lib/attended.ts';
 import { makeFleet } from './lib/fleet.ts';
 import { needsGroups } from './lib/groups.ts';
+import { until } from './lib/until.ts';
 import { IS_ROOT } from './lib/users.ts';
 
 const open = (sql: string): string =>
@@ -72,4 +73,41 @@ test('a service with a recipe is stopped if its start or its migration loses the
   assert.match(await up('', 'DELETE FROM tags', 'stops'), /deletes every row of tags.* --accept loss:tags/);
   const accepted = await fleet.idunn('up', 'notes', '--accept', 'loss:tags');
   assert.equal(accepted.code, 0, accepted.err + accepted.out);
+});
+
+test('a start that migrates is backed up, and asks if it would break the live version', {
+  skip: needsGroups,
+}, async (t) => {
+  const fleet = await makeFleet(t);
+  await fleet.daemon();
+  const root = join(fleet.work, 'notes');
+  await mkdir(root);
+  await addAttended(fleet, {
+    target: 'notes',
+    ...(IS_ROOT && { user: 'irc' }),
+    files: { 'server.mjs': server('') },
+    service:
+      'path = "server.mjs"\ninterpreter = "node"\nargs = ["{state-root}", "{endpoint-port}"]\n' +
+      'protocol = "http"\nrouted = true',
+    health: 'kind = "http"\npath = "/health"\ninterval_ms = 200',
+    recipe: '[[state.store]]\nid = "app"\nkind = "sqlite"\npath = "app.db"\n',
+    interpreter: { name: 'node', path: realpathSync(process.execPath) },
+    port: Number(new URL(fleet.url).port) + 18,
+    binding: `[state]\nroot = "${root}"\n`,
+  });
+  const countBackups = async (): Promise<number> =>
+    JSON.parse((await fleet.idunn('backup', 'notes', '--list', '--json')).out).backups.filter(
+      ({ kind }: { kind: string }) => kind === 'deployment',
+    ).length;
+  assert.equal((await fleet.idunn('up', 'notes')).code, 0);
+
+  const renames = `try { database.exec('ALTER TABLE notes RENAME text TO body'); } catch {}`;
+  await fleet.commit({ 'notes/server.mjs': server(renames) });
+  const asked = await fleet.idunn('up', 'notes');
+  assert.match(asked.err + asked.out, /notes\.text[^]*backup_on_deploy[^]*--accept\s+no-undo/);
+  await until(countBackups, (count) => count === 0);
+
+  const accepted = await fleet.idunn('up', 'notes', '--accept', 'no-undo');
+  assert.equal(accepted.code, 0, accepted.err + accepted.out);
+  assert.equal(await countBackups(), 1);
 });

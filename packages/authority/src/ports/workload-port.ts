@@ -54,6 +54,8 @@ export interface LaunchRequest {
   readonly runsOneOffs?: true;
   /** The deployment skips the one-off programs, because a later commit has migrated the data. */
   readonly isBehindData?: true;
+  /** An operator has asked for this restart, so it tries again a slow repair of the data that has failed. */
+  readonly retriesRepairs?: true;
 }
 
 /** What is to run next on a target whose state has the trait `keepsUnchanged`. */
@@ -137,10 +139,7 @@ export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle>
    */
   rehearse(request: RehearsalRequest, signal: AbortSignal, progress?: ReleaseProgress): Promise<Outcome<RehearsalPass>>;
   /** A warning for each SQLite database of a running program that declares no state. Searches for at most a second. */
-  strayDatabases?(
-    request: Pick<LaunchRequest, 'target' | 'release' | 'launch'>,
-    activation: string,
-  ): Promise<readonly string[]>;
+  strayDatabases?(request: StraySearch, activation: string): Promise<readonly string[]>;
   /** For an activation of several programs, describes the failures that did not stop its start. */
   startWarnings?(activation: string): Promise<readonly string[]>;
   /**
@@ -202,10 +201,17 @@ export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle>
  */
 export type RehearsalPass = 'passed' | (ReplayedStart & StartFindings);
 
+/** `accept` has the consents for the databases that may be lost. */
+type StraySearch = Pick<LaunchRequest, 'target' | 'release' | 'launch'> & {
+  readonly accept?: readonly string[];
+};
+
 interface StartFindings extends UnsavedFindings {
   readonly warnings: readonly string[];
   /** The start has changed the schema of a SQLite database. Only set if `timed`, and without `migrated`. */
   readonly migratesAtStart?: true;
+  /** Those of its changes on which the earlier version may fail. */
+  readonly breaksOld?: readonly string[];
 }
 
 export interface UnsavedFindings {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ok } from '@idunn/kernel';
-import { describeRecipeData } from './recipe-incidents.ts';
+import { ok, type RecordStore } from '@idunn/kernel';
+import { describeRecipeData, describeStrayDatabases } from './recipe-incidents.ts';
 
 test('D1: the incident says where a crashed container’s data is, and how to keep or give up that path', async () => {
   const containerData = async () => ok([{ container: 'c1-kept', isKept: true, places: ['/app/uploads'] }]);
@@ -10,4 +10,19 @@ test('D1: the incident says where a crashed container’s data is, and how to ke
   assert.match(await described('kept'), /cp c1-kept:\/app\/uploads .*--accept drop:shop:\/app\/uploads/);
   assert.match(await described('running'), /\[\[state\.store\]\].*--accept drop:shop:\/app\/uploads/);
   assert.deepEqual(await describeRecipeData({ containerData: async () => ok([]) }, 'shop', 'kept', []), ok([]));
+});
+
+test('the live program of a service without a state is searched for databases, with its consents', async () => {
+  const admitted = { plan: 'plan', release: 'release', document: { activation: 'live' } };
+  const workload = {
+    strayDatabases: async ({ accept }: { accept?: readonly string[] }, activation: string) => [
+      `${activation} ${accept?.join()}`,
+    ],
+  };
+  function found(state: object | null) {
+    const plan = { schema: 'idunn.plan/v1', state, launch: {} };
+    const store = { get: async () => ({ value: { admitted, plan } }) } as unknown as RecordStore;
+    return describeStrayDatabases(store, workload, 'blog', ['no-backup:tmp']);
+  }
+  assert.deepEqual([await found(null), await found({})], [ok(['live no-backup:tmp']), ok([])]);
 });

@@ -1,7 +1,8 @@
-// Words the incidents about data that the containers of a service with a recipe have outside its stores.
+// Words the incidents about data that a service with a recipe has outside its stores.
 import { howToKeep } from '@idunn/client/words';
 import type { Host } from '@idunn/host';
-import { acceptFlags, consentToDrop, type Outcome, ok } from '@idunn/kernel';
+import { acceptFlags, consentToDrop, type Outcome, ok, type RecordStore } from '@idunn/kernel';
+import { readRecord, readServicePlan } from '../core/records.ts';
 
 /** The sentences of `data-outside-volumes` for the running containers, or of `data-set-aside` for the kept ones. */
 export async function describeRecipeData(
@@ -25,4 +26,19 @@ export async function describeRecipeData(
         );
   const flags = acceptFlags(paths.map((path) => consentToDrop(target, path)));
   return ok([...sentences, `If that may be lost, run: idunn up ${target} ${flags}`]);
+}
+
+/** The sentences of `data-outside-volumes` for a service without a state. No rehearsal has asked about its databases. */
+export async function describeStrayDatabases(
+  store: RecordStore,
+  workload: Pick<Host['workload'], 'strayDatabases'>,
+  target: string,
+  accept: readonly string[],
+): Promise<Outcome<readonly string[]>> {
+  const record = await readRecord(store, 'target', target);
+  const live = record?.admitted;
+  const plan = live && (await readServicePlan(store, live.plan));
+  if (!live || !plan || plan.state !== null) return ok([]);
+  const search = { target, release: live.release, launch: plan.launch, accept };
+  return ok((await workload.strayDatabases?.(search, live.document.activation)) ?? []);
 }

@@ -1,11 +1,11 @@
 // Tells the operator of data that lies outside a project's volumes: in a container, or saved from a removed one.
 // The same incidents serve the containers of a service with a recipe.
 import { type DroppedData, describeOwnData, type EngineApi } from '@idunn/authority';
-import { runtimeHas } from '@idunn/config';
+import { type Binding, runtimeHas } from '@idunn/config';
 import type { Host, LocalHost } from '@idunn/host';
 import { acceptFlags, consentTo, consentToDrop, type Outcome, ok, type Question, unanswered } from '@idunn/kernel';
 import type { DaemonContext } from '../core/context.ts';
-import { describeRecipeData } from '../data/recipe-incidents.ts';
+import { describeRecipeData, describeStrayDatabases } from '../data/recipe-incidents.ts';
 import { dataOfRecipe } from '../data/writes.ts';
 import type { Hosts } from '../hosts/machines/hosts.ts';
 import { asRefused } from '../hosts/machines/refusals.ts';
@@ -134,6 +134,9 @@ async function earlierData(deps: OwnDataDeps, target: string, accepted: readonly
   return ok(kept.value.map(({ container, places }) => ({ service: target, paths: places, savedIn: container })));
 }
 
+const isStatelessProgram = ({ state, compose, preview_of, workload }: Binding): boolean =>
+  (state ?? compose ?? preview_of) === undefined && !runtimeHas(workload, 'finds-own-data');
+
 export function watchOwnData(context: DaemonContext, hosts: Hosts, engine: EngineApi) {
   const deps = ownDataDeps(context, hosts, engine);
   // The project of a silent agent is checked too. The check then fails, and so closes no incident (I10).
@@ -147,15 +150,23 @@ export function watchOwnData(context: DaemonContext, hosts: Hosts, engine: Engin
     [...context.fleet.last.fleet.bindings].flatMap(([target, { binding }]) =>
       deps.recipeHost(target) !== null && binding.preview_of === undefined ? target : [],
     );
+  const statelessPrograms = (): readonly string[] =>
+    [...context.fleet.last.fleet.bindings].flatMap(([target, { binding }]) =>
+      isStatelessProgram(binding) ? target : [],
+    );
   function check(which: 'running' | 'kept', target: string): Promise<Outcome<readonly string[]>> {
-    if (!recipes().includes(target)) return (which === 'running' ? dataOutsideVolumes : dataSetAside)(deps, target);
-    const accept = context.fleet.last.fleet.bindings.get(target)?.binding.accept ?? [];
-    return describeRecipeData(hosts.on(engine.machineOf(target)).upkeep, target, which, accept);
+    const binding = context.fleet.last.fleet.bindings.get(target)?.binding;
+    if (binding === undefined || binding.compose !== undefined)
+      return (which === 'running' ? dataOutsideVolumes : dataSetAside)(deps, target);
+    const [{ upkeep, workload }, accept] = [hosts.on(engine.machineOf(target)), binding.accept ?? []];
+    if (isStatelessProgram(binding)) return describeStrayDatabases(context.store, workload, target, accept);
+    return describeRecipeData(upkeep, target, which, accept);
   }
   const common = { engine, projects: () => [...projects(), ...recipes()], timers: context.machine.timers };
   const watches = [
     watchProjects({
       ...common,
+      projects: () => [...common.projects(), ...statelessPrograms()],
       source: 'own-data',
       checks: new Map([['data-outside-volumes', (target) => check('running', target)]]),
       everyMs: EVERY_MS.search,

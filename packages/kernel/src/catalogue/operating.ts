@@ -32,8 +32,8 @@ export const operatingErrors = entries({
     remedy: 'Read why in idunn logs SERVICE. If the app hangs, run idunn restart SERVICE.',
   }),
   'data-outside-volumes': userFinal({
-    reason: 'A container has data outside its volumes. No backup holds it, and a failover would lose it.',
-    remedy: 'Add the volume that the incident names, and run idunn up. Or accept the loss with the flag that it names.',
+    reason: 'A service has data outside its volumes or stores. No backup holds it, and a failover would lose it.',
+    remedy: 'Add the volume or store that the incident names, and run idunn up. Or accept the loss with its flag.',
   }),
   'data-set-aside': userFinal({
     reason: 'A container was replaced without a question, as in a rollback, and its successor lacks its data.',

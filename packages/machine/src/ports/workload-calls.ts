@@ -84,7 +84,9 @@ export const workload: CallRows<CarriedWorkload> = {
     turn: 'holds',
   },
   start: {
-    args: z.tuple([object({ ...is.program, requestId: text, start, runsOneOffs: flag, isBehindData: flag })]),
+    args: z.tuple([
+      object({ ...is.program, requestId: text, start, runsOneOffs: flag, isBehindData: flag, retriesRepairs: flag }),
+    ]),
     answer: outcome(handle),
     about: ofProgram,
     fits: (started, [{ target, activation }]) => !started.ok || names(started.value, target, activation.activation),
@@ -135,6 +137,7 @@ export const workload: CallRows<CarriedWorkload> = {
           warnings: warningsSchema,
           unsaved: is.questions,
           migratesAtStart: z.literal(true).exactOptional(),
+          breaksOld: warningsSchema.exactOptional(),
           programMs: z.number().exactOptional(),
           ...is.inspectionAnswered,
         }),
@@ -170,7 +173,10 @@ export const workload: CallRows<CarriedWorkload> = {
   observe: { args: z.tuple([handle, digest]), answer: evidence(observedRuntimeSchema), about: ofHandle },
   disagreement: { args: z.tuple([handle]), answer: evidence(text), about: ofHandle, optional: true },
   strayDatabases: {
-    args: z.tuple([object({ target: name, release: digest, launch }), name]),
+    args: z.tuple([
+      object({ target: name, release: digest, launch, accept: z.array(text).readonly().exactOptional() }),
+      name,
+    ]),
     answer: warningsSchema,
     about: (asked, activation) => ({ ...ofBoth(asked.target, activation), launch: asked.launch }),
     optional: true,

@@ -72,19 +72,19 @@ function ordersFor({ path, runs }: InspectedCopy, stores: readonly StateStore[])
   return { root: path, stores, readsSchemas: true, ...(runs !== null && runs.range === undefined && { as: runs }) };
 }
 
-/** Call this before a program runs on the copy. The returned function says whether that has changed a schema. */
+/** Call this before a program runs on the copy. The returned function says how that has changed the schemas. */
 export async function watchForMigration(
   { stores }: StateContract,
   copy: InspectedCopy,
   context: CopyContext,
-): Promise<() => Promise<boolean>> {
+): Promise<() => Promise<Omit<SharingFindings, 'unshared'>>> {
   const orders = ordersFor(copy, stores);
   const before = databasesOf(await inspect(orders, context)).filter(({ catalog }) => catalog?.tables.length);
   const known = before.map(({ path }) => path);
   return async () => {
-    if (known.length === 0) return false;
+    if (known.length === 0) return { changes: [], breaks: [] };
     const after = databasesOf(await inspect({ ...orders, stores: [], known }, context));
-    return compareDatabases(before, after).changes.length > 0;
+    return compareDatabases(before, after);
   };
 }
 

@@ -38,6 +38,7 @@ interface LaunchContext {
   readonly size?: SetSize | undefined;
   readonly runsOneOffs?: true;
   readonly isBehindData?: true;
+  readonly retriesRepairs?: true;
 }
 
 /** The result of one launch step, which the caller records. */
@@ -102,8 +103,12 @@ function* start(at: LaunchContext, launch: Extract<Launch, { step: 'minted' }>):
   // Look for the process before starting it, so that a launch whose record was lost is never started twice (I6).
   if (found.kind === 'unknown') return yield waitForProcess(at, found.because);
   if (found.kind === 'absent') {
-    const { runsOneOffs, isBehindData } = at;
-    const oneOffs = { ...(runsOneOffs && { runsOneOffs }), ...(isBehindData && { isBehindData }) };
+    const { runsOneOffs, isBehindData, retriesRepairs } = at;
+    const oneOffs = {
+      ...(runsOneOffs && { runsOneOffs }),
+      ...(isBehindData && { isBehindData }),
+      ...(retriesRepairs && { retriesRepairs }),
+    };
     const effect = { kind: 'start', subject, document: launch.document, ...at.size, ...oneOffs } as const;
     if (yield* openRole(e, subject, launch.id, untilMs)) {
       const started = yield* outcomeOf(e, effect, { what: 'the start of the new version', untilMs });

@@ -34,7 +34,7 @@ import { foreignRow } from '../migration/cut.ts';
 import { whyDrops } from '../migration/dropped.ts';
 import { forecast, planMigration, rehearseMigration } from '../migration/preparing.ts';
 import { whyAskFirst, whyAskUnsaved } from '../migration/questions.ts';
-import { guardOfData, whyNotBackedUp } from '../migration/undeclared.ts';
+import { guardOfData, whyNotBackedUp, whyNoWayBack } from '../migration/undeclared.ts';
 import { undoWarnings } from '../migration/undo-outlook.ts';
 import { suggestRestore } from '../migration/ways-back.ts';
 import { passFreeze } from '../operator/freeze.ts';
@@ -383,7 +383,7 @@ function* rehearse(tx: TransactionRecord, e: DeployEvidence, subject: Deployable
   const outcome = yield* outcomeOf(e, effect, { what, code: 'rehearsal', untilMs, failFast: true });
   if (!outcome.ok) return yield fail(suggestRestore(outcome.refusal, e.target, subject));
   yield* failOn(whyAskFirst(tx, e, subject, outcome.value) ?? whyAskUnsaved(tx, e, subject, outcome.value));
-  yield* failOn(whyNotBackedUp(tx, outcome.value.whyNoBackup));
+  yield* failOn(whyNotBackedUp(tx, outcome.value.whyNoBackup) ?? whyNoWayBack(tx, outcome.value.breaksOld));
   return outcome.value.tookMs;
 }
 

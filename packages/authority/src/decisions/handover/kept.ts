@@ -35,12 +35,14 @@ export const keptAfterAbort = (tx: TransactionRecord, e: DeployEvidence, subject
 
 /**
  * Says whether a start runs the one-off programs. They are a deployment's migration, so restarts and all rollbacks skip
- * them.
+ * them. It also marks an operator's restart.
  */
 export function oneOffsOf({ tx, e, kind, plan }: Pick<HandoverContext, 'tx' | 'e' | 'kind' | 'plan'>): {
   readonly runsOneOffs?: true;
   readonly isBehindData?: true;
+  readonly retriesRepairs?: true;
 } {
+  if (tx.request.kind === 'restart' && keepsUnchanged(plan)) return { retriesRepairs: true };
   if (kind !== 'deployment' || !keepsUnchanged(plan)) return {};
   if ((tx.migration?.migrations.length ?? 0) > 0) return { runsOneOffs: true };
   return tx.request.kind === 'up' && isBehindData(recordedVersion(e), codeVersionOfPlan(plan))

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { questionsOf, refusal } from '@idunn/kernel';
 import { evidence, NEW, OLD, TARGET, transaction } from '../../testing/samples.ts';
-import { guardOfData, whyNotBackedUp } from './undeclared.ts';
+import { guardOfData, whyNotBackedUp, whyNoWayBack } from './undeclared.ts';
 
 const sealed = transaction({ phase: 'sealed', plan: NEW.subject.plan, subject: NEW.subject });
 
@@ -17,4 +17,11 @@ test('without that backup, the version needs consent', () => {
   const full = refusal('backup-no-space', 'The disk is full.');
   assert.partialDeepStrictEqual(questionsOf(whyNotBackedUp(sealed, full)), [{ consent: 'no-undo' }]);
   assert.equal(whyNotBackedUp({ ...sealed, request: { kind: 'up', ref: null, accept: ['no-undo'] } }, full), null);
+});
+
+test('a start whose changes break the old version needs consent, because nothing would undo them', () => {
+  const breaks = ['the column notes.text is gone'];
+  assert.equal(whyNoWayBack(sealed, undefined), null);
+  assert.partialDeepStrictEqual(questionsOf(whyNoWayBack(sealed, breaks)), [{ consent: 'no-undo' }]);
+  assert.equal(whyNoWayBack({ ...sealed, request: { kind: 'up', ref: null, accept: ['no-undo'] } }, breaks), null);
 });

@@ -130,6 +130,7 @@ export interface EffectShapes extends SiteEffectShapes {
       warnings?: readonly string[];
       isPartial?: true;
       whyNoBackup?: Refusal;
+      breaksOld?: readonly string[];
     } & UnsavedFindings;
   };
   replay: { asks: ReplayAsks; answers: ReplaySummary };
@@ -153,6 +154,7 @@ export interface EffectShapes extends SiteEffectShapes {
       leastReady?: number;
       runsOneOffs?: true;
       isBehindData?: true;
+      retriesRepairs?: true;
     };
     answers: WorkloadHandle;
   };

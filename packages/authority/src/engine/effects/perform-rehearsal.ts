@@ -27,7 +27,7 @@ export async function rehearse(
       : pass;
   });
   if (!outcome.ok) return outcome;
-  const { warnings, unsaved, isPartial, programMs, migratesAtStart } = outcome.value;
+  const { warnings, unsaved, isPartial, programMs, migratesAtStart, breaksOld } = outcome.value;
   const tookMs = programMs ?? ports.clock.monotonicMs() - begunMs;
   const backup = migratesAtStart && effect.guardsData && (await machine.backUpLive?.(target, subject.revision, signal));
   const whyNoBackup = backup?.ok === false && { whyNoBackup: backup.refusal };
@@ -36,6 +36,7 @@ export async function rehearse(
     ...(unsaved && { unsaved }),
     ...(isPartial && { isPartial }),
     ...whyNoBackup,
+    ...(effect.guardsData && breaksOld && { breaksOld }),
     tookMs,
   });
 }

@@ -84,6 +84,7 @@ export interface ActivationNote extends Pick<LaunchRequest, 'target' | 'release'
   readonly canary?: { readonly running?: RunningProject; readonly failure?: string };
   readonly runsOneOffs?: boolean;
   readonly isBehindData?: boolean;
+  readonly retriesRepairs?: boolean;
   readonly epoch?: number;
   readonly running?: RunningProject;
   /** Why the start failed. */

@@ -149,7 +149,12 @@ export class ActivationOwner {
     const ledger = await readLedger(this.#placement);
     const pages = new FrontPages({ probe, clock: compose.clock }, health, ledger, isDeployment);
     const dataWarnings: string[] = [];
-    const serverStart = { project: project.value, isDeployment, warn: (text: string) => void dataWarnings.push(text) };
+    const serverStart = {
+      project: project.value,
+      isDeployment,
+      retriesFailed: this.#note.retriesRepairs === true,
+      warn: (text: string) => void dataWarnings.push(text),
+    };
     const orders: StartOrders = {
       runsOneOffs,
       isDeployment,

@@ -40,7 +40,7 @@ export interface ProjectSupervisor extends Supervisor<ProjectHandle> {
 const GONE: StopAnswer = { kind: 'gone', proof: 'tree-empty', forced: false };
 const OWNING_PHASES = ['starting', 'running', 'failed', 'stopping'] as const;
 /** An activation that gets its lease back starts its other containers again, as a restart would. */
-const RESUMED = { phase: 'starting', runsOneOffs: false, isBehindData: false } as const;
+const RESUMED = { phase: 'starting', runsOneOffs: false, isBehindData: false, retriesRepairs: false } as const;
 
 const launchDigest = ({ release, launch }: ActivationNote) => digestJson([release, launch.manager ?? null]);
 
@@ -157,7 +157,13 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
 
   return {
     capabilities: { provesAllProcessesGone: true, canGate: true, survivesReboot: false },
-    async start({ activation: { activation }, launch, runsOneOffs = false, isBehindData = false }) {
+    async start({
+      activation: { activation },
+      launch,
+      runsOneOffs = false,
+      isBehindData = false,
+      retriesRepairs = false,
+    }) {
       // A secret may have changed since the mint. Only this request says which of its values the containers get.
       const noted = notes.of(activation)?.launch;
       if (noted !== undefined && !isDeepStrictEqual(noted.secrets, launch.secrets))
@@ -167,6 +173,7 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
         phase: notes.of(activation)?.replica === undefined ? 'gated' : 'starting',
         runsOneOffs,
         isBehindData,
+        retriesRepairs,
         bootId: compose.clock.bootId,
       });
       const note = notes.of(activation);

@@ -17,19 +17,26 @@ interface ServerStart {
   readonly starting: readonly string[];
   /** Only a deployment may fail for this, because only it has something to go back to. */
   readonly isDeployment: boolean;
+  /** A rebuild that has failed would most likely fail again, and the site is down meanwhile. */
+  readonly retriesFailed: boolean;
   /** Adds a warning to the start's result. */
   readonly warn: (text: string) => void;
 }
 
-/** Each start repeats a rebuild that has failed or was interrupted. */
+/** Each start repeats a rebuild that was interrupted. */
 export async function reindexAtStart(
   context: ComposeContext,
-  { project, starting, isDeployment, warn }: ServerStart,
+  { project, starting, isDeployment, retriesFailed, warn }: ServerStart,
   signal: AbortSignal,
 ): Promise<Outcome<unknown>> {
   const { target, placement } = project;
   const { postgresImages = {}, wrongIndexes = {} } = await readLedger(placement);
   if (Object.keys(postgresImages).length === 0) return ok(null);
+  function warnOf(failure: string): void {
+    const warning = `${failure}\nQueries may miss rows. Remove the cause, and run idunn restart ${target}.`;
+    context.warn(warning, target);
+    warn(warning);
+  }
 
   for (const service of starting.filter((name) => isLikeOfficial(project, name))) {
     const server = await postgresService(context, project, service);
@@ -40,6 +47,11 @@ export async function reindexAtStart(
     const { directory } = server.value;
     // A rebuild that did not succeed may have left indexes of both sort orders.
     const isRetry = directory in wrongIndexes;
+    const earlier = wrongIndexes[directory];
+    if (earlier?.hasFailed && !retriesFailed) {
+      warnOf(earlier.reason);
+      continue;
+    }
     const search = { data: placement.data, old: null, next: project, ...(isRetry && { lastImage: UNKNOWN_IMAGE }) };
     const found = await findReindex(context, search, { service, to: { ...server.value, major } }, signal);
     if (!found.ok) return found;
@@ -47,9 +59,7 @@ export async function reindexAtStart(
     if (failure === null) continue;
     // The site has served with these indexes before, so a failed retry must not keep it down.
     if ((isDeployment && !isRetry) || signal.aborted) return refused(refusal('migration-failed', failure));
-    const warning = `${failure}\nQueries may miss rows. Remove the cause, and run idunn restart ${target}.`;
-    context.warn(warning, target);
-    warn(warning);
+    warnOf(failure);
   }
   return ok(null);
 }
@@ -62,18 +72,18 @@ async function rebuild(
   signal: AbortSignal,
 ): Promise<string | null> {
   const [{ placement }, { service, to }] = [project, upgrade];
-  const note = (reason: string | null) =>
+  const note = (reason: string | null, hasFailed: boolean) =>
     updateLedger(placement, ({ wrongIndexes: { [to.directory]: _earlier, ...others } = {}, ...ledger }) => ({
       ...ledger,
-      wrongIndexes: { ...others, ...(reason !== null && { [to.directory]: { service, reason } }) },
+      wrongIndexes: { ...others, ...(reason !== null && { [to.directory]: { service, reason, hasFailed } }) },
     }));
-  await note(`The rebuild of the indexes of ${service} has not ended.`);
+  await note(`The rebuild of the indexes of ${service} has not ended.`, false);
   const failure = await onCopy(context, { ...placement, kind: 'upgrade' }, (copy) =>
     reindexServer(copy, project, upgrade, signal),
   ).then(
     () => null,
     (error: unknown) => `Idunn could not rebuild the indexes of ${service}: ${project.redact(messageOf(error))}`,
   );
-  await note(failure);
+  await note(failure, !signal.aborted);
   return failure;
 }

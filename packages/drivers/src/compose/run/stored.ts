@@ -71,7 +71,9 @@ const ledgerSchema = z.object({
   /** By the directory of a PostgreSQL's files, the id of the image that used them last. */
   postgresImages: z.record(z.string(), z.string()).optional(),
   /** By the directory of a PostgreSQL's files, a rebuild of its indexes that has begun and not succeeded. */
-  wrongIndexes: z.record(z.string(), z.object({ service: z.string(), reason: z.string() })).optional(),
+  wrongIndexes: z
+    .record(z.string(), z.object({ service: z.string(), reason: z.string(), hasFailed: z.boolean().optional() }))
+    .optional(),
   /** By service, the host name that Docker once chose, and that its later containers inherit. */
   hostnames: z.record(z.string(), z.string().regex(DEFAULT_HOSTNAME)).optional(),
   /** The project of plain Compose from which the data was taken over. */

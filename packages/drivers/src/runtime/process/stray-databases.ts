@@ -1,9 +1,10 @@
 import { realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { LaunchRequest, ProcessHandle } from '@idunn/authority';
+import { acceptFlags, unanswered } from '@idunn/kernel';
 import { strayDatabases } from '@idunn/kernel/ownership';
 import { type Hierarchy, members } from '@idunn/system';
-import { searchFor, strayWarning, treeOf } from '../rehearsal/start/outside-stores.ts';
+import { searchFor, strayQuestion, treeOf } from '../rehearsal/start/outside-stores.ts';
 import type { ProcessDriverOptions } from './options.ts';
 import { processFiles } from './process-files.ts';
 
@@ -15,7 +16,7 @@ const SEARCH_MS = 1_000;
  */
 export async function warningsAbout(
   { activation, identity: { pid, controlGroup } }: ProcessHandle,
-  { release, launch }: Pick<LaunchRequest, 'release' | 'launch'>,
+  { release, launch, accept }: Pick<LaunchRequest, 'release' | 'launch'> & { readonly accept?: readonly string[] },
   { roots, timers, artifactFile }: ProcessDriverOptions,
   unified: Hierarchy | null,
 ): Promise<readonly string[]> {
@@ -29,7 +30,10 @@ export async function warningsAbout(
     const { mtimeMs: sinceMs } = await stat(processFiles(roots.runtime, activation).ticket);
     const pids = controlGroup === null || unified === null ? [pid] : members(join(unified.mount, controlGroup));
     const files = await strayDatabases(searchFor(view, uid), { pids, sinceMs, root: `/proc/${pid}/root` }, late.signal);
-    return files.map((file) => strayWarning(file, view));
+    const questions = files.map((file) => strayQuestion(file, view));
+    return unanswered(questions, accept).map(
+      ({ consent, danger }) => `${danger}\nIf it may be lost, run idunn up with ${acceptFlags([consent])}`,
+    );
   } catch {
     return [];
   } finally {

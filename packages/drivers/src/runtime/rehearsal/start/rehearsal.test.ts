@@ -73,6 +73,7 @@ test('a start that changes a schema is reported, and one that adds a row is not'
     database.close();
     const passed = await bench.rehearse(launch, attended({ kind: 'tcp' }), { timed: true });
     assert.ok(passed.ok && passed.value !== 'passed', JSON.stringify(passed));
+    assert.equal(passed.value.breaksOld, undefined, 'a new table breaks nothing');
     return passed.value.migratesAtStart;
   }
   assert.equal(await migratesAfter('CREATE TABLE notes (text TEXT)'), true);

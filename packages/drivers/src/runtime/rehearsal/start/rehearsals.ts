@@ -41,6 +41,9 @@ import { runStaged } from './run-staged.ts';
 import { type StagedRehearsal, type Staging, stage } from './stage.ts';
 import { withAbsence } from './stand-ins.ts';
 
+/** How many breaking changes of a schema a question names. */
+const NAMED_BREAKS = 5;
+
 /** How long the rehearser itself may take to begin and to end, as a child and under a manager. */
 const REHEARSER_MS = { child: 20_000, managed: 60_000 } as const;
 /** How many of the last lines of the program's log a refusal includes. */
@@ -101,7 +104,7 @@ export class Rehearsals {
         this.#inPlace(request, (place) => this.#onCopy(request, place, overlayUse, signal, work)),
       migrate: noMigration,
       start: async (copy) => {
-        const hasMigrated = await this.#watchForMigration(copy, signal);
+        const findChanges = await this.#watchForMigration(copy, signal);
         // Whoever brings a migrated copy has counted it before the migration.
         const counted = { copy: copy.copy, isMigrated: false };
         const addCounts = await beginCounts(request.migrated ? undefined : orders, counted, signal);
@@ -109,7 +112,10 @@ export class Rehearsals {
         if (!started.ok) return started;
         const pass = started.value === 'passed' ? { warnings: [] } : started.value;
         const found = orders && (await addCounts({ inspection: { pages: [] }, ...pass }));
-        return ok((await hasMigrated?.()) ? { ...(found ?? pass), migratesAtStart: true } : (found ?? started.value));
+        const { changes = [], breaks = [] } = (await findChanges?.()) ?? {};
+        if (changes.length === 0) return ok(found ?? started.value);
+        const breaksOld = breaks.slice(0, NAMED_BREAKS);
+        return ok({ ...(found ?? pass), migratesAtStart: true, ...(breaks.length > 0 && { breaksOld }) });
       },
     });
   }
