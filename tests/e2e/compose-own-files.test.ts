@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { readFile, rm } from 'node:fs/promises';
+import { readFile, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { enterComposeHost } from './lib/compose-host.ts';
+import { docker, enterComposeHost } from './lib/compose-host.ts';
 import { addProject, composeFleet } from './lib/compose-project.ts';
 import { until } from './lib/until.ts';
 
@@ -83,7 +83,7 @@ async function withUploads(t: TestContext, text: string) {
   const inside = async (script: string): Promise<string> =>
     (await project.idunn('exec', 'shop', 'web', '--', 'sh', '-c', script)).out;
   await inside(UPLOADS);
-  return { project, inside };
+  return { fleet, project, inside };
 }
 
 for (const [what, migration] of [
@@ -136,4 +136,20 @@ test('a removal asks before it deletes a container’s data', { skip }, async (t
   assert.match(err + out, /drop:web:\/srv\/uploads/);
   assert.equal(await inside('cat /srv/uploads/two'), 'photo\n');
   await project.must(...remove, '--accept', 'drop:web:/srv/uploads', '--accept', 'drop:web:/app.db');
+});
+
+test('a rollback keeps data in an image if the disk does not take it', { skip }, async (t) => {
+  const { fleet, project, inside } = await withUploads(t, compose(1));
+  await inside('rm -r /srv/uploads /app.db*');
+  await project.commit({ 'compose.yaml': compose(2) });
+  await project.must('up', 'shop');
+  await inside(UPLOADS);
+  await symlink('nowhere', join(fleet.work, 'state/projects/shop/kept'));
+  await project.must('rollback', 'shop');
+  assert.equal(await inside('echo $VERSION'), '1\n');
+
+  const imageInIncident = async (): Promise<string> =>
+    /idunn-kept:\w+/.exec(JSON.stringify(await fleet.client.incidents()))?.[0] ?? '';
+  const image = await until(imageInIncident, (name) => name !== '', { againMs: 1_000, limitMs: 90_000 });
+  assert.match(await docker('run', '--rm', '--network', 'none', image, 'cat', '/srv/uploads/two'), /^photo/);
 });
