@@ -1,5 +1,5 @@
 import { type EngineApi, inSlices, MachineSilent, targetOf } from '@idunn/authority';
-import { messageOf, type Outcome, ok } from '@idunn/kernel';
+import { type Outcome, ok } from '@idunn/kernel';
 import type { ApiParts } from '../access/api/deps.ts';
 import { EventLog } from '../access/api/event-log.ts';
 import { maintenanceRoute } from '../access/api/fleet-history-route.ts';
@@ -22,7 +22,7 @@ import { firewallChecks, liveFirewallNotes } from '../apps/routes/firewall.ts';
 import { Checkpoints } from '../apps/settings/checkpoints.ts';
 import { wireSleep } from '../apps/sleep/wiring.ts';
 import { tryToFollowImage } from '../apps/staging/image-name.ts';
-import { followProtection } from '../apps/staging/protection.ts';
+import { watchProtection } from '../apps/staging/protection-watch.ts';
 import { untriedSecretsWarning } from '../apps/variables/previous.ts';
 import { followRollback } from '../apps/variables/rolled-back.ts';
 import { wireBackups } from '../data/backups/wiring.ts';
@@ -57,9 +57,6 @@ import { createDrivers, type Drivers } from './drivers.ts';
 import { wireEngine, wireStops } from './engine-wiring.ts';
 import { BindingWatch } from './fleet/binding-watch.ts';
 import { Policies } from './fleet/policies.ts';
-
-/** The longest that the planning of a service's stagings may take, when they follow its protection. */
-const STAGING_PLAN_MS = 300_000;
 
 export interface Daemon {
   readonly parts: ApiParts;
@@ -197,11 +194,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
     if (!saved.ok) context.log.warn({ target, ...saved }, 'the binding still has variables that were rolled back');
     await tryToFollowImage(context, target);
   }
-  async function guardStagings(target: string, transaction: string): Promise<void> {
-    const deps = { ...served.domains, parts: served, signal: AbortSignal.timeout(STAGING_PLAN_MS) };
-    const notes = await followProtection(deps, target, transaction).catch((err: unknown) => [messageOf(err)]);
-    if (notes.length > 0) context.log.info({ target, notes }, 'its protection has changed');
-  }
+  const guardStagings = watchProtection(context, () => served);
   await inSlices(context.fleet.last.targets, followServed);
   engine.subscribe((event) => {
     watching.hear(event);
@@ -209,7 +202,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
     announceWaiting(context, people, event).catch((err: unknown) => context.log.warn({ err }, 'nothing was announced'));
     tags.hear(event);
     if (event.event === 'outcome') void followServed(event.target);
-    if (event.event === 'outcome' && event.outcome === 'admitted') void guardStagings(event.target, event.transaction);
+    guardStagings(event);
     if (event.event === 'outcome') polling.look(event.target);
     if (event.event === 'outcome') void checkpoints.settle(event.target);
     if (event.event === 'outcome') void release(event.target);

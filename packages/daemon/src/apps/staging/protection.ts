@@ -1,7 +1,7 @@
 // A staging may hold a copy of production's data, so it gets the protection that production gains later (D5).
 import { isDeepStrictEqual } from 'node:util';
-import { admissionsOf } from '@idunn/authority';
 import {
+  type AnyPlan,
   type Binding,
   type BindingDocument,
   type BindingWebsite,
@@ -12,7 +12,6 @@ import {
 } from '@idunn/config';
 import { inline, withTableValues, withTopLevel } from '@idunn/config/toml';
 import { consentTo, type Outcome, ok } from '@idunn/kernel';
-import { readRecord, readServicePlan } from '../../core/records.ts';
 import { applyEdit, othersThan, type RouteEdit } from '../domains/apply.ts';
 import type { DomainDeps } from '../domains/list.ts';
 
@@ -105,27 +104,22 @@ export function isProtectionChanged(now: readonly Guards[], before: readonly Gua
   });
 }
 
-/** Passes on a protection that this deployment has brought, because somebody wrote it into the binding's file. */
+const guardsOf = ({ route }: AnyPlan): readonly Guards[] =>
+  websitesOf(route).map(({ website, password, login, allow }) => ({
+    key: website ?? null,
+    password,
+    login: login && { ...login, open: [...login.open] },
+    allow: allow && [...allow],
+  }));
+
+/** Passes on the protection that a deployment has brought. `old` served before it. */
 export async function followProtection(
   deps: DomainDeps,
-  target: string,
-  transaction: string,
+  old: AnyPlan,
+  live: AnyPlan,
+  by: RouteEdit['by'],
 ): Promise<readonly string[]> {
-  const { store, fleet } = deps.context;
-  const bound = fleet.last.fleet.bindings.get(target);
-  if (bound === undefined || othersThan(deps, target).every(({ binding }) => binding.staging_of !== target)) return [];
-  const [record, by] = [await readRecord(store, 'target', target), await readRecord(store, 'transaction', transaction)];
-  const [latest, left] = record === null ? [] : admissionsOf(record);
-  if (by === null || left === undefined || latest?.transaction !== transaction) return [];
-  const guardsOf = async ({ plan }: typeof left): Promise<readonly Guards[]> =>
-    websitesOf((await readServicePlan(store, plan))?.route).map(({ website, password, login, allow }) => ({
-      key: website ?? null,
-      password,
-      login: login && { ...login, open: [...login.open] },
-      allow: allow && [...allow],
-    }));
-  const [now, before] = [await guardsOf(latest), await guardsOf(left)];
-  if (!isProtectionChanged(now, before)) return [];
-  const edit = { deploys: true, by: { actor: by.actor, tenant: by.tenant } };
-  return protectStagings(deps, bound, boundWebsites(bound.binding), edit, before);
+  const bound = deps.context.fleet.last.fleet.bindings.get(live.target);
+  if (bound === undefined || !isProtectionChanged(guardsOf(live), guardsOf(old))) return [];
+  return protectStagings(deps, bound, boundWebsites(bound.binding), { deploys: true, by }, guardsOf(old));
 }
