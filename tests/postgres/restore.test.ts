@@ -86,6 +86,7 @@ test('a newer server’s dump, with other owners, becomes a new state', {
   writeFileSync(join(site.state.root, 'uploads/mine'), '');
   const request = await site.intend(file);
   assert.match(String(request.warnings), /left out: EXTENSION pg_stat_statements\./);
+  assert.doesNotMatch(String(request.warnings), /Idunn could not create these/, 'that would ask for consent');
   assert.deepEqual(must(await site.open().replace(request, t.signal)).keptIn, []);
   const url = await site.serve();
   await site.write(url, 'b');

@@ -78,6 +78,7 @@ const DISPENSABLE = anyOf(
 /** The settings that a load never takes over. People set the first to stop the writes before they dump. */
 const NEVER_SET = /^"?(?:default_transaction_read_only|role|session_authorization)"?$/i;
 
+const HARMLESS = 'These hold no data and could not be created, so they were left out';
 const UNFILLED = 'These materialized views are empty, because their queries fail';
 const UNCHECKED = 'Some rows fail these checks, which are now NOT VALID and hold only for new rows';
 
@@ -210,7 +211,7 @@ class Load {
       const holdsNothing = /^CREATE (?:OR REPLACE )?(?:FUNCTION|VIEW) /.test(text) && (isDenied || isOrphan);
       if (!holdsNothing && !DISPENSABLE.test(text))
         throw new Error(`${describeStatement(statement, readable)}: ${causeOf(error)}`);
-      this.#leaveOut(statement);
+      this.#leaveOut(statement, text.startsWith('COMMENT ') ? HARMLESS : MARKS.objectsNotLoaded);
     };
     await this.#session.run(text).catch(ifAnswered(retry)).catch(ifAnswered(giveUp));
   }
@@ -219,9 +220,9 @@ class Load {
     return runAsProgram(this.#session, text);
   }
 
-  #leaveOut(statement: Statement): void {
+  #leaveOut(statement: Statement, heading: string = MARKS.objectsNotLoaded): void {
     this.#hasLeftOut = true;
-    this.#losses.add(MARKS.objectsNotLoaded, describeStatement(statement));
+    this.#losses.add(heading, describeStatement(statement));
   }
 
   /**
@@ -273,7 +274,7 @@ class Load {
       .catch((error: unknown) => (admin ? inSession(admin, (one) => one.query(create)) : Promise.reject(error)))
       .then(() => null, causeOf);
     if (failure !== null && name !== OPTIONAL) return refused(withoutExtension(name, failure));
-    if (failure !== null) this.#leaveOut(statement);
+    if (failure !== null) this.#leaveOut(statement, HARMLESS);
     return ok(null);
   }
 }
