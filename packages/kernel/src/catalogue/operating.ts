@@ -69,7 +69,8 @@ export const operatingErrors = entries({
   'indexes-wrong': userRetryable({
     reason: 'PostgreSQL’s indexes were not rebuilt for its image’s sort order, so queries may miss rows.',
     remedy:
-      'Remove the cause, such as duplicates in a unique index. Then run idunn restart SERVICE, which tries again.',
+      'Remove the cause, such as duplicates in a unique index. Deploy any changed settings with idunn up. ' +
+      'Then run idunn restart SERVICE, which tries again.',
   }),
   'writes-refused': systemRetryable({
     reason: 'A Redis or Valkey server refuses writes.',

@@ -35,7 +35,7 @@ export const keptAfterAbort = (tx: TransactionRecord, e: DeployEvidence, subject
 
 /**
  * Says whether a start runs the one-off programs. They are a deployment's migration, so restarts and all rollbacks skip
- * them. It also marks an operator's restart.
+ * them. Only an operator's restart repeats a repair of the data that has failed, because the site is down meanwhile.
  */
 export function oneOffsOf({ tx, e, kind, plan }: Pick<HandoverContext, 'tx' | 'e' | 'kind' | 'plan'>): {
   readonly runsOneOffs?: true;

@@ -33,7 +33,9 @@ export async function reindexAtStart(
   const { postgresImages = {}, wrongIndexes = {} } = await readLedger(placement);
   if (Object.keys(postgresImages).length === 0) return ok(null);
   function warnOf(failure: string): void {
-    const warning = `${failure}\nQueries may miss rows. Remove the cause, and run idunn restart ${target}.`;
+    const warning =
+      `${failure}\nQueries may miss rows. Remove the cause, and deploy any changed settings with idunn up. ` +
+      `Then run idunn restart ${target}.`;
     context.warn(warning, target);
     warn(warning);
   }
@@ -45,20 +47,19 @@ export async function reindexAtStart(
     // The server itself refuses the files of another major version.
     if (server.value === null || major === null || (server.value.major ?? major) !== major) continue;
     const { directory } = server.value;
-    // A rebuild that did not succeed may have left indexes of both sort orders.
-    const isRetry = directory in wrongIndexes;
     const earlier = wrongIndexes[directory];
     if (earlier?.hasFailed && !retriesFailed) {
       warnOf(earlier.reason);
       continue;
     }
-    const search = { data: placement.data, old: null, next: project, ...(isRetry && { lastImage: UNKNOWN_IMAGE }) };
+    // A rebuild that did not succeed may have left indexes of both sort orders.
+    const search = { data: placement.data, old: null, next: project, ...(earlier && { lastImage: UNKNOWN_IMAGE }) };
     const found = await findReindex(context, search, { service, to: { ...server.value, major } }, signal);
     if (!found.ok) return found;
     const failure = found.value && (await rebuild(context, project, found.value, signal));
     if (failure === null) continue;
     // The site has served with these indexes before, so a failed retry must not keep it down.
-    if ((isDeployment && !isRetry) || signal.aborted) return refused(refusal('migration-failed', failure));
+    if ((isDeployment && earlier === undefined) || signal.aborted) return refused(refusal('migration-failed', failure));
     warnOf(failure);
   }
   return ok(null);

@@ -165,6 +165,19 @@ test('after the restore of a server, the ledger names the image that has used th
   }
 });
 
+test('the restore of a server makes its failed rebuild of indexes due again', async (t) => {
+  const failed = { service: 'db', reason: 'Duplicates.', hasFailed: true };
+  const postgresImages = { 'volumes/pg': 'alpine', 'volumes/other': 'alpine' };
+  const wrongIndexes = { 'volumes/pg': failed, 'volumes/other': failed };
+  const { data, replace, read } = await backedUp(t, { ...SHOP, 'project.json': JSON.stringify({ postgresImages }) });
+  plant(data, { 'project.json': JSON.stringify({ postgresImages, wrongIndexes }) });
+  await replace('pg');
+  assert.deepEqual(JSON.parse(read('project.json')).wrongIndexes, {
+    'volumes/pg': { ...failed, hasFailed: false },
+    'volumes/other': failed,
+  });
+});
+
 test('a server that reads another folder now is refused', async (t) => {
   const ledger = (directory: string, image: string): Files => ({
     'project.json': JSON.stringify({ postgresImages: { [directory]: image } }),

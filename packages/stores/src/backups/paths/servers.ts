@@ -63,9 +63,15 @@ export function imagesOfRestored({ entries }: ArchiveContents, state: StateContr
   return Object.fromEntries(directories.map((directory) => [directory, imageOf(directory) ?? UNKNOWN_IMAGE]));
 }
 
-/** The text of the live ledger with these images. */
+/** The text of the live ledger with these images. A rebuild that has failed on the replaced files is due again. */
 export function ledgerWith(state: StateContract, images: ServerImages): string {
   const text = liveText(state, LEDGER_FILE);
-  const postgresImages = { ...ledgerIn(text).postgresImages, ...images };
-  return `${JSON.stringify({ ...Object(parseJsonOrNull(text ?? '')), postgresImages })}\n`;
+  const live = ledgerIn(text);
+  const postgresImages = { ...live.postgresImages, ...images };
+  const rebuilds = Object.entries(live.wrongIndexes).map(([directory, rebuild]): [string, unknown] => [
+    directory,
+    directory in images ? { ...Object(rebuild), hasFailed: false } : rebuild,
+  ]);
+  const wrongIndexes = rebuilds.length > 0 && { wrongIndexes: Object.fromEntries(rebuilds) };
+  return `${JSON.stringify({ ...Object(parseJsonOrNull(text ?? '')), postgresImages, ...wrongIndexes })}\n`;
 }
