@@ -138,8 +138,11 @@ export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle>
    * limit. Once `signal` is aborted, it stops as soon as it can and its result is ignored.
    */
   rehearse(request: RehearsalRequest, signal: AbortSignal, progress?: ReleaseProgress): Promise<Outcome<RehearsalPass>>;
-  /** A warning for each SQLite database of a running program that declares no state. Searches for at most a second. */
-  strayDatabases?(request: StraySearch, activation: string): Promise<readonly string[]>;
+  /**
+   * A warning for each SQLite database of a running program that declares no state. Searches for at most a second.
+   * `null` if the search has found none and did not finish (I10).
+   */
+  strayDatabases?(request: StraySearch, activation: string): Promise<readonly string[] | null>;
   /** For an activation of several programs, describes the failures that did not stop its start. */
   startWarnings?(activation: string): Promise<readonly string[]>;
   /**

@@ -26,3 +26,11 @@ test('the live program of a service without a state is searched for databases, w
   }
   assert.deepEqual([await found(null), await found({})], [ok(['live no-backup:tmp']), ok([])]);
 });
+
+test('I10: a search that did not finish proves nothing, so it closes no incident', async () => {
+  const admitted = { plan: 'plan', release: 'release', document: { activation: 'live' } };
+  const plan = { schema: 'idunn.plan/v1', state: null, launch: {} };
+  const store = { get: async () => ({ value: { admitted, plan } }) } as unknown as RecordStore;
+  const found = await describeStrayDatabases(store, { strayDatabases: async () => null }, 'blog', []);
+  assert.partialDeepStrictEqual(found, { ok: false, refusal: { code: 'evidence-unknown' } });
+});

@@ -1,7 +1,7 @@
 // Words the incidents about data that a service with a recipe has outside its stores.
 import { howToKeep } from '@idunn/client/words';
 import type { Host } from '@idunn/host';
-import { acceptFlags, consentToDrop, type Outcome, ok, type RecordStore } from '@idunn/kernel';
+import { acceptFlags, consentToDrop, type Outcome, ok, type RecordStore, refusal, refused } from '@idunn/kernel';
 import { readRecord, readServicePlan } from '../core/records.ts';
 
 /** The sentences of `data-outside-volumes` for the running containers, or of `data-set-aside` for the kept ones. */
@@ -40,5 +40,7 @@ export async function describeStrayDatabases(
   const plan = live && (await readServicePlan(store, live.plan));
   if (!live || !plan || plan.state !== null) return ok([]);
   const search = { target, release: live.release, launch: plan.launch, accept };
-  return ok((await workload.strayDatabases?.(search, live.document.activation)) ?? []);
+  const warnings = await workload.strayDatabases?.(search, live.document.activation);
+  if (warnings === null) return refused(refusal('evidence-unknown', `${target} could not be searched for databases.`));
+  return ok(warnings ?? []);
 }

@@ -177,7 +177,7 @@ export const workload: CallRows<CarriedWorkload> = {
       object({ target: name, release: digest, launch, accept: z.array(text).readonly().exactOptional() }),
       name,
     ]),
-    answer: warningsSchema,
+    answer: warningsSchema.nullable(),
     about: (asked, activation) => ({ ...ofBoth(asked.target, activation), launch: asked.launch }),
     optional: true,
   },

@@ -5,7 +5,7 @@ import { agreedPosition } from '../../decisions/checks/rows.ts';
 import type { EffectOf, EffectResult } from '../../decisions/steps/effects.ts';
 import { loginState } from '../../model/replica-plan.ts';
 import type { LeasePort, LeaseRows } from '../../ports/lease-port.ts';
-import { type Performing, planOf, unfit } from './performing.ts';
+import { consentsIn, type Performing, planOf, unfit } from './performing.ts';
 
 /** How long a process may take to read the nonce back. */
 const ECHO_MS = 1_000;
@@ -113,7 +113,8 @@ export async function confirm(
   const { target, machine } = context;
   const { searches: release, activation } = effect;
   // Search for stray databases first, so that the readings below are fresh.
-  const strays = release && (await machine.workload.strayDatabases?.({ target, release, launch }, activation));
+  const search = release && { target, release, launch, ...consentsIn(context) };
+  const strays = search && (await machine.workload.strayDatabases?.(search, activation));
   const warnings = strays ?? (await machine.workload.startWarnings?.(activation));
   const router = machine.route;
   const [rows, served, report] = await Promise.all([

@@ -2,7 +2,7 @@ import { type Outcome, refusal, refused } from '@idunn/kernel';
 import type { EffectOf } from '../../decisions/steps/effects.ts';
 import type { StateQuestions } from '../state/state-questions.ts';
 import { accepting } from './perform-migration.ts';
-import { type Performing, planOf } from './performing.ts';
+import { consentsIn, type Performing, planOf } from './performing.ts';
 
 export async function restore(
   context: Performing,
@@ -13,9 +13,7 @@ export async function restore(
     return refused(refusal('restore-failed', `The machine of ${target} has no driver that restores.`));
   }
   const plan = accepting(await planOf(context, effect), effect.undoes);
-  const { tx } = context;
-  const accept = tx !== undefined && 'accept' in tx.request ? tx.request.accept : undefined;
-  const consents = accept !== undefined && accept.length > 0 && { accept };
+  const consents = consentsIn(context);
   if (effect.kind === 'replace-state') {
     const replaced = await machine.restore.replace({ ...effect.request, plan, ...consents }, signal, progress);
     // An `agent-` refusal comes before the driver runs, so it cannot tell whether an earlier call began to replace the

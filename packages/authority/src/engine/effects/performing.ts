@@ -35,6 +35,12 @@ export async function anyPlanOf(...[{ library }, { plan }]: Parameters<typeof pl
   return stored;
 }
 
+/** The consents of the transaction's request, as a field of a driver's request. */
+export function consentsIn({ tx }: Performing): { readonly accept?: readonly string[] } {
+  const accept = tx !== undefined && 'accept' in tx.request ? tx.request.accept : undefined;
+  return accept !== undefined && accept.length > 0 ? { accept } : {};
+}
+
 /** Throws for an effect that lacks the route, state or driver method that it needs. */
 export const unfit = (effect: { readonly kind: EffectKind }): never => {
   throw new Error(`${effect.kind} has nothing to act on`);

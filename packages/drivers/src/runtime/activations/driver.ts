@@ -214,8 +214,9 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
       (await secretsChanged(launch, filesOf(activation).keptSecrets, options)) ||
       loginChanged(activation, state, options),
     async strayDatabases(request, activation) {
-      const warnings = (await supervisor.strayDatabases?.(request, activation)) ?? [];
-      return Promise.all(warnings.map((warning) => redact(activation, warning)));
+      const warnings = await supervisor.strayDatabases?.(request, activation);
+      if (warnings === null) return null;
+      return Promise.all((warnings ?? []).map((warning) => redact(activation, warning)));
     },
     logPath,
     async logTail(target, id, lines, process) {

@@ -292,7 +292,7 @@ export function createProcessSupervisor(
     },
     async strayDatabases(request, activation) {
       const found = await find(request.target, activation);
-      return found.kind === 'seen' ? warningsAbout(found.value, request, options, mounted) : [];
+      return found.kind === 'seen' ? warningsAbout(found.value, request, options, mounted) : null;
     },
     endRehearsals: async () => (await rehearsals?.sweep()) ?? [],
 

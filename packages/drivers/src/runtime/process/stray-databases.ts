@@ -13,13 +13,14 @@ const SEARCH_MS = 1_000;
 
 /**
  * Searches a running stateless program for databases, as a rehearsal would. A read error never fails the deployment.
+ * Returns `null` if the search was cut short before it found any.
  */
 export async function warningsAbout(
   { activation, identity: { pid, controlGroup } }: ProcessHandle,
   { release, launch, accept }: Pick<LaunchRequest, 'release' | 'launch'> & { readonly accept?: readonly string[] },
   { roots, timers, artifactFile }: ProcessDriverOptions,
   unified: Hierarchy | null,
-): Promise<readonly string[]> {
+): Promise<readonly string[] | null> {
   const late = new AbortController();
   const cancel = timers.after(SEARCH_MS, () => late.abort());
   try {
@@ -31,11 +32,13 @@ export async function warningsAbout(
     const pids = controlGroup === null || unified === null ? [pid] : members(join(unified.mount, controlGroup));
     const files = await strayDatabases(searchFor(view, uid), { pids, sinceMs, root: `/proc/${pid}/root` }, late.signal);
     const questions = files.map((file) => strayQuestion(file, view));
-    return unanswered(questions, accept).map(
+    const open = unanswered(questions, accept);
+    if (open.length === 0 && late.signal.aborted) return null;
+    return open.map(
       ({ consent, danger }) => `${danger}\nIf it may be lost, run idunn up with ${acceptFlags([consent])}`,
     );
   } catch {
-    return [];
+    return null;
   } finally {
     cancel();
   }
