@@ -67,8 +67,8 @@ export function bench(
     watchMs?: number;
     /** For each version between the two: the status of each path that had visitors. */
     between?: readonly Readonly<Record<string, number>>[];
-    /** The paths that `old` fails too. */
     newSecrets?: readonly string[];
+    /** The paths that `old` fails too. */
     oldFails?: readonly string[];
     record?: Partial<Watch>;
     outcome?: string;
