@@ -60,17 +60,22 @@ for (const version of TESTED_MYSQL)
   });
 
 test('a table whose first rows took too long, as behind many deleted ones, is still counted or estimated', async () => {
-  const unread = ['emptied', 'slow', 'locked'].map((name) => ({ place: 'shop', name, count: null, estimate: 0 }));
+  const unread = ['emptied', 'slow', 'small', 'locked'].map((name) => ({
+    place: 'shop',
+    name,
+    count: null,
+    estimate: 0,
+  }));
   const fail = (): Promise<never> => Promise.reject(new Error('timeout'));
   const tables = await withLargeCounted(
     unread,
     async ({ name }) => (name === 'emptied' ? 0 : fail()),
-    async ({ name }) => (name === 'slow' ? fromStatistics(0) : fail()),
+    async ({ name }) => (name === 'locked' ? fail() : fromStatistics(name === 'slow' ? 60_000 : 0)),
   );
   const [{ sizes, skipped } = {}] = readingsOf('db', tables);
   assert.deepEqual(sizes, [
     { name: 'emptied', count: 0 },
-    { name: 'slow', count: 0, estimate: 0, bounds: { least: 0, most: 10_000 } },
+    { name: 'slow', count: 0, estimate: 60_000, bounds: { least: 10_000, most: 190_000 } },
   ]);
-  assert.deepEqual(skipped, ['locked']);
+  assert.deepEqual(skipped, ['small', 'locked']);
 });

@@ -101,7 +101,9 @@ export async function withLargeCounted<Table extends ServerTable>(
   const samplingEnds = AbortSignal.timeout(SAMPLE_MS);
   for (const table of smallestFirst.filter((one) => open.includes(one) && !counted.has(one)).toReversed()) {
     const bounded = samplingEnds.aborted ? null : await estimate(table).catch(() => null);
-    if (bounded !== null) counted.set(table, { ...table, count: table.count ?? 0, bounded });
+    // An unread table that may be empty stays skipped, because such bounds could never show that it has lost rows.
+    if (bounded === null || (table.count === null && bounded.bounds.least === 0)) continue;
+    counted.set(table, { ...table, count: table.count ?? 0, bounded });
   }
   return tables.map((table) => counted.get(table) ?? table);
 }
