@@ -65,15 +65,15 @@ export async function dataSetAside(deps: OwnDataDeps, target: string): Promise<O
   if (!sets.ok) return sets;
   return ok(
     sets.value.map(
-      ({ service, paths, savedIn, isPartial, image }) =>
+      ({ service, paths, savedIn, isPartial, image, layer }) =>
         `The container ${service} was replaced, and lacks its earlier files at ${paths.join(', ')}. ` +
-        whereSaved(savedIn, isPartial, image),
+        whereSaved(savedIn, isPartial, image === undefined ? layer : `Docker’s image ${image}`),
     ),
   );
 }
 
-function whereSaved(savedIn: string, isPartial: boolean, image: string | undefined): string {
-  if (image !== undefined) return `What did not fit in ${savedIn} is in Docker’s image ${image}.`;
+function whereSaved(savedIn: string, isPartial: boolean, elsewhere: string | undefined): string {
+  if (elsewhere !== undefined) return `What did not fit in ${savedIn} is in ${elsewhere}.`;
   return isPartial ? `Not all could be saved. The rest is in ${savedIn}.` : `They are in ${savedIn}.`;
 }
 

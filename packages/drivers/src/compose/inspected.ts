@@ -32,6 +32,7 @@ const inspectedSchema = z.object({
   }),
   Config: z.object({
     Labels: texts.nullish(),
+    Env: words,
     Hostname: z.string().nullish(),
     Tty: z.boolean(),
     WorkingDir: z.string().nullish(),

@@ -171,6 +171,7 @@ export const containers: CallRows<NonNullable<Host['containers']>> = {
           savedIn: text,
           isPartial: z.boolean(),
           image: z.exactOptional(text),
+          layer: z.exactOptional(text),
         }),
       ),
     ),

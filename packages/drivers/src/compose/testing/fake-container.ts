@@ -1,5 +1,5 @@
 import { basename, dirname, join } from 'node:path';
-import { buffer } from 'node:stream/consumers';
+import { buffer, json } from 'node:stream/consumers';
 import type { TestContext } from 'node:test';
 import { systemClock } from '@idunn/kernel';
 import { tarOf } from '@idunn/release/tar';
@@ -53,14 +53,18 @@ export async function fakeContainer(t: TestContext, { files, lacksVolume, failin
       StartedAt: time,
       FinishedAt: time,
     },
-    Config: { Tty: false, WorkingDir: '/app', Labels: { [LABEL.service]: 'web' } },
+    Config: { Tty: false, WorkingDir: '/app', Labels: { [LABEL.service]: 'web' }, Env: ['PATH=/bin', 'KEY=a=\nb'] },
     HostConfig: { NetworkMode: 'none' },
     Mounts: lacksVolume ? [{ Name: 'state', Destination: '/state' }] : [],
   };
 
   /** The paths for which Docker has mounted the container's volumes. */
   const downloads: (string | null)[] = [];
-  const { engine, directory } = await fakeEngine(t, (path, { url = '' }): FakeAnswer => {
+  /** The configuration that each commit has given. */
+  const commits: Promise<unknown>[] = [];
+  const { engine, directory } = await fakeEngine(t, (path, request): FakeAnswer => {
+    const { url = '' } = request;
+    if (path === '/commit') commits.push(json(request));
     if (failing?.test(path)) return [500, { message: 'broken' }];
     if (path.endsWith('/json')) return [200, container];
     if (path.endsWith('/changes')) return [200, paths.map((Path) => ({ Path, Kind: 1 }))];
@@ -81,5 +85,5 @@ export async function fakeContainer(t: TestContext, { files, lacksVolume, failin
     ids: { fresh: (prefix: string) => prefix },
     warn: () => {},
   } as unknown as ComposeContext;
-  return { context, directory, downloads };
+  return { context, directory, downloads, commits };
 }

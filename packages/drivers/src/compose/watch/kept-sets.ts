@@ -29,6 +29,11 @@ const keptNote = z.object({
   isPartial: z.boolean().exactOptional(),
   /** The image in Docker that has what could not be saved here. */
   image: z.string().exactOptional(),
+  /** The directory on Docker's disk that has it, if Docker made no image. */
+  layer: z
+    .string()
+    .regex(/\/idunn-kept-\w+$/)
+    .exactOptional(),
 });
 export type KeptNote = z.infer<typeof keptNote>;
 /** `files` is the directory with the saved files. Inside it, they have the same paths as in the container. */
@@ -78,9 +83,13 @@ export async function noteSetOrRemember(machine: Machine, target: string, id: st
   return set.files;
 }
 
-/** Deletes a set, with its image. */
-export async function dropSet({ engine }: Pick<ComposeContext, 'engine'>, { files, image }: KeptFiles): Promise<void> {
+/** Deletes a set, with what it has in Docker. */
+export async function dropSet(
+  { engine }: Pick<ComposeContext, 'engine'>,
+  { files, image, layer }: KeptFiles,
+): Promise<void> {
   if (image !== undefined) await send(engine, { method: 'DELETE', path: `/images/${image}`, allow: [404] });
+  if (layer !== undefined) await removeTree(layer);
   unwritten.delete(files);
   await removeTree(dirname(files));
 }
@@ -102,6 +111,7 @@ export interface SetAsideData {
   readonly savedIn: string;
   readonly isPartial: boolean;
   readonly image?: string;
+  readonly layer?: string;
 }
 
 /**
@@ -131,6 +141,7 @@ export async function tidyKept(
       savedIn: set.files,
       isPartial: set.isPartial === true,
       ...(set.image !== undefined && { image: set.image }),
+      ...(set.layer !== undefined && { layer: set.layer }),
     })),
   );
 }

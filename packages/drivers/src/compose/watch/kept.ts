@@ -4,18 +4,18 @@
 import { existsSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { digestBytes, isErrno, isWithin, messageOf } from '@idunn/kernel';
+import { digestBytes, isErrno, isWithin, messageOf, type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { copyTree } from '@idunn/kernel/programs';
 import { loadUntar } from '@idunn/release';
 import { diskUsage } from '@idunn/system';
 import { makeDirectory, namesIn } from '@idunn/system/files';
-import { send } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
 import { archivesIn, exportContainer, roomAt, saveArchive } from '../download.ts';
 import type { InspectedContainer } from '../inspected.ts';
 import { serviceOf } from './containers.ts';
-import { noteSet, noteSetOrRemember } from './kept-sets.ts';
+import { keepInDocker } from './kept-in-docker.ts';
+import { dropSet, type KeptFiles, noteSet, noteSetOrRemember } from './kept-sets.ts';
 import { hasFiles } from './layer.ts';
 
 /**
@@ -36,13 +36,13 @@ interface Writes {
   readonly layers: readonly string[];
 }
 
-/** Saves the files of a container that is about to be removed. Data that `kept/` does not take stays in an image. */
+/** Saves the files of a container that is about to be removed. Refused if its data is saved nowhere: it must stay. */
 export async function keepFiles(
   context: ComposeContext,
   target: string,
   container: InspectedContainer,
   { places, data, layers: [upper, ...lower] }: Writes,
-): Promise<void> {
+): Promise<Outcome<'saved'>> {
   const whole =
     lower.length === 0 ? [] : places.filter((place) => !lower.some((layer) => hasFiles(join(layer, place))));
   const [service, atMs] = [serviceOf(container), context.clock.wallMs()];
@@ -66,25 +66,30 @@ export async function keepFiles(
   const withData = places.filter((place) => data.some((path) => path === '/' || isWithin(path, place)));
   const [saved, forData] = [[] as boolean[], AbortSignal.timeout(COPY_MS.data)];
   for (const place of withData) saved.push(await save(place, forData));
-  const rest = saved.every(Boolean) ? {} : { isPartial: true, ...(await keepAsImage(context, target, container)) };
+  const inDocker = saved.every(Boolean)
+    ? null
+    : await keepInDocker(context, container, upper, AbortSignal.timeout(COPY_MS.data));
+  if (inDocker?.ok === false) {
+    await giveBack(context, { ...note, files }, upper).catch((error) => context.warn(messageOf(error), target));
+    return inDocker;
+  }
+  const rest = inDocker === null ? {} : { isPartial: true, ...inDocker.value };
   if (data.length > 0) await noteSetOrRemember(context, target, container.Id, { ...note, ...rest });
   const forOthers = AbortSignal.timeout(COPY_MS.other);
   for (const place of places.filter((one) => !withData.includes(one)))
     await save(place, forOthers, OTHER_DOWNLOAD_BYTES);
   context.warn(`The container ${service} wrote ${places.join(', ')} outside its volumes. See ${files}.`, target);
+  return ok('saved');
 }
 
-/** The image takes the room in Docker that the container's removal then frees. Empty if Docker cannot make it. */
-async function keepAsImage(
-  { engine, warn }: ComposeContext,
-  target: string,
-  container: InspectedContainer,
-): Promise<{ readonly image?: string }> {
-  const query = { container: container.Id, repo: 'idunn-kept', tag: container.Id.slice(0, 12) };
-  const signal = AbortSignal.timeout(COPY_MS.data);
-  const made = await send(engine, { method: 'POST', path: '/commit', query, signal });
-  if (!made.ok) warn(`Docker made no image of the container ${serviceOf(container)}: ${made.refusal.reason}`, target);
-  return made.ok ? { image: `${query.repo}:${query.tag}` } : {};
+/** Gives a container that stays its moved files back, and deletes their set. If that fails, the set stays. */
+async function giveBack(context: ComposeContext, set: KeptFiles, upper: string | undefined): Promise<void> {
+  for (const place of set.places) {
+    const saved = join(set.files, place);
+    if (upper !== undefined && existsSync(saved) && !existsSync(join(upper, place)))
+      await rename(saved, join(upper, place));
+  }
+  await dropSet(context, set);
 }
 
 /** Moves the volume of a failed version out of the data. If that fails, the volume stays. */

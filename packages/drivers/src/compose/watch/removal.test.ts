@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { LABEL } from '../names.ts';
 import { fakeContainer } from '../testing/fake-container.ts';
 import { keptFiles, noteSet, tidyKept } from './kept-sets.ts';
 import { FIRST_NOTE } from './notes.ts';
@@ -45,6 +46,29 @@ test('if the disk takes not even a note, the data stays in an image, and is repo
   rmSync(join(directory, 'projects'));
   assert.deepEqual(await tidyKept(context, 'shop', []), reported);
   assert.ok(reported.ok && existsSync(join(reported.value[0]?.savedIn ?? '', '../kept.json')));
+});
+
+test('the image has neither the labels nor the secrets of its container', async (t) => {
+  const { commits } = await removed(t, { files, failing: /archive$/ });
+  assert.deepEqual(await Promise.all(commits), [{ Labels: { [LABEL.service]: '' }, Env: ['PATH=/bin', 'KEY='] }]);
+});
+
+test('if no image can be made either, the writable layer is renamed', async (t) => {
+  const { context, directory } = await fakeContainer(t, { files, failing: /commit$/ });
+  const [upper, lower] = [join(directory, 'overlay2/top/diff'), join(directory, 'overlay2/base/diff')];
+  for (const made of [join(upper, 'srv/uploads'), lower]) mkdirSync(made, { recursive: true });
+  writeFileSync(join(upper, 'srv/uploads/one'), 'photo');
+  symlinkSync('nowhere', join(directory, 'projects'));
+  assert.ok((await saveWrites(context, 'shop', 'c1', { ...FIRST_NOTE, layers: [upper, lower] })).ok);
+  const layer = join(directory, 'idunn-kept-c1');
+  assert.partialDeepStrictEqual(await tidyKept(context, 'shop', []), { value: [{ layer }] });
+  assert.equal(readFileSync(join(layer, 'srv/uploads/one'), 'utf8'), 'photo');
+});
+
+test('a container whose data can be saved nowhere must stay, and nothing is reported as set aside', async (t) => {
+  const { context } = await fakeContainer(t, { files, failing: /(archive|commit)$/ });
+  assert.equal((await saveWrites(context, 'shop', 'c1', FIRST_NOTE)).ok, false);
+  assert.deepEqual(await keptFiles(context, 'shop'), []);
 });
 
 test('a container that Docker does not describe must stay', async (t) => {

@@ -29,7 +29,7 @@ export const beforeRemoval: BeforeRemoval = async (context, { target, id }) => {
   return saved;
 };
 
-/** Refused only if Docker does not describe the container. */
+/** Refused if Docker does not describe the container, or its data can be saved nowhere. It must then stay. */
 export async function saveWrites(
   context: ComposeContext,
   target: string,
@@ -54,6 +54,7 @@ export async function saveWrites(
     context.warn(`Docker was slow to list what ${serviceOf(found.value)} wrote, so only its data is saved.`, target);
   // The layer of a running container is mounted and must not change, so its files are downloaded instead of moved.
   const unmounted = found.value.State.Pid === 0 ? layers : [];
-  if (places.length > 0) await keepFiles(context, target, found.value, { places, data, layers: unmounted });
-  return ok('saved');
+  return places.length === 0
+    ? ok('saved')
+    : keepFiles(context, target, found.value, { places, data, layers: unmounted });
 }
