@@ -32,6 +32,8 @@ interface AskingOptions {
   readonly detail?: { readonly [key: string]: Json };
   /** The service whose `idunn up` gives the consent, if the refused command may take none. */
   readonly through?: string;
+  /** The command that gives it there, if that is not `up`. */
+  readonly verb?: 'up' | 'remove';
 }
 
 /**
@@ -41,10 +43,10 @@ interface AskingOptions {
 export function asking(
   code: Code,
   questions: readonly Question[],
-  { otherwise, detail, through }: AskingOptions = {},
+  { otherwise, detail, through, verb = 'up' }: AskingOptions = {},
 ): Refusal {
   const flags = acceptFlags(questions.map(({ consent }) => consent));
-  const how = through === undefined ? 'repeat the command with' : `first run idunn up ${through}`;
+  const how = through === undefined ? 'repeat the command with' : `first run idunn ${verb} ${through}`;
   const remedy = [otherwise, `To go on all the same, ${how} ${flags}`].filter(Boolean).join(' ');
   const reason = questions.map(({ danger }) => danger).join('\n');
   return refusal(code, reason, { remedy, detail: { ...detail, questions: [...questions] } });

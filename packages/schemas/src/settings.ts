@@ -1,5 +1,6 @@
 // The API calls of the dashboard's Settings tab and of `idunn edit`. Only `idunn edit` transfers a binding's text.
 import { z } from 'zod';
+import { acceptShape } from './change-fields.ts';
 import { expectShape, operationId, reasonShape } from './command.ts';
 import { refusal } from './common.ts';
 import { routeChange } from './domains.ts';
@@ -150,7 +151,7 @@ export type BindingText = z.infer<typeof bindingText>;
 export const replaceBindingRequest = z.strictObject({ ...edit, text: z.string(), deploys: z.boolean().optional() });
 export type ReplaceBindingRequest = z.infer<typeof replaceBindingRequest>;
 
-export const deleteAppRequest = z.strictObject({ ...reasonShape, deleteState: z.boolean() });
+export const deleteAppRequest = z.strictObject({ ...reasonShape, ...acceptShape, deleteState: z.boolean() });
 
 export const openCheckpointRequest = z.strictObject(reasonShape);
 

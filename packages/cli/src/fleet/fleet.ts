@@ -106,7 +106,7 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
     const removal = await client.removal(target, { deleteState: false });
     if (!removal.ok) return removal.refusal;
     const { questions = [] } = removal.value;
-    if (questions.length > 0) return asking(DROPS_DATA, questions, { through: target });
+    if (questions.length > 0) return asking(DROPS_DATA, questions, { through: target, verb: 'remove' });
     databases.push(...keptOnServer(removal.value));
     leftovers.push(...removal.value.leaves.filter(({ what }) => OUTLASTING.has(what)));
     return null;

@@ -10,6 +10,7 @@ export async function askConsent(
   { environment, json }: Context,
   questions: readonly Question[],
   options: FollowOptions & { readonly operationId?: string; readonly yes?: true },
+  lasts: (consent: string) => boolean = isLasting,
 ): Promise<readonly string[] | null> {
   // A caller that names the operation or its preconditions expects exactly one transaction.
   if (options.operationId !== undefined || 'expect' in expectOf(options)) return null;
@@ -18,7 +19,7 @@ export async function askConsent(
   for (const { consent, danger } of questions) {
     // The refusal above has just shown a single danger.
     if (questions.length > 1 && !dialogue.isScript) dialogue.say('', danger);
-    const agreed = await dialogue.confirm(`Accept ${consent}${isLasting(consent) ? ' from now on' : ''}?`, false);
+    const agreed = await dialogue.confirm(`Accept ${consent}${lasts(consent) ? ' from now on' : ''}?`, false);
     if (!agreed.ok || !agreed.value) return null;
   }
   return questions.map(({ consent }) => consent);

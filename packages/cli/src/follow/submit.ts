@@ -45,7 +45,8 @@ export async function run(
     },
   );
   if (questions.length === 0) return exit;
-  const given = await (await import('./consent.ts')).askConsent(context, questions, options);
+  const lasts = request.kind === 'remove' ? () => false : undefined;
+  const given = await (await import('./consent.ts')).askConsent(context, questions, options, lasts);
   if (given === null) return exit;
   // The preconditions have passed once, and the failed attempt has raised the state's version.
   const { expect: _expect, ...again } = { ...request, operationId: context.environment.freshId('op') };

@@ -96,6 +96,39 @@ test('a serverâ€™s data is deleted without a backup only after that of its appâ€
   }
 });
 
+test('the questions of every part are answered before the first removal', async (t) => {
+  for (const agrees of [false, true]) {
+    const targets = [
+      { target: 'shop', parts: [{ target: 'cache', server: 'redis' }] },
+      { target: 'cache', partOf: 'shop', admitted: {} },
+    ];
+    const status = { schema: 'idunn.status/v1', targets, faults: [] };
+    const removalOf = (target: string) => ({
+      schema: 'idunn.removal/v1',
+      target,
+      deleteState: false,
+      stores: [],
+      leaves: [],
+      questions: [{ consent: `drop:${target}:/uploads`, danger: 'The uploads are lost.' }],
+    });
+    const { environment, asked, err } = await stage(t, {
+      'GET /v1/status': status,
+      'GET /v1/status?target=shop': status,
+      'GET /v1/targets/shop/removal?deleteState=false': removalOf('shop'),
+      'GET /v1/targets/cache/removal?deleteState=false': removalOf('cache'),
+      'POST /v1/commands': RECEIPT,
+      'GET /v1/events?transaction=tx-1': stream({ data: REMOVED }),
+    });
+    const replies = ['y', agrees ? 'y' : 'n'];
+    const screen = { write: (text: string) => void err.push(text), terminal: true, columns: 200 };
+    const terminal = { err: screen, ask: async () => replies.shift() ?? null };
+    await run(environment(['remove', 'shop', '--confirm', 'shop', '--with-parts'], terminal));
+    const accepted = asked.flatMap(({ body }) => Object(body).accept ?? []);
+    assert.deepEqual(accepted, agrees ? ['drop:shop:/uploads', 'drop:cache:/uploads'] : [], err.join(''));
+    assert.deepEqual(replies, []);
+  }
+});
+
 test('a database whose backup lacks values is deleted only by consent', async (t) => {
   const removal = { schema: 'idunn.removal/v1', target: 'shop', deleteState: true, stores: ['/srv/shop'], leaves: [] };
   const about = { target: 'shop', takenAt: REMOVED.at, file: '/backup', revision: 'a', stateSchema: '1', stores: [] };

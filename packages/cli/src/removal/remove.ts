@@ -1,5 +1,5 @@
 import { type Answer, answered, type BackupAnswer, type Removal } from '@idunn/client';
-import { asking, consentTo, DROPS_DATA, parseServer, refusal, SERVERS, unanswered } from '@idunn/kernel';
+import { asking, consentTo, DROPS_DATA, parseServer, type Question, refusal, SERVERS, unanswered } from '@idunn/kernel';
 import { inexactValuesIn } from '@idunn/kernel/messages';
 import { type AppPart, readParts } from '../apps/members.ts';
 import { backUp, showBackup } from '../backups/backup.ts';
@@ -60,13 +60,21 @@ async function removeWithParts(
 ): Promise<number> {
   const { backupTo, ifState: _, operationId = context.environment.freshId('op'), ...common } = options;
   const siblings = parts.filter(({ server }) => server === undefined);
-  const optionsFor = (target: string) => ({ ...common, operationId: `${operationId}:${target}`, detach: false });
+  const idOf = (target: string): string => `${operationId}:${target}`;
+  // Nobody is asked if the options name an operation, so they name one only if the user did.
+  const optionsFor = (target: string): RemoveOptions => ({
+    ...common,
+    ...(options.operationId !== undefined && { operationId: idOf(target) }),
+    detach: false,
+    confirm: target,
+  });
   // Stop the siblings first. They may need the app or each other, and a service that is needed cannot be removed.
   const stopSiblings = async (): Promise<number> => {
     if (siblings.length === 0) return EXIT.done;
     const targets = siblings.map(({ target }) => ({ target, ref: null }));
     const { runBatch } = await import('../batches/batch.ts');
-    return runBatch(context, { kind: 'down', title: `down the parts of ${app}`, targets }, optionsFor('parts'));
+    const batchOptions = { ...common, operationId: idOf('parts'), detach: false };
+    return runBatch(context, { kind: 'down', title: `down the parts of ${app}`, targets }, batchOptions);
   };
 
   const preview = await context.client.removal(app, { deleteState: false });
@@ -80,6 +88,7 @@ async function removeWithParts(
     if (isInAppBackup || backupTo !== undefined) backups.set(target, !isInAppBackup);
   }
 
+  const questions = new Map<string, readonly Question[]>();
   // Every question is answered before anything changes.
   const prepare = async (): Promise<number> => {
     for (const { target } of options.deleteState && options.backup === undefined ? parts : []) {
@@ -87,21 +96,35 @@ async function removeWithParts(
       if (backup === null) return refuseUndecidedBackup(context, target);
       backups.set(target, backup);
     }
-    return stopSiblings();
+    for (const { target } of parts) {
+      const backup = backups.get(target) ?? options.backup ?? false;
+      questions.set(target, await questionsOfPart(context, target, { ...optionsFor(target), backup }));
+    }
+    const given = await consentsTo(context, [...questions.values()].flat(), options);
+    return given === null ? EXIT.failed : stopSiblings();
   };
 
-  let exit = await removeOne(context, app, { ...options, operationId, detach: false }, prepare);
+  let exit = await removeOne(context, app, { ...options, detach: false }, operationId, prepare);
   for (const { target } of [...siblings, ...parts.filter((part) => !siblings.includes(part))]) {
     if (exit !== EXIT.done) break;
     const backup = backups.get(target);
-    exit = await removeOne(context, target, {
-      ...optionsFor(target),
-      confirm: target,
-      ...(backup !== undefined && { backup }),
-    });
+    const accept = [...(options.accept ?? []), ...(questions.get(target) ?? []).map(({ consent }) => consent)];
+    const answers = { ...(backup !== undefined && { backup }), ...(accept.length > 0 && { accept }) };
+    exit = await removeOne(context, target, { ...optionsFor(target), ...answers }, idOf(target));
   }
   return exit;
 }
+
+/** A server that still holds a database cannot be previewed. Its own removal asks. */
+async function questionsOfPart(context: Context, target: string, options: RemoveOptions): Promise<Question[]> {
+  const removal = await context.client.removal(target, { deleteState: options.deleteState ?? false });
+  if (!removal.ok) return [];
+  return openQuestions(removal.value, (await wantsBackup(context, removal.value, options)) === true, options);
+}
+
+/** A backup seems to hold everything, so with one even `--delete-state` asks. */
+const openQuestions = ({ questions = [] }: Removal, backup: boolean, options: RemoveOptions): Question[] =>
+  options.deleteState && !backup ? [] : unanswered(questions, options.accept);
 
 /**
  * A server's removal cannot be previewed while it holds a database. So if the preview fails, assume that it has data.
@@ -116,11 +139,11 @@ async function removeOne(
   context: Context,
   target: string,
   options: RemoveOptions,
+  operationId: string = options.operationId ?? context.environment.freshId('op'),
   afterConfirmation?: () => Promise<number>,
 ): Promise<number> {
   const { environment, client, json } = context;
   const deleteState = options.deleteState ?? false;
-  const operationId = options.operationId ?? environment.freshId('op');
   const request = { kind: 'remove', operationId, target, deleteState } as const;
   const preview = await client.removal(target, { deleteState });
   if (!preview.ok) {
@@ -138,8 +161,7 @@ async function removeOne(
   if (backup === null) return refuseUndecidedBackup(context, target);
   if (backup && options.ifState !== undefined) return refuseBackupWithPreconditions(context, target);
 
-  // A backup seems to hold everything, so with one even `--delete-state` asks.
-  const accept = deleteState && !backup ? [] : await consentsTo(context, preview.value, options);
+  const accept = await consentsTo(context, openQuestions(preview.value, backup, options), options);
   if (accept === null) return EXIT.failed;
 
   const prepared = (await afterConfirmation?.()) ?? EXIT.done;
@@ -170,14 +192,13 @@ async function removeOne(
 /** Asks about the data outside the volumes. Returns the consents given here, or `null` if one is missing. */
 async function consentsTo(
   context: Context,
-  removal: Removal,
+  questions: readonly Question[],
   options: RemoveOptions,
 ): Promise<readonly string[] | null> {
-  const questions = unanswered(removal.questions ?? [], options.accept);
   if (questions.length === 0) return [];
   const otherwise = 'Copy that first, or give it a volume and deploy.';
   refuse(context.environment, context.json, asking(DROPS_DATA, questions, { otherwise }));
-  return askConsent(context, questions, options);
+  return askConsent(context, questions, options, () => false);
 }
 
 /** The backup may not open without the secrets of its data, so those stay as if the data did. */

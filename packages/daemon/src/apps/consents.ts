@@ -20,9 +20,11 @@ export function namesNoStorage(consent: string, grants: readonly string[] | unde
   return !grants.some((grant) => fitting.includes(grant) || grant.startsWith('container:'));
 }
 
+/** A removal's consents are only recorded. The binding outlasts it, and they must not cover a later deployment's data. */
 export async function storeConsents(
   { drafting }: Pick<ApiParts, 'drafting'>,
   { target, accept = [], ...by }: Requester & { readonly target: string; readonly accept?: readonly string[] },
+  isRemoval = false,
 ): Promise<Outcome<unknown>> {
   const unknown = accept.find((consent) => kindOfConsent(consent) === undefined);
   if (unknown !== undefined) {
@@ -33,6 +35,12 @@ export async function storeConsents(
   if (lasting.size === 0 || drafting === undefined) return ok(null);
 
   const { context } = drafting;
+  const record = async (consents: Iterable<string>): Promise<void> => {
+    for (const consent of consents)
+      await recordGrant(context, by, { kind: 'consent.given', subject: target, body: { consent } });
+  };
+  if (isRemoval) return ok(await record(lasting));
+
   const reading = await context.fleet.readFor(target);
   if (!reading.ok) return reading;
   const bound = reading.value.fleet.bindings.get(target);
@@ -51,8 +59,7 @@ export async function storeConsents(
   const edited = parseEdited(drafting, bound, text);
   if (!edited.ok) return edited;
   // The history comes first, so that no consent exists without an entry (I6).
-  for (const consent of added)
-    await recordGrant(context, by, { kind: 'consent.given', subject: target, body: { consent } });
+  await record(added);
   const written = await rewriteBinding(bound, text);
   return written.ok ? context.fleet.readFor(target) : written;
 }

@@ -1,5 +1,4 @@
-import { isLasting } from '@idunn/client/words';
-import { Prose } from '../components/index.ts';
+import { Questions } from '../components/questions.tsx';
 import type { ActionOf } from './action.ts';
 import { Dialog, type FormProps } from './dialog.tsx';
 import { consentOrder } from './orders.ts';
@@ -8,11 +7,7 @@ import { consentOrder } from './orders.ts';
 export function Consent({ action, onClose }: FormProps<ActionOf<'consent'>>) {
   return (
     <Dialog action={action} order={consentOrder(action)} isRisky onClose={onClose}>
-      {action.questions.map(({ consent, danger }) => (
-        <p key={consent} className="notice warn">
-          <Prose text={danger} /> {isLasting(consent) && 'Idunn remembers your answer.'}
-        </p>
-      ))}
+      <Questions questions={action.questions} />
     </Dialog>
   );
 }

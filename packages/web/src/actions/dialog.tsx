@@ -1,16 +1,18 @@
 import { noteSent } from './sent.ts';
 import './actions.css';
 import type { BatchAnswer, OperationReceiptAnswer, RefusalAnswer, StopChangeAnswer } from '@idunn/client';
+import { questionsOf } from '@idunn/client/words';
 import { type FormEvent, type ReactNode, useEffect, useRef, useState } from 'react';
 import { useLocation } from 'wouter';
 import { post } from '../api.ts';
 import { newOperationId, SameCommand, UNCERTAIN } from '../components/form.tsx';
 import { Prose, Refusal } from '../components/index.ts';
+import { type Asked, Questions } from '../components/questions.tsx';
 import { forgetSeenOutcomes } from '../components/tasks.ts';
 import { useIsStale } from '../live/index.ts';
 import { mayOperate, useSession } from '../session.ts';
 import { type Action, labelOf, scopeOf, subjectOf } from './action.ts';
-import { completed, type Order } from './orders.ts';
+import { completed, type Order, withConsents } from './orders.ts';
 
 const REASON_LIMIT = 500;
 
@@ -23,6 +25,8 @@ interface DialogProps extends FormProps {
   /** `null` while there is nothing to confirm. */
   readonly order: Order | null;
   readonly isRisky?: boolean;
+  /** The order may be refused with questions. The dialog then shows them, and sends it again with their consents. */
+  readonly takesConsent?: boolean;
   readonly children: ReactNode;
 }
 
@@ -30,7 +34,7 @@ interface DialogProps extends FormProps {
  * The dialog that every action uses. It checks the user's role, asks for a reason, shows the equivalent command, and
  * sends the order under one operation id.
  */
-export function Dialog({ action, order, isRisky = false, onClose, children }: DialogProps) {
+export function Dialog({ action, order, isRisky = false, takesConsent = false, onClose, children }: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null);
   const [, navigate] = useLocation();
   const session = useSession();
@@ -41,6 +45,7 @@ export function Dialog({ action, order, isRisky = false, onClose, children }: Di
   const [refusal, setRefusal] = useState<RefusalAnswer | null>(null);
   // A request whose result is unknown. Only that same request may be resent under its operation id.
   const [uncertain, setUncertain] = useState<Order | null>(null);
+  const [questions, setQuestions] = useState<Asked>([]);
   const [note, setNote] = useState<string | null>(null);
   useEffect(() => dialog.current?.showModal(), []);
   useEffect(forgetSeenOutcomes, []);
@@ -48,7 +53,10 @@ export function Dialog({ action, order, isRisky = false, onClose, children }: Di
   const target = action.target ?? undefined;
   // A batch also deploys other services, so a role for this service alone is not enough.
   const may = mayOperate(session, order?.path.startsWith('/v1/batches') ? undefined : scopeOf(action));
-  const request = uncertain ?? (order && completed(order, operationId, reason));
+  const consents = questions.map(({ consent }) => consent);
+  const consented = order && consents.length > 0 ? withConsents(order, consents) : order;
+  const request = uncertain ?? (consented && completed(consented, operationId, reason));
+  const label = action.kind === 'cancel' ? 'Cancel it' : `${labelOf(action)}${consents.length > 0 ? ' anyway' : ''}`;
   const needsReason = 'verb' in action ? action.verb === 'engage' : ['revoke', 'admit'].includes(action.kind);
 
   async function send(event: FormEvent): Promise<void> {
@@ -57,7 +65,9 @@ export function Dialog({ action, order, isRisky = false, onClose, children }: Di
     setSending(true);
     const answer = await post<OperationReceiptAnswer | BatchAnswer | StopChangeAnswer>(request.path, request.body);
     setSending(false);
-    setRefusal(answer.ok ? null : answer.refusal);
+    const asked = takesConsent && !answer.ok ? questionsOf(answer.refusal) : [];
+    setQuestions([...questions, ...asked]);
+    setRefusal(answer.ok || asked.length > 0 ? null : answer.refusal);
     setUncertain(!answer.ok && UNCERTAIN.has(answer.refusal.code) ? request : null);
     if (!answer.ok) return;
     const { value } = answer;
@@ -94,6 +104,7 @@ export function Dialog({ action, order, isRisky = false, onClose, children }: Di
             onChange={(event) => setReason(event.target.value)}
           />
         </label>
+        <Questions questions={questions} />
         {request && <SameCommand words={request.words} />}
         {refusal && <Refusal refusal={refusal} />}
         {uncertain && <p>Idunn may have taken the request. Asking again is safe: it never runs twice.</p>}
@@ -111,17 +122,13 @@ export function Dialog({ action, order, isRisky = false, onClose, children }: Di
           <button
             type="submit"
             className={
-              isRisky || ['down', 'expire', 'abort', 'revoke'].includes(action.kind) ? 'primary danger' : 'primary'
+              isRisky || consents.length > 0 || ['down', 'expire', 'abort', 'revoke'].includes(action.kind)
+                ? 'primary danger'
+                : 'primary'
             }
             disabled={!may || request === null || note !== null}
           >
-            {isSending
-              ? 'Working…'
-              : uncertain
-                ? 'Ask again'
-                : action.kind === 'cancel'
-                  ? 'Cancel it'
-                  : labelOf(action)}
+            {isSending ? 'Working…' : uncertain ? 'Ask again' : label}
           </button>
         </div>
       </form>

@@ -8,7 +8,7 @@ const PAUSE = 'Requests wait during a move, and no write is lost.';
 export function Drain({ action, onClose }: FormProps<ActionOf<'drain' | 'end-drain'>>) {
   const { kind, machine } = action;
   return (
-    <Dialog action={action} order={drainOrder(kind, machine)} onClose={onClose}>
+    <Dialog action={action} order={drainOrder(kind, machine)} takesConsent onClose={onClose}>
       <p>
         {kind === 'drain'
           ? `Moves the region’s services away from ${machine}, which takes none until you end the drain. ${PAUSE}`
@@ -21,7 +21,7 @@ export function Drain({ action, onClose }: FormProps<ActionOf<'drain' | 'end-dra
 export function Move({ action, onClose }: FormProps<ActionOf<'move'>>) {
   const [to, setTo] = useState('');
   return (
-    <Dialog action={action} order={moveOrder(action.service, to || null)} onClose={onClose}>
+    <Dialog action={action} order={moveOrder(action.service, to || null)} takesConsent onClose={onClose}>
       <p>Moves the service with its data. {PAUSE}</p>
       <label className="field">
         To

@@ -44,7 +44,7 @@ export function waitingOrder({ kind, target, waiting }: ActionOf<'go-live' | 'di
   return { path: COMMANDS, body: { ...body, deployAnyway: true }, words: [...words, '--deploy-anyway'] };
 }
 
-function withConsents({ path, body, words }: Order, consents: readonly string[]): Order {
+export function withConsents({ path, body, words }: Order, consents: readonly string[]): Order {
   const accept = [...((body['accept'] as string[] | undefined) ?? []), ...consents];
   return { path, body: { ...body, accept }, words: [...words, ...accept.flatMap((consent) => ['--accept', consent])] };
 }

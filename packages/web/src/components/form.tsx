@@ -1,4 +1,5 @@
 import type { Answer, RefusalAnswer } from '@idunn/client';
+import { questionsOf } from '@idunn/client/words';
 import { type FormEvent, type ReactNode, useEffect, useId, useRef, useState } from 'react';
 import { commandLine, operationIdAt } from '../actions/orders.ts';
 import { now } from '../clock.ts';
@@ -108,6 +109,8 @@ interface FormDialogProps<T> {
   readonly send: (fields: FormData, operationId: string) => Promise<Answer<T>>;
   /** This request only leads to the dialog's next step, so the dialog stays open. */
   readonly hasNextStep?: boolean;
+  /** The children show a refusal's questions, so the dialog does not repeat them. */
+  readonly showsQuestions?: boolean;
   readonly onBack?: (() => void) | undefined;
   readonly onDone?: (value: T) => void;
   readonly onClose: () => void;
@@ -150,7 +153,7 @@ export function FormDialog<T>(props: FormDialogProps<T>) {
           </Field>
         )}
         {command && <SameCommand words={command} />}
-        {refusal && <Refusal refusal={refusal} />}
+        {refusal && !(props.showsQuestions && questionsOf(refusal).length > 0) && <Refusal refusal={refusal} />}
         <div className="row answers">
           {props.onBack && (
             <button type="button" onClick={props.onBack}>

@@ -29,7 +29,7 @@ export function checkConsents(preview: Outcome<Removal>, accept?: readonly strin
   if (!preview.ok || preview.value.deleteState) return preview;
   const { target, questions = [] } = preview.value;
   const open = unanswered(questions, accept);
-  return open.length === 0 ? preview : refused(asking(DROPS_DATA, open, { through: target }));
+  return open.length === 0 ? preview : refused(asking(DROPS_DATA, open, { through: target, verb: 'remove' }));
 }
 
 /** Whether a command may go to the engine. `known` says whether the fleet has its target. */

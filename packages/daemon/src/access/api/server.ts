@@ -161,7 +161,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
       if (pageRefusal !== null) return refused(pageRefusal);
     }
 
-    const consented = 'accept' in command ? await storeConsents(parts, command) : null;
+    const consented = 'accept' in command ? await storeConsents(parts, command, command.kind === 'remove') : null;
     if (consented?.ok === false) return consented;
 
     const previousRelease = command.kind === 'rollback' && (await fetchPrevious(parts, command));

@@ -6,24 +6,27 @@ import { type Outcome, ok, refusal, refused, replaceFile, risingId } from '@idun
 import { checkCommand, checkConsents } from '../../access/api/ending-routes.ts';
 import type { ApiReply } from '../../access/api/serve.ts';
 import { readRecord } from '../../core/records.ts';
+import { storeConsents } from '../consents.ts';
 import { othersThan } from '../domains/apply.ts';
 import { callersOf } from '../domains/edit.ts';
 import { readBound, readLive } from '../domains/list.ts';
 import { deleteBinding, recordGrant, resultOf } from '../new-service/add.ts';
 import type { SettingsDeps } from './save.ts';
 
-type Ending = { readonly kind: 'down' } | { readonly kind: 'remove'; readonly deleteState: boolean };
+type Deletion = { readonly deleteState: boolean; readonly accept?: readonly string[] };
+type Ending = { readonly kind: 'down' } | ({ readonly kind: 'remove' } & Deletion);
 
 export async function deleteApp(
   deps: SettingsDeps,
   target: string,
-  deleteState: boolean,
+  { deleteState, accept = [] }: Deletion,
   by: Requester,
 ): Promise<Outcome<ApiReply<'deleteApp'>>> {
   await deps.context.fleet.read();
   const app = await readBound(deps, target);
   if (!app.ok) return app;
 
+  const deletion = { deleteState, ...(accept.length > 0 && { accept }) };
   const others = othersThan(deps, target);
   const parts = others.filter(({ binding }) => binding.part_of === target);
   const siblings = parts.filter(({ binding }) => binding.source.server === undefined);
@@ -35,16 +38,18 @@ export async function deleteApp(
     .map(({ binding }) => binding)
     .filter((other) => other.part_of !== target && other.preview_of !== target);
   for (const { binding } of members) {
-    const barred = refusedIfNeeded(binding, outside) ?? (await refusedIfNotRemovable(deps, binding, deleteState));
+    const barred = refusedIfNeeded(binding, outside) ?? (await refusedIfNotRemovable(deps, binding, deletion));
     if (barred !== null) return barred;
   }
 
+  const consented = await storeConsents(deps.parts, { ...by, target, accept }, true);
+  if (!consented.ok) return consented;
   const withdrawn = hasPreviews ? await removePreviews(deps, target, by) : ok(null);
   if (!withdrawn.ok) return withdrawn;
   const stopped = await stopAll(deps, siblings, by);
   if (!stopped.ok) return stopped;
   for (const { binding } of members) {
-    const removed = await runEnding(deps, binding.target, { kind: 'remove', deleteState }, by);
+    const removed = await runEnding(deps, binding.target, { kind: 'remove', ...deletion }, by);
     if (!removed.ok) return removed;
   }
 
@@ -62,13 +67,13 @@ export async function deleteApp(
 async function refusedIfNotRemovable(
   deps: SettingsDeps,
   { target, source }: Binding,
-  deleteState: boolean,
+  { deleteState, accept }: Deletion,
 ): Promise<Outcome<never> | null> {
   const { atWork } = await readLive(deps, target);
   const running = atWork === undefined ? null : await readRecord(deps.context.store, 'transaction', atWork);
   // After a crash, the engine finishes the removal that it had begun.
   if (atWork !== undefined && running?.request.kind === 'remove') await resultOf(deps.parts.engine, atWork);
-  const removable = checkConsents(await deps.parts.ending.removal({ target, deleteState }));
+  const removable = checkConsents(await deps.parts.ending.removal({ target, deleteState }), accept);
   if (removable.ok) return null;
   // Ignore that a server is in use, because its app is removed before it.
   return source.server !== undefined && removable.refusal.code === 'provider-in-use' ? null : removable;

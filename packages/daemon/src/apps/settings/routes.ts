@@ -43,8 +43,6 @@ export function settingsRoutes(server: FastifyInstance, parts: ApiParts, knows: 
     return ok({ schema: 'idunn.checkpoint-closed/v1', isUndone });
   });
   serve('deleteApp', { knows }, ({ params: { target }, body, by, signal }) =>
-    turns.take(target, async () =>
-      (await import('./delete.ts')).deleteApp(depsWith(signal), target, body.deleteState, await by()),
-    ),
+    turns.take(target, async () => (await import('./delete.ts')).deleteApp(depsWith(signal), target, body, await by())),
   );
 }

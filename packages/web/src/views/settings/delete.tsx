@@ -1,8 +1,10 @@
 import type { TargetStatus } from '@idunn/client';
+import { questionsOf } from '@idunn/client/words';
 import { useState } from 'react';
 import { useLocation } from 'wouter';
 import { post } from '../../api.ts';
 import { FormDialog, Section } from '../../components/form.tsx';
+import { type Asked, Questions } from '../../components/questions.tsx';
 
 export function DeleteApp({ status }: { readonly status: TargetStatus }) {
   const [isOpen, setOpen] = useState(false);
@@ -22,18 +24,27 @@ export function DeleteApp({ status }: { readonly status: TargetStatus }) {
 function DeleteDialog({ status, onClose }: { readonly status: TargetStatus; readonly onClose: () => void }) {
   const [, navigate] = useLocation();
   const [deleteState, setDeleteState] = useState(false);
+  const [questions, setQuestions] = useState<Asked>([]);
   const { target, parts = [] } = status;
+  const accept = questions.map(({ consent }) => consent);
   const flags = [
     ...(parts.length > 0 ? ['--with-parts'] : []),
     ...(deleteState ? ['--delete-state', '--no-backup'] : []),
+    ...accept.flatMap((consent) => ['--accept', consent]),
   ];
+  async function send() {
+    const answer = await post(`/v1/targets/${target}/delete`, { deleteState, ...(accept.length > 0 && { accept }) });
+    if (!answer.ok) setQuestions([...questions, ...questionsOf(answer.refusal)]);
+    return answer;
+  }
   return (
     <FormDialog
       title={`Delete ${target}?`}
-      submitLabel="Delete"
+      submitLabel={accept.length > 0 ? 'Delete anyway' : 'Delete'}
       confirmName={target}
       command={['remove', target, ...flags]}
-      send={() => post(`/v1/targets/${target}/delete`, { deleteState })}
+      send={send}
+      showsQuestions
       onDone={() => navigate('/')}
       onClose={onClose}
     >
@@ -48,6 +59,7 @@ function DeleteDialog({ status, onClose }: { readonly status: TargetStatus; read
           ? 'Its secrets and all that was written since the last backup are lost. Idunn takes no final backup.'
           : 'The data and its secrets stay. This page cannot delete them later, or give a new app the same name.'}
       </p>
+      <Questions questions={questions} isOnce />
     </FormDialog>
   );
 }
