@@ -1,7 +1,6 @@
-import { type DroppedData } from '@idunn/authority';
 import { howToKeep, refusedWrite } from '@idunn/client/words';
 import type { Host } from '@idunn/host';
-import { type Outcome, ok, type Timers } from '@idunn/kernel';
+import type { Timers } from '@idunn/kernel';
 import type { ApiParts } from '../access/api/deps.ts';
 import type { ReadTarget } from '../access/api/status.ts';
 
@@ -41,17 +40,6 @@ async function look({ workload, upkeep }: Host, target: string, activation?: str
   });
   const detail = `${target} could not write or open ${write?.path}, and a release is read-only`;
   return write === null ? written : [{ detail, remedy: write.remedy }, ...written];
-}
-
-/** What looks like a user's data in the running containers of a service with a recipe, outside its stores. */
-export async function dataOfRecipe(
-  { upkeep }: Pick<Host, 'upkeep'>,
-  target: string,
-): Promise<Outcome<readonly DroppedData[]>> {
-  const found = (await upkeep.containerData?.(target, 'running', [])) ?? ok([]);
-  if (!found.ok) return found;
-  const paths = new Set(found.value.flatMap(({ places }) => places));
-  return ok([...paths].map((path) => ({ service: target, path, advice: `${howToKeep(path)}\n` })));
 }
 
 export async function writeChecks(all: readonly ReadTarget[], notesOf: NonNullable<ApiParts['writes']>) {

@@ -18,13 +18,13 @@ const within = (estimate: number, margin: number, slack: number): Estimate => ({
 export const fromStatistics = (rows: number): Estimate => within(rows, MARGIN.statistics, STATISTICS_SLACK);
 
 /** The rows or files that a sample has found in one place. It stands for `weight` such places. */
-export interface Draw {
+export interface SampledPart {
   readonly count: number;
   readonly weight: number;
 }
 
 /** `largest` is the most that one drawn part may hold. By default, that is the most that one did hold. */
-export function fromSample(draws: readonly Draw[], largest?: number): Estimate {
+export function fromSample(draws: readonly SampledPart[], largest?: number): Estimate {
   const estimate = draws.reduce((sum, { count, weight }) => sum + count * weight, 0);
   const unseen = draws.reduce((most, { count, weight }) => Math.max(most, (largest ?? count) * (weight - 1)), 0);
   return within(estimate, MARGIN.sample, CHANCE_PARTS * unseen);

@@ -1,6 +1,6 @@
 // Counts the rows of a SQLite database by the cells of its B-trees. It reads no row but those of the schema.
 import type { CountedSize } from '@idunn/authority';
-import { type Draw, fromSample, spreadOver, withEstimate } from './estimates.ts';
+import { fromSample, type SampledPart, spreadOver, withEstimate } from './estimates.ts';
 import { type SqlitePages, withPages } from './sqlite-pages.ts';
 import { type SizeTally, sizeOf, TABLE_LIMIT } from './tally.ts';
 
@@ -81,11 +81,16 @@ async function countCells(
 }
 
 /** Reads leaves from all over the tree below a page. */
-async function drawCells(pages: SqlitePages, page: number, leaves: number, depth: number): Promise<readonly Draw[]> {
+async function drawCells(
+  pages: SqlitePages,
+  page: number,
+  leaves: number,
+  depth: number,
+): Promise<readonly SampledPart[]> {
   if (depth > DEPTH_LIMIT) throw new Error('its pages form a circle');
   const node = await readNode(pages, page);
   const picked = spreadOver(node.children, leaves, page);
-  const draws: Draw[] = [{ count: rowsIn(node), weight: 1 }];
+  const draws: SampledPart[] = [{ count: rowsIn(node), weight: 1 }];
   for (const child of picked)
     for (const { count, weight } of await drawCells(pages, child, leaves / picked.length, depth + 1))
       draws.push({ count, weight: (weight * node.children.length) / picked.length });

@@ -5,7 +5,7 @@ import { basename, dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { pinDirectory } from '@idunn/kernel/state-files';
 import { readable } from '../exact/names.ts';
-import { type Draw, type Estimate, fromSample, spreadOver } from './estimates.ts';
+import { type Estimate, fromSample, type SampledPart, spreadOver } from './estimates.ts';
 import { type ListingOrders, listFolder, pinInner } from './listing.ts';
 import { DEPTH_LIMIT, type NamedFolder } from './tree.ts';
 
@@ -15,12 +15,12 @@ const DESCENTS = { root: 2_048, most: 256, least: 16 } as const;
 const DRAINED_SHARE = 1 / 3;
 
 /** The files that a sample has seen in one folder. `paths` are some of them, and begin below the root. */
-interface FolderDraw extends Draw {
+interface SampledFolder extends SampledPart {
   readonly paths: readonly string[];
 }
 
 export interface FolderSample extends Estimate {
-  readonly draws: readonly FolderDraw[];
+  readonly draws: readonly SampledFolder[];
 }
 
 /** A root's directory. `inFull` ends the sampling. */
@@ -40,8 +40,8 @@ export async function sampleFolders(
   return samples;
 }
 
-async function drawFrom(root: SampledRoot, top: NamedFolder, allDescents: number): Promise<readonly FolderDraw[]> {
-  const draws: FolderDraw[] = [];
+async function drawFrom(root: SampledRoot, top: NamedFolder, allDescents: number): Promise<readonly SampledFolder[]> {
+  const draws: SampledFolder[] = [];
   async function descend(directory: string, path: string, way: Way): Promise<void> {
     const { depth, descents, weight, seed } = way;
     const { files, further, folders } = await listFolder(directory, path, root);

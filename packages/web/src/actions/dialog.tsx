@@ -7,7 +7,7 @@ import { useLocation } from 'wouter';
 import { post } from '../api.ts';
 import { newOperationId, SameCommand, UNCERTAIN } from '../components/form.tsx';
 import { Prose, Refusal } from '../components/index.ts';
-import { type Asked, Questions } from '../components/questions.tsx';
+import { type OpenQuestions, Questions } from '../components/questions.tsx';
 import { forgetSeenOutcomes } from '../components/tasks.ts';
 import { useIsStale } from '../live/index.ts';
 import { mayOperate, useSession } from '../session.ts';
@@ -45,7 +45,7 @@ export function Dialog({ action, order, isRisky = false, takesConsent = false, o
   const [refusal, setRefusal] = useState<RefusalAnswer | null>(null);
   // A request whose result is unknown. Only that same request may be resent under its operation id.
   const [uncertain, setUncertain] = useState<Order | null>(null);
-  const [questions, setQuestions] = useState<Asked>([]);
+  const [questions, setQuestions] = useState<OpenQuestions>([]);
   const [note, setNote] = useState<string | null>(null);
   useEffect(() => dialog.current?.showModal(), []);
   useEffect(forgetSeenOutcomes, []);

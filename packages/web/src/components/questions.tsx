@@ -2,10 +2,16 @@ import { isLasting } from '@idunn/client/words';
 import type { ActionOf } from '../actions/action.ts';
 import { Prose } from './refusal.tsx';
 
-export type Asked = ActionOf<'consent'>['questions'];
+export type OpenQuestions = ActionOf<'consent'>['questions'];
 
 /** With `isOnce`, the request stores no consent, whatever its kind. */
-export const Questions = ({ questions, isOnce = false }: { readonly questions: Asked; readonly isOnce?: boolean }) => (
+export const Questions = ({
+  questions,
+  isOnce = false,
+}: {
+  readonly questions: OpenQuestions;
+  readonly isOnce?: boolean;
+}) => (
   <>
     {questions.map(({ consent, danger }) => (
       <p key={consent + danger} className="notice warn">

@@ -8,7 +8,7 @@ import type { DaemonContext } from '../../core/context.ts';
 import { type Drivers, hiddenFromSteps } from '../../core/drivers.ts';
 import { withBackupSettings } from '../../data/backups/engine-ports.ts';
 import { BackupKeeper } from '../../data/backups/manager.ts';
-import { dataOfRecipe } from '../../data/writes.ts';
+import { dataOfRecipe } from '../../data/recipe-data.ts';
 import type { Replays } from '../../deploy/replay/replays.ts';
 
 /** A container engine that does not answer cannot replace a container either. */

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useLocation } from 'wouter';
 import { post } from '../../api.ts';
 import { FormDialog, Section } from '../../components/form.tsx';
-import { type Asked, Questions } from '../../components/questions.tsx';
+import { type OpenQuestions, Questions } from '../../components/questions.tsx';
 
 export function DeleteApp({ status }: { readonly status: TargetStatus }) {
   const [isOpen, setOpen] = useState(false);
@@ -24,7 +24,7 @@ export function DeleteApp({ status }: { readonly status: TargetStatus }) {
 function DeleteDialog({ status, onClose }: { readonly status: TargetStatus; readonly onClose: () => void }) {
   const [, navigate] = useLocation();
   const [deleteState, setDeleteState] = useState(false);
-  const [questions, setQuestions] = useState<Asked>([]);
+  const [questions, setQuestions] = useState<OpenQuestions>([]);
   const { target, parts = [] } = status;
   const accept = questions.map(({ consent }) => consent);
   const flags = [
