@@ -1,14 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { namesNoStorage, storeConsents } from './consents.ts';
+import { storeConsents } from './consents.ts';
+import { namesNoStorage } from './project-binding/excluded-storage.ts';
 
 test('a project can exclude from its backups only the storage that it is granted', () => {
   const grants = ['host-path:/srv/media', 'host-path:/etc/ssl:ro', 'external-volume:cache', 'volume-driver:rclone'];
+  const project = { compose: { grants } } as never;
   const names = ['/srv/media', 'cache', 'driver:rclone', '/nope', '/srv/media/thumbs', '/etc/ssl'];
-  const unmatched = names.filter((name) => namesNoStorage(`no-backup:${name}`, grants));
+  const unmatched = names.filter((name) => namesNoStorage(`no-backup:${name}`, project));
   assert.deepEqual(unmatched, ['/nope', '/srv/media/thumbs', '/etc/ssl']);
-  assert.equal(namesNoStorage('unrehearsed', grants), false);
-  assert.equal(namesNoStorage('no-backup:queue.db', undefined), false);
+  assert.equal(namesNoStorage('unrehearsed', project), false);
+  assert.equal(namesNoStorage('no-backup:queue.db', {}), false);
 });
 
 test('the consents of a removal are checked and recorded, and stay out of the binding', async () => {

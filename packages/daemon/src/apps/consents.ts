@@ -7,18 +7,7 @@ import { rewriteBinding } from '@idunn/release';
 import type { ApiParts } from '../access/api/deps.ts';
 import { parseEdited } from './domains/apply.ts';
 import { recordGrant } from './new-service/add.ts';
-
-/**
- * Whether a consent excludes from a project's backups what none of its grants lets it write. Operators give that
- * consent unasked, so no repeated question would show a typing error. A recipe has no `grants`.
- */
-export function namesNoStorage(consent: string, grants: readonly string[] | undefined): boolean {
-  if (grants === undefined || kindOfConsent(consent) !== 'no-backup') return false;
-  const name = consent.slice('no-backup:'.length);
-  const fitting = [`host-path:${name}`, `external-volume:${name}`, `volume-mount:${name}`, `volume-${name}`];
-  // Only Docker knows the volumes that another container lends.
-  return !grants.some((grant) => fitting.includes(grant) || grant.startsWith('container:'));
-}
+import { namesNoStorage } from './project-binding/excluded-storage.ts';
 
 /** A removal's consents are only recorded. The binding outlasts it, and they must not cover a later deployment's data. */
 export async function storeConsents(
@@ -48,7 +37,7 @@ export async function storeConsents(
   const added = [...lasting].filter((consent) => !stored.includes(consent));
   if (bound === undefined || added.length === 0) return ok(null);
 
-  const unmatched = added.find((consent) => namesNoStorage(consent, bound.binding.compose?.grants));
+  const unmatched = added.find((consent) => namesNoStorage(consent, bound.binding));
   if (unmatched !== undefined) {
     const reason = `${unmatched} names no storage that ${target} may write outside its data.`;
     const remedy = 'Name a host path or a volume exactly as its grant does, and give that grant first.';
