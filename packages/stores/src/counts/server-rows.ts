@@ -9,9 +9,17 @@ export const ROW_LIMIT = 10_000;
 /** The time for each table's first rows. */
 export const FIRST_ROWS_MS = 1_000;
 
-/** `limits` keep a statement from waiting or running long in a server in use. `tables` lists what is counted. */
+/** MySQL 8 would give statistics that are a day old. */
+const FRESH_STATISTICS = 'SET lock_wait_timeout = 1 /*!80003 , information_schema_stats_expiry = 0 */';
+
+/**
+ * `limits` keep a statement from waiting or running long in a server in use. A private copy needs only `settings`.
+ * `tables` lists what is counted. A table that is too large is estimated from a sample, or else from the statistics.
+ */
 export const COUNTING = {
   postgres: {
+    canSample: true,
+    settings: [],
     limits: (ms: number) => ['SET lock_timeout = 100', `SET statement_timeout = ${ms}`] as const,
     // A partition counts with its parent. An unlogged table is empty in a copy, and an extension fills its own tables.
     tables: `SELECT nspname::text AS place, relname::text AS name, reltuples::float8 AS estimate,
@@ -23,13 +31,11 @@ export const COUNTING = {
       LIMIT ${TABLE_LIMIT + 1}`,
   },
   mysql: {
-    // MySQL 8 would give statistics that are a day old. MariaDB and MySQL each know only one of the last two.
+    canSample: false,
+    settings: [FRESH_STATISTICS],
+    // MariaDB and MySQL each know only one of the last two.
     limits: (ms: number) =>
-      [
-        'SET lock_wait_timeout = 1 /*!80003 , information_schema_stats_expiry = 0 */',
-        `SET max_statement_time = ${ms / 1_000}`,
-        `SET max_execution_time = ${ms}`,
-      ] as const,
+      [FRESH_STATISTICS, `SET max_statement_time = ${ms / 1_000}`, `SET max_execution_time = ${ms}`] as const,
     // The other engines keep their rows in memory, or on another server.
     tables: `SELECT TABLE_SCHEMA AS place, TABLE_NAME AS name, coalesce(TABLE_ROWS, 0) AS estimate,
         concat('\`', replace(TABLE_SCHEMA, '\`', '\`\`'), '\`.\`', replace(TABLE_NAME, '\`', '\`\`'), '\`') AS quoted
@@ -130,7 +136,7 @@ export async function countInSession(
   kind: keyof typeof COUNTING,
   signal: AbortSignal,
 ): Promise<readonly ServerTable[]> {
-  if (kind === 'mysql') await session.query(COUNTING.mysql.limits(FULL_COUNT_MS)[0]);
+  for (const setting of COUNTING[kind].settings) await session.query(setting);
   type Listed = Pick<ServerTable, 'place' | 'name'> & { quoted: string; estimate: unknown };
   const listed = await session.query<Listed>(COUNTING[kind].tables);
   async function countOf(rows: string): Promise<number> {
@@ -144,7 +150,7 @@ export async function countInSession(
     tables.push({ ...table, count, estimate: Number(table.estimate) });
   }
   async function estimateOf({ quoted, estimate }: (typeof tables)[number]): Promise<Estimate> {
-    if (kind === 'mysql') return fromStatistics(estimate);
+    if (!COUNTING[kind].canSample) return fromStatistics(estimate);
     const [row] = await session.query<{ drawn: string }>(SAMPLING.statement(quoted));
     return SAMPLING.estimateOf(row?.drawn);
   }
