@@ -71,7 +71,7 @@ export const restrictedKeysIn = (file: string): RestrictedKey[] =>
 
 const withoutTime = (line: string): string => line.replace(/ --added \d+"/, '"');
 
-/** Adds a line to the file. sshd uses the first line for a key, so the line of a key that is added again is replaced. */
+/** Adds a line to the file. sshd uses the first line for a key, so adding a key again replaces its line. */
 export function withLine(file: string, line: string, name: string, { base64 }: SshPublicKey): Outcome<string> {
   const lines = file.split('\n').map((existing) => existing.trim());
   const sameKeyIndex = lines.findIndex(

@@ -5,11 +5,11 @@ import {
   API_VERSION,
   createClient,
   daemonUnreachable,
-  KEY_ADDED_HEADER,
   KEY_HEADER,
   type Problem,
   type RefusalAnswer,
 } from '@idunn/client';
+import { KEY_ADDED_HEADER } from '@idunn/client/api';
 import { readUpTo } from '../edge/secret-input.ts';
 import { socketUnreachable } from '../tenant.ts';
 import { jsonOf } from './greeting.ts';

@@ -10,7 +10,7 @@ test('a project can exclude from its backups only the storage that it is granted
   const unmatched = names.filter((name) => namesNoStorage(`no-backup:${name}`, project));
   assert.deepEqual(unmatched, ['/nope', '/srv/media/thumbs', '/etc/ssl']);
   assert.equal(namesNoStorage('unrehearsed', project), false);
-  assert.equal(namesNoStorage('no-backup:queue.db', {}), false);
+  assert.equal(namesNoStorage('no-backup:queue.db', { compose: undefined }), false);
 });
 
 test('the consents of a removal are checked and recorded, and stay out of the binding', async () => {

@@ -9,7 +9,7 @@ import { parseEdited } from './domains/apply.ts';
 import { recordGrant } from './new-service/add.ts';
 import { namesNoStorage } from './project-binding/excluded-storage.ts';
 
-/** A removal's consents are only recorded. The binding outlasts it, and they must not cover a later deployment's data. */
+/** A removal's consents are only recorded. In the binding, they would cover a later deployment's data too. */
 export async function storeConsents(
   { drafting }: Pick<ApiParts, 'drafting'>,
   { target, accept = [], ...by }: Requester & { readonly target: string; readonly accept?: readonly string[] },

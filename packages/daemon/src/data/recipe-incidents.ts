@@ -28,7 +28,7 @@ export async function describeRecipeData(
   return ok([...sentences, `If that may be lost, run: idunn up ${target} ${flags}`]);
 }
 
-/** The sentences of `data-outside-volumes` for a service without a state. No rehearsal has asked about its databases. */
+/** The sentences of `data-outside-volumes` for a service without a state, which gets no rehearsal. */
 export async function describeStrayDatabases(
   store: RecordStore,
   workload: Pick<Host['workload'], 'strayDatabases'>,

@@ -184,7 +184,7 @@ test('for a comparison, large tables and folders are counted to their end', asyn
 const lookInFull = (base: string, earlier?: RootLook): Promise<RootLook> =>
   lookAtRoot({ name: 'data', base, path: '.', countsAll: true }, NEVER, earlier);
 
-test('a sample shows that a SQLite table too large to count has lost most rows, and not that it was rebuilt', async (t) => {
+test('a sample tells a huge SQLite table that has lost most rows from one that was rebuilt', async (t) => {
   endFullCountsAtOnce(t);
   const base = directory(t);
   using own = database(join(base, 'app.db'), 0, 'PRAGMA page_size = 512');

@@ -43,6 +43,8 @@ export const DRIVERS: readonly Exception[] = [
   { path: `${drivers}/compose/run/pinned.ts`, rule: 'write', because: 'creates directories without following a link' },
   { path: `${drivers}/compose/run/sync-files.ts`, rule: 'write', because: 'updates the mounted files of a project' },
   { path: `${drivers}/compose/watch/kept.ts`, rule: 'write', because: 'saves files out of a container' },
+  { path: `${drivers}/compose/watch/kept-in-docker.ts`, rule: 'write', because: 'saves files on a full disk' },
+  { path: `${drivers}/compose/watch/layer-data.ts`, rule: 'wall-clock', because: 'compares with the times of files' },
   { path: `${drivers}/compose/watch/log-file.ts`, rule: 'write', because: 'keeps the logs of containers' },
   { path: `${drivers}/compose/watch/seed.ts`, rule: 'write', because: 'fills a new volume with saved files' },
   { path: `${drivers}/compose/watch/notes.ts`, rule: 'write', because: 'notes how far each log was read' },

@@ -1,5 +1,5 @@
 // A deploy key ends with its service. Its line may lie in any file of sshd, so the daemon judges it by its age.
-import { KEY_ADDED_HEADER, KEY_HEADER } from '@idunn/client';
+import { KEY_ADDED_HEADER, KEY_HEADER } from '@idunn/client/api';
 import { refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import { send } from './answer.ts';

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Backups, KEY_ADDED_HEADER, KEY_HEADER } from '@idunn/client';
+import type { Backups } from '@idunn/client';
+import { KEY_ADDED_HEADER, KEY_HEADER } from '@idunn/client/api';
 import { type HistoryEntry, ok, type RecordStore } from '@idunn/kernel';
 import { pino } from 'pino';
 import { FakeEngine, fakeParts } from '../../testing/fake-deps.ts';

@@ -36,7 +36,9 @@ export async function whyNotHandedOver(
   if (tenant === undefined || state === undefined) return null;
   const owner = await ownerOfLeftData(store, target);
   if (owner === null || owner === tenant) return null;
-  const danger = `An earlier service called ${target} was removed, and the tenant ${tenant} would get the data and secrets that it has left.`;
+  const danger =
+    `An earlier service called ${target} was removed, ` +
+    `and the tenant ${tenant} would get the data and secrets that it has left.`;
   const open = unanswered([{ consent: consentTo('hand-over', tenant), danger }], accept);
   const otherwise = 'Only the operator can decide this. To start empty, give the service another name and state.root.';
   return open.length === 0 ? null : asking('not-admitted', open, { otherwise });

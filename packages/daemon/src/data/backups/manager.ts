@@ -8,7 +8,6 @@ import {
   onDuty,
   type Requester,
   sleepingArrivalOf,
-  type TransactionView,
 } from '@idunn/authority';
 import { type Plan, type StateContract, traitsOf } from '@idunn/config';
 import type { CopyReader, HostBackupRequest, HostBackups, LocatedBackups } from '@idunn/host';
@@ -25,7 +24,7 @@ import { gapsOf, unacceptedFlaws } from './gaps.ts';
 import { generatedSecretsOf } from './generated-secrets.ts';
 import type { BackupOrder, Occasion, TakenBackup } from './order.ts';
 import { liveBuild, projectBuild } from './project-build.ts';
-import { outdatedBackups } from './retention.ts';
+import { type EndedTransaction, harmlessSince, outdatedBackups } from './retention.ts';
 import { type BackupSettings, backupSettings, sharingFor } from './settings.ts';
 import { whyUnfitToCopy } from './unfit-data.ts';
 import { whyOnlyWithApp } from './with-parts.ts';
@@ -35,7 +34,6 @@ export const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
 /** How many history entries `recordOnce` searches. The target is locked during a deployment, so few are added. */
 const RECENT_ENTRIES = 100;
 
-type EndedTransaction = Pick<TransactionView, 'phases' | 'migration'>;
 type StatefulPlan = Plan & { readonly state: StateContract };
 
 /** Decides which backups are taken and deleted, and records that in the history. The target's host does the work. */
@@ -348,18 +346,16 @@ export class BackupKeeper {
       isWithApp: true,
     } as const;
     const order = { target, kind: 'deployment', by } as const;
-    // It prunes nothing, or refused attempts would evict the backup from before an earlier change. `deleteUnused`
-    // deletes theirs.
+    // It prunes nothing, or refused attempts would evict the backup from before an earlier change (`deleteUnused`).
     return this.#take(order, signal, this.settingsOf(target), occasion).catch(asRefused);
   }
 
   /** Deletes what `takeBefore` took for a transaction that has ended before its version could reach the data. */
-  async deleteUnused(target: string, { phases, migration }: EndedTransaction, endedAt: string): Promise<void> {
-    const sealed = phases.find(({ phase }) => phase === 'sealed');
-    const hasGoneOn = phases.some(({ phase }) => phase === 'expected-published');
-    if (sealed === undefined || hasGoneOn || migration) return;
+  async deleteUnused(target: string, transaction: EndedTransaction, endedAt: string): Promise<void> {
+    const since = harmlessSince(transaction);
+    if (since === null) return;
     for (const { file, manifest } of await this.scheduled(target, this.settingsOf(target), 'deployment'))
-      if (manifest.takenAt >= sealed.at && manifest.takenAt <= endedAt) await this.#delete(target, file);
+      if (manifest.takenAt >= since && manifest.takenAt <= endedAt) await this.#delete(target, file);
   }
 
   async #pruneDeployments(target: string, newest: string): Promise<void> {

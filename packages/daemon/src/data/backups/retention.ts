@@ -1,3 +1,4 @@
+import type { TransactionView } from '@idunn/authority';
 import { type BackupFile, hasSoundDatabases } from '@idunn/stores';
 
 /**
@@ -14,4 +15,12 @@ export function outdatedBackups(
   const lastSound = sound.includes(newest) ? newest : sound[0];
   const older = all.map(({ file }) => file).filter((file) => file !== newest && !kept.includes(file));
   return older.slice(keep - 1).filter((file) => file !== lastSound);
+}
+
+export type EndedTransaction = Pick<TransactionView, 'phases' | 'migration'>;
+
+/** When a transaction's build was sealed, if it ended before that build could reach the data. Otherwise `null`. */
+export function harmlessSince({ phases, migration }: EndedTransaction): string | null {
+  const hasGoneOn = phases.some(({ phase }) => phase === 'expected-published');
+  return hasGoneOn || migration ? null : (phases.find(({ phase }) => phase === 'sealed')?.at ?? null);
 }

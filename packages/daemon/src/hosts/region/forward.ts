@@ -1,8 +1,8 @@
 import { stat } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { pipeline } from 'node:stream';
-import { KEY_ADDED_HEADER, KEY_HEADER, MEMBER_HEADER, type Status, THIS_MEMBER } from '@idunn/client';
-import { CHECKPOINT_HEADER } from '@idunn/client/api';
+import { KEY_HEADER, MEMBER_HEADER, type Status, THIS_MEMBER } from '@idunn/client';
+import { CHECKPOINT_HEADER, KEY_ADDED_HEADER } from '@idunn/client/api';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { isEdited } from '@idunn/replication/packages';
 import { CALLS, type CallName } from '@idunn/schemas/calls';

@@ -7,7 +7,7 @@ import { TREE_PATH } from '../names.ts';
 import { besideQuestions } from './beside.ts';
 import { PLAIN_LABEL } from './plain-project.ts';
 
-test('a take-over asks before it copies a writable folder beside the project, unless a tool has made that', async () => {
+test('a take-over asks before it copies a writable folder beside the project, unless a tool made it', async () => {
   using root = mkdtempDisposableSync(join(tmpdir(), 'idunn-beside-'));
   const paths = ['data', '../media'];
   const mounts = paths.map((path, at) => ({

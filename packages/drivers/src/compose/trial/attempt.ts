@@ -96,7 +96,7 @@ async function recoverWithOldServers(
   await clearCopy(copy);
 }
 
-/** The services that may start ahead of the others. With providers none may, because those bring the shared networks. */
+/** The services that may start ahead of the others. With providers none may, as those bring the shared networks. */
 function unchangedIn({ project, leftOut }: CopyStart, old: RunnableProject | undefined): readonly string[] {
   if (old === undefined || projectOf(project.launch)?.providers?.length) return [];
   const changed = changedServices(old.model, project.model);

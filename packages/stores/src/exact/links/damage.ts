@@ -1,6 +1,5 @@
 // Finds damage in the copy of a file by its digest, and repairs it from the live file if that is still the same.
 import { createHash } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PROJECT_STORE } from '@idunn/config';
 import { asking, consentTo, isErrno, type Question, type Refusal, refusal, unanswered } from '@idunn/kernel';
@@ -12,7 +11,7 @@ import type { RawPath } from '../names.ts';
 import { pinBelow } from '../walk.ts';
 import { nameFiles } from './edited.ts';
 import type { LinkedFile } from './linked-file.ts';
-import { repairCopy } from './own-file.ts';
+import { createEmptyCopy, repairCopy } from './own-file.ts';
 
 /** Enough to find damage. A list has one digest for each file, so they should be short. */
 const DIGEST_CHARACTERS = 22;
@@ -53,7 +52,7 @@ export function checkCopy(
   using live = pinBelow(stateRoot, join(PROJECT_STORE.path, path));
   if (live?.status.isFile() !== true || live.status.size !== size || !hasDigest(live.path, digest)) return 'damaged';
 
-  if (copy === null) writeFileSync(file, '', { flag: 'wx', mode: 0o600 });
+  if (copy === null) createEmptyCopy(file);
   using target = pinSync(file);
   if (target?.status.isFile() !== true) return 'damaged';
   repairCopy(file, target, live.path, mtimeMs);

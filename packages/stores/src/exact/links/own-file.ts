@@ -58,6 +58,9 @@ export function copyFile(from: Buffer, to: Buffer, { watch, replaced }: CopyOpti
   }
 }
 
+/** Stands in for a missing copy, so that `repairCopy` can fill it. */
+export const createEmptyCopy = (file: Buffer): void => closeSync(openSync(file, 'wx', 0o600));
+
 /** Writes the bytes of `intact` into the damaged copy `file`, so that each of its names gets them. */
 export function repairCopy(file: Buffer, copy: SyncPinned, intact: string, mtimeMs: number): void {
   const metadata = metadataOf(file, copy.status);

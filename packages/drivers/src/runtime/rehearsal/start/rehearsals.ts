@@ -32,6 +32,7 @@ import { type EmptyCopy, makeEmptyCopy } from '../try/empty-copy.ts';
 import { type TrialFacts, type TrialStartRequest, tryStart } from '../try/try-start.ts';
 import { checksIn } from './check.ts';
 import { keptToCopy } from './exposure.ts';
+import { withMigrationAtStart } from './migration-at-start.ts';
 import { strayQuestion, withDatabaseHint } from './outside-stores.ts';
 import { RehearsalDirectories, type RehearsalPaths, removePlace } from './place.ts';
 import { notReplayed, whatIsReachable, withLastLines, withOutput } from './replay.ts';
@@ -40,9 +41,6 @@ import { readResult } from './result.ts';
 import { runStaged } from './run-staged.ts';
 import { type StagedRehearsal, type Staging, stage } from './stage.ts';
 import { withAbsence } from './stand-ins.ts';
-
-/** How many breaking changes of a schema a question names. */
-const NAMED_BREAKS = 5;
 
 /** How long the rehearser itself may take to begin and to end, as a child and under a manager. */
 const REHEARSER_MS = { child: 20_000, managed: 60_000 } as const;
@@ -114,8 +112,7 @@ export class Rehearsals {
         const found = orders && (await addCounts({ inspection: { pages: [] }, ...pass }));
         const { changes = [], breaks = [] } = (await findChanges?.()) ?? {};
         if (changes.length === 0) return ok(found ?? started.value);
-        const breaksOld = breaks.slice(0, NAMED_BREAKS);
-        return ok({ ...(found ?? pass), migratesAtStart: true, ...(breaks.length > 0 && { breaksOld }) });
+        return ok(withMigrationAtStart(found ?? pass, breaks));
       },
     });
   }
