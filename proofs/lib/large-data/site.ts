@@ -116,7 +116,8 @@ export async function deploy({ project }: Site, release: Release): Promise<Deplo
   await project.commit(releaseFile(release));
   const begunMs = performance.now();
   // A full disk may end the rehearsal. `isRehearsed` says whether the consent was needed.
-  const { code, out, err } = await project.idunn('up', NAME, '--json', '--accept', 'unrehearsed');
+  const consents = ['--accept=unrehearsed', ...(release.fails === 'live' ? ['--accept=loss:notes'] : [])];
+  const { code, out, err } = await project.idunn('up', NAME, '--json', ...consents);
   const last = out.trimEnd().split('\n').at(-1) ?? '';
   const { migration } = (last.startsWith('{') ? JSON.parse(last) : {}) as OutcomeLine;
   return {
